@@ -14,6 +14,7 @@ void require(struct ledger *ledger, bool holds, enum fault fault, const struct j
                                         [FAULT_ID_FREED] = "the unique id of an unfinished job is free",
                                         [FAULT_OVER_LIMIT] = "workers hold more than max_in_flight",
                                         [FAULT_MOVE_ENDED] = "a move has ended before its messages have moved",
+                                        [FAULT_SIGNAL] = "an extension is wrong about a cancellation",
                                         [FAULT_STUCK] = "a working consumer does not get a job"};
     ledger->faults |= holds ? 0 : BIT(fault);
     if (!holds && !ledger->expects_faults) {

@@ -23,7 +23,7 @@
     X(STREAM) X(NACK) X(SNOOZE) X(FAIL) X(BURY) X(EXTEND) X(LATE_ACK) X(BY_ID) \
     X(REDRIVE) X(DELETE_DEAD) X(MOVE) X(SEEK) X(DELETE_GROUP) X(CANCEL) X(PURGE) X(TRIM) X(REPAIR) \
     /* Since command version 4. */ \
-    X(TENANT) X(TENANT_MAX_IN_FLIGHT) X(TENANT_RATE_LIMIT)
+    X(TENANT) X(TENANT_MAX_IN_FLIGHT) X(TENANT_RATE_LIMIT) X(SUCCESSOR) X(INTERRUPT)
 /* clang-format on */
 #define FEATURE_CONSTANT(name) F_##name,
 enum feature { FEATURES(FEATURE_CONSTANT) FEATURE_COUNT };
@@ -38,6 +38,7 @@ enum fault {
     FAULT_ID_FREED,
     FAULT_OVER_LIMIT,
     FAULT_MOVE_ENDED,
+    FAULT_SIGNAL,
     FAULT_STUCK
 };
 
@@ -62,7 +63,7 @@ struct job {
     uint64_t id, number, tenant;
     int64_t available_at, expires_at;
     bool is_erased, is_settled; /* settled: erased, and closed in all groups */
-    bool is_to_move;
+    bool is_to_move, is_interrupted;
     int died_in, only_for; /* a group of WORK, or ANY_GROUP */
     struct entry entries[GROUPS];
 };
@@ -77,6 +78,7 @@ struct ledger_group {
 struct lease {
     struct job *job;
     int group;
+    uint64_t tenant;
     struct settle_one receipt;
     int64_t until; /* 0: the worker has let go */
     bool is_limited;

@@ -90,11 +90,13 @@ static void request_deletion(struct job *job)
     }
 }
 
-static void cancel(struct ledger *ledger, struct job *job)
+static void cancel(struct ledger *ledger, struct job *job, bool interrupts)
 {
-    const struct cancel_ask ask = {.message = (int64_t)job->id, .force = draw(ledger, 4) > 0};
+    const struct cancel_ask ask = {
+        .message = (int64_t)job->id, .force = interrupts || draw(ledger, 4) > 0, .interrupt = interrupts};
     if (run_command(ledger, QUEUE_DO_CANCEL, job->topic, &ask) == OK) {
-        note_use(ledger, F_CANCEL, true);
+        note_use(ledger, interrupts ? F_INTERRUPT : F_CANCEL, true);
+        job->is_interrupted = interrupts;
         request_deletion(job);
     }
 }
@@ -140,7 +142,9 @@ void step_owner(struct ledger *ledger, int g)
     } else if (uses(ledger, F_DELETE_DEAD, 6)) {
         step_dead_letters(ledger, WORK, g, DEAD_PURGE);
     } else if (ledger->jobs_len > 0 && uses(ledger, F_CANCEL, 5)) {
-        cancel(ledger, draw_job(ledger));
+        cancel(ledger, draw_job(ledger), false);
+    } else if (ledger->leases_len > 0 && uses(ledger, F_INTERRUPT, 6)) {
+        cancel(ledger, ledger->leases[ledger->leases_len - 1].job, true);
     } else if (uses(ledger, F_SEEK, 8)) {
         restart_group(ledger, g, F_SEEK, QUEUE_GROUP_SEEK_START + draw(ledger, 3));
     } else if (uses(ledger, F_DELETE_GROUP, 12)) {

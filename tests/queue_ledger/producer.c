@@ -34,6 +34,15 @@ static void judge_unique(struct ledger *ledger, const struct job *holder, bool i
     require(ledger, !is_held || !has_finisher || may_hold, FAULT_ID_HELD, holder);
 }
 
+/* Every group must still run the newest body. */
+static void judge_replacement(struct ledger *ledger, const struct job *job)
+{
+    for (int g = 0; g < GROUPS && job != NULL; g++) {
+        const enum place place = job->entries[g].place;
+        require(ledger, ledger->groups[WORK][g].gid == 0 || place == AVAILABLE || place == DELAYED, FAULT_LOST, job);
+    }
+}
+
 static struct bytes draw_slip(struct ledger *ledger)
 {
     struct buf names = {0};
@@ -64,7 +73,11 @@ static struct queue_message draw_message(struct ledger *ledger, struct publish_h
     head->delay_ms = applies(ledger, F_DELAY, 5) ? 1 + draw(ledger, 3000) : 0;
     head->deliver_at = applies(ledger, F_DATE, 8) ? test_wall(ledger->now_ms) + draw(ledger, 3000) : 0;
     head->dedup[0] = (uint8_t)draw(ledger, UNIQUE_IDS);
-    if (applies(ledger, F_UNIQUE, 2)) {
+    if (applies(ledger, F_SUCCESSOR, 3)) {
+        message.flags = QUEUE_MESSAGE_UNIQUE;
+        message.key_hash = MAX(message.key_hash, 1U + head->dedup[0]);
+        head->has_dedup = HAS_DEDUP_LATEST;
+    } else if (applies(ledger, F_UNIQUE, 2)) {
         message.flags = QUEUE_MESSAGE_UNIQUE;
     } else {
         head->has_dedup = applies(ledger, F_DEDUP, 4);
@@ -101,7 +114,11 @@ void step_publish(struct ledger *ledger)
     for (uint64_t id = run.first; id < run.first + run.count; id++) {
         struct job *job = find_id(ledger, id);
         require(ledger, job == NULL || is_unique || head.has_dedup, FAULT_LOST, job);
-        if (is_unique) {
+        require(ledger, ledger->known < PUBLISH_OUTCOMES_SINCE || (job == NULL) == (run.outcome == PUBLISH_STORED),
+                FAULT_MISCOUNTED, job);
+        if (head.has_dedup == HAS_DEDUP_LATEST) {
+            judge_replacement(ledger, job);
+        } else if (is_unique) {
             judge_unique(ledger, *holder, job != NULL);
         }
         if (job == NULL) {

@@ -11,7 +11,7 @@ static void check_limits(struct ledger *ledger, const struct lease *newest)
     for (const struct lease *lease = ledger->leases; lease <= newest; lease++) {
         if (lease->is_limited && lease->group == newest->group && lease->until > ledger->now_ms) {
             held++;
-            own += lease->job->tenant == tenant;
+            own += lease->tenant == tenant;
         }
     }
     require(ledger, (limit == 0 || held <= limit) && (own_limit == 0 || own <= own_limit), FAULT_OVER_LIMIT,
@@ -36,6 +36,7 @@ static size_t add_leases(struct ledger *ledger, int topic, int g, const struct r
         assert_true(ledger->leases_len < LEASES_MAX);
         ledger->leases[ledger->leases_len++] = (struct lease){
             .job = job_at(ledger, topic, entry->number),
+            .tenant = job_at(ledger, topic, entry->number)->tenant,
             .group = g,
             .receipt = {.gid = received->gid,
                         .smallest = received->smallest,
@@ -100,7 +101,11 @@ static bool settle(struct ledger *ledger, struct lease *lease, enum settle_verb 
     buf_add(&item, &ask, sizeof ask);
     buf_add_bytes(&item, name);
     add_receipt(ledger, lease, is_ack, &item);
-    const bool is_ok = run_item(ledger, QUEUE_DO_SETTLE, lease->job->topic, &item).ptr[0] != SETTLED_GONE;
+    const enum settle_result result = run_item(ledger, QUEUE_DO_SETTLE, lease->job->topic, &item).ptr[0];
+    const bool is_ok = result != SETTLED_GONE;
+    if (is_ok && verb == SETTLE_EXTEND && (ledger->used & BIT(F_REPAIR)) == 0) {
+        require(ledger, (result == SETTLED_CANCELLED) == lease->job->is_interrupted, FAULT_SIGNAL, lease->job);
+    }
     lease->until = is_ok && verb == SETTLE_EXTEND ? ledger->now_ms + ms : 0;
     if (is_ok) {
         ledger->groups[lease->job->topic][lease->group].touched_at = ledger->now_ms;

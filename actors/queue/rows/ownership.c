@@ -108,11 +108,17 @@ bool topic_allows_deletion(const struct topic *topic, const struct caller *calle
     return topic_allows(topic, caller, USE_MANAGE) || (has_giver(topic) && id_eq(topic->giver, caller->account));
 }
 
+/* A message that replaces another counts as a duplicate. */
+static int64_t publishes_of(const struct topic_state *state)
+{
+    return (int64_t)(state->published + state->duplicates);
+}
+
 bool topic_gift_is_in_use(const struct topic *topic, const struct topic_state *state, const struct caller *caller,
                           unsigned known)
 {
     return known >= GIFT_IN_USE_SINCE && !topic_allows(topic, caller, USE_MANAGE) &&
-           state->published > (uint64_t)topic->published_when_given &&
+           publishes_of(state) > topic->published_when_given &&
            state->retained + state->delayed + state->returned_bytes > 0;
 }
 
@@ -122,7 +128,7 @@ void topic_note_gift(const struct queue *queue, struct topic *topic)
     if (queue != NULL && topic->is_given && queue->ctx->known >= GIFT_IN_USE_SINCE) {
         bool is_new = !id_eq(queue->topic.owner, topic->owner);
         FIELD_SET(topic_fields, topic, struct topic, published_when_given,
-                  is_new ? (int64_t)queue->state.published : queue->topic.published_when_given);
+                  is_new ? publishes_of(&queue->state) : queue->topic.published_when_given);
     }
 }
 
