@@ -87,6 +87,7 @@ static void request_deletion(struct job *job)
 {
     for (int g = 0; g < GROUPS; g++) {
         job->entries[g].requested = BIT(job->entries[g].place == DELAYED ? DROP_UNCOUNTED : DROP_DELETED);
+        job->entries[g].requested |= job->entries[g].place == RUNNING ? BIT(DROP_ERASED_IN_FLIGHT) : 0;
     }
 }
 
@@ -101,9 +102,9 @@ static void cancel(struct ledger *ledger, struct job *job, bool interrupts)
     }
 }
 
-static void purge(struct ledger *ledger)
+static void purge(struct ledger *ledger, struct bytes group)
 {
-    assert_int_equal(run_command(ledger, QUEUE_DO_PURGE, WORK, &(struct purge_step){0}), OK);
+    assert_int_equal(run_command(ledger, QUEUE_DO_PURGE, WORK, &(struct purge_step){.group = group}), OK);
     for (struct job *job = ledger->jobs; job < ledger->jobs + ledger->jobs_len; job++) {
         if (job->topic == WORK) {
             request_deletion(job);
@@ -151,7 +152,10 @@ void step_owner(struct ledger *ledger, int g)
         restart_group(ledger, g, F_DELETE_GROUP, QUEUE_GROUP_END);
         end_leases(ledger, g);
     } else if (applies(ledger, F_PURGE, 12)) {
-        purge(ledger);
+        purge(ledger, BYTES_NONE);
+    } else if (applies(ledger, F_PURGE_LEASES, 12)) {
+        purge(ledger, ledger_group_name(g));
+        end_leases(ledger, g);
     } else if (applies(ledger, F_TRIM, 6)) {
         assert_int_equal(run_command(ledger, QUEUE_DO_TRIM, WORK, &(struct trim_step){0}), OK);
     } else if (applies(ledger, F_NEW_SETTINGS, 6)) {

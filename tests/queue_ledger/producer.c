@@ -26,8 +26,11 @@ static void judge_unique(struct ledger *ledger, const struct job *holder, bool i
         bool is_paused = group->state.control.is_paused || group->state.paused_until > ledger->now_ms;
         bool is_busy =
             group->state.in_flight + group->state.waiting > 0 || group->touched_at + 2LL * RATE_WINDOW_MS > idle_from;
+        /* After a seek, a repair forgets that the group has had consumers. */
+        bool is_known = group->state.delivered > 0 || (ledger->used & BIT(F_REPAIR)) == 0;
         is_owed = true;
-        must_hold = must_hold || is_paused || entry->place == RUNNING || group->received_at > MAX(idle_from, 0);
+        must_hold =
+            must_hold || is_paused || entry->place == RUNNING || (is_known && group->received_at > MAX(idle_from, 0));
         may_hold = may_hold || is_paused || (group->received_at != 0 && is_busy);
     }
     require(ledger, is_held || !(must_hold || (is_owed && !has_finisher)), FAULT_ID_FREED, holder);

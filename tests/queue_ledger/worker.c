@@ -33,6 +33,8 @@ static size_t add_leases(struct ledger *ledger, int topic, int g, const struct r
                                    received->gid, received->smallest, received->id, &delivery),
                      OK);
     for (const struct delivery_entry *entry = delivery.entries; entry < delivery.entries + delivery.len; entry++) {
+        note_use(ledger, F_KEY_BATCHES,
+                 entry > delivery.entries && entry->key_hash != 0 && entry->key_hash == entry[-1].key_hash);
         assert_true(ledger->leases_len < LEASES_MAX);
         ledger->leases[ledger->leases_len++] = (struct lease){
             .job = job_at(ledger, topic, entry->number),
@@ -58,11 +60,25 @@ size_t step_receive(struct ledger *ledger, int topic, int g)
     struct received received = {0};
     struct buf item = {0};
     ask.consumer = applies(ledger, F_STREAM, 3) ? STREAM_CONSUMER : 0;
+    ask.options |= uses(ledger, F_KEY_BATCHES, 1) ? RECEIVE_KEY_BATCHES : 0;
+    if (ledger->settings[topic].max_attempts > 0 && applies(ledger, F_DEATH_AT_RECEIVE, 2)) {
+        ask.options |= RECEIVE_BURIES | (draw(ledger, 2) == 0 ? RECEIVE_NEEDS_DEAD_LETTER_TOPIC : 0);
+    }
+    if (uses(ledger, F_REPEATED_RECEIVE, 3)) {
+        ask.options |= RECEIVE_REPEATABLE;
+        ask.consumer = consumer_of_attempt(0);
+    }
     buf_add(&item, &ask, sizeof ask);
     buf_add_bytes(&item, ledger_group_name(g));
     struct bytes answer = run_item(ledger, QUEUE_DO_RECEIVE, topic, &item);
     if (answer.len > 0) {
         memcpy(&received, answer.ptr, sizeof received);
+    }
+    if ((ask.options & RECEIVE_REPEATABLE) != 0 && received.id != 0 &&
+        received.id / LIMIT_DELIVERIES_EACH < ledger->index) {
+        note_use(ledger, F_REPEATED_RECEIVE, true);
+        received.id = 0;
+        end_leases(ledger, g); /* they have new ends */
     }
     const size_t count = add_leases(ledger, topic, g, &received);
     for (size_t i = ledger->leases_len - count; i < ledger->leases_len; i++) {
@@ -111,7 +127,11 @@ static bool settle(struct ledger *ledger, struct lease *lease, enum settle_verb 
         ledger->groups[lease->job->topic][lease->group].touched_at = ledger->now_ms;
         entry->requested |= is_ack ? BIT(DROP_AS_ACKED) : 0;
     }
-    if (is_ok && ms > 0 && (verb == SETTLE_RELEASE || (verb == SETTLE_NACK && topic->max_attempts > 0))) {
+    const bool is_hidden = verb == SETTLE_EXTEND_LATE && entry->place != RUNNING;
+    if (verb == SETTLE_EXTEND_LATE) {
+        end_leases(ledger, lease->group); /* it may have changed another worker's */
+    }
+    if (is_ok && ms > 0 && (is_hidden || verb == SETTLE_RELEASE || (verb == SETTLE_NACK && topic->max_attempts > 0))) {
         entry->promised_until = ledger->now_ms + ms + topic->retention_ms;
     }
     audit(ledger);
@@ -141,8 +161,13 @@ void step_settle(struct ledger *ledger)
     static const struct {
         enum feature feature;
         enum settle_verb verb;
-    } verbs[] = {{F_FAIL, SETTLE_FAIL},     {F_NACK, SETTLE_NACK},         {F_SNOOZE, SETTLE_RELEASE},
-                 {F_EXTEND, SETTLE_EXTEND}, {F_LATE_ACK, SETTLE_ACK_LATE}, {F_BURY, SETTLE_BURY}};
+    } verbs[] = {{F_FAIL, SETTLE_FAIL},
+                 {F_NACK, SETTLE_NACK},
+                 {F_SNOOZE, SETTLE_RELEASE},
+                 {F_EXTEND, SETTLE_EXTEND},
+                 {F_LATE_ACK, SETTLE_ACK_LATE},
+                 {F_BURY, SETTLE_BURY},
+                 {F_LATE_EXTENSION, SETTLE_EXTEND_LATE}};
     if (ledger->leases_len == 0) {
         return;
     }
