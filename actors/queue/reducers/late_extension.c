@@ -1,6 +1,7 @@
 /* Applies an outdated receipt's extension to its message, wherever that is now. */
 #include "actors/queue/reducers/late_extension.h"
 
+#include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/receipts.h"
 
 /* Searches backwards, because a delivery's key has its smallest number. Errors: ERR_NOT_FOUND. */
@@ -42,7 +43,9 @@ static enum err hide(struct queue *queue, struct queue_group *group, uint64_t nu
     TRY(queue_group_unpend(queue, group, number, &pending));
     pending.state = PENDING_WAITING;
     pending.until = queue->ctx->now_ms + (ms < 0 ? queue->topic.visibility_ms : ms);
-    return queue_group_pend(queue, group, number, &pending);
+    TRY(renewal_start(queue, group, number, pending.until - queue->ctx->now_ms));
+    TRY(queue_group_pend(queue, group, number, &pending));
+    return renewal_review(queue, number);
 }
 
 enum err late_extension_apply(struct queue *queue, struct queue_group *group, struct settle_one *receipt, int64_t ms,

@@ -348,7 +348,7 @@ static enum err take_follower(struct pick *pick, uint64_t number)
     TRY(queue_group_pending(queue, pick->group, number, &pending));
     TRY(queue_message_load(queue, number, &message));
     const size_t size = queue_message_bytes(&message);
-    if (message.tenant_hash != 0 || (pending.redriven == 0 && queue_message_has_expired(queue, &message)) ||
+    if (message.tenant_hash != 0 || (pending.redriven == 0 && is_skipped(pick, &message)) ||
         receive_buries(queue, pick->group, pick->options, pending.attempts) ||
         delivery_is_suspect(&queue->topic, pending.attempts, pending.crashes) || !has_room(pick, size)) {
         return OK;
