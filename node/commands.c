@@ -14,6 +14,7 @@
 #include "node/cli/operator_scrub.h"
 #include "node/cli/operator_storage.h"
 #include "node/cli/operator_table.h"
+#include "node/cli/topic_file.h"
 #include "node/import/operator_import.h"
 #include "node/local/local.h"
 
@@ -394,6 +395,14 @@ static const struct command commands[] = {
      "Works on a full disk. Unfinished and delayed messages and dead letters stay.", ASKED, operator_call,
      .method = "POST", .path = "/v1/topics/{}/trim",
      .question = "This erases the finished messages of {}, so they cannot be replayed.", .missing = no_topic},
+    {"topics export", "TOPIC FILE", "export a topic and its unfinished jobs to a file",
+     "topics export orders orders.topic",
+     "Includes settings, groups, schedules and dead letters. Export from a read-only copy for a snapshot.\n"
+     "  The file is not encrypted.",
+     NODE, operator_topic_export, .missing = "there is no such topic, or the node's release cannot export one"},
+    {"topics import", "FILE [TOPIC]", "import an exported topic, or add its jobs to one", "topics import orders.topic",
+     "Existing settings and messages stay. If it is interrupted, run it again: nothing is stored twice.", NODE,
+     operator_topic_import},
     {"topics delete", "TOPIC", "delete a topic and all its messages", "topics delete orders", NULL, ASKED,
      operator_call, .method = "DELETE", .path = "/v1/topics/{}", .question = "This deletes {} and all its messages.",
      .done = "{} is deleted", .missing = no_topic},

@@ -71,8 +71,9 @@
 #define LIMIT_ATTRIBUTE_NAME_BYTES 256 /* its name, and its type: 422 */
 #define LIMIT_TOPIC_TAGS 50            /* 422 */
 #define LIMIT_TOPIC_TAG_BYTES 32768    /* all of a topic: 422 */
-#define LIMIT_MOVES_KEPT 10            /* of a topic: the oldest is forgotten */
-#define LIMIT_MOVE_RATE 500            /* the largest rate_limit of a move: 422 */
-#define LIMIT_REDRIVE 100000           /* in one request */
+#define LIMIT_TOPIC_IMPORTS 100 /* exports whose progress a partition of a topic keeps: the oldest is forgotten */
+#define LIMIT_MOVES_KEPT 10     /* of a topic: the oldest is forgotten */
+#define LIMIT_MOVE_RATE 500     /* the largest rate_limit of a move: 422 */
+#define LIMIT_REDRIVE 100000    /* in one request */
 
 #endif

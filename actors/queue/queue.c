@@ -6,6 +6,8 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
 #include "actors/queue/control/trim.h"
+#include "actors/queue/export/export.h"
+#include "actors/queue/export/import.h"
 #include "actors/queue/inspection/history.h"
 #include "actors/queue/inspection/holds.h"
 #include "actors/queue/inspection/job_list.h"
@@ -269,6 +271,14 @@ static const struct op ops[] = {
     {QUEUE_BACKLOGS, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE | OP_LONG, ROLE_ADMIN, 200, "list_backlogs", METHOD_GET,
      "/v1/cluster/queues", "List the backlogs of all groups, oldest message first", IN(backlogs_in_fields, backlogs_in),
      .out = backlog_fields, .query = backlogs_query, .scope = NEEDS_SESSION},
+    {QUEUE_EXPORT, OP_PROCEDURE, OP_PAGE, ROLE_ADMIN, 200, "export_topic", METHOD_GET,
+     "/v1/cluster/topics/{topic}/export", "Export a topic's unfinished messages",
+     IN(topic_export_in_fields, topic_export_in), STATE, .out = exported_message_fields, .steps = topic_export_steps,
+     .scope = NEEDS_SESSION},
+    {QUEUE_IMPORT, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "import_topic", METHOD_POST, "/v1/cluster/topics/{topic}/import",
+     "Import exported messages into a topic", IN(topic_import_fields, topic_import),
+     .state_size = sizeof(struct import_state), .out = import_result_fields, .steps = topic_import_steps,
+     .body_max = LIMIT_BODY_BYTES_MAX, .since = TOPIC_IMPORT_SINCE, .scope = NEEDS_SESSION},
     {QUEUE_DELETE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_topic", METHOD_DELETE, TOPIC,
      "Delete a topic with its messages and groups", IN(topic_in_fields, topic_in), STATE, .steps = delete_topic_steps,
      .scope = NEEDS_THIS_TOPIC_BOTH},
@@ -416,6 +426,9 @@ static const struct op ops[] = {
      .out = trim_step_fields, .reduce = trim_reduce, .since = 3},
     {QUEUE_DO_PURGE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_purge", IN(purge_step_fields, purge_step),
      .out = purge_step_fields, .reduce = purge_reduce, .since = 3},
+    {QUEUE_DO_IMPORT, OP_COMMAND, .name = "do_import", IN(import_command_fields, topic_import),
+     .out = import_result_fields, .reduce = topic_import_reduce, .growth = {USAGE_TOPICS, growth_of_insert},
+     .since = TOPIC_IMPORT_SINCE},
     {QUEUE_DO_MOVE, OP_COMMAND, .name = "do_move", IN(move_ask_fields, move_in), .out = message_move_fields,
      .reduce = move_reduce, .since = 3},
     {QUEUE_DO_CONTROL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_control", IN(control_ask_fields, control_ask),

@@ -61,6 +61,9 @@ enum queue_op {
     QUEUE_DO_PURGE,
     QUEUE_DO_MOVE,
     QUEUE_DO_PUBLISH_CANONICAL,
+    QUEUE_DO_IMPORT = 57,
+    QUEUE_IMPORT,
+    QUEUE_EXPORT,
     QUEUE_JOB_LIST = 60,
     QUEUE_SHARD_JOBS,
     QUEUE_HISTORY,
@@ -161,6 +164,9 @@ bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_i
 enum err queue_release_dedup_id(struct queue *queue, uint64_t id) MUST_USE;
 /* The same for all messages so far. */
 enum err queue_release_dedup_ids(struct queue *queue) MUST_USE;
+/* Stores a message that has its id until available_at. The caller may cancel it. */
+enum err queue_put_delayed(struct queue *queue, const struct caller *caller,
+                           const struct queue_message *message) MUST_USE;
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 /* One item of DO_PUBLISH; appends its answer. queue NULL: the topic does not exist. */
 enum err publish_messages(struct queue *queue, const struct caller *caller, struct bytes all, struct buf *out) MUST_USE;

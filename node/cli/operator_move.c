@@ -2,9 +2,7 @@
  * in JSON; behind that of a file stand its bytes, in lines {"bytes": base64}. */
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <jansson.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -15,11 +13,11 @@
 #include "node/base/limits.h"
 #include "node/base/text.h"
 #include "node/base/text_file.h"
+#include "node/cli/export_file.h"
 #include "node/cli/operator.h"
 #include "node/cli/operator_json.h"
 #include "node/codec/json_parse.h"
 #include "node/outbound/json_members.h"
-#include "storage/disk_names.h"
 
 enum {
     PART_BYTES = 1 << 20,        /* of a file, in a line and in a request */
@@ -28,17 +26,6 @@ enum {
     ITEM_PEOPLE = 64,            /* whom one item may name: a channel in its overrides, a message in its text */
     TRIES = 20                   /* of a request: each may be sent twice */
 };
-
-static int PRINTF_LIKE(1, 2) fail(const char *fmt, ...)
-{
-    va_list args;
-    va_start(args, fmt);
-    (void)fputs("belfry: ", stderr);
-    (void)vfprintf(stderr, fmt, args);
-    (void)fputc('\n', stderr);
-    va_end(args);
-    return END_FAILED;
-}
 
 /* *out: the answer, if the exit status is good. Else stderr says why there is none. */
 static int ask_json(struct line *line, const char *method, const char *path, struct bytes body, json_t **out)
@@ -52,7 +39,7 @@ static int ask_json(struct line *line, const char *method, const char *path, str
     }
     *out = json_loadb((const char *)answer.ptr, answer.len, JSON_ALLOW_NUL, NULL);
     buf_free(&answer);
-    return *out == NULL ? fail("the node's response is not JSON") : END_GOOD;
+    return *out == NULL ? export_fail("the node's response is not JSON") : END_GOOD;
 }
 
 /* NULL: it is no id. So it is safe in a path, and on a terminal. */
@@ -101,7 +88,7 @@ static int export_file(struct line *line, FILE *out, const json_t *item)
         if (operator_end(status) != END_GOOD) {
             end = operator_answer(line, status, &part, "a file was deleted while it was read; export again");
         } else if (part.len != (size_t)len) {
-            end = fail("the node sent the wrong range of a file");
+            end = export_fail("the node sent the wrong range of a file");
         } else {
             if (at == 0) {
                 write_item(out, item);
@@ -146,104 +133,38 @@ static int export_pages(struct line *line, FILE *out)
 
 int operator_space_export(struct line *line)
 {
-    const char *name = line->words[1];
-    int fd = open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    FILE *out = fd < 0 ? NULL : fdopen(fd, "w");
-    if (out == NULL) {
-        return fail("%s: %s", name, strerror(errno));
-    }
-    int end = export_pages(line, out);
-    bool written = fflush(out) == 0 && ferror(out) == 0 && fsync(fd) == 0 && disk_sync_parent(name) == OK;
-    if ((fclose(out) != 0 || !written) && end == END_GOOD) {
-        end = fail("%s cannot be written: %s", name, strerror(errno));
-    }
-    if (end != END_GOOD) {
-        (void)unlink(name);
-    }
-    return end;
+    return export_file_write(line, export_pages);
 }
 
 /* ---- reading a file ---- */
 
-/* An export can be larger than memory, so it is read line by line. */
 struct reader {
-    const char *name;
-    FILE *in;
-    char *text; /* the line, without its end and the blanks around it */
-    size_t len;
-    long long number;    /* of the line */
+    struct export_reader lines;
     json_t *item;        /* NULL: the file has ended, or the line is no JSON object */
     const char *problem; /* why the last read gave no item; NULL: it gave one */
 };
 
 static int reader_open(struct reader *reader, const char *name)
 {
-    uint8_t start[64];
-    *reader = (struct reader){.name = name, .in = fopen(name, "re"), .text = mem_zalloc(LINE_BYTES)};
-    if (reader->in == NULL) {
-        return fail("%s: %s", name, strerror(errno));
-    }
-    ssize_t len = pread(fileno(reader->in), start, sizeof start, 0);
-    if (len < 0 && errno != ESPIPE) {
-        return fail("%s: %s", name, strerror(errno));
-    }
-    if (len > 0 && text_file_encoding(bytes_of(start, (size_t)len)) != TEXT_8_BIT) {
-        return fail("%s: it is UTF-16 or UTF-32; use the file as belfry spaces export wrote it, in UTF-8", name);
-    }
-    return END_GOOD;
+    *reader = (struct reader){0};
+    return export_reader_open(&reader->lines, name, "spaces", LINE_BYTES);
 }
 
 static void reader_close(struct reader *reader)
 {
-    if (reader->in != NULL) {
-        (void)fclose(reader->in);
-    }
+    export_reader_close(&reader->lines);
     json_decref(reader->item);
-    free(reader->text);
-}
-
-/* Reads up to LF, CRLF or CR. Returns false at the end of the file. A line that is too long is cut, and is no JSON. */
-static bool read_any_line(struct reader *reader)
-{
-    int byte = EOF;
-    reader->len = 0;
-    while (reader->len < LINE_BYTES && (byte = getc_unlocked(reader->in)) != EOF && byte != '\n' && byte != '\r') {
-        reader->text[reader->len++] = (char)byte;
-    }
-    int next = byte == '\r' ? getc_unlocked(reader->in) : '\n';
-    if (next != '\n') {
-        (void)ungetc(next, reader->in);
-    }
-    if (byte == EOF && reader->len == 0) {
-        return false;
-    }
-    reader->number++;
-    return true;
-}
-
-/* Skips blank lines. */
-static bool read_line(struct reader *reader)
-{
-    while (read_any_line(reader)) {
-        struct bytes line = bytes_trim(text_file_skip_bom(bytes_of(reader->text, reader->len)));
-        if (line.len > 0) {
-            memmove(reader->text, line.ptr, line.len);
-            reader->len = line.len;
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool read_item(struct reader *reader)
 {
     json_decref(reader->item);
     reader->item = NULL;
-    if (!read_line(reader)) {
-        reader->problem = ferror(reader->in) != 0 ? "it cannot be read" : "it ends before its last item";
+    if (!export_reader_next(&reader->lines)) {
+        reader->problem = ferror(reader->lines.in) != 0 ? "it cannot be read" : "it ends before its last item";
         return false;
     }
-    struct bytes line = bytes_of(reader->text, reader->len);
+    struct bytes line = bytes_of(reader->lines.text, reader->lines.len);
     reader->item = json_parse(line, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, NULL);
     if (!json_is_object(reader->item)) {
         reader->problem = text_utf8_prefix(line) < line.len ? "the line is not UTF-8" : "the line is not a JSON object";
@@ -255,8 +176,9 @@ static bool read_item(struct reader *reader)
 
 static int not_an_export(const struct reader *reader)
 {
-    return fail("%s, line %lld: this is not a complete file of belfry spaces export%s%s", reader->name, reader->number,
-                reader->problem == NULL ? "" : ": ", reader->problem == NULL ? "" : reader->problem);
+    return export_fail("%s, line %lld: this is not a complete file of belfry spaces export%s%s", reader->lines.name,
+                       reader->lines.number, reader->problem == NULL ? "" : ": ",
+                       reader->problem == NULL ? "" : reader->problem);
 }
 
 /* Adds each person that the value has to people: id to username. The first name of each counts. */
@@ -308,11 +230,11 @@ static int survey_file(const char *name, struct survey *out)
                 (void)json_object_set_new(out->what, id, json_string(sorts[i][1]));
             }
         }
-        out->digest = digest_of(digest_bytes(&out->digest), bytes_of(reader.text, reader.len));
+        out->digest = digest_of(digest_bytes(&out->digest), bytes_of(reader.lines.text, reader.lines.len));
         ended = json_is_true(json_object_get(reader.item, "end"));
     }
     bool begins = id_at(out->space, "id") != NULL && id_at(json_object_get(out->space, "owner"), "id") != NULL;
-    if (ended && read_line(&reader)) {
+    if (ended && export_reader_next(&reader.lines)) {
         reader.problem = "there is text behind its last item";
     } else if (ended && !begins) {
         reader.problem = "its first item is not a community";
@@ -415,25 +337,25 @@ static int match(struct importing *im, struct bytes rest, long long number, cons
         id[len] = (char)tolower(rest.ptr[len]);
     }
     if (json_object_get(im->survey.people, id) == NULL) {
-        return fail("%s, line %lld: it does not start with the id of a user in the export", list, number);
+        return export_fail("%s, line %lld: it does not start with the id of a user in the export", list, number);
     }
     if (len < rest.len && rest.ptr[len] != ' ' && rest.ptr[len] != '\t') {
-        return fail("%s, line %lld: put a space or a tab between the id and the username", list, number);
+        return export_fail("%s, line %lld: put a space or a tab between the id and the username", list, number);
     }
     rest = bytes_trim(bytes_of(rest.ptr + len, rest.len - len));
     if (rest.len == 0) {
         return END_GOOD;
     }
     if (text_utf8_prefix(rest) < rest.len || memchr(rest.ptr, 0, rest.len) != NULL) {
-        return fail("%s, line %lld: the username is not UTF-8; save the list as UTF-8", list, number);
+        return export_fail("%s, line %lld: the username is not UTF-8; save the list as UTF-8", list, number);
     }
     const char *here = find_account(names, rest);
     if (here == NULL) {
-        return fail("%s, line %lld: there is no account named '%.*s'", list, number, (int)rest.len,
-                    (const char *)rest.ptr);
+        return export_fail("%s, line %lld: there is no account named '%.*s'", list, number, (int)rest.len,
+                           (const char *)rest.ptr);
     }
     if (json_object_get(taken, here) != NULL || json_object_get(im->accounts, id) != NULL) {
-        return fail("%s, line %lld: this user or account also appears on another line", list, number);
+        return export_fail("%s, line %lld: this user or account also appears on another line", list, number);
     }
     (void)json_object_set_new(taken, here, json_true());
     (void)json_object_set_new(im->accounts, id, json_string(here));
@@ -446,7 +368,7 @@ static int read_people(struct importing *im)
     struct buf text = {0};
     char why[TEXT_FILE_WHY_BYTES];
     if (text_file_read(im->line->words[1], LIST_BYTES, TEXT_FILE_ANY_BYTES, &text, why, sizeof why) != OK) {
-        return fail("%s: %s", im->line->words[1], why);
+        return export_fail("%s: %s", im->line->words[1], why);
     }
     json_t *taken = json_object(), *names = json_object();
     struct bytes rest = buf_bytes(&text), line;
@@ -516,7 +438,7 @@ static int send_items(struct importing *im)
     buf_add_char(&members, ']');
     int end = send(im, "/items", &members);
     if (end == END_FAILED) {
-        (void)fail("/items/0 is line %lld of %s", im->first_line, im->reader.name);
+        (void)export_fail("/items/0 is line %lld of %s", im->first_line, im->reader.lines.name);
     }
     im->at += im->len;
     im->len = 0;
@@ -541,7 +463,7 @@ static int send_bytes(struct importing *im, long long size)
 {
     const char *file = id_at(im->progress, "file");
     struct buf held = {0};
-    int end = file == NULL ? fail("the node already has that file; import again") : END_GOOD;
+    int end = file == NULL ? export_fail("the node already has that file; import again") : END_GOOD;
     for (long long at = 0; at < size && end == END_GOOD;) {
         char path[96];
         json_t *answer = NULL;
@@ -579,9 +501,9 @@ static int import_items(struct importing *im)
             continue; /* it was imported before a break */
         }
         const json_t *file = json_object_get(reader->item, "file");
-        im->first_line = im->len == 0 ? reader->number : im->first_line;
+        im->first_line = im->len == 0 ? reader->lines.number : im->first_line;
         buf_add_str(&im->items, im->len++ == 0 ? "" : ",");
-        buf_add(&im->items, reader->text, reader->len);
+        buf_add(&im->items, reader->lines.text, reader->lines.len);
         find_people(reader->item, im->people);
         bool full = im->len == LIMIT_MOVE_ITEMS || im->items.len >= LIMIT_MOVE_PAGE_BYTES ||
                     json_object_size(im->people) + ITEM_PEOPLE > LIMIT_MOVE_PEOPLE;

@@ -77,3 +77,18 @@ struct bytes json_member(struct bytes object, const char *name)
     }
     return BYTES_NONE;
 }
+
+bool json_next_object(struct bytes *array, struct bytes *out)
+{
+    drop_blanks(array);
+    if (array->len == 0 || (first(*array) != '[' && first(*array) != ',')) {
+        return false;
+    }
+    drop(array, 1);
+    drop_blanks(array);
+    if (first(*array) != '{') {
+        return false;
+    }
+    *out = take_value(array);
+    return true;
+}

@@ -8,5 +8,7 @@
  * decoded already (field_decode_json): it is an object without mistakes. A name that is written with escapes is not
  * found. */
 struct bytes json_member(struct bytes object, const char *name);
+/* Takes the next object off an array that json_member has returned. Returns false if no object follows. */
+bool json_next_object(struct bytes *array, struct bytes *out);
 
 #endif

@@ -10,4 +10,5 @@ const struct source_rules source_rules[MESSAGE_SOURCES] = {
     /* All occurrences have the same body, and each has its time. */
     [SOURCE_SCHEDULE] = {0},
     [SOURCE_EVENT_ROUTE] = {0},
+    [SOURCE_IMPORT] = {0},
     [SOURCE_FORWARDED] = {0}};

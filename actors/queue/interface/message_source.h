@@ -10,6 +10,7 @@ enum message_source {
     SOURCE_SCHEDULE_PUT, /* a schedule's new body, which is only checked */
     SOURCE_SCHEDULE,
     SOURCE_EVENT_ROUTE,
+    SOURCE_IMPORT,
     SOURCE_FORWARDED, /* from another topic: by a routing slip, as a dead letter, or in a move */
     MESSAGE_SOURCES
 };

@@ -334,6 +334,18 @@ struct queue_key dead_time_key(uint64_t tid, uint32_t gid, uint64_t number, cons
     return key;
 }
 
+enum err queue_group_put_dead(struct queue *queue, struct queue_group *group, uint64_t number, const struct dead *dead)
+{
+    struct queue_key key = number_key(queue, group, ROW_DEAD, number);
+    struct queue_key buried = buried_key(queue, group, dead->order, number);
+    struct queue_key time = dead_time_key(queue->tid, group->gid, number, dead);
+    group->state.dead++;
+    group->state.died++;
+    TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(dead, sizeof *dead)));
+    TRY(rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE));
+    return dead->order != 0 ? rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&buried), BYTES_NONE) : OK;
+}
+
 enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct taken taken, enum death reason)
 {
     TRY(leave_flight(queue, group, &taken));
@@ -342,7 +354,6 @@ enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct
 
 enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, struct taken taken, enum death reason)
 {
-    struct queue_key key = number_key(queue, group, ROW_DEAD, taken.number);
     struct dead dead = {.attempts = taken.attempts,
                         .priority = taken.priority,
                         .at = queue->ctx->now_ms,
@@ -353,17 +364,11 @@ enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, st
         dead.until = dead.at; /* dead_letter_topic.h */
     }
     dead.order = reason == DEATH_BURIED ? queue->ctx->version : 0;
-    struct queue_key buried = buried_key(queue, group, dead.order, taken.number);
-    struct queue_key time = dead_time_key(queue->tid, group->gid, taken.number, &dead);
     struct queue_message message;
     enum err err = queue_message_load(queue, taken.number, &message);
     if (err == OK) {
-        group->state.dead++;
-        group->state.died++;
         TRY(reason == DEATH_BURIED ? job_stats_note(queue, group, taken.number, &message, JOB_EVENT_BURY, 0) : OK);
-        TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&dead, sizeof dead)));
-        TRY(rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE));
-        TRY(dead.order != 0 ? rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&buried), BYTES_NONE) : OK);
+        TRY(queue_group_put_dead(queue, group, taken.number, &dead));
     } else if (err == ERR_NOT_FOUND) {
         drops_count(group, (taken.number & SEEK_LEASE) != 0 ? DROP_UNCOUNTED : DROP_ERASED_IN_FLIGHT);
         TRY(last_error_forget(queue, group, taken.number));

@@ -193,7 +193,7 @@ static enum err count_need(struct queue *queue, struct bytes rest, struct need *
 /* ---- publishing ---- */
 
 /* available_at says when it will be. The row of that time names the publisher, who may cancel it. */
-static enum err put_delayed(struct queue *queue, const struct caller *caller, const struct queue_message *message)
+enum err queue_put_delayed(struct queue *queue, const struct caller *caller, const struct queue_message *message)
 {
     uint8_t table;
     struct queue_key key = queue_key(queue->tid, ROW_DELAYED), time = delayed_time(queue->tid, message, &table);
@@ -248,7 +248,7 @@ static enum err publish_new(struct queue *queue, const struct caller *caller, co
         *id = message.id = queue->state.next;
         queue->state.next += at > now; /* an available message takes that number itself */
     }
-    return at > now ? put_delayed(queue, caller, &message) : queue_append_to_run(queue, message);
+    return at > now ? queue_put_delayed(queue, caller, &message) : queue_append_to_run(queue, message);
 }
 
 static enum err publish_one(struct queue *queue, struct unique_cache *cache, const struct caller *caller,

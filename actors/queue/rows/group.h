@@ -334,6 +334,9 @@ enum err queue_group_retry(struct queue *queue, struct queue_group *group, struc
 /* From flight to ready or waiting, as if it had not been delivered. */
 enum err queue_group_give_back(struct queue *queue, struct queue_group *group, struct taken taken,
                                int64_t delay_ms) MUST_USE;
+/* Writes and counts a dead letter as it is given; its key stays busy. */
+enum err queue_group_put_dead(struct queue *queue, struct queue_group *group, uint64_t number,
+                              const struct dead *dead) MUST_USE;
 /* From flight to the dead letters. */
 enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct taken taken,
                           enum death reason) MUST_USE;

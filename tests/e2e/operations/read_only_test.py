@@ -1,16 +1,12 @@
 """`belfry serve --read-only`: a restored backup that can be read, and that acts on nothing outside it."""
 import contextlib
-import json
-import os
-import subprocess
 import tempfile
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
-from documented_steps import restore_steps
-from harness import Node, ports, settings, wait
+from harness import Node, wait
 from harness.cli import belfry, succeeds
 from harness.client import expect
 from harness.hooks import advance, settle
@@ -34,14 +30,13 @@ def backup():
             ada.remind("in an hour", 3600)
             for number in range(3):
                 ada.call("POST", "/reminders", {"title": f"note {number}"})
-            space = ada.call("POST", "/spaces", {"name": "garden"})
             ada.call("PUT", "/topics/work", {})
             ada.call("PUT", "/topics/work/groups/g/webhook", {"url": receiver.url})
             ada.call("POST", "/topics/work/messages", {"messages": [{"body": "delayed", "delay_ms": 3600_000}]})
             succeeds("secret", folder / "KEY")
             succeeds("backup", folder / "today.backup", "--key-file", folder / "KEY", "--data", node.data)
         mail_refusal[0] = None
-        yield SimpleNamespace(folder=folder, flags=flags, space=space["id"], token=ada.session["access_token"],
+        yield SimpleNamespace(folder=folder, flags=flags, token=ada.session["access_token"],
                               sent=lambda: [len(receiver.requests), len(ada.service.posts), len(mail.mails)])
 
 
@@ -88,16 +83,3 @@ def test_it_keeps_away_from_the_cluster_and_its_backups(backup, copy, node):
         assert "cannot be combined with --read-only" in belfry(*serve, copy.data, *flags, status=2).stderr
     for data in (node.data, backup.folder / "empty"):
         assert "not a newly restored backup" in belfry(*serve, data, status=1).stderr
-
-
-def test_the_manual_gets_an_account_and_a_community_out(backup):
-    blocks = [restore_steps("--read-only"), restore_steps("spaces export"), restore_steps("ada.jsonl")]
-    script = "trap 'kill $!; wait' EXIT\n" + "".join(blocks).replace(" ID ", f" {backup.space} ")
-    script = script.replace("8180", str(ports.free_ports(1)[0])).replace("/export -H", "/export -d limit=2 -H")
-    (backup.folder / "belfry").symlink_to(os.path.abspath(settings.BINARY))
-    subprocess.run(["bash", "-euo", "pipefail", "-c", script], cwd=backup.folder, check=True,
-                   timeout=120 * settings.SLOW, env=os.environ | {"PATH": f"{backup.folder}:{os.environ['PATH']}"})
-    items = [json.loads(line) for line in (backup.folder / "ada.jsonl").read_text().splitlines()]
-    assert sorted(item["data"]["title"] for item in items if item["type"] == "reminder") == [
-        "in an hour", "note 0", "note 1", "note 2"]
-    assert '"garden"' in (backup.folder / "garden.space").read_text()

@@ -1,0 +1,16 @@
+/* Lists the messages that some group has not finished: in each shard the available ones, and then the delayed ones. */
+#ifndef BELFRY_ACTORS_QUEUE_EXPORT_H
+#define BELFRY_ACTORS_QUEUE_EXPORT_H
+
+#include "actors/queue/export/exported.h"
+
+struct topic_export_in {
+    struct fieldset set;
+    struct bytes topic, cursor;
+    int64_t limit;
+    int64_t groups; /* of the whole topic */
+};
+extern const struct field topic_export_in_fields[];
+extern const struct step topic_export_steps[];
+
+#endif

@@ -1,0 +1,25 @@
+/* An export must carry every field of a message's metadata. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "actors/queue/export/exported.h"
+
+static void metadata_has_the_stored_fields(void **state)
+{
+    const size_t at = field_index(exported_message_fields, offsetof(struct exported_message, metadata));
+    const struct field *exported = exported_message_fields[at].sub;
+    (void)state;
+    for (const struct field *stored = message_metadata_fields; stored->name != NULL; stored++, exported++) {
+        assert_int_equal(exported->offset, stored->offset);
+    }
+    assert_null(exported->name);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(metadata_has_the_stored_fields)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,61 @@
+/* Sends the requests of a topic's export and import. */
+#include "node/cli/topic_file.h"
+
+#include <jansson.h>
+
+#include "node/base/text.h"
+#include "node/cli/export_file.h"
+#include "node/cli/operator.h"
+#include "node/codec/field_any.h"
+#include "node/codec/json_member.h"
+
+enum { TRIES = 20 };
+
+/* Whether json_member can read the text. Bodies may have what libjansson refuses, so strings and numbers are masked. */
+static bool is_object(struct bytes text)
+{
+    struct buf shape = {0};
+    for (struct bytes token; (token = field_any_take_token(&text)).len > 0;) {
+        buf_add_bytes(&shape, strchr("{}[]:,", token.ptr[0]) != NULL ? token : BYTES_LIT("\"\""));
+    }
+    json_t *value = json_loadb((const char *)shape.ptr, shape.len, 0, NULL);
+    const bool is_valid = json_is_object(value);
+    json_decref(value);
+    buf_free(&shape);
+    return is_valid;
+}
+
+bool topic_request(struct topic_requests *requests, const char *method, const char *path, struct bytes name,
+                   struct bytes body)
+{
+    struct buf target = {0};
+    for (; *path != 0; path++) {
+        if (*path == '{' || *path == '[') {
+            text_percent_encode(&target, *path++ == '{' ? requests->topic : name);
+        } else {
+            buf_add_char(&target, *path);
+        }
+    }
+    buf_add_char(&target, 0);
+    requests->status =
+        operator_insist(requests->line, TRIES, method, (const char *)target.ptr, body, &requests->response);
+    buf_free(&target);
+    return operator_end(requests->status) == END_GOOD && is_object(buf_bytes(&requests->response));
+}
+
+int topic_request_failure(struct topic_requests *requests)
+{
+    if (operator_end(requests->status) == END_GOOD) {
+        return export_fail("the node's response is not JSON");
+    }
+    return operator_answer(requests->line, requests->status, &requests->response, requests->line->command->missing);
+}
+
+struct bytes topic_json_word(struct bytes object, const char *name)
+{
+    struct bytes value = bytes_start_with(object, BYTES_LIT("{")) ? json_member(object, name) : BYTES_NONE;
+    if (value.len >= 2 && value.ptr[0] == '"') {
+        return bytes_of(value.ptr + 1, value.len - 2);
+    }
+    return bytes_is(value, "null") ? BYTES_NONE : value;
+}
