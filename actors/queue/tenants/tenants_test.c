@@ -87,12 +87,12 @@ static unsigned cost_among(uint64_t tenants, struct tenant_limits limits)
     return cost;
 }
 
-/* The rows of the model are one array, so 10,000 tenants need RUNS=10. */
+/* The rows of the model are one array, too slow for more tenants. bench/compare has 10,000. */
 static void test_a_receive_costs_the_same_with_any_number_of_tenants(void **state)
 {
     (void)state;
     static const struct tenant_limits limits[] = {{0, 0, 0}, {1, 0, 1000}, {0, 1, 1000}};
-    const int many = test_runs(1000) >= 10000 ? 10000 : 1000;
+    const int many = 1000;
     for (size_t i = 0; i < ARRAY_LEN(limits); i++) {
         const unsigned cost = cost_among(10, limits[i]);
         assert_int_equal(cost_among((uint64_t)many, limits[i]), cost);
