@@ -1,36 +1,21 @@
 /* Finds the deliveries of a cancelled message, and marks it there. */
 #include "actors/queue/control/interrupt.h"
 
+#include "actors/queue/rows/delivery_search.h"
+
 enum { INTERRUPTED_MARK_BYTES = 2 };
 
-/* Searches backwards, since a message is mostly near the smallest of its delivery. If the group has finished the
- * message, the search is in vain, so each group gets only its part of the budget. Errors: ERR_NOT_FOUND. */
+/* If the group has finished the message, the search is in vain, so each group gets only its part of the budget. Errors:
+ * ERR_NOT_FOUND. */
 static enum err mark_in_delivery(struct queue *queue, struct queue_group *group, uint64_t number, bool *out_redriven)
 {
-    const struct queue_key prefix = queue_group_key(queue->tid, group->gid, ROW_DELIVERY);
-    const uint64_t budget_end = queue->ctx->spent + BUDGET_UNITS / queue->state.groups;
-    struct delivery delivery = {.smallest = number + 1};
-    while (queue->ctx->spent < budget_end) {
-        struct queue_key before = prefix;
-        struct bytes key, row;
-        key_u64_add(&before, delivery.smallest);
-        key_u64_add(&before, delivery.id);
-        TRY(rows_seek_lt(queue->rows, TABLE_QUEUE_GROUP, key_of(&before), &key, &row));
-        TRY(bytes_start_with(key, key_of(&prefix)) ? OK : ERR_NOT_FOUND);
-        budget_spend(queue->ctx, 2);
-        budget_spend_bytes(queue->ctx, 2 * row.len);
-        TRY(delivery_open(queue, group->gid, key_read_u64(key.ptr + prefix.len),
-                          key_read_u64(key.ptr + prefix.len + sizeof number), &delivery));
-        for (struct delivery_entry *entry = delivery.entries; entry < delivery.entries + delivery.len; entry++) {
-            if (entry->number == number) {
-                entry->marked = 1;
-                *out_redriven = entry->redriven;
-                TRY(flight_mark(queue, group, number, entry->redriven));
-                return delivery_update(queue, group, &delivery);
-            }
-        }
-    }
-    return ERR_NOT_FOUND;
+    struct delivery delivery;
+    struct delivery_entry *entry;
+    TRY(delivery_search(queue, group, number, BUDGET_UNITS / queue->state.groups, &delivery, &entry));
+    entry->marked = 1;
+    *out_redriven = entry->redriven;
+    TRY(flight_mark(queue, group, number, entry->redriven));
+    return delivery_update(queue, group, &delivery);
 }
 
 static enum err interrupt_in_group(struct queue *queue, struct queue_group *group, uint64_t number)

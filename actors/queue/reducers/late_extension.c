@@ -2,35 +2,18 @@
 #include "actors/queue/reducers/late_extension.h"
 
 #include "actors/queue/reducers/renewal.h"
+#include "actors/queue/rows/delivery_search.h"
 #include "actors/queue/rows/receipts.h"
 
-/* Searches backwards, because a delivery's key has its smallest number. Errors: ERR_NOT_FOUND. */
+/* Errors: ERR_NOT_FOUND. */
 static enum err find_current(struct queue *queue, const struct queue_group *group, struct settle_one *receipt)
 {
-    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_DELIVERY);
-    const size_t prefix = key.len;
-    const uint64_t budget_start = queue->ctx->spent;
-    key_u64_add(&key, receipt->number + 1);
-    while (!budget_is_spent_since(queue->ctx, budget_start)) {
-        struct bytes found, row, entries;
-        struct delivery delivery;
-        TRY(rows_seek_lt(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &found, &row));
-        TRY(bytes_start_with(found, bytes_of(key.b, prefix)) ? delivery_read(row, &delivery, &entries) : ERR_NOT_FOUND);
-        budget_spend(queue->ctx, 1);
-        budget_spend_bytes(queue->ctx, row.len);
-        for (size_t i = 0; i < delivery.len; i++) {
-            struct delivery_entry entry;
-            memcpy(&entry, entries.ptr + i * sizeof entry, sizeof entry);
-            if (entry.number == receipt->number) {
-                receipt->smallest = key_read_u64(found.ptr + prefix);
-                receipt->id = key_read_u64(found.ptr + prefix + sizeof receipt->smallest);
-                return OK;
-            }
-        }
-        key.len = 0;
-        key_bytes_add(&key, found);
-    }
-    return ERR_NOT_FOUND;
+    struct delivery delivery;
+    struct delivery_entry *entry;
+    TRY(delivery_search(queue, group, receipt->number, BUDGET_UNITS, &delivery, &entry));
+    receipt->smallest = delivery.smallest;
+    receipt->id = delivery.id;
+    return OK;
 }
 
 static enum err hide(struct queue *queue, struct queue_group *group, uint64_t number, struct pending pending,

@@ -161,6 +161,18 @@ def test_a_batch_beside_v1(exact):
     assert [one["body"] for one in expect(exact.v1.post(group + "/receive", {"max": 9}), 200)["messages"]] == ["a1"]
 
 
+def test_tenants_keep_their_limits_and_their_dead_letters_move(exact):
+    dead = Queue(exact, fifo=True)
+    queue = Queue(exact, fifo=True, dead=dead)
+    expect(exact.v1.put(queue.topic + "/groups/sqs", {"tenant_max_in_flight": 1}), 200)
+    queue.publish([{"key": "a", "tenant": "t", "body": body} for body in ("a1", "a2")])
+    assert queue.send("a3 a4").receive() == "a1"
+    assert queue.after(601).receive() == "a2 a3 a4" and dead.counts() == [1, 0]
+    queue.call("purge_queue")
+    queue.publish([{"key": "a", "tenant": "t", "body": "a5"}])
+    assert queue.receive() == "a5"
+
+
 def test_a_batch_ends_at_the_size_of_a_response(exact):
     queue = Queue(exact, fifo=True).send("a1" * 300_000).send("a2" * 300_000).send("a3")
     assert len(queue.receive()) == 600_000 and queue.receive() == ""
