@@ -18,6 +18,9 @@ from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, TRACE_FILE, VERDICT_FILE, Job, Verdict
 from rig.simulation.scenarios import SCENARIOS, SCRIPTS
 from rig.simulation.shape import Shape
+from rig.traffic import Traffic
+from rig.workloads import WORKLOADS
+from rig.workloads.sqs_fifo import SqsFifo
 
 
 def simulate(job: Job) -> Result:
@@ -35,7 +38,9 @@ def simulate(job: Job) -> Result:
     scenario_flags = scenario.flags if scenario else ()
     flags = node_flags(shape.nodes, names, [*shape.flags(), *scenario_flags, *(job.flags or "").split()])
     lab = SimulatedLab(BINARY, flags, zones_for(names), shape.has_gateway, job.seed)
-    run = Run(Result(job.seed, shape.nodes, version=""), lab, names, BINARY, steps)
+    lab.serves_sqs = scenario is None
+    load = functools.partial(Traffic, workloads=[*WORKLOADS, SqsFifo] if lab.serves_sqs else WORKLOADS)
+    run = Run(Result(job.seed, shape.nodes, version=""), lab, names, BINARY, steps, load)
     return run.execute(lambda step: print(terminal.step_lines(step)), fail_fast=True)
 
 

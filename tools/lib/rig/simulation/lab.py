@@ -14,6 +14,7 @@ from rig.lab import Lab, Unavailable
 from rig.machine import COMMAND_TIMEOUT_S, Machine
 from rig.simulation import world
 from rig.simulation.disk import SimulatedDisk
+from rig.workloads import sqs_fifo
 
 _route_faults: dict[tuple[int, int], list[world.Route]] = defaultdict(list)
 
@@ -44,6 +45,8 @@ class SimulatedMachine(Machine):
     def __init__(self, number: int, lab: "SimulatedLab", zone: str) -> None:
         super().__init__(number, Path(), lab.binary, zone, SimulatedDisk(number, lab.chance))
         self.own_flags, self._machines = ["--zone", zone], lab.machines
+        if lab.serves_sqs:
+            self.own_flags += sqs_fifo.flags_for(self.listen)
         self._blocks = contextlib.ExitStack()
         world.set_power(number, True)
 
@@ -75,6 +78,7 @@ def simulated(machines: Iterable[Machine]) -> list[SimulatedMachine]:
 
 class SimulatedLab(Lab):
     has_virtual_time = True
+    serves_sqs = False
 
     def __init__(self, binary: str, flags: Sequence[str], zones: int | None, has_gateway: bool, seed: int) -> None:
         super().__init__(Path(), binary, flags, zones)

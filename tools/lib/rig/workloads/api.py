@@ -187,23 +187,30 @@ class Api:
         if user and (token is None or time.monotonic() - user.signed_in_at > TOKEN_S):
             user.signed_in_at = time.monotonic()  # other threads go on with the old token
             credentials = {"login": user.name, "password": self.password}
-            login = self._exchange(address, {}, "POST", "/auth/login", credentials)
+            login = self._exchange(address, {}, "POST", "/v1/auth/login", credentials)
             if not login.ok:
                 user.token = None
                 return Result(address, login.start, login.end, Outcome.REFUSED, login.response, login.error)
             token = user.token = login.json["access_token"]
         headers = ({"Authorization": f"Bearer {token}"} if token else {}) | ({"Idempotency-Key": key} if key else {})
-        result = self._exchange(address, headers, method, path, body)
+        result = self._exchange(address, headers, method, "/v1" + path, body)
         if user and result.status == 401:
             user.token = None
         return result
+
+    def post_to_facade(self, headers: dict[str, str], body: bytes) -> Result:
+        """One attempt at the facade that the Host header names."""
+        address = self.choose()
+        if address is None:
+            return Result(("", 0), time.monotonic(), time.monotonic(), Outcome.REFUSED)
+        return self._exchange(address, headers, "POST", "/", body)
 
     def _exchange(self, address: Address, headers: dict[str, str], method: str, path: str, body: Any) -> Result:
         client, start, response, error = self._client(address), time.monotonic(), None, ""
         with self._lock:
             self._in_flight[address].append(start)
         try:
-            response = client.request(method, "/v1" + path, body, headers, raw=isinstance(body, bytes))
+            response = client.request(method, path, body, headers, raw=isinstance(body, bytes))
             outcome = outcome_of(response.status)
         except (OSError, http.client.HTTPException) as raised:
             outcome = Outcome.REFUSED if isinstance(raised, ConnectionRefusedError) else Outcome.UNKNOWN
