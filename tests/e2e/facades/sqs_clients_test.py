@@ -2,7 +2,6 @@
 import contextlib
 import itertools
 import os
-import re
 import signal
 import subprocess
 import threading
@@ -12,9 +11,9 @@ import pytest
 
 import harness
 import sqs
-from harness import free_ports, wait
-from harness.client import Endpoint
+from harness import wait
 from harness.settings import ROOT, SLOW
+from proxies import sqs_proxy_of
 
 pytestmark = [pytest.mark.soak, pytest.mark.release, pytest.mark.failover]
 SUPPORT, PYTHON = ROOT / "tests/e2e/support", "/usr/bin/python3"
@@ -35,20 +34,13 @@ def running(*command, **options):
 def cluster(tmp_path):
     """It has one data partition, so that one's leader is the leader of every queue."""
     with harness.Cluster(3, "--partitions", "1", start=False) as made:
-        ports, (port,) = made.add_facade("sqs"), free_ports(1)
+        ports = made.add_facade("sqs")
         made.start()
-        text = re.search(r"```haproxy\n(.*?)```", (ROOT / "docs/reference/facade-sqs.md").read_text(), re.S)[1]
-        text = text.replace("bind :9324", f"bind 127.0.0.1:{port}")
-        for i, node in enumerate(made.nodes):
-            text = text.replace(f"10.0.0.{i + 1}:9324 check port 8080", f"127.0.0.1:{ports[i]} check port {node.port}")
-        assert text.count("127.0.0.1") == 4 and "10.0.0" not in text
-        (tmp_path / "haproxy.cfg").write_text(text)
         key, made.done = sqs.new_key(made.nodes[0]), tmp_path / "done"
-        made.env = sqs.environment(port, key) | {"DONE": str(made.done)}
-        made.sqs = sqs.client(port, key, attempts=10, newest=True)
         made.done.touch()
-        with running("/usr/sbin/haproxy", "-db", "-f", tmp_path / "haproxy.cfg"):
-            wait("HAProxy passes requests on", lambda: Endpoint("127.0.0.1", port).probe("/")[0] == 403)
+        with sqs_proxy_of(made, ports) as port:
+            made.env = sqs.environment(port, key) | {"DONE": str(made.done)}
+            made.sqs = sqs.client(port, key, attempts=10, newest=True)
             yield made
 
 

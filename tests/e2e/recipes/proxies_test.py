@@ -76,6 +76,24 @@ def test_an_event_arrives_while_its_stream_is_open(proxy, ada):
     connection.close()
 
 
+@pytest.mark.soak
+def test_a_closed_long_poll_takes_no_message(cluster, proxy, ada):
+    def connections():
+        ports = " or ".join(f"sport = {node.port}" for node in cluster.nodes)
+        return {line.split()[-1] for line in run("ss", "-Htn", "state", "established", ports).splitlines()}
+    topic = f"/topics/{ada.name}"
+    ada.call("PUT", topic, {})
+    connection = proxy.connection("localhost", proxy.port, 30 * SLOW)
+    connection.request("POST", f"/v1{topic}/groups/g/receive", '{"wait_ms": 60000}',
+                       {"Authorization": f"Bearer {ada.token}", "Content-Type": "application/json"})
+    wait("the poll has made its group", lambda: ada.call("GET", topic + "/groups")["items"])
+    with_poll = connections() & connections()  # health checks come and go
+    connection.close()
+    wait("the proxy has closed the poll", lambda: with_poll - connections(), 10, 0.1)
+    ada.call("POST", topic + "/messages", {"messages": [{"body": "x"}]})
+    assert len(ada.call("POST", topic + "/groups/g/receive", {})["messages"]) == 1
+
+
 def test_the_largest_upload_passes(proxy, ada, tmp_path):
     sent, received = tmp_path / "sent", tmp_path / "received"
     sent.write_bytes(random.randbytes(3 << 20))

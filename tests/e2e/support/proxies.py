@@ -2,6 +2,7 @@
 import contextlib
 import http.client
 import os
+import re
 import socket
 import tempfile
 from collections.abc import Iterator
@@ -10,6 +11,7 @@ from pathlib import Path
 from certificates import Certificates
 from harness import Client, Cluster, Endpoint, wait
 from harness.ports import free_ports
+from harness.settings import ROOT
 from recipes import adapted, running
 
 NAMES = ("nginx", "caddy", "haproxy")
@@ -57,9 +59,9 @@ class Proxy:
         client.connection_class = self.connection
         return client
 
-    def is_ready(self) -> bool:
+    def is_ready(self, status: int = 200) -> bool:
         with contextlib.suppress(OSError):
-            return self.client().exchange("GET", "/readyz", None, {}).status == 200
+            return self.client().exchange("GET", "/readyz", None, {}).status == status
         return False
 
     def command(self, line: str) -> str:
@@ -75,7 +77,7 @@ def names_of(nodes: list[Endpoint]) -> dict[str, object]:
 
 
 @contextlib.contextmanager
-def proxy_of(name: str, cluster: Cluster) -> Iterator[Proxy]:
+def proxy_of(name: str, cluster: Cluster, ready_status: int = 200) -> Iterator[Proxy]:
     certificates = Certificates()
     with certificates.dir, tempfile.TemporaryDirectory(prefix="belfry-") as folder:
         certificates.signed("proxy")
@@ -83,5 +85,21 @@ def proxy_of(name: str, cluster: Cluster) -> Iterator[Proxy]:
         home = dict.fromkeys(("HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME"), folder)
         command = proxy.configure(name, names_of(list(cluster.nodes)))
         with running(proxy.folder / "log", *command, env={**os.environ, **home}):
-            wait(f"{name} passes requests on", proxy.is_ready, 30, 0.05)
+            wait(f"{name} passes requests on", lambda: proxy.is_ready(ready_status), 30, 0.05)
             yield proxy
+
+
+@contextlib.contextmanager
+def sqs_proxy_of(cluster: Cluster, sqs_ports: list[int]) -> Iterator[int]:
+    """Runs the HAProxy block of the SQS reference, and yields its port."""
+    port, = free_ports(1)
+    text, = re.findall(r"```haproxy\n(.*?)```", (ROOT / "docs/reference/facade-sqs.md").read_text(), re.S)
+    text = text.replace("bind :9324", f"bind 127.0.0.1:{port}")
+    for i, node in enumerate(cluster.nodes):
+        text = text.replace(f"10.0.0.{i + 1}:9324 check port 8080", f"127.0.0.1:{sqs_ports[i]} check port {node.port}")
+    assert text.count("127.0.0.1") == 4 and "10.0.0" not in text
+    with tempfile.TemporaryDirectory(prefix="belfry-") as folder:
+        Path(folder, "haproxy.cfg").write_text(text)
+        with running(Path(folder, "log"), "/usr/sbin/haproxy", "-db", "-f", Path(folder, "haproxy.cfg")):
+            wait("HAProxy passes requests on", lambda: Endpoint("127.0.0.1", port).probe("/")[0] == 403)
+            yield port

@@ -5,7 +5,9 @@ import time
 
 from celery import Celery, Task
 
-app = Celery("sqs_celery", broker=os.environ["SQS_ENDPOINT"].replace("http:", "sqs:"))
+scheme, _, address = os.environ["SQS_ENDPOINT"].partition("://")
+app = Celery("sqs_celery", broker="sqs://" + address)
+app.conf.broker_transport_options = {"is_secure": scheme == "https"}
 
 
 @app.task(name="note")  # type: ignore[misc]

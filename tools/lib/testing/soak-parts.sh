@@ -64,6 +64,7 @@ part ansible "$NODE recipes tree:recipes" "soak_tests three_hosts" "the playbook
 part saml "$NODE recipes" "soak_tests saml" "sign-in with SAML through a broker"
 part encrypted-volume "$NODE recipes" "soak_tests encrypted_volume" "a data directory under fscrypt"
 part sqs "$NODE jmeter" "soak_tests sqs_clients" "real SQS clients behind HAProxy, also while leaders are killed"
+part celery "$NODE jmeter" "soak_tests celery" "Celery restarts behind each proxy, beside a throttled producer"
 part flood "$NODE alone" flood "slow and idle clients"
 part units "fuzz:all alone" units "unit tests with more random runs"
 for half in 1 2; do
@@ -86,7 +87,7 @@ part planted-sharded "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bu
     "the same in sharded clusters"
 
 mapfile -t RELEASE_PARTS < <(printf '%s\n' "${PARTS[@]}" |
-    grep -xE '(release|fresh|tsan)-.*|simulate-scripts|explore|sqs|tarball|debian13')
+    grep -xE '(release|fresh|tsan)-.*|simulate-scripts|explore|sqs|celery|tarball|debian13')
 
 # ---- helpers ----
 

@@ -38,6 +38,7 @@
       advertise: "{{ inventory_hostname }}:9080"
       join: "{{ groups.belfry | map('regex_replace', '$', ':9080') | join(',') }}"
       secret-file: /etc/belfry/cluster.key
+      sqs-exact: "true"
   register: settings
 
 - name: Start the node
