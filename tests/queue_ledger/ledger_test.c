@@ -188,9 +188,10 @@ static void test_every_job_is_accounted_for_with_every_pair_of_features(void **s
 }
 
 /* These need three or more features, so a short run may miss them. */
-static void test_combinations_that_have_lost_or_repeated_jobs(void **state)
+static void test_combinations_that_have_failed(void **state)
 {
     const uint64_t combinations[] = {BIT(F_RETENTION) | BIT(F_LATE_EXTENSION) | BIT(F_SNOOZE),
+                                     BIT(F_TENANT) | BIT(F_TENANT_MAX_IN_FLIGHT) | BIT(F_BY_ID),
                                      BIT(F_KEY) | BIT(F_KEY_BATCHES) | BIT(F_FAIL) | BIT(F_MOVE) | BIT(F_SECOND_GROUP)};
     (void)state;
     for (int n = 0; n < test_runs(EPISODES / 2); n++) {
@@ -218,7 +219,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_every_job_is_accounted_for_with_every_pair_of_features, name_failed_episode),
-        cmocka_unit_test_teardown(test_combinations_that_have_lost_or_repeated_jobs, name_failed_episode),
+        cmocka_unit_test_teardown(test_combinations_that_have_failed, name_failed_episode),
         cmocka_unit_test_teardown(test_the_ledger_finds_the_faults_of_command_version_3, name_failed_episode)};
     if (getenv("EPISODE") != NULL) {
         cmocka_set_test_filter("test_every_job*");

@@ -6,6 +6,7 @@
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/rows/last_error.h"
+#include "actors/queue/tenants/tenant.h"
 
 const struct field job_ask_fields[] = {FIELD_STRING(1, job_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
                                        FIELD_INT(2, job_ask, verb, JOB_DELETE, JOB_RESERVE, 0),
@@ -409,7 +410,11 @@ enum err job_reduce(struct command_context *ctx, const void *raw, struct reply *
     enum err err = in->verb == JOB_KICK_SOME ? ERR_NOT_FOUND : job_find(&queue, group, (uint64_t)in->message, &job);
     bool can = in->verb == JOB_KICK_SOME ||
                (err == OK && !is_for_other_group(&queue, group, &job) && may(&queue, &job, (enum job_verb)in->verb));
-    can = can && (in->verb != JOB_RESERVE || throttle_allowance(&group->state, ctx->now_ms) > 0);
+    if (can && in->verb == JOB_RESERVE) {
+        enum tenant_hold hold;
+        TRY(tenant_find_hold(&queue, group, job.message.tenant_hash, &hold));
+        can = hold == TENANT_NOT_HELD && throttle_allowance(&group->state, ctx->now_ms) > 0;
+    }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     FIELD_SET(job_done_fields, &done, struct job_done, count, can);
     err = can ? carry_out(&queue, group, in, &job, &done) : OK;
