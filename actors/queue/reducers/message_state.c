@@ -1,4 +1,5 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
+#include "actors/queue/control/move_back.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/delivery.h"
@@ -310,7 +311,10 @@ enum err queue_group_expire(struct queue *queue, struct queue_group *group, uint
     struct queue_message message = {0};
     enum err err = queue->ctx->known >= MOVE_BACK_SINCE ? queue_message_load(queue, number, &message) : OK;
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    group->state.expired += (message.flags & QUEUE_MESSAGE_MOVED) == 0; /* else it was for another group */
+    if (!move_back_excludes(&message, group->name)) {
+        bool is_old = renewal_is_needed(queue, number) && !queue_message_has_expired(queue, &message);
+        drops_count(group, is_old ? DROP_RETENTION : DROP_AS_EXPIRED);
+    }
     group->changed = true;
     TRY(last_error_forget(queue, group, number));
     TRY(queue_group_release(queue, group, number, key_hash));

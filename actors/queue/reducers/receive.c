@@ -7,6 +7,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/receive_options.h"
+#include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/parked_runs.h"
 #include "actors/queue/rows/receipts.h"
@@ -54,9 +55,13 @@ static void prefer(struct candidate *best, struct candidate other)
     }
 }
 
-static bool is_skipped(const struct pick *pick, const struct queue_message *message)
+/* A message that has outlived the retention stays only for the groups that have started it. */
+static bool is_skipped(const struct pick *pick, uint64_t number, const struct queue_message *message,
+                       const struct pending *pending)
 {
-    return queue_message_has_expired(pick->queue, message) || move_back_excludes(message, pick->group->name);
+    bool is_started = pending != NULL && (pending->attempts > 0 || pending->until > 0);
+    return queue_message_has_expired(pick->queue, message) || move_back_excludes(message, pick->group->name) ||
+           (!is_started && renewal_is_needed(pick->queue, number));
 }
 
 /* One more message is looked at; false: it is enough. */
@@ -265,7 +270,7 @@ static enum err skip_backlog(struct pick *pick)
 /* One that is met for the first time. */
 static enum err take_fresh(struct pick *pick, const struct candidate *candidate, const struct queue_message *message)
 {
-    bool waits, expired = is_skipped(pick, message);
+    bool waits, expired = is_skipped(pick, candidate->number, message, NULL);
     size_t size = queue_message_bytes(message);
     uint64_t key_hash = message->key_hash;
     struct queue_message copy = *message;
@@ -303,7 +308,8 @@ static enum err take_ready(struct pick *pick, const struct candidate *candidate)
     TRY(queue_message_load(pick->queue, number, &message));
     size_t size = queue_message_bytes(&message);
     uint32_t lease_s = message.lease_s;
-    bool expired = pending.redriven == 0 && is_skipped(pick, &message), is_marked = delivery_marks(&message);
+    bool expired = pending.redriven == 0 && is_skipped(pick, number, &message, &pending),
+         is_marked = delivery_marks(&message);
     if (!expired && receive_buries(pick->queue, pick->group, pick->options, pending.attempts)) {
         weigh(pick, size);
         TRY(queue_group_unpend(pick->queue, pick->group, number, &pending));
@@ -348,7 +354,7 @@ static enum err take_follower(struct pick *pick, uint64_t number)
     TRY(queue_group_pending(queue, pick->group, number, &pending));
     TRY(queue_message_load(queue, number, &message));
     const size_t size = queue_message_bytes(&message);
-    if (message.tenant_hash != 0 || (pending.redriven == 0 && is_skipped(pick, &message)) ||
+    if (message.tenant_hash != 0 || (pending.redriven == 0 && is_skipped(pick, number, &message, &pending)) ||
         receive_buries(queue, pick->group, pick->options, pending.attempts) ||
         delivery_is_suspect(&queue->topic, pending.attempts, pending.crashes) || !has_room(pick, size)) {
         return OK;
@@ -472,7 +478,7 @@ static enum err deliver(struct pick *pick, uint64_t consumer, struct received *o
     }
     *out = (struct received){.smallest = delivery.smallest, .id = delivery.id, .gid = pick->group->gid};
     TRY(pick->group->state.control.rate_limit > 0 ? throttle_count(queue, pick->group, pick->len) : OK);
-    bool is_aged = delivery.smallest < queue->state.aged && queue->ctx->known >= RETENTION_RENEWAL_SINCE;
+    bool is_aged = renewal_is_needed(queue, delivery.smallest);
     TRY(is_aged || delivery.smallest < queue->state.swept ? delivery_mark(queue, pick->group, &delivery) : OK);
     return delivery_put_new(queue, pick->group, &delivery);
 }

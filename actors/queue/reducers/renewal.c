@@ -14,8 +14,7 @@ enum err renewal_start(struct queue *queue, struct queue_group *group, uint64_t 
 
 enum err renewal_review(struct queue *queue, uint64_t number)
 {
-    return number < queue->state.aged && queue->ctx->known >= RETENTION_RENEWAL_SINCE ? queue_let_go(queue, number)
-                                                                                      : OK;
+    return renewal_is_needed(queue, number) ? queue_let_go(queue, number) : OK;
 }
 
 enum err renewal_cover_wait(struct queue *queue, struct queue_group *group, uint64_t number)
