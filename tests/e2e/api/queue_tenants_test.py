@@ -290,6 +290,7 @@ def test_a_seek_keeps_the_limits_and_counts_again(node, ada):
                                     ({"to": "start"}, [("a", 3), ("b", 1)], "a1 b1")):
         post(topic, "/groups/g/seek", seek, 204)
         assert (depths(topic), order(drain(topic))) == (listed, delivered)
+        later(node, hours=2)  # the leases would outlast the seek
 
 
 # ---- every way into a topic ----
