@@ -50,8 +50,16 @@ def increments(folder: Path) -> set[Path]:
     return set(folder.glob("increments/*.increment"))
 
 
+def writers(servers: Belfry) -> Iterator[int]:
+    for pid in servers.pids():
+        with contextlib.suppress(OSError):  # it has just exited
+            if "backup-increments" in Path(f"/proc/{pid}/cmdline").read_text():
+                yield pid
+
+
 def cpu_of(servers: Belfry) -> float:
-    return sum(map(cpu_seconds, servers.pids()))
+    """Without the other child processes, whose exit would lower the sum."""
+    return sum(map(cpu_seconds, [*servers.main_pids(), *writers(servers)]))
 
 
 def store(servers: Belfry, queue: loads.Queue, messages: int) -> None:
@@ -79,7 +87,7 @@ def costs(trial: Trial, messages: int, change: int) -> tuple[Cost, Cost]:
         servers.nodes[0].flags += flags
         servers.cluster.start()
         earlier = wait("the chain begins", lambda: increments(folder), 600)
-        writer = next(pid for pid in servers.pids() if "backup-increments" in Path(f"/proc/{pid}/cmdline").read_text())
+        writer, = writers(servers)
         time.sleep(1)
         os.kill(writer, signal.SIGSTOP)  # so that one increment has the whole change
         store(servers, queue, change)
