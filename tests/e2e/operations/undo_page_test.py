@@ -32,7 +32,7 @@ def test_a_topic_a_community_and_reminders_come_back(tmp_path):
         saved(node)
 
         blocks = ["--read-only", "topics export", "spaces export", "password-link", "$TOKEN", "$TOKEN", "rm -r"]
-        script = "trap 'jobs -p | xargs -r kill; wait' EXIT\n" + "".join(steps("undo.md", word) for word in blocks)
+        script = "trap 'kill $(jobs -pr) || :; wait' EXIT\n" + "".join(steps("undo.md", word) for word in blocks)
         for old, new in (("8180", free_ports(1)[0]), ("/var/lib/belfry", node.data), ("2026-11-21T14:02:00Z", moment),
                          ("PLACE", "backups"), ("KEY", "key"), ("/export -H", "/export -d limit=2 -H")):
             script = script.replace(old, str(new))

@@ -64,5 +64,6 @@ def test_two_binaries_give_a_figure_for_each_target(bench):
     _, report = bench("get", "writes", "queue", "cores", "checkpoint", "--against", BINARY, "--no-wrap",
                       ROUNDS="1", SECONDS_EACH="1", KINDS="belfry")
     judged = report.split("## Targets")[1].splitlines()[4:]
-    assert sum("| belfry 0." in line for line in judged) == 15, report
-    assert len(judged) == 18, report
+    for figure in "one node, 4 clients", "frozen node", "64 KiB published", "GETs/s", "idempotency key", "p99":
+        assert any(figure in line and "| belfry 0." in line for line in judged), report
+    assert sum("| belfry 0." not in line for line in judged) == 3, report
