@@ -261,20 +261,76 @@ enum err job_list_query(struct query_context *ctx, const void *in, struct reply 
 
 /* ---- the request ---- */
 
-enum { STEP_FIND, STEP_BEGIN, STEP_ASK, STEP_ADD };
+enum { STEP_FIND, STEP_BEGIN, STEP_SURVEY, STEP_ASK, STEP_ADD };
 
 static enum err begin(struct procedure *p)
 {
     const struct client *client = p->state;
     TRY(inspect_begin_list(p, ((const struct job_list_in *)p->in)->cursor));
-    return client->at <= INT64_MAX ? OK : ERR_INVALID_CURSOR;
+    TRY(client->at <= INT64_MAX ? OK : ERR_INVALID_CURSOR);
+    if (client_is_spread(p)) {
+        return inspect_read(p);
+    }
+    procedure_goto(p, STEP_ASK);
+    return OK;
+}
+
+static enum err count_jobs(struct rows *rows, const struct job_list_in *in, uint64_t *out)
+{
+    struct topic topic;
+    struct topic_state state;
+    struct queue_group_state group = {0};
+    struct bytes name;
+    uint32_t gid;
+    TRY(topic_find(rows, in->topic, &topic));
+    TRY(topic_state_find(rows, (uint64_t)topic.tid, &state, &name));
+    enum err err = queue_group_find_gid(rows, (uint64_t)topic.tid, in->group, &gid);
+    if (err != ERR_NOT_FOUND) {
+        TRY(err);
+        TRY(queue_group_find(rows, (uint64_t)topic.tid, gid, &group, &name));
+    }
+    const uint64_t counts[] = {[LISTED_READY] = state.available - group.passed + group.ready + group.parked,
+                               [LISTED_IN_FLIGHT] = group.in_flight,
+                               [LISTED_WAITING] = group.waiting,
+                               [LISTED_DONE] = group.acked};
+    *out = counts[in->state];
+    return OK;
+}
+
+/* The counters of all remote shards come in one round trip, which saves one for each shard without such jobs. */
+static enum err survey(struct procedure *p)
+{
+    const struct job_list_in *in = p->in;
+    struct job_list_state *state = p->state;
+    inspect_hint_stats(p, PROBE_GROUP_STATS, in->group);
+    for (unsigned shard = state->client.shard; shard < state->client.handle.shards; shard++) {
+        uint64_t count;
+        TRY(count_jobs(procedure_rows(p, client_partition(p, shard)), in, &count));
+        state->is_empty[shard] = count == 0;
+    }
+    return OK;
+}
+
+static enum err next_shard(struct procedure *p)
+{
+    struct client *client = p->state;
+    client->at = 0;
+    if (++client->shard == client->handle.shards) {
+        return inspect_end_list(p);
+    }
+    procedure_goto(p, STEP_ASK);
+    return OK;
 }
 
 static enum err ask(struct procedure *p)
 {
     const struct job_list_in *in = p->in;
-    const struct client *client = p->state;
+    const struct job_list_state *state = p->state;
+    const struct client *client = &state->client;
     struct shard_query query = {0};
+    if (state->is_empty[client->shard]) {
+        return next_shard(p);
+    }
     if (!inspect_page_ends(p, inspect_limit_of(in->limit), client->at)) {
         SHARD_QUERY_SET(&query, state, in->state);
         SHARD_QUERY_SET(&query, from, (int64_t)client->at);
@@ -312,7 +368,6 @@ static enum err add_job(struct procedure *p, struct bytes packed)
 
 static enum err add_shard(struct procedure *p)
 {
-    struct client *client = p->state;
     struct shard_page page;
     struct bytes packed;
     TRY(shard_query_take(p, &page));
@@ -323,16 +378,10 @@ static enum err add_shard(struct procedure *p)
         (void)inspect_page_ends(p, 0, (uint64_t)page.next);
         return OK;
     }
-    client->at = 0;
-    if (++client->shard == client->handle.shards) {
-        return inspect_end_list(p);
-    }
-    procedure_goto(p, STEP_ASK);
-    return OK;
+    return next_shard(p);
 }
 
-const struct step job_list_steps[] = {[STEP_FIND] = {"find", client_find_fresh, false},
-                                      [STEP_BEGIN] = {"begin", begin, false},
-                                      [STEP_ASK] = {"ask", ask, false},
-                                      [STEP_ADD] = {"add", add_shard, false},
-                                      {0}};
+const struct step job_list_steps[] = {
+    [STEP_FIND] = {"find", client_find_fresh, false}, [STEP_BEGIN] = {"begin", begin, false},
+    [STEP_SURVEY] = {"survey", survey, false},        [STEP_ASK] = {"ask", ask, false},
+    [STEP_ADD] = {"add", add_shard, false},           {0}};

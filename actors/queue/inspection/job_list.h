@@ -10,6 +10,10 @@ struct job_list_in {
     int state;
     int64_t limit;
 };
+struct job_list_state {
+    struct client client;
+    bool is_empty[ID_PARTITION_MAX + 1]; /* by shard */
+};
 extern const struct field job_list_in_fields[];
 extern const struct step job_list_steps[];
 enum err job_list_query(struct query_context *ctx, const void *in, struct reply *reply);

@@ -97,7 +97,7 @@ def test_an_observer_sees_statistics_and_nothing_else(node):
                 yield template
 
     of_topic = {"/v1/topics/{topic}", "/v1/topics/{topic}/groups", "/v1/topics/{topic}/groups/{group}",
-                "/v1/topics/{topic}/groups/{group}/consumers"}
+                "/v1/topics/{topic}/groups/{group}/consumers", "/v1/topics/{topic}/groups/{group}/history"}
     described = {path for _, path, security in operations if {"apiKey": ["topics:observe"]} in security}
     assert set(allowed("topics:observe")) == described == {"/v1/topics", *of_topic}
     assert set(allowed("topics:observe:orders")) == of_topic

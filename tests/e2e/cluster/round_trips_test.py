@@ -321,7 +321,7 @@ SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "list
          "listSchedules", "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserDelegations",
          "listReceivedInvitations", "listUserSessions", "suggestPeople"}
 EMPTY = {"listApiKeys", "listConsumers", "listNotificationSettings", "listPausedWebhooks", "listUserApiKeys",
-         "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails",
+         "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails", "listJobs",
          "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations"}
 
 
