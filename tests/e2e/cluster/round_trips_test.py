@@ -322,7 +322,8 @@ SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "list
          "listReceivedInvitations", "listUserSessions", "suggestPeople"}
 EMPTY = {"listApiKeys", "listConsumers", "listNotificationSettings", "listPausedWebhooks", "listUserApiKeys",
          "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails", "listJobs",
-         "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations"}
+         "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations",
+         "listTenants"}
 
 
 def without_clocks(page):
