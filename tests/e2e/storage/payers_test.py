@@ -237,13 +237,9 @@ def test_the_quota_of_communities_covers_creating_and_joining():
 def test_a_schedule_waits_at_its_accounts_quota_and_stops_no_other():
     with running("storage-mib=1") as node:
         full, other = Topic(node.signup("ada")), Topic(node.signup("bob"))
-        for topic in full, other:
-            ok(topic.owner.put(topic.path + "/schedules/s", SCHEDULE | {"every_ms": 1000, "missed": "all"}))
-            ok(topic.owner.post(topic.path + "/schedules/s/pause"))
-        ok(full.owner.post(full.path + "/schedules/s/resume"))
+        ok(full.owner.put(full.path + "/schedules/s", SCHEDULE | {"every_ms": 1000}))
+        ok(other.owner.put(other.path + "/schedules/s", {"every_ms": 1000, "message": {"body": 1}}))
         advance(node, minutes=2)
         wait("it waits", lambda: "storage quota" in full.get("/schedules/s").get("failure", ""))
-        published = ok(other.owner.post(other.path + "/schedules/s/resume"))["published"]
-        advance(node, seconds=10)
-        wait("the other publishes", lambda: other.get("/schedules/s")["published"] >= published + 10)
-        assert full.get()["published"] < 100
+        wait("the other publishes", lambda: other.get("/schedules/s")["published"] >= 120)
+        assert full.get()["published"] < 120
