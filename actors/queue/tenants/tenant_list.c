@@ -172,6 +172,11 @@ static enum err tenants_look(struct procedure *p)
     if (rows_are_remote(survey.ctx.rows)) {
         hint_give(survey.ctx.rows, PROBE_TENANTS, false, &hint);
     }
+    for (unsigned shard = 1; list->client.read_all && list->client.shard == 0 && shard < list->client.handle.shards;
+         shard++) {
+        PREFETCH(procedure_rows(p, client_partition(p, shard)), PROBE_TENANTS, .topic = in->topic, .group = in->group,
+                 .input = in->tenant);
+    }
     enum err err = survey_partition(&survey, &hint);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     list->client.fresh |= err == OK;
