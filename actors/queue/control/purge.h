@@ -4,12 +4,6 @@
 
 #include "actors/queue/procedures/client.h"
 
-struct purge_in {
-    struct fieldset set;
-    struct bytes topic;
-    struct bytes group; /* not in requests: this group also loses its leases of the erased messages */
-};
-
 /* The input and the result of DO_PURGE: each result is the next command's input. */
 struct purge_step {
     struct fieldset set;

@@ -14,6 +14,11 @@ struct queue_group_in {
     struct fieldset set;
     struct bytes topic, group;
 };
+struct purge_in {
+    struct fieldset set;
+    struct bytes topic;
+    struct bytes group; /* not in requests: this group also loses its leases of the erased messages */
+};
 struct put_group_in {
     struct fieldset set;
     struct bytes topic, group, dead_letter_topic;
