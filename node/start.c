@@ -351,7 +351,10 @@ static void start_storage(struct node *node)
 {
     process_of(node)->io_pool = job_pool_new();
     node->io_thread = job_queue_new(process_of(node)->io_pool, &(struct job_kind){.name = "background", .threads = 1});
-    node->log_writer = log_writer_new(node->segments, node->partitions_len, node->clock, node->config.sync_gap_us);
+    /* An operator sets the gap to limit IOPS, so it then follows small syncs too. */
+    const struct sync_gap gap = {node->config.sync_gap_us,
+                                 config_is_set(&node->config, "sync-gap-us") ? 0 : SYNC_GAP_MIN_RECORDS};
+    node->log_writer = log_writer_new(node->segments, node->partitions_len, node->clock, gap);
     struct state_writer_options options = {node->state, node->clock,    listener_apply,
                                            apply_drop,  listener_shown, &node->data_partitions};
     node->state_writer = state_writer_new(&options);

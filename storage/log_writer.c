@@ -13,7 +13,7 @@ struct log_writer {
     struct segments *log;
     struct clock *clock;
     unsigned groups;
-    int64_t gap_ns;
+    struct sync_gap gap;
     int64_t next_ns; /* no sync begins earlier; the writer's own */
     pthread_mutex_t mutex;
     pthread_cond_t wake, helper_wake;
@@ -98,7 +98,7 @@ static void write_batches(struct log_writer *writer, struct list *batches)
         records += batch->len;
     }
     int64_t start = clock_boot_ns(writer->clock);
-    writer->next_ns = shared ? start + writer->gap_ns : 0;
+    writer->next_ns = shared && records >= writer->gap.min_records ? start + writer->gap.us * 1000 : 0;
     err = err == OK ? commit(writer) : err;
     count(writer, records, bytes, (uint64_t)(clock_boot_ns(writer->clock) - start));
     atomic_store(&writer->stats.err, (int)err);
@@ -225,13 +225,13 @@ static void *helper_main(void *arg)
     return NULL;
 }
 
-struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct clock *clock, int64_t gap_us)
+struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct clock *clock, struct sync_gap gap)
 {
     struct log_writer *writer = mem_zalloc(sizeof *writer);
     writer->log = log;
     writer->clock = clock;
     writer->groups = groups;
-    writer->gap_ns = gap_us * 1000;
+    writer->gap = gap;
     list_init(&writer->queue);
     CHECK(pthread_mutex_init(&writer->mutex, NULL) == 0);
     cond_init(&writer->wake);

@@ -33,11 +33,16 @@ struct log_writer_stats {
 
 struct log_writer; /* opaque */
 
-/* After a sync that several batches have shared, the next one begins gap_us after it at the earliest, and so gathers
- * more: disks allow only so many operations a second. So the only client of a node hardly ever waits. gap_us: below a
- * second.
- */
-struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct clock *clock, int64_t gap_us);
+/* After a sync that several batches have shared, the next one begins `us` after it at the earliest, and so gathers
+ * more: disks allow only so many operations a second. The only client of a node hardly ever waits. */
+struct sync_gap {
+    int64_t us;           /* below a second */
+    uint64_t min_records; /* no gap follows a smaller sync: its few clients all wait already */
+};
+
+enum { SYNC_GAP_MIN_RECORDS = 16 };
+
+struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct clock *clock, struct sync_gap gap);
 /* Writes what is queued, then joins the threads. The segments stay the caller's. */
 void log_writer_free(struct log_writer *writer);
 /* Any thread. */

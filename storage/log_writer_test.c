@@ -34,7 +34,7 @@ static void test_each_probe_syncs_an_idle_log(void **state)
     assert_int_equal(sem_init(&synced, 0, 0), 0);
     const struct segments_options options = {.disk = &disk, .dir = dir, .groups = 1, .segment_bytes = 1 << 17};
     assert_int_equal(segments_open(&options, NULL, NULL, &log, why, sizeof why), OK);
-    struct log_writer *writer = log_writer_new(log, 1, clock_system(), 0);
+    struct log_writer *writer = log_writer_new(log, 1, clock_system(), (struct sync_gap){0});
     progress = &log_writer_stats(writer)->progress;
     for (int i = 0; i < 3; i++) {
         log_writer_probe(writer);

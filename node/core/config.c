@@ -209,7 +209,7 @@ const struct flag config_flags[] = {
     NUMBER("checkpoint-interval-ms", durable_interval_ms, 10, 3600000, LIMIT_DURABLE_MS,
            "time between checkpoints of the state file"),
     NUMBER("sync-gap-us", sync_gap_us, 0, 20000, LIMIT_SYNC_GAP_US,
-           "minimum time between syncs of the write-ahead log under load (group commit)"),
+           "minimum time between syncs of the log under load (group commit); unless set, only after large syncs"),
     NUMBER("state-quota-mib", state_quota_mib, 0, 1048576, 0,
            "above this size of the state file, new data is refused; 0: no limit"),
     NUMBER("disk-reserve-mib", disk_reserve_mib, 0, 1048576, LIMIT_DISK_RESERVE_MIB,
