@@ -33,14 +33,12 @@ unsigned field_since(const struct field *fields, const void *in)
 {
     const struct fieldset *set = in;
     unsigned since = 1;
-    if (!has_grown(fields)) {
-        return since;
-    }
-    for (size_t i = 0; fields[i].name != NULL; i++) {
+    uint64_t given = set->has | set->null;
+    for (size_t i = 0; given != 0 && fields[i].name != NULL; i++, given >>= 1) {
         const struct field *field = &fields[i];
         const uint8_t *at = (const uint8_t *)in + field->offset;
         unsigned one = field->since;
-        if (((set->has | set->null) & field_bit(i)) == 0) {
+        if ((given & 1) == 0) {
             continue;
         }
         since = one > since ? one : since;

@@ -686,11 +686,15 @@ void forward_close(struct node_worker *worker)
 
 static bool hears_of_leader(struct node_worker *worker)
 {
+    const struct partition *partitions = worker->node->partitions;
+    uint64_t *known = worker->forwards->leaders;
     bool any = false;
-    for (unsigned p = 0; p < worker->node->partitions_len; p++) {
-        uint64_t leader = atomic_load_explicit(&worker->node->partitions[p].leader_replica, memory_order_relaxed);
-        any = any || (leader != 0 && leader != worker->forwards->leaders[p]);
-        worker->forwards->leaders[p] = leader;
+    for (unsigned p = 0, len = worker->node->partitions_len; p < len; p++) {
+        uint64_t leader = atomic_load_explicit(&partitions[p].leader_replica, memory_order_relaxed);
+        if (UNLIKELY(leader != known[p])) {
+            any = any || leader != 0;
+            known[p] = leader;
+        }
     }
     return any;
 }
