@@ -4,12 +4,22 @@
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/metadata.h"
 
+/* The publish itself may have displaced it; the audit then demands the cause. */
+static bool is_erased_now(struct ledger *ledger, const struct job *job)
+{
+    struct command_context ctx = ledger_context(ledger, WORK);
+    struct queue queue;
+    struct job_found found;
+    assert_int_equal(queue_open(&queue, &ctx, ctx.key), OK);
+    return job_find(&queue, NULL, job->id, &found) == ERR_NOT_FOUND;
+}
+
 /* Between the two bounds, a group may or may not count as idle. */
 static void judge_unique(struct ledger *ledger, const struct job *holder, bool is_held)
 {
     const int64_t idle_from = ledger->now_ms - ledger->settings[WORK].idle_group_ms;
     bool has_finisher = false, is_owed = false, must_hold = false, may_hold = false;
-    if (holder == NULL || holder->is_erased) {
+    if (holder == NULL || is_erased_now(ledger, holder)) {
         require(ledger, !is_held, FAULT_ID_HELD, holder);
         return;
     }
