@@ -379,6 +379,7 @@ export interface components {
       /** Format: int64 */
       foreign_backups?: number;
       stored?: components["schemas"]["StoredBackup"][];
+      increments?: components["schemas"]["BackupIncrements"];
     };
     Backup: {
       file: string;
@@ -411,11 +412,25 @@ export interface components {
       /** Format: date-time */
       made_at?: string;
     };
+    BackupIncrements: {
+      /** Format: int64 */
+      interval_s: number;
+      /** Format: int64 */
+      age_ms: number;
+      /** Format: date-time */
+      restorable_from?: string;
+      /** Format: date-time */
+      restorable_until?: string;
+      /** Format: date-time */
+      complete_at?: string;
+      error?: string;
+    };
     ChatPipeline: {
       stages: components["schemas"]["ChatStage"][];
       removed: components["schemas"]["ChatStage"][];
       delivery?: components["schemas"]["ChatStage"];
       incomplete: boolean;
+      strict?: boolean;
     };
     ChatStage: {
       topic: string;
@@ -427,6 +442,7 @@ export interface components {
     };
     NewChatPipeline: {
       topics: string[];
+      strict?: boolean;
       readonly stages?: unknown;
       readonly removed?: unknown;
       readonly delivery?: unknown;
@@ -437,11 +453,17 @@ export interface components {
       date: string;
       nodes: components["schemas"]["NodeClock"][];
       reminders_due?: number;
+      /** Format: int64 */
+      schedules_ahead?: number;
     };
     NodeClock: {
       id: string;
       /** Format: int64 */
       ahead_ms: number;
+    };
+    SchedulesReset: {
+      /** Format: int64 */
+      schedules_reset: number;
     };
     Compaction: {
       /** Format: uuid */
@@ -1932,6 +1954,177 @@ export interface components {
       }[];
       next_cursor?: string;
     };
+    ExportedMessage: {
+      id?: string;
+      partition?: number;
+      /** @description At most 1398104 bytes in UTF-8 */
+      body: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      /** @enum {string} */
+      encoding?: "utf8" | "base64";
+      /** @description At most 256 bytes in UTF-8 */
+      key?: string;
+      headers?: {
+        [key: string]: string;
+      };
+      /** Format: int64 */
+      priority?: number;
+      /** Format: date-time */
+      published_at: string;
+      /** Format: date-time */
+      deliver_at?: string;
+      /** Format: date-time */
+      expires_at?: string;
+      /** Format: int64 */
+      lease_s?: number;
+      destinations?: string[];
+      /** Format: uuid */
+      publisher?: string;
+      unique_digest?: string;
+      /** @enum {string} */
+      unique_mode?: "first" | "latest";
+      order_digest?: string;
+      metadata?: {
+        attributes?: {
+          /** @description At most 256 bytes in UTF-8 */
+          name: string;
+          /** @description At most 256 bytes in UTF-8 */
+          type: string;
+          value: string;
+        }[];
+        /** Format: uuid */
+        sender?: string;
+        /** @description At most 256 bytes in UTF-8 */
+        dedup_id?: string;
+        /** @description At most 200 bytes in UTF-8 */
+        origin_topic?: string;
+        /** Format: uuid */
+        origin_uid?: string;
+        /** @description At most 128 bytes in UTF-8 */
+        tenant?: string;
+        /** @description At most 200 bytes in UTF-8 */
+        origin_group?: string;
+        /** @description At most 200 bytes in UTF-8 */
+        only_group?: string;
+        /** @description At most 200 bytes in UTF-8 */
+        claimed_via?: string;
+        earlier_attempts?: number;
+      };
+      jobs?: {
+        /** @description At most 200 bytes in UTF-8 */
+        group: string;
+        /** @enum {string} */
+        state: "ready" | "waiting" | "dead" | "finished";
+        attempts?: number;
+        crashes?: number;
+        /** Format: int64 */
+        priority?: number;
+        redriven?: boolean;
+        /** Format: date-time */
+        deliver_at?: string;
+        /** Format: date-time */
+        died_at?: string;
+        /** @enum {string} */
+        reason?: "attempts" | "buried" | "undeliverable" | "failed";
+        /** @description At most 1024 bytes in UTF-8 */
+        last_error?: string;
+        /** @description At most 1024 bytes in UTF-8 */
+        progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+        /** Format: date-time */
+        first_delivered_at?: string;
+      }[];
+    };
+    ExportedMessagePage: {
+      items: components["schemas"]["ExportedMessage"][];
+      /** @description Cursor of the next page; null on the last page */
+      next_cursor: string | null;
+      /** @description For messages: subscribe from this cursor to miss no event */
+      position?: string;
+    };
+    ImportedMessage: {
+      id?: string;
+      partition?: number;
+      /** @description At most 1398104 bytes in UTF-8 */
+      body: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      /** @enum {string} */
+      encoding?: "utf8" | "base64";
+      /** @description At most 256 bytes in UTF-8 */
+      key?: string;
+      headers?: {
+        [key: string]: string;
+      };
+      /** Format: int64 */
+      priority?: number;
+      /** Format: date-time */
+      published_at: string;
+      /** Format: date-time */
+      deliver_at?: string;
+      /** Format: date-time */
+      expires_at?: string;
+      /** Format: int64 */
+      lease_s?: number;
+      destinations?: string[];
+      /** Format: uuid */
+      publisher?: string;
+      unique_digest?: string;
+      /** @enum {string} */
+      unique_mode?: "first" | "latest";
+      order_digest?: string;
+      metadata?: {
+        attributes?: {
+          /** @description At most 256 bytes in UTF-8 */
+          name: string;
+          /** @description At most 256 bytes in UTF-8 */
+          type: string;
+          value: string;
+        }[];
+        /** Format: uuid */
+        sender?: string;
+        /** @description At most 256 bytes in UTF-8 */
+        dedup_id?: string;
+        /** @description At most 200 bytes in UTF-8 */
+        origin_topic?: string;
+        /** Format: uuid */
+        origin_uid?: string;
+        /** @description At most 128 bytes in UTF-8 */
+        tenant?: string;
+        /** @description At most 200 bytes in UTF-8 */
+        origin_group?: string;
+        /** @description At most 200 bytes in UTF-8 */
+        only_group?: string;
+        /** @description At most 200 bytes in UTF-8 */
+        claimed_via?: string;
+        earlier_attempts?: number;
+      };
+      jobs?: {
+        /** @description At most 200 bytes in UTF-8 */
+        group: string;
+        /** @enum {string} */
+        state: "ready" | "waiting" | "dead" | "finished";
+        attempts?: number;
+        crashes?: number;
+        /** Format: int64 */
+        priority?: number;
+        redriven?: boolean;
+        /** Format: date-time */
+        deliver_at?: string;
+        /** Format: date-time */
+        died_at?: string;
+        /** @enum {string} */
+        reason?: "attempts" | "buried" | "undeliverable" | "failed";
+        /** @description At most 1024 bytes in UTF-8 */
+        last_error?: string;
+        /** @description At most 1024 bytes in UTF-8 */
+        progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+        /** Format: date-time */
+        first_delivered_at?: string;
+      }[];
+      /** Format: int64 */
+      sequence: number;
+    };
+    ImportedMessages: {
+      /** Format: int64 */
+      imported: number;
+    };
     FileLink: {
       url: string;
       /** Format: date-time */
@@ -2279,6 +2472,7 @@ export interface components {
       /** Format: uuid */
       sender?: string;
       dedup_id?: string;
+      tenant?: string;
       /** Format: date-time */
       deliver_at: string;
     };
@@ -2334,6 +2528,19 @@ export interface components {
       /** Format: int64 */
       rate_window_ms?: number;
       dead_letter_topic?: string;
+      /** @enum {string} */
+      held_by?: "paused" | "webhook_disabled" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "no_consumer" | "key";
+      dropped_by?: components["schemas"]["DropCounts"];
+      /** Format: int64 */
+      tenant_max_in_flight?: number;
+      /** Format: int64 */
+      tenant_rate_limit?: number;
+      /** Format: int64 */
+      tenant_rate_window_ms?: number;
+      /** Format: int64 */
+      tenants?: number;
+      /** Format: int64 */
+      held_tenants?: number;
     };
     GroupPage: {
       items: components["schemas"]["Group"][];
@@ -2341,6 +2548,22 @@ export interface components {
       next_cursor: string | null;
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
+    };
+    DropCounts: {
+      /** Format: int64 */
+      retention?: number;
+      /** Format: int64 */
+      overflow?: number;
+      /** Format: int64 */
+      idle_group?: number;
+      /** Format: int64 */
+      deleted?: number;
+      /** Format: int64 */
+      dead_letter_retention?: number;
+      /** Format: int64 */
+      undeliverable_limit?: number;
+      /** Format: int64 */
+      erased_in_flight?: number;
     };
     NewMessage: {
       /** @description At most 1398104 bytes in UTF-8 */
@@ -2374,6 +2597,8 @@ export interface components {
       }[];
       /** @enum {string} */
       unique_mode?: "first" | "latest";
+      /** @description At most 128 bytes in UTF-8 */
+      tenant?: string;
     };
     Published: {
       ids: string[];
@@ -2404,6 +2629,7 @@ export interface components {
       /** Format: uuid */
       sender?: string;
       dedup_id?: string;
+      tenant?: string;
     };
     MessagePage: {
       items: components["schemas"]["Message"][];
@@ -2424,6 +2650,7 @@ export interface components {
       readonly moved?: unknown;
       readonly started_at?: unknown;
       readonly failure?: unknown;
+      readonly parked?: unknown;
     };
     MessageMove: {
       /** Format: uuid */
@@ -2442,6 +2669,8 @@ export interface components {
       started_at: string;
       /** @enum {string} */
       failure?: "undeliverable" | "unknown_origin" | "source_changed";
+      /** Format: int64 */
+      parked?: number;
     };
     MessageMoves: {
       moves: components["schemas"]["MessageMove"][];
@@ -2477,6 +2706,8 @@ export interface components {
         ttl_ms?: number;
         /** Format: int64 */
         priority?: number;
+        /** @description At most 128 bytes in UTF-8 */
+        tenant?: string;
       };
       /** @enum {string} */
       overlap: "allow" | "skip";
@@ -2497,6 +2728,11 @@ export interface components {
       created_at: string;
       /** Format: date-time */
       updated_at: string;
+      /** Format: date-time */
+      paused_at?: string;
+      /** Format: int64 */
+      dropped?: number;
+      blocked_by?: string;
     };
     SchedulePage: {
       items: components["schemas"]["Schedule"][];
@@ -2677,6 +2913,9 @@ export interface components {
       rate_window_ms?: number;
       /** @description At most 200 bytes in UTF-8 */
       dead_letter_topic?: string;
+      tenant_max_in_flight?: number;
+      tenant_rate_limit?: number;
+      tenant_rate_window_ms?: number;
       readonly group?: unknown;
       readonly depth?: unknown;
       readonly in_flight?: unknown;
@@ -2697,6 +2936,10 @@ export interface components {
       readonly busy_key?: unknown;
       readonly busy_id?: unknown;
       readonly oldest_id?: unknown;
+      readonly held_by?: unknown;
+      readonly dropped_by?: unknown;
+      readonly tenants?: unknown;
+      readonly held_tenants?: unknown;
     };
     Settled: {
       results: string[];
@@ -2742,6 +2985,7 @@ export interface components {
       /** Format: uuid */
       sender?: string;
       dedup_id?: string;
+      tenant?: string;
       /** Format: int64 */
       attempts: number;
       /** @enum {string} */
@@ -2762,6 +3006,65 @@ export interface components {
       count: number;
       /** Format: int64 */
       left: number;
+    };
+    GroupHistory: {
+      /** Format: date-time */
+      date: string;
+      /** Format: int64 */
+      sample_ms: number;
+      samples: components["schemas"]["GroupSample"][];
+    };
+    GroupSample: {
+      /** Format: date-time */
+      at: string;
+      /** Format: int64 */
+      depth: number;
+      /** Format: int64 */
+      acked: number;
+      /** Format: int64 */
+      failed: number;
+    };
+    ListedJob: {
+      id: string;
+      body: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      /** @enum {string} */
+      encoding?: "utf8" | "base64";
+      key?: string;
+      headers?: {
+        [key: string]: string;
+      };
+      /** Format: int64 */
+      priority?: number;
+      /** Format: date-time */
+      published_at: string;
+      /** Format: date-time */
+      expires_at?: string;
+      attributes?: {
+        /** @description At most 256 bytes in UTF-8 */
+        name: string;
+        /** @description At most 256 bytes in UTF-8 */
+        type: string;
+        value: string;
+      }[];
+      /** Format: uuid */
+      sender?: string;
+      dedup_id?: string;
+      tenant?: string;
+      /** Format: int64 */
+      attempts?: number;
+      last_error?: string;
+      /** Format: date-time */
+      deliver_at?: string;
+      /** Format: date-time */
+      lease_until?: string;
+      parked?: boolean;
+    };
+    ListedJobPage: {
+      items: components["schemas"]["ListedJob"][];
+      /** @description Cursor of the next page; null on the last page */
+      next_cursor: string | null;
+      /** @description For messages: subscribe from this cursor to miss no event */
+      position?: string;
     };
     Deliveries: {
       messages: components["schemas"]["Delivery"][];
@@ -2792,6 +3095,7 @@ export interface components {
       /** Format: uuid */
       sender?: string;
       dedup_id?: string;
+      tenant?: string;
       /** Format: int64 */
       attempt: number;
       receipt: string;
@@ -2800,6 +3104,26 @@ export interface components {
       last_error?: string;
       /** Format: date-time */
       first_delivered_at?: string;
+    };
+    Tenant: {
+      tenant: string;
+      /** Format: int64 */
+      depth: number;
+      /** Format: int64 */
+      parked: number;
+      /** Format: int64 */
+      in_flight: number;
+      /** Format: int64 */
+      waiting: number;
+      /** @enum {string} */
+      held_by?: "tenant_max_in_flight" | "tenant_rate_limit";
+    };
+    TenantPage: {
+      items: components["schemas"]["Tenant"][];
+      /** @description Cursor of the next page; null on the last page */
+      next_cursor: string | null;
+      /** @description For messages: subscribe from this cursor to miss no event */
+      position?: string;
     };
     ScheduleSettings: {
       /** @description At most 256 bytes in UTF-8 */
@@ -2826,6 +3150,8 @@ export interface components {
         ttl_ms?: number;
         /** Format: int64 */
         priority?: number;
+        /** @description At most 128 bytes in UTF-8 */
+        tenant?: string;
       };
       /** @enum {string} */
       overlap?: "allow" | "skip";
@@ -2842,6 +3168,9 @@ export interface components {
       readonly failure?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
+      readonly paused_at?: unknown;
+      readonly dropped?: unknown;
+      readonly blocked_by?: unknown;
     };
     WebhookMessage: {
       /** @description At most 16384 bytes in UTF-8 */
@@ -2933,6 +3262,8 @@ export interface components {
       last_error?: string;
       progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      /** @enum {string} */
+      held_by?: "paused" | "webhook_disabled" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "no_consumer" | "key";
       finished?: boolean;
     };
     AccountEvent: {
@@ -4445,6 +4776,28 @@ export interface operations {
            *   }
            */
           "application/json": components["schemas"]["Clock"];
+        };
+      };
+    };
+  };
+  resetSchedules: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "schedules_reset": 3
+           *   }
+           */
+          "application/json": components["schemas"]["SchedulesReset"];
         };
       };
     };
@@ -8779,6 +9132,96 @@ export interface operations {
       };
     };
   };
+  exportTopic: {
+    parameters: {
+      query?: {
+        /** @description The `next_cursor` of the previous page */
+        cursor?: string;
+        /**
+         * @description The most items in a page
+         * @example 20
+         */
+        limit?: number;
+        /** @description The number of the topic's groups. Give it if the topic has several partitions: one that a group has not reached yet then lists all its messages */
+        groups?: number;
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "items": [
+           *     {
+           *       "id": "3-42",
+           *       "partition": 0,
+           *       "body": "hello",
+           *       "published_at": "2030-01-30T09:00:00.000Z"
+           *     }
+           *     ],
+           *     "next_cursor": null
+           *   }
+           */
+          "application/json": components["schemas"]["ExportedMessagePage"];
+        };
+      };
+    };
+  };
+  importTopic: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "export_id": 1,
+         *     "messages": [
+         *     {
+         *       "sequence": 1,
+         *       "body": "hello",
+         *       "published_at": "2030-01-01T09:00:00Z"
+         *     }
+         *     ]
+         *   }
+         */
+        "application/json": {
+          /** Format: int64 */
+          export_id: number;
+          messages: components["schemas"]["ImportedMessage"][];
+        };
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "imported": 1
+           *   }
+           */
+          "application/json": components["schemas"]["ImportedMessages"];
+        };
+      };
+    };
+  };
   getFile: {
     parameters: {
       query?: {
@@ -10736,6 +11179,7 @@ export interface operations {
         "Belfry-Ttl-Ms"?: number;
         "Belfry-Priority"?: number;
         "Belfry-Dedup-Id"?: string;
+        "Belfry-Tenant"?: string;
         "Belfry-Unique-Id"?: string;
         "Belfry-Unique-Mode"?: "first" | "latest";
         /** @description A retry with the same key and body gets the same ids and stores nothing */
@@ -13056,6 +13500,93 @@ export interface operations {
       };
     };
   };
+  getGroupHistory: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example workers */
+        group: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "date": "2030-01-30T09:00:00.000Z",
+           *     "sample_ms": 60000,
+           *     "samples": [
+           *     {
+           *       "at": "2030-01-30T09:00:00.000Z",
+           *       "depth": 12,
+           *       "acked": 340,
+           *       "failed": 1
+           *     }
+           *     ]
+           *   }
+           */
+          "application/json": components["schemas"]["GroupHistory"];
+        };
+      };
+    };
+  };
+  listJobs: {
+    parameters: {
+      query?: {
+        /** @description `ready`, the default, is the backlog, with the jobs that are `parked` behind their key */
+        state?: "ready" | "in_flight" | "waiting" | "done";
+        /** @description The `next_cursor` of the previous page */
+        cursor?: string;
+        /**
+         * @description The most items in a page
+         * @example 20
+         */
+        limit?: number;
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example workers */
+        group: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "items": [
+           *     {
+           *       "id": "3-42",
+           *       "body": "resize photo 7",
+           *       "published_at": "2030-01-30T09:00:00.000Z",
+           *       "attempts": 1,
+           *       "lease_until": "2030-01-31T09:00:00.000Z"
+           *     }
+           *     ],
+           *     "next_cursor": null
+           *   }
+           */
+          "application/json": components["schemas"]["ListedJobPage"];
+        };
+      };
+    };
+  };
   nackMessages: {
     parameters: {
       query?: never;
@@ -13316,6 +13847,55 @@ export interface operations {
            *   data: {"id":"3-42","body":"resize photo 7","published_at":"2030-01-30T09:00:00.000Z","attempt":1,"receipt":"RECEIPT_OF_A_DELIVERY"}
            */
           "text/event-stream": string;
+        };
+      };
+    };
+  };
+  listTenants: {
+    parameters: {
+      query?: {
+        /** @description Lists only this tenant, whatever its size */
+        tenant?: string;
+        /** @description The `next_cursor` of the previous page */
+        cursor?: string;
+        /**
+         * @description The most items in a page
+         * @example 20
+         */
+        limit?: number;
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example workers */
+        group: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "items": [
+           *     {
+           *       "tenant": "acme",
+           *       "depth": 1200,
+           *       "parked": 0,
+           *       "in_flight": 4,
+           *       "waiting": 0,
+           *       "held_by": "tenant_max_in_flight"
+           *     }
+           *     ],
+           *     "next_cursor": null
+           *   }
+           */
+          "application/json": components["schemas"]["TenantPage"];
         };
       };
     };
@@ -13704,6 +14284,102 @@ export interface operations {
       /** @description No Content */
       204: {
         content?: never;
+      };
+    };
+  };
+  pauseSchedule: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /**
+         * @description The schedule's name within its topic
+         * @example nightly-report
+         */
+        name: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "topic": "reports",
+           *     "name": "nightly-report",
+           *     "cron": "30 2 * * *",
+           *     "time_zone": "Europe/Berlin",
+           *     "message": {
+           *     "body": {
+           *       "task": "report"
+           *     }
+           *     },
+           *     "overlap": "allow",
+           *     "missed": "all",
+           *     "paused": false,
+           *     "next_at": "2026-11-22T01:30:00.000Z",
+           *     "last_at": "2026-11-21T01:30:00.000Z",
+           *     "last_id": "3-17",
+           *     "published": 17,
+           *     "skipped": 0,
+           *     "created_at": "2026-11-04T09:12:00.000Z",
+           *     "updated_at": "2026-11-04T09:12:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["Schedule"];
+        };
+      };
+    };
+  };
+  resumeSchedule: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /**
+         * @description The schedule's name within its topic
+         * @example nightly-report
+         */
+        name: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "topic": "reports",
+           *     "name": "nightly-report",
+           *     "cron": "30 2 * * *",
+           *     "time_zone": "Europe/Berlin",
+           *     "message": {
+           *     "body": {
+           *       "task": "report"
+           *     }
+           *     },
+           *     "overlap": "allow",
+           *     "missed": "all",
+           *     "paused": false,
+           *     "next_at": "2026-11-22T01:30:00.000Z",
+           *     "last_at": "2026-11-21T01:30:00.000Z",
+           *     "last_id": "3-17",
+           *     "published": 17,
+           *     "skipped": 0,
+           *     "created_at": "2026-11-04T09:12:00.000Z",
+           *     "updated_at": "2026-11-04T09:12:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["Schedule"];
+        };
       };
     };
   };

@@ -270,6 +270,7 @@ Backups = TypedDict('Backups', {
     'drill': NotRequired['BackupDrill'],
     'foreign_backups': NotRequired['int'],
     'stored': NotRequired['list[StoredBackup]'],
+    'increments': NotRequired['BackupIncrements'],
 })
 Backup = TypedDict('Backup', {
     'file': 'str',
@@ -294,11 +295,20 @@ StoredBackup = TypedDict('StoredBackup', {
     'partial': 'bool',
     'made_at': NotRequired['str'],
 })
+BackupIncrements = TypedDict('BackupIncrements', {
+    'interval_s': 'int',
+    'age_ms': 'int',
+    'restorable_from': NotRequired['str'],
+    'restorable_until': NotRequired['str'],
+    'complete_at': NotRequired['str'],
+    'error': NotRequired['str'],
+})
 ChatPipeline = TypedDict('ChatPipeline', {
     'stages': 'list[ChatStage]',
     'removed': 'list[ChatStage]',
     'delivery': NotRequired['ChatStage'],
     'incomplete': 'bool',
+    'strict': NotRequired['bool'],
 })
 ChatStage = TypedDict('ChatStage', {
     'topic': 'str',
@@ -308,6 +318,7 @@ ChatStage = TypedDict('ChatStage', {
 })
 NewChatPipeline = TypedDict('NewChatPipeline', {
     'topics': 'list[str]',
+    'strict': NotRequired['bool'],
     'stages': NotRequired['Any'],
     'removed': NotRequired['Any'],
     'delivery': NotRequired['Any'],
@@ -317,10 +328,14 @@ Clock = TypedDict('Clock', {
     'date': 'str',
     'nodes': 'list[NodeClock]',
     'reminders_due': NotRequired['int'],
+    'schedules_ahead': NotRequired['int'],
 })
 NodeClock = TypedDict('NodeClock', {
     'id': 'str',
     'ahead_ms': 'int',
+})
+SchedulesReset = TypedDict('SchedulesReset', {
+    'schedules_reset': 'int',
 })
 Compaction = TypedDict('Compaction', {
     'node': 'str',
@@ -1097,6 +1112,55 @@ SpaceExport = TypedDict('SpaceExport', {
     'items': 'list[SpaceExportItemsItem]',
     'next_cursor': NotRequired['str'],
 })
+ExportedMessage = TypedDict('ExportedMessage', {
+    'id': NotRequired['str'],
+    'partition': NotRequired['int'],
+    'body': 'Any',
+    'encoding': NotRequired["Literal['utf8', 'base64']"],
+    'key': NotRequired['str'],
+    'headers': NotRequired['dict[str, str]'],
+    'priority': NotRequired['int'],
+    'published_at': 'str',
+    'deliver_at': NotRequired['str'],
+    'expires_at': NotRequired['str'],
+    'lease_s': NotRequired['int'],
+    'destinations': NotRequired['list[str]'],
+    'publisher': NotRequired['str'],
+    'unique_digest': NotRequired['str'],
+    'unique_mode': NotRequired["Literal['first', 'latest']"],
+    'order_digest': NotRequired['str'],
+    'metadata': NotRequired['ExportedMessageMetadata'],
+    'jobs': NotRequired['list[ExportedMessageJobsItem]'],
+})
+ExportedMessagePage = TypedDict('ExportedMessagePage', {
+    'items': 'list[ExportedMessage]',
+    'next_cursor': 'str | None',
+    'position': NotRequired['str'],
+})
+ImportedMessage = TypedDict('ImportedMessage', {
+    'id': NotRequired['str'],
+    'partition': NotRequired['int'],
+    'body': 'Any',
+    'encoding': NotRequired["Literal['utf8', 'base64']"],
+    'key': NotRequired['str'],
+    'headers': NotRequired['dict[str, str]'],
+    'priority': NotRequired['int'],
+    'published_at': 'str',
+    'deliver_at': NotRequired['str'],
+    'expires_at': NotRequired['str'],
+    'lease_s': NotRequired['int'],
+    'destinations': NotRequired['list[str]'],
+    'publisher': NotRequired['str'],
+    'unique_digest': NotRequired['str'],
+    'unique_mode': NotRequired["Literal['first', 'latest']"],
+    'order_digest': NotRequired['str'],
+    'metadata': NotRequired['ImportedMessageMetadata'],
+    'jobs': NotRequired['list[ImportedMessageJobsItem]'],
+    'sequence': 'int',
+})
+ImportedMessages = TypedDict('ImportedMessages', {
+    'imported': 'int',
+})
 FileLink = TypedDict('FileLink', {
     'url': 'str',
     'expires_at': 'str',
@@ -1359,6 +1423,7 @@ DelayedMessage = TypedDict('DelayedMessage', {
     'attributes': NotRequired['list[DelayedMessageAttributesItem]'],
     'sender': NotRequired['str'],
     'dedup_id': NotRequired['str'],
+    'tenant': NotRequired['str'],
     'deliver_at': 'str',
 })
 DelayedMessagePage = TypedDict('DelayedMessagePage', {
@@ -1392,11 +1457,27 @@ Group = TypedDict('Group', {
     'rate_limit': NotRequired['int'],
     'rate_window_ms': NotRequired['int'],
     'dead_letter_topic': NotRequired['str'],
+    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'no_consumer', 'key']"],
+    'dropped_by': NotRequired['DropCounts'],
+    'tenant_max_in_flight': NotRequired['int'],
+    'tenant_rate_limit': NotRequired['int'],
+    'tenant_rate_window_ms': NotRequired['int'],
+    'tenants': NotRequired['int'],
+    'held_tenants': NotRequired['int'],
 })
 GroupPage = TypedDict('GroupPage', {
     'items': 'list[Group]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
+})
+DropCounts = TypedDict('DropCounts', {
+    'retention': NotRequired['int'],
+    'overflow': NotRequired['int'],
+    'idle_group': NotRequired['int'],
+    'deleted': NotRequired['int'],
+    'dead_letter_retention': NotRequired['int'],
+    'undeliverable_limit': NotRequired['int'],
+    'erased_in_flight': NotRequired['int'],
 })
 NewMessage = TypedDict('NewMessage', {
     'body': 'Any',
@@ -1412,6 +1493,7 @@ NewMessage = TypedDict('NewMessage', {
     'unique_id': NotRequired['str'],
     'attributes': NotRequired['list[NewMessageAttributesItem]'],
     'unique_mode': NotRequired["Literal['first', 'latest']"],
+    'tenant': NotRequired['str'],
 })
 Published = TypedDict('Published', {
     'ids': 'list[str]',
@@ -1429,6 +1511,7 @@ Message = TypedDict('Message', {
     'attributes': NotRequired['list[MessageAttributesItem]'],
     'sender': NotRequired['str'],
     'dedup_id': NotRequired['str'],
+    'tenant': NotRequired['str'],
 })
 MessagePage = TypedDict('MessagePage', {
     'items': 'list[Message]',
@@ -1445,6 +1528,7 @@ NewMessageMove = TypedDict('NewMessageMove', {
     'moved': NotRequired['Any'],
     'started_at': NotRequired['Any'],
     'failure': NotRequired['Any'],
+    'parked': NotRequired['Any'],
 })
 MessageMove = TypedDict('MessageMove', {
     'id': 'str',
@@ -1456,6 +1540,7 @@ MessageMove = TypedDict('MessageMove', {
     'moved': 'int',
     'started_at': 'str',
     'failure': NotRequired["Literal['undeliverable', 'unknown_origin', 'source_changed']"],
+    'parked': NotRequired['int'],
 })
 MessageMoves = TypedDict('MessageMoves', {
     'moves': 'list[MessageMove]',
@@ -1484,6 +1569,9 @@ Schedule = TypedDict('Schedule', {
     'failure': NotRequired['str'],
     'created_at': 'str',
     'updated_at': 'str',
+    'paused_at': NotRequired['str'],
+    'dropped': NotRequired['int'],
+    'blocked_by': NotRequired['str'],
 })
 SchedulePage = TypedDict('SchedulePage', {
     'items': 'list[Schedule]',
@@ -1633,6 +1721,9 @@ GroupSettings = TypedDict('GroupSettings', {
     'rate_limit': NotRequired['int'],
     'rate_window_ms': NotRequired['int'],
     'dead_letter_topic': NotRequired['str'],
+    'tenant_max_in_flight': NotRequired['int'],
+    'tenant_rate_limit': NotRequired['int'],
+    'tenant_rate_window_ms': NotRequired['int'],
     'group': NotRequired['Any'],
     'depth': NotRequired['Any'],
     'in_flight': NotRequired['Any'],
@@ -1653,6 +1744,10 @@ GroupSettings = TypedDict('GroupSettings', {
     'busy_key': NotRequired['Any'],
     'busy_id': NotRequired['Any'],
     'oldest_id': NotRequired['Any'],
+    'held_by': NotRequired['Any'],
+    'dropped_by': NotRequired['Any'],
+    'tenants': NotRequired['Any'],
+    'held_tenants': NotRequired['Any'],
 })
 Settled = TypedDict('Settled', {
     'results': 'list[str]',
@@ -1680,6 +1775,7 @@ DeadLetter = TypedDict('DeadLetter', {
     'attributes': NotRequired['list[DeadLetterAttributesItem]'],
     'sender': NotRequired['str'],
     'dedup_id': NotRequired['str'],
+    'tenant': NotRequired['str'],
     'attempts': 'int',
     'reason': "Literal['attempts', 'buried', 'undeliverable', 'failed']",
     'died_at': 'str',
@@ -1693,6 +1789,41 @@ DeadLetterPage = TypedDict('DeadLetterPage', {
 DeadLettersDone = TypedDict('DeadLettersDone', {
     'count': 'int',
     'left': 'int',
+})
+GroupHistory = TypedDict('GroupHistory', {
+    'date': 'str',
+    'sample_ms': 'int',
+    'samples': 'list[GroupSample]',
+})
+GroupSample = TypedDict('GroupSample', {
+    'at': 'str',
+    'depth': 'int',
+    'acked': 'int',
+    'failed': 'int',
+})
+ListedJob = TypedDict('ListedJob', {
+    'id': 'str',
+    'body': 'Any',
+    'encoding': NotRequired["Literal['utf8', 'base64']"],
+    'key': NotRequired['str'],
+    'headers': NotRequired['dict[str, str]'],
+    'priority': NotRequired['int'],
+    'published_at': 'str',
+    'expires_at': NotRequired['str'],
+    'attributes': NotRequired['list[ListedJobAttributesItem]'],
+    'sender': NotRequired['str'],
+    'dedup_id': NotRequired['str'],
+    'tenant': NotRequired['str'],
+    'attempts': NotRequired['int'],
+    'last_error': NotRequired['str'],
+    'deliver_at': NotRequired['str'],
+    'lease_until': NotRequired['str'],
+    'parked': NotRequired['bool'],
+})
+ListedJobPage = TypedDict('ListedJobPage', {
+    'items': 'list[ListedJob]',
+    'next_cursor': 'str | None',
+    'position': NotRequired['str'],
 })
 Deliveries = TypedDict('Deliveries', {
     'messages': 'list[Delivery]',
@@ -1710,12 +1841,26 @@ Delivery = TypedDict('Delivery', {
     'attributes': NotRequired['list[DeliveryAttributesItem]'],
     'sender': NotRequired['str'],
     'dedup_id': NotRequired['str'],
+    'tenant': NotRequired['str'],
     'attempt': 'int',
     'receipt': 'str',
     'alone': NotRequired['bool'],
     'last_attempt': NotRequired['bool'],
     'last_error': NotRequired['str'],
     'first_delivered_at': NotRequired['str'],
+})
+Tenant = TypedDict('Tenant', {
+    'tenant': 'str',
+    'depth': 'int',
+    'parked': 'int',
+    'in_flight': 'int',
+    'waiting': 'int',
+    'held_by': NotRequired["Literal['tenant_max_in_flight', 'tenant_rate_limit']"],
+})
+TenantPage = TypedDict('TenantPage', {
+    'items': 'list[Tenant]',
+    'next_cursor': 'str | None',
+    'position': NotRequired['str'],
 })
 ScheduleSettings = TypedDict('ScheduleSettings', {
     'cron': NotRequired['str'],
@@ -1738,6 +1883,9 @@ ScheduleSettings = TypedDict('ScheduleSettings', {
     'failure': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
+    'paused_at': NotRequired['Any'],
+    'dropped': NotRequired['Any'],
+    'blocked_by': NotRequired['Any'],
 })
 WebhookMessage = TypedDict('WebhookMessage', {
     'text': 'str',
@@ -1802,6 +1950,7 @@ JobState = TypedDict('JobState', {
     'last_error': NotRequired['str'],
     'progress': NotRequired['Any'],
     'result': NotRequired['Any'],
+    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'no_consumer', 'key']"],
     'finished': NotRequired['bool'],
 })
 AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValueInvitationReceived | AccountEventValueInvitationEnded | AccountEventValueDoNotDisturbChanged'
@@ -2151,6 +2300,68 @@ SpaceExportItemsItemReactionWho = TypedDict('SpaceExportItemsItemReactionWho', {
     'id': 'str',
     'username': 'str',
 })
+ExportedMessageMetadata = TypedDict('ExportedMessageMetadata', {
+    'attributes': NotRequired['list[ExportedMessageMetadataAttributesItem]'],
+    'sender': NotRequired['str'],
+    'dedup_id': NotRequired['str'],
+    'origin_topic': NotRequired['str'],
+    'origin_uid': NotRequired['str'],
+    'tenant': NotRequired['str'],
+    'origin_group': NotRequired['str'],
+    'only_group': NotRequired['str'],
+    'claimed_via': NotRequired['str'],
+    'earlier_attempts': NotRequired['int'],
+})
+ExportedMessageMetadataAttributesItem = TypedDict('ExportedMessageMetadataAttributesItem', {
+    'name': 'str',
+    'type': 'str',
+    'value': 'str',
+})
+ExportedMessageJobsItem = TypedDict('ExportedMessageJobsItem', {
+    'group': 'str',
+    'state': "Literal['ready', 'waiting', 'dead', 'finished']",
+    'attempts': NotRequired['int'],
+    'crashes': NotRequired['int'],
+    'priority': NotRequired['int'],
+    'redriven': NotRequired['bool'],
+    'deliver_at': NotRequired['str'],
+    'died_at': NotRequired['str'],
+    'reason': NotRequired["Literal['attempts', 'buried', 'undeliverable', 'failed']"],
+    'last_error': NotRequired['str'],
+    'progress': NotRequired['Any'],
+    'first_delivered_at': NotRequired['str'],
+})
+ImportedMessageMetadata = TypedDict('ImportedMessageMetadata', {
+    'attributes': NotRequired['list[ImportedMessageMetadataAttributesItem]'],
+    'sender': NotRequired['str'],
+    'dedup_id': NotRequired['str'],
+    'origin_topic': NotRequired['str'],
+    'origin_uid': NotRequired['str'],
+    'tenant': NotRequired['str'],
+    'origin_group': NotRequired['str'],
+    'only_group': NotRequired['str'],
+    'claimed_via': NotRequired['str'],
+    'earlier_attempts': NotRequired['int'],
+})
+ImportedMessageMetadataAttributesItem = TypedDict('ImportedMessageMetadataAttributesItem', {
+    'name': 'str',
+    'type': 'str',
+    'value': 'str',
+})
+ImportedMessageJobsItem = TypedDict('ImportedMessageJobsItem', {
+    'group': 'str',
+    'state': "Literal['ready', 'waiting', 'dead', 'finished']",
+    'attempts': NotRequired['int'],
+    'crashes': NotRequired['int'],
+    'priority': NotRequired['int'],
+    'redriven': NotRequired['bool'],
+    'deliver_at': NotRequired['str'],
+    'died_at': NotRequired['str'],
+    'reason': NotRequired["Literal['attempts', 'buried', 'undeliverable', 'failed']"],
+    'last_error': NotRequired['str'],
+    'progress': NotRequired['Any'],
+    'first_delivered_at': NotRequired['str'],
+})
 DelayedMessageAttributesItem = TypedDict('DelayedMessageAttributesItem', {
     'name': 'str',
     'type': 'str',
@@ -2173,8 +2384,14 @@ ScheduleMessage = TypedDict('ScheduleMessage', {
     'headers': NotRequired['dict[str, str]'],
     'ttl_ms': NotRequired['int'],
     'priority': NotRequired['int'],
+    'tenant': NotRequired['str'],
 })
 DeadLetterAttributesItem = TypedDict('DeadLetterAttributesItem', {
+    'name': 'str',
+    'type': 'str',
+    'value': 'str',
+})
+ListedJobAttributesItem = TypedDict('ListedJobAttributesItem', {
     'name': 'str',
     'type': 'str',
     'value': 'str',
@@ -2191,6 +2408,7 @@ ScheduleSettingsMessage = TypedDict('ScheduleSettingsMessage', {
     'headers': NotRequired['dict[str, str]'],
     'ttl_ms': NotRequired['int'],
     'priority': NotRequired['int'],
+    'tenant': NotRequired['str'],
 })
 AccountEventValue = TypedDict('AccountEventValue', {
     'event': "Literal['reminder.fired']",
@@ -2537,6 +2755,10 @@ UndrainNodeResult = TypedDict('UndrainNodeResult', {
 RestartNodeResult = TypedDict('RestartNodeResult', {
     'id': 'str',
 })
+ImportTopicBody = TypedDict('ImportTopicBody', {
+    'export_id': 'int',
+    'messages': 'list[ImportedMessage]',
+})
 SnoozeReminderBody = TypedDict('SnoozeReminderBody', {
     'until': NotRequired['str'],
     'for_ms': NotRequired['int'],
@@ -2657,6 +2879,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'put_chat_pipeline': ('PUT', '/v1/cluster/chat-pipeline', 'safe', 'application/json', True),
     'get_clock': ('GET', '/v1/cluster/clock', 'safe', None, True),
     'set_clock': ('POST', '/v1/cluster/clock', 'once', None, True),
+    'reset_schedules': ('POST', '/v1/cluster/clock/reset-schedules', 'once', None, True),
     'get_compaction': ('GET', '/v1/cluster/compaction', 'safe', None, True),
     'compact_node': ('POST', '/v1/cluster/compaction', 'once', None, True),
     'get_copies': ('GET', '/v1/cluster/copies', 'safe', None, True),
@@ -2774,6 +2997,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_any_space': ('GET', '/v1/cluster/spaces/{id}', 'safe', None, True),
     'delete_any_space': ('DELETE', '/v1/cluster/spaces/{id}', 'delete', None, False),
     'export_space': ('GET', '/v1/cluster/spaces/{id}/export', 'safe', None, True),
+    'export_topic': ('GET', '/v1/cluster/topics/{topic}/export', 'safe', None, True),
+    'import_topic': ('POST', '/v1/cluster/topics/{topic}/import', 'once', 'application/json', True),
     'get_file': ('GET', '/v1/files/{id}', 'safe', None, False),
     'upload_file_part': ('PUT', '/v1/files/{id}', 'safe', 'application/octet-stream', True),
     'delete_file': ('DELETE', '/v1/files/{id}', 'delete', None, False),
@@ -2890,12 +3115,15 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'redrive_dead_letters': ('POST', '/v1/topics/{topic}/groups/{group}/dead-letters/redrive', 'once', 'application/json', True),
     'extend_messages': ('POST', '/v1/topics/{topic}/groups/{group}/extend', 'safe', 'application/json', True),
     'fail_messages': ('POST', '/v1/topics/{topic}/groups/{group}/fail', 'safe', 'application/json', True),
+    'get_group_history': ('GET', '/v1/topics/{topic}/groups/{group}/history', 'safe', None, True),
+    'list_jobs': ('GET', '/v1/topics/{topic}/groups/{group}/jobs', 'safe', None, True),
     'nack_messages': ('POST', '/v1/topics/{topic}/groups/{group}/nack', 'safe', 'application/json', True),
     'pause_group': ('POST', '/v1/topics/{topic}/groups/{group}/pause', 'once', 'application/json', False),
     'receive_messages': ('POST', '/v1/topics/{topic}/groups/{group}/receive', 'safe', 'application/json', True),
     'release_messages': ('POST', '/v1/topics/{topic}/groups/{group}/release', 'safe', 'application/json', True),
     'resume_group': ('POST', '/v1/topics/{topic}/groups/{group}/resume', 'once', None, False),
     'seek_group': ('POST', '/v1/topics/{topic}/groups/{group}/seek', 'once', 'application/json', False),
+    'list_tenants': ('GET', '/v1/topics/{topic}/groups/{group}/tenants', 'safe', None, True),
     'get_webhook': ('GET', '/v1/topics/{topic}/groups/{group}/webhook', 'safe', None, True),
     'put_webhook': ('PUT', '/v1/topics/{topic}/groups/{group}/webhook', 'safe', 'application/json', True),
     'delete_webhook': ('DELETE', '/v1/topics/{topic}/groups/{group}/webhook', 'delete', None, False),
@@ -2905,6 +3133,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_schedule': ('GET', '/v1/topics/{topic}/schedules/{name}', 'safe', None, True),
     'put_schedule': ('PUT', '/v1/topics/{topic}/schedules/{name}', 'safe', 'application/json', True),
     'delete_schedule': ('DELETE', '/v1/topics/{topic}/schedules/{name}', 'delete', None, False),
+    'pause_schedule': ('POST', '/v1/topics/{topic}/schedules/{name}/pause', 'once', None, True),
+    'resume_schedule': ('POST', '/v1/topics/{topic}/schedules/{name}/resume', 'once', None, True),
     'revoke_user_api_key': ('DELETE', '/v1/users/{username}/api-keys/{id}', 'delete', None, False),
     'post_by_webhook': ('POST', '/v1/webhooks/{id}/{key}', 'nonce', 'application/json', True),
     'post_by_discord_webhook': ('POST', '/v1/webhooks/{id}/{key}/discord', 'once', 'application/json', True),
@@ -3063,6 +3293,10 @@ class Api:
     def set_clock(self, *, headers: Mapping[str, str] | None = None) -> Clock:
         "Set the cluster's date from the nodes' wall clocks (POST /v1/cluster/clock)"
         return cast('Clock', self._call('set_clock', {}, None, headers))
+
+    def reset_schedules(self, *, headers: Mapping[str, str] | None = None) -> SchedulesReset:
+        "Restart the schedules that are ahead of the cluster's date (POST /v1/cluster/clock/reset-schedules)"
+        return cast('SchedulesReset', self._call('reset_schedules', {}, None, headers))
 
     def get_compaction(self, *, headers: Mapping[str, str] | None = None) -> Compaction:
         "Get the size of this node's state file and the result of its compaction (GET /v1/cluster/compaction)"
@@ -3532,6 +3766,14 @@ class Api:
         'Export a community, page by page, for import into another cluster (GET /v1/cluster/spaces/{id}/export)'
         return cast('SpaceExport', self._call('export_space', {'id': id, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    def export_topic(self, topic: str, *, cursor: str | None = None, limit: int | None = None, groups: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ExportedMessagePage:
+        "Export a topic's unfinished messages (GET /v1/cluster/topics/{topic}/export)"
+        return cast('ExportedMessagePage', self._call('export_topic', {'topic': topic, 'cursor': cursor, 'limit': limit, 'groups': groups, 'consistency': consistency}, None, headers))
+
+    def import_topic(self, topic: str, body: ImportTopicBody, *, headers: Mapping[str, str] | None = None) -> ImportedMessages:
+        'Import exported messages into a topic (POST /v1/cluster/topics/{topic}/import)'
+        return cast('ImportedMessages', self._call('import_topic', {'topic': topic}, body, headers))
+
     def get_file(self, id: str, *, link: str | None = None, thumbnail: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Download a file or a byte range (GET /v1/files/{id})'
         return cast('bytes', self._call('get_file', {'id': id, 'link': link, 'thumbnail': thumbnail, 'consistency': consistency}, None, headers))
@@ -3996,6 +4238,14 @@ class Api:
         'Make messages dead letters at once (POST /v1/topics/{topic}/groups/{group}/fail)'
         return cast('Settled', self._call('fail_messages', {'topic': topic, 'group': group}, body, headers))
 
+    def get_group_history(self, topic: str, group: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> GroupHistory:
+        "Get a group's backlog and rates in the last hour (GET /v1/topics/{topic}/groups/{group}/history)"
+        return cast('GroupHistory', self._call('get_group_history', {'topic': topic, 'group': group, 'consistency': consistency}, None, headers))
+
+    def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ListedJobPage:
+        "List a group's jobs in one state (GET /v1/topics/{topic}/groups/{group}/jobs)"
+        return cast('ListedJobPage', self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+
     def nack_messages(self, topic: str, group: str, body: NackMessagesBody | None = None, *, headers: Mapping[str, str] | None = None) -> Settled:
         'Return messages for redelivery (nack) (POST /v1/topics/{topic}/groups/{group}/nack)'
         return cast('Settled', self._call('nack_messages', {'topic': topic, 'group': group}, body, headers))
@@ -4019,6 +4269,10 @@ class Api:
     def seek_group(self, topic: str, group: str, body: SeekGroupBody, *, headers: Mapping[str, str] | None = None) -> None:
         'Seek a consumer group to another position (POST /v1/topics/{topic}/groups/{group}/seek)'
         self._call('seek_group', {'topic': topic, 'group': group}, body, headers)
+
+    def list_tenants(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TenantPage:
+        "List a group's largest tenants (GET /v1/topics/{topic}/groups/{group}/tenants)"
+        return cast('TenantPage', self._call('list_tenants', {'topic': topic, 'group': group, 'tenant': tenant, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
     def get_webhook(self, topic: str, group: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Webhook:
         "Get a consumer group's webhook (GET /v1/topics/{topic}/groups/{group}/webhook)"
@@ -4055,6 +4309,14 @@ class Api:
     def delete_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Delete a schedule (DELETE /v1/topics/{topic}/schedules/{name})'
         self._call('delete_schedule', {'topic': topic, 'name': name}, None, headers)
+
+    def pause_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> Schedule:
+        'Pause a schedule until it is resumed (POST /v1/topics/{topic}/schedules/{name}/pause)'
+        return cast('Schedule', self._call('pause_schedule', {'topic': topic, 'name': name}, None, headers))
+
+    def resume_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> Schedule:
+        'Resume a schedule (POST /v1/topics/{topic}/schedules/{name}/resume)'
+        return cast('Schedule', self._call('resume_schedule', {'topic': topic, 'name': name}, None, headers))
 
     def revoke_user_api_key(self, id: str, username: str, *, headers: Mapping[str, str] | None = None) -> None:
         "Revoke an account's API key (DELETE /v1/users/{username}/api-keys/{id})"
@@ -4247,6 +4509,10 @@ class Lists:
         'Export a community, page by page, for import into another cluster (GET /v1/cluster/spaces/{id}/export)'
         return cast('Iterator[SpaceExportItemsItem]', self._call('export_space', {'id': id, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    def export_topic(self, topic: str, *, cursor: str | None = None, limit: int | None = None, groups: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ExportedMessage]:
+        "Export a topic's unfinished messages (GET /v1/cluster/topics/{topic}/export)"
+        return cast('Iterator[ExportedMessage]', self._call('export_topic', {'topic': topic, 'cursor': cursor, 'limit': limit, 'groups': groups, 'consistency': consistency}, None, headers))
+
     def list_space_audit(self, id: str, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[AuditLine]:
         "Get a community's audit log, newest first (GET /v1/spaces/{id}/audit)"
         return cast('Iterator[AuditLine]', self._call('list_space_audit', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -4330,6 +4596,14 @@ class Lists:
     def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[DeadLetter]:
         'List dead letters (GET /v1/topics/{topic}/groups/{group}/dead-letters)'
         return cast('Iterator[DeadLetter]', self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+
+    def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ListedJob]:
+        "List a group's jobs in one state (GET /v1/topics/{topic}/groups/{group}/jobs)"
+        return cast('Iterator[ListedJob]', self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+
+    def list_tenants(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Tenant]:
+        "List a group's largest tenants (GET /v1/topics/{topic}/groups/{group}/tenants)"
+        return cast('Iterator[Tenant]', self._call('list_tenants', {'topic': topic, 'group': group, 'tenant': tenant, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
 
 class AsyncApi:
@@ -4477,6 +4751,10 @@ class AsyncApi:
     async def set_clock(self, *, headers: Mapping[str, str] | None = None) -> Clock:
         "Set the cluster's date from the nodes' wall clocks (POST /v1/cluster/clock)"
         return cast('Clock', await self._call('set_clock', {}, None, headers))
+
+    async def reset_schedules(self, *, headers: Mapping[str, str] | None = None) -> SchedulesReset:
+        "Restart the schedules that are ahead of the cluster's date (POST /v1/cluster/clock/reset-schedules)"
+        return cast('SchedulesReset', await self._call('reset_schedules', {}, None, headers))
 
     async def get_compaction(self, *, headers: Mapping[str, str] | None = None) -> Compaction:
         "Get the size of this node's state file and the result of its compaction (GET /v1/cluster/compaction)"
@@ -4946,6 +5224,14 @@ class AsyncApi:
         'Export a community, page by page, for import into another cluster (GET /v1/cluster/spaces/{id}/export)'
         return cast('SpaceExport', await self._call('export_space', {'id': id, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    async def export_topic(self, topic: str, *, cursor: str | None = None, limit: int | None = None, groups: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ExportedMessagePage:
+        "Export a topic's unfinished messages (GET /v1/cluster/topics/{topic}/export)"
+        return cast('ExportedMessagePage', await self._call('export_topic', {'topic': topic, 'cursor': cursor, 'limit': limit, 'groups': groups, 'consistency': consistency}, None, headers))
+
+    async def import_topic(self, topic: str, body: ImportTopicBody, *, headers: Mapping[str, str] | None = None) -> ImportedMessages:
+        'Import exported messages into a topic (POST /v1/cluster/topics/{topic}/import)'
+        return cast('ImportedMessages', await self._call('import_topic', {'topic': topic}, body, headers))
+
     async def get_file(self, id: str, *, link: str | None = None, thumbnail: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Download a file or a byte range (GET /v1/files/{id})'
         return cast('bytes', await self._call('get_file', {'id': id, 'link': link, 'thumbnail': thumbnail, 'consistency': consistency}, None, headers))
@@ -5410,6 +5696,14 @@ class AsyncApi:
         'Make messages dead letters at once (POST /v1/topics/{topic}/groups/{group}/fail)'
         return cast('Settled', await self._call('fail_messages', {'topic': topic, 'group': group}, body, headers))
 
+    async def get_group_history(self, topic: str, group: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> GroupHistory:
+        "Get a group's backlog and rates in the last hour (GET /v1/topics/{topic}/groups/{group}/history)"
+        return cast('GroupHistory', await self._call('get_group_history', {'topic': topic, 'group': group, 'consistency': consistency}, None, headers))
+
+    async def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ListedJobPage:
+        "List a group's jobs in one state (GET /v1/topics/{topic}/groups/{group}/jobs)"
+        return cast('ListedJobPage', await self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+
     async def nack_messages(self, topic: str, group: str, body: NackMessagesBody | None = None, *, headers: Mapping[str, str] | None = None) -> Settled:
         'Return messages for redelivery (nack) (POST /v1/topics/{topic}/groups/{group}/nack)'
         return cast('Settled', await self._call('nack_messages', {'topic': topic, 'group': group}, body, headers))
@@ -5433,6 +5727,10 @@ class AsyncApi:
     async def seek_group(self, topic: str, group: str, body: SeekGroupBody, *, headers: Mapping[str, str] | None = None) -> None:
         'Seek a consumer group to another position (POST /v1/topics/{topic}/groups/{group}/seek)'
         await self._call('seek_group', {'topic': topic, 'group': group}, body, headers)
+
+    async def list_tenants(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TenantPage:
+        "List a group's largest tenants (GET /v1/topics/{topic}/groups/{group}/tenants)"
+        return cast('TenantPage', await self._call('list_tenants', {'topic': topic, 'group': group, 'tenant': tenant, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
     async def get_webhook(self, topic: str, group: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Webhook:
         "Get a consumer group's webhook (GET /v1/topics/{topic}/groups/{group}/webhook)"
@@ -5469,6 +5767,14 @@ class AsyncApi:
     async def delete_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Delete a schedule (DELETE /v1/topics/{topic}/schedules/{name})'
         await self._call('delete_schedule', {'topic': topic, 'name': name}, None, headers)
+
+    async def pause_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> Schedule:
+        'Pause a schedule until it is resumed (POST /v1/topics/{topic}/schedules/{name}/pause)'
+        return cast('Schedule', await self._call('pause_schedule', {'topic': topic, 'name': name}, None, headers))
+
+    async def resume_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> Schedule:
+        'Resume a schedule (POST /v1/topics/{topic}/schedules/{name}/resume)'
+        return cast('Schedule', await self._call('resume_schedule', {'topic': topic, 'name': name}, None, headers))
 
     async def revoke_user_api_key(self, id: str, username: str, *, headers: Mapping[str, str] | None = None) -> None:
         "Revoke an account's API key (DELETE /v1/users/{username}/api-keys/{id})"
@@ -5661,6 +5967,10 @@ class AsyncLists:
         'Export a community, page by page, for import into another cluster (GET /v1/cluster/spaces/{id}/export)'
         return cast('AsyncIterator[SpaceExportItemsItem]', self._call('export_space', {'id': id, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    def export_topic(self, topic: str, *, cursor: str | None = None, limit: int | None = None, groups: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ExportedMessage]:
+        "Export a topic's unfinished messages (GET /v1/cluster/topics/{topic}/export)"
+        return cast('AsyncIterator[ExportedMessage]', self._call('export_topic', {'topic': topic, 'cursor': cursor, 'limit': limit, 'groups': groups, 'consistency': consistency}, None, headers))
+
     def list_space_audit(self, id: str, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[AuditLine]:
         "Get a community's audit log, newest first (GET /v1/spaces/{id}/audit)"
         return cast('AsyncIterator[AuditLine]', self._call('list_space_audit', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -5744,3 +6054,11 @@ class AsyncLists:
     def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[DeadLetter]:
         'List dead letters (GET /v1/topics/{topic}/groups/{group}/dead-letters)'
         return cast('AsyncIterator[DeadLetter]', self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+
+    def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ListedJob]:
+        "List a group's jobs in one state (GET /v1/topics/{topic}/groups/{group}/jobs)"
+        return cast('AsyncIterator[ListedJob]', self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+
+    def list_tenants(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Tenant]:
+        "List a group's largest tenants (GET /v1/topics/{topic}/groups/{group}/tenants)"
+        return cast('AsyncIterator[Tenant]', self._call('list_tenants', {'topic': topic, 'group': group, 'tenant': tenant, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
