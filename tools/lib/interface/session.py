@@ -96,6 +96,19 @@ class Session:
         self.sample("POST", f"{topic}/groups/g/dead-letters/redrive", {})
         for target in ("/v1/topics", topic, f"{topic}/messages", f"{topic}/groups", f"{topic}/groups/g/dead-letters"):
             self.sample("GET", target)
+        self.held_and_dropped()
+
+    def held_and_dropped(self) -> None:
+        """These metrics have a line only for a reason that applies."""
+        if "dropped_by" not in self.client.request("GET", "/openapi.json").text:  # up to 0.3.0
+            return
+        topic = "/v1/topics/held"
+        self.client.request("PUT", topic, {"max_messages": 1, "overflow": "drop_oldest"})
+        self.client.request("PUT", f"{topic}/groups/g", {"paused": True})
+        for _ in range(2):
+            self.client.request("POST", f"{topic}/messages", {"messages": [{"body": "m"}]})
+        for name in ("belfry_queue_held", "belfry_queue_dropped_by_total"):
+            wait(f"the metric {name}", lambda: name + "{" in self.client.request("GET", "/metrics").text)
 
     def cluster(self) -> None:
         wait("the node's status", lambda: "since" in self.client.request("GET", "/v1/cluster").json["nodes"][0])
