@@ -116,7 +116,7 @@ enum err request_check_signature(struct request *request, const struct token_ent
         raw->path = arena_copy(&request->arena, buf_bytes(&path));
         buf_free(&path);
     }
-    raw->region = signature.region;
+    raw->region = arena_copy(&request->arena, signature.region); /* that of a presigned URL is on the stack */
     raw->has_scopes = (*out)->claims.is_narrowed;
     return OK;
 }

@@ -147,13 +147,13 @@ def test_canonical_headers_and_queries(cluster):
 def test_a_presigned_url(cluster):
     ada = Account(cluster)
 
-    def presigned(expires, age=0, old="", new=""):
+    def presigned(expires, age=0, old="", new="", query="Action=SendMessage&MessageBody=a%20b", region=sqs.REGION):
         class Aged(SigV4QueryAuth):
             def _modify_request_before_signing(self, request):
                 request.context["timestamp"] = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() - age))
                 super()._modify_request_before_signing(request)
-        signed, request = AWSRequest("GET", ada.url + "?Action=SendMessage&MessageBody=a%20b"), ada.request()
-        Aged(Signer(ada.key).credentials, "sqs", sqs.REGION, expires).add_auth(signed)
+        signed, request = AWSRequest("GET", f"{ada.url}?{query}"), ada.request()
+        Aged(Signer(ada.key).credentials, "sqs", region, expires).add_auth(signed)
         request.method, request.path, request.headers = "GET", "/" + signed.url.split("/", 3)[3].replace(old, new), {}
         return request
     good = presigned(7200, age=3600)
@@ -168,6 +168,11 @@ def test_a_presigned_url(cluster):
                     presigned(600, old="Credential=", new="Credential=" + "x" * 1024)):
         assert error_of(request) == (400, "IncompleteSignature")
     assert ada.bodies() == ["a b"]
+    query = "Action=GetQueueAttributes&AttributeName.1=QueueArn"
+    requests = [presigned(600, query=query, region=f"region-{i}") for i in range(40)]
+    with ThreadPoolExecutor(8) as pool:  # each keeps its own region while others are checked
+        for i, response in enumerate(pool.map(Request.send, requests)):
+            assert f"arn:aws:sqs:region-{i}:".encode() in response.body
     settle(cluster)
     assert good.path[-64:] not in cluster.nodes[1].log_text()
 
