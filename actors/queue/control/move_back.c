@@ -51,7 +51,8 @@ enum err move_back_admit(struct queue *queue, struct queue_message *message)
         TRY(err == ERR_NOT_FOUND ? OK : err);
         TRY(bytes_eq(target.name, metadata.claimed_via) ? OK : ERR_FORBIDDEN);
     }
-    enum err err = metadata.only_group.len > 0
+    /* Without retain_acked there is no other group, and a later one inherits the backlog. */
+    enum err err = metadata.only_group.len > 0 && queue->topic.retain_acked
                        ? queue_group_find_gid(queue->rows, queue->tid, metadata.only_group, &gid)
                        : ERR_NOT_FOUND;
     if (err != ERR_NOT_FOUND) {

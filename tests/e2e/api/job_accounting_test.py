@@ -201,6 +201,17 @@ def test_headers_name_an_origin_only_if_nobody_else_can_have_written_them(node, 
     assert (topic.receive("other"), bodies(topic.receive())) == ([], ["job"])
 
 
+def test_without_retain_acked_a_job_that_moved_back_outlives_its_group(node, ada):
+    topic, dead = Topic(ada, retain_acked=False), Topic(ada)
+    put_group(topic, dead_letter_topic=dead.name)
+    topic.publish("job")
+    topic.settle("fail", topic.take())
+    settle(node)
+    assert move(node, dead)["moved"] == 1
+    expect(ada.delete(topic.path + "/groups/g"), 204)
+    assert bodies(topic.receive("next")) == ["job"]
+
+
 @pytest.mark.parametrize("verb,moved", [("ack", [1, 2, 3]), ("nack", [0, 1, 2, 3])])
 def test_a_move_waits_for_parked_messages(node, ada, verb, moved):
     topic, target = Topic(ada), Topic(ada)
