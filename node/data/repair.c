@@ -301,15 +301,28 @@ enum err repair_finish(const char *data)
 
 /* ---- recover ---- */
 
-/* Reads the directory with another belief. Returns true if then nothing is damaged and nothing is lost. */
-static bool holds(const char *data, const struct identity *identity, enum recovery_belief belief)
+struct verdict {
+    bool is_whole;
+    bool is_state_ahead; /* it has applied entries that the log lacks */
+    bool is_log_short;   /* it is empty, or ends before the checkpoint */
+};
+
+/* Reads the directory with another belief. A log without its last segments looks whole by itself. */
+static struct verdict judge(const char *data, const struct identity *identity, enum recovery_belief belief)
 {
     struct recovery recovery = {0};
-    enum err err = repair_read_directory(data, identity, belief, &recovery);
-    bool whole =
-        err == OK && !damage_any(recovery.damage) && (belief != BELIEVE_THE_POINT || recovery.status.has_point);
+    struct verdict verdict = {0};
+    if (repair_read_directory(data, identity, belief, &recovery) == OK) {
+        const struct durable_status *status = &recovery.status;
+        verdict.is_whole = !damage_any(recovery.damage) && (belief != BELIEVE_THE_POINT || status->has_point);
+        verdict.is_log_short = recovery.records == 0;
+        for (unsigned p = 0; p < recovery.partitions; p++) {
+            verdict.is_state_ahead = verdict.is_state_ahead || recovery.books[p].applied_index > recovery.last[p];
+            verdict.is_log_short = verdict.is_log_short || (status->has_point && status->applied[p] > recovery.last[p]);
+        }
+    }
     repair_close_directory(&recovery);
-    return whole;
+    return verdict;
 }
 
 static enum err mark_crashed(const char *data)
@@ -368,23 +381,30 @@ static enum err recover(const char *data, const struct identity *identity)
     TRY(disk_remove_dir(data, "log.new"));
     TRY(forget(data, "durable.new"));
     TRY(forget(data, "state.none"));
-    if (holds(data, identity, BELIEVE_THE_POINT)) {
+    const struct verdict point = judge(data, identity, BELIEVE_THE_POINT);
+    const struct verdict file = judge(data, identity, BELIEVE_THE_FILE);
+    if (point.is_whole && !point.is_log_short && !file.is_state_ahead) {
         (void)puts("nothing is lost: the state is rolled back to its checkpoint, and the log holds the rest");
         return mark_crashed(data);
     }
-    if (holds(data, identity, BELIEVE_THE_FILE)) {
+    if (file.is_whole && !file.is_log_short) {
         (void)puts("nothing is lost: the state and the log are intact");
         TRY(save_point_of_file(data, "durable", partitions));
         return mark_crashed(data);
     }
-    if (holds(data, identity, BELIEVE_THE_LOG)) {
-        (void)puts("nothing is lost: the log holds everything");
-        TRY(disk_replace(disk_posix(), data, "state.none", BYTES_NONE));
-        return commit(data);
+    const struct verdict log = judge(data, identity, BELIEVE_THE_LOG);
+    bool is_log_best = log.is_whole && !point.is_state_ahead && !file.is_state_ahead;
+    if (!is_log_best || log.is_log_short) {
+        TRY(disk_replace(disk_posix(), data, RUNS_RECOVERED, BYTES_NONE));
+        TRY(disk_replace(disk_posix(), data, REPAIR_NEEDS_BACKUP, BYTES_NONE));
     }
-    TRY(disk_replace(disk_posix(), data, RUNS_RECOVERED, BYTES_NONE));
-    TRY(disk_replace(disk_posix(), data, REPAIR_NEEDS_BACKUP, BYTES_NONE));
-    return recover_rest(data, identity);
+    if (!is_log_best) {
+        return recover_rest(data, identity);
+    }
+    (void)puts(log.is_log_short ? "the state is lost, and the log is missing or incomplete: only what it holds is kept"
+                                : "nothing is lost: the log holds everything");
+    TRY(disk_replace(disk_posix(), data, "state.none", BYTES_NONE));
+    return commit(data);
 }
 
 /* Whether a later release wrote some of the data. */

@@ -276,6 +276,23 @@ class Damage(NodeTest):
                     self.expect_read_only(node, part)
                 self.expect_recovery(node, most_lost=len(self.items))
 
+    def test_a_deleted_log_leaves_the_state(self):
+        for of in (self.killed, self.stopped):
+            node = self.copy(of)
+            shutil.rmtree(node.data + "/log")
+            recover = run("recover", "--data", node.data, "--accept-loss")
+            self.assertEqual((recover.returncode, "nothing is lost" in recover.stdout), (0, False), recover.stdout)
+            node.start()
+            for id_ in list(self.items)[::7]:
+                self.expect(self.ask(node, id_, False), 200)
+            node.kill()
+
+    def test_a_deleted_log_and_state_are_a_loss(self):
+        node = self.copy(self.stopped)
+        shutil.rmtree(node.data + "/log")
+        shutil.rmtree(node.data + "/state")
+        self.assertIn("the state is lost", run("recover", "--data", node.data, "--accept-loss").stdout)
+
     def cut_recoveries(self, damage, most_lost):
         """A recovery cut short before each of its steps, run again, ends as one that was not."""
         for step in range(1, 60):
