@@ -8,6 +8,7 @@ from rig.scenarios import operations
 from rig.simulation import overlap
 from rig.simulation.scenarios import scenario
 from rig.stage import Stage
+from rig.workloads.files import Files
 
 PLACE = Path("backups")  # all machines share it
 POLL_S = 0.05
@@ -62,6 +63,7 @@ def rewind(stage: Stage) -> None:
         stage.restored = (seen[parent] - POLL_S if parent else began - 1), seen[point]
     else:
         stage.restored = cut - DRIFT_S, cut + DRIFT_S
+    stage.traffic.workload(Files).copied_at = seen[point]
     first.erase()
     first.command("restore", PLACE, *key)  # replays the whole newest chain
     lab.flags += ["--backup-increment-s", "0", "--backup-every-s", "0"]

@@ -10,7 +10,6 @@ from harness import settings
 
 INTACT = "intact"
 PERMANENT_FILES = 10
-COPY_S = 15  # after its cut, a backup may take this long to reach a file
 ABSENT = (404, 409)  # 409: an unfinished upload, as a backup holds it if its cut falls into the request
 
 
@@ -27,6 +26,7 @@ class Files(Collection):
         super().__init__(context)
         self.uploaded: dict[str, Item] = {}  # by key; no route lists files, so only acknowledged ones can be read
         self.permanent: set[str] = set()
+        self.copied_at = 0.0  # when the restored increment was complete; it copies files after its cut
 
     def setup(self) -> None:
         """Some files are never deleted, so that every fault has old ones to lose."""
@@ -69,7 +69,7 @@ class Files(Collection):
                 items.append(item)
             elif result.status not in ABSENT:
                 # A backup may lack the bytes of a file that is deleted while it runs.
-                if not self.ledger.allows(self.kind, key, None, (moment, moment + COPY_S)):
+                if not self.ledger.allows(self.kind, key, None, (moment, max(moment, self.copied_at))):
                     problem = "has other bytes" if result.ok else f"cannot be downloaded from {result}"
                     self.ledger.report(Finding("lost", self.kind, f"{key} ({item.path}) {problem}"))
                 self.ledger.reset(self.kind, key)
