@@ -132,7 +132,7 @@ static enum err read_place(const struct backup_where *where, const struct secret
     TRY(backup_place_new(where, TRIES, NULL, &place, out_why));
     enum err err = backup_catalog_read(out, place, keys, out_why);
     if (err == OK && out_increments != NULL && out->len > 0) {
-        err = increment_list_read(place, where->cluster, 0, out_increments, out_why);
+        err = increment_list_read_if_allowed(place, where->cluster, out_increments, out_why);
     }
     backup_place_free(place);
     return err;

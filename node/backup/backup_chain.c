@@ -125,6 +125,9 @@ enum err increment_list_read(struct backup_place *place, struct id cluster, int6
     format_prefix(cluster, base_ms, prefix);
     enum err err = backup_place_each(place, prefix, add_listed, &found, out_why);
     *out = (struct increment_list){0};
+    if (err == ERR_FORBIDDEN && found.len > 0) {
+        err = ERR_IO; /* there are increments, so no caller may go on without them */
+    }
     if (err == OK && found.len > 0) {
         *out = (struct increment_list){mem_copy(found.ptr, found.len), found.len / sizeof *out->items};
         qsort(out->items, out->len, sizeof *out->items, by_chain_and_cut);
@@ -134,6 +137,18 @@ enum err increment_list_read(struct backup_place *place, struct id cluster, int6
     }
     buf_free(&found);
     return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err increment_list_read_if_allowed(struct backup_place *place, struct id cluster, struct increment_list *out,
+                                        char *out_why)
+{
+    enum err err = increment_list_read(place, cluster, 0, out, out_why);
+    if (err != ERR_FORBIDDEN) {
+        return err;
+    }
+    (void)fprintf(stderr, "belfry: using only full backups, because " INCREMENTS_FOLDER "/ cannot be listed: %s\n",
+                  out_why);
+    return OK;
 }
 
 static bool extends(const struct increment *increment, const struct backup_label *base)
@@ -184,8 +199,9 @@ enum err backup_chain_prune(struct backup_place *place, struct id cluster, int64
     struct increment_list list;
     struct buf bases = {0};
     char name[INCREMENT_NAME_BYTES];
-    TRY(increment_list_read(place, cluster, 0, &list, out_why));
-    enum err err = list.len > 0 ? backup_place_list(place, &bases, out_why) : OK;
+    enum err err = increment_list_read(place, cluster, 0, &list, out_why);
+    TRY(err == ERR_FORBIDDEN ? OK : err); /* only a writer of increments needs that permission, and reports it */
+    err = list.len > 0 ? backup_place_list(place, &bases, out_why) : OK;
     for (size_t i = 0; i < list.len && list.items[i].base_ms < newest_ms && err == OK; i++) {
         const struct increment *increment = &list.items[i];
         if (has_base(buf_bytes(&bases), increment)) {

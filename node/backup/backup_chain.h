@@ -39,6 +39,10 @@ struct increment_list {
 enum err increment_list_read(struct backup_place *place, struct id cluster, int64_t base_ms, struct increment_list *out,
                              char *out_why) MUST_USE;
 
+/* For commands that also work without increments: if the credentials may not list them, it warns and finds none. */
+enum err increment_list_read_if_allowed(struct backup_place *place, struct id cluster, struct increment_list *out,
+                                        char *out_why) MUST_USE;
+
 /* A part of a list. */
 struct backup_chain {
     const struct increment *items;

@@ -243,7 +243,9 @@ static uint64_t tidy(struct backups *backups, const char *made, bool good, size_
             err = backup_catalog_prune(&backups->catalog, place, backups->cluster, keep, made, why);
             publish_catalog(backups, err == OK ? keep : SIZE_MAX);
             if (backups->catalog.len > keep) {
-                enum err pruned = backup_chain_prune(place, backups->cluster, backup_name_parse(made).made_ms, why);
+                char unused[BACKUP_WHY_BYTES];
+                int64_t made_ms = backup_name_parse(made).made_ms;
+                enum err pruned = backup_chain_prune(place, backups->cluster, made_ms, err == OK ? why : unused);
                 err = err == OK ? pruned : err;
             }
         }

@@ -46,8 +46,10 @@ enum err restore_chain_open(struct restore_chain *chain, const struct backup_whe
     TRY(backup_catalog_read(&chain->catalog, chain->place, keys, why));
     TRY(backup_catalog_newest(&chain->catalog, where, &chain->newest, why));
     backup_where_path(where, chain->newest->name, chain->base);
-    if (!id_is_none(chain->newest->label.cluster)) {
-        TRY(increment_list_read(chain->place, chain->newest->label.cluster, 0, &chain->listed, why));
+    const struct id cluster = chain->newest->label.cluster;
+    if (!id_is_none(cluster)) {
+        TRY(where->at_ms != 0 ? increment_list_read(chain->place, cluster, 0, &chain->listed, why)
+                              : increment_list_read_if_allowed(chain->place, cluster, &chain->listed, why));
     }
     int64_t oldest_ms = next_base_ms(chain, 0);
     for (chain->list = chain->listed; chain->list.len > 0 && chain->list.items->base_ms < oldest_ms;) {

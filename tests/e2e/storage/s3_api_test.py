@@ -290,6 +290,24 @@ def test_list_of_a_storage_without_tokens_or_encoding(s3):
     assert (s3.names(), starts) == (["belfry-2.backup"], [None, "backups/belfry-1&+.backup"])
 
 
+def test_credentials_that_may_list_only_full_backups(s3, tmp_path):
+    def policy(request, operation):
+        s3.faults["list_objects"].append(policy)
+        is_allowed = request.query["prefix"].startswith("backups/belfry-")
+        return operation(request) if is_allowed else error(403, "AccessDenied")
+    s3.faults["list_objects"] = [policy]
+    with s3.node("--backup-keep", 1) as node:
+        make_backup(node.start())
+        newest = make_backup(node)
+        node.stop()
+        assert "cannot delete" not in node.log_text()
+    assert s3.names() == [Path(newest).name]
+    assert s3.verify(0, path=PLACE).startswith("whole")
+    restore = ("restore", PLACE, "--key-file", s3.source.key, "--data", tmp_path / "restored")
+    assert "AccessDenied" in s3.run(1, *restore, "--at", "1s")
+    assert "using only full backups" in belfry(*restore, "--s3-endpoint", s3.endpoint, status=0).stderr
+
+
 def test_abandoned_uploads_are_aborted_on_every_page(s3):
     s3.uploads.update({f"backups/belfry-2020010{day}T000000000Z.backup": b"" for day in range(1, 6)})
     s3.backup(0)
