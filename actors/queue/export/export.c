@@ -326,6 +326,7 @@ static enum err fill_page(struct export_page *page)
     struct procedure *p = page->p;
     struct client *client = p->state;
     const bool is_at_delayed = (client->at & CURSOR_DELAYED) != 0;
+    hint_give(page->ctx.rows, PROBE_GROUP_STATS, false, &(struct hint){.topic = client->handle.name});
     TRY(queue_open(&page->queue, &page->ctx, client->handle.name));
     TRY(is_at_delayed ? OK : add_available(page, client->at));
     TRY(p->done ? OK : add_delayed(page, is_at_delayed ? client->at & ~CURSOR_DELAYED : 0));
