@@ -189,7 +189,7 @@ ASK = """async (url, token, method, body) => {
 
 def lasting(text):
     """An answer without what is new each time."""
-    return re.sub(r'"(request_id|\w*age_ms)":("[^"]*"|\d+)', "", text)
+    return re.sub(r'"(request_id|\w*age_ms|date|samples)":("[^"]*"|\d+|\[[^]]*\])', "", text)
 
 
 class OneAfterTheOther(BrowserTest):
@@ -250,6 +250,7 @@ class OneAfterTheOther(BrowserTest):
                          "/v1/reminders/{id}": reminder, "/v1/topics/{topic}": "topic-of-" + name,
                          "/v1/topics/{topic}/groups/{group}": "group", "/v1/topics/{topic}/messages/{id}": message,
                          "/v1/topics/{topic}/groups/{group}/jobs/{id}": message,
+                         "/v1/cluster/topics/{topic}": "topic-of-" + name,
                          "/v1/topics/{topic}/schedules/{name}": "schedule", "/v1/accounts/{id}": me,
                          "/v1/spaces/{id}": space, "/v1/cluster/spaces/{id}": space, "/v1/channels/{id}": channel, "/v1/channels/{id}/messages/{message}": said,
                          "/v1/invitations/{code}": invitation, "/v1/users/{username}": name, "/v1/files/{id}": file,
