@@ -1,0 +1,133 @@
+"""The limits and defaults that the manual states are those of the code."""
+import functools
+import re
+import subprocess
+
+import pytest
+
+from belfry import BINARY
+from harness.client import ok
+from harness.settings import ROOT
+
+pytestmark = pytest.mark.release
+
+DOCS = ROOT / "docs"
+LIMITS = DOCS / "reference/limits.md"
+DAY_MS = 86_400_000
+UNITS = {"": 1, "million": 10**6, "KiB": 1 << 10, "MiB": 1 << 20, "TiB": 1 << 40,
+         "s": 1000, "minute": 60_000, "hour": 3_600_000, "day": DAY_MS}
+QUANTITY = re.compile(r"(\d[\d,.]*)(?: (%s)s?\b)?" % "|".join(filter(None, UNITS)))
+
+# For each row of limits.md, the sources of its numbers, in order. A source is a constant, with or without LIMIT_, or
+# a default quota. One that two folders define has its folder. A literal stands for a number without a constant.
+ROWS = {
+    "request body": "BODY_BYTES JSON_DEPTH",
+    "request head": "HEAD_BYTES HEADERS TARGET_BYTES",
+    "timeouts": "HEAD_MS BODY_MS PROGRESS_BYTES IDLE_MS",
+    "list page": "PAGE_DEFAULT PAGE PAGE_BYTES SCAN_ROWS",
+    "cursor; `X-Request-Id`": "CURSOR_CHARS REQUEST_ID_MAX",
+    "idempotency keys": "IDEMPOTENCY_KEY_BYTES IDEMPOTENCY_KEYS IDEMPOTENCY_MS",
+    "event streams and WebSockets": "STREAMS LIVE_CHANNELS",
+    "WebSocket": "SOCKET_BYTES SOCKET_SOURCES SOCKET_CALLS",
+    "username; email": "1 USERNAME_CHARS EMAIL_BYTES",
+    "password": "PASSWORD_CHARS_MIN PASSWORD_BYTES",
+    "per account": "SESSIONS APP_PASSWORDS FORMER_NAMES FOLLOWS EVENTS EVENTS_BYTES EVENTS_MS",
+    "reminder": "1 TITLE_CHARS CONTENT_BYTES RECURRENCE_INPUT_BYTES RECURRENCE_BYTES SNOOZE_MS",
+    "calendar feed": "FEED_EVENTS FEED_BYTES FEED_DESCRIPTION_BYTES",
+    "publish request": "BATCH PUBLISH_BYTES",
+    "topic or group name": "TOPIC_BYTES",
+    "queue message": "QUEUE_MESSAGE_BYTES QUEUE_MESSAGE_HEADERS MAP_KEY_BYTES MAP_VALUE_BYTES",
+    "receive": "RECEIVE RECEIVE_BYTES WAIT_MS",
+    "reason of a nack": "NACK_REASON_BYTES",
+    "stream credit": "CREDIT_DEFAULT RECEIVE",
+    "topic": "PRIORITIES TOPIC_MESSAGES_DEFAULT",
+    "consumer groups of a topic": "QUEUE_GROUPS",
+    "tags of a topic": "TOPIC_TAGS TOPIC_TAG_BYTES",
+    "schedules of a topic": "SCHEDULES SCHEDULE_BODY_BYTES",
+    "topics of an account": "topics",
+    "message": "MESSAGE_BYTES MESSAGE_FILES REACTIONS NONCE_BYTES MENTIONS",
+    "reaction": "EMOJI_BYTES",
+    "search": "SEARCH_CHARS SEARCH_CHANNELS",
+    "direct conversation; voice call": "DIRECT_MEMBERS CALL_PEOPLE",
+    "presence subscription": "PRESENCE_USERS PRESENCE_CHANNELS",
+    "file": "file-size-mib file-mib",
+    "upload request": "BODY_BYTES_MAX UPLOAD_BYTES_MIN",
+    "community": "SPACE_MEMBERS SPACE_CHANNELS SPACE_ROLES SPACE_INVITATIONS SPACE_BANS SPACE_AUDIT",
+    "communities of an account": "SPACES_OF_ACCOUNT SPACES_IN_PARTITION",
+    "member": "ROLES_OF_MEMBER NOTIFY_SETTINGS",
+    "channel": "CHANNEL_OVERRIDES CHANNEL_WEBHOOKS",
+    "incoming webhook": "messages/WEBHOOK_POSTS",
+    "user script": "SCRIPT_STEPS SCRIPT_CPU_MS SCRIPT_MEMORY_BYTES SCRIPT_REPLIES SCRIPT_STORE_NAMES "
+                   "SCRIPT_STORE_BYTES",
+    "nodes": "PEERS",
+    "data": "MAP_BYTES",
+    "connections": "FILES_KEPT LimitNOFILE",
+}
+
+
+def quantities(text):
+    """Sizes in bytes and durations in milliseconds, without HTTP statuses."""
+    return [float(number.replace(",", "")) * UNITS[unit]
+            for number, unit in QUANTITY.findall(re.sub(r"\(4\d\d\b", "", text))]
+
+
+def table_rows(text):
+    """The first two cells of each row, without links and footnote marks."""
+    return re.findall(r"^\| (.*?) \| (.*?) \|", re.sub(r"\[|\]\(.*?\)|\\\*", "", text), re.M)
+
+
+@functools.cache
+def defaults():
+    example = subprocess.check_output([BINARY, "serve", "--example-config"], text=True)
+    return dict(re.findall(r"^#([a-z0-9-]+) = (.+)$", example, re.M))
+
+
+@functools.cache
+def definitions():
+    """The expression of each source. The last definition counts: an earlier one is for a sanitizer."""
+    enumerators, limits = {}, {}
+    for path in sorted([*ROOT.glob("actors/**/*.h"), *ROOT.glob("node/**/*.h")]):
+        text = re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
+        enumerators.update(re.findall(r"\b([A-Z_]+) = (\d+) ?[,}]", text))
+        for name, expression in re.findall(r"^#define LIMIT_(\w+) (.+)", text, re.M):
+            limits[name] = limits[f"{path.parent.name}/{name}"] = expression
+    quotas = {name: number + (" << 20" if name.endswith("-mib") else "")
+              for name, number in re.findall(r"(\S+)=(\d+)", defaults()["quotas"])}
+    unit = dict(re.findall(r"^(Limit\w+)=(\d+)", (ROOT / "tools/packaging/debian/belfry.service").read_text(), re.M))
+    return enumerators | limits | quotas | unit
+
+
+def value(source):
+    expression = re.sub(r"\(size_t\)|(?<=\d)U?L+", "", definitions().get(source, source))
+    assert re.fullmatch(r"[\d ()*+<]+", expression), f"{source} is not a plain constant"
+    return eval(expression)
+
+
+def test_each_number_in_the_tables_of_limits_is_that_of_the_code():
+    rows = table_rows(LIMITS.read_text().partition("## Not provided")[0])
+    stated = [(name, quantities(cell)) for name, cell in rows if quantities(cell)]
+    assert stated == [(name, list(map(value, sources.split()))) for name, sources in ROWS.items()]
+
+
+@pytest.mark.parametrize("setting", ["limits", "quotas"])
+def test_the_default_rate_limits_and_quotas(setting):
+    assert defaults()[setting] in re.findall(rf"{setting} = ((?: ?[a-z-]+=[\d/]+)+)", LIMITS.read_text())
+
+
+def test_a_number_in_parentheses_after_a_setting_is_its_default():
+    stated = [(page.name, name, number) for page in DOCS.rglob("*.md")
+              for name, number in re.findall(r"`(?:--)?([a-z-]+)`\s\((\d+)\)", page.read_text())
+              if defaults().get(name, "").isdigit()]
+    assert stated and stated == [(page, name, defaults()[name]) for page, name, _ in stated]
+
+
+def test_the_defaults_of_a_topic(node):
+    table = (DOCS / "reference/queue.md").read_text().partition("| setting | default |")[2].partition("\n\n")[0]
+    stated = {name: cell == "true" if cell in ("true", "false") else quantities(cell)[0]
+              for names, cell in table_rows(table) if re.match(r"\d|true|false", cell)
+              for name in re.findall(r"\w+", names)}
+    # A response omits settings that are off, and the longest back-off until a back-off is set.
+    ada = node.signup("ada")
+    topic = ok(ada.put("/v1/topics/plain", {}))
+    topic["backoff_max_ms"] = ok(ada.put("/v1/topics/retried", {"backoff_ms": 1}))["backoff_max_ms"]
+    assert stated and stated == {name: topic.get(name, 0) for name in stated}
