@@ -20,7 +20,7 @@ class Command:
 
 
 def parse(text: str) -> Command:
-    text, example = text.strip().removeprefix("usage: ").split("\n\nexample:\n  ")
+    text, example = text.strip().removeprefix("usage: belfry ").split("\n\nexample:\n  ")
     text, _, options = text.partition("\n\noptions:\n")
     usage, summary, *lines = text.replace(" [OPTION]...", "").splitlines()
     aliases = [line for line in lines if line.startswith("  Alias: ")]
@@ -46,6 +46,15 @@ def entry(command: Command, shared_options: list[str], same_details: str | None)
     return "\n".join(lines)
 
 
+def take_shared_arguments(commands: list[Command]) -> list[str]:
+    """Removes and returns the lines like "NODE is ..." that three or more commands have."""
+    uses = collections.Counter(line for command in commands for line in command.details)
+    shared = [line for line, count in uses.items() if count >= 3 and re.fullmatch(r"  [A-Z]+ is .*\.", line)]
+    for command in commands:
+        command.details = [line for line in command.details if line not in shared]
+    return [line.strip() for line in shared]
+
+
 def commands_page(binary: Path) -> str:
     overview, *texts = re.split(r"^(?=usage: belfry [a-z])", help_text(binary, ["help"]), flags=re.M)
     if not texts:
@@ -53,6 +62,7 @@ def commands_page(binary: Path) -> str:
     commands = {re.findall(r"belfry((?: [a-z][a-z-]*)+)", text)[0].strip(): parse(text) for text in texts}
     uses = collections.Counter(line for command in commands.values() for line in command.options)
     shared = [line for line, count in uses.items() if count > 1 and line.startswith("  -")]
+    shared_arguments = take_shared_arguments(list(commands.values()))
     first_with: dict[tuple[str, ...], str] = {}
     entries = {}
     for name, command in commands.items():
@@ -60,7 +70,7 @@ def commands_page(binary: Path) -> str:
         if command.details:
             first_with.setdefault(tuple(command.details), name)
     _, ungrouped, *groups, notes, options = overview.strip().split("\n\n")
-    blocks = [code_block("\n\n".join([textwrap.dedent(ungrouped), notes, options,
+    blocks = [code_block("\n\n".join([textwrap.dedent(ungrouped), notes, *shared_arguments, options,
                                       "\n".join(["Shared options, which the commands below only name:", *shared])]))]
     for group in groups:
         if listed := [entries.pop(name) for name in LISTED.findall(group) if name in entries]:
@@ -68,5 +78,5 @@ def commands_page(binary: Path) -> str:
     if entries:
         raise RuntimeError(f"`belfry help` has no heading for {', '.join(entries)}")
     return page("Commands",
-                "[Command line](../operations/command-line.md) explains how commands reach a node. The flags of "
+                "The subcommands of `belfry`: see [command line](../operations/command-line.md). The flags of "
                 "`belfry serve` are in [settings](settings.md).", *blocks)

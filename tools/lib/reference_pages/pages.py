@@ -10,6 +10,8 @@ from reference_pages.commands import commands_page
 from reference_pages.errors import errors_page
 from reference_pages.prose import item, page, quoted, sentence
 
+SECTION_METRICS_MIN = 4
+
 
 def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
     """`text` is a line of --help-all: the explanation, the default in parentheses, and * if SIGHUP reloads it."""
@@ -48,22 +50,32 @@ def scrape(binary: Path) -> str:
         return session.metrics_text
 
 
+def metric_sections(by_labels: dict[str, list[tuple[str, str]]]) -> list[str]:
+    """Labels that several metrics share get a heading. Each metric is its name and its explanation."""
+    blocks, others = [], []
+    for labels, metrics in sorted(by_labels.items()):
+        if len(metrics) >= SECTION_METRICS_MIN:
+            blocks += [f"## By {labels}" if labels else "## Without labels",
+                       "\n".join(item(f"{name}: {text}") for name, text in metrics)]
+        else:
+            others += [item(f"{name} by {labels}: {text}") for name, text in metrics]
+    return [*blocks, "## With other labels", "\n".join(sorted(others))]
+
+
 def metrics_page(text: str) -> str:
     helps = dict(re.findall(r"^# HELP (\S+) (.*)$", text, re.M))
     facts = metric_facts(text)
-    entries = []
+    by_labels: dict[str, list[tuple[str, str]]] = {}
     for name, type_name in sorted(re.findall(r"^# TYPE (\S+) (\S+)$", text, re.M)):
         labels = sorted(f"`{fact.detail.removeprefix('label ')}`" for fact in facts
                         if fact.subject == f"metric {name}" and fact.detail.startswith("label "))
         shape = "" if type_name == ("counter" if name.endswith("_total") else "gauge") else f" ({type_name})"
-        if labels:
-            shape += f" by {', '.join(labels)}"
-        entries.append(item(f"**`{name}`**{shape}: {sentence(quoted(helps[name]))}"))
+        by_labels.setdefault(", ".join(labels), []).append((f"**`{name}`**{shape}", sentence(quoted(helps[name]))))
     return page("Metrics",
                 "The Prometheus metrics of `/metrics`, with their labels. Names that end in `_total` are counters, "
                 "and the others gauges unless marked. Those of TLS, traces and backups "
                 "appear when the feature is configured. [Monitoring](../operations/monitoring.md) says what to watch.",
-                "\n".join(entries))
+                *metric_sections(by_labels))
 
 
 def generate(binary: Path) -> dict[str, str]:
