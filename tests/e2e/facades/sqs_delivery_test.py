@@ -283,6 +283,21 @@ def test_a_message_of_a_topic_with_defaults_does_not_vanish(either):
     assert either.v1.get(queue.topic).json["max_attempts"] == 16
 
 
+def test_a_move_task_waits_for_a_blocked_fifo_group(either):
+    dead = Queue(either, fifo=True)
+    queue = Queue(either, fifo=True, dead=dead).send("a1 a2 a3 a4")
+    source = {"SourceArn": "arn:aws:sqs:r:0:" + dead.name}
+    while queue.receive():
+        queue.after(601)
+    assert dead.counts() == [4, 0] and dead.receive(1) == "a1"
+    expect(Request(either.sqs_port, either.signer, "StartMessageMoveTask", source).send(), 200)
+    for seconds, status, moved in (5, "RUNNING", 0), (601, "COMPLETED", 4):
+        dead.after(seconds).after(2)
+        task, = Request(either.sqs_port, either.signer, "ListMessageMoveTasks", source).send().json["Results"]
+        assert (task["Status"], task["ApproximateNumberOfMessagesMoved"]) == (status, moved)
+    assert queue.counts() == [4, 0] and queue.receive(1) == "a1"
+
+
 # ---- visibility ----
 
 def test_a_late_heartbeat_succeeds(either):
@@ -329,6 +344,26 @@ def test_a_purge_includes_messages_in_flight(either):
     assert queue.counts() == [0, 0] and queue.send("a3").receive() == "a3"
     queue.delete("a1")
     assert queue.send("a4").receive() == ""
+
+
+@pytest.mark.parametrize("fifo", [False, True])
+def test_nothing_returns_after_a_purge_and_the_queue_stays_as_it_was(either, fifo):
+    dead = Queue(either, fifo).send("kept")
+    queue = Queue(either, fifo, dead=dead, DelaySeconds="300")
+    empty = queue.call("get_queue_attributes", AttributeNames=["All"])["Attributes"]
+    attempt = {"ReceiveRequestAttemptId": "x"} if fifo else {}
+    assert queue.send("a1 b1 c1").after(301).send("d1").receive(2, **attempt) == "a1 b1"
+    for _ in range(2):  # SQS refuses the second one for a minute
+        queue.call("purge_queue")
+        assert queue.call("get_queue_attributes", AttributeNames=["All"])["Attributes"] == empty
+    with refused("InvalidParameterValue" if "--sqs-exact" in either.flags else "MessageNotInflight"):
+        queue.hide("a1", 0)
+    queue.delete("b1")
+    assert queue.receive(**attempt) == ""
+    assert queue.send("d1").after(601).receive() == "d1", "its deduplication id is free again"
+    assert dead.counts() == [1, 0]
+    with refused("NonExistentQueue"):
+        either.sqs.purge_queue(QueueUrl=queue.url.replace("/q", "/Q"))
 
 
 # ---- traces and rate limits ----

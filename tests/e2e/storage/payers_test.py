@@ -163,6 +163,24 @@ def test_what_is_stored_over_the_quota_keeps_working(release):
         assert topic.get()["bytes"] < 10_000
 
 
+@pytest.mark.soak
+@pytest.mark.needs("history")
+def test_dead_letters_that_0_3_0_did_not_count_stop_no_schedule():
+    with running("off", binary=release_binary("0.3.0")) as node:
+        topic = Topic(node.signup("ada"), retain_acked=False)
+        for _ in range(4):
+            misroute(Topic(topic.owner, retain_acked=False))
+        ok(topic.owner.put(topic.path + "/schedules/tick", {"every_ms": 60_000, "message": {"body": "tick"}}))
+        node.stop()
+        node.binary = None
+        topic.owner = node.start("--quotas", "storage-mib=1").client(topic.owner.token)
+        wait("all is counted", lambda: sum(audit.read_usage(node).values()) > 1_500_000)
+        expect(topic.send("more"), 422)
+        published = topic.get()["published"]
+        advance(node, minutes=1)
+        wait("the schedule publishes", lambda: topic.get()["published"] > published)
+
+
 def settle_all(topic, verb, **body):
     topic.publish(*range(20))
     for message in topic.receive(max=20):
