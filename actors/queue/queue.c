@@ -6,6 +6,7 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
 #include "actors/queue/control/trim.h"
+#include "actors/queue/control/withdrawal.h"
 #include "actors/queue/export/export.h"
 #include "actors/queue/export/import.h"
 #include "actors/queue/inspection/history.h"
@@ -436,6 +437,8 @@ static const struct op ops[] = {
      .reduce = control_reduce, .since = 3},
     {QUEUE_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", IN(no_input_fields, no_input),
      .etag = topic_tag, .reduce = delete_topic_reduce},
+    {QUEUE_DO_SEAL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_seal", IN(withdrawal_seal_fields, withdrawal_seal),
+     .reduce = withdrawal_seal_reduce, .since = GIFT_IN_USE_SINCE},
     {QUEUE_DO_PUBLISH, OP_COMMAND, .name = "do_publish", IN(coalesced_fields, coalesced), .reduce = publish_reduce,
      .growth = {USAGE_TOPICS, growth_of_insert, publish_long_bytes}, .brings = topic_watch_id},
     {QUEUE_DO_PUBLISH_ONCE, OP_COMMAND, .name = "do_publish_once", IN(coalesced_fields, coalesced),

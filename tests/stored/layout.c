@@ -173,6 +173,7 @@ static const struct {
                MEMBER(rate_log, len),
                MEMBER(rate_log, slots),
                MEMBER(topic_state, tenants),
+               MEMBER(topic_state, sealed_until),
                MEMBER(topic_tenants, subqueues),
                MEMBER(topic_tenants, prioritized),
                MEMBER(topic_tenants, newest),

@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "actors/queue/control/withdrawal.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job.h"
 #include "actors/queue/rows/job_note.h"
@@ -245,6 +246,7 @@ enum err topic_import_reduce(struct command_context *ctx, const void *in, struct
     struct queue queue;
     TRY(ctx->caller.role == ROLE_ADMIN ? queue_open(&queue, ctx, ctx->key) : ERR_FORBIDDEN);
     TRY(is_well_formed(command->messages) ? OK : ERR_BAD_REQUEST);
+    TRY(withdrawal_check_unsealed(&queue));
     queue.topic.overflow = OVERFLOW_REJECT; /* for this command: old messages must not displace new ones */
     struct queue_key key = queue_key(queue.tid, ROW_IMPORT);
     key_u64_add(&key, (uint64_t)command->export_id);

@@ -2,6 +2,7 @@
 #include "actors/queue/interface/append.h"
 
 #include "actors/queue/control/move_back.h"
+#include "actors/queue/control/withdrawal.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job.h"
 
@@ -78,6 +79,9 @@ enum err topic_append(struct command_context *ctx, const struct append_request *
     struct queue queue;
     *out = (struct appended){0};
     enum err err = queue_open(&queue, ctx, request->topic);
+    if (err == OK && withdrawal_check_unsealed(&queue) != OK) {
+        err = ERR_NOT_FOUND; /* its source keeps the message, as after the deletion */
+    }
     if (err == OK) {
         err = request->source == SOURCE_FORWARDED ? append_forwarded(&queue, request, out)
                                                   : append_item(&queue, request, out);

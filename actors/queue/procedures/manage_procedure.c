@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "actors/auth/auth.h"
+#include "actors/queue/control/withdrawal.h"
 #include "actors/queue/interface/trust.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
@@ -351,7 +352,7 @@ const struct step patch_topic_steps[] = PUT_STEPS(patch_begin);
 
 /* ---- what goes to all partitions of a topic ---- */
 
-enum { EACH_SEND = 1, DELETE_SEND = 3 }; /* rows */
+enum { EACH_SEND = 1, DELETE_SEAL = 3, DELETE_UNSEAL = 5, DELETE_SEND }; /* rows */
 
 /* The next partition, from that row on; true: there is one. */
 static bool each_next(struct procedure *p, unsigned row)
@@ -364,11 +365,12 @@ static bool each_next(struct procedure *p, unsigned row)
     return true;
 }
 
-/* Such a topic must not lose some partitions before another refuses. */
+/* See withdrawal.h. */
 static bool withdraws_wide_topic(const struct procedure *p)
 {
     const struct client *st = p->state;
-    return st->handle.shards > 1 && !topic_allows(&st->handle.topic, &p->caller, USE_MANAGE);
+    return p->known >= GIFT_IN_USE_SINCE && st->handle.shards > 1 &&
+           !topic_allows(&st->handle.topic, &p->caller, USE_MANAGE);
 }
 
 static enum err delete_found(struct procedure *p)
@@ -384,6 +386,7 @@ static enum err delete_found(struct procedure *p)
     return OK;
 }
 
+/* A withdrawal that is bound to fail seals nothing, so it cannot disturb the topic's users. */
 static enum err delete_check(struct procedure *p)
 {
     const struct client *st = p->state;
@@ -406,6 +409,50 @@ static enum err delete_check(struct procedure *p)
     return OK;
 }
 
+static void send_seal(struct procedure *p, bool is_sealed)
+{
+    const struct client *st = p->state;
+    struct withdrawal_seal *in = arena_zalloc(p->arena, sizeof *in);
+    FIELD_SET(withdrawal_seal_fields, in, struct withdrawal_seal, is_sealed, is_sealed);
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_SEAL, client_address(p, st->shard), in, false);
+}
+
+static enum err delete_seal(struct procedure *p)
+{
+    struct client *st = p->state;
+    if (withdraws_wide_topic(p) && st->shard < st->handle.shards) {
+        send_seal(p, true);
+    } else {
+        st->shard = 0;
+        procedure_goto(p, DELETE_SEND);
+    }
+    return OK;
+}
+
+static enum err delete_sealed(struct procedure *p)
+{
+    struct client *st = p->state;
+    if (p->err == OK || p->err == ERR_NOT_FOUND) {
+        st->shard++;
+        procedure_goto(p, DELETE_SEAL);
+        return OK;
+    }
+    return p->err == ERR_FORBIDDEN && st->shard > 0 ? OK : p->err;
+}
+
+/* It ignores failures: such a seal expires. */
+static enum err delete_unseal(struct procedure *p)
+{
+    struct client *st = p->state;
+    if (st->shard == 0) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN, TOPIC_GIFT_IN_USE);
+    }
+    st->shard--;
+    send_seal(p, false);
+    procedure_goto(p, DELETE_UNSEAL);
+    return OK;
+}
+
 /* The home partition comes last: as long as it has the topic, what was cut short can be asked again. */
 static enum err delete_send(struct procedure *p)
 {
@@ -425,10 +472,15 @@ static enum err delete_sent(struct procedure *p)
     return OK;
 }
 
-const struct step
-    delete_topic_steps[] = {{"find", client_find_fresh, false}, {"found", delete_found, false},
-                            {"check", delete_check, false},     [DELETE_SEND] = {"send", delete_send, false},
-                            {"sent", delete_sent, true},        {0}};
+const struct step delete_topic_steps[] = {{"find", client_find_fresh, false},
+                                          {"found", delete_found, false},
+                                          {"check", delete_check, false},
+                                          [DELETE_SEAL] = {"seal", delete_seal, false},
+                                          {"sealed", delete_sealed, true},
+                                          [DELETE_UNSEAL] = {"unseal", delete_unseal, true},
+                                          [DELETE_SEND] = {"send", delete_send, false},
+                                          {"sent", delete_sent, true},
+                                          {0}};
 
 /* ---- groups ---- */
 

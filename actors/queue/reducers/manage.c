@@ -1,5 +1,6 @@
 /* What is done with topics and groups as a whole: settings, dead letters, beginning anew. */
 #include "actors/queue/control/control.h"
+#include "actors/queue/control/withdrawal.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/recovery/renumber.h"
@@ -220,6 +221,7 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
                              "partition and one group");
     }
     if (!from_home) {
+        TRY(withdrawal_check_unsealed(&queue));
         struct id owner = id_is_none(in->owner) ? queue.topic.owner : in->owner;
         FIELD_SET(topic_fields, &topic, struct topic, owner, owner);
         topic_choose_payer(ctx, &queue.topic, in, &topic);
@@ -240,12 +242,7 @@ enum err delete_topic_reduce(struct command_context *ctx, const void *in, struct
     (void)in;
     (void)reply;
     TRY(queue_open(&queue, ctx, ctx->key));
-    if (!topic_allows_deletion(&queue.topic, &ctx->caller)) {
-        return ERR_FORBIDDEN;
-    }
-    if (topic_gift_is_in_use(&queue.topic, &queue.state, &ctx->caller, ctx->known)) {
-        return context_limit(ctx, ERR_FORBIDDEN, TOPIC_GIFT_IN_USE);
-    }
+    TRY(topic_check_deletion(&queue));
     return erase_topic(ctx, &queue);
 }
 

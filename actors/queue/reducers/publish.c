@@ -1,4 +1,5 @@
 /* DO_PUBLISH: messages of many publishers, each request all or nothing. */
+#include "actors/queue/control/withdrawal.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/capacity.h"
@@ -319,6 +320,7 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
     if (!topic_allows(&queue->topic, caller, USE_PUBLISH)) {
         return ERR_FORBIDDEN;
     }
+    TRY(withdrawal_check_unsealed(queue));
     if (is_room_step(queue, all)) {
         return queue_resume_room(queue, out);
     }
@@ -428,6 +430,7 @@ static enum err take_key_head(struct queue *queue, const struct caller *caller, 
 {
     TRY(queue != NULL ? OK : ERR_NOT_FOUND);
     TRY(topic_allows(&queue->topic, caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
+    TRY(withdrawal_check_unsealed(queue));
     TRY(is_room_step(queue, *item) ? queue_resume_room(queue, out) : OK);
     TRY(item->len > size ? OK : ERR_BAD_REQUEST);
     memcpy(head, item->ptr, size);

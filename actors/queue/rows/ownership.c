@@ -122,6 +122,18 @@ bool topic_gift_is_in_use(const struct topic *topic, const struct topic_state *s
            state->retained + state->delayed + state->returned_bytes > 0;
 }
 
+enum err topic_check_deletion(const struct queue *queue)
+{
+    struct command_context *ctx = queue->ctx;
+    if (!topic_allows_deletion(&queue->topic, &ctx->caller)) {
+        return ERR_FORBIDDEN;
+    }
+    if (topic_gift_is_in_use(&queue->topic, &queue->state, &ctx->caller, ctx->known)) {
+        return context_limit(ctx, ERR_FORBIDDEN, TOPIC_GIFT_IN_USE);
+    }
+    return OK;
+}
+
 void topic_note_gift(const struct queue *queue, struct topic *topic)
 {
     FIELD_CLEAR(topic_fields, topic, struct topic, published_when_given);

@@ -25,6 +25,8 @@ bool topic_gift_is_in_use(const struct topic *topic, const struct topic_state *s
                           unsigned known);
 #define TOPIC_GIFT_IN_USE \
     "The topic has received messages since the transfer: only its owner or an administrator can delete it"
+/* Applies both rules to the command's caller. Errors: ERR_FORBIDDEN. */
+enum err topic_check_deletion(const struct queue *queue) MUST_USE;
 /* Records the transfer in the settings that are about to replace those of `queue`, which is NULL for a new topic. */
 void topic_note_gift(const struct queue *queue, struct topic *topic);
 /* The key in the index of unaccepted topics, in TABLE_QUEUE. */

@@ -286,8 +286,11 @@ enum err topic_state_find(struct rows *rows, uint64_t tid, struct topic_state *o
 
 static size_t stored_size(const struct topic_state *state)
 {
-    if (state->tenants.subqueues != 0 || state->tenants.catch_up_at != 0) {
+    if (state->sealed_until != 0) {
         return sizeof *state;
+    }
+    if (state->tenants.subqueues != 0 || state->tenants.catch_up_at != 0) {
+        return offsetof(struct topic_state, sealed_until);
     }
     if (state->returned_bytes != 0) {
         return offsetof(struct topic_state, tenants);

@@ -104,6 +104,7 @@ struct topic_state {
     /* Since command version 4. */
     uint64_t returned_bytes; /* of all groups (returned.h) */
     struct topic_tenants tenants;
+    int64_t sealed_until; /* withdrawal.h */
 };
 
 /* ---- keys ---- */

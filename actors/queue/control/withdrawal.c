@@ -1,0 +1,18 @@
+/* Seals and unseals a partition of a topic that is being withdrawn. */
+#include "actors/queue/control/withdrawal.h"
+
+#include "actors/queue/rows/ownership.h"
+
+const struct field withdrawal_seal_fields[] = {FIELD_BOOL(1, withdrawal_seal, is_sealed, 0), FIELDS_END};
+
+enum err withdrawal_seal_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct withdrawal_seal *in = raw;
+    struct queue queue;
+    (void)reply;
+    TRY(queue_open(&queue, ctx, ctx->key));
+    TRY(topic_check_deletion(&queue));
+    queue.state.sealed_until = in->is_sealed ? ctx->now_ms + WITHDRAWAL_SEAL_MS : 0;
+    queue.changed = true;
+    return queue_save(&queue);
+}
