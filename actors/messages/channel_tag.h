@@ -17,7 +17,7 @@ extern const struct field tagged_channel_fields[];
 
 static inline bool channel_tags_possible(struct bytes text)
 {
-    return text.len > 0 && memmem(text.ptr, text.len, "<#", 2) != NULL;
+    return text.len > 0 && memchr(text.ptr, '<', text.len) != NULL && memmem(text.ptr, text.len, "<#", 2) != NULL;
 }
 /* Takes the next tag, and the text before it, off *rest. Returns false, and changes nothing, if there is none. */
 bool channel_tag_next(struct bytes *rest, struct bytes *out_before, struct id *out);

@@ -560,6 +560,7 @@ void schedule_copy(struct reminder *to, const struct reminder *from)
                    MEMBER(recurrence), MEMBER(starts_at),     MEMBER(next_at),  MEMBER(occurrence_at),
                    MEMBER(over_at),    MEMBER(snoozed_until), MEMBER(armed_at), MEMBER(day_rings_at),
                    MEMBER(day_ends_at)};
+#pragma GCC unroll 16 /* each copy gets a constant size */
     for (size_t i = 0; i < ARRAY_LEN(members); i++) {
         uint64_t bit = field_bit(field_index(reminder_fields, members[i].offset));
         to->set.has = (to->set.has & ~bit) | (from->set.has & bit);

@@ -65,6 +65,7 @@ bool id_parse(struct bytes text, struct id *out)
         return false;
     }
     size_t at = 0;
+#pragma GCC unroll 16
     for (size_t i = 0; i < sizeof out->b; i++) {
         if ((i == 4 || i == 6 || i == 8 || i == 10) && text.ptr[at++] != '-') {
             return false;

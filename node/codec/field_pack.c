@@ -59,8 +59,8 @@ static void pack_value(struct buf *out, const struct field *field, const void *v
 static inline void pack_head(struct buf *out, const struct field *fields, const struct fieldset *set)
 {
     size_t count = 0;
-    for (size_t i = 0; fields[i].name != NULL; i++) {
-        count += ((set->has | set->null) & field_bit(i)) != 0;
+    for (uint64_t given = set->has | set->null; given != 0 && fields->name != NULL; fields++, given >>= 1) {
+        count += given & 1;
     }
     pack_map(out, count);
 }
@@ -69,11 +69,15 @@ void field_pack(struct buf *out, const struct field *fields, const void *in)
 {
     const struct fieldset *set = in;
     pack_head(out, fields, set);
-    for (size_t i = 0; fields[i].name != NULL; i++) {
+    uint64_t given = set->has | set->null;
+    for (size_t i = 0; given != 0 && fields[i].name != NULL; i++, given >>= 1) {
+        if ((given & 1) == 0) {
+            continue;
+        }
         if ((set->has & field_bit(i)) != 0) {
             pack_int(out, fields[i].tag);
             pack_value(out, &fields[i], member(in, &fields[i]));
-        } else if ((set->null & field_bit(i)) != 0) {
+        } else {
             pack_int(out, fields[i].tag);
             pack_nil(out);
         }

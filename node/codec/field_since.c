@@ -44,7 +44,8 @@ unsigned field_since(const struct field *fields, const void *in)
         since = one > since ? one : since;
         if (field->type == TYPE_OBJECT && (set->has & field_bit(i)) != 0) {
             one = field_since(field->sub, at);
-        } else if (field->type == TYPE_OBJECTS && has_grown(field->sub)) {
+        } else if (field->type == TYPE_OBJECTS && ((const struct bytes *)(const void *)at)->len > 0 &&
+                   has_grown(field->sub)) {
             one = since_of_items(field, *(const struct bytes *)(const void *)at);
         }
         since = one > since ? one : since;

@@ -465,7 +465,7 @@ static void command_done(struct submission *submission)
 static bool is_known(struct call *call, const struct op *op, const void *in)
 {
     call->newer = op;
-    call->needed = version_needed(op, in);
+    call->needed = upgrade_version(call->worker->node) < version_own() ? version_needed(op, in) : 1;
     call->refused = upgrade_check(call->worker->node, call->needed);
     return call->refused == OK;
 }

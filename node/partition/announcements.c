@@ -123,7 +123,8 @@ static void repeat(struct node_worker *worker)
     }
 }
 
-void announcements_turn_end(struct partition *partition)
+/* Not inlined, since most turns end at the check before it. */
+__attribute__((noinline)) static void announce_changes(struct partition *partition)
 {
     struct holding *holding = partition->holding;
     if (!is_leading(partition)) {
@@ -134,9 +135,6 @@ void announcements_turn_end(struct partition *partition)
     bool has_outsiders = raft_group_size(partition->group) < cluster_size;
     if (holding->announced.was_sent) {
         repeat(partition->home);
-    } else if (!has_outsiders) {
-        holding->announced.term = 0;
-        return;
     }
     uint64_t term = raft_group_term(partition->group), settled_index = raft_group_settled_index(partition->group);
     if (term == holding->announced.term && settled_index == holding->announced.settled_index &&
@@ -148,6 +146,17 @@ void announcements_turn_end(struct partition *partition)
     holding->announced.settled_index = settled_index;
     holding->announced.cluster_size = cluster_size;
     holding->announced.was_sent = has_outsiders;
+}
+
+void announcements_turn_end(struct partition *partition)
+{
+    struct holding *holding = partition->holding;
+    if (holding->announced.was_sent || (atomic_load_explicit(&partition->leader, memory_order_relaxed) &&
+                                        raft_group_size(partition->group) < holding_cluster_size(partition->node))) {
+        announce_changes(partition);
+    } else {
+        holding->announced.term = 0;
+    }
 }
 
 /* ---- on the other nodes ---- */

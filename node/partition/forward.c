@@ -689,6 +689,7 @@ static bool hears_of_leader(struct node_worker *worker)
     const struct partition *partitions = worker->node->partitions;
     uint64_t *known = worker->forwards->leaders;
     bool any = false;
+#pragma GCC unroll 8 /* it runs in every turn */
     for (unsigned p = 0, len = worker->node->partitions_len; p < len; p++) {
         uint64_t leader = atomic_load_explicit(&partitions[p].leader_replica, memory_order_relaxed);
         if (UNLIKELY(leader != known[p])) {
