@@ -166,6 +166,18 @@ static void add_source(struct request *request)
     stream_keep_place(source, &request->call.reply.cursor);
 }
 
+/* A procedure that refuses a value does not say which version it needs. */
+static const char *upgrading_detail(struct request *request)
+{
+    const struct call *call = &request->call;
+    unsigned known = upgrade_version(node_of(request));
+    unsigned needed = call->needed > known ? call->needed : version_own();
+    if (call->newer == NULL || needed <= known) { /* another node refused the request */
+        return err_detail(ERR_UPGRADING);
+    }
+    return member_versions_explain(request->worker, call->newer, needed, &request->arena);
+}
+
 static void fail(struct request *request, enum err err)
 {
     const struct reply *reply = &request->call.reply;
@@ -173,8 +185,8 @@ static void fail(struct request *request, enum err err)
     char unhealthy[HEALTH_DETAIL_BYTES];
     if (err == ERR_INVALID_JSON && request->errors.json_detail != NULL) {
         detail = request->errors.json_detail;
-    } else if (err == ERR_UPGRADING && request->call.needed > 1) { /* else another node refused the request */
-        detail = member_versions_explain(request->worker, request->call.newer, request->call.needed, &request->arena);
+    } else if (err == ERR_UPGRADING) {
+        detail = upgrading_detail(request);
     } else if (reply->code != NULL && strcmp(reply->code, err_code(err)) == 0) { /* reply_limit */
         detail = reply->detail;
     } else if (health_detail(node_of(request), err, unhealthy)) {

@@ -347,7 +347,8 @@ def test_beside_release_0_3_0_tenants_wait_for_the_upgrade():
         for method, path, body in (("POST", "/messages", {"messages": [message]}),
                                    ("PUT", "/schedules/s", {"every_ms": HOUR_MS, "message": message}),
                                    ("PUT", "/groups/g", {"tenant_max_in_flight": 1})):
-            assert expect(topic.owner.request(method, topic.path + path, body), 503)["code"] == "upgrading", path
+            problem = expect(topic.owner.request(method, topic.path + path, body), 503)
+            assert problem["code"] == "upgrading" and "needs belfry 0.4.0" in problem["detail"], (path, problem)
         put_group(topic, max_in_flight=2)
         client = sqs.client(ports[0], sqs.signing_key(topic.owner), "json")
         url = client.create_queue(QueueName="q")["QueueUrl"]
