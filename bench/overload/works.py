@@ -63,11 +63,11 @@ def sign_in(account: Account) -> Request:
 class Work(NamedTuple):
     prepare: Callable[[Account], Request]
     cores: float  # of each node: few enough for the generator to overload it, and enough for many samples
-    clients: int  # for each node, which saturate it in a closed loop
+    clients: int  # for each node, which saturate it in a closed loop, but whose wait stays below the queues' target
 
     def requests(self, port: int, accounts: int) -> Sequence[bytes]:
         return [self.prepare(Account(port, f"heavy{n}")).encode() for n in range(accounts)]
 
 
-WORKS = {"publishes": Work(publish, 0.05, 16), "writes": Work(write, 0.05, 64), "searches": Work(search, 0.1, 24),
+WORKS = {"publishes": Work(publish, 0.05, 8), "writes": Work(write, 0.05, 64), "searches": Work(search, 0.1, 24),
          "chat-searches": Work(search_chat, 0.1, 8), "sign-ins": Work(sign_in, 0.25, 3), "reads": Work(read, 0.05, 64)}
