@@ -297,8 +297,8 @@ static void test_flood_slows_accepts_only_while_it_lasts(void **state)
     unsigned closed = 0, accepted = 0;
     int64_t now_ms = SECOND;
     (void)state;
-    for (unsigned i = 0; i < 5 * SECOND; i++) {
-        assert_false(flood_count_refusal(&flood, now_ms + i / 5));
+    for (unsigned i = 0; i < 4 * SECOND; i++) {
+        assert_false(flood_count_refusal(&flood, now_ms + i / 4));
     }
     now_ms += SECOND;
     for (unsigned i = 0; i < 50 * SECOND; i++) {

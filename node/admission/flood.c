@@ -4,8 +4,8 @@
 #include <stdatomic.h>
 
 enum { CORE = 1000 };
-/* Of a whole core: about five times what a refusal costs, and ten times what a refused connection costs. */
-enum { REFUSAL_US = 100, CONNECTION_US = 800 };
+/* Of a whole core: about ten times what a refusal and a refused connection cost. */
+enum { REFUSAL_US = 250, CONNECTION_US = 800 };
 enum { BURST_US = 300000, RECENT_MS = 100, CALM_MS = 2000 };
 
 static atomic_uint worker_millicores = CORE;

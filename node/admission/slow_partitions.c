@@ -3,7 +3,7 @@
 
 enum {
     RATIO_TO_FASTEST = 8,
-    RATIO_TO_TURN = 4, /* even the shortest wait spans a few turns */
+    RATIO_TO_TURN = 12, /* a forwarded write spans a few turns on each of three nodes */
     MEAN_SAMPLES = 8,
     MEAN_EXPIRES_MS = 5000,
     TURN_EXPIRES_MS = 2000,

@@ -241,9 +241,9 @@ static void test_long_turns_explain_long_waits(void **state)
     (void)state;
     slow_partitions_add_wait(&slow, 0, 1, true, SECOND);
     slow_partitions_add_turn(&slow, 80, SECOND);
-    slow_partitions_check(&slow, 1, 319, SECOND);
+    slow_partitions_check(&slow, 1, 959, SECOND);
     assert_false(slow_partitions_has(&slow, 1, SECOND));
-    slow_partitions_check(&slow, 1, 320, SECOND);
+    slow_partitions_check(&slow, 1, 960, SECOND);
     assert_true(slow_partitions_has(&slow, 1, SECOND));
 }
 

@@ -7,7 +7,9 @@
 
 #include "node/admission/queue_delay.h"
 
-enum { ACCEPT_COST = 4, ABANDONED_COST = 1, TURN_COST_MAX = 32 * ACCEPT_COST, BACKLOG_MIN = 64 };
+enum { ACCEPT_COST = 4, ABANDONED_COST = 1, TURN_COST_MAX = 32 * ACCEPT_COST };
+/* A throttled worker accepts only tens of connections a second, and each waits for the whole backlog. */
+enum { BACKLOG_MIN = 8 };
 
 bool accept_queue_admits(struct accept_queue *queue, bool is_busy, int64_t now_ms)
 {
