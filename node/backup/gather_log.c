@@ -1,5 +1,6 @@
 /* Feeds an increment: for each partition the log entries since the parent's cut, or else its rows; and its new files.
  */
+#include "actors/expiry/expiry.h"
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
 #include "actors/id_order.h"
@@ -34,9 +35,11 @@ static bool is_same_state(const struct state_partition *a, const struct state_pa
 
 /* ---- idle clusters ---- */
 
+/* A cluster writes these without any client, and a restored one writes its own. */
 static bool is_idle_entry(const struct backup_entry_item *entry)
 {
-    return entry->kind != ENTRY_COMMAND || command_is(entry->payload, KIND_SYSTEM, SYSTEM_TICK);
+    return entry->kind != ENTRY_COMMAND || command_is(entry->payload, KIND_SYSTEM, SYSTEM_TICK) ||
+           command_is(entry->payload, KIND_SYSTEM, SYSTEM_RUN) || command_is(entry->payload, KIND_EXPIRY, EXPIRY_ERASE);
 }
 
 bool gather_is_idle(struct gather *gather, const struct state_partition *earlier)
