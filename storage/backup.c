@@ -140,7 +140,9 @@ static void add_text(struct writer *writer, const char *text)
 static void add_link(struct writer *writer, const struct backup_link *link)
 {
     const uint64_t numbers[] = {link->id, link->parent_id, link->number, (uint64_t)link->base_ms, link->version};
+    const int64_t times[] = {link->interval_ms, link->idle_from_ms, link->idle_until_ms};
     add(writer, numbers, sizeof numbers);
+    add(writer, times, sizeof times);
     add_text(writer, link->release);
     add_text(writer, link->doubt);
 }
@@ -486,6 +488,9 @@ static enum err read_link(struct reader *reader, struct backup_link *out)
     uint64_t numbers[5];
     TRY(take_into(reader, numbers, sizeof numbers));
     *out = (struct backup_link){numbers[0], numbers[1], numbers[2], (int64_t)numbers[3], numbers[4]};
+    TRY(take_into(reader, &out->interval_ms, sizeof out->interval_ms));
+    TRY(take_into(reader, &out->idle_from_ms, sizeof out->idle_from_ms));
+    TRY(take_into(reader, &out->idle_until_ms, sizeof out->idle_until_ms));
     TRY(read_text(reader, out->release, sizeof out->release));
     TRY(read_text(reader, out->doubt, sizeof out->doubt));
     return out->id != 0 ? OK : damaged(reader, "its manifest is corrupt");

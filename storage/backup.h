@@ -30,6 +30,9 @@ struct backup_link {
     uint64_t number;                    /* 1 for a child of the base */
     int64_t base_ms;                    /* the time in the base's name */
     uint64_t version;                   /* the base's command version */
+    int64_t interval_ms;                /* between its writer's cuts */
+    int64_t idle_from_ms;               /* the cut of an earlier increment, perhaps of another chain; 0: unknown */
+    int64_t idle_until_ms;              /* the last time at which that one still had every write */
     char release[BACKUP_RELEASE_BYTES]; /* that began the chain */
     char doubt[BACKUP_DOUBT_BYTES];     /* why this may be no consistent cut; empty: it is one */
 };

@@ -44,8 +44,9 @@ struct increment_writer {
     int64_t unusable_base_ms;               /* no base up to this time may be extended */
     bool has_seen_recovery;
     struct backup_manifest head;          /* the parent of the next increment; without `books`: not loaded */
-    struct state_partition *idle;         /* the last cut, if only ticks lie between the head and it; else NULL */
+    struct state_partition *idle;         /* the last cut, if the cluster was idle since the head; else NULL */
     int64_t from_ms, current_ms;          /* as in struct backup_ask */
+    int64_t current_cut_ms;               /* of the increment that was the head at current_ms */
     int64_t listed_ms, loaded_ms, due_ms; /* by the boot clock */
     char why[BACKUP_WHY_BYTES];
 };
@@ -244,6 +245,9 @@ static enum err store(struct increment_writer *writer, struct gather *gather, st
     *link = writer->head.link;
     link->parent_id = link->id;
     link->number++;
+    link->interval_ms = writer->interval_ms;
+    link->idle_from_ms = writer->current_cut_ms;
+    link->idle_until_ms = writer->current_ms;
     randombytes_buf(&link->id, sizeof link->id);
     link->id |= 1;
     (void)snprintf(link->doubt, sizeof link->doubt, "%s", doubt != NULL ? doubt : "");
@@ -279,6 +283,7 @@ static enum err cut_and_store(struct increment_writer *writer, struct gather *ga
     }
     if (cut.doubt == NULL) {
         writer->current_ms = gather_cut_ms(gather);
+        writer->current_cut_ms = head->created_ms;
     }
     return OK;
 }

@@ -301,8 +301,10 @@ static enum err check_versions(struct restore *restore, const struct backup_mani
 static enum err make_directory(struct restore *restore)
 {
     struct disk *disk = disk_posix();
-    (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be created", restore->data);
-    TRY(disk_create_dir(restore->data));
+    enum err err = disk_create_dir(restore->data);
+    (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be created%s", restore->data,
+                   err == ERR_NOT_FOUND ? ": its parent directory does not exist" : "");
+    TRY(err);
     TRY(disk_replace(disk, restore->data, RESTORE_MARK, BYTES_NONE));
     wipe(restore->data);
     disk_path(restore->data, "files", restore->files);

@@ -8,7 +8,11 @@
 #include "node/backup/increment_replay.h"
 #include "node/base/clock.h"
 
-enum { S3_TRIES = 6, PROGRESS_MS = 2000 };
+enum {
+    S3_TRIES = 6,
+    PROGRESS_MS = 2000,
+    LATE_CUT_MS = 10000 /* a cut may be this late, as after a failover, and leave no gap */
+};
 
 /* ---- the place ---- */
 
@@ -68,22 +72,31 @@ void restore_chain_close(struct restore_chain *chain)
 
 /* ---- the plan ---- */
 
-void restore_chain_add_period(const struct restore_chain *chain, int64_t before_ms, char *why)
+/* Appends the first and last restorable cut between two times, both excluded. Returns false if there is none. */
+static bool add_range(const struct restore_chain *chain, const char *prefix, int64_t after_ms, int64_t before_ms,
+                      char *why)
 {
     int64_t from_ms = INT64_MAX, until_ms = 0;
     size_t len = strlen(why);
     for (size_t i = 0; i < chain->list.len; i++) {
         const struct increment *increment = &chain->list.items[i];
-        if (increment->cut_ms < before_ms && is_restorable(chain, increment)) {
+        if (increment->cut_ms > after_ms && increment->cut_ms < before_ms && is_restorable(chain, increment)) {
             from_ms = MIN(from_ms, increment->cut_ms);
             until_ms = MAX(until_ms, increment->cut_ms);
         }
     }
-    if (until_ms == 0) {
+    if (until_ms != 0) {
+        (void)snprintf(why + len, BACKUP_WHY_BYTES - len, "%s from %s to %s", prefix, time_text_of(from_ms).text,
+                       time_text_of(until_ms).text);
+    }
+    return until_ms != 0;
+}
+
+void restore_chain_add_period(const struct restore_chain *chain, int64_t before_ms, char *why)
+{
+    size_t len = strlen(why);
+    if (!add_range(chain, ". Restorable with --at:", 0, before_ms, why)) {
         (void)snprintf(why + len, BACKUP_WHY_BYTES - len, ". Name a full backup; belfry backups list shows them");
-    } else {
-        (void)snprintf(why + len, BACKUP_WHY_BYTES - len, ". Restorable with --at: from %s to %s",
-                       time_text_of(from_ms).text, time_text_of(until_ms).text);
     }
 }
 
@@ -122,6 +135,60 @@ static void find_neighbours(const struct increment_list *list, int64_t at_ms, co
     }
 }
 
+/* Returns an error, so that the rest is not read. */
+static enum err keep_link(void *ctx, const struct backup_manifest *manifest)
+{
+    *(struct backup_link *)ctx = manifest->link;
+    return ERR_SHUTTING_DOWN;
+}
+
+/* Fails if the target may lack more than an interval of the writes before at_ms. Names cannot tell an idle cluster from
+ * backups that had stopped, but the next increment's manifest can. */
+static enum err check_no_gap(const struct restore_chain *chain, int64_t at_ms, const struct increment *next, char *why)
+{
+    struct backup_link link = {0};
+    const struct backup_sink sink = {.begin = keep_link, .ctx = &link};
+    struct backup_manifest unused;
+    char name[INCREMENT_NAME_BYTES];
+    int64_t cut_ms = chain->target->cut_ms;
+    if (at_ms - cut_ms <= LATE_CUT_MS) {
+        return OK;
+    }
+    increment_name_format(next, name);
+    enum err err = backup_place_receive(chain->place, name, chain->keys, &sink, &unused, why);
+    if (err != ERR_SHUTTING_DOWN) {
+        restore_chain_add_period(chain, at_ms, why);
+        return err;
+    }
+    int64_t complete_ms = link.idle_from_ms == cut_ms ? MAX(cut_ms, link.idle_until_ms) : cut_ms;
+    if (at_ms - MIN(complete_ms, at_ms) - LATE_CUT_MS <= link.interval_ms) {
+        return OK;
+    }
+    (void)snprintf(why, BACKUP_WHY_BYTES,
+                   "%s is in a gap: the cluster or its backups had stopped, or increments were deleted. The last point "
+                   "before it is --at %s, which lacks any writes after %s",
+                   time_text_of(at_ms).text, time_text_of(cut_ms).text, time_text_of(complete_ms).text);
+    restore_chain_add_period(chain, at_ms, why);
+    (void)add_range(chain, ", and", at_ms, INT64_MAX, why);
+    return ERR_NOT_FOUND;
+}
+
+/* It names the last point, because the newest one may hold the mistake by the time of a second try. */
+static enum err refuse_outside(const struct restore_chain *chain, int64_t at_ms, char *why)
+{
+    if (chain->target == NULL) {
+        (void)snprintf(why, BACKUP_WHY_BYTES, "%s is before the first increment", time_text_of(at_ms).text);
+    } else {
+        (void)snprintf(why, BACKUP_WHY_BYTES,
+                       "%s is after the last increment. Use --at %s: it has the same data if the cluster was idle in "
+                       "between, but lacks writes if its backups had stopped (on a running node, belfry backups shows "
+                       "complete_at)",
+                       time_text_of(at_ms).text, time_text_of(chain->target->cut_ms).text);
+    }
+    restore_chain_add_period(chain, INT64_MAX, why);
+    return ERR_NOT_FOUND;
+}
+
 static enum err choose_by_time(struct restore_chain *chain, int64_t at_ms, char *why)
 {
     const struct increment *after;
@@ -135,14 +202,16 @@ static enum err choose_by_time(struct restore_chain *chain, int64_t at_ms, char 
     if (chain->target != NULL && chain->target->cut_ms == at_ms) {
         return OK;
     }
-    if (chain->target == NULL || after == NULL) {
-        (void)snprintf(why, BACKUP_WHY_BYTES, "%s is %s", time_text_of(at_ms).text,
-                       after != NULL ? "before the first increment"
-                                     : "after the last increment; omit --at for the newest point");
-        restore_chain_add_period(chain, INT64_MAX, why);
-        return ERR_NOT_FOUND;
+    if (chain->target != NULL) {
+        TRY(check_restorable(chain, chain->target, why));
     }
-    return after->is_linked ? OK : check_restorable(chain, after, why); /* the missing one may be the right one */
+    if (chain->target == NULL || after == NULL) {
+        return refuse_outside(chain, at_ms, why);
+    }
+    if (!after->is_linked) {
+        return check_restorable(chain, after, why); /* the missing one may be the right one */
+    }
+    return check_no_gap(chain, at_ms, after, why);
 }
 
 /* The newest chain counts, whatever the clocks said; but a full backup may be newer still. */
@@ -213,6 +282,10 @@ void restore_chain_print(const struct restore_chain *chain, const struct backup_
 {
     if (chain->target == NULL) {
         return;
+    }
+    if (chain->where->at_ms - manifest->created_ms > LATE_CUT_MS) {
+        (void)printf("no later increment was due by %s: the cluster was idle, or the interval had not ended\n",
+                     time_text_of(chain->where->at_ms).text);
     }
     (void)printf("restored to %s\n", time_text_of(manifest->created_ms).text);
     if (manifest->link.doubt[0] != 0) {

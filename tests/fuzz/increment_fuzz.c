@@ -88,7 +88,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv) /* NOLINT(readability-non-cons
         buf_add_lit(&seed, "\0\2\0\0\0"); /* two partitions */
         add_zeros(&seed, 2 * sizeof(struct id) + 2 * sizeof(int64_t) + sizeof(struct secrets));
         buf_add_lit(&seed, "\1\0\0\1\0\0\1"); /* their empty metadata, and the link's id */
-        add_zeros(&seed, 5 * sizeof(uint64_t) - 1);
+        add_zeros(&seed, 8 * sizeof(uint64_t) - 1);
         buf_add_lit(&seed, "\1r\1dN\1\0\1\0index...term....\3\0\0\0abcC\1\0E");
         (void)LLVMFuzzerTestOneInput(seed.ptr, seed.len);
         fuzz_seed("records", buf_bytes(&seed));

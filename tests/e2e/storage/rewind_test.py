@@ -18,7 +18,7 @@ from chains import SMALL, Place, cut_of, remind, saved, status, time_text, title
 from harness import Node, wait
 from harness.cli import belfry, fails, operate, succeeds
 from harness.client import ok
-from harness.hooks import advance
+from harness.hooks import advance, now_ms
 from harness.processes import halt
 from releases import fixture_folders, release_binary
 
@@ -65,10 +65,14 @@ def writer_stopped(node):
 
 # ---- points in time ----
 
+def later(at, seconds):
+    return time_text(datetime.fromisoformat(at).timestamp() + seconds)
+
+
 def test_a_point_has_the_writes_before_it_and_none_after_it(history):
     place, user = history.place, history.user
     assert place.titles(user) == {"a", "b", "c"}
-    assert place.titles(user, "--at", history.before["c"]) == {"a", "b"}
+    assert place.titles(user, "--at", min(history.before["c"], later(history.after["b"], 10))) == {"a", "b"}
     in_seoul = datetime.fromisoformat(history.after["a"]).astimezone(timezone(timedelta(hours=9)))
     assert place.titles(user, "--at", in_seoul.isoformat(" ")) == {"a"}
 
@@ -87,6 +91,72 @@ def test_the_period_is_shown_everywhere(history, tmp_path):
     for at, cause in ("1d", "before the first"), ("0s", "after the last"), ("2999-01-01T00:00:00Z", "after the last"):
         error = place.refusal("--at", at)
         assert cause in error and f"from {first} to {last}" in error
+
+
+def idle_minute(node):
+    """Returns the last increment's time, if a minute has passed without another."""
+    last = saved(node)
+    advance(node, minutes=1)
+    return last if saved(node) == last else None
+
+
+@pytest.mark.needs("time")
+@pytest.mark.parametrize("has_new_base", [False, True])
+def test_an_idle_time_is_restored_once_an_increment_follows(place, has_new_base):
+    with place.node() as node:
+        user = node.signup("ada")
+        remind(user, "a")
+        last = wait("an idle minute", lambda: idle_minute(node), 60)
+        at = later(last, 50)
+        if has_new_base:
+            make_backup(node)
+            wait("the next chain", lambda: saved(node) != last, 60)
+        remind(node.client(user.token), "mistake")
+        saved(node)
+    assert place.titles(user, "--at", at) == {"a"}
+    for increment in reversed(place.increments()):
+        if cut_of(increment) > last:
+            increment.unlink()
+    assert f"Use --at {last}: it has the same data if the cluster was idle" in place.refusal("--at", at)
+
+
+@pytest.mark.needs("time")
+@pytest.mark.parametrize("has_new_base", [False, True])
+def test_a_time_at_which_the_backups_had_stopped_is_refused(place, has_new_base):
+    with place.node() as node:
+        node.stop()
+        before = [cut_of(each) for each in place.increments()]
+        node.start("--backup-increment-s", "0").signup("ada")
+        advance(node, minutes=2)
+        if has_new_base:
+            make_backup(node)
+        node.stop()
+        saved(node.start())
+    after = [cut_of(each) for each in place.increments()[len(before):]]
+    error = place.refusal("--at", later(before[-1], 60))
+    assert "is in a gap" in error and f"from {before[0]} to {before[-1]}, and from {after[0]} to {after[-1]}" in error
+    succeeds("restore", *place.source, "--data", place.folder / "data", "--at", before[-1])
+
+
+@pytest.mark.needs("time")
+def test_the_deleted_end_of_a_chain_is_not_taken_for_an_idle_time(place):
+    with place.node() as node:
+        kept = place.increments()
+        node.signup("ada")
+        advance(node, minutes=1)
+        at = time_text(now_ms(node) / 1000 - 1)
+        saved(node)
+        make_backup(node)
+        base = max(place.dir.glob("*.backup")).name.split("-")[1]
+        wait("the next chain", lambda: place.increments()[-1].name.split("-")[-4] == base, 40, 0.1)
+    for increment in place.increments():
+        if increment not in kept and increment.name.split("-")[-4] != base:
+            increment.unlink()
+    assert "is in a gap" in place.refusal("--at", at)
+
+
+def test_a_missing_parent_directory_is_named(history, tmp_path):
+    assert "parent directory" in fails("restore", *history.place.source, "--data", tmp_path / "new/node1")
 
 
 @pytest.mark.parametrize("at", ["2026-11-21T14:02:00", "2026-11-21 14:02:00 EDT", "2026-11-21", "14:03", "600", ""])
