@@ -52,10 +52,19 @@ static void log_path(struct log_line *line, const struct request *request)
         buf_add_char((line)->buf, '"');               \
     } while (0)
 
+static enum log_level level_of(const struct request *request)
+{
+    if (failed_here(request)) {
+        return LOG_ERROR;
+    }
+    /* The node's own writer of increments sends several of these each second. */
+    return request->status == 200 && bytes_is(request->http->path, "/backup/relay") ? LOG_DEBUG : LOG_INFO;
+}
+
 static void write_log(struct request *request, int64_t ns)
 {
     struct log *log = node_of(request)->log;
-    enum log_level level = failed_here(request) ? LOG_ERROR : LOG_INFO;
+    enum log_level level = level_of(request);
     if (!log_wants(log, level)) {
         return;
     }
