@@ -417,6 +417,9 @@ void backup_holder_serve(struct node_worker *worker, uint64_t origin, struct byt
     }
     if (task->ask.op == BACKUP_PERIOD || task->ask.op == BACKUP_STANDBY) {
         increments_note(worker->node, origin, &task->ask);
+        if (task->ask.op == BACKUP_PERIOD && backups_of(worker->node) != NULL) {
+            backups_note_chain(backups_of(worker->node));
+        }
         send_answer(&task->job);
     } else if (task->ask.op == BACKUP_NEED_BASE && backups_of(worker->node) != NULL) {
         backups_need_base(backups_of(worker->node));

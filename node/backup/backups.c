@@ -58,6 +58,7 @@ struct backups {
     int64_t every_s, keep, drill_every;
     int64_t planned_s; /* the every_s of the last turn */
     bool asked, running;
+    bool needs_listing;    /* without a schedule, nothing else would find another node's base */
     bool is_base_fresh;    /* the writer of increments may not have seen the last backup yet */
     int64_t base_retry_ms; /* by the boot clock: its requests wait until then, after a failure */
     struct run last, drill;
@@ -360,6 +361,9 @@ static void make_one(struct backups *backups)
     const char *const argv[] = {backups->has_increments ? "backup-base" : "backup", file,
                                 BACKUP_PROCESS_OPTIONS(backups->data, backups->key_file, where(backups).s3), NULL};
     bool good = backup_process_run(&backups->process, argv, 0, false, said);
+    if (good && backups->has_increments && said[0] == 0) {
+        behind_ms = 0; /* it may begin before the first elections end; without a warning it has waited for a cut */
+    }
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     size_t keep = (size_t)backups->keep;
     int64_t drill_every = backups->drill_every;
@@ -451,6 +455,7 @@ static void take_turn(struct job *job)
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     bool asked = backups->asked;
     int64_t every_ms = backups->every_s * 1000;
+    backups->needs_listing = false;
     backups->planned_s = backups->every_s;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     if (!atomic_load(&backups->cut) && (asked || is_due(backups, &backups->pause_ms)) &&
@@ -473,7 +478,8 @@ static void tick(struct node_worker *worker)
     }
     bool paused = clock_boot_ms(clock_system()) - backups->turn_ms < backups->pause_ms;
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    bool wanted = backups->asked || backups->planned_s != backups->every_s || (backups->every_s > 0 && !paused);
+    bool wanted = backups->asked || backups->needs_listing || backups->planned_s != backups->every_s ||
+                  (backups->every_s > 0 && !paused);
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     backups->job.work = take_turn;
     CHECK(!wanted || job_submit(backups->process.queue, &backups->job));
@@ -554,6 +560,13 @@ void backups_need_base(struct backups *backups)
         backups->asked = true;
     }
     backups->is_base_fresh = false;
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+}
+
+void backups_note_chain(struct backups *backups)
+{
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    backups->needs_listing = backups->has_increments && backups->every_s == 0 && backups->newest_ms == 0;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
 }
 
@@ -670,6 +683,11 @@ void backups_describe(struct backups *backups, struct buf *out)
     } else {
         buf_printf(out, "the newest has all writes acknowledged by %lld h %lld min ago", (long long)minutes / 60,
                    (long long)minutes % 60);
+    }
+    struct increments_status increments;
+    char error[BACKUP_SAID_BYTES];
+    if (increments_status(backups->node, &increments, error) && increments.complete_at != 0) {
+        buf_printf(out, "; the increments have all by %lld s ago", (long long)increments.age_ms / 1000);
     }
     buf_printf(out, "%s%s", figures.failed ? "; the last one failed" : "",
                figures.drill_failed ? "; the last restore drill failed" : "");

@@ -16,6 +16,8 @@ struct backups;
 void backups_ask(struct backups *backups);
 /* The same for the writer of increments, which repeats its request until it sees a new backup. */
 void backups_need_base(struct backups *backups);
+/* Notes that increments are being written, so some node has made a backup. */
+void backups_note_chain(struct backups *backups);
 /* Packs whether a backup is being made, and the result of the last one. The table describes the struct. */
 extern const struct field backups_fields[];
 void backups_pack(struct backups *backups, struct buf *out);

@@ -30,6 +30,10 @@ def bucket(s3, tmp_path):
                  ["--s3-endpoint", f"http://127.0.0.1:{s3.server_port}", "--s3-credentials-file", str(credentials)])
 
 
+def knows_base(shown):
+    return "newest_at" in shown or "detail" in (shown["last"] or {})  # slow elections leave its maker with a warning
+
+
 def insist(user, title):
     wait("the write succeeds", lambda: user.post("/v1/reminders", {"title": title}).status == 201, 40, 0.1)
 
@@ -38,6 +42,9 @@ def test_the_next_leader_continues_the_chain_in_s3(bucket, s3):
     with Cluster(3, *SMALL, *bucket.flags) as cluster:
         user = cluster.signup(0, "ada")
         saved(cluster.nodes[0])
+        wait("all know of the base", lambda: all(knows_base(status(node)) for node in cluster.nodes), 40, 0.1)
+        assert not any('"/backup/relay","status":200' in line and '"level":"info"' in line
+                       for line in cluster.nodes[0].log_text().splitlines())
         insist(user, "a")
         before = max(saved(node) for node in cluster.nodes)
         cluster.stop(cluster.leader(0))
@@ -100,3 +107,19 @@ def test_a_halt_is_recorded_as_a_doubt_and_a_skipped_entry_is_replayed(tmp_path,
     monkeypatch.undo()
     assert belfry("restore", *place.source, "--data", tmp_path / "data", status=0).stderr == ""
     assert place.titles(outage.victim) == {"sound"}
+
+
+@pytest.mark.soak
+@pytest.mark.timeout(1200)
+def test_an_idle_cluster_writes_nothing(tmp_path):
+    """Its nodes renew their runs in the log, and from the third minute on, the responses to those expire."""
+    place = Place(tmp_path)
+    with Cluster(3, *SMALL, *place.flags) as cluster:
+        node = cluster.nodes[0]
+
+        def wait_for_entries(count):
+            goal = node.metric("belfry_state_entries_total") + count
+            wait("routine entries", lambda: node.metric("belfry_state_entries_total") >= goal, 400, 1)
+            return saved(node)
+        before = wait_for_entries(12)
+        assert wait_for_entries(80) == before
