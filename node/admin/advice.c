@@ -99,11 +99,11 @@ static bool say_missing(struct node *node, bool led, struct buf *out)
                 out,
                 "Writes need a majority: start these nodes, or repair the network to them. If they are permanently "
                 "lost, create a new cluster from this node with `belfry backup` and `belfry restore`.");
-        } else if (members_failures_tolerated(node) > 0) {
-            buf_add_lit(out, "Start the lost node, or `belfry remove` it if it is permanently lost.");
         } else {
-            buf_add_lit(out, "Start the lost node, or `belfry remove` it if it is permanently lost: one more failure "
-                             "may stop the cluster.");
+            buf_printf(out,
+                       "Start the lost node, or `belfry remove` it if it is permanently lost%s. If only its data is "
+                       "lost, start it at the same address with an empty data directory.",
+                       members_failures_tolerated(node) > 0 ? "" : ": one more failure may stop the cluster");
         }
     }
     buf_free(&missing);
