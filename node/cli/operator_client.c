@@ -43,14 +43,24 @@ static bool is_forbidden(const struct operator_client *client)
     return number == EACCES || number == EPERM || access(client->data, X_OK) != 0;
 }
 
+static const char *missing_directory_hint(void)
+{
+    if (access("belfry-local/node1", F_OK) == 0) {
+        return "no such directory; for the nodes of belfry local, pass --data belfry-local/node1 or set BELFRY_DATA";
+    }
+    if (access(".run/node1", F_OK) == 0) {
+        return "no such directory; for the nodes of tools/up, pass --data .run/node1 or set BELFRY_DATA";
+    }
+    return "no such directory; pass --data DIR, or --url for a remote node";
+}
+
 static void explain(const struct operator_client *client, CURLcode code, const char *detail, char *why, size_t cap)
 {
     if (client->url[0] == 0) {
         (void)snprintf(why, cap, "cannot connect to a node at %s/belfry.sock: %s", client->data,
-                       access(client->data, F_OK) != 0
-                           ? "no such directory; pass --data DIR, or --url for a remote node"
-                       : is_forbidden(client) ? "permission denied; run this as root or as the node's user"
-                                              : "no node is running there");
+                       access(client->data, F_OK) != 0 ? missing_directory_hint()
+                       : is_forbidden(client)          ? "permission denied; run this as root or as the node's user"
+                                                       : "no node is running there");
     } else if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
         (void)snprintf(why, cap, "cannot verify the certificate of %s: %s; pass its CA with --ca-file",
                        client->shown_url, detail);

@@ -3,14 +3,17 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "node/base/clock.h"
 #include "node/base/executable.h"
+#include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
 #include "node/local/local_node.h"
 
@@ -29,6 +32,7 @@ struct local_cluster {
     const char *dir;
     unsigned len, port, sqs_port; /* sqs_port 0: none */
     bool detach, interrupted, is_new;
+    struct buf settings; /* for the nodes that it starts; each word ends with a zero byte */
     sigset_t signals;
     char key_file[PATH_MAX];
     struct local_node nodes[NODES_MAX];
@@ -80,6 +84,19 @@ static unsigned find_nodes(struct local_cluster *cluster)
     return existing;
 }
 
+/* Returns the number of the last node that has run here. Its log outlasts its data directory. */
+static unsigned count_logs(const struct local_cluster *cluster)
+{
+    char log[PATH_MAX];
+    for (unsigned number = NODES_MAX; number > 0; number--) {
+        (void)snprintf(log, sizeof log, "%s.log", cluster->nodes[number - 1].data);
+        if (access(log, F_OK) == 0) {
+            return number;
+        }
+    }
+    return 0;
+}
+
 static bool read_options(struct local_cluster *cluster)
 {
     const char *const *options = cluster->line->options;
@@ -91,7 +108,7 @@ static bool read_options(struct local_cluster *cluster)
     }
     unsigned existing = find_nodes(cluster);
     cluster->is_new = existing == 0;
-    cluster->len = cluster->is_new ? 3 : existing;
+    cluster->len = cluster->is_new ? 3 : MAX(existing, count_logs(cluster));
     cluster->port = 8080;
     if (!read_number(options[OPTION_NODES], "--nodes", NODES_MAX, &cluster->len) ||
         !read_number(options[OPTION_PORT], "--port", UINT16_MAX + 1 - PEER_PORT_OFFSET - NODES_MAX, &cluster->port) ||
@@ -126,6 +143,33 @@ static void adopt_running_ports(struct local_cluster *cluster)
     }
 }
 
+/* Without settings, a node gets those that the running ones share. Those of a single node may name its own ports. */
+static void choose_settings(struct local_cluster *cluster)
+{
+    const struct line *line = cluster->line;
+    unsigned running = 0, alike = 0;
+    for (unsigned word = 0; word < line->words_len; word++) {
+        buf_add(&cluster->settings, line->words[word], strlen(line->words[word]) + 1);
+    }
+    for (unsigned i = 0; i < cluster->len; i++) {
+        struct buf settings = {0};
+        if (local_node_pid(&cluster->nodes[i]) == 0) {
+            continue;
+        }
+        if (running++ == 0 && line->words_len == 0) {
+            local_node_settings(&cluster->nodes[i], &cluster->settings);
+        }
+        local_node_settings(&cluster->nodes[i], &settings);
+        alike += bytes_eq(buf_bytes(&settings), buf_bytes(&cluster->settings));
+        buf_free(&settings);
+    }
+    if (line->words_len == 0 && alike < MAX(running, 2)) {
+        cluster->settings.len = 0;
+    } else if (alike < running) {
+        (void)fputs("belfry: the running nodes keep their settings: stop them to apply those after --\n", stderr);
+    }
+}
+
 /* ---- start ---- */
 
 static bool create_directory(const char *path)
@@ -135,6 +179,19 @@ static bool create_directory(const char *path)
         return false;
     }
     return true;
+}
+
+/* A first node that was restored from a backup brings the secret of its data. */
+static enum err create_key_file(const struct local_cluster *cluster)
+{
+    char restored[PATH_MAX];
+    struct secrets secrets;
+    (void)snprintf(restored, sizeof restored, "%s/" SEALED_OWN_SECRET, cluster->nodes[0].data);
+    enum err err = key_file_read_shared_secrets(restored, cluster->nodes[0].data, &secrets) == OK
+                       ? key_file_write(cluster->key_file, &secrets)
+                       : key_file_create(cluster->key_file);
+    sodium_memzero(&secrets, sizeof secrets);
+    return err;
 }
 
 static bool prepare_directory(struct local_cluster *cluster)
@@ -155,7 +212,7 @@ static bool prepare_directory(struct local_cluster *cluster)
         }
     }
     (void)snprintf(cluster->key_file, sizeof cluster->key_file, "%s/cluster.key", cluster->dir);
-    enum err err = key_file_create(cluster->key_file);
+    enum err err = create_key_file(cluster);
     if (err != OK && err != ERR_CONFLICT) {
         (void)fprintf(stderr, "belfry: cannot create %s: %s\n", cluster->key_file, strerror(errno));
         return false;
@@ -212,8 +269,9 @@ static bool start_node(struct local_cluster *cluster, unsigned i)
             arguments[len++] = flags[flag][1];
         }
     }
-    for (unsigned word = 0; word < cluster->line->words_len; word++) {
-        arguments[len++] = cluster->line->words[word];
+    for (size_t at = 0; at < cluster->settings.len && len + 1 < ARRAY_LEN(arguments); len++) {
+        arguments[len] = (const char *)cluster->settings.ptr + at;
+        at += strlen(arguments[len]) + 1;
     }
     bool started = local_node_start(node, (char *const *)arguments, cluster->detach);
     buf_free(&join);
@@ -302,7 +360,11 @@ static void print_overview(const struct local_cluster *cluster)
                  "  API:       http://localhost:%u/docs; any node serves any request\n",
                  cluster->port, cluster->port);
     if (cluster->sqs_port != 0) {
-        (void)printf("  SQS:       http://localhost:%u\n", cluster->sqs_port);
+        (void)printf("  SQS:       http://localhost:%u\n"
+                     "  Celery:    broker sqs://localhost:%u, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from\n"
+                     "                 %s bots create app --data %s\n"
+                     "                 %s bots key app celery --signing --data %s\n",
+                     cluster->sqs_port, cluster->sqs_port, program, first, program, first);
     }
     (void)printf(
         "  sign up:   curl http://localhost:%u/v1/auth/signup -H 'Content-Type: application/json' \\\n"
@@ -397,7 +459,10 @@ int local_command(struct line *line)
     block_signals(&cluster.signals);
     adopt_running_ports(&cluster);
     set_defaults(&cluster);
-    if (!start_missing(&cluster)) {
+    choose_settings(&cluster);
+    bool has_started = start_missing(&cluster);
+    buf_free(&cluster.settings);
+    if (!has_started) {
         stop_nodes(&cluster, false);
         return END_FAILED;
     }

@@ -81,15 +81,21 @@ pid_t local_node_pid(const struct local_node *node)
     return listener.pid;
 }
 
+static FILE *open_command_line(const struct local_node *node)
+{
+    char path[64];
+    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)local_node_pid(node));
+    return fopen(path, "re");
+}
+
 bool local_node_ports(const struct local_node *node, unsigned *out_port, unsigned *out_sqs_port)
 {
     static const char host[] = "localhost:";
-    char path[64], *word = NULL, *end;
+    char *word = NULL, *end;
     size_t cap = 0;
     bool is_listen = false;
     *out_port = *out_sqs_port = 0;
-    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)local_node_pid(node));
-    FILE *words = fopen(path, "re");
+    FILE *words = open_command_line(node);
     if (words == NULL) {
         return false;
     }
@@ -104,6 +110,26 @@ bool local_node_ports(const struct local_node *node, unsigned *out_port, unsigne
     free(word);
     (void)fclose(words);
     return *out_port != 0;
+}
+
+void local_node_settings(const struct local_node *node, struct buf *out)
+{
+    char *word = NULL;
+    size_t cap = 0;
+    FILE *words = open_command_line(node);
+    if (words == NULL) {
+        return;
+    }
+    /* --log-file FILE is the last flag that belfry local adds. */
+    for (unsigned skipped = 0; getdelim(&word, &cap, 0, words) > 0;) {
+        if (skipped == 2) {
+            buf_add(out, word, strlen(word) + 1);
+        } else if (skipped == 1 || strcmp(word, "--log-file") == 0) {
+            skipped++;
+        }
+    }
+    free(word);
+    (void)fclose(words);
 }
 
 bool local_node_has_stopped(struct local_node *node)

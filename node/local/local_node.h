@@ -22,6 +22,8 @@ pid_t local_node_pid(const struct local_node *node);
 /* The ports of its listeners on localhost, from its command line; *out_sqs_port is 0 without that facade. Returns false
  * if it does not run, or `belfry local` has not started it. */
 bool local_node_ports(const struct local_node *node, unsigned *out_port, unsigned *out_sqs_port);
+/* Appends the settings that the user gave the running node after --, each with a zero byte. */
+void local_node_settings(const struct local_node *node, struct buf *out);
 /* Whether no process has the data directory open any more. */
 bool local_node_has_stopped(struct local_node *node);
 /* Replaces *out with the response's body. Returns the status, or 0 if the node does not respond. */

@@ -103,6 +103,43 @@ def test_it_survives_a_kill_stops_at_ctrl_c_and_keeps_its_data(local):
     wait("no node outlives the command", lambda: not local.pids())
 
 
+@pytest.mark.failover
+def test_a_deleted_node_is_replaced_with_the_settings_of_the_others(local):
+    succeeds(*local.words, "--detach", "--", *CHEAP)
+    pid = local.pids()[3]
+    words = Path(f"/proc/{pid}/cmdline").read_text()
+    os.kill(pid, signal.SIGKILL)
+    wait("node 3 has ended", lambda: 3 not in local.pids())
+    shutil.rmtree(local.folder / "node3")
+    wait("the advice", lambda: "an empty data directory" in belfry("nodes", "--data", local.folder / "node1").stdout,
+         40, 0.5)
+    succeeds(*local.words, "--detach")
+    assert Path(f"/proc/{local.pids()[3]}/cmdline").read_text() == words
+    assert "keep their settings" in belfry(*local.words, "--detach", "--", "--private", status=0).stderr
+
+
+def test_a_restored_first_node_brings_its_secret(local, folder):
+    succeeds(*local.words, "--nodes", 1, "--detach", "--", *CHEAP)
+    ada = {"username": "ada", "password": "correct horse"}
+    token = expect(Client(local.port).post("/v1/auth/signup", ada), 201)["access_token"]
+    backup = (folder / "today.backup", "--key-file", folder / "key", "--data", local.folder / "node1")
+    succeeds("secret", folder / "key")
+    succeeds("backup", *backup)
+    local.close()
+    old = local.folder.rename(folder / "old")
+    local.folder.mkdir()
+    succeeds("restore", *backup)
+    succeeds(*local.words, "--nodes", 3, "--detach", "--", *CHEAP)
+    assert (local.folder / "cluster.key").read_text() == (old / "cluster.key").read_text()
+    wait("a new node accepts the token", lambda: Client(local.port + 2, token).get("/v1/reminders").status == 200)
+
+
+@pytest.mark.parametrize("data", ["belfry-local/node1", ".run/node1"])
+def test_a_command_without_data_names_the_local_cluster(folder, data):
+    (folder / data).mkdir(parents=True)
+    assert f"--data {data}" in belfry("nodes", cwd=folder, status=3).stderr
+
+
 def test_running_nodes_keep_their_ports(local):
     succeeds(*local.words, "--detach", "--", *CHEAP)
     os.kill(local.pids()[1], signal.SIGKILL)
