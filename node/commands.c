@@ -45,13 +45,14 @@ static const char topic_settings[] =
     "  Other:       tags (a JSON object), partitions (fixed at creation)";
 static const char no_group[] = "there is no such topic or group; belfry topics and belfry topics groups list them";
 static const char no_message[] = "there is no such topic, group or message";
-static const char no_schedule[] = "there is no such topic or schedule; belfry topics schedules lists them";
+static const char no_schedule[] =
+    "there is no such topic or schedule; belfry topics create adds a topic, and topics schedules lists its schedules";
 static const char no_space[] = "there is no such community; belfry spaces lists them";
 static const char no_backups[] = "backups are not configured: the node has no --backup-dir";
-static const char places[] =
-    "FILE may be s3://BUCKET/PREFIX/NAME.backup. For a directory or s3://BUCKET/PREFIX, the newest backup is used;\n"
-    "  so are its increments. If unrelated clusters have backups there, choose one with --cluster. - is standard "
-    "input.";
+#define PLACES                                                                                                        \
+    "FILE may be s3://BUCKET/PREFIX/NAME.backup. For a directory or s3://BUCKET/PREFIX, the newest backup is used;\n" \
+    "  so are its increments. If unrelated clusters have backups there, choose one with --cluster. - is standard "    \
+    "input."
 #define NODE_NAMES "NODE is its address, with or without the port, or the first eight or more characters of its id."
 
 static const struct column accounts[] = {{"USERNAME", "username"}, {"EMAIL", "email", .mark = "bot"}, {"ROLE", "role"},
@@ -104,7 +105,10 @@ static const struct command commands[] = {
     {"local", "[SETTING]...", "run a cluster on this machine, until Ctrl-C", "local --nodes 3 -- --log-level debug",
      "The nodes listen on loopback only, and have no rate limits. Each gets the settings after --, as for belfry "
      "serve.\n"
-     "  Nodes that already run are kept, so the command also restarts missing nodes, or adds some.",
+     "  Nodes that already run are kept, so the command also restarts missing nodes, or adds some.\n"
+     "  Without settings, these get those that two or more running nodes share. A deleted node is replaced.\n"
+     "  Other commands reach the cluster with --data belfry-local/node1. For Celery, pass --sqs-port 9324, and use\n"
+     "  the broker sqs://localhost:9324 with the credentials of belfry bots key --signing.",
      WITH(NODES) | WITH(LOCAL_DATA) | WITH(PORT) | WITH(SQS_PORT) | WITH(DETACH), local_command,
      .heading = "Trying it out",
      .overview = "run a cluster on this machine; --sqs-port PORT adds the SQS API, as for Celery"},
@@ -180,8 +184,12 @@ static const struct command commands[] = {
     {"remove", "NODE", "remove a node from the cluster permanently", "remove h2",
      "The node cannot rejoin with its current data. Stop it when belfry nodes no longer shows it, and delete its data\n"
      "  directory. From six nodes on it hands over its partitions first, which takes as long as copying them.\n"
+     "  To replace a node whose disk is lost, remove nothing: start it with the same settings and an empty data\n"
+     "  directory, and wait until belfry status says ready. At a new address, start the new node, then remove the "
+     "old.\n"
      "  " NODE_NAMES,
-     ASKED, operator_remove, .is_common = true},
+     ASKED, operator_remove,
+     .overview = "remove a node permanently; its --help also says how to replace a node or disk"},
     {"copies", "[3|5|all]", "show or set how many nodes hold each partition", "copies 5",
      "It applies from six nodes on; fewer nodes hold everything. With 3 a partition survives the failure of one of "
      "its\n"
@@ -343,8 +351,9 @@ static const struct command commands[] = {
     {"topics consumers", "TOPIC GROUP", "list a group's consumers", "topics consumers orders billing", NULL, SHOWN,
      operator_call, .path = "/v1/topics/{}/groups/{}/consumers", .columns = consumers, .missing = no_group},
     {"topics job", "TOPIC GROUP ID", "show a message's state in a group, with progress and result",
-     "topics job orders billing 3-42", NULL, SHOWN | WITH(WAIT), operator_job, .method = "GET",
-     .path = "/v1/topics/{}/groups/{}/jobs/{}", .missing = no_message},
+     "topics job orders billing 3-42", "With --wait it waits for the job's end, and fails unless the job is done.",
+     SHOWN | WITH(WAIT), operator_job, .method = "GET", .path = "/v1/topics/{}/groups/{}/jobs/{}",
+     .missing = no_message},
     {"topics delayed", "TOPIC [GROUP]", "list delayed messages, or those that wait for a retry in a group",
      "topics delayed orders", NULL, LISTED, operator_delayed, .columns = delayed, .missing = no_group},
     {"topics schedules", "TOPIC", "list a topic's schedules", "topics schedules reports", NULL, LISTED, operator_call,
@@ -352,7 +361,8 @@ static const struct command commands[] = {
     {"topics schedule", "TOPIC SCHEDULE [NAME=VALUE]...", "show a schedule, or create or replace it",
      "topics schedule reports nightly cron='30 2 * * *' message='{\"body\":\"report\"}'",
      "It needs message (JSON, as in a publish) and one of cron, every_ms and recurrence. The other settings are\n"
-     "  time_zone, starts_at, ends_at, overlap, missed and paused. Those that are left out return to their defaults.",
+     "  time_zone, starts_at, ends_at, overlap, missed and paused. Those that are left out return to their defaults.\n"
+     "  The topic must exist. belfry topics receive TOPIC GROUP --wait 1m waits for the next job.",
      SHOWN, operator_set, .method = "PUT", .path = "/v1/topics/{}/schedules/{}", .missing = no_schedule},
     {"topics pause-schedule", "TOPIC SCHEDULE", "pause a schedule until it is resumed",
      "topics pause-schedule reports nightly", NULL, SHOWN, operator_call, .method = "POST",
@@ -369,8 +379,10 @@ static const struct command commands[] = {
      SHOWN | WITH(TENANT) | WITH(UNIQUE_ID) | WITH(LATEST) | WITH(OUTCOME), operator_publish,
      .path = "/v1/topics/{}/messages", .missing = no_topic_yet},
     {"topics receive", "TOPIC GROUP", "consume messages: print and acknowledge them",
-     "topics receive orders billing --max 10", NULL, SHOWN | WITH(MAX) | WITH(FAIL) | WITH(RELEASE), operator_receive,
-     .columns = messages, .missing = no_topic},
+     "topics receive orders billing --max 10",
+     "A new GROUP is created. Without messages it prints nothing; --wait waits for the first.",
+     SHOWN | WITH(WAIT) | WITH(MAX) | WITH(FAIL) | WITH(RELEASE), operator_receive, .columns = messages,
+     .missing = no_topic},
     {"topics dead", "TOPIC GROUP", "list a group's dead letters", "topics dead orders billing", NULL, LISTED,
      operator_call, .path = "/v1/topics/{}/groups/{}/dead-letters", .columns = dead_letters, .missing = no_group},
     {"topics redrive", "TOPIC GROUP", "redeliver a group's dead letters", "topics redrive orders billing --max 100",
@@ -445,9 +457,12 @@ static const struct command commands[] = {
      NULL, ASKED, operator_call, .method = "DELETE", .path = "/v1/cluster/spaces/{}",
      .question = "This deletes the community and all its content.", .done = "{} is deleted", .missing = no_space},
 
-    {"backups", "", "show the node's last backup in its --backup-dir", "backups", NULL, SHOWN, operator_call,
-     .method = "GET", .path = "/v1/cluster/backup", .heading = "Backups, data and keys", .conflict = no_backups,
-     .overview = "create, show and list the backups in a node's --backup-dir"},
+    {"backups", "", "show the node's last backup in its --backup-dir", "backups",
+     "For continuous backups, create a key with belfry secret KEY, and start every node with\n"
+     "    --backup-dir DIR --backup-key-file KEY --backup-every-s 1d --backup-increment-s 10\n"
+     "  An idle cluster writes no increments. The one of restorable_until has every write up to complete_at.",
+     SHOWN, operator_call, .method = "GET", .path = "/v1/cluster/backup", .heading = "Backups, data and keys",
+     .conflict = no_backups, .overview = "create, show and list the backups in a node's --backup-dir"},
     {"backups make", "", "create a backup in the node's --backup-dir now", "backups make", NULL, SHOWN, operator_call,
      .method = "POST", .path = "/v1/cluster/backup", .conflict = no_backups},
     {"backups list", "DIR", "list the backups in a directory, or in s3://BUCKET/PREFIX",
@@ -463,11 +478,17 @@ static const struct command commands[] = {
     {"backup-increments", "DIR SECONDS", NULL, NULL, NULL, WITH(DATA) | WITH(KEY_FILE) | STORED,
      operator_backup_increments},
     {"restore", "FILE", "restore a backup into a new data directory",
-     "restore today.backup --key-file key --data /var/lib/belfry", places,
+     "restore /mnt/backups --at 1m --key-file key --data /var/lib/belfry",
+     PLACES
+     "\n"
+     "  --at needs continuous backups (belfry backups --help). --data must be new or empty.\n"
+     "  The result is the first node of a new cluster. Stop all old nodes, start this one, and then the others with\n"
+     "  empty data directories. For belfry local --data DIR --nodes 3, restore into DIR/node1.\n"
+     "  To look at the data while the old cluster runs, use belfry serve --read-only.",
      WITH(DATA) | WITH(KEY_FILE) | WITH(AT) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | STORED,
      operator_restore, .is_common = true},
     {"verify", "[FILE]", "check a backup or a stopped node's data for corruption", "verify today.backup --key-file key",
-     places, WITH(DATA) | WITH(KEY_FILE) | WITH(INVARIANTS) | WITH(CLUSTER) | STORED, operator_verify},
+     PLACES, WITH(DATA) | WITH(KEY_FILE) | WITH(INVARIANTS) | WITH(CLUSTER) | STORED, operator_verify},
     {"recover", "", "discard corrupt data in --data DIR so that its node starts",
      "recover --data /var/lib/belfry --accept-loss", "Restoring a backup may lose less data.",
      WITH(DATA) | WITH(ACCEPT_LOSS), operator_recover},

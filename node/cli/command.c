@@ -11,7 +11,7 @@
 static const struct {
     const char *name, *value, *setting, *text;
 } options[OPTIONS] = {
-    [OPTION_DATA] = {"--data", "DIR", "BELFRY_DATA", "connect to the local node that uses this data directory"},
+    [OPTION_DATA] = {"--data", "DIR", "BELFRY_DATA", "the local node's data directory; default: ./belfry-data"},
     [OPTION_URL] = {"--url", "URL", "BELFRY_URL",
                     "connect to a remote node, https://name; sign in with belfry login first"},
     [OPTION_TOKEN_FILE] = {"--token-file", "FILE", "BELFRY_TOKEN_FILE",
@@ -36,7 +36,7 @@ static const struct {
     [OPTION_LATEST] = {"--latest", NULL, NULL,
                        "with --unique-id: replace that message, or follow it if it has started"},
     [OPTION_OUTCOME] = {"--outcome", NULL, NULL, "also print whether it was stored, was a duplicate or replaced one"},
-    [OPTION_WAIT] = {"--wait", "MS", NULL, "wait so long for the job's end, like 500 or 5m; fail unless it is done"},
+    [OPTION_WAIT] = {"--wait", "MS", NULL, "wait at most this long, like 500 or 5m"},
     [OPTION_FAIL] = {"--fail", "REASON", NULL, "make the messages dead letters, and do not acknowledge them"},
     [OPTION_RELEASE] = {"--release", "MS", NULL,
                         "return the messages after this delay, like 500 or 5m, without using an attempt"},

@@ -1,11 +1,15 @@
 /* Commands about topics that are more than one plain request. */
 #include <jansson.h>
 #include <stdio.h>
+#include <sys/param.h>
 
+#include "node/base/clock.h"
 #include "node/base/json_out.h"
 #include "node/cli/operator.h"
 #include "node/cli/operator_page.h"
 #include "node/cli/operator_table.h"
+
+enum { POLL_MS = 20000 };
 
 int operator_peek(struct line *line)
 {
@@ -114,24 +118,49 @@ static const char *add_verdict(const struct line *line, struct buf *body)
     return "ack";
 }
 
+/* Long-polls until there are messages, or for wait_ms. Returns the last response's page, or NULL after an error. */
+static json_t *poll_group(struct line *line, int64_t wait_ms, struct buf *answer, int *out_status)
+{
+    const char *max = line->options[OPTION_MAX];
+    const int64_t until_ms = clock_boot_ms(clock_system()) + wait_ms;
+    json_t *page = NULL;
+    do {
+        struct buf body = {0};
+        buf_printf(&body, "{\"max\":%s", max == NULL ? "1" : max);
+        if (line->options[OPTION_WAIT] != NULL) { /* otherwise the topic's wait_ms applies */
+            json_out_int(&body, "wait_ms", MIN(wait_ms, POLL_MS));
+        }
+        buf_add_char(&body, '}');
+        json_decref(page);
+        answer->len = 0;
+        *out_status = ask_group(line, "receive", &body, answer);
+        page = *out_status == 200 ? operator_page_parse(buf_bytes(answer)) : NULL;
+        buf_free(&body);
+        wait_ms = until_ms - clock_boot_ms(clock_system());
+    } while (page != NULL && json_array_size(json_object_get(page, "messages")) == 0 && wait_ms > 0);
+    return page;
+}
+
 int operator_receive(struct line *line)
 {
     if (line->options[OPTION_FAIL] != NULL && line->options[OPTION_RELEASE] != NULL) {
         (void)fputs("belfry: use --fail or --release, not both\n", stderr);
         return END_USAGE;
     }
-    const char *max = line->options[OPTION_MAX];
+    const char *wait = line->options[OPTION_WAIT];
+    uint64_t wait_ms = 0;
+    if (wait != NULL && !command_quantity(BYTES_LIT("--wait"), wait, QUANTITY_MS, 0, INT32_MAX, &wait_ms)) {
+        return END_USAGE;
+    }
     struct buf body = {0}, answer = {0}, settled = {0};
-    buf_printf(&body, "{\"max\":%s}", max == NULL ? "1" : max);
-    int status = ask_group(line, "receive", &body, &answer);
-    json_t *page = status == 200 ? operator_page_parse(buf_bytes(&answer)) : NULL;
+    int status;
+    json_t *page = poll_group(line, (int64_t)wait_ms, &answer, &status);
     const json_t *messages = json_object_get(page, "messages");
     int end = page == NULL ? operator_answer(line, status, &answer, line->command->missing) : END_GOOD;
     if (json_array_size(messages) > 0 && !print_messages(line, messages)) {
         (void)fputs("belfry: cannot write to standard output, so the messages are not acknowledged\n", stderr);
         end = END_FAILED;
     } else if (json_array_size(messages) > 0) {
-        body.len = 0;
         json_out_open(&body, NULL, '{');
         const char *verb = add_verdict(line, &body);
         json_out_open(&body, "receipts", '[');

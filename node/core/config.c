@@ -277,7 +277,7 @@ const struct flag config_flags[] = {
     NUMBER("backup-every-s", backup_every_s, 0, 31536000, 0,
            "time between backups, like 3600 or 1d; 0: only on request"),
     NUMBER("backup-increment-s", backup_increment_s, 0, 86400, 0,
-           "time between incremental backups, for restore --at; 0: none"),
+           "continuous backups for restore --at: time between increments; 0: none"),
     NUMBER("backup-keep", backup_keep, 1, 100000, 7, "number of backups to keep; older ones are deleted"),
     NUMBER("verify-backups", verify_backups, 0, 100000, 0,
            "restore and verify one in this many backups as a drill; 0: none"),

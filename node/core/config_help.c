@@ -4,7 +4,7 @@
 #include "actors/facades/facade.h"
 #include "node/core/config_list.h"
 
-enum { COLUMNS = 100, COMMON_INDENT = 21, ALL_INDENT = 29 };
+enum { COLUMNS = 100, COMMON_INDENT = 23, ALL_INDENT = 29 };
 
 /* A setting is in the first group that names it. A name that ends with * is a prefix. */
 static const struct {
@@ -14,7 +14,7 @@ static const struct {
     {"Node", "data listen public-url signup private log-level config check-config", true},
     {"Cluster", "peer-listen join secret-file", true},
     {"TLS", "tls-cert-file tls-key-file", true},
-    {"Backups", "backup-dir backup-key-file backup-every-s", true},
+    {"Backups", "backup-dir backup-key-file backup-every-s backup-increment-s", true},
     {"Config files", "print-config example-config"},
     {"Membership and placement",
      "advertise bootstrap partitions copies zone gateway remove-on-exit replace-after-s move-* rebalance-*"},

@@ -146,6 +146,17 @@ def test_the_help_lists_all_settings_of_a_topic(node):
     assert len(settings) > 20 and settings <= set(re.findall(r"\w+", succeeds("topics", "set", "--help")))
 
 
+def test_receive_waits_for_a_scheduled_job(node):
+    schedule = ("topics", "schedule", "reports", "often", "every_ms=1s", 'message={"body":"report"}')
+    assert "topics create" in fails(*schedule, "--data", node.data)
+    topics(node, "create", "reports")
+    assert operate(node, "topics", "receive", "reports", "g", "--wait", "10") == ""
+    belfry("topics", "receive", "reports", "g", "--wait", "1x", "--data", node.data, status=2)
+    operate(node, *schedule)
+    assert operate(node, "topics", "receive", "reports", "g", "--wait", "5m").endswith(" report\n")
+    operate(node, "topics", "delete", "reports")
+
+
 def test_other_durations_take_units(node):
     topics(node, "create", "later")
     succeeds("topics", "publish", "--data", node.data, "later", "--", "--help-all")

@@ -44,6 +44,8 @@ dpkg-deb -x build/belfry_*.deb ../package
 cd ..
 rm -rf checkout
 """
+README_TASKS = "## Run Celery, schedule a job"
+NO_AWS = "unset ${!AWS_@}; export HOME=$PWD AWS_EC2_METADATA_DISABLED=true"
 JMETER = "bench/jmeter/run"
 BENCHMARKING, SHARE = ROOT / "docs/operations/benchmarking.md", "/usr/share/belfry"
 SMALLER_LOADS = {
@@ -118,7 +120,7 @@ def clone():
         yield folder
 
 
-def run(clone, blocks, files={}):
+def run(clone, blocks, files={}, seconds=120):
     for name, code in files.items():
         (clone / name).write_text(code)
     script = PROLOGUE + "".join(f"{block.commands}\nprintf %s '{END_OF_BLOCK}'\n" for block in blocks)
@@ -128,8 +130,8 @@ def run(clone, blocks, files={}):
     env.update(CHEAP_NODES, PATH=f"{clone}/stubs:{env['PATH']}", TMPDIR=str(clone))
     as_root = [] if os.geteuid() == 0 else ["--map-root-user"]
     done = subprocess.run(
-        ["timeout", "--signal=KILL", str(120 * SLOW), "unshare", *as_root, "--net", "--pid", "--fork", "--kill-child",
-         "--mount-proc", "bash", "-euo", "pipefail", "-c", script],
+        ["timeout", "--signal=KILL", str(seconds * SLOW), "unshare", *as_root, "--net", "--pid", "--fork",
+         "--kill-child", "--mount-proc", "bash", "-euo", "pipefail", "-c", script],
         cwd=clone, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     print(done.stdout, done.stderr)  # pytest shows these if the test fails
     for log in sorted(clone.glob(".run/*.log")):
@@ -162,16 +164,25 @@ def test_sqs_guide(clone):
     """It needs Celery, and starts a cluster of its own."""
     page = read(GUIDES / "sqs.md")
     start, *blocks = page.blocks
-    isolated = Block("unset ${!AWS_@}; export PATH=$PWD/build:$PATH HOME=$PWD AWS_EC2_METADATA_DISABLED=true")
+    isolated = Block(NO_AWS + " PATH=$PWD/build:$PATH")
     run(clone, [isolated, Block(start.commands.replace("belfry local", "belfry local --detach")), *blocks], page.files)
 
 
 @pytest.mark.failover
 def test_readme(clone):
-    page = read(README)
+    page = parse(README.read_text().split(README_TASKS)[0])
     for load in SMALLER_LOADS:
         assert any(load in block.commands for block in page.blocks), f"SMALLER_LOADS is stale: {load}"
     run(clone, [block for block in page.blocks if JMETER not in block.commands], page.files)
+
+
+@pytest.mark.soak
+@pytest.mark.failover
+@pytest.mark.timeout(1200)
+def test_readme_tasks(clone):
+    """They need Celery, and a minute to go back to."""
+    page = parse(README.read_text().split(README_TASKS)[1])
+    run(clone, [Block(NO_AWS), *page.blocks], page.files, seconds=240)
 
 
 @pytest.mark.soak
