@@ -106,7 +106,7 @@ static const struct command commands[] = {
      "The nodes listen on loopback only, and have no rate limits. Each gets the settings after --, as for belfry "
      "serve.\n"
      "  Nodes that already run are kept, so the command also restarts missing nodes, or adds some.\n"
-     "  Without settings, these get those that two or more running nodes share. A deleted node is replaced.\n"
+     "  Without settings, these get those that two or more running nodes share. Of three, a deleted one is replaced.\n"
      "  Other commands reach the cluster with --data belfry-local/node1. For Celery, pass --sqs-port 9324, and use\n"
      "  the broker sqs://localhost:9324 with the credentials of belfry bots key --signing.",
      WITH(NODES) | WITH(LOCAL_DATA) | WITH(PORT) | WITH(SQS_PORT) | WITH(DETACH), local_command,

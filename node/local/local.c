@@ -84,11 +84,12 @@ static unsigned find_nodes(struct local_cluster *cluster)
     return existing;
 }
 
-/* Returns the number of the last node that has run here. Its log outlasts its data directory. */
+/* Returns the number of the last of three nodes that has run here: its log outlasts its data directory. A further one
+ * was more likely deleted to shrink the cluster. */
 static unsigned count_logs(const struct local_cluster *cluster)
 {
     char log[PATH_MAX];
-    for (unsigned number = NODES_MAX; number > 0; number--) {
+    for (unsigned number = 3; number > 0; number--) {
         (void)snprintf(log, sizeof log, "%s.log", cluster->nodes[number - 1].data);
         if (access(log, F_OK) == 0) {
             return number;
