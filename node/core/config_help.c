@@ -28,7 +28,7 @@ static const struct {
     {"Email", "smtp-* mail-*"},
     {"Webhooks, push and link previews", "webhook-* push-* link-*"},
     {"Calls", "call-* turn-* media-*"},
-    {"Facades", "minitwit-* web-root"},
+    {"Facades", "sqs-exact minitwit-* web-root"},
     {"Scrub and recovery", "scrub-* read-only disable-operations lost-secret"},
     {"Tuning", "workers balance election-* heartbeat-* queue-target-ms mailbox-* actor-* checkpoint-* sync-* "
                "log-segment-mib log-keep-mib"},
