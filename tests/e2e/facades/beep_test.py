@@ -548,7 +548,7 @@ class Calls(FacadeTest):
         self.relay(ada, grace)
         self.assertEqual(grace.say("heartbeat", {}, "phoenix"), "ok")
         ada.close()  # and leaves
-        while self.ada.me not in (grace.hear("presence_diff")["leaves"]):
+        while self.ada.me not in (diff := grace.hear("presence_diff"))["leaves"] or self.ada.me in diff["joins"]:  # an update is in both
             pass
         ada = self.call(self.ada)  # and comes back: a browser refuses another role in the exchange of keys, so grace keeps hers
         self.assertEqual(ada.join(True), "ok")
