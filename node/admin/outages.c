@@ -45,6 +45,7 @@ bool outages_look(struct outages *outages, int64_t now_ms, int64_t ran_ms, const
     }
     if (outages->since_ms == 0) {
         outages->since_ms = outages->seen_ms = now_ms;
+        changed = true;
     } else if (stood && open_one(outages) == NULL) {
         begin(outages, outages->seen_ms, "stood still");
         changed = true;

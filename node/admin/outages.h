@@ -27,7 +27,7 @@ struct outages {
 };
 
 /* The node runs. ran_ms: since the last look, by a clock that nobody sets. why: what keeps it from taking writes; NULL:
- * it takes them. Returns whether an outage began or ended. */
+ * it takes them. Returns whether the history began, or an outage began or ended. */
 bool outages_look(struct outages *outages, int64_t now_ms, int64_t ran_ms, const char *why);
 /* The process has ended, or is about to. seen_ms: when it still ran. If it said before that it was stopped, that
  * counts. */

@@ -110,9 +110,19 @@ static void test_a_cluster_is_out_while_no_node_takes_writes(void **state)
     assert_int_equal(since_ms, 400 * S);
 }
 
+static void test_a_late_first_readiness_is_a_change_to_save(void **state)
+{
+    struct outages node = {0};
+    (void)state;
+    assert_false(outages_look(&node, 100 * S, 0, "leaders"));
+    assert_true(outages_look(&node, 101 * S, S, NULL));
+    assert_false(outages_look(&node, 102 * S, S, NULL));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_node_that_was_killed_knows_for_how_long),
+                                       cmocka_unit_test(test_a_late_first_readiness_is_a_change_to_save),
                                        cmocka_unit_test(test_reasons_of_a_running_node_are_told_apart),
                                        cmocka_unit_test(test_the_oldest_outages_are_forgotten_and_not_their_sums),
                                        cmocka_unit_test(test_a_cluster_is_out_while_no_node_takes_writes)};
