@@ -1,6 +1,5 @@
 // Uses SQS through the JavaScript SDK, which checks every MD5 of a body, and through sqs-consumer.
 const assert = require("node:assert/strict")
-const { once } = require("node:events")
 const { SQS, QueueDoesNotExist, paginateListQueues } = require("@aws-sdk/client-sqs")
 const { Consumer } = require("sqs-consumer")
 
@@ -51,8 +50,12 @@ async function consumer() {
       done.push(`${Body} ${Attributes.ApproximateReceiveCount}`)
     },
   })
+  // The library stops a message's heartbeats only after deleting it, so the last one may find it gone.
+  consumer.on("error", (error, message) => {
+    if (error.code !== "MessageNotInflight" || !done.some(line => line.startsWith(message.Body))) throw error
+  })
   consumer.start()
-  while (done.length < 3) await once(consumer, "response_processed")
+  while (done.length < 3) await new Promise(resolve => consumer.once("response_processed", resolve))
   consumer.stop({ abort: true })
   assert.deepEqual(done.sort(), ["fails once 2", "plain 1", "slow 1"])
   await assertEmpty(queueUrl)
