@@ -14,7 +14,8 @@ from web_site import Site
 
 pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
-server = node_fixture("--partitions", "2", "--link-previews", "--link-preview-allow", "127.0.0.1")
+# Each worker has its own cache of previews, and the browser may ask for page and image on different connections.
+server = node_fixture("--partitions", "2", "--workers", "1", "--link-previews", "--link-preview-allow", "127.0.0.1")
 site = closing_fixture(Site)
 browser = closing_fixture(Browser)
 
