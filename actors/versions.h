@@ -94,6 +94,7 @@ enum {
     MEMBERSHIP_QUOTA_SINCE = 4,
     MOVE_BACK_SINCE = 4,  /* a dead letter returns to its own group only */
     MOVE_WAITS_SINCE = 4, /* for parked messages */
+    OLD_EMAIL_REPLY_SINCE = 4,
     PRIVATE_CHANNELS_SINCE = 4,
     PUBLISH_CANONICAL_SINCE = 4,
     PUBLISH_OUTCOMES_SINCE = 4,

@@ -162,9 +162,9 @@ static enum err want(struct command_context *ctx, const struct email_ask *in, co
     return mail_put(ctx, id, MAIL_ADDRESS, (struct id){{0}});
 }
 
-/* A link verifies the address for which it was sent, which may have changed since. */
+/* A link verifies the address for which it was sent, which may have changed since. Replies with the old address. */
 static enum err set(struct command_context *ctx, const struct email_ask *in, struct account *account,
-                    struct email *email)
+                    struct email *email, struct reply *reply)
 {
     bool by_link = in->link.len > 0;
     if (by_link && (!bytes_eq(email->link, in->link) || email->link_until_ms < ctx->now_ms ||
@@ -174,6 +174,11 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
     if (!bytes_eq(account->email, in->email)) {
         TRY(links_end(ctx, account));
         TRY(account_notify(ctx, account, MAIL_ADDRESS_CHANGED));
+    }
+    if (ctx->known >= OLD_EMAIL_REPLY_SINCE) {
+        struct email_out old = {0};
+        FIELD_SET(email_out_fields, &old, struct email_out, email, account->email);
+        reply_struct(reply, email_out_fields, &old);
     }
     struct email fresh = {0};
     FIELD_SET(email_fields, &fresh, struct email, verified, by_link);
@@ -192,7 +197,6 @@ enum err email_change(struct command_context *ctx, const void *raw, struct reply
     struct account account;
     struct email row, *email = &row;
     struct id id;
-    (void)reply;
     TRY(ctx->key.len == sizeof id ? OK : ERR_BAD_REQUEST);
     memcpy(id.b, ctx->key.ptr, sizeof id.b);
     TRY(load_account(ctx->rows, id, ctx->arena, &account));
@@ -202,7 +206,7 @@ enum err email_change(struct command_context *ctx, const void *raw, struct reply
     TRY(load(ctx->rows, id, ctx->arena, email));
     switch ((enum email_verb)in->verb) {
     case EMAIL_WANT: return want(ctx, in, &account, email);
-    case EMAIL_SET: return set(ctx, in, &account, email);
+    case EMAIL_SET: return set(ctx, in, &account, email, reply);
     case EMAIL_REMINDERS: SET(reminders, in->reminders); break;
     case EMAIL_LINK:
         TRY(links_check_recipient(ctx, in->email, to_verify(&account, email)));
@@ -294,14 +298,49 @@ static enum err take_write(struct procedure *p)
     return OK;
 }
 
+static void free_unless_current(struct procedure *p, struct bytes address, struct bytes current)
+{
+    struct email_state *st = p->state;
+    struct bytes key = name_key(NAME_EMAIL, address, p->arena);
+    if (key.len > 0 && !bytes_eq(key, name_key(NAME_EMAIL, current, p->arena))) {
+        procedure_command(p, KIND_AUTH, AUTH_FREE_NAME, address_of_name(key, p->partitions), &st->shared.name_in,
+                          false);
+    }
+}
+
+/* Another request may have set the same address, as when a link is opened twice. */
+static enum err undo_claim(struct procedure *p)
+{
+    struct email_state *st = p->state;
+    struct id id = st->shared.account;
+    struct account account;
+    enum err err = load_account(procedure_rows(p, id_partition(id)), id, p->arena, &account);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    free_unless_current(p, st->ask.email, err == OK ? account.email : BYTES_NONE);
+    return OK;
+}
+
+static enum err undo_answer(struct procedure *p)
+{
+    return ((const struct email_state *)p->state)->refusal;
+}
+
+static const struct step undo_steps[] = {{"undo", undo_claim, false}, {"refuse", undo_answer, false}, {0}};
+
+/* The account may have changed since it was read, so the command's reply decides what is freed. */
 static enum err take_free(struct procedure *p)
 {
     struct email_state *st = p->state;
-    struct bytes old = name_key(NAME_EMAIL, st->old, p->arena);
-    if (old.len > 0 && !bytes_eq(old, st->shared.key)) {
-        procedure_command(p, KIND_AUTH, AUTH_FREE_NAME, address_of_name(old, p->partitions), &st->shared.name_in,
-                          false);
+    struct email_out old = {.email = st->old};
+    if (p->err == ERR_INVALID_LINK || p->err == ERR_INVALID_CREDENTIALS || p->err == ERR_NOT_FOUND) {
+        st->refusal = p->err;
+        procedure_read(p, id_partition(st->shared.account));
+        procedure_chain(p, undo_steps);
+        return OK;
     }
+    TRY(p->err);
+    TRY(p->answer.body.len > 0 ? field_unpack(email_out_fields, buf_bytes(&p->answer.body), &old) : OK);
+    free_unless_current(p, old.email, st->ask.email);
     return OK;
 }
 
@@ -314,7 +353,7 @@ static enum err take_answer(struct procedure *p)
 
 static const struct step take_steps[] = {{"claim", take_claim, false},
                                          {"write", take_write, false},
-                                         {"free", take_free, false},
+                                         {"free", take_free, true},
                                          {"answer", take_answer, false},
                                          {0}};
 
@@ -455,7 +494,7 @@ static enum err verify_check(struct procedure *p)
     TRY(err == ERR_NOT_FOUND ? ERR_INVALID_LINK : err);
     TRY(load(rows, st->link.account, p->arena, &email));
     struct bytes address = to_verify(&account, &email);
-    if (!digest_same(email.link, digest_bytes(&digest)) || address.len == 0) {
+    if (!digest_same(email.link, digest_bytes(&digest)) || email.link_until_ms < p->now_ms || address.len == 0) {
         return ERR_INVALID_LINK;
     }
     st->shared.account = st->link.account;

@@ -104,6 +104,7 @@ struct email_state {
     struct link_token link;
     struct email_ask ask;
     struct bytes old; /* the address before */
+    enum err refusal; /* of the write, while its claim is undone */
 };
 extern const struct field put_email_fields[], email_of_fields[], patch_email_fields[], forgot_fields[],
     email_token_fields[], email_out_fields[], email_ask_fields[];
