@@ -28,7 +28,7 @@ enum err quiet_hours_check(const struct quiet_hours *hours, struct reply *reply)
         return reply_invalid(reply, start < 0 ? "/daily/start" : "/daily/end", "not_a_time",
                              "Use two different times from 00:00 to 23:59");
     }
-    if (!local_time_to_utc(hours->time_zone, &any)) {
+    if (hours->time_zone.len == 0 || !local_time_to_utc(hours->time_zone, &any)) {
         return reply_invalid(reply, "/daily/time_zone", "unknown_zone", "Use an IANA time zone such as Europe/Paris");
     }
     return OK;

@@ -42,6 +42,13 @@ def test_bad_hours_are_named(ada, field, value):
     assert (refused.status, refused.json["errors"][0]["pointer"]) == (422, "/daily/" + field)
 
 
+@pytest.mark.parametrize("missing", list(NIGHT))
+def test_every_field_is_required(ada, missing):
+    daily = {name: value for name, value in NIGHT.items() if name != missing}
+    refused = ada.client.put("/v1" + QUIET, {"enabled": False, "daily": daily})
+    assert (refused.status, refused.json["errors"][0]["pointer"]) == (422, "/daily/" + missing)
+
+
 def test_the_hours_stay_until_null_removes_them(ada):
     ada.call("PUT", QUIET, {"enabled": False, "daily": NIGHT})
     assert ada.call("PUT", QUIET, {"enabled": True})["daily"] == NIGHT
