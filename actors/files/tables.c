@@ -21,6 +21,6 @@ const struct table files_tables[] = {
      .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_FILE_LOG, "file_log", false, .bound = "LIMIT_FILE_LOG_MS"},
     {TABLE_PICTURE, "pictures", false, .follows = TABLE_FILE},
-    {TABLE_SPACE_FILE_BYTES, "space_file_bytes", false, .bound = "one for each community",
-     .parent = {KEY_PARENT(SPACE, 0)}},
+    {TABLE_SPACE_FILE_BYTES, "space_file_bytes", false, .follows = TABLE_FILE,
+     .stays = "a deleted community's, until its unattached uploads expire: LIMIT_FILE_LOOSE_MS"},
     {0}};

@@ -218,6 +218,21 @@ def test_the_usage_agrees_with_the_rows_and_deletions_leave_none():
         assert leftovers.faults(audit.read_rows(node)) == [] and audit.read_usage(node) == {}
 
 
+def test_an_unattached_upload_outlasts_its_community_by_a_day_at_most():
+    with running("off") as node:
+        ada, leftovers = node.signup("ada"), audit.Leftovers()
+        space = "/v1/spaces/" + ok(ada.post("/v1/spaces", {"name": "club"}))["id"]
+        channel = ok(ada.post(space + "/channels", {"name": "files"}))["id"]
+        ok(ada.post(f"/v1/files?name=a.bin&channel={channel}", b"x", raw=True))
+        assert leftovers.faults(audit.read_rows(node)) == []
+        ok(ada.delete(space))
+        settle(node)
+        assert leftovers.faults(audit.read_rows(node)) == []
+        advance(node, hours=25)
+        settle(node)
+        assert not {"files", "space_file_bytes"} & {row.table for row in audit.read_rows(node)}
+
+
 def test_the_audit_notices_wrong_usage_and_leftovers():
     ada = audit.Row("accounts", key=b"a" * 16)
     paid = audit.Row("reminders", is_paid=True, size=10_000, account="ada")
