@@ -99,11 +99,7 @@ static void connect_clients(void)
 
 static void send_next(struct store_client *client)
 {
-    const struct request_template *next;
-    do {
-        client->turn = (client->turn + 1) % load.templates_len;
-        next = &load.templates[client->turn];
-    } while ((unsigned)next->port != client->link->port);
+    const struct request_template *next = &load.templates[client->turn];
     client->request.len = 0;
     buf_add(&client->request, next->bytes, next->len);
     uint64_t number = (uint64_t)load.number++;
@@ -122,6 +118,9 @@ void store_client_finish(struct store_client *client, bool has_succeeded, struct
         bench_latency_add(&load.latency, (uint64_t)(load.now_ns - client->due_ns));
         load.longest_wait_ns = MAX(load.longest_wait_ns, load.now_ns - client->succeeded_ns);
         client->succeeded_ns = load.now_ns;
+        do { /* a retry keeps its account: another one's partition may not have failed */
+            client->turn = (client->turn + 1) % load.templates_len;
+        } while ((unsigned)load.templates[client->turn].port != client->link->port);
     } else if (load.retry_ms == 0) {
         errx(1, "a request failed: %.*s", (int)response.len, (const char *)response.ptr);
     }
