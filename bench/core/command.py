@@ -69,7 +69,7 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add("--neighbour", action="store_true", default=variable("NEIGHBOUR", 0) != "0",
         help="another process takes a core and writes heavily")
     add("--free-gib", type=natural, default=30, metavar="GIB",
-        help="with less free space in TMPDIR, a row begins with new belfry clusters (%(default)s)")
+        help="with less free space in TMPDIR, a row begins with new servers (%(default)s)")
     add = parser.add_argument_group("results").add_argument
     add("--results", type=lambda path: Path(path).absolute(), default=ROOT / "build/performance.json", metavar="FILE",
         help="each row is saved there, and replaces its earlier run; the report goes beside it, as .md and .html "

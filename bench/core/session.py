@@ -97,7 +97,7 @@ class Session:
         systems = self.systems(row)
         self.pool.close(lambda key: key[0] not in [system.name for system in systems])
         if free_gib() < self.options.free_gib:
-            self.pool.close(lambda key: key[0] in (BELFRY, BASELINE))
+            self.pool.close()
             os.sync()
         measured = Measured(workload, setting(self.options), {system.name: system.version for system in systems},
                             {system.name: self.size(row, system)[1] for system in systems},

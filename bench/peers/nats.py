@@ -16,7 +16,7 @@ class Nats(Peer):
 
     @classmethod
     def setup(cls) -> list[str]:
-        return ["JetStream", cls.durability, "its defaults"]
+        return ["JetStream", cls.durability, "its defaults; no failover is measured"]
 
     def command(self, i: int) -> list[str]:
         path = self.dir / f"{i}.conf"

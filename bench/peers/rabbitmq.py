@@ -12,7 +12,8 @@ class Rabbitmq(Peer):
 
     @classmethod
     def setup(cls) -> list[str]:
-        return ["AMQP 0-9-1 with confirms", "quorum queues, synced on a majority", "its defaults"]
+        return ["AMQP 0-9-1 with confirms; the prefetch is the batch size", "quorum queues, synced on a majority",
+                "its defaults; no failover is measured"]
 
     def command(self, i: int) -> list[str]:
         return [self.path()]

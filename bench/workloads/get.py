@@ -32,4 +32,4 @@ def get_through(trial: Trial) -> Figures:
         yield from gets(trial, servers, "{} through another node")
 
 
-ROWS = [Row("get", get, [Nginx], rounds=3, seconds=3), Row("get_through", get_through, [Nginx], rounds=3, seconds=3)]
+ROWS = [Row("get", get, [Nginx], seconds=3), Row("get_through", get_through, [Nginx], seconds=3)]

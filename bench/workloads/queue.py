@@ -66,10 +66,14 @@ def publish(rate_name: str, name: str, batch: int, size: int, publishers: int, t
 
 
 # The rows that store most come last, so that the others find their state in memory.
-ROWS = [Row("delivery", delivery, PEERS, rounds=3, seconds=3),
-        Row("receive_1", functools.partial(receive, "singly", 1, 64), PEERS, rounds=3, seconds=3),
-        Row("receive_100", functools.partial(receive, "by 100", 100, 8), PEERS, rounds=3, seconds=3),
-        Row("publish_1", functools.partial(publish, "published singly", "singly", 1, VALUE_BYTES, 64), PEERS),
-        Row("publish_100", functools.partial(publish, "published by 100", "by 100", 100, VALUE_BYTES, 8), PEERS),
-        Row("publish_4k", functools.partial(publish, "of 4 KiB published", "4 KiB", 1, 4096, 32), PEERS),
-        Row("publish_64k", functools.partial(publish, "of 64 KiB published", "64 KiB", 1, 65536, 32), PEERS)]
+ROWS = [Row("delivery", delivery, PEERS, seconds=3),
+        Row("receive_1", functools.partial(receive, "singly", 1, 64), PEERS, seconds=3),
+        Row("receive_100", functools.partial(receive, "by 100", 100, 8), PEERS, seconds=3),
+        Row("publish_1", functools.partial(publish, "published singly", "singly", 1, VALUE_BYTES, 64), PEERS,
+            seconds=5),
+        Row("publish_100", functools.partial(publish, "published by 100", "by 100", 100, VALUE_BYTES, 8), PEERS,
+            seconds=5),
+        Row("publish_4k", functools.partial(publish, "of 4 KiB published", "4 KiB", 1, 4096, 32), PEERS,
+            seconds=5),
+        Row("publish_64k", functools.partial(publish, "of 64 KiB published", "64 KiB", 1, 65536, 32), PEERS,
+            seconds=5)]

@@ -123,12 +123,12 @@ def few_clients(where: str, count: int, trial: Trial) -> Figures:
 
 
 # The failovers come before the loads, since a node takes the longer to start the more it stores.
-ROWS = [Row("write_alone", write_alone, [Postgresql, Valkey], rounds=3, seconds=3),
-        Row("few_alone", functools.partial(few_clients, "one node", 1), [Postgresql, Valkey], rounds=3, seconds=2),
+ROWS = [Row("write_alone", write_alone, [Postgresql, Valkey], seconds=3),
+        Row("few_alone", functools.partial(few_clients, "one node", 1), [Postgresql, Valkey], seconds=2),
         Row("failover", functools.partial(failover, "after kill -9", signal.SIGKILL), [QuickEtcd], seconds=0),
         Row("frozen", functools.partial(failover, "with a frozen node", signal.SIGSTOP), [QuickEtcd], seconds=0),
-        Row("read", read, CLUSTERS, rounds=3, seconds=3),
-        Row("write_latency", write_latency, CLUSTERS, rounds=3, seconds=3),
-        Row("few", functools.partial(few_clients, "three nodes with hints", 3), CLUSTERS, rounds=3, seconds=2),
-        Row("write", write, CLUSTERS),
-        Row("write_keyed", write_keyed, rounds=3, seconds=3)]
+        Row("read", read, CLUSTERS, seconds=3),
+        Row("write_latency", write_latency, CLUSTERS, seconds=3),
+        Row("few", functools.partial(few_clients, "three nodes with hints", 3), CLUSTERS, seconds=2),
+        Row("write", write, CLUSTERS, seconds=5),
+        Row("write_keyed", write_keyed, seconds=3)]
