@@ -24,6 +24,7 @@ def without_baseline(row: Measured) -> Measured:
         assert isinstance(by_system, dict)
         by_system.pop(BASELINE, None)
     row.figures = {figure: systems for figure, systems in row.figures.items() if systems}
+    row.failures = [failure for failure in row.failures if not failure.partition(":")[0].endswith(", " + BASELINE)]
     return row
 
 
@@ -68,7 +69,9 @@ def files(pages: Mapping[str, str], results: Mapping[str, Measured]) -> dict[str
     placed = [block[2] for text in pages.values() for block in BLOCK.finditer(text)]
     problems = report.unique(objections(named))
     problems += [f"the block {name} would keep older figures: measure it, or remove it from the page" for name in placed
-                 if name not in (*workloads, "machine", "others") and not (name == "headline" and found)]
+                 if name not in (*workloads, "machine", "others", "headline")]
+    problems += [f"the headline lacks a comparison of {figure}" for figure in HEADLINE
+                 if "headline" in placed and not (figure in found and report.standing(found[figure], figure))]
     if problems:
         raise Failed("nothing is published, because\n" + "\n".join("- " + problem for problem in problems))
     blocks = {name: workload_block(own) for name, own in workloads.items()}

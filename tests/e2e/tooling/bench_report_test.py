@@ -81,6 +81,16 @@ ROWS = {"large": measured("messages of 64 KiB published/s", belfry=[500], baseli
                                    setting="the next day, 2 cores", shortfalls=["It missed a requirement."])}
 
 
+@pytest.fixture(autouse=True)
+def short_headline(monkeypatch):
+    monkeypatch.setattr(publish, "HEADLINE", list(ROWS["large"].figures))
+
+
+def test_a_failure_of_the_baseline_is_left_out_with_its_figures():
+    failed = dataclasses.replace(ROWS["large"], failures=["large, baseline: refused"])
+    assert publish.files(PAGES, ROWS | {"large": failed}) == publish.files(PAGES, ROWS)
+
+
 def test_publishing_writes_one_build_with_its_losses():
     files = publish.files(PAGES, ROWS)
     assert "| 500 | **2.0× behind NATS**, level with RabbitMQ |" in files["readme"]
@@ -98,6 +108,8 @@ def test_publishing_writes_one_build_with_its_losses():
     ({"setting": "a day, 8 cores"}, "several machines"),
     ({"seconds": {"belfry": 10, "NATS": 5}}, "different rounds"),
     ({"figures": {"things/s": {"NATS": [1]}}}, "no figures of belfry"),
+    ({"figures": {"things/s": {"belfry": [1]}}}, "the headline lacks"),
+    ({"figures": {"messages of 64 KiB published/s": {"belfry": [1]}}}, "the headline lacks"),
     ({"workload": "new"}, "the block queue would keep older figures")])
 def test_publishing_refuses(change, reason):
     with pytest.raises(Failed, match=reason):
