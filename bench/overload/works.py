@@ -69,5 +69,5 @@ class Work(NamedTuple):
         return [self.prepare(Account(port, f"heavy{n}")).encode() for n in range(accounts)]
 
 
-WORKS = {"publishes": Work(publish, 0.05, 8), "writes": Work(write, 0.05, 64), "searches": Work(search, 0.1, 24),
+WORKS = {"publishes": Work(publish, 0.05, 8), "writes": Work(write, 0.05, 64), "searches": Work(search, 0.1, 8),
          "chat-searches": Work(search_chat, 0.1, 8), "sign-ins": Work(sign_in, 0.25, 3), "reads": Work(read, 0.05, 64)}
