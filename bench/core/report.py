@@ -5,9 +5,10 @@ from collections.abc import Iterable, Sequence
 
 from core import chart
 from core.results import BASELINE, BELFRY, Measured, short
-from core.targets import NOISE, Judged, is_rate, judge
+from core.targets import Judged, is_rate, judge
 
 COLUMN = " @ "
+LEVEL_MAX = 1.15  # a smaller lead is within the noise
 
 
 def cell(values: Sequence[float] | None, with_range: bool = True) -> str:
@@ -60,9 +61,9 @@ def standing(row: Measured, figure: str) -> str:
     for system in row.figures[figure]:
         if system not in (BELFRY, BASELINE) and own and (other := row.median(figure, system)):
             lead = own / other if is_rate(figure) else other / own
-            if lead > 1 + NOISE:
+            if lead > LEVEL_MAX:
                 parts.append(f"{lead:.1f}× ahead of {system}")
-            elif 1 / lead > 1 + NOISE:
+            elif 1 / lead > LEVEL_MAX:
                 parts.append(f"**{1 / lead:.1f}× behind {system}**")
             else:
                 parts.append(f"level with {system}")
