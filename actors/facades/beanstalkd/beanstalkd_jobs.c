@@ -413,8 +413,8 @@ static enum err is_any_due(struct procedure *p, bool *out)
             enum err err = open_watched(p, i, which, &shard);
             if (err == OK) {
                 shards = (unsigned)shard.topic.partitions;
-                /* After a miss the rows may be newer than those of the step before: what was due is ready now. */
-                *out = rows_often_miss(shard.rows) && st->tried[i] == 0 && has_ready(p, &shard);
+                /* The rows may be newer than those of the step before: what was due is ready now. */
+                *out = st->tried[i] == 0 && has_ready(p, &shard);
                 err = look_for_due(p, &shard, &looks, out);
             }
             TRY(err == ERR_NOT_FOUND ? OK : err);
