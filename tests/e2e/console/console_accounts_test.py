@@ -145,3 +145,4 @@ def test_one_link_leads_from_no_account_to_the_community(tab):
         page.has(".door", "Sign-up is closed")
         assert page.texts("h2") == ["Sign in"]
         page.check(".door")
+        page.open("about:blank")  # or it may still be loading modules when the node stops
