@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "node/admission/flood.h"
+
 enum { TURN_NS = 3000000, TURN_NS_MAX = 20000000 };
 enum { WAIT_TARGETS = 25 }; /* no ticket waits longer than so many times the queues' target */
 /* Work that takes this long waits for an election or a lost node, and must not keep other work out. */
@@ -441,6 +443,13 @@ static bool resume_one_of_each(struct admission *admission)
     return has_resumed;
 }
 
+static void add_turn(struct admission *admission, int64_t turn_ms)
+{
+    for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
+        slow_partitions_add_turn(&admission->bulkheads[i].slow, turn_ms, admission->worker->now_ms);
+    }
+}
+
 /* Serving gets as much time as reading and refusing took in this turn, so a flood cannot displace it. */
 static void resume_waiting(struct admission *admission)
 {
@@ -457,13 +466,15 @@ static void resume_waiting(struct admission *admission)
     if (now_ns >= until_ns) {
         worker_wake(worker);
     }
-    for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
-        slow_partitions_add_turn(&admission->bulkheads[i].slow, (now_ns - began_ns) / 1000000, worker->now_ms);
-    }
+    add_turn(admission, (now_ns - began_ns) / 1000000);
 }
 
 void admission_turn_end(struct admission *admission)
 {
+    /* A CPU quota also pauses a worker between its turns, which only its timers show. */
+    if (UNLIKELY(admission->worker->alarm_late_ms >= SLOW_WAIT_MS_MIN) && !flood_worker_has_whole_core()) {
+        add_turn(admission, admission->worker->alarm_late_ms);
+    }
     if (UNLIKELY(admission->waiting > 0)) {
         resume_waiting(admission);
     }

@@ -16,6 +16,11 @@ void flood_set_worker_millicores(unsigned millicores)
                           memory_order_relaxed);
 }
 
+bool flood_worker_has_whole_core(void)
+{
+    return atomic_load_explicit(&worker_millicores, memory_order_relaxed) == CORE;
+}
+
 static bool can_afford(struct flood *flood, int64_t cost_us, int64_t now_ms)
 {
     int64_t now_us = now_ms * 1000, debt_us = flood->repaid_us > now_us ? flood->repaid_us - now_us : 0;

@@ -16,6 +16,7 @@ struct flood {
 
 /* The CPU time that each worker may use, in thousandths of a core. Any thread. */
 void flood_set_worker_millicores(unsigned millicores);
+bool flood_worker_has_whole_core(void);
 /* Counts a refusal. Returns whether to close its connection. */
 bool flood_count_refusal(struct flood *flood, int64_t now_ms);
 /* A connection waits. is_busy: the open ones bring enough work. */

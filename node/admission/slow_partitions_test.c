@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "node/admission/admission.h"
+#include "node/admission/flood.h"
 #include "tests/support/test.h"
 
 enum { SECOND = 1000, FAILOVER_MS = 500, PARTITIONS = 2, LOADS = 3 };
@@ -235,6 +236,22 @@ static void test_work_that_has_sent_a_command_is_not_queued(void **state)
     }
 }
 
+static void test_a_pause_by_the_cpu_quota_makes_no_partition_slow(void **state)
+{
+    enum { PAUSE_MS = 95 };
+    (void)state;
+    flood_set_worker_millicores(50);
+    for (unsigned i = 0; i < WINDOW_MAX / 4; i++) {
+        send_one(heavy);
+    }
+    world.worker.now_ms += PAUSE_MS;
+    world.worker.alarm_late_ms = PAUSE_MS;
+    uint64_t before = queue_stats_of(QUEUE_OF_WRITES)->isolated;
+    end_turn();
+    flood_set_worker_millicores(0);
+    assert_int_equal(queue_stats_of(QUEUE_OF_WRITES)->isolated, before);
+}
+
 static void test_long_turns_explain_long_waits(void **state)
 {
     static struct slow_partitions slow;
@@ -256,6 +273,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_no_wait_for_a_dead_partition_is_endless, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_equally_overloaded_partitions_share_one_window, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_work_that_has_sent_a_command_is_not_queued, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_pause_by_the_cpu_quota_makes_no_partition_slow, set_up, tear_down),
         cmocka_unit_test(test_long_turns_explain_long_waits)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,6 +36,7 @@ static void on_alarm(uv_timer_t *timer)
     struct worker *worker = timer->data;
     worker->alarm_ms = INT64_MAX;
     worker->now_ms = clock_boot_ms(worker->clock);
+    worker->alarm_late_ms = worker->now_ms - worker->alarm_due_ms;
     timers_run(&worker->timers, worker->now_ms);
 }
 
@@ -52,7 +53,8 @@ static void set_alarm(struct worker *worker)
     }
     uv_update_time(&worker->loop);
     int64_t now = clock_boot_ms(worker->clock);
-    CHECK(uv_timer_start(&worker->alarm, on_alarm, next > now ? (uint64_t)(next - now) : 0, 0) == 0);
+    worker->alarm_due_ms = next > now ? next : now;
+    CHECK(uv_timer_start(&worker->alarm, on_alarm, (uint64_t)(worker->alarm_due_ms - now), 0) == 0);
 }
 
 static void run_hooks(struct worker *worker)
@@ -76,6 +78,7 @@ static void on_turn_end(uv_prepare_t *prepare)
     if (!atomic_load(&worker->stopping) && run_inbox(worker)) { /* messages whose sender saw the loop awake */
         run_hooks(worker);
     }
+    worker->alarm_late_ms = 0;
     set_alarm(worker);
 }
 
