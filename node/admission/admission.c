@@ -450,6 +450,15 @@ static void add_turn(struct admission *admission, int64_t turn_ms)
     }
 }
 
+/* A CPU quota also pauses a worker between its turns, which only its late timers show. */
+static void add_throttling(struct admission *admission)
+{
+    int64_t late_ms = admission->worker->now_ms - admission->worker->alarm_due_ms;
+    if (UNLIKELY(late_ms >= SLOW_WAIT_MS_MIN / 2) && !flood_worker_has_whole_core()) {
+        add_turn(admission, late_ms);
+    }
+}
+
 /* Serving gets as much time as reading and refusing took in this turn, so a flood cannot displace it. */
 static void resume_waiting(struct admission *admission)
 {
@@ -459,6 +468,7 @@ static void resume_waiting(struct admission *admission)
     int64_t until_ns = now_ns + TURN_NS + (intake_ns < TURN_NS_MAX ? intake_ns : TURN_NS_MAX);
     int64_t began_ns = now_ns - intake_ns;
     worker->now_ms = now_ns / 1000000;
+    add_throttling(admission);
     make_room(admission, worker->now_ms);
     while (now_ns < until_ns && resume_one_of_each(admission)) {
         now_ns = clock_boot_ns(worker->clock);
@@ -471,10 +481,7 @@ static void resume_waiting(struct admission *admission)
 
 void admission_turn_end(struct admission *admission)
 {
-    /* A CPU quota also pauses a worker between its turns, which only its timers show. */
-    if (UNLIKELY(admission->worker->alarm_late_ms >= SLOW_WAIT_MS_MIN) && !flood_worker_has_whole_core()) {
-        add_turn(admission, admission->worker->alarm_late_ms);
-    }
+    add_throttling(admission);
     if (UNLIKELY(admission->waiting > 0)) {
         resume_waiting(admission);
     }

@@ -236,20 +236,32 @@ static void test_work_that_has_sent_a_command_is_not_queued(void **state)
     }
 }
 
-static void test_a_pause_by_the_cpu_quota_makes_no_partition_slow(void **state)
+/* Pauses the worker while its window is full. Returns how many requests then move to a bulkhead. */
+static uint64_t pause_worker(unsigned millicores)
 {
     enum { PAUSE_MS = 95 };
-    (void)state;
-    flood_set_worker_millicores(50);
+    flood_set_worker_millicores(millicores);
     for (unsigned i = 0; i < WINDOW_MAX / 4; i++) {
         send_one(heavy);
     }
+    world.worker.alarm_due_ms = world.worker.now_ms;
     world.worker.now_ms += PAUSE_MS;
-    world.worker.alarm_late_ms = PAUSE_MS;
     uint64_t before = queue_stats_of(QUEUE_OF_WRITES)->isolated;
     end_turn();
     flood_set_worker_millicores(0);
-    assert_int_equal(queue_stats_of(QUEUE_OF_WRITES)->isolated, before);
+    return queue_stats_of(QUEUE_OF_WRITES)->isolated - before;
+}
+
+static void test_throttling_makes_no_partition_slow(void **state)
+{
+    (void)state;
+    assert_int_equal(pause_worker(50), 0);
+}
+
+static void test_late_timers_explain_nothing_without_a_quota(void **state)
+{
+    (void)state;
+    assert_true(pause_worker(0) > 0);
 }
 
 static void test_long_turns_explain_long_waits(void **state)
@@ -273,7 +285,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_no_wait_for_a_dead_partition_is_endless, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_equally_overloaded_partitions_share_one_window, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_work_that_has_sent_a_command_is_not_queued, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_a_pause_by_the_cpu_quota_makes_no_partition_slow, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_throttling_makes_no_partition_slow, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_late_timers_explain_nothing_without_a_quota, set_up, tear_down),
         cmocka_unit_test(test_long_turns_explain_long_waits)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,13 +36,15 @@ static void on_alarm(uv_timer_t *timer)
     struct worker *worker = timer->data;
     worker->alarm_ms = INT64_MAX;
     worker->now_ms = clock_boot_ms(worker->clock);
-    worker->alarm_late_ms = worker->now_ms - worker->alarm_due_ms;
     timers_run(&worker->timers, worker->now_ms);
 }
 
 static void set_alarm(struct worker *worker)
 {
     int64_t next = timers_next(&worker->timers);
+    if (next == INT64_MAX) {
+        worker->alarm_due_ms = INT64_MAX;
+    }
     if (next == worker->alarm_ms) {
         return;
     }
@@ -78,13 +80,13 @@ static void on_turn_end(uv_prepare_t *prepare)
     if (!atomic_load(&worker->stopping) && run_inbox(worker)) { /* messages whose sender saw the loop awake */
         run_hooks(worker);
     }
-    worker->alarm_late_ms = 0;
     set_alarm(worker);
 }
 
 void worker_init(struct worker *worker, unsigned index, struct clock *clock, struct log *log)
 {
     *worker = (struct worker){.index = index, .clock = clock, .log = log, .alarm_ms = INT64_MAX};
+    worker->alarm_due_ms = INT64_MAX;
     list_init(&worker->inbox);
     list_init(&worker->hooks);
     random_init(&worker->random);

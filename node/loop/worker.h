@@ -43,8 +43,7 @@ struct worker {
     uv_prepare_t turn_end;
     uv_timer_t alarm;
     int64_t alarm_ms;
-    int64_t alarm_due_ms;  /* as alarm_ms, but not before it was set */
-    int64_t alarm_late_ms; /* of this turn's timers */
+    int64_t alarm_due_ms; /* as alarm_ms, but not before it was set, and kept until the end of its turn */
     struct timers timers;
     struct random random;
     struct list hooks;
