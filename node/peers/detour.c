@@ -12,7 +12,7 @@
 #include "node/peers/peer_net.h"
 #include "node/peers/protocol_v1.h"
 
-enum { SAY_MS = 1000, BELIEVE_MS = 3000, BACK_MS = 300 };
+enum { SAY_MS = 1000, BELIEVE_MS = 3000, BACK_MS = 300, NEW_MS = 1000 };
 
 /* A node in the list of PEER_REACHED. */
 struct reached {
@@ -25,6 +25,7 @@ struct third {
     int64_t heard_ms;
     size_t len;
     struct reached list[LIMIT_PEERS];
+    int64_t listed_ms[LIMIT_PEERS]; /* since when each has been in the list */
 };
 
 struct detours {
@@ -81,9 +82,23 @@ static struct third *third_of(struct detours *detours, uint64_t replica)
     return detours->len < LIMIT_PEERS ? &detours->thirds[detours->len++] : oldest;
 }
 
+static int64_t listed_ms(const struct third *third, uint64_t replica, int64_t otherwise_ms)
+{
+    for (size_t i = 0; i < third->len; i++) {
+        if (third->list[i].replica == replica) {
+            return third->listed_ms[i];
+        }
+    }
+    return otherwise_ms;
+}
+
 static void note(struct node_worker *worker, const struct third *said)
 {
-    *third_of(worker->detours, said->replica) = *said;
+    struct third *third = third_of(worker->detours, said->replica), next = *said;
+    for (size_t i = 0; i < next.len; i++) {
+        next.listed_ms[i] = listed_ms(third, next.list[i].replica, next.heard_ms);
+    }
+    *third = next;
 }
 
 struct passed_third {
@@ -201,6 +216,18 @@ struct peer_dial *detour_dial(struct node_worker *worker, uint64_t replica)
 bool detour_is_there(struct node_worker *worker, uint64_t replica)
 {
     return detour_dial(worker, replica) != NULL;
+}
+
+bool detour_is_new(struct node_worker *worker, uint64_t replica)
+{
+    int64_t now_ms = clock_boot_ms(worker->node->clock);
+    for (size_t i = 0; i < worker->detours->len; i++) {
+        const struct third *third = &worker->detours->thirds[i];
+        if (now_ms - third->heard_ms <= BELIEVE_MS && now_ms - listed_ms(third, replica, now_ms) >= NEW_MS) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool detour_is_better(struct node_worker *worker, uint64_t replica)

@@ -276,6 +276,9 @@ bool peers_send_urgent(struct node_worker *worker, uint64_t replica, uint8_t typ
 bool peers_have_room(struct node_worker *worker, uint64_t replica, size_t queued_max)
 {
     struct peer_dial *dial = peers_reach_straight(worker, replica) ? NULL : detour_dial(worker, replica);
+    if (dial != NULL && queued_max <= PEERS_BACKGROUND_BYTES && detour_is_new(worker, replica)) {
+        return false; /* it would delay the writes between this node and the third one */
+    }
     return peer_dial_has_room(dial != NULL ? dial : peer_net_find(worker->peers, replica), queued_max);
 }
 

@@ -73,6 +73,11 @@ def test_a_main_scenario_passes(simulate, name):
     assert simulate(f"--seed {os.environ['SEED']} --scenario {name}").returncode == 0
 
 
+def test_a_restarted_node_does_not_catch_up_through_another_node(simulate):
+    """With this seed, one peer reaches it 28 ms before the other, which then has a detour but no direct link."""
+    assert simulate("--seed 104394644 --scenario lagging-node-does-not-lead").returncode == 0
+
+
 @pytest.mark.parametrize("search", ["", f"--search healing --old-binary {shlex.quote(BINARY)}"],
                          ids=["overlap", "healing"])
 def test_a_failure_keeps_its_logs_and_names_the_command_that_replays_it(simulate, search):
