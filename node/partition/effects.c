@@ -254,7 +254,7 @@ static bool has_room(void *ctx, uint64_t replica, bool is_catching_up)
     if (is_catching_up && log_loader_is_busy(worker)) {
         return false;
     }
-    return peers_have_room(worker, replica, is_catching_up ? PEERS_BACKGROUND_BYTES : PEERS_FOREGROUND_BYTES);
+    return peers_have_room(worker, replica, is_catching_up ? PEERS_BACKGROUND : PEERS_FOREGROUND);
 }
 
 static unsigned round_trip_ms(void *ctx, uint64_t replica)

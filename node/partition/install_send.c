@@ -181,7 +181,7 @@ static bool may_send_more(const struct install_sender *sender)
         return false;
     }
     bool is_allowed = (!sender->is_throttled || move_rate_allows(node)) &&
-                      peers_have_room(sender->partition->home, sender->to, PEERS_BACKGROUND_BYTES);
+                      peers_have_room(sender->partition->home, sender->to, PEERS_BACKGROUND);
     return is_allowed || clock_boot_ms(node->clock) - sender->made_ms >= STARVED_MS;
 }
 

@@ -12,7 +12,7 @@
 #include "node/peers/peer_net.h"
 #include "node/peers/protocol_v1.h"
 
-enum { SAY_MS = 1000, BELIEVE_MS = 3000, BACK_MS = 300, NEW_MS = 1000 };
+enum { SAY_MS = 1000, BELIEVE_MS = 3000, BACK_MS = 300, NEW_MS = 1000, SEEN_RUNS = 2 * LIMIT_PEERS };
 
 /* A node in the list of PEER_REACHED. */
 struct reached {
@@ -25,7 +25,12 @@ struct third {
     int64_t heard_ms;
     size_t len;
     struct reached list[LIMIT_PEERS];
-    int64_t listed_ms[LIMIT_PEERS]; /* since when each has been in the list */
+};
+
+/* When a run of a node first appeared in any list. A link that breaks and returns does not change that. */
+struct first_seen {
+    struct reached node;
+    int64_t at_ms;
 };
 
 struct detours {
@@ -39,6 +44,8 @@ struct detours {
     struct reached said[LIMIT_PEERS]; /* this worker's last list */
     size_t said_len;
     int64_t said_ms;
+    struct first_seen seen[SEEN_RUNS]; /* a ring buffer */
+    size_t seen_total;
 };
 
 /* The body of PEER_DETOUR. */
@@ -82,23 +89,25 @@ static struct third *third_of(struct detours *detours, uint64_t replica)
     return detours->len < LIMIT_PEERS ? &detours->thirds[detours->len++] : oldest;
 }
 
-static int64_t listed_ms(const struct third *third, uint64_t replica, int64_t otherwise_ms)
+static const struct first_seen *find_seen(const struct detours *detours, struct reached node)
 {
-    for (size_t i = 0; i < third->len; i++) {
-        if (third->list[i].replica == replica) {
-            return third->listed_ms[i];
+    for (size_t i = 0; i < SEEN_RUNS && i < detours->seen_total; i++) {
+        if (detours->seen[i].node.replica == node.replica && detours->seen[i].node.run == node.run) {
+            return &detours->seen[i];
         }
     }
-    return otherwise_ms;
+    return NULL;
 }
 
 static void note(struct node_worker *worker, const struct third *said)
 {
-    struct third *third = third_of(worker->detours, said->replica), next = *said;
-    for (size_t i = 0; i < next.len; i++) {
-        next.listed_ms[i] = listed_ms(third, next.list[i].replica, next.heard_ms);
+    struct detours *detours = worker->detours;
+    *third_of(detours, said->replica) = *said;
+    for (size_t i = 0; i < said->len; i++) {
+        if (find_seen(detours, said->list[i]) == NULL) {
+            detours->seen[detours->seen_total++ % SEEN_RUNS] = (struct first_seen){said->list[i], said->heard_ms};
+        }
     }
-    *third = next;
 }
 
 struct passed_third {
@@ -220,14 +229,9 @@ bool detour_is_there(struct node_worker *worker, uint64_t replica)
 
 bool detour_is_new(struct node_worker *worker, uint64_t replica)
 {
-    int64_t now_ms = clock_boot_ms(worker->node->clock);
-    for (size_t i = 0; i < worker->detours->len; i++) {
-        const struct third *third = &worker->detours->thirds[i];
-        if (now_ms - third->heard_ms <= BELIEVE_MS && now_ms - listed_ms(third, replica, now_ms) >= NEW_MS) {
-            return false;
-        }
-    }
-    return true;
+    struct reached node = {.replica = replica};
+    const struct first_seen *seen = find(worker, replica, &node.run) != NULL ? find_seen(worker->detours, node) : NULL;
+    return seen != NULL && clock_boot_ms(worker->node->clock) - seen->at_ms < NEW_MS;
 }
 
 bool detour_is_better(struct node_worker *worker, uint64_t replica)

@@ -273,10 +273,11 @@ bool peers_send_urgent(struct node_worker *worker, uint64_t replica, uint8_t typ
            peer_net_send(worker->peers, control, type, body);
 }
 
-bool peers_have_room(struct node_worker *worker, uint64_t replica, size_t queued_max)
+bool peers_have_room(struct node_worker *worker, uint64_t replica, enum peers_priority priority)
 {
+    size_t queued_max = priority == PEERS_FOREGROUND ? 8 << 20 : 256 << 10;
     struct peer_dial *dial = peers_reach_straight(worker, replica) ? NULL : detour_dial(worker, replica);
-    if (dial != NULL && queued_max <= PEERS_BACKGROUND_BYTES && detour_is_new(worker, replica)) {
+    if (dial != NULL && priority == PEERS_BACKGROUND && detour_is_new(worker, replica)) {
         return false; /* it would delay the writes between this node and the third one */
     }
     return peer_dial_has_room(dial != NULL ? dial : peer_net_find(worker->peers, replica), queued_max);

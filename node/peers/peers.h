@@ -35,10 +35,11 @@ bool peers_send_parts(struct node_worker *worker, uint64_t replica, uint8_t type
 /* The same for a small message that may overtake others, and must not wait behind data. On a detour, and to a node of
  * an earlier release, it waits like any other. */
 bool peers_send_urgent(struct node_worker *worker, uint64_t replica, uint8_t type, struct bytes body);
-/* Bulk data is held back while so many bytes wait for the connection: what clients wait for, and what they do not. */
-enum { PEERS_FOREGROUND_BYTES = 8 << 20, PEERS_BACKGROUND_BYTES = 256 << 10 };
-/* Whether that node can be reached, and fewer than queued_max bytes wait on the way there. */
-bool peers_have_room(struct node_worker *worker, uint64_t replica, size_t queued_max);
+/* Bulk data that clients wait for, and bulk data that they do not. */
+enum peers_priority { PEERS_FOREGROUND, PEERS_BACKGROUND };
+/* Whether to send more bulk data: that node can be reached, and the queue on the way there is short enough. Background
+ * data also waits while the only way is a new detour. */
+bool peers_have_room(struct node_worker *worker, uint64_t replica, enum peers_priority priority);
 /* Sends a message to every node that can be reached. */
 void peers_broadcast(struct node_worker *worker, uint8_t type, struct bytes body);
 bool peers_reach(struct node_worker *worker, uint64_t replica);

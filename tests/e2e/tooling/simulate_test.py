@@ -68,14 +68,10 @@ def test_a_thread_can_wait_for_another_in_pthread_once(tmp_path):
 @pytest.mark.parametrize("name", ["mishaps", "failover", "one-disk-hangs", "one-disk-is-full", "reboot-moves-no-data",
                                   "failover-at-100-ms", "catch-up-from-log", "dead-set-queue",
                                   "slow-write-outlasts-its-leader", "slow-transfers-are-not-repeated",
-                                  "lost-responses-are-repeated"])
+                                  "lost-responses-are-repeated", "catch-up-waits-for-the-direct-link",
+                                  "catch-up-on-a-flapping-detour"])
 def test_a_main_scenario_passes(simulate, name):
     assert simulate(f"--seed {os.environ['SEED']} --scenario {name}").returncode == 0
-
-
-def test_a_restarted_node_does_not_catch_up_through_another_node(simulate):
-    """With this seed, one peer reaches it 28 ms before the other, which then has a detour but no direct link."""
-    assert simulate("--seed 104394644 --scenario lagging-node-does-not-lead").returncode == 0
 
 
 @pytest.mark.parametrize("search", ["", f"--search healing --old-binary {shlex.quote(BINARY)}"],
