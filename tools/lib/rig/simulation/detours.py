@@ -1,5 +1,4 @@
 """Scripts in which a lagging node can be reached through another node, but not directly."""
-import itertools
 import time
 
 from rig.lab import require
@@ -23,7 +22,7 @@ def catch_up_waits_for_the_direct_link(stage: Stage) -> None:
     leader = leader_of(lab, 1)
     [relay] = [machine for machine in healthy if machine is not leader]
     relay_before, late_before = relay.received_bytes(), late.received_bytes()
-    with impaired_routes(itertools.permutations([leader, late]), world.Route(delay_s=0.05)):
+    with impaired_routes([(leader, late), (late, leader)], world.Route(delay_s=0.05)):
         lab.launch(late)
         lab.wait(f"{late.name} has caught up", lambda: late.received_bytes() - late_before > 4 * PUBLISH_BYTES)
     relayed = relay.received_bytes() - relay_before
@@ -40,8 +39,8 @@ def catch_up_on_a_flapping_detour(stage: Stage) -> None:
     leader = leader_of(lab, 1)
     late, relay = others(lab, leader)
     broken = world.Route(drops_packets=True)
-    with impaired_routes(itertools.permutations([leader, late]), broken):
-        with impaired_routes(itertools.permutations([relay, late]), broken):
+    with impaired_routes([(leader, late), (late, leader)], broken):
+        with impaired_routes([(relay, late), (late, relay)], broken):
             time.sleep(4)  # until nobody reaches it
             require(publish(stage, leader, topic) == 201, "the publish failed")
         before = late.received_bytes()
