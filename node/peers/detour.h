@@ -17,7 +17,7 @@ void detours_free(struct detours *detours);
 bool detour_is_there(struct node_worker *worker, uint64_t replica);
 /* The link to that third node; NULL: there is none. */
 struct peer_dial *detour_dial(struct node_worker *worker, uint64_t replica);
-/* Whether the detour leads to a node that has just started, so that the direct link may be about to come up. */
+/* Whether this worker has only just heard of that node's run, so that the direct link may be about to come up. */
 bool detour_is_new(struct node_worker *worker, uint64_t replica);
 /* Whether that node sends its messages through a third node because its own link to this one is broken. Then answers
  * should go that way too, even if the direct link seems good from here. */
