@@ -37,6 +37,17 @@ def accepted_until_refused(send, detail="storage quota"):
     raise AssertionError("nothing was refused")
 
 
+def fill_quota(node, send):
+    """A write that overlaps a measurement counts twice until the next one, so only a refusal after that is final."""
+    def send_with_exact_usage(count):
+        response = send(count)
+        if response.status == 422:
+            audit.read_usage(node)
+            return send(count)
+        return response
+    return accepted_until_refused(send_with_exact_usage)
+
+
 def misroute(topic):
     topic.publish(LARGE, destinations=["typo"])
     topic.finish(1)
@@ -120,7 +131,7 @@ def test_schedules_stop_at_the_quota():
         ada = node.signup("ada")
         path = Topic(ada).path + "/schedules/s"
         ok(ada.put(path, SCHEDULE | {"message": {"body": "small"}}))
-        assert 60 <= accepted_until_refused(lambda n: ada.put(f"{path}{n}", SCHEDULE)) <= 66
+        assert 60 <= fill_quota(node, lambda n: ada.put(f"{path}{n}", SCHEDULE)) <= 66
         expect(ada.put(path, SCHEDULE | {"message": {"body": "x" * 16_384}}), 422)
         ok(ada.delete(path + "0"))
         wait("the space is free again", lambda: ada.put(path, SCHEDULE).status == 200)
@@ -129,7 +140,7 @@ def test_schedules_stop_at_the_quota():
 def test_tags_stop_at_the_quota():
     with running("storage-mib=1") as node:
         ada, settings = node.signup("ada"), {"tags": TAGS, "partitions": 2}
-        assert 38 <= accepted_until_refused(lambda n: ada.put(f"/v1/topics/t{n}", settings)) <= 41
+        assert fill_quota(node, lambda n: ada.put(f"/v1/topics/t{n}", settings)) == 40
         expect(ada.patch(Topic(ada, partitions=2).path, {"tags": TAGS}), 422)
         expect(node.signup("bob").patch("/v1/topics/t0", {"tags": TAGS}), 403)
 
