@@ -13,6 +13,7 @@ from harness import Node, settings, wait
 from harness.cli import belfry, operate
 from harness.client import ok
 from harness.hooks import advance, settle
+from releases import fixture_folders
 
 FIXTURE = settings.ROOT / "tests/fixtures/topics/format1.jsonl"
 DAY = 86_400_000
@@ -93,6 +94,16 @@ def test_the_fixture_is_exported_as_it_was_imported(site):
     assert content(topic.export()) == content(FIXTURE)
     assert "imported messages: 0," in topic.load(FIXTURE)
     assert content(topic.export()) == content(FIXTURE)
+
+
+@pytest.mark.parametrize("folder", fixture_folders("topics"), ids=lambda folder: folder.name)
+def test_the_export_of_a_release_is_imported_whole(site, folder, tmp_path):
+    topic, released, adopted = Topic(site), folder / "orders.topic", tmp_path / "adopted"
+    text = released.read_bytes()
+    owner = json.loads(text.splitlines()[0])["settings"]["owner"]  # an account of the release's cluster
+    adopted.write_bytes(text.replace(owner.encode(), b"ada", 1))
+    topic.load(adopted)
+    assert content(topic.export()) == content(released)
 
 
 def test_bodies_and_metadata_are_exact(site):

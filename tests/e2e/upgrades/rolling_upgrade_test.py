@@ -77,10 +77,10 @@ def items(client, path):
     return client.items(path + "?limit=100")
 
 
-def run_version_3(scenario):
+def run_features(scenario, version):
     """Without the requests that need flags of their own."""
     for feature in features():
-        if feature.__package__ == "version3" and not hasattr(feature, "FLAGS"):
+        if feature.__package__ == f"version{version}" and not hasattr(feature, "FLAGS"):
             feature.run(scenario)
 
 
@@ -234,6 +234,8 @@ class RollingUpgrade(UpgradeTest):
             upgrade(0, *scenario.flags)
             for part in scenario_parts:  # this build encodes every kind of command, and the release applies it
                 part(scenario)
+            for later in range(3, version + 1):
+                run_features(scenario, later)
         self.check_live_events()
         self.check_calls()
         upgrade(1, while_stopped=check_rows)
@@ -247,7 +249,10 @@ class RollingUpgrade(UpgradeTest):
         self.upgrade_three_nodes("0.2.0", 2, Scenario.run, Scenario.run_version_2)
 
     def test_from_0_3_0(self):
-        self.upgrade_three_nodes("0.3.0", 3, Scenario.run, Scenario.run_version_2, run_version_3)
+        self.upgrade_three_nodes("0.3.0", 3, Scenario.run, Scenario.run_version_2)
+
+    def test_from_0_4_0(self):
+        self.upgrade_three_nodes("0.4.0", 4, Scenario.run, Scenario.run_version_2)
 
     def test_a_sharded_cluster_from_0_2_0(self):
         self.upgrade_six_nodes("0.2.0")
@@ -255,6 +260,10 @@ class RollingUpgrade(UpgradeTest):
     @pytest.mark.soak
     def test_a_sharded_cluster_from_0_3_0(self):
         self.upgrade_six_nodes("0.3.0")
+
+    @pytest.mark.soak
+    def test_a_sharded_cluster_from_0_4_0(self):
+        self.upgrade_six_nodes("0.4.0")
 
     def upgrade_six_nodes(self, release):
         """No node holds all partitions, so each release serves remote reads, files and events to the other."""

@@ -22,6 +22,7 @@ NODE=release:belfry,belfry_hooks,power_shim,wall_shim
 part release-0.1.0 "$NODE alone" "release_tests 0.1.0" "the tests of release 0.1.0 against this build"
 part release-0.2.0 "$NODE alone" "release_tests 0.2.0" "the tests of release 0.2.0 against this build and its clients"
 part release-0.3.0 "$NODE alone" "release_tests 0.3.0" "the tests of release 0.3.0 against this build and its clients"
+part release-0.4.0 "$NODE alone" "release_tests 0.4.0" "the tests of release 0.4.0 against this build and its clients"
 for debian in 12 13; do
     part "fresh-$debian" "tree:bare-$debian alone" "fresh $debian" "tools/up, the tour and tools/test on a new Debian $debian"
 done
