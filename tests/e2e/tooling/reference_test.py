@@ -1,4 +1,7 @@
-"""The generated pages of docs/reference/ match the binary."""
+"""The generated pages of docs/reference/ match the binary and the alert rules.
+
+Generating http-exceptions.md tries the rules of http-api.md on every operation.
+"""
 import difflib
 import re
 from pathlib import Path
@@ -7,7 +10,7 @@ import pytest
 
 from belfry import BINARY
 from interface.commands import help_text
-from reference_pages import commands, errors, pages
+from reference_pages import alerts, commands, errors, pages
 
 pytestmark = pytest.mark.release
 
@@ -25,6 +28,11 @@ def test_the_generated_pages_are_current():
 def test_an_error_without_advice_is_refused():
     with pytest.raises(RuntimeError, match="what to do about the error brand_new"):
         errors.entry("409", "brand_new", "0", "A title", "")
+
+
+def test_an_alert_without_a_runbook_is_refused():
+    with pytest.raises(RuntimeError, match="BelfryBrandNew has no runbook"):
+        alerts.runbook({"alert": "BelfryBrandNew", "annotations": {"description": "Check it."}})
 
 
 def test_a_setting_shows_its_default_and_escapes_markup():

@@ -6,8 +6,10 @@ from pathlib import Path
 from interface.commands import OPTION, TIMEOUT_S, help_text
 from interface.server import running
 from interface.session import Session, metric_facts
+from reference_pages.alerts import alerts_page
 from reference_pages.commands import commands_page
 from reference_pages.errors import errors_page
+from reference_pages.http_exceptions import exceptions_page
 from reference_pages.prose import item, page, quoted, sentence
 
 SECTION_METRICS_MIN = 4
@@ -81,4 +83,5 @@ def metrics_page(text: str) -> str:
 def generate(binary: Path) -> dict[str, str]:
     """Returns the text of each page by its file name."""
     return {"settings.md": settings_page(binary), "commands.md": commands_page(binary),
-            "metrics.md": metrics_page(scrape(binary)), "errors.md": errors_page(binary)}
+            "metrics.md": metrics_page(scrape(binary)), "errors.md": errors_page(binary),
+            "alerts.md": alerts_page(), "http-exceptions.md": exceptions_page(binary)}
