@@ -1,17 +1,8 @@
-"""Runs every shell block of the README and the guides against real nodes, and checks the output that the page shows.
-
-The fence of a block says what happens to it; any other code block fails the test:
-
-    sh            runs in bash with -e and pipefail, after the page's earlier blocks
-    text          the whole output of the sh block right above it; "…" stands for any text within a line
-    python, lua   saved under the name in its first line, a comment; an sh block must use it
-    js            the same; without a name, the WebSocket client of chat.md, which guide_test.py runs
+"""Runs every shell block of the README, the tutorial and the guides against real nodes (support/doc_blocks.py).
 
 Each page gets its own network and pid namespaces, so it runs with the ports that it shows and leaves nothing behind.
 """
-import dataclasses
 import os
-import re
 import shutil
 import subprocess
 import tempfile
@@ -20,12 +11,11 @@ from pathlib import Path
 import pytest
 
 from belfry import BINARY, SLOW
+from doc_blocks import Block, check_output, parse, script_of
 from harness.settings import ROOT
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("root", "npm")]
 README, GUIDES = ROOT / "README.md", ROOT / "docs/guides"
-FENCE = re.compile(r"^```(\w*)\n(.*?)^```\n", re.M | re.S)
-END_OF_BLOCK = "--- end of block ---\n"
 # kill waits for the process to end, which a reader's next command does by being typed later.
 PROLOGUE = """
 ip link set lo up
@@ -44,7 +34,7 @@ dpkg-deb -x build/belfry_*.deb ../package
 cd ..
 rm -rf checkout
 """
-README_TASKS = "## Run Celery, schedule a job"
+TUTORIAL = ROOT / "docs/tutorial.md"
 NO_AWS = "unset ${!AWS_@}; export HOME=$PWD AWS_EC2_METADATA_DISABLED=true"
 JMETER = "bench/jmeter/run"
 BENCHMARKING, SHARE = ROOT / "docs/operations/benchmarking.md", "/usr/share/belfry"
@@ -57,51 +47,11 @@ CHEAP_NODES = {"BELFRY_PARTITIONS": "2", "BELFRY_LOG_SEGMENT_MIB": "4",
                "BELFRY_ARGON2_MEMORY_KIB": "8", "BELFRY_ARGON2_PASSES": "1"}
 
 
-@dataclasses.dataclass
-class Block:
-    commands: str
-    output: str | None = None  # None: the page shows none, so only the exit status counts
-
-
-@dataclasses.dataclass
-class Page:
-    blocks: list[Block]
-    files: dict[str, str]
-
-    def uses_cluster(self):
-        return any(re.search("808[12]|tools/pid", block.commands) for block in self.blocks)
-
-
-def parse(text, has_js_test=False):
-    page, shell_end = Page([], {}), None
-    for fence in FENCE.finditer(text):
-        language, code = fence.groups()
-        if language == "sh":
-            page.blocks.append(Block(code))
-            shell_end = fence.end()
-        elif language == "text" and fence.start() == shell_end:
-            page.blocks[-1].output = code
-        elif language in ("python", "lua", "js") and (name := re.match(r"(?:#|--|//) (\w+\.\w+)\n", code)):
-            page.files[name[1]] = code
-        else:
-            assert language == "js" and has_js_test, f"no test runs this block:\n{fence[0]}"
-    other_code = re.search(r"^(?: {4}|\t| *```| *~~~).*", FENCE.sub("", text), re.M)
-    assert not other_code, f"no test runs this block:\n{other_code[0]}"
-    for name in page.files:
-        uses = name, "import " + name.removesuffix(".py")
-        assert any(use in block.commands for use in uses for block in page.blocks), f"no test runs this block: {name}"
-    return page
-
-
 def read(path):
     text = path.read_text()
     if path == GUIDES / "workers.md":  # clients_test.py runs the programs before this section
         text = text[text.index("## Without a library"):]
     return parse(text, has_js_test=path == GUIDES / "chat.md")
-
-
-def matches(shown, output):
-    return re.fullmatch(".*".join(map(re.escape, shown.split("…"))), output) is not None
 
 
 @pytest.fixture
@@ -123,7 +73,7 @@ def clone():
 def run(clone, blocks, files={}, seconds=120):
     for name, code in files.items():
         (clone / name).write_text(code)
-    script = PROLOGUE + "".join(f"{block.commands}\nprintf %s '{END_OF_BLOCK}'\n" for block in blocks)
+    script = PROLOGUE + script_of(blocks)
     for full, small in SMALLER_LOADS.items():
         script = script.replace(full, small)
     env = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
@@ -136,15 +86,12 @@ def run(clone, blocks, files={}, seconds=120):
     print(done.stdout, done.stderr)  # pytest shows these if the test fails
     for log in sorted(clone.glob(".run/*.log")):
         print(log.name, log.read_text()[-3000:])
-    *outputs, _ = done.stdout.split(END_OF_BLOCK)
-    for block, output in zip(blocks, outputs):
-        assert block.output is None or matches(block.output, output), f"{block.commands}printed:\n{output}"
-    assert len(outputs) == len(blocks), f"exit status {done.returncode} in:\n{blocks[len(outputs)].commands}"
+    check_output(blocks, done)
 
 
 def guides():
     others = {GUIDES / "clients.md", GUIDES / "sqs.md"}  # clients_test.py and test_sqs_guide run these
-    examples = [ROOT / f"docs/reference/{name}.md" for name in ("accounts", "files", "reminders", "user-scripts")]
+    examples = [ROOT / "docs/reference/reminders.md"]  # doc_examples_test.py runs only those before a heading
     for path in sorted(set(GUIDES.glob("*.md")) - others) + examples:
         kills = "kill -9" in path.read_text()
         yield pytest.param(path, id=path.stem, marks=[pytest.mark.failover] if kills else [])
@@ -170,7 +117,7 @@ def test_sqs_guide(clone):
 
 @pytest.mark.failover
 def test_readme(clone):
-    page = parse(README.read_text().split(README_TASKS)[0])
+    page = read(README)
     for load in SMALLER_LOADS:
         assert any(load in block.commands for block in page.blocks), f"SMALLER_LOADS is stale: {load}"
     run(clone, [block for block in page.blocks if JMETER not in block.commands], page.files)
@@ -179,9 +126,9 @@ def test_readme(clone):
 @pytest.mark.soak
 @pytest.mark.failover
 @pytest.mark.timeout(1200)
-def test_readme_tasks(clone):
-    """They need Celery, and a minute to go back to."""
-    page = parse(README.read_text().split(README_TASKS)[1])
+def test_tutorial(clone):
+    """It needs Celery, and waits for a schedule and for backups."""
+    page = read(TUTORIAL)
     run(clone, [Block(NO_AWS), *page.blocks], page.files, seconds=240)
 
 
@@ -249,7 +196,7 @@ def test_a_block_that_nothing_runs_is_refused(text):
 
 @pytest.mark.parametrize("block, complaint", [
     (Block("echo 2", "1\n"), "printed"), (Block("echo 1; echo 2", "…\n"), "printed"),
-    (Block("false | cat"), "exit status 1")])
+    (Block("seq 3", "[…]\n2\n"), "printed"), (Block("false | cat"), "exit status 1")])
 def test_a_wrong_block_fails(clone, block, complaint):
     with pytest.raises(AssertionError, match=complaint):
         run(clone, [block])

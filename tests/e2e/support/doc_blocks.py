@@ -1,0 +1,69 @@
+"""Reads the code blocks of a page of the manual, and compares what they print with what the page shows.
+
+The fence of a block says what happens to it; any other code block fails the test:
+
+    sh            runs in bash with -e and pipefail, after the page's earlier blocks
+    text          the whole output of the sh block right above it; "…" stands for any text within a line,
+                  and the line "[…]" for any lines
+    python, lua   saved under the name in its first line, a comment; an sh block must use it
+    js            the same; without a name, the WebSocket client of chat.md, which guide_test.py runs
+"""
+import dataclasses
+import re
+import subprocess
+
+FENCE = re.compile(r"^```(\w*)\n(.*?)^```\n", re.M | re.S)
+END_OF_BLOCK = "--- end of block ---\n"
+
+
+@dataclasses.dataclass
+class Block:
+    commands: str
+    output: str | None = None  # None: the page shows none, so only the exit status counts
+
+
+@dataclasses.dataclass
+class Page:
+    blocks: list[Block]
+    files: dict[str, str]
+
+    def uses_cluster(self) -> bool:
+        return any(re.search("808[12]|tools/pid", block.commands) for block in self.blocks)
+
+
+def parse(text: str, has_js_test: bool = False) -> Page:
+    page, shell_end = Page([], {}), None
+    for fence in FENCE.finditer(text):
+        language, code = fence.groups()
+        if language == "sh":
+            page.blocks.append(Block(code))
+            shell_end = fence.end()
+        elif language == "text" and fence.start() == shell_end:
+            page.blocks[-1].output = code
+        elif language in ("python", "lua", "js") and (named := re.match(r"(?:#|--|//) (\w+\.\w+)\n", code)):
+            page.files[named[1]] = code
+        else:
+            assert language == "js" and has_js_test, f"no test runs this block:\n{fence[0]}"
+    other_code = re.search(r"^(?: {4}|\t| *```| *~~~).*", FENCE.sub("", text), re.M)
+    assert not other_code, f"no test runs this block:\n{other_code[0]}"
+    for name in page.files:
+        uses = name, "import " + name.removesuffix(".py")
+        assert any(use in block.commands for use in uses for block in page.blocks), f"no test runs this block: {name}"
+    return page
+
+
+def script_of(blocks: list[Block]) -> str:
+    return "".join(f"{block.commands}\nprintf %s '{END_OF_BLOCK}'\n" for block in blocks)
+
+
+def matches(shown: str, output: str) -> bool:
+    parts = (".*".join(map(re.escape, part.split("…"))) for part in shown.split("[…]\n"))
+    return re.fullmatch(r"(?:.*\n)*".join(parts), output) is not None
+
+
+def check_output(blocks: list[Block], done: subprocess.CompletedProcess[str]) -> None:
+    """`done` has run script_of(blocks)."""
+    *outputs, _ = done.stdout.split(END_OF_BLOCK)
+    for block, output in zip(blocks, outputs):
+        assert block.output is None or matches(block.output, output), f"{block.commands}printed:\n{output}"
+    assert len(outputs) == len(blocks), f"exit status {done.returncode} in:\n{blocks[len(outputs)].commands}"
