@@ -637,16 +637,41 @@ def test_access_follows_the_rule(cluster, change):
         assert not wrong, f"{len(wrong)} of {len(ACCESSES)} cells: " + "; ".join(wrong)
 
 
-def table(changes):
-    """Accesses that the same changes stop share a row."""
-    stopped = {}
-    for name, (needs, _) in ACCESSES.items():
-        if causes := "; ".join(change for change, (taken, _) in changes.items() if needs & taken):
-            stopped.setdefault(causes, []).append(name)
-    rows = [["access", "stopped by"], ["---"] * 2, *(["; ".join(names), causes] for causes, names in stopped.items())]
-    return "".join("| " + " | ".join(row) + " |\n" for row in rows)
+# ---- the manual ----
+
+# The rows of the manual's table, and the accesses that each stands for.
+KINDS = {
+    "a session's tokens and cookies": ["access token", "refresh token", "cookie", "`remindme` cookie",
+                                       "`minitwit` cookie"],
+    "a session's streams, long polls and calls": ["event stream", "WebSocket on a channel", "long poll", "call"],
+    "a session's push notifications and file links": ["push of a direct message", "file link of a session"],
+    "the account's other sessions": ["another session"],
+    "tokens of the `tasks` and `chat` facades": ["`tasks` token", "`chat` socket"],
+    "an app password": ["app password"],
+    "an API key, with its streams and SQS credentials": ["API key", "event stream of a key with scopes",
+                                                         "`sqs` signature"],
+    "a file link made with an API key": ["file link of a key"],
+    "webhooks and invitations": ["account's webhook", "topic's webhook", "incoming webhook", "sign-up invitation",
+                                 "invitation to a community"],
+    "the calendar feed, reminder emails and assignments": ["calendar feed", "reminder email",
+                                                           "assigned reminder, at its assignee"],
+    "scripts and the auto-reply": ["script on a mention", "auto-reply"],
+}
+
+
+def effect(change, name):
+    def stops(change):
+        return ACCESSES[name][0] & CHANGES[change][0]
+    if not stops(change):
+        return ""
+    return "pauses" if change == "disabled" and not stops("disabled, then enabled") else "ends"
 
 
 def test_the_manual_shows_the_matrix():
-    tables = f"<!-- matrix -->\n{table(ACCOUNT_CHANGES)}\n{table(PERMISSION_CHANGES)}\n<!-- end of matrix -->"
-    assert tables in PAGE.read_text(), f"{PAGE} must have:\n{tables}"
+    changes = [change for change in ACCOUNT_CHANGES if change != "disabled, then enabled"]
+    rows = [["access", *changes], ["---"] * (1 + len(changes))]
+    for kind, names in KINDS.items():
+        effects, = {tuple(effect(change, name) for change in changes) for name in names}
+        rows.append([kind, *effects])
+    table = "".join("| " + " | ".join(row) + " |\n" for row in rows)
+    assert f"<!-- matrix -->\n{table}\n<!-- end of matrix -->" in PAGE.read_text(), f"{PAGE} must have:\n{table}"
