@@ -3,7 +3,6 @@
 #ifndef BELFRY_ACTORS_CONTEXT_H
 #define BELFRY_ACTORS_CONTEXT_H
 
-#include "actors/versions.h"
 #include "node/base/digest.h"
 #include "node/base/id.h"
 #include "node/base/method.h"

@@ -8,6 +8,7 @@
 #include "actors/auth/links.h"
 #include "actors/auth/notices.h"
 #include "actors/auth/username.h"
+#include "actors/features.h"
 #include "actors/shared/routed_event.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/limits.h"

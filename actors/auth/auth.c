@@ -14,6 +14,7 @@
 #include "actors/auth/options.h"
 #include "actors/auth/second_factor_steps.h"
 #include "actors/auth/username.h"
+#include "actors/features.h"
 #include "actors/shared/sealed_field.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"

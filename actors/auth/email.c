@@ -5,6 +5,7 @@
 #include "actors/auth/limits.h"
 #include "actors/auth/links.h"
 #include "actors/auth/notices.h"
+#include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/rate_limit.h"

@@ -2,6 +2,7 @@
 #include "actors/auth/links.h"
 
 #include "actors/auth/email.h"
+#include "actors/features.h"
 
 enum err links_end(struct command_context *ctx, struct account *account)
 {

@@ -10,6 +10,7 @@
 #include "actors/auth/limits.h"
 #include "actors/auth/old_password.h"
 #include "actors/auth/username.h"
+#include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/tokens.h"

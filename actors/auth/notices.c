@@ -2,6 +2,7 @@
 #include "actors/auth/notices.h"
 
 #include "actors/auth/email.h"
+#include "actors/features.h"
 #include "actors/shared/mail_text.h"
 
 enum err account_notify(struct command_context *ctx, const struct account *account, enum mail_type type)

@@ -18,7 +18,7 @@ enum second_factor_op {
     AUTH_PUT_CODES,
     AUTH_DROP_FACTOR,
     AUTH_TAKE_FACTOR,
-    AUTH_RESEAL_FACTOR = 119 /* only releases before 0.4.0 send it; 120 was their background job */
+    AUTH_RESEAL_FACTOR = 119 /* sent only before ROTATION_SINCE; 120 was a background job */
 };
 
 /* The row: TABLE_SECOND_FACTOR, key = account. It counts from confirmed_at on; account.second_factor says the same. */

@@ -3,6 +3,7 @@
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/services/tokens.h"
 #include "actors/shared/push_outbox.h"
 #include "node/base/net_address.h"

@@ -4,6 +4,7 @@
 #include "actors/auth/auth.h"
 #include "actors/events/limits.h"
 #include "actors/events/relay.h"
+#include "actors/features.h"
 #include "actors/restored.h"
 #include "actors/shared/push_outbox.h"
 #include "node/base/endian.h"

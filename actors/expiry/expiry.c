@@ -5,6 +5,7 @@
 
 #include "actors/events/log.h"
 #include "actors/expiry/responses.h"
+#include "actors/features.h"
 
 enum { DELAY_MS = 60000 }; /* so that one command erases many rows, and a busy partition needs none */
 

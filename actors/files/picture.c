@@ -1,5 +1,6 @@
 /* Pictures that stand for somebody or something. */
 #include "actors/auth/auth.h"
+#include "actors/features.h"
 #include "actors/files/inner.h"
 #include "actors/spaces/record.h"
 #include "node/base/walk.h"

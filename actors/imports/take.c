@@ -2,6 +2,7 @@
  * on which he did. Its origin is written with it. */
 #include "actors/auth/email.h"
 #include "actors/auth/old_password.h"
+#include "actors/features.h"
 #include "actors/imports/inner.h"
 #include "actors/messages/moved.h"
 #include "actors/people/people.h"

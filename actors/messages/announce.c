@@ -2,6 +2,7 @@
  * one for the whole community. */
 #include "actors/messages/announce.h"
 
+#include "actors/features.h"
 #include "actors/messages/inner.h"
 #include "actors/shared/budget.h"
 #include "actors/shared/push_channel.h"

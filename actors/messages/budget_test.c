@@ -1,4 +1,5 @@
 /* A spent budget stops the reducers of chat and communities, but only since its command version. */
+#include "actors/features.h"
 #include "actors/messages/inner.h"
 #include "actors/shared/coalesced.h"
 #include "actors/spaces/spaces.h"

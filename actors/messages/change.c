@@ -1,4 +1,5 @@
 /* One message: read, edited, deleted, pinned, hidden. */
+#include "actors/features.h"
 #include "actors/messages/announce.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"

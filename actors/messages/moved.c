@@ -1,5 +1,6 @@
 #include "actors/messages/moved.h"
 
+#include "actors/features.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
 #include "actors/spaces/ask.h"

@@ -1,6 +1,7 @@
 /* A message is written. */
 #include "actors/auth/auth.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
 #include "actors/hint.h"

@@ -1,5 +1,6 @@
 /* Reactions: who answered a message with a sign. The message counts them, a row each says who. */
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/messages/inner.h"
 #include "node/base/emoji.h"
 #include "node/base/text.h"

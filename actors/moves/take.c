@@ -1,5 +1,6 @@
 /* An item becomes rows: its ids, times and people become those of this cluster. */
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
 #include "actors/messages/channel_tag.h"

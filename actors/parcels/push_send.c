@@ -2,6 +2,7 @@
 #include "actors/parcels/push_send.h"
 
 #include "actors/events/relay.h"
+#include "actors/features.h"
 
 enum err push_send(struct command_context *ctx, struct id account, const struct push_notification *notification)
 {

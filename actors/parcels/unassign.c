@@ -2,6 +2,7 @@
 #include "actors/parcels/unassign.h"
 
 #include "actors/events/relay.h"
+#include "actors/features.h"
 
 const struct field unassign_fields[] = {FIELD_ID(1, unassign_request, assignee, 0),
                                         FIELD_ID(2, unassign_request, after, 0), FIELDS_END};

@@ -2,6 +2,7 @@
 #include "actors/auth/auth.h"
 #include "actors/auth/limits.h"
 #include "actors/events/events.h"
+#include "actors/features.h"
 #include "actors/parcels/push_send.h"
 #include "actors/parcels/unassign.h"
 #include "actors/people/inner.h"

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "actors/auth/auth.h"
+#include "actors/features.h"
 #include "actors/people/inner.h"
 #include "actors/services/leaders.h"
 #include "actors/shared/steps.h"

@@ -3,6 +3,7 @@
 
 #include "actors/auth/auth.h"
 #include "actors/events/events.h"
+#include "actors/features.h"
 #include "actors/push/inner.h"
 
 const struct field do_not_disturb_fields[] = {

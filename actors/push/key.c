@@ -1,5 +1,6 @@
 /* The cluster's VAPID key pair: made at its first use, and kept in a row, so that backups hold it. */
 #include "actors/events/relay.h"
+#include "actors/features.h"
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
 #include "node/base/text.h"

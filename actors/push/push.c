@@ -1,4 +1,5 @@
 /* The kind's tables and operations. */
+#include "actors/features.h"
 #include "actors/push/do_not_disturb.h"
 #include "actors/push/inner.h"
 #include "actors/shared/sealed_field.h"

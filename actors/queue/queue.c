@@ -1,5 +1,6 @@
 #include "actors/queue/queue.h"
 
+#include "actors/features.h"
 #include "actors/queue/control/cancel.h"
 #include "actors/queue/control/consumers.h"
 #include "actors/queue/control/control.h"

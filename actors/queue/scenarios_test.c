@@ -1,4 +1,5 @@
 /* Scenarios that random commands rarely reach: limits, costs, poison messages and wrong clocks. */
+#include "actors/features.h"
 #include "tests/queue_model/model.h"
 
 static const struct queue_message usual = {.priority = PRIORITY_DEFAULT};

@@ -3,6 +3,7 @@
 
 #include "actors/auth/delegation.h"
 #include "actors/events/relay.h"
+#include "actors/features.h"
 #include "actors/parcels/push_send.h"
 #include "actors/reminders/limits.h"
 #include "actors/shared/blocks.h"

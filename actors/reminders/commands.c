@@ -2,6 +2,7 @@
 #include "actors/auth/auth.h"
 #include "actors/auth/limits.h"
 #include "actors/events/relay.h"
+#include "actors/features.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/feed.h"

@@ -1,5 +1,6 @@
 /* Procedures: what must be known before a command is made. */
 #include "actors/auth/auth.h"
+#include "actors/features.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"

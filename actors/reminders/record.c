@@ -1,4 +1,5 @@
 #include "actors/reminders/record.h"
+#include "actors/features.h"
 #include "actors/reminders/feed.h"
 
 #include "actors/auth/limits.h"

@@ -1,4 +1,5 @@
 #include "actors/reminders/reminders.h"
+#include "actors/features.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/by_due.h"

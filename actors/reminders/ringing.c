@@ -2,6 +2,7 @@
 #include "actors/reminders/ringing.h"
 
 #include "actors/events/events.h"
+#include "actors/features.h"
 #include "actors/parcels/push_send.h"
 #include "node/base/walk.h"
 

@@ -2,6 +2,7 @@
  * whose finished_ms is the time of that `done`. */
 #include "actors/reminders/undo.h"
 
+#include "actors/features.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/schedule.h"

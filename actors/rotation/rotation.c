@@ -1,4 +1,5 @@
 /* The kind's operations. */
+#include "actors/features.h"
 #include "actors/rotation/inner.h"
 
 static const struct table tables[] = {{0}};

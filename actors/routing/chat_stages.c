@@ -1,4 +1,5 @@
 /* The stages of the chat pipeline: their row, and the operations with which administrators set and watch them. */
+#include "actors/features.h"
 #include "actors/queue/interface/operations.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"

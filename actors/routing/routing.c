@@ -1,4 +1,5 @@
 /* The kind's table, and the operations with which administrators set and watch the route. */
+#include "actors/features.h"
 #include "actors/routing/chat_messages.h"
 #include "actors/routing/inner.h"
 #include "actors/shared/steps.h"

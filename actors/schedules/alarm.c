@@ -1,5 +1,6 @@
 /* The alarm of schedules: on a partition's leader, it plans a batch of due schedules, and sends them in one command. */
 #include "actors/auth/delegation.h"
+#include "actors/features.h"
 #include "actors/queue/rows/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"

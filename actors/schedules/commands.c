@@ -1,4 +1,5 @@
 /* The reducers of clients' changes. */
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"

@@ -1,4 +1,5 @@
 /* A run that was planned for an earlier version of its schedule does nothing. A blocked run is retried later. */
+#include "actors/features.h"
 #include "actors/queue/queue.h"
 #include "actors/schedules/inner.h"
 #include "tests/support/world.h"

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "actors/calendar/limits.h"
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/shared/packed_row.h"
 #include "node/codec/field_any.h"

@@ -1,6 +1,7 @@
 /* The commands that publish occurrences and move schedules on. */
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/interface/append.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"

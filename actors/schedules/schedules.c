@@ -1,4 +1,5 @@
 /* Lists the operations, tables and alarm of schedules. */
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/schedules/inner.h"
 

@@ -20,10 +20,7 @@ static inline void budget_spend_bytes(struct command_context *ctx, size_t bytes)
 }
 
 /* For work that gets a whole budget, whatever the command has spent before. `start` is an earlier ctx->spent. */
-static inline bool budget_is_spent_since(const struct command_context *ctx, uint64_t start)
-{
-    return ctx->spent - start >= BUDGET_UNITS && ctx->known >= BUDGET_SINCE;
-}
+bool budget_is_spent_since(const struct command_context *ctx, uint64_t start);
 
 static inline bool budget_is_spent(const struct command_context *ctx)
 {

@@ -1,6 +1,7 @@
 /* The row of the chat pipeline, and the request with which the facade hands it a message. */
 #include "actors/shared/chat_pipeline.h"
 
+#include "actors/features.h"
 #include "actors/shared/topic_name.h"
 
 const struct field chat_stage_fields[] = {FIELD_BLOB(1, chat_stage, topic, LIMIT_TOPIC_BYTES),

@@ -1,5 +1,6 @@
 #include "actors/shared/coalesced.h"
 
+#include "actors/features.h"
 #include "node/base/endian.h"
 
 enum { ITEM_HEAD_BYTES = 21, PART_HEAD_BYTES = 8 };

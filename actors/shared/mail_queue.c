@@ -1,5 +1,6 @@
 #include "actors/shared/mail_queue.h"
 
+#include "actors/features.h"
 #include "node/base/endian.h"
 #include "node/base/mail_end.h"
 #include "node/base/walk.h"

@@ -1,6 +1,7 @@
 /* The rows of push subscriptions and of their outbox. */
 #include "actors/shared/push_outbox.h"
 
+#include "actors/features.h"
 #include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
 

@@ -1,5 +1,6 @@
 #include "actors/shared/webhook.h"
 
+#include "actors/features.h"
 #include "node/base/backoff.h"
 #include "node/base/text.h"
 

@@ -1,6 +1,7 @@
 /* Sends the activities of communities, channels and conversations. */
 #include "actors/spaces/announce.h"
 
+#include "actors/features.h"
 #include "actors/spaces/record.h"
 #include "node/base/walk.h"
 

@@ -1,4 +1,5 @@
 /* What moderators did. */
+#include "actors/features.h"
 #include "actors/shared/budget.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/inner.h"

@@ -1,6 +1,7 @@
 /* Who may not come back. */
 #include "actors/auth/auth.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/spaces/inner.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"

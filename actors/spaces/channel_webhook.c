@@ -3,6 +3,7 @@
  * key, so an address stays good when the operator changes the cluster's secret. */
 #include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/services/secrets.h"
 #include "actors/spaces/delegations.h"

@@ -1,5 +1,6 @@
 /* Chooses the partition of a new community, so that those of one creator spread over the cluster. */
 #include "actors/auth/auth.h"
+#include "actors/features.h"
 #include "actors/services/idempotency.h"
 #include "actors/services/leaders.h"
 #include "actors/shared/placement.h"

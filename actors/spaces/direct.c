@@ -1,4 +1,5 @@
 /* Direct conversations: a space with members and nothing else, begun and ended by the kind `people`. */
+#include "actors/features.h"
 #include "actors/shared/intersect.h"
 #include "actors/shared/pairs.h"
 #include "actors/spaces/direct_index.h"

@@ -1,4 +1,5 @@
 /* An account is deleted: it leaves all spaces. Another member inherits what it owned. */
+#include "actors/features.h"
 #include "actors/shared/budget.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/invitee.h"

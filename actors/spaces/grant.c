@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/shared/message_table.h"
 #include "node/base/walk.h"
 

@@ -1,6 +1,7 @@
 /* Checks the caller's permissions in each channel that a change to a folder or role affects. */
 #include "actors/spaces/guard.h"
 
+#include "actors/features.h"
 #include "actors/spaces/inner.h"
 #include "actors/system/members.h"
 #include "node/base/walk.h"

@@ -3,6 +3,7 @@
 #include "actors/auth/auth.h"
 #include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/signup_link.h"

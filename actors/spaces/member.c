@@ -1,4 +1,5 @@
 /* Who belongs to a space. */
+#include "actors/features.h"
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/invitee.h"

@@ -1,6 +1,7 @@
 /* Checks who may change a member's own override, and ends it when the member goes. */
 #include "actors/spaces/member_override.h"
 
+#include "actors/features.h"
 #include "actors/shared/budget.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"

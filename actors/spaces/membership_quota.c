@@ -1,6 +1,7 @@
 /* Counts an account's communities, and compares them with its quota. */
 #include "actors/spaces/membership_quota.h"
 
+#include "actors/features.h"
 #include "actors/services/known_usage.h"
 #include "actors/services/leaders.h"
 #include "actors/spaces/inner.h"

@@ -2,6 +2,7 @@
  * view a channel that they could not view before. */
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/spaces/grant.h"
 #include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"

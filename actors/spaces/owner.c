@@ -1,4 +1,5 @@
 /* Changes a community's owner: by transfer, or by inheritance when the owner goes. */
+#include "actors/features.h"
 #include "actors/shared/blocks.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/seal.h"

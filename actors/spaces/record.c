@@ -1,6 +1,7 @@
 #include "actors/spaces/record.h"
 
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/rotation/rotation.h"
 #include "actors/spaces/seal.h"
 

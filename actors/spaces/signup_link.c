@@ -5,6 +5,7 @@
 
 #include "actors/auth/invite.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/shared/budget.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/text.h"

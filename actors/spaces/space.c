@@ -1,5 +1,6 @@
 /* A community as a whole: creating, changing, showing. */
 #include "actors/auth/auth.h"
+#include "actors/features.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/inner.h"
 #include "node/base/limits.h"

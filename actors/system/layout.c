@@ -1,6 +1,7 @@
 /* Stores the layout, the number of copies and the nodes that are leaving. */
 #include "actors/system/layout.h"
 
+#include "actors/features.h"
 #include "actors/services/room_check.h"
 #include "actors/system/members.h"
 #include "actors/system/system.h"

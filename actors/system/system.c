@@ -1,5 +1,6 @@
 #include "actors/system/system.h"
 
+#include "actors/features.h"
 #include "actors/services/room_check.h"
 #include "actors/shared/sealed_field.h"
 #include "actors/system/api_keys.h"

@@ -2,6 +2,7 @@
 #include "actors/usage/usage.h"
 
 #include "actors/auth/auth.h"
+#include "actors/features.h"
 #include "actors/shared/quota.h"
 #include "actors/usage/measure.h"
 #include "node/base/limits.h"

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "actors/features.h"
 #include "actors/system/layout.h"
 #include "node/admin/transfers.h"
 #include "node/core/upgrade.h"

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "actors/features.h"
 #include "actors/system/skips.h"
 #include "node/base/json_out.h"
 #include "node/core/damage.h"

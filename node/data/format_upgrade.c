@@ -2,6 +2,7 @@
  * new format allows (node/core/format.h). */
 #include <stdatomic.h>
 
+#include "actors/features.h"
 #include "node/core/format.h"
 #include "node/core/module.h"
 #include "node/core/upgrade.h"

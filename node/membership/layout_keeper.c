@@ -2,6 +2,7 @@
  * the next one from the members and their statuses, and retires the nodes that have handed over everything. */
 #include <stdlib.h>
 
+#include "actors/features.h"
 #include "actors/system/system.h"
 #include "cluster/layout_balance.h"
 #include "node/core/snapshot.h"

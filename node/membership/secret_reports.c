@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/rotation/rotation.h"
 #include "node/core/identity.h"
 #include "node/core/sealed.h"

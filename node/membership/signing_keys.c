@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/system/system.h"
 #include "node/core/module.h"
 #include "node/core/sealed.h"

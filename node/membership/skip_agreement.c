@@ -1,6 +1,7 @@
 /* Decides from the members' reports when to promise, and when to propose the skip. */
 #include "node/membership/skip_agreement.h"
 
+#include "actors/features.h"
 #include "actors/system/skips.h"
 #include "actors/system/system.h"
 #include "node/core/upgrade.h"

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "actors/features.h"
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/upgrade.h"

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "actors/features.h"
 #include "actors/system/skips.h"
 #include "actors/system/system.h"
 #include "cluster/raft_group.h"

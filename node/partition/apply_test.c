@@ -5,6 +5,7 @@
 #include "actors/auth/ask.h"
 #include "actors/events/relay.h"
 #include "actors/expiry/expiry.h"
+#include "actors/features.h"
 #include "actors/messages/messages.h"
 #include "actors/people/people.h"
 #include "actors/shared/coalesced.h"

@@ -2,6 +2,7 @@
 #include "node/partition/full_outbox.h"
 
 #include "actors/events/relay.h"
+#include "actors/features.h"
 
 struct undo_record {
     struct undo_record *older;

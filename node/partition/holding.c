@@ -1,6 +1,7 @@
 /* Decides from the replica and from announcements whether this node holds a partition, and who leads it. */
 #include "node/partition/holding.h"
 
+#include "actors/features.h"
 #include "node/core/upgrade.h"
 #include "node/peers/peers.h"
 

@@ -1,5 +1,7 @@
 /* Runs episodes, each with a random set of features, until every pair of features has met (ledger.h).
  * SEED and RUNS choose them. A failure prints the EPISODE that repeats it; TRACE=1 adds its commands. */
+#include "actors/features.h"
+#include "actors/versions.h"
 #include "tests/queue_ledger/ledger.h"
 
 enum { STEPS = 150, EPISODES = 100, EPISODES_MAX = 5000, DRAIN_ROUNDS_MAX = 500, DRAIN_ROUND_MS = 400 };

@@ -1,6 +1,7 @@
 /* Publishes random jobs, and judges what happens to unique ids. */
 #include "tests/queue_ledger/ledger.h"
 
+#include "actors/features.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/metadata.h"
 

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "actors/facades/sqs/inner.h"
+#include "actors/features.h"
 #include "actors/queue/rows/metadata.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"

@@ -1,6 +1,7 @@
 /* The reducer and the procedure that cancel a delayed message. */
 #include "actors/queue/control/cancel.h"
 
+#include "actors/features.h"
 #include "actors/queue/control/interrupt.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/system/api_key_scopes.h"

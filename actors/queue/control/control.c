@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/tenants/turns.h"

@@ -1,6 +1,7 @@
 /* Stores a group's dead-letter topic, and moves dead letters there. */
 #include "actors/queue/control/dead_letter_topic.h"
 
+#include "actors/features.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/job_note.h"

@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/inspection/inspect.h"

@@ -1,6 +1,7 @@
 /* Addresses a moved dead letter to the group in which it died. */
 #include "actors/queue/control/move_back.h"
 
+#include "actors/features.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/rows/metadata.h"

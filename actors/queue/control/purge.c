@@ -1,6 +1,7 @@
 /* The reducer and the procedure that purge a topic, in bounded commands. Messages that are published meanwhile stay. */
 #include "actors/queue/control/purge.h"
 
+#include "actors/features.h"
 #include "actors/queue/reducers/routing_slip.h"
 
 #define COUNT FIELD_INT(1, purge_step, count, 0, INT64_MAX, FIELD_REQUIRED)

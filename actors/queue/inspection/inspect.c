@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/shared/page.h"

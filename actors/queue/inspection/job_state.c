@@ -1,6 +1,7 @@
 /* GET …/jobs/{id} and GET …/delayed-messages. */
 #include "actors/queue/inspection/job_state.h"
 
+#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/inspection/holds.h"

@@ -1,6 +1,7 @@
 /* Stores the messages that reducers bring to a topic. */
 #include "actors/queue/interface/append.h"
 
+#include "actors/features.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/reducers/capacity.h"

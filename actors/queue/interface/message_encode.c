@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/metadata.h"

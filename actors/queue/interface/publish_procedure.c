@@ -1,6 +1,7 @@
 /* Publishing: the sub-procedure that sends DO_PUBLISH to each shard. */
 #include "actors/queue/interface/publish_procedure.h"
 
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/publish_digest.h"
 #include "actors/queue/rows/ownership.h"

@@ -1,6 +1,7 @@
 /* Receiving: the sub-procedure that looks for messages, sends DO_RECEIVE, and waits. It may acknowledge first. */
 #include "actors/queue/interface/receive_procedure.h"
 
+#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/control/consumers.h"
 #include "actors/queue/control/throttle.h"

@@ -2,6 +2,7 @@
  * partitions. All end with the same steps: copy the home's settings to each partition, then divide the limits again. */
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/control/control.h"
 #include "actors/queue/control/dead_letter_topic.h"

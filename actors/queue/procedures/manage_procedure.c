@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "actors/auth/auth.h"
+#include "actors/features.h"
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/interface/trust.h"
 #include "actors/queue/limits.h"

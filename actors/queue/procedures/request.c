@@ -1,6 +1,7 @@
 /* Looks into the inputs of the operations that publish and acknowledge. */
 #include "actors/queue/procedures/request.h"
 
+#include "actors/features.h"
 #include "actors/queue/interface/operations.h"
 #include "node/codec/field_any.h"
 

@@ -1,4 +1,5 @@
 /* What is done with topics and groups as a whole: settings, dead letters, beginning anew. */
+#include "actors/features.h"
 #include "actors/queue/control/control.h"
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/limits.h"

@@ -1,4 +1,5 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
+#include "actors/features.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/reducers/seek_leases.h"

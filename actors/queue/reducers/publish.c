@@ -1,4 +1,5 @@
 /* DO_PUBLISH: messages of many publishers, each request all or nothing. */
+#include "actors/features.h"
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"

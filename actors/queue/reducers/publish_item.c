@@ -1,7 +1,7 @@
 /* Encodes and decodes the messages of publishing commands. */
 #include "actors/queue/reducers/publish_item.h"
 
-#include "actors/versions.h"
+#include "actors/features.h"
 #include "node/base/endian.h"
 
 /* The numbers of the short form, in their order. The priority is stored XOR the default. */

@@ -1,6 +1,7 @@
 /* DO_RECEIVE and DO_ACK_RECEIVE: what consumers of a topic's groups get. */
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/control/consumers.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/control/throttle.h"

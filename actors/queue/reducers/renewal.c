@@ -1,7 +1,13 @@
 /* Keeps postponed jobs beyond their topic's retention. */
 #include "actors/queue/reducers/renewal.h"
 
+#include "actors/features.h"
 #include "actors/queue/rows/job_note.h"
+
+bool renewal_is_needed(const struct queue *queue, uint64_t number)
+{
+    return number < queue->state.aged && queue->ctx->known >= RETENTION_RENEWAL_SINCE;
+}
 
 enum err renewal_start(struct queue *queue, struct queue_group *group, uint64_t number, int64_t delay_ms)
 {

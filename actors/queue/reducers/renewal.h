@@ -6,10 +6,7 @@
 #include "actors/queue/rows/group.h"
 
 /* Whether the message has outlived the topic's own retention. */
-static inline bool renewal_is_needed(const struct queue *queue, uint64_t number)
-{
-    return number < queue->state.aged && queue->ctx->known >= RETENTION_RENEWAL_SINCE;
-}
+bool renewal_is_needed(const struct queue *queue, uint64_t number);
 /* The message is about to wait for so long. Call renewal_review when it is pending. */
 enum err renewal_start(struct queue *queue, struct queue_group *group, uint64_t number, int64_t delay_ms) MUST_USE;
 /* Erases a message that has outlived the retention, unless it is still running, renewed or dead somewhere. */

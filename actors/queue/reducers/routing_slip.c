@@ -1,6 +1,7 @@
 #include "actors/queue/reducers/routing_slip.h"
 
 #include "actors/events/relay.h"
+#include "actors/features.h"
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/interface/append.h"
 #include "actors/queue/limits.h"

@@ -2,6 +2,7 @@
  */
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/throttle.h"

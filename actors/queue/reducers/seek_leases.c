@@ -1,6 +1,7 @@
 /* Carries a limited group's leases over a seek. */
 #include "actors/queue/reducers/seek_leases.h"
 
+#include "actors/features.h"
 #include "actors/queue/tenants/tenant.h"
 
 /* The lease also counts for its tenant, if it has one. */

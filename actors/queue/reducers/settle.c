@@ -1,4 +1,5 @@
 /* DO_SETTLE: acknowledgements, refusals and longer leases. */
+#include "actors/features.h"
 #include "actors/queue/control/interrupt.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
@@ -8,6 +9,7 @@
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/receipts.h"
+#include "actors/versions.h"
 
 bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_image)
 {

@@ -1,6 +1,7 @@
 /* Counts and stores why groups have dropped messages. */
 #include "actors/queue/rows/drops.h"
 
+#include "actors/features.h"
 #include "actors/queue/rows/group.h"
 #include "actors/shared/packed_row.h"
 

@@ -188,12 +188,7 @@ enum err queue_group_find_gid(struct rows *rows, uint64_t tid, struct bytes name
 /* ---- messages of the topic ---- */
 
 /* The moves or looks that a row of this size adds to a command's work, beyond the first. */
-static inline unsigned queue_extra_work(const struct command_context *ctx, size_t size)
-{
-    return size >= LIMIT_QUEUE_MOVE_BYTES && ctx->known >= LARGE_MESSAGE_WORK_SINCE
-               ? (unsigned)(size / LIMIT_QUEUE_MOVE_BYTES)
-               : 0;
-}
+unsigned queue_extra_work(const struct command_context *ctx, size_t size);
 /* Spends what it takes to find a message's place in a group. */
 static inline void queue_spend_on_group(struct queue *queue, const struct queue_group *group,
                                         const struct queue_message *message)

@@ -1,6 +1,8 @@
 /* Reads, writes and counts the notes of jobs. */
 #include "actors/queue/rows/job_note.h"
 
+#include "actors/features.h"
+
 static const struct field note_fields[] = {
     FIELD_BLOB(1, job_note, progress, 0),
     FIELD_BLOB(2, job_note, result, 0),

@@ -3,6 +3,8 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
+
 /* ---- the surplus ---- */
 
 enum err message_rows_surplus(struct rows *rows, int64_t *out)
@@ -91,6 +93,13 @@ static enum err spend_on_read(struct queue *queue, enum err err)
     budget_spend_bytes(queue->ctx, queue->reader.bytes_read);
     queue->reader.bytes_read = 0;
     return err;
+}
+
+unsigned queue_extra_work(const struct command_context *ctx, size_t size)
+{
+    return size >= LIMIT_QUEUE_MOVE_BYTES && ctx->known >= LARGE_MESSAGE_WORK_SINCE
+               ? (unsigned)(size / LIMIT_QUEUE_MOVE_BYTES)
+               : 0;
 }
 
 enum err queue_message_load(struct queue *queue, uint64_t number, struct queue_message *out)

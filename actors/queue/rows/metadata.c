@@ -1,6 +1,7 @@
 /* Checks attributes, and reads and writes the metadata behind a message's headers. */
 #include "actors/queue/rows/metadata.h"
 
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "node/base/crc32c.h"
 #include "node/base/text.h"

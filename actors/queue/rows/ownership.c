@@ -2,6 +2,7 @@
 #include "actors/queue/rows/ownership.h"
 
 #include "actors/auth/auth.h"
+#include "actors/features.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/packed_row.h"
 #include "actors/shared/quota.h"

@@ -1,6 +1,8 @@
 /* Records spans of messages with few keys, and parks them as runs. */
 #include "actors/queue/rows/parked_runs.h"
 
+#include "actors/features.h"
+
 enum { STORED_SPAN_MIN = 64 }; /* a shorter one is cheap to park message by message */
 
 /* ---- spans ---- */

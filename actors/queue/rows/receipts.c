@@ -1,6 +1,7 @@
 /* Numbers deliveries, and keeps a group's revoked receipts (ROW_REVOKED). */
 #include "actors/queue/rows/receipts.h"
 
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/rows/job_note.h"
 

@@ -1,6 +1,7 @@
 /* Stores and counts the dead letters that came back. */
 #include "actors/queue/rows/returned.h"
 
+#include "actors/features.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/shared/packed_row.h"

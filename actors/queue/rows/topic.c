@@ -2,6 +2,7 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "node/base/backoff.h"
 #include "node/base/digest.h"

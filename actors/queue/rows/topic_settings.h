@@ -15,7 +15,6 @@
 #define BELFRY_ACTORS_QUEUE_TOPIC_SETTINGS_H
 
 #include "actors/queue/limits.h"
-#include "actors/versions.h"
 #include "node/codec/field.h"
 
 #define TOPIC_SETTINGS_FIRST(X)                                                                                   \

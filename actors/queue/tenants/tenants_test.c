@@ -1,4 +1,5 @@
 /* Tenants in the queue's reducers: what a receive costs, and their rows under random commands and losses. */
+#include "actors/features.h"
 #include "tests/queue_model/model.h"
 
 static uint64_t first_tenant, tenants_in_batch;

@@ -2,6 +2,7 @@
 #include "actors/queue/webhooks/webhook.h"
 
 #include "actors/auth/delegation.h"
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 
 #define NAME_QUERY (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)

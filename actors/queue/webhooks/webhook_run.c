@@ -1,6 +1,7 @@
 /* The errand of a webhook: takes messages for its group, sends them to its server, and settles them by its answers. One
  * run sends what one receive gives. The topic's home partition runs it. */
 #include "actors/auth/delegation.h"
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
 #include "actors/queue/rows/metadata.h"

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "actors/features.h"
 #include "actors/rotation/rotation.h"
 #include "cluster/layout.h"
 #include "node/core/damage.h"

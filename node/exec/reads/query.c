@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "actors/features.h"
 #include "actors/messages/activity_lanes.h"
 #include "node/base/empty_rows.h"
 #include "node/base/memo.h"

@@ -1,6 +1,7 @@
 #include "node/exec/services/signing.h"
 
 #include "actors/facades/facade.h"
+#include "actors/features.h"
 #include "actors/services/tokens.h"
 #include "node/core/revocations.h"
 #include "node/core/upgrade.h"

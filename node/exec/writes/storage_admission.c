@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "actors/auth/ask.h"
+#include "actors/features.h"
 #include "actors/services/storage_charge.h"
 #include "actors/usage/usage.h"
 #include "node/core/disk_reserve.h"

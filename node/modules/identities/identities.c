@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "actors/features.h"
 #include "actors/services/identity_ask.h"
 #include "node/base/c_string.h"
 #include "node/base/text.h"

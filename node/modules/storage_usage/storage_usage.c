@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/usage/measure.h"
 #include "actors/usage/usage.h"
 #include "node/codec/field_list.h"

@@ -216,8 +216,10 @@ def test_rules_reject_command_versions_as_numbers(repo):
            ".since = 4", "enum { UNDO_SINCE = 3 };", "#define UNDO_SINCE 3"]
     good = ["ctx->known >= UNDO_SINCE", ".since = UNDO_SINCE", ".since = 3", "known == 0"]
     repo.write("actors/gates.c", "\n".join(bad + good))
-    repo.write("actors/versions.h", "enum { UNDO_SINCE = 3 };\n")
+    repo.write("actors/features.h", "enum { UNDO_SINCE = 3 };\n")
+    repo.write("actors/wide.h", '#include "actors/features.h"\n')
     _, output = repo.run("/usr/bin/python3", ROOT / "tools/rules")
+    assert "actors/wide.h: a header includes actors/features.h" in output
     assert [line.split(": ")[0] for line in output.splitlines() if "a command version" in line] == [
         f"actors/gates.c:{number + 1}" for number in range(len(bad))]
 

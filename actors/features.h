@@ -1,0 +1,119 @@
+/* The first command version of each feature (versions.h). A gate names its feature, never a number.
+ *
+ * Every new feature edits this list, and recompiles each file that includes it. So no header includes it: a source file
+ * does, if it names a feature or expands a macro that names one. tools/rules checks the gates and the headers. */
+#ifndef BELFRY_ACTORS_FEATURES_H
+#define BELFRY_ACTORS_FEATURES_H
+
+enum {
+    /* Release 0.2.0 */
+    ACTIVITY_SINCE = 2, /* account streams, and the rows that feed them */
+    API_KEYS_SINCE = 2,
+    AUDIT_CHANNELS_SINCE = 2,
+    AUDIT_ERASURE_SINCE = 2,
+    AUTOMATIC_UNREAD_SINCE = 2, /* an automatic message moves no read marker */
+    DELAYED_SENDER_SINCE = 2,   /* a delayed message stores its sender */
+    DELETE_OWN_SINCE = 2,       /* authors delete their messages in channels that they cannot see */
+    DIRECT_LEAVE_SINCE = 2,     /* members leave conversations */
+    DIRECT_WRITERS_SINCE = 2,   /* a conversation stores which members have written */
+    GROUP_REOPEN_SINCE = 2,     /* the same members get the same group conversation */
+    GUARDS_SINCE = 2,           /* actors/spaces/guard.c */
+    HEIR_CHOICE_SINCE = 2,      /* without an administrator, any member inherits a community */
+    HOLDING_SINCE = 2,          /* nodes announce partitions, and serve remote reads */
+    JSON_BODIES_SINCE = 2,      /* a message's body may be any JSON value */
+    LEGACY_MOVES_SINCE = 2,     /* of identities */
+    LONG_RECURRENCE_SINCE = 2,
+    NACK_BACKOFF_SINCE = 2,
+    OUTBOX_BOUND_SINCE = 2, /* a full outbox refuses commands */
+    OVERLAP_SINCE = 2,      /* a webhook keeps its previous secret */
+    PUBLISH_ONCE_SINCE = 2, /* an Idempotency-Key covers the whole request */
+    PUSH_SINCE = 2,
+    REACTION_FORMS_SINCE = 2, /* all forms of an emoji are one reaction */
+    RECEIPT_CHECKS_SINCE = 2,
+    RINGING_SINCE = 2, /* of reminders */
+    SYSTEM_LAYOUT_SINCE = 2,
+    TOPIC_TRANSFER_SINCE = 2,
+    WEBHOOK_CREATOR_SINCE = 2,
+
+    /* Release 0.3.0 */
+    ACTIVITY_LANES_SINCE = 3, /* account streams have cursors with lanes */
+    ASSIGNMENT_SINCE = 3,     /* of reminders */
+    CHANNEL_TAGS_SINCE = 3,
+    CURSOR_MARK_SINCE = 3, /* cursors of the queue's lists end with a mark */
+    DEDUP_RELEASE_SINCE = 3,
+    DELETES_API_KEYS_SINCE = 3,
+    FORMAT_SINCE = 3,          /* the data directory's FORMAT (node/core/format.h) */
+    IMPORT_PAST_IDS_SINCE = 3, /* imported reminders get ids from the past */
+    INVITEES_SINCE = 3,
+    ISSUER_SINCE = 3, /* tokens name their issuer */
+    JOB_CONTROL_SINCE = 3,
+    KEY_AHEAD_SINCE = 3,          /* signing keys are published before their use */
+    LARGE_MESSAGE_WORK_SINCE = 3, /* large messages count as more work */
+    LONG_BACKOFF_SINCE = 3,       /* the default of backoff_max_ms is at least backoff_ms */
+    MEMBER_OVERRIDES_SINCE = 3,
+    MESSAGE_ATTRIBUTES_SINCE = 3,
+    PARKED_RUNS_SINCE = 3,
+    PROFILE_BANNER_SINCE = 3,
+    PUBLISH_KEY_REUSE_SINCE = 3, /* the body is part of an Idempotency-Key */
+    PUBLISH_SHORT_SINCE = 3,     /* the short form of a published item */
+    PUSH_NOTIFY_SINCE = 3,
+    PUT_BY_SINCE = 3,        /* a webhook stores who has put it */
+    REFRESH_GRACE_SINCE = 3, /* a refresh token may be used again for a short time */
+    ROUTING_SINCE = 3,
+    RUNS_SINCE = 3, /* small messages share a row */
+    SCHEDULES_SINCE = 3,
+    SEALS_SINCE = 3, /* of channels, when a community is inherited */
+    SPREAD_SPACES_SINCE = 3,
+    TOPIC_GIFTS_SINCE = 3,    /* the giver pays for a topic until it is accepted */
+    TOPIC_LOWERING_SINCE = 3, /* lower limits shrink a topic, and pass on a full disk */
+    TOPIC_MAX_BYTES_SINCE = 3,
+    TOPIC_OPTIONS_SINCE = 3, /* the settings that topics have in common with SQS */
+    UNDO_SINCE = 3,          /* of a reminder's completion */
+    USAGE_SINCE = 3,
+    USER_AGENT_SINCE = 3, /* sessions store their user agent */
+
+    /* Release 0.4.0 */
+    BUDGET_SINCE = 4, /* commands stop when their work budget is spent */
+    DROP_REASONS_SINCE = 4,
+    ENTERED_AT_SINCE = 4,
+    EXPIRY_SINCE = 4,
+    GIFT_IN_USE_SINCE = 4, /* a given topic with new messages cannot be withdrawn */
+    GRANTS_SINCE = 4,      /* actors/spaces/grant.h */
+    GROUP_VIEWS_SINCE = 4, /* a group's jobs by state, and its history */
+    JOB_INTERRUPT_SINCE = 4,
+    JOB_WAIT_SINCE = 4,
+    LINKS_END_SINCE = 4, /* mailed links end when the credentials or the address change */
+    MAIL_NOTICES_SINCE = 4,
+    MEMBERSHIP_QUOTA_SINCE = 4,
+    MOVE_BACK_SINCE = 4,  /* a dead letter returns to its own group only */
+    MOVE_WAITS_SINCE = 4, /* for parked messages */
+    OLD_EMAIL_REPLY_SINCE = 4,
+    PRIVATE_CHANNELS_SINCE = 4,
+    PUBLISH_CANONICAL_SINCE = 4,
+    PUBLISH_OUTCOMES_SINCE = 4,
+    QUIET_HOURS_SINCE = 4,
+    READ_TO_SINCE = 4,
+    REIMPORT_SINCE = 4,
+    RETENTION_RENEWAL_SINCE = 4, /* retention spares running and snoozed jobs */
+    RETURNED_CAUSE_SINCE = 4,
+    RETURNED_SIZE_SINCE = 4,
+    ROTATION_SINCE = 4,         /* of the cluster's secret */
+    SCHEDULE_CONTROL_SINCE = 4, /* pauses, batches of runs, and the reasons of skips and drops */
+    SEEK_LEASES_SINCE = 4,
+    SIGNUP_LINKS_SINCE = 4,
+    SKIP_SINCE = 4,         /* of log entries */
+    SPARE_GROUPS_SINCE = 4, /* a group without consumers does not hold unique ids */
+    SQS_DELIVERY_SINCE = 4, /* options of receives, late extensions, and purges that end leases */
+    STRICT_PIPELINE_SINCE = 4,
+    SUBSCRIBED_SESSIONS_STAY_SINCE = 4,
+    SYSTEM_DEPART_SINCE = 4,
+    TENANTS_SINCE = 4,
+    TOPIC_IMPORT_SINCE = 4,
+    TOPIC_PROVISIONERS_SINCE = 4,
+    UNIQUE_LATEST_SINCE = 4,
+    USAGE_TOPIC_EXTRAS_SINCE = 4,
+    WEBHOOK_GROUP_CHECK_SINCE = 4,
+    WEBHOOK_TAKE_OVER_SINCE = 4,
+};
+
+#endif
