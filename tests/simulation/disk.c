@@ -252,8 +252,8 @@ EXPORT int fsync(int fd)
     if (!has_disk()) {
         return REAL(fsync)(fd);
     }
-    int64_t duration_ns = SYNC_NS_MIN + random_below(SYNC_JITTER_NS_MAX) + world->machines[this_machine].sync_extra_ns;
-    block(WAIT_TIME, world->now_ns + duration_ns);
+    int64_t duration_ns = scaled_ns(SYNC_NS_MIN + random_below(SYNC_JITTER_NS_MAX));
+    block(WAIT_TIME, world->now_ns + duration_ns + world->machines[this_machine].sync_extra_ns);
     if (!await_disk() || !passes_file_fault(fd, SYNC_OFFSET)) {
         return -1;
     }

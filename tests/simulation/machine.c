@@ -67,7 +67,7 @@ EXPORT int clock_gettime(clockid_t clock, struct timespec *out)
     }
     int64_t ns = 0;
     if (!is_helper) {
-        world->now_ns += CLOCK_READ_NS; /* so a loop that watches the clock ends */
+        world->now_ns += scaled_ns(CLOCK_READ_NS); /* so a loop that watches the clock ends */
         ns = read_clock(clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE);
     }
     *out = (struct timespec){.tv_sec = ns / SECOND, .tv_nsec = ns % SECOND};

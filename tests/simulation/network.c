@@ -41,7 +41,7 @@ static bool has_round_trip(const struct socket *socket)
 
 static int64_t latency_ns(int from, int to)
 {
-    return LATENCY_NS_MIN + random_below(JITTER_NS_MAX) + world->routes[from][to].delay_ns;
+    return scaled_ns(LATENCY_NS_MIN + random_below(JITTER_NS_MAX)) + world->routes[from][to].delay_ns;
 }
 
 static int64_t after_round_trip(const struct socket *socket)

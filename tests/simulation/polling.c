@@ -90,6 +90,9 @@ static int epoll_once(int epoll, struct epoll_event *out, int cap, int64_t *next
 EXPORT int epoll_wait(int epoll, struct epoll_event *out, int cap, int timeout_ms)
 {
     int64_t deadline_ns = deadline_in(timeout_ms);
+    if (world->is_lockstep && timeout_ms > 0) {
+        deadline_ns -= deadline_ns % MILLISECOND;
+    }
     descriptor_of(epoll)->poller = this_thread;
     for (bool has_yielded = false;; has_yielded = true) {
         int64_t next_ns = deadline_ns;

@@ -11,6 +11,7 @@
 #include "tests/simulation/world.h"
 
 #define WAKE_DELAY_NS_MAX (50 * MICROSECOND)
+#define LOCKSTEP_SPEEDUP 1000
 
 struct world *world;
 int this_process, this_machine;
@@ -36,6 +37,19 @@ uint64_t random_next(uint64_t *state)
 int64_t random_below(int64_t bound)
 {
     return (int64_t)(random_next(&world->random) % (uint64_t)bound);
+}
+
+/* Two nodes that get the same request usually handle it in different milliseconds, so their timestamps differ, and a
+ * lease may have ended at only one. In lockstep a request takes microseconds, and event loops fire their timers at the
+ * start of a millisecond. So requests that are sent together in the middle of one see the same time and timers. */
+EXPORT void simulation_begin_lockstep(void)
+{
+    world->is_lockstep = true;
+}
+
+int64_t scaled_ns(int64_t ns)
+{
+    return world->is_lockstep ? howmany(ns, LOCKSTEP_SPEEDUP) : ns;
 }
 
 /* FNV-1a, on words. */
@@ -138,7 +152,7 @@ void wake_at(int thread, int64_t at_ns)
 {
     int64_t *wake_ns = &world->threads[thread].wake_ns;
     if (at_ns < *wake_ns) {
-        int64_t delayed_ns = MAX(at_ns, world->now_ns) + random_below(WAKE_DELAY_NS_MAX);
+        int64_t delayed_ns = MAX(at_ns, world->now_ns) + scaled_ns(random_below(WAKE_DELAY_NS_MAX));
         *wake_ns = MIN(*wake_ns, delayed_ns);
     }
 }

@@ -152,7 +152,7 @@ EXPORT int pthread_mutex_lock(pthread_mutex_t *mutex)
         return REAL(pthread_mutex_lock)(mutex);
     }
     if (this_process != DRIVER_PROCESS && random_below(LOCKS_PER_PREEMPTION) == 0) {
-        block(WAIT_TIME, world->now_ns + random_below(PREEMPTION_NS_MAX));
+        block(WAIT_TIME, world->now_ns + scaled_ns(random_below(PREEMPTION_NS_MAX)));
     }
     int error;
     while ((error = pthread_mutex_trylock(mutex)) == EBUSY) {

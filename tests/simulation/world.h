@@ -121,7 +121,7 @@ struct world {
     uint64_t switches; /* first, since the launcher reads it to detect a stuck run */
     int64_t now_ns;
     uint64_t random, digest;
-    bool is_tracing;
+    bool is_tracing, is_lockstep;
     atomic_int has_child_started; /* a futex */
     int threads_end, processes_end, sockets_end;
     uint64_t ports_used;
@@ -149,6 +149,8 @@ static inline int fail_with(int error)
 _Noreturn void die(const char *reason);
 uint64_t random_next(uint64_t *state);
 int64_t random_below(int64_t bound);
+/* How long something takes that usually takes `ns`: less in lockstep. */
+int64_t scaled_ns(int64_t ns);
 void digest_add(uint64_t value);
 /* With --trace, appends a line to trace.log. */
 void trace(const char *event, uint64_t value);

@@ -35,6 +35,11 @@ def begin(seed: int, is_tracing: bool) -> None:
     _library.simulation_begin(ctypes.c_uint64(seed), is_tracing)
 
 
+def begin_lockstep() -> None:
+    """See simulation_begin_lockstep in scheduler.c."""
+    _library.simulation_begin_lockstep()
+
+
 def digest() -> str:
     """Covers every thread switch with its time, and every byte that was sent."""
     return f"{_library.simulation_digest():016x}"
