@@ -80,7 +80,8 @@ PLANS = {
     r"^sqs POST (DeleteMessage|Change)": Plan(SQS_QUEUE, [SQS_SEND, Step("sqs POST ReceiveMessage")]),
     r"^sqs POST Cancel": Plan(["sqs POST StartMessageMoveTask"]),
     r"^sqs POST (?!Create)": Plan(SQS_QUEUE),
-    r"^beanstalkd LINE (?!put)": Plan(["beanstalkd LINE put/{priority}/{delay}/{number}"]),
+    r"^beanstalkd LINE put": Plan(steps=[Step("PUT /v1/topics/{topic}", publish=["*"], consume=["*"], by_admin=True)]),
+    r"^beanstalkd": Plan(["beanstalkd LINE put/{priority}/{delay}/{number}"]),
 }
 
 # Values that an operation needs, where the name of the field says too little.

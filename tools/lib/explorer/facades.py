@@ -141,7 +141,7 @@ OPERATIONS = [
              DestinationArn_=ARN + "{other_topic}"),
     *_routes("sqs", "POST", "CancelMessageMoveTask", TaskHandle="{task_handle}"),
 
-    *_routes("beanstalkd", LINE, "put/{priority}/{delay}/{number}", tube="{topic}", data=WORD),
+    *_routes("beanstalkd", LINE, "put/{priority}/{delay}/{number}", tube="{topic}", data=(WORD, WORD + "a" * 3000)),
     *_routes("beanstalkd", LINE, "reserve-with-timeout/0 peek-ready peek-buried peek-delayed kick/{number} stats "
              "list-tubes stats-tube/{topic} pause-tube/{topic}/{delay} ignore/{topic} peek/{tube_job} "
              "kick-job/{tube_job} stats-job/{tube_job}", tube="{topic}"),
