@@ -9,7 +9,7 @@ import pytest
 
 from belfry import BINARY
 from harness.settings import ROOT
-from releases import release_binary
+from releases import COMMITS, release_binary
 
 pytestmark = pytest.mark.needs("simulation")
 
@@ -61,3 +61,31 @@ def test_a_crash_of_a_release_is_found_and_replayed(explore):
     continued = history(explore(*arguments, "--keep-going", status=1))
     assert continued.startswith(history(first))
     assert "\t200\t" in continued.removeprefix(history(first))
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+@pytest.mark.timeout(1800)
+def test_the_last_release_responds_alike(explore):
+    """In virtual time, so two builds have one result. docs/internals/explorer.md says what to do about a finding."""
+    output = explore("--binary", BINARY, "--against", list(COMMITS)[-1], "--seed=1", "--requests=2000", status=0)
+    described, facades = map(int, re.findall(r"operations succeeded \((\d+) %\)", output))
+    assert described >= 90 and facades >= 85
+    assert not re.search(r"no success: POST /v1/(auth/email|users/me/second-factor/confirm)$", output, re.M)
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+def test_a_change_since_a_release_is_found_without_its_consequences(explore):
+    output = explore("--binary", BINARY, "--against=0.3.0", "--all-differences", "--keep-going", "--seed=1",
+                     "--only=ChangeMessageVisibility$", "--requests=80", status=1)
+    assert output.count("FINDING") == 1
+    assert re.search(r"request: .*ReceiptHandle.*\n  release:   400 .*MessageNotInflight.*\n  candidate: 200", output)
+    assert "ReceiveMessage\t200" in history(output).partition("restarts with the release's data")[2]
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("arguments", [["--against=9.9.9"], ["--against", __file__], ["--all-differences"],
+                                       ["--against", BINARY, "--nodes=3"]], ids=range(4))
+def test_an_impossible_comparison_is_refused(explore, arguments):
+    assert explore("--binary", BINARY, *arguments, status=2) == ""

@@ -10,7 +10,7 @@ from explorer.memory import User
 from explorer.monitor import Monitor
 from explorer.operations import NATIVE, Operation, Request
 from explorer.vocabulary import PASSWORD
-from harness import Response, cli
+from harness import Response
 
 LOGIN_PATHS = {"tasks": "/users/login", "remindme": "/api/login/", "minitwit": "/login", "chat": "/login",
                "beep": "/authentication/signin"}
@@ -29,7 +29,7 @@ class Accounts:
     def __init__(self, monitor: Monitor, rng: random.Random, count: int) -> None:
         self.monitor, self.rng, self.serial = monitor, rng, itertools.count()
         self.admin = self.sign_up()  # is in no context, so no request disables it
-        cli.operate(monitor.lab.nodes[0], "admin", self.admin.name)
+        monitor.lab.make_admin(self.admin.name)
         time.sleep(1.1)  # a new role revokes the tokens of that second
         self.admin.credentials.clear()
         self.regulars = [self.sign_up() for _ in range(count)]

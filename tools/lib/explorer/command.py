@@ -2,14 +2,26 @@
 import argparse
 import dataclasses
 import itertools
+import os
 import random
 import signal
+import subprocess
 import time
 from pathlib import Path
 
 from explorer.job import Job, Outcome
 from harness.settings import ROOT
+from releases import COMMITS
 from rig.simulation.launcher import LIBRARY, Launcher, current_core, pin_to_core
+
+
+def find_binary(release: str) -> str | None:
+    """Builds a version or a commit, unless it is cached."""
+    if os.path.isfile(release):
+        return os.path.abspath(release) if os.access(release, os.X_OK) else None
+    built = subprocess.run([ROOT / "tools/release-binary", COMMITS.get(release, release)], stdout=subprocess.PIPE,
+                           text=True)
+    return built.stdout.strip() if built.returncode == 0 else None
 
 
 def parse() -> argparse.Namespace:
@@ -18,6 +30,9 @@ def parse() -> argparse.Namespace:
     add = parser.add_argument
     add("--seed", type=int, default=random.randrange(10 ** 6), help="decides the whole run; default: a random one")
     add("--binary", default=str(ROOT / "build/belfry"), help="any build, or a release from 0.2.0 on")
+    add("--against", metavar="RELEASE", help="send each request to this build too, and compare the responses: a "
+        "version such as 0.4.0, a commit, or a binary")
+    add("--all-differences", action="store_true", help="with --against, report the expected differences too")
     add("--nodes", type=int, choices=(1, 3), default=1)
     add("--requests", type=int, default=10_000, help="for each seed; default: %(default)s")
     add("--minutes", type=float, default=0, help="start the following seeds too, until this time has passed")
@@ -31,6 +46,13 @@ def parse() -> argparse.Namespace:
     for path in (Path(options.binary), options.library):
         if not path.is_file():
             parser.error(f"{path} is missing: cmake --build build --target {path.stem}")
+    if options.against is not None:
+        if options.nodes != 1:
+            parser.error("--against compares single nodes: omit --nodes")
+        options.against = find_binary(options.against) or parser.error(
+            f"--against {options.against}: expected an executable file, a commit, or one of {', '.join(COMMITS)}")
+    elif options.all_differences:
+        parser.error("--all-differences needs --against")
     return options
 
 

@@ -8,6 +8,8 @@ from explorer.operations import NATIVE, Operation
 
 # These stop nodes or change the membership, which is the subject of tools/simulate.
 EXCLUDED = re.compile(r"/cluster/nodes/|POST /v1/cluster/compaction")
+# After a hold, the candidate of a comparison would not upgrade its copy of the release's data.
+EXCLUDED_FROM_COMPARISONS = re.compile(EXCLUDED.pattern + "|POST /v1/cluster/upgrade/hold")
 # These can lock a user out, so they mostly get new accounts.
 LOCKS_OUT = re.compile(r"second-factor|/totp|^(DELETE|PATCH) /v1/users/\{username\}$|^DELETE /v1/users/me$"
                        r"|/me/deletion$")

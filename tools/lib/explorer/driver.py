@@ -12,6 +12,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from explorer import dependencies, facades, mocks, tactics
+from explorer.comparison.monitor import ComparingMonitor
+from explorer.comparison.pair import Pair
 from explorer.generator import Style
 from explorer.job import Job, Outcome
 from explorer.lab import Lab
@@ -84,25 +86,35 @@ def run_phases(job: Job, session: Session, operations: Sequence[Operation]) -> N
     monitor.stop_and_verify()
 
 
+def start_nodes(job: Job, outcome: Outcome, partitions: int) -> tuple[Monitor, Lab]:
+    """Also returns the lab whose API is explored: in a comparison, the release's."""
+    if job.against:
+        pair = Pair(BINARY, job.against)
+        pair.start()
+        return ComparingMonitor(job, pair, outcome), pair.release
+    lab = Lab(BINARY, job.nodes, partitions)
+    lab.start()
+    return Monitor(job, lab, lab.document, outcome), lab
+
+
 def explore(job: Job, outcome: Outcome) -> None:
     rng = random.Random(job.seed)
     require_isolation()
     mocks.start()
-    lab = Lab(BINARY, job.nodes, partitions=rng.choice([1, 2, 4]))
-    lab.start()
-    if not lab.checks_invariants:
+    monitor, lab = start_nodes(job, outcome, partitions=rng.choice([1, 2, 4]))
+    if not monitor.lab.checks_invariants:
         outcome.notes["invariants"] = "this binary cannot check its invariants"
-    document = lab.nodes[0].client().get("/openapi.json").json
-    described = from_openapi(document)
+    described = from_openapi(lab.document)
     undescribed = [operation for operation in facades.OPERATIONS if operation.api in lab.ports]
     only = re.compile(job.only or "")
     outcome.described = {operation.name: 0 for operation in described if only.search(operation.name)}
     outcome.undescribed = {operation.name: 0 for operation in undescribed if only.search(operation.name)}
-    allowed = [operation for operation in described + undescribed if not dependencies.EXCLUDED.search(operation.name)]
+    excluded = dependencies.EXCLUDED_FROM_COMPARISONS if job.against else dependencies.EXCLUDED
+    allowed = [operation for operation in described + undescribed if not excluded.search(operation.name)]
     chosen = [operation for operation in allowed if only.search(operation.name)]
     if not chosen:
         raise ValueError(f"--only {job.only} matches no operation")
-    run_phases(job, Session(Monitor(job, lab, document, outcome), allowed, rng), chosen)
+    run_phases(job, Session(monitor, allowed, rng), chosen)
 
 
 def main() -> None:

@@ -18,6 +18,8 @@ class Job:
     only: str | None
     keep_going: bool
     fail_on_costly: bool
+    against: str | None = None  # the path of a binary
+    all_differences: bool = False
 
     def replay_command(self) -> str:
         options = (f"--{name.replace('_', '-')}" + ("" if value is True else f"={value}")

@@ -1,11 +1,12 @@
 """The cluster under test."""
 import contextlib
+import functools
 import os
 import signal
 import time
 
 from explorer import facades, mocks
-from explorer.operations import NATIVE
+from explorer.operations import NATIVE, Schema
 from harness import Cluster, WaitTimeout, cli, hooks
 
 FLAGS = {
@@ -21,18 +22,20 @@ STOP_S = 60
 class Lab:
     """Uses the flags and facades that the binary has, so that earlier releases run too."""
 
-    def __init__(self, binary: str, nodes: int, partitions: int) -> None:
+    def __init__(self, binary: str, nodes: int, partitions: int, overrides: dict[str, str] | None = None,
+                 name: str = "node") -> None:
         self.binary = binary
         known = cli.belfry("serve", "--help", binary=binary).stdout.split()
         if "--help-all" in known:
             known = cli.belfry("serve", "--help-all", binary=binary).stdout.split()
-        flags = [word for flag, value in FLAGS.items() if flag in known for word in (flag, value) if word]
+        wanted = FLAGS | (overrides or {})
+        flags = [word for flag, value in wanted.items() if flag in known for word in (flag, value) if word]
         self.cluster = Cluster(nodes, "--partitions", str(partitions), *flags, start=False)
         self.nodes = self.cluster.nodes
         for number, node in enumerate(self.nodes):
-            node.binary, node.data, node.log_path = binary, f"node{number}", f"node{number}.log"
+            node.binary, node.data, node.log_path = binary, f"{name}{number}", f"{name}{number}.log"
         self.ports = {NATIVE: [node.port for node in self.nodes]}
-        self.ports |= {name: self.cluster.add_facade(name) for name in facades.NAMES if self._has_facade(name)}
+        self.ports |= {api: self.cluster.add_facade(api) for api in facades.NAMES if self._has_facade(api)}
         self.checks_invariants = "--invariants" in cli.belfry("verify", "--help", binary=binary).stdout
         self.log_offsets = [0] * nodes
         self.advanced_s = 0.0
@@ -40,6 +43,13 @@ class Lab:
     def _has_facade(self, name: str) -> bool:
         listener = f"{mocks.HOST}:{self.nodes[0].port},facade={name}"
         return cli.belfry("serve", "--listen", listener, "--print-config", binary=self.binary).returncode == 0
+
+    @functools.cached_property
+    def document(self) -> Schema:
+        return dict(self.nodes[0].client().get("/openapi.json").json)
+
+    def make_admin(self, username: str) -> None:
+        cli.operate(self.nodes[0], "admin", username)
 
     def now(self) -> float:
         return time.time() + self.advanced_s

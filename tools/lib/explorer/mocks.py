@@ -8,6 +8,7 @@ import threading
 from typing import Any
 
 HOST, HTTP_PORT, SMTP_PORT = "127.0.0.1", 7080, 7025
+SECOND_SMTP_PORT = 7026
 ORIGIN = f"http://{HOST}:{HTTP_PORT}"
 IMAGE = b"GIF89a\1\0\1\0" + bytes(30)
 PAGE = b'<title>a</title><meta property="og:image" content="/image">'
@@ -50,7 +51,12 @@ class Mailbox(socketserver.StreamRequestHandler):
         while (line := self.rfile.readline()) not in (b".\r\n", b""):
             mail += line
         if link := re.search(rb"#\w+=([\w.-]+)", quopri.decodestring(mail) if b"quoted-printable" in mail else mail):
-            Mailbox.last_token = link[1].decode()
+            type(self).last_token = link[1].decode()
+
+
+class SecondMailbox(Mailbox):
+    """For the candidate of a comparison."""
+    last_token = "none"
 
 
 class _Server(socketserver.ThreadingTCPServer):
@@ -61,6 +67,10 @@ class _Server(socketserver.ThreadingTCPServer):
             super().finish_request(request, client_address)
 
 
+def serve(port: int, handler: type[socketserver.BaseRequestHandler]) -> None:
+    threading.Thread(target=_Server((HOST, port), handler).serve_forever, args=(3600,), daemon=True).start()
+
+
 def start() -> None:
-    for server in (_Server((HOST, HTTP_PORT), _Web), _Server((HOST, SMTP_PORT), Mailbox)):
-        threading.Thread(target=server.serve_forever, args=(3600,), daemon=True).start()
+    serve(HTTP_PORT, _Web)
+    serve(SMTP_PORT, Mailbox)

@@ -30,27 +30,31 @@ def is_success(operation: Operation, response: Response) -> bool:
     return 200 <= response.status < 300 or response.status == 302 and operation.api == "minitwit"
 
 
-def _excerpt(data: bytes) -> str:
+def excerpt(data: bytes) -> str:
     return repr(data[:HISTORY_BYTES])[2:-1] + (f"... ({len(data)} bytes)" if len(data) > HISTORY_BYTES else "")
 
 
 class Monitor:
+    oracle_types = oracles.ORACLES
+
     def __init__(self, job: Job, lab: Lab, document: Schema, outcome: Outcome) -> None:
         self.job, self.lab, self.outcome = job, lab, outcome
         self.rng = random.Random(f"{job.seed} nodes")
-        self.oracles = [oracle(document) for oracle in oracles.ORACLES]
+        self.oracles = [oracle(document) for oracle in self.oracle_types]
         self.transport = Transport()
         self.history = open(HISTORY_FILE, "w", buffering=1)
         self.last_operation = "the start"
         self.restarts = 0
         self.leftovers = audit.Leftovers()
 
+    def position(self) -> str:
+        return f"seed {self.job.seed}, after request {self.outcome.requests}, {self.last_operation}"
+
     def report(self, oracle: str, texts: Iterable[str]) -> None:
         is_note = oracle == oracles.CostlyCommand.name and not self.job.fail_on_costly
         for text in texts:
-            place = f"seed {self.job.seed}, after request {self.outcome.requests}, {self.last_operation}"
             found = self.outcome.notes if is_note else self.outcome.findings
-            found.setdefault(signature(f"{oracle}: {text}"), f"{oracle}: {text[:400]} ({place})")
+            found.setdefault(signature(f"{oracle}: {text}"), f"{oracle}: {text[:400]} ({self.position()})")
 
     def send(self, request: Request, credentials: dict[str, str], caller: str = "-") -> Response:
         return self.send_together([(request, credentials, caller)])[0]
@@ -69,13 +73,17 @@ class Monitor:
         self.watch()
         return responses
 
+    def history_line(self, request: Request, caller: str, message: Message, response: Response) -> str:
+        columns = (self.outcome.requests, world.timestamp(), ascii(caller), request.operation.name, response.status,
+                   excerpt(message.target.encode()), request.headers or "", excerpt(message.body),
+                   excerpt(response.body))
+        return "\t".join(map(str, columns))
+
     def _record(self, request: Request, caller: str, message: Message, response: Response) -> None:
         operation = request.operation
         self.outcome.requests += 1
         self.last_operation = operation.name
-        print(self.outcome.requests, world.timestamp(), ascii(caller), operation.name, response.status,
-              _excerpt(message.target.encode()), request.headers or "", _excerpt(message.body), _excerpt(response.body),
-              sep="\t", file=self.history)
+        print(self.history_line(request, caller, message, response), file=self.history)
         for successes in (self.outcome.described, self.outcome.undescribed):
             if operation.name in successes:
                 successes[operation.name] += is_success(operation, response)

@@ -40,7 +40,8 @@ def _beanstalkd(port: int, message: Message) -> Response:
         return _response(403 if b"put " in message.body else 500, replies)
     if not replies or re.search(rb"^(BAD_FORMAT|NOT_FOUND|UNKNOWN_COMMAND|EXPECTED_CRLF|JOB_TOO_BIG)", replies, re.M):
         return _response(400, replies)
-    return _response(200, json.dumps({"ids": list(map(int, re.findall(rb"INSERTED (\d+)", replies)))}).encode())
+    ids = list(map(int, re.findall(rb"INSERTED (\d+)", replies)))
+    return _response(200, json.dumps({"ids": ids, "replies": replies.decode(errors="replace")}).encode())
 
 
 class Transport:

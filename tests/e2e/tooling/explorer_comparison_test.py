@@ -1,0 +1,162 @@
+"""The parts of tools/explore --against, without a cluster: what counts as a difference, and what is mapped."""
+import dataclasses
+import email
+import json
+import re
+import runpy
+
+import pytest
+
+from explorer.comparison.aliases import Aliases
+from explorer.comparison.expected import Entry, entries_for, read_entries
+from explorer.comparison.judge import DIVERGENCES_MAX, Judge
+from explorer.comparison.responses import compare
+from explorer.encoding import encode
+from explorer.job import Outcome
+from explorer.operations import NATIVE, Operation, Request
+from harness import Response
+from harness.settings import ROOT
+from releases import COMMITS
+
+pytestmark = pytest.mark.release
+
+A, B, C, D = (f"01ba60d3-3804-8001-8000-00000000000{digit}" for digit in "abcd")
+OLD_KEY, NEW_KEY = "Old" * 8, "New" * 8
+
+
+def response(body=b"", status=200, headers=""):
+    encoded = body if isinstance(body, bytes) else json.dumps(body).encode()
+    return Response(status, email.message_from_string(headers), encoded)
+
+
+def places(old, new, aliases=None):
+    both = (side if isinstance(side, Response) else response(side) for side in (old, new))
+    return [difference.place for difference in compare(*both, aliases or Aliases())]
+
+
+@pytest.mark.parametrize("old, new, place", [
+    ({"a": 1}, {}, "body.a"),
+    ({"a": None}, {}, "body.a"),
+    ({"a": 1}, {"data": {"a": 1}}, "body.a"),
+    ({"items": [{"a": 1}, {"a": 1}]}, {"items": [{"a": 1}, {}]}, "body.items[].a"),
+    (response(headers="ETag: 12345678"), response(), "headers.etag"),
+])
+def test_a_removal_is_a_difference(old, new, place):
+    assert places(old, new) == [place]
+
+
+@pytest.mark.parametrize("old, new, place", [
+    *(({"a": 1}, {"a": other}, "body.a") for other in (2, 1.0, True, "1", None, [1])),
+    ([], {}, "body"),
+    ([], [1], "body"),
+    ([1, 2], [2, 1], "body[]"),
+    ({"at": "2030-03-17T17:47:44.026Z"}, {"at": "2030-03-17T17:47:44.027Z"}, "body.at"),
+    ({"code": "invalid_credentials"}, {"code": "second_factor_required"}, "body.code"),
+    ({"code": "E_INVALID_CREDENTIALS"}, {"code": "E_UNAUTHORIZED_ACCESS"}, "body.code"),
+    ({"text": OLD_KEY}, {"text": NEW_KEY}, "body.text"),
+    ({"next_cursor": OLD_KEY}, {"next_cursor": None}, "body.next_cursor"),
+    ({"token": OLD_KEY}, {"token": ""}, "body.token"),
+    ({"id": A}, {"id": B.replace("-", "")}, "body.id"),
+    ({"url": "/a/" + OLD_KEY}, {"url": "/b/" + NEW_KEY}, "body.url"),
+    (b"USING a\r\nBURIED\r\n", b"USING a\r\nDELETED\r\n", "body"),
+    (b"\xfe", b"\xff", "body"),
+    (b"", b"null", "body"),
+    (b'\x81\x07{"a":1}', b'\x81\x07{"a":2}', "body.a"),
+    (response(status=200), response(status=201), "status"),
+    (response({"a": 1}, 404), response({"b": 1}), "status"),
+    (response({"a": 1}, 404), response({"a": 2}, 404), "body.a"),
+    (response(headers="Retry-After: 1"), response(headers="Retry-After: 2"), "headers.retry-after"),
+    (response(headers=f"Set-Cookie: a=1\nSet-Cookie: b={OLD_KEY}; HttpOnly"),
+     response(headers=f"Set-Cookie: a=1\nSet-Cookie: b={NEW_KEY}"), "headers.set-cookie"),
+])
+def test_a_change_is_a_difference_in_both_directions(old, new, place):
+    assert set(places(old, new)) == set(places(new, old)) == {place}
+
+
+@pytest.mark.parametrize("old, new", [
+    ({"a": [{"b": 1}], "c": 1}, {"c": 1, "a": [{"b": 1, "new": 1}], "new": 1}),
+    (b'\x81\x07{"a":1}', b'\x81\x0d{"a":1,"b":1}'),
+    (response(headers="Vary: a\nContent-Length: 1"), response(headers="New: 1\nvary: a\nContent-Length: 2")),
+])
+def test_an_addition_passes(old, new):
+    assert places(old, new) == []
+
+
+def test_values_are_paired_by_their_place_and_translated():
+    aliases, number = Aliases(), 802540753961158
+    assert places({"id": A, "token": OLD_KEY, "receipt": "1-1-1-c1-0", "user": number},
+                  {"id": B, "token": NEW_KEY, "receipt": "1-1-1-d1-0", "user": number + 1}, aliases) == []
+    request = [f"<@{A}>", A.upper(), C, "Bearer " + OLD_KEY, {"receipts": ["1-1-1-c1-0"]}, number]
+    assert aliases.translate(request) == [f"<@{B}>", B.upper(), C, "Bearer " + NEW_KEY, {"receipts": ["1-1-1-d1-0"]},
+                                          number + 1]
+    aliases.reset()
+    assert aliases.translate(request) == request
+
+
+def test_an_id_has_one_partner():
+    aliases = Aliases()
+    assert places({"id": A}, {"id": B}, aliases) == []
+    assert places({"id": A}, {"id": D}, aliases) == places({"id": C}, {"id": B}, aliases) == ["body.id"]
+
+
+def new_judge(*entries):
+    return Judge(list(entries), Aliases(), Outcome(), lambda: "here")
+
+
+def diverges(judge, old, new, path="/x", **body):
+    request = Request(Operation(NATIVE, "POST", path), body=body)
+    return judge.check(request, encode(request, {}, 0), old, new)
+
+
+ENTRY = Entry("reworded", "why", "POST /x", r"body\.a", ["0.3.0"], request="wanted", old="1", new="2", ignore=r"\d")
+
+
+@pytest.mark.parametrize("change", [{}, {"operation": "POST /"}, {"place": "body"}, {"request": "other"}, {"old": "2"},
+                                    {"new": "1"}, {"ignore": "1"}])
+def test_an_entry_covers_only_what_all_its_fields_match(change):
+    judge = new_judge(dataclasses.replace(ENTRY, **change))
+    assert diverges(judge, response({"a": 1}), response({"a": 2}), wanted=1) == bool(change)
+    assert (len(judge.outcome.findings), len(judge.outcome.notes)) == ((1, 0) if change else (0, 1))
+
+
+def test_an_entry_hides_nothing_else_in_its_response():
+    judge = new_judge(ENTRY)
+    diverges(judge, response({"a": 1, "b": 3}), response({"a": 2}), wanted=1)
+    finding, = judge.outcome.findings.values()
+    assert finding.split("\n  ") == ["responses differ (here)", "body.b: 3 -> (missing)",
+                                     'request:   POST /x {"wanted": 1}', 'release:   200 {"a": 1, "b": 3}',
+                                     'candidate: 200 {"a": 2}']
+
+
+def test_an_expected_difference_can_be_a_divergence():
+    judge = new_judge(dataclasses.replace(ENTRY, diverges=True), Entry("corrected", "why", "POST /x", "status"))
+    assert diverges(judge, response({"a": 1}), response({"a": 2}), wanted=1)
+    assert diverges(judge, response(status=422), response())
+    assert not diverges(judge, response(status=422), response(status=400))
+    assert not judge.outcome.findings
+
+
+def test_a_frequent_difference_is_one_finding():
+    judge = new_judge()
+    assert sum(diverges(judge, response([n]), response([n + 1])) for n in range(99)) == DIVERGENCES_MAX
+    assert not any(diverges(judge, response(headers="Vary: a"), response(), path) for path in ("/x", "/y"))
+    assert len(judge.outcome.findings) == 2
+
+
+def test_only_an_edited_receipt_excuses_a_difference():
+    judge = new_judge()
+    assert not diverges(judge, response({"receipt": "1-1-1-c1-0"}), response({"receipt": "1-1-1-d1-0"}))
+    assert diverges(judge, response(["ok"]), response(["gone"]), receipt="1-1-1-c1-00") and not judge.outcome.findings
+    assert diverges(judge, response(["ok"]), response(["gone"]), receipt="1-1-1-c1-0") and judge.outcome.findings
+
+
+def test_each_entry_has_a_kind_and_a_reason_and_is_narrow():
+    kinds = runpy.run_path(ROOT / "tests/releases/differences.py")["KINDS"]
+    for entry in read_entries():
+        assert entry.kind in kinds and entry.reason
+        assert not re.fullmatch(entry.operation, "GET /v1/anything")
+        if entry.releases:
+            assert set(entry.releases) <= set(COMMITS) and (entry.old and entry.new or entry.ignore)
+            assert entry in entries_for(entry.releases[0]) and entry not in entries_for("9.9.9")
+        else:
+            assert entry.kind == "internals" and not re.fullmatch(entry.place, "status")

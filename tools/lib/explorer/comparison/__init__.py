@@ -1,0 +1,1 @@
+"""tools/explore --against: differential testing of a candidate build against a release."""

@@ -1,0 +1,106 @@
+"""Sends each request to the release and to the candidate, and reports how their responses differ.
+
+The explorer sees only the release's responses, like a program that was written for it.
+
+After a difference the nodes may have different data, such as a job that only one has accepted. Every later count and
+list would then differ too. So the candidate restarts with a copy of the release's data, and all stays comparable.
+"""
+import re
+from collections.abc import Sequence
+
+from explorer import mocks, oracles
+from explorer.comparison.aliases import Aliases
+from explorer.comparison.expected import entries_for
+from explorer.comparison.judge import Judge
+from explorer.comparison.pair import Pair
+from explorer.encoding import encode
+from explorer.job import Job, Outcome
+from explorer.monitor import Monitor
+from explorer.mutations import slots
+from explorer.operations import Request
+from explorer.transport import Transport
+from explorer.vocabulary import totp
+from harness import Response, cli
+
+RELEASE_HISTORY_FILE = "release-requests.log"
+RESYNCHRONIZATIONS_MAX = 300
+TOTP_SECRET, TOTP_PERIOD_S = re.compile("[A-Z2-7]{32}"), 30
+FAILING_URL = re.compile(re.escape(mocks.ORIGIN) + r"/[45]\d\d")
+
+
+def _remove_jitter(request: Request) -> None:
+    """Each node would draw other delays for its retries: of jobs, and of failed webhooks and push messages."""
+    for parent, key in slots(request):
+        if key == "backoff_jitter_percent" and parent[key] in range(101):
+            parent[key] = 0
+        elif isinstance(parent[key], str):
+            parent[key] = FAILING_URL.sub(mocks.ORIGIN + "/200", parent[key])
+
+
+class ComparingMonitor(Monitor):
+    lab: Pair
+    # The check of schemas is costly, and an ordinary run makes it.
+    oracle_types = [oracle for oracle in oracles.ORACLES if oracle is not oracles.ResponseSchema]
+
+    def __init__(self, job: Job, pair: Pair, outcome: Outcome) -> None:
+        super().__init__(job, pair, {}, outcome)
+        release = re.findall(r"\d+\.\d+\.\d+", cli.succeeds("--version", binary=pair.release.binary))[0]
+        self.resynchronizations = 0
+        self.aliases = Aliases()
+        self.judge = Judge(entries_for(None if job.all_differences else release), self.aliases, outcome, self.position)
+        self.release_transport = Transport()
+        self.release_history = open(RELEASE_HISTORY_FILE, "w", buffering=1)
+        self.last_mailed = mocks.Mailbox.last_token
+        if missing := sorted(pair.release.ports.keys() - pair.ports.keys()):
+            self.give_up(f"the candidate lacks the facades {missing}")
+
+    def start(self) -> None:
+        self.release_transport = Transport()
+        super().start()
+
+    def send_together(self, calls: Sequence[tuple[Request, dict[str, str], str]]) -> list[Response]:
+        """Sends them one after the other, since a race may have another winner at each node."""
+        return [self._send_to_both(*call) for call in calls]
+
+    def _translate(self, request: Request, now: float) -> Request:
+        """Emailed tokens and TOTP codes are in no response, so they are paired here."""
+        if self.last_mailed != mocks.Mailbox.last_token:
+            self.last_mailed = mocks.Mailbox.last_token
+            self.aliases.words[self.last_mailed] = mocks.SecondMailbox.last_token
+        if re.search("second-factor|otp|signin|login", request.operation.path):
+            self.aliases.words |= {totp(old, made_at): totp(new, made_at) for old, new in self.aliases.words.items()
+                                   if TOTP_SECRET.fullmatch(old) and TOTP_SECRET.fullmatch(new)
+                                   for made_at in (now - TOTP_PERIOD_S, now)}
+        return Request(request.operation,
+                       *self.aliases.translate([request.path, request.query, request.body, request.headers]))
+
+    def _send_to_both(self, request: Request, credentials: dict[str, str], caller: str) -> Response:
+        _remove_jitter(request)
+        operation, now = request.operation, self.lab.now()
+        message = encode(request, credentials, now)
+        translated = encode(self._translate(request, now), self.aliases.translate(credentials), now)
+        old, new = self.lab.together(
+            lambda: self.release_transport.exchange(self.lab.release.ports[operation.api][0], message),
+            lambda: self.transport.exchange(self.lab.ports[operation.api][0], translated))
+        self._record(request, caller, translated, new)
+        print(self.history_line(request, caller, message, old), file=self.release_history)
+        if not self.lab.release.is_up():
+            self.outcome.notes[operation.name] = f"the release has crashed ({self.position()})"
+        are_up = self.lab.release.is_up() and self.lab.is_up()
+        has_diverged = not are_up or self.judge.check(request, message, old, new)
+        self.watch()
+        if has_diverged:
+            self._resynchronize()
+        return old
+
+    def _resynchronize(self) -> None:
+        self.resynchronizations += 1
+        if self.resynchronizations > RESYNCHRONIZATIONS_MAX:
+            self.give_up(f"the nodes have diverged more than {RESYNCHRONIZATIONS_MAX} times")
+        self.lab.stop()
+        self._read_logs()
+        self.lab.copy_release_data()
+        self.aliases.reset()
+        self.last_mailed = mocks.Mailbox.last_token
+        print("the candidate restarts with the release's data", file=self.history)
+        self.start()
