@@ -25,7 +25,7 @@
     path: /etc/belfry/belfry.conf
     validate: belfry serve --config %s --print-config
     block: |
-      {% for name, value in (required | combine(belfry_settings | default({}))).items() %}
+      {% for name, value in (required | combine(belfry_kept_settings, belfry_settings | default({}))).items() %}
       {{ name }} = {{ value }}
       {% endfor %}
       {% if belfry_zone is defined %}
@@ -38,7 +38,6 @@
       advertise: "{{ inventory_hostname }}:9080"
       join: "{{ groups.belfry | map('regex_replace', '$', ':9080') | join(',') }}"
       secret-file: /etc/belfry/cluster.key
-      sqs-exact: "true"
   register: settings
 
 - name: Start the node
