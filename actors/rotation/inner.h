@@ -8,17 +8,18 @@
 
 /* ---- scan.c ---- */
 
-enum { ROTATION_BATCH_ROWS = 200, ROTATION_FIELDS_MAX = 32 };
+enum { ROTATION_BATCH_ROWS = 200 };
 
 enum sealed_state { SEALED_CURRENT, SEALED_PENDING, SEALED_UNREADABLE, SEALED_STATES };
 struct sealed_value {
     unsigned field;
     enum sealed_state state; /* at this node */
-    struct bytes key, stored;
+    struct bytes key, row, stored;
     struct bytes secret;    /* in clear, if it is pending */
     struct bytes secret_id; /* empty for a derived one */
 };
-typedef void sealed_visitor(struct procedure *p, const struct sealed_value *value, void *data);
+/* Returns false to end the batch after this value. */
+typedef bool sealed_visitor(struct procedure *p, const struct sealed_value *value, void *data);
 
 /* The n-th sealed field of all kinds, or NULL. */
 const struct sealed_field *rotation_field(unsigned n);

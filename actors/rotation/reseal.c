@@ -1,6 +1,7 @@
 /* Re-encrypts a batch of values: the procedure has the keys, and the reducer does a compare-and-swap on each field. */
 #include <stdio.h>
 
+#include "actors/features.h"
 #include "actors/rotation/inner.h"
 #include "actors/services/secrets.h"
 #include "actors/shared/packed_row.h"
@@ -80,13 +81,29 @@ enum err rotation_replace_reduce(struct command_context *ctx, const void *raw, s
 #define REPLACE_SET(member, value) \
     FIELD_SET(rotation_replace_fields, &batch->replace, struct rotation_replace, member, value)
 
-static void add_item(struct procedure *p, const struct sealed_value *value, void *items)
+/* While an upgrade is unfinished, ROTATION_REPLACE cannot be sent, but the operator may rotate as the earlier release
+ * allowed. A batch then ends at its first value, which goes into that release's command for it. */
+static bool is_legacy(const struct procedure *p)
 {
-    if (value->state != SEALED_PENDING) {
-        return;
-    }
+    return p->known < ROTATION_SINCE;
+}
+
+struct found_values {
+    struct buf items;
+    struct bytes legacy_row; /* of the only item */
+};
+
+static bool add_item(struct procedure *p, const struct sealed_value *value, void *data)
+{
     struct rotation_batch *batch = p->state;
+    struct found_values *found = data;
     const struct sealed_field *field = rotation_field(value->field);
+    if (value->state == SEALED_UNREADABLE && value->stored.len > 0) { /* a derived key is only needed to be shown */
+        batch->next.unreadable++;
+    }
+    if (value->state != SEALED_PENDING || (is_legacy(p) && field->legacy_reseal == NULL)) {
+        return true;
+    }
     const struct sealed_secret place = {
         .table = field->table, .key = value->key, .deterministic = field->deterministic};
     struct rotation_item item = {0};
@@ -97,49 +114,95 @@ static void add_item(struct procedure *p, const struct sealed_value *value, void
     if (value->stored.len > 0) {
         FIELD_SET(rotation_item_fields, &item, struct rotation_item, old, value->stored);
     }
-    field_objects_add(items, rotation_item_fields, &item);
+    field_objects_add(&found->items, rotation_item_fields, &item);
     buf_free(&fresh);
-    REPLACE_SET(table, field->table);
-    REPLACE_SET(tag, tag_of_field(field));
+    batch->field = value->field;
+    if (is_legacy(p)) {
+        found->legacy_row = arena_copy(p->arena, value->row);
+    }
+    return !is_legacy(p);
 }
 
 static enum err read_partition(struct procedure *p)
 {
     struct rotation_batch *batch = p->state;
-    batch->next = *(const struct rotation_cursor *)p->in;
-    procedure_read(p, batch->next.partition);
+    batch->next = *(const struct rotation_progress *)p->in;
+    procedure_read(p, batch->next.cursor.partition);
     return OK;
+}
+
+static enum err send_legacy(struct procedure *p, const struct sealed_field *field, struct bytes items, struct bytes row)
+{
+    const struct rotation_batch *batch = p->state;
+    void *record = arena_zalloc(p->arena, field->size);
+    struct rotation_item item = {0};
+    struct bytes packed;
+    CHECK(field_objects_next(&items, &packed));
+    TRY(field_unpack(rotation_item_fields, packed, &item));
+    TRY(field_unpack(field->fields, row, record));
+    *rotation_member(field, record) = item.fresh;
+    return field->legacy_reseal(p, &(struct resealed_row){batch->next.cursor.partition, item.key, item.old, record});
 }
 
 static enum err send_batch(struct procedure *p)
 {
     struct rotation_batch *batch = p->state;
-    struct buf items = {0};
-    enum err err = rotation_scan(p, &batch->next, add_item, &items);
-    REPLACE_SET(items, arena_copy(p->arena, buf_bytes(&items)));
-    buf_free(&items);
-    TRY(err);
-    if (batch->replace.items.len == 0) {
-        return procedure_done(p);
+    struct found_values found = {0};
+    enum err err = rotation_scan(p, &batch->next.cursor, add_item, &found);
+    const struct bytes items = arena_copy(p->arena, buf_bytes(&found.items));
+    buf_free(&found.items);
+    if (err != OK || items.len == 0) {
+        return err;
     }
-    const struct address address = {batch->next.partition, BYTES_LIT("rotation")};
+    const struct sealed_field *field = rotation_field(batch->field);
+    batch->has_command = true;
+    if (is_legacy(p)) {
+        return send_legacy(p, field, items, found.legacy_row);
+    }
+    REPLACE_SET(table, field->table);
+    REPLACE_SET(tag, tag_of_field(field));
+    REPLACE_SET(items, items);
+    const struct address address = {batch->next.cursor.partition, BYTES_LIT("rotation")};
     procedure_command(p, KIND_ROTATION, ROTATION_REPLACE, address, &batch->replace, false);
     return OK;
 }
 
-static enum err audit(struct procedure *p)
+static enum err count_replaced(struct procedure *p)
 {
-    const struct rotation_batch *batch = p->state;
-    struct rotation_replaced replaced = {0};
-    char action[64], count[24];
-    const struct sealed_field *field = find_field(&batch->replace);
-    CHECK(field != NULL);
-    TRY(field_unpack(rotation_replaced_fields, buf_bytes(&p->answer.body), &replaced));
-    (void)snprintf(action, sizeof action, "%s_resealed", field->name);
-    (void)snprintf(count, sizeof count, "%lld", (long long)replaced.count);
-    p->services->audit(p, action, BYTES_NONE, bytes_str(count));
+    struct rotation_batch *batch = p->state;
+    struct rotation_replaced replaced = {.count = 1};
+    if (is_legacy(p) && (p->err == ERR_CONFLICT || p->err == ERR_NOT_FOUND || p->err == ERR_UNAUTHORIZED)) {
+        return OK; /* the value was changed, or it or its account was deleted */
+    }
+    if (p->err != OK || !batch->has_command) {
+        return p->err;
+    }
+    if (!is_legacy(p)) {
+        TRY(field_unpack(rotation_replaced_fields, buf_bytes(&p->answer.body), &replaced));
+    }
+    batch->next.unaudited[batch->field] += replaced.count;
     return OK;
 }
 
-const struct step rotation_reseal_steps[] = {
-    {"read", read_partition, false}, {"command", send_batch, false}, {"audit", audit, false}, {0}};
+/* Earlier releases write one line when a field is finished, and their operators may wait for it. */
+static enum err audit(struct procedure *p)
+{
+    struct rotation_progress *progress = &((struct rotation_batch *)p->state)->next;
+    const unsigned end = is_legacy(p) ? progress->cursor.field : ROTATION_FIELDS_MAX;
+    for (unsigned n = 0; n < end; n++) {
+        if (progress->unaudited[n] > 0) {
+            char action[64], count[24];
+            (void)snprintf(action, sizeof action, "%s_resealed", rotation_field(n)->name);
+            (void)snprintf(count, sizeof count, "%lld", (long long)progress->unaudited[n]);
+            p->services->audit(p, action, BYTES_NONE, bytes_str(count));
+            progress->unaudited[n] = 0;
+        }
+    }
+    return OK;
+}
+
+const struct step rotation_reseal_steps[] = {{"read", read_partition, false},
+                                             {"command", send_batch, false},
+                                             {"count", count_replaced, true},
+                                             {"audit", audit, false},
+                                             {0}};

@@ -30,9 +30,20 @@ struct rotation_replace {
 };
 extern const struct field rotation_item_fields[], rotation_replace_fields[];
 
-/* The state of ROTATION_RESEAL, which does one batch. Its input is a struct rotation_cursor. */
+enum { ROTATION_FIELDS_MAX = 32 };
+
+/* What one batch of a pass hands to the next. */
+struct rotation_progress {
+    struct rotation_cursor cursor;
+    int64_t unreadable;                     /* stored values whose secret this node lacks */
+    int64_t unaudited[ROTATION_FIELDS_MAX]; /* replaced values that the audit log does not have yet */
+};
+
+/* The state of ROTATION_RESEAL, which does one batch. Its input is a struct rotation_progress. */
 struct rotation_batch {
-    struct rotation_cursor next;
+    struct rotation_progress next;
+    unsigned field; /* of the values in the command */
+    bool has_command;
     struct rotation_replace replace;
 };
 

@@ -19,16 +19,16 @@ const struct sealed_field *rotation_field(unsigned n)
     return NULL;
 }
 
-static void visit_record(struct procedure *p, unsigned n, struct bytes key, void *record, sealed_visitor *visit,
+static bool visit_record(struct procedure *p, struct sealed_value value, void *record, sealed_visitor *visit,
                          void *data)
 {
-    const struct sealed_field *field = rotation_field(n);
-    struct sealed_value value = {.field = n, .key = key, .stored = *rotation_member(field, record)};
+    const struct sealed_field *field = rotation_field(value.field);
+    value.stored = *rotation_member(field, record);
     struct buf secret = {0};
     uint8_t id[SECRET_ID_BYTES];
     bool is_current, is_open;
     if (value.stored.len > 0) {
-        const struct sealed_secret sealed = {.table = field->table, .key = key, .value = value.stored};
+        const struct sealed_secret sealed = {.table = field->table, .key = value.key, .value = value.stored};
         is_current = procedure_identify_secret(p, &sealed, id);
         is_open = !is_current && procedure_open_secret(p, &sealed, &secret);
         value.secret_id = bytes_of(id, sizeof id);
@@ -37,14 +37,15 @@ static void visit_record(struct procedure *p, unsigned n, struct bytes key, void
         is_open = field->derive(p, record, &secret, &from);
         is_current = is_open && from == 0;
     } else {
-        return;
+        return true;
     }
     if (!is_current) {
         value.state = is_open ? SEALED_PENDING : SEALED_UNREADABLE;
         value.secret = buf_bytes(&secret);
     }
-    visit(p, &value, data);
+    bool wants_more = visit(p, &value, data);
     buf_wipe(&secret);
+    return wants_more;
 }
 
 static enum err scan_field(struct procedure *p, struct rotation_cursor *cursor, sealed_visitor *visit, void *data,
@@ -53,10 +54,11 @@ static enum err scan_field(struct procedure *p, struct rotation_cursor *cursor, 
     const struct sealed_field *field = rotation_field(cursor->field);
     struct walk walk = walk_of(procedure_rows(p, cursor->partition), field->table, BYTES_NONE);
     struct bytes key, row;
+    bool wants_more = true;
     enum err err;
     walk_begin(&walk, bytes_of(cursor->key, cursor->key_len));
     for (; (err = walk_next(&walk, &key, &row)) == OK; (*rows)++) {
-        if (*rows == ROTATION_BATCH_ROWS) {
+        if (*rows == ROTATION_BATCH_ROWS || !wants_more) {
             memcpy(cursor->key, key.ptr, key.len);
             cursor->key_len = key.len;
             return OK;
@@ -64,7 +66,8 @@ static enum err scan_field(struct procedure *p, struct rotation_cursor *cursor, 
         void *record = mem_zalloc(field->size);
         err = field_unpack(field->fields, row, record);
         if (err == OK) {
-            visit_record(p, cursor->field, key, record, visit, data);
+            const struct sealed_value value = {.field = cursor->field, .key = key, .row = row};
+            wants_more = visit_record(p, value, record, visit, data);
         }
         free(record);
         TRY(err);

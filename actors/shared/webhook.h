@@ -39,7 +39,7 @@ enum webhook_verb {
     WEBHOOK_DELETE,
     WEBHOOK_NOTE,    /* a failure */
     WEBHOOK_DISABLE, /* and why */
-    WEBHOOK_RESEAL,  /* only releases before 0.4.0 send it */
+    WEBHOOK_RESEAL,  /* sent only before ROTATION_SINCE */
     WEBHOOK_SENT     /* up to the cursor */
 };
 /* The input of the command. */
@@ -68,6 +68,8 @@ enum err webhook_ask_put(struct procedure *p, struct bytes url, struct bytes sec
                          struct bytes *out_secret) MUST_USE;
 /* The step behind the command of a PUT: answers with the webhook, and with its secret if that is new. */
 enum err webhook_answer_put(struct procedure *p, const struct webhook_ask *ask, struct bytes secret) MUST_USE;
+/* Returns a WEBHOOK_RESEAL that stores this webhook's secrets, in the procedure's arena. */
+struct webhook_ask *webhook_reseal_input(struct procedure *p, const struct webhook *webhook);
 
 /* ---- sending ---- */
 

@@ -403,6 +403,24 @@ static const struct op ops[] = {
      .steps = system_put_copies_steps, .since = SYSTEM_LAYOUT_SINCE, .scope = NEEDS_SESSION},
     {0}};
 
-static const struct sealed_field sealed[] = {{SEALED_FIELD("api_keys", TABLE_API_KEY, api_key, signing_secret)}, {0}};
+static enum err legacy_reseal(struct procedure *p, const struct resealed_row *row)
+{
+    const struct api_key *key = row->record;
+    struct api_key_command *in = arena_zalloc(p->arena, sizeof *in);
+    struct id account;
+    if (row->key.len != sizeof(struct id_pair)) {
+        return ERR_CORRUPT;
+    }
+    memcpy(account.b, row->key.ptr, sizeof account.b);
+    API_KEY_COMMAND_SET(in, account, account);
+    API_KEY_COMMAND_SET(in, id, key->id);
+    API_KEY_COMMAND_SET(in, old_secret, row->old);
+    API_KEY_COMMAND_SET(in, new_secret, key->signing_secret);
+    procedure_command(p, KIND_SYSTEM, SYSTEM_RESEAL_API_KEY, system_address, in, false);
+    return OK;
+}
+
+static const struct sealed_field sealed[] = {
+    {SEALED_FIELD("api_keys", TABLE_API_KEY, api_key, signing_secret), .legacy_reseal = legacy_reseal}, {0}};
 
 const struct kind system_kind = {.id = KIND_SYSTEM, .name = "system", .tables = tables, .ops = ops, .sealed = sealed};

@@ -94,7 +94,7 @@ static enum secret_spread spread_at(struct node_worker *worker, uint64_t replica
         return atomic_load(&reports_of(node)->ticks) < CONNECT_TICKS ? SECRET_KNOWN : SECRET_FIRST;
     }
     if (peers_version(node->peers, replica, &id, release) < ROTATION_SINCE) {
-        return SECRET_KNOWN;
+        return SECRET_FIRST_IF_REPORTED;
     }
     const struct seal_id first = seals_current(sealed_seals(node));
     const struct secret_report report = report_of(node, replica);

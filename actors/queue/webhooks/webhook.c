@@ -81,6 +81,21 @@ enum err webhook_reduce(struct command_context *ctx, const void *raw, struct rep
     return webhook_change(ctx, TABLE_QUEUE_WEBHOOK, key_of(&key), in, reply);
 }
 
+enum err webhook_legacy_reseal(struct procedure *p, const struct resealed_row *row)
+{
+    struct webhook_ask *in = webhook_reseal_input(p, row->record);
+    const uint64_t tid = key_read_u64(row->key.ptr);
+    struct topic_state state;
+    struct bytes name;
+    TRY(topic_state_find(procedure_rows(p, row->partition), tid, &state, &name));
+    FIELD_SET(webhook_ask_fields, in, struct webhook_ask, tid, (int64_t)tid);
+    FIELD_SET(webhook_ask_fields, in, struct webhook_ask, group,
+              bytes_of(row->key.ptr + sizeof tid, row->key.len - sizeof tid));
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, (struct address){row->partition, arena_copy(p->arena, name)}, in,
+                      false);
+    return OK;
+}
+
 enum err webhook_find_pause(struct procedure *p, const struct topic *topic, struct id account, const char **out)
 {
     struct caller caller;

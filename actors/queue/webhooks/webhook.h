@@ -6,6 +6,7 @@
 
 #include "actors/queue/interface/receive_procedure.h"
 #include "actors/services/posts.h"
+#include "actors/shared/sealed_field.h"
 #include "actors/shared/webhook.h"
 
 enum { WEBHOOK_CONSUMER = 2 }; /* streams have odd numbers (node/api/streams/streams.c) */
@@ -31,6 +32,7 @@ extern const struct field webhook_in_fields[];
 
 enum err webhook_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 enum err webhook_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+enum err webhook_legacy_reseal(struct procedure *p, const struct resealed_row *row);
 
 /* ---- the procedures ---- */
 

@@ -8,6 +8,7 @@
 #include "cluster/layout.h"
 #include "node/core/damage.h"
 #include "node/core/disabled_operations.h"
+#include "node/core/metrics.h"
 #include "node/core/sealed.h"
 #include "node/core/upgrade.h"
 #include "node/exec/background/failure_streaks.h"
@@ -21,12 +22,14 @@ enum { BATCH_PAUSE_MS = 5, RETRY_MS = 1000, PASS_EVERY_MS = 60000 };
 
 struct reseal_pass {
     struct partition *partition;
-    struct rotation_cursor cursor;
+    struct rotation_progress progress;
     struct call call;
     struct arena arena;
     struct timer timer; /* set between two batches */
     struct failure_streak streak;
-    bool has_finished; /* once */
+    int64_t unreadable; /* when it last finished */
+    bool is_legacy;     /* it began before ROTATION_SINCE, and so leaves some fields out */
+    bool has_finished;  /* once */
 };
 
 struct reseal_passes {
@@ -40,6 +43,11 @@ static bool has_several_secrets(const struct node *node)
     return seals_ids(sealed_seals(node), ids) > SEAL_ID_BYTES;
 }
 
+static bool is_legacy(const struct node *node)
+{
+    return upgrade_version(node) < ROTATION_SINCE;
+}
+
 static void close_batch(struct reseal_pass *pass)
 {
     reply_close(&pass->call.reply);
@@ -48,25 +56,45 @@ static void close_batch(struct reseal_pass *pass)
     pass->arena = (struct arena){0};
 }
 
+/* The module's state is the sum of its passes' counts. */
+static void set_unreadable(struct reseal_pass *pass, int64_t count)
+{
+    _Atomic int64_t *sum = module_state(pass->partition->node, &reseal_passes_module);
+    atomic_fetch_add(sum, count - pass->unreadable);
+    pass->unreadable = count;
+}
+
+/* A pass is repeated if a command with an old value may have been in flight, or to see unreadable values go. */
+static void finish_pass(struct reseal_pass *pass)
+{
+    pass->has_finished = true;
+    set_unreadable(pass, pass->progress.unreadable);
+    if (has_several_secrets(pass->partition->node) || pass->unreadable > 0) {
+        pass->progress = (struct rotation_progress){.cursor.partition = pass->partition->number};
+        worker_timer(&pass->partition->home->worker, &pass->timer, PASS_EVERY_MS);
+    }
+}
+
 static void batch_done(struct call *call)
 {
     struct reseal_pass *pass = container_of(call, struct reseal_pass, call);
     struct node *node = call->worker->node;
     unsigned number = pass->partition->number;
+    int64_t pause_ms = RETRY_MS;
     if (call->err == OK) {
-        pass->cursor = ((const struct rotation_batch *)call->state)->next;
+        const struct rotation_batch *batch = call->state;
+        pass->progress = batch->next;
+        pause_ms = pass->is_legacy && batch->has_command ? 0 : BATCH_PAUSE_MS; /* such a batch has only one value */
         failure_streak_end(node, &pass->streak);
     } else {
         failure_streak_add(node, &pass->streak, (struct background_work){call->kind->name, call->op->name, number},
                            call->err);
     }
     close_batch(pass);
-    pass->has_finished = pass->has_finished || pass->cursor.is_done;
-    if (!pass->cursor.is_done) {
-        worker_timer(&call->worker->worker, &pass->timer, call->err == OK ? BATCH_PAUSE_MS : RETRY_MS);
-    } else if (has_several_secrets(node)) { /* a command with an old value may have been in flight */
-        pass->cursor = (struct rotation_cursor){.partition = number};
-        worker_timer(&call->worker->worker, &pass->timer, PASS_EVERY_MS);
+    if (pass->progress.cursor.is_done) {
+        finish_pass(pass);
+    } else {
+        worker_timer(&call->worker->worker, &pass->timer, pause_ms);
     }
 }
 
@@ -78,7 +106,7 @@ static void run_batch(struct timer *timer)
                                .op = kind_op(&rotation_kind, ROTATION_RESEAL),
                                .caller = {.role = ROLE_ADMIN},
                                .arena = &pass->arena,
-                               .in = &pass->cursor,
+                               .in = &pass->progress,
                                .remote = BYTES_LIT("node"),
                                .done = batch_done};
     call_start(&pass->call);
@@ -88,7 +116,8 @@ static struct reseal_pass *pass_new(struct partition *partition)
 {
     struct reseal_pass *pass = mem_zalloc(sizeof *pass);
     pass->partition = partition;
-    pass->cursor.partition = partition->number;
+    pass->is_legacy = is_legacy(partition->node);
+    pass->progress.cursor.partition = partition->number;
     pass->timer.fire = run_batch;
     worker_timer(&partition->home->worker, &pass->timer, 0);
     return pass;
@@ -100,6 +129,7 @@ static void pass_free(struct reseal_pass *pass)
     call_abandon(&pass->call);
     close_batch(pass);
     failure_streak_end(pass->partition->node, &pass->streak);
+    set_unreadable(pass, 0);
     free(pass);
 }
 
@@ -111,10 +141,9 @@ static bool leads(const struct partition *partition)
 static bool may_reseal(struct node_worker *worker)
 {
     struct node *node = worker->node;
-    return upgrade_check(node, ROTATION_SINCE) == OK && clocks_are_agreed(node) && !worker->draining &&
-           !damage_any(node->damage) && !node->config.read_only &&
-           !operation_is_disabled(kind_op(&rotation_kind, ROTATION_RESEAL)) &&
-           secret_reports_spread(worker) == SECRET_FIRST;
+    return !upgrade_is_outdated(node) && clocks_are_agreed(node) && !worker->draining && !damage_any(node->damage) &&
+           !node->config.read_only && !operation_is_disabled(kind_op(&rotation_kind, ROTATION_RESEAL)) &&
+           secret_reports_spread(worker) >= (is_legacy(node) ? SECRET_FIRST_IF_REPORTED : SECRET_FIRST);
 }
 
 /* A pass that is interrupted begins again at the first row. */
@@ -126,11 +155,12 @@ static void update_passes(struct node_worker *worker, bool may_run)
         struct partition *partition = container_of(link, struct partition, link);
         struct reseal_pass **pass = &passes->by_partition[partition->number];
         bool is_wanted = may_run && leads(partition);
-        if (is_wanted && *pass == NULL) {
-            *pass = pass_new(partition);
-        } else if (!is_wanted && *pass != NULL) {
+        if (*pass != NULL && (!is_wanted || (*pass)->is_legacy != is_legacy(worker->node))) {
             pass_free(*pass);
             *pass = NULL;
+        }
+        if (is_wanted && *pass == NULL) {
+            *pass = pass_new(partition);
         }
     }
 }
@@ -145,7 +175,7 @@ bool reseal_pass_is_pending(const struct partition *partition)
     const struct reseal_passes *passes = module_worker_state(partition->home, &reseal_passes_module);
     const struct reseal_pass *pass = passes->by_partition[partition->number];
     return has_several_secrets(partition->node) && leads(partition) && may_reseal(partition->home) &&
-           (pass == NULL || !pass->has_finished);
+           (pass == NULL || !pass->has_finished || pass->is_legacy != is_legacy(partition->node));
 }
 
 static void warn_of_upgrade(struct node_worker *worker)
@@ -153,10 +183,10 @@ static void warn_of_upgrade(struct node_worker *worker)
     struct reseal_passes *passes = module_worker_state(worker, &reseal_passes_module);
     struct node *node = worker->node;
     if (!passes->has_warned && sealed_secrets(node)->len > 1 && atomic_load(&node->ready) &&
-        !upgrade_is_unknown(node) && upgrade_version(node) < ROTATION_SINCE) {
+        !upgrade_is_unknown(node) && is_legacy(node)) {
         passes->has_warned = true;
-        log_text(node->log, LOG_WARN, "stored secrets are not re-encrypted until the upgrade is finished", "%s",
-                 "keep all lines of --secret-file until belfry rotation succeeds");
+        log_text(node->log, LOG_WARN, "channel webhooks are not re-encrypted until the upgrade is finished", "%s",
+                 "without the old line of --secret-file they keep working, but no longer show their addresses");
     }
 }
 
@@ -165,7 +195,17 @@ static void stop(struct node_worker *worker)
     update_passes(worker, false);
 }
 
-struct module reseal_passes_module = {.worker_size = sizeof(struct reseal_passes),
+static void write_metrics(struct node *node, struct buf *out)
+{
+    const _Atomic int64_t *sum = module_state(node, &reseal_passes_module);
+    metrics_single(out, "belfry_stored_secrets_unreadable", "gauge",
+                   "Stored values, in the partitions that this node leads, that need a cluster secret which it lacks.",
+                   (double)atomic_load(sum));
+}
+
+struct module reseal_passes_module = {.size = sizeof(_Atomic int64_t),
+                                      .metrics = write_metrics,
+                                      .worker_size = sizeof(struct reseal_passes),
                                       .tick = warn_of_upgrade,
                                       .worker_tick = tick,
                                       .needs_storage = true,

@@ -5,6 +5,7 @@ import pytest
 
 from authenticator import App
 from chat_users import PASSWORD, Community, User
+from frozen import FreezableNode
 from harness import Node, wait
 from harness.cli import belfry, operate
 from harness.hooks import settle
@@ -14,6 +15,7 @@ from webhook_receiver import LOOPBACK, Receiver, signature
 FIRST, SECOND = "whsec_" + "A" * 32, "whsec_" + "B" * 32
 WEBHOOKS = ("/topics/t/groups/g/webhook", "/users/me/webhook")
 PAUSED = ("--disable-operations", "rotation.reseal")
+UNREADABLE = "belfry_stored_secrets_unreadable"
 HOUR_MS = 3_600_000
 
 
@@ -114,8 +116,22 @@ def test_the_command_counts_every_kind_and_a_line_that_went_too_early_is_put_bac
     found = wait_complete(give(node, NEWER, NEW).start())  # unreadable values hold up no others
     assert (counts(found, "unreadable"), counts(found, "current")) == (each, {"event_webhooks": 1})
     assert "No node can open" in operate(node, "rotation")
+    wait("the alert's metric counts all but the channel webhook", lambda: node.metric(UNREADABLE) == len(each) - 1)
 
     wait_complete(give(node, NEWER, OLD).start())
     ada.sign_in(give(node, NEWER).start())
     assert counts(ada.get("/cluster/rotation"), "current") == each | {"event_webhooks": 2}
     ada.call(200, "POST", "/users/me/second-factor/confirm", {"code": App(unconfirmed).code()})
+
+
+def test_an_unreadable_value_is_counted_until_it_is_deleted(receiver):
+    with contextlib.closing(FreezableNode("--partitions", "1", *LOOPBACK)) as node:
+        ada = User(give(node, OLD).start())
+        ada.call(201, "PUT", WEBHOOKS[1], {"url": receiver.url})
+        rotate(node, OLD, NEW, *PAUSED)
+        wait("it is counted", lambda: node.metric(UNREADABLE) == 1)
+        ada.sign_in(node)
+        ada.call(204, "DELETE", WEBHOOKS[1])
+        with node.frozen():
+            node.step(60_000)
+        wait("the next pass finds none", lambda: node.metric(UNREADABLE) == 0)

@@ -1,4 +1,4 @@
-"""Beside release 0.3.0, expiry and re-encryption wait. After the upgrade they cover what that release stored."""
+"""Beside release 0.3.0, no command of expiry or rotation is sent. After the upgrade they cover what it stored."""
 import pytest
 
 from harness import Cluster

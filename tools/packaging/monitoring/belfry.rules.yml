@@ -299,6 +299,13 @@ groups:
         annotations:
           summary: "Background work on {{ $labels.instance }} has been failing for five minutes."
           description: "Timers, deliveries or deletions may be stuck. The log names the work and its error: search for 'background work keeps failing'."
+      - alert: BelfryStoredSecretsUnreadable
+        expr: "belfry_stored_secrets_unreadable > 0"
+        for: 1m
+        labels: {severity: warn}
+        annotations:
+          summary: "Stored values need a cluster secret that {{ $labels.instance }} lacks."
+          description: "Second factors, SQS keys, webhooks or Web Push fail. Add the earlier secret as the last line of --secret-file on all nodes, and restart them. belfry rotation counts the values by kind. See docs/operations/cluster-secret.md#a-wrong-or-lost-secret."
       - alert: BelfryPushRefused
         expr: 'increase(belfry_push_refused_total{service!="other"}[30m]) > 0'
         for: 0s

@@ -232,6 +232,15 @@ tests:
     promql_expr_test:
       - {expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 6m, exp_samples: [
           {labels: '{alertname="BelfryBackgroundWorkFailing", instance="a"}', value: 1}]}
+  - name: one node lacks the secret of stored values
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x5'}
+      - {series: 'belfry_stored_secrets_unreadable{instance="a"}', values: '2x5'}
+      - {series: 'belfry_stored_secrets_unreadable{instance="b"}', values: '0x5'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 2m, exp_samples: [
+          {labels: '{alertname="BelfryStoredSecretsUnreadable", instance="a"}', value: 1}]}
   - name: a group's counter appears at 1 in partition 1; partition 2 changes its leader; partition 3 loses a group
     interval: 1m
     input_series:
