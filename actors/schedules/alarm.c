@@ -1,11 +1,13 @@
 /* The alarm of schedules: on a partition's leader, it plans a batch of due schedules, and sends them in one command. */
 #include "actors/auth/delegation.h"
 #include "actors/features.h"
+#include "actors/queue/interface/backlog.h"
 #include "actors/queue/rows/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/services/leaders.h"
 #include "actors/services/storage_charge.h"
+#include "actors/shared/quota.h"
 #include "actors/shared/steps.h"
 
 enum { STEP_READ, STEP_GATHER, STEP_AUTHORIZE, STEP_PLAN, STEP_SEND, STEP_CHECK, STEP_NEXT };
@@ -16,6 +18,7 @@ struct due_schedule {
     struct bytes key;
     struct topic_schedule schedule;
     struct topic topic;
+    bool has_backlog; /* its topic; read only if there is a storage quota */
     bool is_account_down;
     enum account_state account;
     enum role role;
@@ -38,10 +41,13 @@ static enum err load(struct procedure *p, struct bytes key, const struct due_sch
     TRY(schedule_load(rows, p->arena, key, &out->schedule));
     if (previous != NULL && bytes_eq(previous->schedule.topic, out->schedule.topic)) {
         out->topic = previous->topic;
+        out->has_backlog = previous->has_backlog;
         return OK;
     }
     TRY(rows_get(rows, TABLE_TOPIC, out->schedule.topic, &packed));
-    return field_unpack(topic_fields, arena_copy(p->arena, packed), &out->topic);
+    TRY(field_unpack(topic_fields, arena_copy(p->arena, packed), &out->topic));
+    bool has_quota = p->quotas != NULL && p->quotas->list[QUOTA_STORAGE_MIB] != INT64_MAX;
+    return has_quota ? topic_has_backlog(rows, (uint64_t)out->topic.tid, &out->has_backlog) : OK;
 }
 
 /* One barrier serves all accounts. Waiting for a partition that is down would delay the schedules of the others. */
@@ -173,14 +179,22 @@ static void postpone_for_storage(struct due_schedule *due, enum err refusal)
                                            : "waiting: the topic's account has reached its storage quota");
 }
 
-/* Each run has a payer of its own, whose refusal must not stop the others. The alarm's own role has no quota. */
+/* Each run has a payer of its own, whose refusal must not stop the others. The alarm's own role has no quota.
+ *
+ * A schedule may be the very job that frees space, so it may exceed the quota while its consumers keep up. The excess
+ * is bounded for the account, not the topic: finished messages can stay, or move on to a dead-letter topic. */
 static void charge(struct procedure *p, struct due_schedule *due)
 {
     const enum role own = p->caller.role;
     p->caller.role = due->role;
     p->payer = topic_storage_payer(&due->topic);
-    enum err refusal = procedure_charge(p, (struct charge_request){partition_of(p), KIND_SCHEDULES, SCHEDULE_DO_RUN,
-                                                                   &due->run, due->run.occurrences.len, OK});
+    const struct charge_request request = {.partition = partition_of(p),
+                                           .kind = KIND_SCHEDULES,
+                                           .op = SCHEDULE_DO_RUN,
+                                           .in = &due->run,
+                                           .size = due->run.occurrences.len,
+                                           .may_overdraw = !due->has_backlog};
+    enum err refusal = procedure_charge(p, request);
     p->caller.role = own;
     if (refusal != OK) {
         postpone_for_storage(due, refusal);

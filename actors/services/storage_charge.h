@@ -10,7 +10,8 @@ struct charge_request {
     uint8_t kind, op;
     const void *in;
     size_t size;
-    enum err refusal; /* the result */
+    bool may_overdraw; /* it may exceed the quota by an eighth, or by 1 MiB if that is more */
+    enum err refusal;  /* the result */
 };
 
 /* Charges p->payer as if that command were sent. Does not wait. The step must read no rows afterwards.

@@ -18,6 +18,8 @@
 enum {
     MIB = 1 << 20,
     ROOM_MULTIPLE = 8,
+    OVERDRAFT_DIVISOR = 8,
+    OVERDRAFT_BYTES_MIN = MIB,
     SMALL_ACCOUNT_BYTES = MIB /* only a full disk refuses a smaller one */
 };
 
@@ -25,6 +27,7 @@ struct usage_growth {
     enum usage_category category;
     unsigned exempt;
     int64_t bytes;
+    int64_t overdraft; /* by how much it may exceed the quota */
 };
 
 struct storage_charge {
@@ -94,7 +97,7 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
     if (*admitted > 0 && *admitted + 2 * growth.bytes > MIN(quota, space)) { /* the estimate will soon decide */
         atomic_fetch_or(&admission->urgent, 1U << growth.category);
     }
-    if (growth.bytes > quota) {
+    if (growth.bytes - growth.overdraft > quota) {
         admission->refused_for_quota++;
         return reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
                            "%s has a storage quota of %lld MiB: delete messages, dead letters, schedules, reminders or "
@@ -129,14 +132,17 @@ void storage_release(struct call *call)
     call->storage_charge = NULL;
 }
 
-bool storage_admit(struct call *call, unsigned partition, uint8_t kind, uint8_t op, const void *in, size_t size)
+static bool admit(struct call *call, const struct charge_request *request)
 {
     struct storage_admission *admission = storage_admission_of(call->worker->node);
-    const struct op_growth *declared = &kind_op(kind_find(kind), op)->growth;
+    const struct op_growth *declared = &kind_op(kind_find(request->kind), request->op)->growth;
     struct usage_growth growth = {declared->category, declared->exempt,
-                                  declared->bytes != NULL ? declared->bytes(in, size) : 0};
+                                  declared->bytes != NULL ? declared->bytes(request->in, request->size) : 0, 0};
     growth.bytes += call->procedure.extra_growth;
-    if (kind == KIND_AUTH && op == AUTH_CREATE) {
+    if (request->may_overdraw) {
+        growth.overdraft = MAX(call->worker->quotas.list[QUOTA_STORAGE_MIB] / OVERDRAFT_DIVISOR, OVERDRAFT_BYTES_MIN);
+    }
+    if (request->kind == KIND_AUTH && request->op == AUTH_CREATE) {
         admission->accounts++;
     }
     if (growth.bytes <= 0) {
@@ -147,9 +153,15 @@ bool storage_admit(struct call *call, unsigned partition, uint8_t kind, uint8_t 
     }
     growth.bytes = MIN(growth.bytes, (int64_t)MIB * MIB); /* an upload declares its size: no sum may overflow */
     CHECK(pthread_mutex_lock(&admission->mutex) == 0);
-    call->refused = charge(admission, call, partition, growth);
+    call->refused = charge(admission, call, request->partition, growth);
     CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
     return call->refused == OK;
+}
+
+bool storage_admit(struct call *call, unsigned partition, uint8_t kind, uint8_t op, const void *in, size_t size)
+{
+    const struct charge_request request = {.partition = partition, .kind = kind, .op = op, .in = in, .size = size};
+    return admit(call, &request);
 }
 
 /* ---- the module ---- */
@@ -221,8 +233,7 @@ static void serve_report(struct call *call, void *request)
 static void serve_charge(struct call *call, void *raw)
 {
     struct charge_request *request = raw;
-    if (storage_is_limited(call->worker->node) &&
-        !storage_admit(call, request->partition, request->kind, request->op, request->in, request->size)) {
+    if (storage_is_limited(call->worker->node) && !admit(call, request)) {
         request->refusal = call->refused;
         call->refused = OK;
     }

@@ -287,3 +287,50 @@ def test_a_schedule_waits_at_its_accounts_quota_and_stops_no_other():
         wait("it waits", lambda: "storage quota" in full.get("/schedules/s").get("failure", ""))
         wait("the other publishes", lambda: other.get("/schedules/s")["published"] >= 120)
         assert full.get()["published"] < 120
+
+
+def schedule_at_the_quota(node, body, **settings):
+    """Returns a topic with an hourly schedule, whose account has filled its quota with another topic."""
+    ada = node.signup("ada")
+    full, topic = Topic(ada), Topic(ada, **settings)
+    ok(ada.put(topic.path + "/schedules/s", {"every_ms": HOUR_MS, "message": {"body": body}}))
+    full.publish(LARGE, LARGE, LARGE)
+    key = ok(ada.post("/v1/api-keys", {"name": "outlasts the hours"}))["key"]
+    node.stop()
+    topic.owner = node.start("--quotas", "storage-mib=1").client(key)
+    wait("all is counted", lambda: stored(node, ada) > 1 << 20)
+    return topic
+
+
+def run_schedule(node, topic, **time):
+    advance(node, **time)
+    settle(node)
+    return topic.get("/schedules/s")
+
+
+@pytest.mark.parametrize("retain_acked", [False, True])
+def test_a_schedule_without_a_backlog_publishes_at_the_quota(retain_acked):
+    with running("off") as node:
+        topic = schedule_at_the_quota(node, "clean up", retain_acked=retain_acked)
+        if retain_acked:
+            ok(topic.owner.put(topic.path + "/groups/abandoned", {}))
+        for count in 1, 2:
+            assert run_schedule(node, topic, hours=1)["published"] == count
+            topic.finish(1)
+        expect(topic.send("by hand"), 422)
+        run_schedule(node, topic, hours=1)
+        waiting = run_schedule(node, topic, hours=2)
+        assert waiting["published"] == 3 and "storage quota" in waiting["failure"]
+        topic.finish(1)
+        assert run_schedule(node, topic, seconds=10)["published"] == 5
+
+
+def test_the_finished_messages_of_a_schedule_exceed_the_quota_by_a_bounded_amount():
+    with running("off") as node:
+        topic = schedule_at_the_quota(node, "x" * 16_000)
+        for _ in range(25):
+            schedule = run_schedule(node, topic, hours=3)
+            for message in topic.receive(max=10):
+                topic.settle("ack", message)
+        assert "storage quota" in schedule["failure"]
+        assert 1_900_000 < topic.get()["bytes"] + 3 * len(LARGE) <= 2 << 20
