@@ -27,13 +27,10 @@ belfry_program(belfry_next ../node/main.c ../actors/registry/kinds.c ../actors/v
 target_compile_definitions(belfry_next PRIVATE TEST_KIND=next_kind TEST_RELEASE="9.0.0")
 set_property(SOURCE ../actors/versions.c APPEND PROPERTY COMPILE_DEFINITIONS BELFRY_VERSION="${BELFRY_VERSION}")
 
-# Replays a stored log with today's reducers, for tests/e2e/upgrades/stored_bytes_test.py.
-belfry_program(belfry_replay stored/replay.c stored/layout.c)
-target_link_options(belfry_replay PRIVATE LINKER:--wrap=field_pack,--wrap=field_unpack)
-
 include(hooks/hooks.cmake)
 include(planted/planted.cmake)
 include(simulation/simulation.cmake)
+include(stored/stored.cmake)
 
 # A group of replicas in virtual time (tests/sim/sim.h), and scenarios of its guards. Both see a group whose
 # single guards can be taken out; nothing else of it differs.

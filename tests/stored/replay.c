@@ -10,7 +10,8 @@
  *   mismatch TEXT             an entry that today's code cannot apply, or encodes differently
  *   fields { ... }            a field table that the reducers pack or unpack
  *
- * and the lines of layout.h. The linker wraps field_pack and field_unpack, because most field tables are static. */
+ * and the lines of layout.h and spending.h. The linker wraps field_pack and field_unpack, because most field tables
+ * are static. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +26,7 @@
 #include "storage/segment_scan.h"
 #include "storage/state_inner.h"
 #include "tests/stored/layout.h"
+#include "tests/stored/spending.h"
 
 enum { FIELD_TABLES_MAX = 1024, MAP_BYTES = 1 << 30 };
 
@@ -156,11 +158,16 @@ static struct bytes encode_again(const struct apply_entry *entry)
     return encoded;
 }
 
-static void print_mismatch(uint16_t group, const struct apply_entry *entry, const char *what)
+static const char *operation_of(const struct apply_entry *entry)
 {
     const struct op *op = entry->kind == ENTRY_COMMAND ? command_op(entry->payload) : NULL;
+    return op != NULL ? op->name : "no known command";
+}
+
+static void print_mismatch(uint16_t group, const struct apply_entry *entry, const char *what)
+{
     (void)printf("mismatch entry %llu of partition %u (%s): %s\n", (unsigned long long)entry->index, group,
-                 op != NULL ? op->name : "no known command", what);
+                 operation_of(entry), what);
 }
 
 static void check_encoding(uint16_t group, const struct apply_entry *entry)
@@ -241,6 +248,7 @@ static void replay_group(struct state *state, unsigned data_partitions, uint16_t
         check_encoding(group, entry);
         enum err err = apply_recorded(state, data_partitions, group, entry);
         apply_drop(NULL, entry);
+        spending_print_entry(group, entry->index, operation_of(entry));
         if (err != OK) {
             print_mismatch(group, entry, "cannot be applied");
             return;
@@ -314,6 +322,7 @@ int main(int argc, char **argv)
     }
     require(state_commit(replayed), "commit");
 
+    spending_print_summary();
     print_rows("stored", stored);
     print_rows("replayed", replayed);
     for (unsigned table = 0; table < STATE_TABLES; table++) {
