@@ -14,6 +14,9 @@ target_link_options(test_hooks INTERFACE LINKER:--wrap=call_start)
 target_sources(test_hooks PRIVATE hooks/divergence.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=halt_guard_apply)
 
+target_sources(test_hooks PRIVATE hooks/held_upgrade.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=forward_system)
+
 target_sources(test_hooks PRIVATE hooks/freeze.c)
 foreach(symbol clock_system cluster_time_now dates_slew kind_metrics_ready transfer_prepare_request)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})

@@ -26,6 +26,7 @@ class Difference:
     edits: list[list[str]]
     file: str = ""
     by_chance: bool = False
+    held: bool | None = None
 
     def suites(self) -> set[str]:
         return {test.partition("::")[0] for test in self.tests}
@@ -42,7 +43,7 @@ class Difference:
         path.write_text(text)
 
 
-def read_differences(path: Path, release: str) -> list[Difference]:
+def read_differences(path: Path, release: str, held: bool) -> list[Difference]:
     try:
         entries = [Difference(**entry) for entry in tomllib.loads(path.read_text()).get("difference", [])]
     except (OSError, TypeError, tomllib.TOMLDecodeError) as error:
@@ -50,4 +51,4 @@ def read_differences(path: Path, release: str) -> list[Difference]:
     for entry in entries:
         if entry.kind not in KINDS or not (entry.reason and entry.tests and entry.edits):
             raise ListError(f"{path}: an entry needs a reason, tests, edits, and a kind of {KINDS}: {entry}")
-    return [entry for entry in entries if release in entry.releases]
+    return [entry for entry in entries if release in entry.releases and entry.held in (None, held)]

@@ -10,7 +10,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from differences import Difference, suite_files
-from releases import COMMITS, ROOT, release_binary
+from releases import COMMITS, ROOT, Fixture, release_binary
 
 HERE = Path(__file__).resolve().parent
 SUITES = tomllib.loads((HERE / "suites.toml").read_text())
@@ -29,10 +29,13 @@ class Result:
     seconds: float
     passed: set[str] = field(default_factory=set)
     failed: dict[str, str] = field(default_factory=dict)  # the start of each message
+    held: int = 0  # nodes that logged that they were held at the release's command version
 
     def read_junit(self, report: Path) -> None:
         """A skip counts as a failure."""
-        for case in ElementTree.parse(report).iter("testcase"):
+        root = ElementTree.parse(report)
+        self.held = sum(int(count.attrib["value"]) for count in root.iterfind(".//property[@name='held']"))
+        for case in root.iter("testcase"):
             module, _, classes = (case.attrib["classname"] + ".").partition("_test.")
             test = f"{module.rpartition('.')[2]}::{classes.replace('.', '::')}{case.attrib['name']}"
             problems = [child.get("message", "") for child in case if child.tag in ("failure", "error", "skipped")]
@@ -70,6 +73,19 @@ class ReleaseTree:
         if release == "0.2.0":  # today's tools/clients imports the harness from there
             replace(self.checkout / "tools/lib", ROOT / "tools/lib")
         self.files = suite_files(self.checkout)
+        self.plugins = ["pytest_timeout", "no:cacheprovider"]
+
+    def hold_upgrade(self, release: str) -> None:
+        """From now on all nodes are belfry_hooks, which holds new clusters (tests/hooks/held_upgrade.c)."""
+        built, folder = Path(self.environment["BELFRY"]), self.checkout.with_name("held-binaries")
+        folder.mkdir()
+        shutil.copy(f"{built}_hooks", folder / built.name)
+        for helper in (*built.parent.glob(built.name + "_*"), *built.parent.glob("*.so")):
+            (folder / helper.name).symlink_to(helper)
+        shutil.copy(HERE / "held_plugin.py", self.checkout)
+        self.plugins.append("held_plugin")
+        self.environment |= {"BELFRY": str(folder / built.name), "HELD_RELEASE": release,
+                             "HELD_VERSION": str(Fixture(ROOT / "tests/fixtures" / release).version)}
 
     def pytest_id(self, selector: str) -> str:
         suite, separator, rest = selector.partition("::")
@@ -94,8 +110,8 @@ class ReleaseTree:
             patient: bool = True) -> Result:
         """Without `patient`, timeouts are not stretched: for tests that are expected to wait in vain."""
         tree, report, began = self.copy(name, differences, todays), self.work / f"{name}.xml", time.monotonic()
-        command = [str(ROOT / "tools/lib/testing/isolate"), "-m", "pytest", "-p", "pytest_timeout", "--tb=short",
-                   "-p", "no:cacheprovider", "--rootdir=tests/e2e",
+        command = [str(ROOT / "tools/lib/testing/isolate"), "-m", "pytest", "--tb=short", "--rootdir=tests/e2e",
+                   *(word for plugin in self.plugins for word in ("-p", plugin)),
                    f"--timeout={TEST_TIMEOUT_S if patient else IMPATIENT_TIMEOUT_S}",
                    f"--junitxml={report}", "-m", "not soak and not speed",
                    *(f"--deselect={self.pytest_id(selector)}" for selector in LEFT_OUT if "::" in selector),

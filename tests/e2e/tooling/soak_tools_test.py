@@ -1,12 +1,16 @@
 """tools/soak names its parts, and tests/releases/run fails for a difference that is not listed and for a stale one."""
+import contextlib
 import os
 import subprocess
 import tempfile
+from pathlib import Path
 
 import pytest
 
 from belfry import BINARY
-from releases import COMMITS, ROOT
+from harness import Node
+from harness.client import expect
+from releases import COMMITS, ROOT, release_binary
 
 pytestmark = [pytest.mark.release, pytest.mark.disk,  # the runner's own namespaces would hide this worker's tmpfs
               pytest.mark.needs("root", "history")]
@@ -22,6 +26,11 @@ def test_each_release_has_a_part():
     status, output = run("tools/soak", "--list")
     assert status == 0
     assert {f"release-{release}" for release in COMMITS} <= {line.split()[0] for line in output.splitlines()}
+
+
+def test_a_release_is_compared_with_the_last_one():
+    summaries = dict(line.split(maxsplit=1) for line in run("tools/soak", "--release", "--list")[1].splitlines())
+    assert all(list(COMMITS)[-1] in summaries[part] for part in ("release-held", "explore-against"))
 
 
 def test_an_unknown_part_is_named():
@@ -41,3 +50,26 @@ def test_the_run_of_a_release_fails(edit, by_chance, expected_status, expected):
         status, output = run("tests/releases/run", "0.2.0", "conflict_texts", "--binary", os.path.abspath(BINARY),
                              "--differences", file.name, TMPDIR=folder)
     assert status == expected_status and expected in output, output
+
+
+@pytest.mark.parametrize("suffix, expected_status, expected", [
+    ("_hooks", 0, "nodes held at 0.3.0: 2"), ("", 1, "were not held at 0.3.0")], ids=["held", "without the hook"])
+def test_a_held_run_checks_its_nodes(suffix, expected_status, expected):
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "belfry").touch()  # a held run starts only the binary beside it
+        Path(folder, "belfry_hooks").symlink_to(os.path.abspath(BINARY) + suffix)
+        status, output = run("tests/releases/run", "0.3.0", "--held", "conflict_texts", "--binary", folder + "/belfry",
+                             TMPDIR=folder)
+    assert status == expected_status and expected in output, output
+
+
+def test_the_release_still_runs_on_the_data_of_a_held_node():
+    with contextlib.closing(Node("--partitions", "1", binary=BINARY + "_hooks")) as node:
+        node.prefix = ["env", "HELD_VERSION=3"]
+        ada = node.start().signup("ada")
+        expect(ada.put("/v1/topics/t", {}), 201)
+        refusal = expect(ada.post("/v1/topics/t/messages", {"messages": [{"body": "x", "tenant": "a"}]}), 503)
+        assert "the upgrade is on hold" in refusal["detail"]
+        node.stop()
+        node.binary = release_binary("0.3.0")
+        expect(node.start().login("ada").get("/v1/topics/t"), 200)

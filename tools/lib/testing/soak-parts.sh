@@ -18,11 +18,13 @@ part() {
     NEEDS[$1]=$2 COMMAND[$1]=$3 SUMMARY[$1]=$4
 }
 NODE=release:belfry,belfry_hooks,power_shim,wall_shim
+LAST_RELEASE=0.4.0
 
 part release-0.1.0 "$NODE alone" "release_tests 0.1.0" "the tests of release 0.1.0 against this build"
 part release-0.2.0 "$NODE alone" "release_tests 0.2.0" "the tests of release 0.2.0 against this build and its clients"
 part release-0.3.0 "$NODE alone" "release_tests 0.3.0" "the tests of release 0.3.0 against this build and its clients"
 part release-0.4.0 "$NODE alone" "release_tests 0.4.0" "the tests of release 0.4.0 against this build and its clients"
+part release-held "$NODE alone" "release_tests $LAST_RELEASE --held" "the tests of release $LAST_RELEASE, with the upgrade held"
 for debian in 12 13; do
     part "fresh-$debian" "tree:bare-$debian alone" "fresh $debian" "tools/up, the tour and tools/test on a new Debian $debian"
 done
@@ -35,6 +37,7 @@ part repairs "$NODE,simulation_shim" repairs "removals, placement, and full and 
 part simulate-scripts release:belfry,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
     "the simulation's scenarios pass, and find planted bugs"
 part explore "release:simulation_shim asan:belfry" explore "the stateful API fuzzer under ASan"
+part explore-against release:belfry,simulation_shim explore_against "this build responds as release $LAST_RELEASE does"
 part coverage "release:simulation_shim coverage:belfry,belfry_next jmeter" coverage \
     "the lines of the cluster's code that the simulation reaches"
 part crashes "$NODE" crashes "power failures and kill -9"
@@ -88,7 +91,7 @@ part planted-sharded "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bu
     "the same in sharded clusters"
 
 mapfile -t RELEASE_PARTS < <(printf '%s\n' "${PARTS[@]}" |
-    grep -xE '(release|fresh|tsan)-.*|simulate-scripts|explore|sqs|celery|tarball|debian13')
+    grep -xE '(release|fresh|tsan)-.*|simulate-scripts|explore.*|sqs|celery|tarball|debian13')
 
 # ---- helpers ----
 
@@ -123,7 +126,7 @@ half_of() {
 # ---- the parts' commands ----
 
 release_tests() {
-    step "tests of $1" tests/releases/run "$1"
+    step "tests of $*" tests/releases/run "$@"
 }
 
 containerfile() {
@@ -162,6 +165,10 @@ repairs() {
 
 explore() {
     step explore tools/explore --binary build-asan/belfry --seed "$SEED" --minutes "$(scaled 4)" --keep-going
+}
+
+explore_against() {
+    step "explore against $LAST_RELEASE" tools/explore --against "$LAST_RELEASE" --seed "$SEED" --minutes "$(scaled 4)"
 }
 
 coverage() {
