@@ -114,6 +114,10 @@ enum {
     USAGE_TOPIC_EXTRAS_SINCE = 4,
     WEBHOOK_GROUP_CHECK_SINCE = 4,
     WEBHOOK_TAKE_OVER_SINCE = 4,
+
+    /* Release 0.5.0 */
+    DEDUP_USAGE_SINCE = 5, /* a topic shows the bytes of its deduplication ids, and a shorter window frees them */
+    WEBHOOK_AWAITS_GROUP_SINCE = 5, /* a webhook whose group cannot exist yet is stored, with that as its failure */
 };
 
 #endif

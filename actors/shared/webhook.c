@@ -75,6 +75,25 @@ static void reseal(const struct webhook_ask *in, struct webhook *webhook)
     }
 }
 
+static void clear_failure(struct webhook *webhook)
+{
+    CLEAR(failure);
+    CLEAR(failed_at);
+}
+
+static void note(const struct command_context *ctx, const struct webhook_ask *in, struct webhook *webhook)
+{
+    if (in->verb == WEBHOOK_NOTE && in->failure.len == 0 && ctx->known >= WEBHOOK_AWAITS_GROUP_SINCE) {
+        clear_failure(webhook);
+        return;
+    }
+    SET(failure, in->failure);
+    SET(failed_at, ctx->wall_ms);
+    if (in->verb == WEBHOOK_DISABLE) {
+        SET(disabled_at, ctx->wall_ms);
+    }
+}
+
 static void put(const struct command_context *ctx, const struct webhook_ask *in, bool fresh, struct webhook *webhook)
 {
     keep_previous(ctx, in, webhook);
@@ -94,16 +113,9 @@ static void put(const struct command_context *ctx, const struct webhook_ask *in,
     }
     SET(updated_at, ctx->wall_ms);
     CLEAR(disabled_at);
-    CLEAR(failure);
-    CLEAR(failed_at);
-}
-
-static void note(const struct command_context *ctx, const struct webhook_ask *in, struct webhook *webhook)
-{
-    SET(failure, in->failure);
-    SET(failed_at, ctx->wall_ms);
-    if (in->verb == WEBHOOK_DISABLE) {
-        SET(disabled_at, ctx->wall_ms);
+    clear_failure(webhook);
+    if (in->failure.len > 0 && ctx->known >= WEBHOOK_AWAITS_GROUP_SINCE) {
+        note(ctx, in, webhook);
     }
 }
 

@@ -37,7 +37,7 @@ extern const struct field webhook_fields[];
 enum webhook_verb {
     WEBHOOK_PUT, /* one that is disabled is enabled again */
     WEBHOOK_DELETE,
-    WEBHOOK_NOTE,    /* a failure */
+    WEBHOOK_NOTE,    /* a failure; since WEBHOOK_AWAITS_GROUP_SINCE, an empty one clears it */
     WEBHOOK_DISABLE, /* and why */
     WEBHOOK_RESEAL,  /* sent only before ROTATION_SINCE */
     WEBHOOK_SENT     /* up to the cursor */

@@ -47,38 +47,55 @@ static enum err make_room(struct command_context *ctx, uint64_t tid)
     return OK;
 }
 
-/* The webhook's first receive must be able to create its group. */
-static enum err check_group(struct command_context *ctx, const struct topic *topic, struct bytes group)
+enum err webhook_find_group_limit(struct rows *rows, const struct topic *topic, struct bytes group, const char **out)
 {
     struct topic_state state;
     struct bytes name;
     uint32_t gid;
-    enum err err = queue_group_find_gid(ctx->rows, (uint64_t)topic->tid, group, &gid);
+    *out = NULL;
+    enum err err = queue_group_find_gid(rows, (uint64_t)topic->tid, group, &gid);
     if (err != ERR_NOT_FOUND) {
         return err;
     }
-    TRY(topic_state_find(ctx->rows, (uint64_t)topic->tid, &state, &name));
+    TRY(topic_state_find(rows, (uint64_t)topic->tid, &state, &name));
     if (!queue_may_add_group(topic, &state)) {
-        return context_limit(ctx, ERR_LIMIT_REACHED, "%s", queue_group_limit_text(topic));
+        *out = queue_group_limit_text(topic);
+    }
+    return OK;
+}
+
+/* A program may create its webhook first, and then delete the group that has the last place. So a webhook whose group
+ * cannot exist yet is stored, with the limit as its failure. Only command version 4 refuses it. */
+static enum err admit_put(struct command_context *ctx, const struct topic *topic, struct bytes key,
+                          struct webhook_ask *in)
+{
+    struct bytes value;
+    const char *limit;
+    const bool is_new = rows_get(ctx->rows, TABLE_QUEUE_WEBHOOK, key, &value) == ERR_NOT_FOUND;
+    TRY(is_new ? make_room(ctx, (uint64_t)in->tid) : OK);
+    TRY(webhook_find_group_limit(ctx->rows, topic, in->group, &limit));
+    if (limit == NULL) {
+        return OK;
+    }
+    if (ctx->known >= WEBHOOK_AWAITS_GROUP_SINCE) {
+        in->failure = bytes_str(limit);
+    } else if (ctx->known >= WEBHOOK_GROUP_CHECK_SINCE && is_new) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "%s", limit);
     }
     return OK;
 }
 
 enum err webhook_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
-    const struct webhook_ask *in = raw;
+    struct webhook_ask in = *(const struct webhook_ask *)raw;
     struct topic topic;
-    struct bytes value;
-    struct queue_key key = webhook_key((uint64_t)in->tid, in->group);
+    struct queue_key key = webhook_key((uint64_t)in.tid, in.group);
     TRY(topic_find(ctx->rows, ctx->key, &topic));
-    TRY(topic.tid == in->tid ? OK : ERR_NOT_FOUND); /* another one of that name since */
+    TRY(topic.tid == in.tid ? OK : ERR_NOT_FOUND); /* another one of that name since */
     TRY(topic_allows(&topic, &ctx->caller, USE_MANAGE) ? OK : ERR_FORBIDDEN);
-    if (in->verb == WEBHOOK_PUT && rows_get(ctx->rows, TABLE_QUEUE_WEBHOOK, key_of(&key), &value) == ERR_NOT_FOUND) {
-        TRY(make_room(ctx, (uint64_t)in->tid));
-        TRY(ctx->known >= WEBHOOK_GROUP_CHECK_SINCE ? check_group(ctx, &topic, in->group) : OK);
-    }
+    TRY(in.verb == WEBHOOK_PUT ? admit_put(ctx, &topic, key_of(&key), &in) : OK);
     context_touch(ctx, topic_watch_id(ctx->key)); /* its consumer is to look at it anew */
-    return webhook_change(ctx, TABLE_QUEUE_WEBHOOK, key_of(&key), in, reply);
+    return webhook_change(ctx, TABLE_QUEUE_WEBHOOK, key_of(&key), &in, reply);
 }
 
 enum err webhook_legacy_reseal(struct procedure *p, const struct resealed_row *row)

@@ -75,9 +75,46 @@ static struct sealed_secret secret_of(const struct webhook_run *run)
     return (struct sealed_secret){TABLE_QUEUE_WEBHOOK, run->errand->key, run->webhook.sealed};
 }
 
+/* Other groups have taken the place of the webhook's. Only the topic's owner can change that, so the webhook says it.
+ */
+static enum err note_group_limit(struct procedure *p)
+{
+    struct webhook_run *run = run_of(p);
+    const char *reason = queue_group_limit_text(&run->handle.topic);
+    *run->errand->again_ms = WEBHOOK_LOOK_MS;
+    if (!bytes_is(run->webhook.failure, reason)) {
+        ASK(failure, bytes_str(reason));
+        send_ask(p, WEBHOOK_NOTE);
+    }
+    return procedure_done(p);
+}
+
+/* The topic's retain_acked may have changed since the failure was stored. */
+static bool is_group_limit(struct bytes failure)
+{
+    return bytes_is(failure, queue_group_limit_text(&(struct topic){.retain_acked = false})) ||
+           bytes_is(failure, queue_group_limit_text(&(struct topic){.retain_acked = true}));
+}
+
+/* A webhook that waits for its group sends no receive until there is room, and then clears its failure. */
+static enum err await_group(struct procedure *p)
+{
+    struct webhook_run *run = run_of(p);
+    const char *limit;
+    TRY(webhook_find_group_limit(procedure_rows(p, run->errand->partition), &run->handle.topic, run->group, &limit));
+    if (limit != NULL) {
+        return note_group_limit(p);
+    }
+    send_ask(p, WEBHOOK_NOTE);
+    return procedure_done(p);
+}
+
 static enum err begin(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
+    if (p->known >= WEBHOOK_AWAITS_GROUP_SINCE && is_group_limit(run->webhook.failure)) {
+        return await_group(p);
+    }
     procedure_watch(p, topic_watch_id(run->handle.name));
     return OK;
 }
@@ -165,20 +202,6 @@ static enum err receive(struct procedure *p)
                                             .search = SEARCH_REPLICA,
                                             .subscriber = WEBHOOK_CONSUMER};
     return queue_receive(p, &run->receive, &request);
-}
-
-/* Other groups have taken the place of the webhook's. Only the topic's owner can change that, so the webhook says it.
- */
-static enum err note_group_limit(struct procedure *p)
-{
-    struct webhook_run *run = run_of(p);
-    const char *reason = queue_group_limit_text(&run->handle.topic);
-    *run->errand->again_ms = WEBHOOK_LOOK_MS;
-    if (!bytes_is(run->webhook.failure, reason)) {
-        ASK(failure, bytes_str(reason));
-        send_ask(p, WEBHOOK_NOTE);
-    }
-    return procedure_done(p);
 }
 
 static enum err waited(struct procedure *p)

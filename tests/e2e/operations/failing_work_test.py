@@ -28,14 +28,21 @@ def receiver():
 
 
 @pytest.mark.parametrize(("retain_acked", "groups"), [(False, 1), (True, 100)])
-def test_a_webhook_needs_room_for_its_group(node, receiver, retain_acked, groups):
+def test_a_webhook_waits_for_room_for_its_group(node, receiver, retain_acked, groups):
     ada = node.signup("ada")
     topic = Topic(ada, retain_acked=retain_acked)
     for i in range(groups):
         expect(ada.put(f"{topic.path}/groups/g{i}", {}), 201)
-    refusal = expect(ada.put(topic.path + "/groups/b/webhook", {"url": receiver.url}), 422)
-    assert refusal["detail"] == expect(ada.put(topic.path + "/groups/b", {}), 422)["detail"]
-    expect(ada.put(topic.path + "/groups/g0/webhook", {"url": receiver.url}), 201)
+    limit = expect(ada.put(topic.path + "/groups/b", {}), 422)["detail"]
+    for status in 201, 200:
+        assert expect(ada.put(topic.path + "/groups/b/webhook", {"url": receiver.url}), status)["failure"] == limit
+    topic.publish("x")
+    settle(node)
+    assert topic.get("/groups/b/webhook")["failure"] == limit and not receiver.requests
+    expect(ada.delete(topic.path + "/groups/g0"), 204)
+    wait("the message is posted", lambda: receiver.requests)
+    assert not {"failure", "failed_at"} & set(topic.get("/groups/b/webhook"))
+    assert "failure" not in expect(ada.put(topic.path + "/groups/b/webhook", {"url": receiver.url}), 200)
 
 
 def test_a_webhook_that_loses_the_last_group_shows_why(node, receiver):
