@@ -35,6 +35,6 @@ size_t inspect_limit_of(int64_t given);
 
 /* ---- inspect_topic.c ---- */
 
-void inspect_add_numbers(struct topic_out *out, const struct topic_state *state);
+void inspect_add_numbers(struct topic_out *out, const struct topic_state *state, unsigned known);
 
 #endif

@@ -1,7 +1,9 @@
 /* Shows a topic's settings and counters. */
 #include "actors/queue/inspection/inspect.h"
 
+#include "actors/features.h"
 #include "actors/queue/procedures/client.h"
+#include "actors/queue/rows/topic_usage.h"
 
 #define OUT(member, value) FIELD_SET(topic_out_fields, out, struct topic_out, member, value)
 
@@ -16,7 +18,7 @@ void client_answer(struct procedure *p, struct topic_out *out, const struct topi
     buf_free(&row);
 }
 
-void inspect_add_numbers(struct topic_out *out, const struct topic_state *state)
+void inspect_add_numbers(struct topic_out *out, const struct topic_state *state, unsigned known)
 {
     int64_t groups = state->groups;
     OUT(messages, out->messages + (int64_t)state->retained);
@@ -26,6 +28,9 @@ void inspect_add_numbers(struct topic_out *out, const struct topic_state *state)
     OUT(duplicates, out->duplicates + (int64_t)state->duplicates);
     OUT(dropped, out->dropped + (int64_t)state->dropped);
     OUT(groups, out->groups > groups ? out->groups : groups);
+    if (state->dedups > 0 && known >= DEDUP_USAGE_SINCE) { /* an older node would refuse a PUT that sends it back */
+        OUT(dedup_bytes, out->dedup_bytes + (int64_t)topic_dedup_bytes(state));
+    }
 }
 
 static enum err get_found(struct procedure *p)
@@ -41,7 +46,7 @@ static enum err topic_inspect(struct procedure *p)
     uint64_t tid;
     inspect_hint_stats(p, PROBE_GROUP, BYTES_NONE);
     TRY(inspect_open_shard(p, &tid, &state));
-    inspect_add_numbers(&st->out, &state);
+    inspect_add_numbers(&st->out, &state, p->known);
     if (!inspect_next_shard(p)) {
         client_answer(p, &st->out, &st->handle.topic);
     }

@@ -77,7 +77,7 @@ static enum err add_topic(struct query_context *ctx, const struct found_topic *f
             err = topic_state_find(ctx->rows(ctx, partition), (uint64_t)of_shard.tid, &state, &name);
         }
         if (err == OK) {
-            inspect_add_numbers(&out, &state);
+            inspect_add_numbers(&out, &state, ctx->known);
         } else if (err != ERR_NOT_FOUND) {
             return err;
         }

@@ -145,6 +145,10 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
         TRY(ctx->known >= TOPIC_TRANSFER_SINCE ? erase_children(queue, OWNERS_DELEGATIONS) : OK);
     }
     TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
+    if (ctx->known >= DEDUP_USAGE_SINCE && topic->dedup_window_ms < queue->topic.dedup_window_ms &&
+        queue->state.dedups > 0) {
+        TRY(queue_dedup_at(queue, ctx->now_ms));
+    }
     TRY(ctx->known >= TOPIC_LOWERING_SINCE && topic_is_over_capacity(topic, &queue->state)
             ? queue_room_at(queue, ctx->now_ms)
             : OK);

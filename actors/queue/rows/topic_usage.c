@@ -212,6 +212,11 @@ size_t topic_settings_bytes(const struct topic *topic)
            users_bytes(topic->consume, topic->consume_ids);
 }
 
+uint64_t topic_dedup_bytes(const struct topic_state *state)
+{
+    return state->dedups * (DEDUP_KEYS_BYTES + sizeof(struct dedup_row));
+}
+
 enum err topic_of_child(struct rows *rows, struct bytes key, struct topic *out)
 {
     struct topic_state state;

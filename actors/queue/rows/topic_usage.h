@@ -8,6 +8,8 @@
 enum err topic_measure(struct row_usage *row);
 /* The tags and the lists of users. The quota of topics bounds the rest of the settings. */
 size_t topic_settings_bytes(const struct topic *topic);
+/* What the deduplication ids add, without reading a row. That of an Idempotency-Key is longer, and counts for more. */
+uint64_t topic_dedup_bytes(const struct topic_state *state);
 /* Finds the topic whose tid the key begins with. Errors: ERR_NOT_FOUND, ERR_CORRUPT. */
 enum err topic_of_child(struct rows *rows, struct bytes key, struct topic *out) MUST_USE;
 

@@ -101,7 +101,8 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
         admission->refused_for_quota++;
         return reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
                            "%s has a storage quota of %lld MiB: delete messages, dead letters, schedules, reminders or "
-                           "files, or trim a topic",
+                           "files, or trim a topic. Deduplication ids count too (a topic's dedup_bytes): lower its "
+                           "dedup_window_ms to free them",
                            whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB));
     }
     if (growth.bytes > space && !has_one_account(admission)) {

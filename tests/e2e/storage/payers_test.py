@@ -334,3 +334,28 @@ def test_the_finished_messages_of_a_schedule_exceed_the_quota_by_a_bounded_amoun
                 topic.settle("ack", message)
         assert "storage quota" in schedule["failure"]
         assert 1_900_000 < topic.get()["bytes"] + 3 * len(LARGE) <= 2 << 20
+
+
+def test_deduplication_ids_that_fill_the_quota_are_shown_named_and_can_be_freed():
+    with running("storage-mib=1") as node:
+        ada = node.signup("ada")
+        topic = Topic(ada, retain_acked=False, dedup_window_ms=24 * HOUR_MS)
+
+        def publish_and_finish(batch):
+            messages = [{"body": "x", "dedup_id": f"{batch}-{n}"} for n in range(1000)]
+            response = ada.post(topic.path + "/messages", {"messages": messages})
+            if response.status == 201:
+                topic.finish(len(messages))
+                audit.read_usage(node)
+            return response
+        batches = fill_quota(node, publish_and_finish)
+        shown = topic.get()
+        assert (shown["messages"], shown["bytes"]) == (0, 0)
+        assert shown["dedup_bytes"] == stored(node, ada) > 900_000
+        assert ada.items("/v1/topics") == [shown]
+        assert "dedup_bytes" in expect(publish_and_finish(batches), 422)["detail"]
+        advance(node, minutes=2)
+        ok(ada.put(topic.path, shown | {"dedup_window_ms": 60_000}))
+        settle(node)
+        assert "dedup_bytes" not in topic.get() and stored(node, ada) == 0
+        ok(publish_and_finish(batches))

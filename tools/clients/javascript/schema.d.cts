@@ -1062,6 +1062,8 @@ export interface components {
       tags?: {
         [key: string]: string;
       };
+      /** Format: int64 */
+      dedup_bytes?: number;
     };
     TopicPage: {
       items: components["schemas"]["Topic"][];
@@ -2413,6 +2415,7 @@ export interface components {
       readonly dropped?: unknown;
       readonly groups?: unknown;
       readonly accepted?: unknown;
+      readonly dedup_bytes?: unknown;
     };
     TopicPatch: {
       visibility_ms?: number;

@@ -730,6 +730,7 @@ Topic = TypedDict('Topic', {
     'batch_retries': NotRequired['bool'],
     'keep_metadata': NotRequired['bool'],
     'tags': NotRequired['dict[str, str]'],
+    'dedup_bytes': NotRequired['int'],
 })
 TopicPage = TypedDict('TopicPage', {
     'items': 'list[Topic]',
@@ -1384,6 +1385,7 @@ TopicSettings = TypedDict('TopicSettings', {
     'dropped': NotRequired['Any'],
     'groups': NotRequired['Any'],
     'accepted': NotRequired['Any'],
+    'dedup_bytes': NotRequired['Any'],
 })
 TopicPatch = TypedDict('TopicPatch', {
     'visibility_ms': NotRequired['int'],
