@@ -153,7 +153,7 @@ static const struct errand errands[] = {{"event webhook", WEBHOOK_RUN, TABLE_EVE
 static enum err legacy_reseal(struct procedure *p, const struct resealed_row *row)
 {
     procedure_command(p, KIND_EVENTS, EVENT_DO_WEBHOOK, (struct address){row->partition, row->key},
-                      webhook_reseal_input(p, row->record), false);
+                      webhook_reseal_input(p, row->record), true);
     return OK;
 }
 

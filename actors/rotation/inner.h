@@ -33,6 +33,8 @@ static inline struct bytes *rotation_member(const struct sealed_field *field, vo
 
 /* ---- reseal.c ---- */
 
+enum { ROTATION_ATTEMPTS_MAX = 100 }; /* for one row in one pass */
+
 extern const struct field rotation_replaced_fields[];
 extern const struct step rotation_reseal_steps[];
 enum err rotation_replace_reduce(struct command_context *ctx, const void *raw, struct reply *reply);

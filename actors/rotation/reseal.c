@@ -127,10 +127,13 @@ static enum err read_partition(struct procedure *p)
 {
     struct rotation_batch *batch = p->state;
     batch->next = *(const struct rotation_progress *)p->in;
+    batch->next.conflicts = 0;
     procedure_read(p, batch->next.cursor.partition);
     return OK;
 }
 
+/* WEBHOOK_RESEAL does not compare the old value, and could overwrite a user's new secret. So it is sent as the main
+ * command, with the tag of the row as it was read for its If-Match, which every release checks when it applies it. */
 static enum err send_legacy(struct procedure *p, const struct sealed_field *field, struct bytes items, struct bytes row)
 {
     const struct rotation_batch *batch = p->state;
@@ -141,6 +144,8 @@ static enum err send_legacy(struct procedure *p, const struct sealed_field *fiel
     TRY(field_unpack(rotation_item_fields, packed, &item));
     TRY(field_unpack(field->fields, row, record));
     *rotation_member(field, record) = item.fresh;
+    uint64_t tag = tag_of(item.key, row);
+    procedure_ask(p, SERVICE_RESEAL_IF_MATCH, &tag);
     return field->legacy_reseal(p, &(struct resealed_row){batch->next.cursor.partition, item.key, item.old, record});
 }
 
@@ -167,10 +172,24 @@ static enum err send_batch(struct procedure *p)
     return OK;
 }
 
+/* A delivery changes a webhook's tag too, so the value may still be pending: the next batch reads the row again. A row
+ * that keeps changing waits for the next pass. */
+static void repeat_batch(struct rotation_batch *batch, const struct rotation_progress *before)
+{
+    if (before->conflicts + 1 < ROTATION_ATTEMPTS_MAX) {
+        batch->next = *before;
+        batch->next.conflicts++;
+    }
+}
+
 static enum err count_replaced(struct procedure *p)
 {
     struct rotation_batch *batch = p->state;
     struct rotation_replaced replaced = {.count = 1};
+    if (p->err == ERR_PRECONDITION_FAILED) {
+        repeat_batch(batch, p->in);
+        return OK;
+    }
     if (is_legacy(p) && (p->err == ERR_CONFLICT || p->err == ERR_NOT_FOUND || p->err == ERR_UNAUTHORIZED)) {
         return OK; /* the value was changed, or it or its account was deleted */
     }

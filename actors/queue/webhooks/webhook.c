@@ -109,7 +109,7 @@ enum err webhook_legacy_reseal(struct procedure *p, const struct resealed_row *r
     FIELD_SET(webhook_ask_fields, in, struct webhook_ask, group,
               bytes_of(row->key.ptr + sizeof tid, row->key.len - sizeof tid));
     procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, (struct address){row->partition, arena_copy(p->arena, name)}, in,
-                      false);
+                      true);
     return OK;
 }
 

@@ -1,6 +1,7 @@
 /* Runs the re-encryption of stored secrets in the partitions that this node leads (actors/rotation/rotation.md). */
 #include "node/exec/background/reseal_passes.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "actors/features.h"
@@ -203,7 +204,18 @@ static void write_metrics(struct node *node, struct buf *out)
                    (double)atomic_load(sum));
 }
 
+static void serve_if_match(struct call *call, void *request)
+{
+    const uint64_t *tag = request;
+    char text[sizeof "\"ffffffffffffffff\""];
+    (void)snprintf(text, sizeof text, "\"%llx\"", (unsigned long long)*tag);
+    call->sent.if_match = arena_copy(call->arena, bytes_str(text));
+}
+
+static const struct module_service services[] = {{SERVICE_RESEAL_IF_MATCH, serve_if_match, true}, {0}};
+
 struct module reseal_passes_module = {.size = sizeof(_Atomic int64_t),
+                                      .services = services,
                                       .metrics = write_metrics,
                                       .worker_size = sizeof(struct reseal_passes),
                                       .tick = warn_of_upgrade,
