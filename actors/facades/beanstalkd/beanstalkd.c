@@ -483,6 +483,27 @@ void tube_settings(struct procedure *p, struct bytes name, struct put_topic *out
     buf_free(&packed);
 }
 
+/* Whether the protocol has NOT_FOUND among the verb's responses. */
+static bool has_not_found(enum tube_verb verb)
+{
+    switch ((int)verb) {
+    case TUBE_RESERVE_JOB:
+    case TUBE_DELETE:
+    case TUBE_RELEASE:
+    case TUBE_BURY:
+    case TUBE_TOUCH:
+    case TUBE_PEEK:
+    case TUBE_PEEK_READY:
+    case TUBE_PEEK_DELAYED:
+    case TUBE_PEEK_BURIED:
+    case TUBE_KICK_JOB:
+    case TUBE_STATS_JOB:
+    case TUBE_STATS_TUBE:
+    case TUBE_PAUSE: return true;
+    default: return false;
+    }
+}
+
 /* What may have been done all the same is an error of ours: a client that is told to try again would do it twice. */
 const char *tube_failure(enum tube_verb verb, enum err err)
 {
@@ -490,6 +511,9 @@ const char *tube_failure(enum tube_verb verb, enum err err)
                 err == ERR_READ_ONLY || err == ERR_TOO_LARGE;
     if (err == ERR_SHUTTING_DOWN && verb == TUBE_PUT) {
         return "DRAINING\r\n";
+    }
+    if (err == ERR_NOT_FOUND && has_not_found(verb)) { /* its topic was deleted meanwhile */
+        return "NOT_FOUND\r\n";
     }
     return full ? "OUT_OF_MEMORY\r\n" : "INTERNAL_ERROR\r\n";
 }

@@ -106,10 +106,28 @@ static void test_a_jobs_id_says_where_it_is(void **state)
     assert_false(job_id_parse(UINT64_MAX, 16, &found));
 }
 
+static void test_a_deleted_tube_is_not_found_where_the_protocol_allows_it(void **state)
+{
+    static const enum tube_verb allowed[] = {
+        TUBE_RESERVE_JOB,  TUBE_DELETE,      TUBE_RELEASE,  TUBE_BURY,      TUBE_TOUCH,      TUBE_PEEK, TUBE_PEEK_READY,
+        TUBE_PEEK_DELAYED, TUBE_PEEK_BURIED, TUBE_KICK_JOB, TUBE_STATS_JOB, TUBE_STATS_TUBE, TUBE_PAUSE};
+    static const enum tube_verb others[] = {TUBE_PUT,  TUBE_RESERVE, TUBE_RESERVE_TIMED,
+                                            TUBE_KICK, TUBE_STATS,   TUBE_LIST};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(allowed); i++) {
+        assert_string_equal(tube_failure(allowed[i], ERR_NOT_FOUND), "NOT_FOUND\r\n");
+        assert_string_equal(tube_failure(allowed[i], ERR_NO_QUORUM), "INTERNAL_ERROR\r\n");
+    }
+    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
+        assert_string_equal(tube_failure(others[i], ERR_NOT_FOUND), "INTERNAL_ERROR\r\n");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_commands_in_pieces_are_the_same),
                                        cmocka_unit_test(test_long_lines_and_large_bodies_are_thrown_away),
-                                       cmocka_unit_test(test_a_jobs_id_says_where_it_is)};
+                                       cmocka_unit_test(test_a_jobs_id_says_where_it_is),
+                                       cmocka_unit_test(test_a_deleted_tube_is_not_found_where_the_protocol_allows_it)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
