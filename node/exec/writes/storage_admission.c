@@ -23,6 +23,9 @@ enum {
     SMALL_ACCOUNT_BYTES = MIB /* only a full disk refuses a smaller one */
 };
 
+static const char dedup_advice[] = ". Lower a topic's dedup_window_ms to free its dedup_bytes; "
+                                   "below 120000 it also forgets recent Idempotency-Keys";
+
 struct usage_growth {
     enum usage_category category;
     unsigned exempt;
@@ -101,9 +104,9 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
         admission->refused_for_quota++;
         return reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
                            "%s has a storage quota of %lld MiB: delete messages, dead letters, schedules, reminders or "
-                           "files, or trim a topic. Deduplication ids count too (a topic's dedup_bytes): lower its "
-                           "dedup_window_ms to free them",
-                           whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB));
+                           "files, or trim a topic%s",
+                           whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB),
+                           p->known >= DEDUP_USAGE_SINCE ? dedup_advice : "");
     }
     if (growth.bytes > space && !has_one_account(admission)) {
         admission->refused_for_space++;

@@ -17,8 +17,9 @@ TAGS = {f"tag{n}": "x" * 250 for n in range(50)}
 
 
 @contextlib.contextmanager
-def running(quotas, **options):
+def running(quotas, prefix=(), **options):
     with contextlib.closing(Node("--partitions", "2", "--workers", "2", "--quotas", quotas, **options)) as node:
+        node.prefix = [*node.prefix, *prefix]
         node.start()
         wait("the node measures", lambda: audit.read_usage(node) == {})
         yield node
@@ -353,9 +354,17 @@ def test_deduplication_ids_that_fill_the_quota_are_shown_named_and_can_be_freed(
         assert (shown["messages"], shown["bytes"]) == (0, 0)
         assert shown["dedup_bytes"] == stored(node, ada) > 900_000
         assert ada.items("/v1/topics") == [shown]
-        assert "dedup_bytes" in expect(publish_and_finish(batches), 422)["detail"]
-        advance(node, minutes=2)
-        ok(ada.put(topic.path, shown | {"dedup_window_ms": 60_000}))
+        detail = expect(publish_and_finish(batches), 422)["detail"]
+        assert "dedup_bytes" in detail and detail.endswith("below 120000 it also forgets recent Idempotency-Keys")
+        advance(node, minutes=3)
+        ok(ada.put(topic.path, shown | {"dedup_window_ms": 120_000}))
         settle(node)
         assert "dedup_bytes" not in topic.get() and stored(node, ada) == 0
         ok(publish_and_finish(batches))
+
+
+def test_the_quota_error_names_no_remedy_that_a_held_upgrade_lacks():
+    with running("storage-mib=1", prefix=["env", "HELD_VERSION=4"]) as node:
+        topic = Topic(node.signup("ada"))
+        fill_quota(node, lambda _: topic.send(LARGE))
+        assert expect(topic.send(LARGE), 422)["detail"].endswith("or trim a topic")
