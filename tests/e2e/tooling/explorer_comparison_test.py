@@ -1,7 +1,9 @@
 """The parts of tools/explore --against, without a cluster: what counts as a difference, and what is mapped."""
+import base64
 import dataclasses
 import email
 import json
+import random
 import re
 import runpy
 
@@ -53,6 +55,14 @@ def test_a_removal_is_a_difference(old, new, place):
     ({"at": "2030-03-17T17:47:44.026Z"}, {"at": "2030-03-17T17:47:44.027Z"}, "body.at"),
     ({"code": "invalid_credentials"}, {"code": "second_factor_required"}, "body.code"),
     ({"code": "E_INVALID_CREDENTIALS"}, {"code": "E_UNAUTHORIZED_ACCESS"}, "body.code"),
+    ({"code": "InvalidParameterValue"}, {"code": "SomethingElseEntirely"}, "body.code"),
+    *((response(headers='ETag: "abcdef12"'), response(headers="ETag: " + other), "headers.etag")
+      for other in ("abcdef12", 'W/"abcdef12"')),
+    *(({"secret": "whsec_" + OLD_KEY}, {"secret": other}, "body.secret") for other in ("[redacted]", NEW_KEY)),
+    ({"secret": "A2" * 16}, {"secret": "a0" * 16}, "body.secret"),
+    ({"token": OLD_KEY}, {"token": "[redacted]"}, "body.token"),
+    ({"key": "bfk_" + OLD_KEY * 3}, {"key": "key_" + NEW_KEY * 3}, "body.key"),
+    ({"errors": {"password": "too short"}}, {"errors": {"password": "something else"}}, "body.errors.password"),
     ({"text": OLD_KEY}, {"text": NEW_KEY}, "body.text"),
     ({"next_cursor": OLD_KEY}, {"next_cursor": None}, "body.next_cursor"),
     ({"token": OLD_KEY}, {"token": ""}, "body.token"),
@@ -93,6 +103,19 @@ def test_values_are_paired_by_their_place_and_translated():
     assert aliases.translate(request) == request
 
 
+def test_random_values_of_one_kind_have_one_format():
+    rng = random.Random(1)
+
+    def draw():
+        data, number = rng.randbytes(54), rng.getrandbits(rng.randrange(40, 64))
+        word = base64.urlsafe_b64encode(data).decode()
+        return {"token": word[:32], "key": "bfk_" + word, "code": "AA" + word[:22], "etag": f'"{number:x}"',
+                "secret": "whsec_" + base64.b64encode(data[:32]).decode(), "receipt": f"1-1-1-{number:x}-0",
+                "totp_secret": base64.b32encode(data[:20]).decode()}
+    assert [place for _ in range(300) for place in places(draw(), draw())] == []
+    assert places({"nonce": "." + "a" * 16}, {"nonce": "." + "B" * 16}) == []
+
+
 def test_an_id_has_one_partner():
     aliases = Aliases()
     assert places({"id": A}, {"id": B}, aliases) == []
@@ -103,8 +126,8 @@ def new_judge(*entries):
     return Judge(list(entries), Aliases(), Outcome(), lambda: "here")
 
 
-def diverges(judge, old, new, path="/x", **body):
-    request = Request(Operation(NATIVE, "POST", path), body=body)
+def diverges(judge, old, new, path="/x", method="POST", **body):
+    request = Request(Operation(NATIVE, method, path), body=body)
     return judge.check(request, encode(request, {}, 0), old, new)
 
 
@@ -148,6 +171,45 @@ def test_only_an_edited_receipt_excuses_a_difference():
     assert not diverges(judge, response({"receipt": "1-1-1-c1-0"}), response({"receipt": "1-1-1-d1-0"}))
     assert diverges(judge, response(["ok"]), response(["gone"]), receipt="1-1-1-c1-00") and not judge.outcome.findings
     assert diverges(judge, response(["ok"]), response(["gone"]), receipt="1-1-1-c1-0") and judge.outcome.findings
+
+
+@pytest.mark.parametrize("steps, findings", [
+    ("GET a c, GET a d", 1), ("GET a c, GET a c, GET b d", 0), ("GET a c, PUT a d, GET a d", 0),
+    ("GET a c, reset, GET a a", 0),
+])
+def test_an_etag_is_stable_between_reads(steps, findings):
+    judge = new_judge()
+    for method, *digits in map(str.split, steps.split(",")):
+        if method == "reset":
+            judge.aliases.reset()
+        else:
+            diverges(judge, *(response(headers=f'ETag: "{digit * 8}"') for digit in digits), method=method)
+    assert len(judge.outcome.findings) == findings
+
+
+def settings(*pairs, description="help"):
+    return {"settings": [{"name": name, "value": value, "description": description} for name, value in pairs]}
+
+
+def log_page(count, at):
+    return b'{"ts":"%d"}\n' % at * count + b'{"next_cursor":null,"position":"%d","silent":[]}\n' % at
+
+
+@pytest.mark.parametrize("path, old, harmless, broken", [
+    ("/v1/cluster/settings", settings("a1", "a2", "c3"), [settings("a1", "a2", "b0", "c3", description="other")],
+     [settings(), settings("a1", "c3"), settings("a1", "a2", "b0", "c4"), {"settings": [1]}]),
+    *(("/v1/logs", log_page(count, 1), [log_page(other, 2) for other in range(3)], [{}, b"", b'{"ts":"1"}\n' * 3])
+      for count in range(2)),
+    ("/metrics", b"# HELP a\na 1\n", [b'# HELP a\na{b="c"} 2\n', b"# HELP a\na 1\nb 1\n"], [{}, b""]),
+    ("/docs", b"<p>a\n", [b"<p>b\n"], [{}, b""]),
+    ("/openapi.json", {"paths": {"/x": {"get": {"summary": "a"}}}}, [{"paths": {"/x": {"get": {"summary": "b"}}}}],
+     [{}, {"paths": {}}, {"paths": {"/x": {}}}]),
+], ids=range(6))
+def test_the_list_excuses_no_broken_page(path, old, harmless, broken):
+    for new in harmless + broken:
+        judge = new_judge(*entries_for(None))
+        diverges(judge, response(old), response(new), path, "GET")
+        assert bool(judge.outcome.findings) == (new in broken), new
 
 
 def test_each_entry_has_a_kind_and_a_reason_and_is_narrow():

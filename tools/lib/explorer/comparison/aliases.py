@@ -7,6 +7,8 @@ import hashlib
 import re
 from typing import Any
 
+from explorer.comparison.formats import have_same_format
+
 # A UUID, or a facade's hexadecimal or decimal id. Each begins with its time, which is that of the simulation.
 # The tasks facade also generates usernames.
 ID = re.compile(r"(01b[0-9a-f]{5}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|01b[0-9a-f]{21}|80\d{13}|user-[0-9a-f]{24})",
@@ -15,8 +17,11 @@ WORD = re.compile(r"[\w-]{16,}", re.ASCII)
 # The places of values that are opaque to a program, and those of texts that contain such a value as a word.
 OPAQUE = re.compile(r"""(token|jwt|secret|password|cursor|receipt|handle|etag|(access|public)_key(_id)?
     |recovery_codes\[\]|keys\[\]\.x)$""", re.I | re.X)
-PARTLY_OPAQUE = re.compile(r"headers\.set-cookie|body\.(id|key|code|address|url|uri|payload)|.*\.nonce")
-RANDOM_WORD = re.compile(r"(?!E_[A-Z_]+$).*[A-Z]")  # neither an id, nor an error code of belfry or of Beep
+PARTLY_OPAQUE = re.compile(r"headers\.set-cookie|body\.(id|key|address|url|uri|payload)")
+RANDOM_WORD = re.compile(r".*[A-Z]")  # not an id
+# It begins with a partition's number or an id. Any other `code` is that of an error.
+INVITATION_CODE = re.compile(r"AA[\w-]{22}|Ab[\w-]{41}", re.ASCII)
+BEEP_NONCE = re.compile(r"[\w-]*\.[\w-]{16}", re.ASCII)  # too short to be sure of a capital
 POSITIONS = ("cursor", "NextToken", "receipt", "Handle")
 OPAQUE_CHARACTERS_MIN = 6  # a shorter value could also be an ordinary text of a request
 
@@ -25,18 +30,30 @@ def _md5(text: str) -> str:
     return hashlib.md5(text.encode(errors="surrogatepass")).hexdigest()
 
 
+def _are_opaque(place: str, old: str, new: str) -> bool:
+    if place == "body.code":
+        return all(map(INVITATION_CODE.fullmatch, (old, new)))
+    if place.endswith(".nonce"):
+        return all(map(BEEP_NONCE.fullmatch, (old, new)))
+    if " " in old:  # a message, as in errors.password
+        return False
+    return bool(OPAQUE.search(place)) and min(len(old), len(new)) >= OPAQUE_CHARACTERS_MIN
+
+
 class Aliases:
     def __init__(self) -> None:
         self.ids: dict[str, str] = {}
         self.candidate_ids: set[str] = set()
         self.words: dict[str, str] = {}
         self.positions: set[str] = set()  # the release's cursors and receipts
+        self.last_etags: dict[str, str] = {}  # the pair of the last request, if that was a read
 
     def reset(self) -> None:
         """The candidate now has the release's data, and so its values."""
         self.ids = {known: known for known in self.ids}
         self.candidate_ids = set(self.ids)
         self.words.clear()
+        self.last_etags.clear()
 
     def translate(self, value: Any) -> Any:
         """Returns what the candidate must get in place of this part of a request."""
@@ -72,13 +89,13 @@ class Aliases:
             self.positions.add(old)
         if old == new or self._match_ids(old, new) or self.translate(old) == new:
             return True
-        is_opaque = OPAQUE.search(place) and min(len(old), len(new)) >= OPAQUE_CHARACTERS_MIN
+        is_opaque = _are_opaque(place, old, new) and have_same_format(old, new)
         if is_opaque:
             self.words[old] = new
         if is_opaque or PARTLY_OPAQUE.fullmatch(place):
             self.words.update(pair for pair in zip(WORD.findall(old), WORD.findall(new))
-                              if all(map(RANDOM_WORD.match, pair)))
-        return bool(is_opaque) or self._match_ids(WORD.sub(self._translate_word, old), new)
+                              if all(map(RANDOM_WORD.match, pair)) and (is_opaque or have_same_format(*pair)))
+        return is_opaque or self._match_ids(WORD.sub(self._translate_word, old), new)
 
     def _match_ids(self, old: str, new: str) -> bool:
         olds, news = ID.split(old), ID.split(new)

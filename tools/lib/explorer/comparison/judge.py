@@ -27,6 +27,7 @@ class Judge:
     def check(self, request: Request, message: Message, old: Response, new: Response) -> bool:
         """Reports the differences. Returns whether the nodes have diverged."""
         operation, differences = request.operation, compare(old, new, self.aliases)
+        differences += self._check_etag(operation.method, old, new)
         if not differences:
             return False
         successes = is_success(operation, old) + is_success(operation, new)
@@ -50,6 +51,20 @@ class Judge:
             f"request:   {excerpt(text.encode())} {request.headers or ''}".rstrip(),
             f"release:   {old.status} {excerpt(old.body)}", f"candidate: {new.status} {excerpt(new.body)}"]))
         return has_diverged or successes > 0 and not is_in_headers and self.counts[key] <= DIVERGENCES_MAX
+
+    def _check_etag(self, method: str, old: Response, new: Response) -> list[Difference]:
+        """If the release repeats an ETag in two successive reads, so must the candidate.
+
+        An ETag is the digest of a stored row. So a write may change it at only one node, by storing a newer format.
+        """
+        old_etag, new_etag = (side.headers.get("ETag", "") for side in (old, new))
+        last, self.aliases.last_etags = self.aliases.last_etags, {}
+        if method != "GET" or not (old_etag and new_etag):
+            return []
+        self.aliases.last_etags[old_etag] = new_etag
+        if last.get(old_etag, new_etag) == new_etag:
+            return []
+        return [Difference("headers.etag", f"{old_etag} twice", f"{last[old_etag]}, then {new_etag}")]
 
     def _expect(self, operation: str, request: str, difference: Difference) -> Entry | None:
         entry = next((entry for entry in self.entries if entry.covers(operation, request, difference)), None)

@@ -1,4 +1,4 @@
-"""Finds the differences between two responses. Added members and headers are none."""
+"""Finds the differences between two responses. Added members, headers and settings are none."""
 import json
 import os
 from collections.abc import Iterator
@@ -12,6 +12,7 @@ MISSING = "(missing)"
 SHOWN_CHARACTERS = 200
 TEXT_FRAME = b"\x81"
 FRAMING_HEADERS = ("content-length", "transfer-encoding")
+SETTINGS = "body.settings"
 
 
 @dataclass(frozen=True)
@@ -48,6 +49,18 @@ def _headers(response: Response) -> dict[str, str]:
             if name.lower() not in FRAMING_HEADERS}
 
 
+def _are_named(items: Any) -> bool:
+    return isinstance(items, list) and all(isinstance(item, dict) and "name" in item for item in items)
+
+
+def _by_name(items: list[dict[str, Any]]) -> dict[str, list[Any]]:
+    """A setting such as `listen` may occur several times."""
+    groups: dict[str, list[Any]] = {}
+    for item in items:
+        groups.setdefault(str(item["name"]), []).append(item)
+    return groups
+
+
 def _compare(place: str, old: Any, new: Any, aliases: Aliases) -> Iterator[Difference]:
     if type(old) is not type(new):  # for Python, 1 equals 1.0 and true
         yield Difference(place, _shown(old), _shown(new))
@@ -58,6 +71,8 @@ def _compare(place: str, old: Any, new: Any, aliases: Aliases) -> Iterator[Diffe
                 yield from _compare(f"{place}.{name}", value, new[partner], aliases)
             else:
                 yield Difference(f"{place}.{name}", _shown(value), MISSING)
+    elif place == SETTINGS and _are_named(old) and _are_named(new):
+        yield from _compare(place, _by_name(old), _by_name(new), aliases)
     elif isinstance(old, list) and len(old) == len(new):
         for items in zip(old, new):
             yield from _compare(place + "[]", *items, aliases)
