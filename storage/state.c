@@ -136,6 +136,9 @@ void state_close(struct state *state)
     if (state == NULL) {
         return;
     }
+    if (state->writer.txn != NULL) { /* LMDB requires that transactions end before their environment */
+        state_abort(state);
+    }
     if (state->env != NULL) {
         mdb_env_close(state->env);
     }
