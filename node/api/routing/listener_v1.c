@@ -1,6 +1,7 @@
 /* The listener_api of /v1 and the node's pages: access tokens, cookies, API keys and signed links. */
 #include "node/api/routing/listener_api.h"
 
+#include "actors/features.h"
 #include "actors/versions.h"
 #include "node/api/access/authenticate.h"
 #include "node/api/access/browser.h"
@@ -166,12 +167,13 @@ static void add_source(struct request *request)
     stream_keep_place(source, &request->call.reply.cursor);
 }
 
-/* A procedure that refuses a value does not say which version it needs. */
+/* A procedure that refuses a value does not say which version it needs. A tenant is the newest such value. */
 static const char *upgrading_detail(struct request *request)
 {
     const struct call *call = &request->call;
     unsigned known = upgrade_version(node_of(request));
-    unsigned needed = call->needed > known ? call->needed : version_own();
+    unsigned for_value = known < TENANTS_SINCE ? TENANTS_SINCE : version_own();
+    unsigned needed = call->needed > known ? call->needed : for_value;
     if (call->newer == NULL || needed <= known) { /* another node refused the request */
         return err_detail(ERR_UPGRADING);
     }
