@@ -210,11 +210,15 @@ def test_clients_may_leave_while_they_wait_for_a_slow_partition():
         post = (f"POST {slow.path}/messages/raw HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {slow.token}\r\n"
                 f"Content-Length: {len(LARGE)}\r\nIdempotency-Key: k\r\n\r\n")
         with distant(victim, peers), contextlib.ExitStack() as clients:
-            for port, head in [(BEANSTALKD_PORT, put), (entry.port, post)] * 20:
-                client = clients.enter_context(socket.create_connection((entry.host, port)))
-                client.sendall(head.encode() + LARGE + b"\r\n")
-            time.sleep(0.2)
-            assert entry.metric("belfry_admission_isolated_total", queue="write") == 40
+            def isolated_after(pairs, seconds):
+                for port, head in [(BEANSTALKD_PORT, put), (entry.port, post)] * pairs:
+                    client = clients.enter_context(socket.create_connection((entry.host, port)))
+                    client.sendall(head.encode() + LARGE + b"\r\n")
+                time.sleep(seconds)
+                return entry.metric("belfry_admission_isolated_total", queue="write")
+            # These show that the partition is slow. The youngest stay in the shared window while that has room.
+            first = isolated_after(10, 0.15)
+            assert isolated_after(20, 0.05) >= first + 40
             assert entry.metric("belfry_admission_waiting", queue="write") > 20
         lab.wait("their memory is free", lambda: entry.metric("belfry_memory_used_bytes", pool="requests") == 0)
         assert slow.publish()[0] == 201
