@@ -36,7 +36,6 @@ if(BELFRY_SANITIZE MATCHES "address|fuzz")
     add_compile_options(-fsanitize=fuzzer-no-link)
   else() # Coverage and these two checks are for tools/soak: they would cost two fifths of the build.
     add_compile_options(-fno-sanitize=alignment,pointer-overflow)
-    add_compile_options(-fsanitize-address-outline-instrumentation) # the same checks as calls: a quarter less to compile
     string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie") # fewer relocations at each of the tests' thousands of starts
   endif()
 elseif(BELFRY_SANITIZE STREQUAL "thread")

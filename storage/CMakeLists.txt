@@ -1,4 +1,4 @@
-belfry_module(USES node/base LIBRARIES ${LIB_LMDB} ${LIB_ZSTD} OPTIMISED)
+belfry_module(USES node/base LIBRARIES ${LIB_LMDB} ${LIB_ZSTD})
 if(BELFRY_SANITIZE MATCHES "address|fuzz") # clang does not define __SANITIZE_ADDRESS__
   set_property(SOURCE state_rows.c APPEND PROPERTY COMPILE_DEFINITIONS BELFRY_ASAN)
 endif()

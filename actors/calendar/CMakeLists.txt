@@ -1,1 +1,1 @@
-belfry_module(USES node/base OPTIMISED)
+belfry_module(USES node/base)

@@ -1,1 +1,1 @@
-belfry_module(USES actors/auth actors/calendar actors/events actors/parcels OPTIMISED)
+belfry_module(USES actors/auth actors/calendar actors/events actors/parcels)

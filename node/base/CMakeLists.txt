@@ -1,1 +1,1 @@
-belfry_module(LIBRARIES ${LIB_SODIUM} ${LIB_UTF8PROC} ${LIB_XXHASH} pthread m dl OPTIMISED)
+belfry_module(LIBRARIES ${LIB_SODIUM} ${LIB_UTF8PROC} ${LIB_XXHASH} pthread m dl)

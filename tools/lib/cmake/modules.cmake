@@ -4,11 +4,10 @@
 string(REPLACE "<LINK_LIBRARIES>" "-Wl,--start-group <LINK_LIBRARIES> -Wl,--end-group"
        CMAKE_C_LINK_EXECUTABLE "${CMAKE_C_LINK_EXECUTABLE}")
 
-# belfry_module([USES folder...] [LIBRARIES library...] [OPTIMISED]): the library and the unit tests of this folder.
+# belfry_module([USES folder...] [LIBRARIES library...]): the library and the unit tests of this folder.
 # USES: the modules that it may include and call, besides those that they use.
-# OPTIMISED: also in the preset asan, where optimising takes three fifths of the build and pays only for hot code.
 function(belfry_module)
-  cmake_parse_arguments(PARSE_ARGV 0 arg OPTIMISED "" "USES;LIBRARIES")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "" "USES;LIBRARIES")
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "${folder}: write USES or LIBRARIES before ${arg_UNPARSED_ARGUMENTS}")
@@ -23,9 +22,6 @@ function(belfry_module)
   string(MAKE_C_IDENTIFIER belfry/${folder} target)
   add_library(${target} STATIC ${sources})
   target_compile_options(${target} PRIVATE ${BELFRY_WARNINGS})
-  if(BELFRY_SANITIZE STREQUAL "address" AND NOT arg_OPTIMISED)
-    set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS -O0)
-  endif()
   foreach(used ${arg_USES})
     if(NOT used IN_LIST BELFRY_MODULES)
       message(FATAL_ERROR "${folder} uses ${used}, which is not the folder of a module")
@@ -54,7 +50,7 @@ function(belfry_tests)
     endif()
     if(CMAKE_BUILD_TYPE STREQUAL "Release") # each program would get a copy of the modules' debug information
       target_compile_options(${name} PRIVATE -g0)
-      target_link_options(${name} PRIVATE LINKER:--strip-debug $<$<BOOL:${MOLD_WORKS}>:-fuse-ld=mold>)
+      target_link_options(${name} PRIVATE LINKER:--strip-debug)
     endif()
     add_dependencies(unit_tests ${name})
     target_link_libraries(${name} PRIVATE belfry_support)
@@ -70,6 +66,9 @@ function(belfry_program name)
   add_executable(${name} ${ARGN})
   target_compile_options(${name} PRIVATE ${BELFRY_WARNINGS})
   target_link_libraries(${name} PRIVATE belfry_core)
+  if(MOLD_WORKS AND NOT name STREQUAL "belfry") # the shipped binary is the same with and without the tests' packages
+    target_link_options(${name} PRIVATE -fuse-ld=mold)
+  endif()
 endfunction()
 
 # Sets BELFRY_REACH_<folder> to all that the module uses, directly or not. ARGN: the modules on the way to it.
