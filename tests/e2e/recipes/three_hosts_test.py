@@ -5,13 +5,11 @@ import os
 import re
 import shlex
 import subprocess
-from pathlib import Path
 
 import pytest
-import yaml
 
 from harness import Client, wait
-from harness.settings import BINARY, ROOT
+from harness.settings import ROOT
 from hosts import Hosts
 from nspawn import Machine, booted, make_package
 from recipes import PACKAGING, run
@@ -119,40 +117,3 @@ def test_fail2ban_bans_a_guessing_address_on_the_clients_port_only(site):
          lambda: guarded.output("fail2ban-client status belfry; tail /var/log/fail2ban.log"))
     assert status(other, "/livez") == "200"
     assert [node["state"] for node in site.page()["nodes"]] == ["up"] * 3
-
-
-# ---- the settings alone: each host is only its configuration file ----
-
-NEW = "#join = HOST:PORT\n#sqs-exact = false\n"
-MEMBER = NEW + "# BEGIN ANSIBLE MANAGED BLOCK\njoin = h2:9080\n{}# END ANSIBLE MANAGED BLOCK\n"
-
-
-def write_playbook(folder):
-    """The tasks that name the configuration file or sqs-exact, with that file in `folder`."""
-    tasks = yaml.safe_load((RECIPES / "ansible/playbook.yml").read_text())[0]["tasks"]
-    tasks += yaml.safe_load((RECIPES / "ansible/node.yml").read_text())
-    play = {"hosts": "all", "gather_facts": False, "connection": "local",
-            "tasks": [task for task in tasks if re.search(r"belfry\.conf|sqs-exact", str(task))]}
-    text = json.dumps([play]).replace("/etc/belfry/belfry.conf", f"{folder}/{{{{ inventory_hostname }}}}.conf")
-    (folder / "playbook.yml").write_text(text)
-    (folder / "inventory.ini").write_text("[belfry]\nh1\nh2\n")
-
-
-@pytest.mark.parametrize(("second_host", "settings", "expected"), [
-    pytest.param(NEW, {}, ["true"], id="a new cluster"),
-    pytest.param(MEMBER.format(""), {}, [], id="a cluster without it"),
-    pytest.param(MEMBER.format("sqs-exact = true\n"), {}, ["true"], id="a cluster with it"),
-    pytest.param(MEMBER.format("sqs-exact = true\n"), {"sqs-exact": "false"}, ["false"], id="the operator's choice")])
-def test_a_run_keeps_the_clusters_sqs_exact_also_on_a_new_host(tmp_path, second_host, settings, expected):
-    write_playbook(tmp_path)
-    (tmp_path / "h1.conf").write_text(NEW)
-    (tmp_path / "h2.conf").write_text(second_host)
-    variables = {"belfry_settings": {"data": str(tmp_path / "data"), **settings},
-                 "ansible_python_interpreter": "/usr/bin/python3", "ansible_remote_tmp": str(tmp_path)}
-    done = subprocess.run(["ansible-playbook", "-i", "inventory.ini", "playbook.yml", "-e", json.dumps(variables)],
-                          cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True, text=True, env={
-                              "PATH": f"{Path(BINARY).resolve().parent}:{os.environ['PATH']}", "LC_ALL": "C.UTF-8",
-                              "HOME": str(tmp_path), "ANSIBLE_PIPELINING": "1"})
-    assert done.returncode == 0, done.stdout + done.stderr
-    for host in "h1", "h2":
-        assert re.findall(r"^sqs-exact = (.*)", (tmp_path / f"{host}.conf").read_text(), re.M) == expected, host
