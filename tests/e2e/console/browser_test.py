@@ -10,7 +10,7 @@ import pytest
 from accounts import administrator
 from authenticator import FactorTest
 from belfry import raw, wait_until
-from browser import BrowserTest
+from browser import FullBrowserTest
 from facade import Product
 from harness import free_ports
 from harness.cli import succeeds
@@ -22,7 +22,7 @@ PICTURE = bytes.fromhex("47494638396101000100800000000000ffffff21f90401000000002
 REFUSED = r"the server responded with a status of 40[134]"
 
 
-class StartPage(BrowserTest):
+class StartPage(FullBrowserTest):
     """The page for whoever writes a program. console_test.py is about the page for people."""
 
     def address(self, path="/start"):
@@ -118,7 +118,7 @@ class StartPage(BrowserTest):
                 self.assertIn(b"http://%s/v1" % host, out)
 
 
-class Links(BrowserTest):
+class Links(FullBrowserTest):
     """Where the links of mails lead."""
 
     def test_a_new_password(self):
@@ -153,7 +153,7 @@ LISTEN = """async (url, token) => {
 }"""
 
 
-class Sockets(BrowserTest):
+class Sockets(FullBrowserTest):
     def test_a_page_of_another_site_listens_with_its_token(self):
         elsewhere = Elsewhere()
         self.addCleanup(elsewhere.close)
@@ -192,7 +192,7 @@ def lasting(text):
     return re.sub(r'"(request_id|\w*age_ms|date|samples)":("[^"]*"|\d+|\[[^]]*\])', "", text)
 
 
-class OneAfterTheOther(BrowserTest):
+class OneAfterTheOther(FullBrowserTest):
     """Ann is an administrator, so that she has an answer to everything; then comes Bob."""
 
     @classmethod
@@ -328,7 +328,7 @@ class OneAfterTheOther(BrowserTest):
         self.read_one_after_the_other("http://127.0.0.1:%d/livez" % self.node.port)
 
 
-class Cookies(BrowserTest):
+class Cookies(FullBrowserTest):
     """The facade `remindme`, whose browser sends the token by itself, to pages too."""
 
     @classmethod

@@ -30,7 +30,7 @@ UPLOAD = """async content => {
 
 
 server = node_fixture("--partitions", "2")
-browser = closing_fixture(Browser)
+browser = closing_fixture(lambda: Browser(full=True))
 
 
 @pytest.fixture

@@ -41,7 +41,7 @@ HOLD_DELETE = """(real => { window.fetch = async (url, options) => {
 }})(fetch)"""
 
 node = node_fixture("--partitions", "2", "--limits", "off")
-browser = closing_fixture(Browser)
+browser = closing_fixture(lambda: Browser(offline_copy=True))
 link = closing_fixture(SlowLink)
 
 

@@ -47,7 +47,7 @@ node = node_fixture("--partitions", "2", "--limits", "off", "--webhook-allow", "
 
 @pytest.fixture(scope="module")
 def browser(node):
-    with contextlib.closing(Browser("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")) as started:
+    with contextlib.closing(Browser("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", full=True)) as started:
         started.call("Browser.grantPermissions", permissions=["notifications"])
         yield started
 

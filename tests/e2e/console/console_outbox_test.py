@@ -80,7 +80,7 @@ class Site:
 
 
 site = closing_fixture(Site)
-browser = closing_fixture(Browser)
+browser = closing_fixture(lambda: Browser(offline_copy=True))
 
 
 @pytest.fixture

@@ -20,6 +20,8 @@ TITLE = "it's \"$HOME\" `id` \\n {a} <b>é</b> 🍅"
 
 
 class Views(Looks):
+    needs_full_browser = True  # only then do the views offer notifications
+
     @classmethod
     def setUpClass(cls):
         cls.village = Village(1)

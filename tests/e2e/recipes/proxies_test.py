@@ -197,7 +197,7 @@ class ProxiedTab(Tab):
 @pytest.mark.failover
 @pytest.mark.parametrize("name", NAMES)
 def test_a_browser_chats_and_uploads_while_its_node_is_killed(name, tmp_path, request):
-    browser = Browser("--ignore-certificate-errors")
+    browser = Browser("--ignore-certificate-errors", full=True)
     request.addfinalizer(browser.close)
     file = tmp_path / "large.bin"
     file.write_bytes(random.randbytes(10_000_000))

@@ -69,7 +69,7 @@ def copy_of_brokers_state(folder):
 
 def sign_in(url):
     """Returns a new browser's page after the identity provider's form."""
-    browser = Browser()
+    browser = Browser(full=True)
     page = browser.page(url)
     page.wait("[...document.querySelectorAll('button, a')].some(one => one.textContent.includes('Single sign-on')"
               " && (one.click(), true))")

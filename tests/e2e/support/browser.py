@@ -10,6 +10,7 @@ class BrowserTest(NodeTest):
     """A node for all tests of the class, a browser for all of the file. An error that a page told fails the test, unless the test expects it."""
 
     browser = None  # started by the first class of a file, closed after the last
+    needs_full_browser = False  # the same for all classes of a file
 
     @classmethod
     def setUpClass(cls):
@@ -20,7 +21,7 @@ class BrowserTest(NodeTest):
     @classmethod
     def start_browser(cls):
         if BrowserTest.browser is None:
-            BrowserTest.browser = Browser()
+            BrowserTest.browser = Browser(full=cls.needs_full_browser)
             unittest.addModuleCleanup(BrowserTest.browser.close)
             unittest.addModuleCleanup(setattr, BrowserTest, "browser", None)
 
@@ -42,3 +43,7 @@ class BrowserTest(NodeTest):
         page = self.browser.page(url, **look)
         self.addCleanup(page.close)
         return page
+
+
+class FullBrowserTest(BrowserTest):
+    needs_full_browser = True

@@ -77,7 +77,7 @@ GO = """async view => {
 
 def calling_browser(*flags):
     """It has made-up microphones, cameras and screens, and gives them to every page."""
-    return Browser("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream", *flags)
+    return Browser("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream", *flags, full=True)
 
 
 class Village(Cluster):

@@ -30,6 +30,8 @@ import time
 from harness.settings import SLOW
 
 CHROMIUM = os.environ.get("CHROMIUM", "chromium")
+# The same engine at less CPU, but without permissions, notifications, push and the back/forward cache.
+HEADLESS_SHELL = os.environ.get("CHROMIUM") or shutil.which("chromium-headless-shell") or CHROMIUM
 TIMEOUT_S = 90 * SLOW  # on a machine with twenty times its load Chromium needs half a minute to start
 FLAGS = ["--headless", "--no-sandbox",  # in containers tests run as root, and there is nothing to make a sandbox of
          "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars", "--mute-audio",
@@ -39,6 +41,8 @@ FLAGS = ["--headless", "--no-sandbox",  # in containers tests run as root, and t
          # A spare renderer is one more process to start for each tab.
          "--kiosk", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
          "--force-prefers-reduced-motion",  # text that is fading in has too little contrast for axe-core
+         # Fewer processes, and no optimising compiler: a test's page ends before its work would pay.
+         "--in-process-gpu", "--disable-software-rasterizer", "--enable-features=NetworkServiceInProcess2", "--js-flags=--max-opt=1",
          "--remote-debugging-pipe"]
 NO_ERROR = r"status of 404 .*/v1/users/me/auto-reply$"  # how the API says that none is set
 # A page lists only 250 requests by default, and the console makes more when it stores its files for offline use.
@@ -77,7 +81,9 @@ class Refused(AssertionError):
 class Browser:
     """One browser with one profile: its pages are the tabs of one person's window."""
 
-    def __init__(self, *flags):
+    def __init__(self, *flags, full=False, offline_copy=False):
+        """full: not the headless shell. offline_copy: pages have service workers, so the console stores all its files."""
+        self.has_service_workers = full or offline_copy
         self.dir = tempfile.mkdtemp(prefix="belfry-browser-")
         self.errors = []
         self.pages = {}  # by session
@@ -91,7 +97,7 @@ class Browser:
         with open(os.path.join(self.dir, "log"), "wb") as log:
             self.process = subprocess.Popen(
                 ["bash", "-c", 'exec "$@" 3<&%d 4>&%d %d<&- %d>&-' % (commands, answers, commands, answers), "browser",
-                 CHROMIUM, *FLAGS, "--user-data-dir=" + os.path.join(self.dir, "profile"), *flags, "about:blank"],
+                 CHROMIUM if full else HEADLESS_SHELL, *FLAGS, "--user-data-dir=" + os.path.join(self.dir, "profile"), *flags, "about:blank"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, "HOME": self.dir},
                 pass_fds=(commands, answers), start_new_session=True)
         for fd in (to_read, to_write, commands, answers):
@@ -184,6 +190,8 @@ class Page:
         for domain in ("Page", "Runtime", "Log"):
             self.call(domain + ".enable")
         self.call("Page.addScriptToEvaluateOnNewDocument", source=LIST_ALL_REQUESTS)
+        if not browser.has_service_workers:  # as at any address without TLS but localhost
+            self.call("Page.addScriptToEvaluateOnNewDocument", source="delete Navigator.prototype.serviceWorker")
 
     def call(self, method, **params):
         return self.browser.call(method, self.session, **params)
