@@ -10,6 +10,7 @@ import pytest
 
 from belfry import Node, NodeTest, SLOW, wait_until
 from harness import preload
+from harness.bulk import get_all
 from harness.cli import belfry
 
 pytestmark = pytest.mark.needs("time")
@@ -99,6 +100,7 @@ def live_value(path, text):
 class Damage(NodeTest):
     """One data directory, killed and stopped in order; each test breaks a copy."""
     flags = ("--log-segment-mib", "4")  # quicker to copy
+    asked = None
 
     @classmethod
     def setUpClass(cls):
@@ -130,7 +132,12 @@ class Damage(NodeTest):
         return node.data + "/state/data.mdb"
 
     def ask(self, node, id_, local):
-        return node.client(self.user.token).get("/v1/reminders/%s%s" % (id_, "?consistency=local" if local else ""))
+        if self.asked is not node.process:  # one connection for each run
+            self.asked, self.reader = node.process, node.client(self.user.token)
+        return self.reader.get("/v1/reminders/%s%s" % (id_, "?consistency=local" if local else ""))
+
+    def read_all(self, node, ids):
+        return get_all(node.client(self.user.token), ["/v1/reminders/" + id_ for id_ in ids])
 
     def expect_read_only(self, node, part):
         """Damaged is what it is called; what is answered is right; nothing is written."""
@@ -142,8 +149,8 @@ class Damage(NodeTest):
         self.assertEqual(ready.status, 503)
         self.assertIn("    %s: " % part, ready.text)
         served = 0
+        self.assertEqual({status for status, _ in self.read_all(node, list(self.items)[::7])}, {503})
         for id_, title in list(self.items.items())[::7]:
-            self.assertEqual(self.ask(node, id_, False).status, 503)
             answer = self.ask(node, id_, True)
             self.assertIn(answer.status, (200, 503), answer.text)
             if answer.status == 200:
@@ -179,11 +186,10 @@ class Damage(NodeTest):
         if answer.status == 401:  # the keys or the account are among what is lost
             node.kill()
             return
-        for id_, title in self.items.items():
-            answer = self.ask(node, id_, False)
-            lost += answer.status != 200
-            self.assertIn(answer.status, (200, 404))
-            self.assertTrue(answer.status == 404 or answer.json["title"] == title)
+        for title, (status, body) in zip(self.items.values(), self.read_all(node, self.items)):
+            lost += status != 200
+            self.assertIn(status, (200, 404))
+            self.assertTrue(status == 404 or body["title"] == title)
         self.assertLessEqual(lost, most_lost)
         user = node.client(self.user.token)
         made = user.post("/v1/reminders", {"title": "after"})
@@ -308,7 +314,7 @@ class Damage(NodeTest):
             self.assertEqual((verify.returncode, verify.stdout.split("\n")[0]), (0, "whole"), (step, verify.stdout))
             if step % 5 == 1:
                 node.start()
-                lost = sum(self.ask(node, id_, False).status != 200 for id_ in self.items)
+                lost = sum(status != 200 for status, _ in self.read_all(node, self.items))
                 self.assertLessEqual(lost, most_lost, step)
                 node.kill()
             shutil.rmtree(node.data)
@@ -332,8 +338,7 @@ class Damage(NodeTest):
             recover = run("recover", "--data", node.data, "--accept-loss")
             self.assertIn("nothing is lost", recover.stdout)
             node.start()
-            for id_ in self.items:
-                self.expect(self.ask(node, id_, False), 200)
+            self.assertEqual({status for status, _ in self.read_all(node, self.items)}, {200})
             node.kill()
             # The system goes down before anything else happens: still there.
             flip(node.data + "/running", 0)

@@ -67,11 +67,16 @@ class Description:
             self.paths.append((template.split("/"), template, item))
         self.paths.sort(key=lambda path: sum(s.startswith("{") for s in path[0]))
 
+    @functools.lru_cache(maxsize=1024)
+    def candidates(self, count, *first):
+        """The paths of so many segments that can begin with these."""
+        return [path for path in self.paths if len(path[0]) == count and all(w == s or w.startswith("{") for w, s in zip(path[0], first))]
+
     def find(self, path):
         """(template, path item, values of the template's parameters); the item is None for what is not there."""
         segments = path.split("/")
-        for wanted, template, item in self.paths:
-            if len(wanted) == len(segments) and all(w == s or (w.startswith("{") and s) for w, s in zip(wanted, segments)):
+        for wanted, template, item in self.candidates(len(segments), *segments[:3]):
+            if all(w == s or (w.startswith("{") and s) for w, s in zip(wanted, segments)):
                 return template, item, {w[1:-1]: urllib.parse.unquote(s) for w, s in zip(wanted, segments) if w.startswith("{")}
         return None, None, {}
 

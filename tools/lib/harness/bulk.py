@@ -1,4 +1,4 @@
-"""Creates many records quickly, for tests and benchmarks of large accounts."""
+"""Creates and reads many records quickly, for tests and benchmarks of large accounts."""
 import contextlib
 import json
 import re
@@ -11,25 +11,37 @@ from .client import Client
 CONNECTIONS = 32
 
 
-def post_all(client: Client, path: str, bodies: Sequence[Any]) -> list[Any]:
-    """Posts the bodies over several connections, and returns the responses. Each must succeed."""
-    head = f"POST {path} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {client.token}\r\n"
+def _send_all(client: Client, method: str, requests: Sequence[tuple[str, str]]) -> list[tuple[int, Any]]:
+    """Sends each path and body, over several connections. Returns the status and the JSON of each response."""
+    head = f"HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {client.token}\r\n"
     responses = []
     with contextlib.ExitStack() as stack:
         links = [stack.enter_context(socket.create_connection(("127.0.0.1", client.port), 60))
                  for _ in range(CONNECTIONS)]
         readers = [stack.enter_context(link.makefile("rb")) for link in links]
-        for first in range(0, len(bodies), CONNECTIONS):
-            texts = [json.dumps(body) for body in bodies[first:first + CONNECTIONS]]
-            for link, text in zip(links, texts):
-                link.sendall(f"{head}Content-Type: application/json\r\n"
-                             f"Content-Length: {len(text)}\r\n\r\n{text}".encode())
-            for reader in readers[:len(texts)]:
+        for first in range(0, len(requests), CONNECTIONS):
+            batch = requests[first:first + CONNECTIONS]
+            for link, (path, text) in zip(links, batch):
+                content = f"Content-Type: application/json\r\nContent-Length: {len(text)}\r\n" if text else ""
+                link.sendall(f"{method} {path} {head}{content}\r\n{text}".encode())
+            for reader in readers[:len(batch)]:
                 lines = b""
                 while (line := reader.readline()).strip():
                     lines += line
                 length = re.search(rb"content-length: (\d+)", lines, re.I)
-                response = reader.read(int(length[1])) if length else b""
-                assert lines.startswith(b"HTTP/1.1 2"), lines + response
-                responses.append(json.loads(response))
+                assert length, lines
+                responses.append((int(lines.split()[1]), json.loads(reader.read(int(length[1])))))
     return responses
+
+
+def post_all(client: Client, path: str, bodies: Sequence[Any]) -> list[Any]:
+    """Posts the bodies, and returns the responses. Each must succeed."""
+    responses = _send_all(client, "POST", [(path, json.dumps(body)) for body in bodies])
+    for status, response in responses:
+        assert status < 300, (status, response)
+    return [response for _, response in responses]
+
+
+def get_all(client: Client, paths: Sequence[str]) -> list[tuple[int, Any]]:
+    """Returns the status and the JSON of each path."""
+    return _send_all(client, "GET", [(path, "") for path in paths])

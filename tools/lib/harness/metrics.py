@@ -10,7 +10,8 @@ class Metrics:
 
     def samples(self, name: str, **labels: object) -> list[tuple[dict[str, str], float]]:
         """Returns the labels and the value of each matching series."""
-        lines = re.findall(rf"^{re.escape(name)}(?:\{{(.*)\}})? (\S+)$", self.text, re.M)
+        # With a literal prefix instead of ^, the search skips through the text.
+        lines = re.findall(rf"\n{re.escape(name)}(?:\{{(.*)\}})? (\S+)$", "\n" + self.text, re.M)
         found = [(dict(re.findall(r'(\w+)="(.*?)"', own)), float(value)) for own, value in lines]
         return [(own, value) for own, value in found if all(own.get(key) == str(labels[key]) for key in labels)]
 
