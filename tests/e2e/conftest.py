@@ -15,13 +15,14 @@ SEED = os.environ.setdefault("SEED", "1")  # before any suite reads it
 os.environ.setdefault("BELFRY_QUEUE_TARGET_MS", "10000")  # a busy test machine must not cause refusals
 
 import belfry  # noqa: E402
+import cpu_times  # noqa: E402
+import crash_check  # noqa: E402
 import gateway_mode  # noqa: E402
 import harness.node  # noqa: E402
 import http2_mode  # noqa: E402
 import needs  # noqa: E402
 import simulated_mode  # noqa: E402
-from markers import MARKERS, SLOWEST  # noqa: E402
-from survived_checks import no_survived_checks  # noqa: E402, F401
+from markers import MARKERS  # noqa: E402
 
 BUILD = belfry.SANITIZER or "release"
 FAILURE_LOGS = Path(os.environ.get("BELFRY_FAILURE_LOGS") or Path(belfry.BINARY).resolve().parent / "failed-tests")
@@ -34,6 +35,7 @@ for enabled in MODES:
     enabled.install()  # before any suite imports Node or Cluster
 if not simulated_mode.ENABLED:
     harness.settings.MAX_POLL_INTERVAL = 0.1
+harness.settings.CHECKS_LEAKS = BUILD == "asan"
 
 
 # ---- markers ----
@@ -85,7 +87,7 @@ def select_for_mode(mode, config, items, all_collected):
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
     all_collected = [Path(arg).resolve() for arg in config.args] == [config.rootpath]
-    apply_markers(items, all_collected)
+    apply_markers(items, all_collected and not MODES)
     for mode in MODES:
         select_for_mode(mode, config, items, all_collected)
     for item in items:
@@ -96,8 +98,14 @@ def pytest_collection_modifyitems(config, items):
             item.add_marker("asan")
         if hasattr(config, "workerinput"):  # under xdist: a group runs on one worker, in order
             item.add_marker(pytest.mark.xdist_group("heavy" if item.get_closest_marker("heavy") else suite_of(item)))
-    rank = {suite: place for place, suite in enumerate(SLOWEST)}
-    items.sort(key=lambda item: -1 if item.get_closest_marker("heavy") else rank.get(suite_of(item), len(rank)))
+    durations = cpu_times.recorded_durations()  # the longest first, so that no worker is left running alone
+    items.sort(key=lambda item: (not item.get_closest_marker("heavy"), -durations.get(suite_of(item), 0)))
+
+
+def pytest_ignore_collect(collection_path):
+    """Importing all suites takes each worker seconds, and a mode runs only some of them."""
+    suite, is_suite, _ = collection_path.name.partition("_test.py")
+    return bool(is_suite) and any(suite not in mode.SUITES for mode in MODES) or None
 
 
 class Half:
@@ -105,7 +113,7 @@ class Half:
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, config, items):
-        suites = list(dict.fromkeys(map(suite_of, items)))[int(os.environ["HALF"]) - 1::2]
+        suites = sorted(set(map(suite_of, items)))[int(os.environ["HALF"]) - 1::2]
         config.hook.pytest_deselected(items=[item for item in items if suite_of(item) not in suites])
         items[:] = [item for item in items if suite_of(item) in suites]
 
@@ -113,6 +121,8 @@ class Half:
 def pytest_configure(config):
     if simulated_mode.ENABLED and config.getoption("tx", None):
         raise pytest.UsageError("simulated tests cannot have xdist workers: run HALF=1 and HALF=2 side by side")
+    config.pluginmanager.register(crash_check)
+    config.pluginmanager.register(cpu_times)
     if "HALF" in os.environ:
         config.pluginmanager.register(Half())
 
@@ -127,9 +137,12 @@ def pytest_collection():
 
 
 def pytest_report_collectionfinish(config, items):
-    """tools/test shows these lines."""
+    """tools/test reads these lines."""
+    if not config.option.collectonly:
+        return []
     short = [item for item in items if not item.get_closest_marker("soak") and not item.get_closest_marker("speed")]
-    return ["left out: " + line for line in needs.summary(short)] if config.option.collectonly else []
+    sessions = {"simulated" if is_simulated(item) else "isolated" if needs.of(item) else "portable" for item in short}
+    return ["left out: " + line for line in needs.summary(short)] + ["session: " + name for name in sorted(sessions)]
 
 
 def pytest_report_header():

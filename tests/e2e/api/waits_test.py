@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import os
 import resource
+import signal
 import socket
 import statistics
 import threading
@@ -179,13 +180,13 @@ class Waits(unittest.TestCase):
         for s in waiting:
             s.close()
         waiting = self.waiters(node.port, client.token, other, 10, 60000, WAITERS)
-        node.process.terminate()
+        node.send_signal(signal.SIGTERM)
         for s in waiting:
             text = s.recv(65536)
             self.assertIn(b"200 OK", text.split(b"\r\n")[0])
             self.assertIn(b'"draining":true', text)
             s.close()
-        self.assertEqual(node.process.wait(timeout=30 * SLOW), 0, node.log_text()[-2000:])
+        node.wait_for_exit(0)
 
     def test_cluster(self):
         with Cluster(3, "--partitions", "4", "--workers", "2") as cluster:

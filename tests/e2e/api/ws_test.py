@@ -4,6 +4,7 @@ import json
 import os
 import random
 import re
+import signal
 import subprocess
 import time
 import unittest
@@ -466,11 +467,11 @@ class Stops(unittest.TestCase):
         busy.call("PUT", "/v1/topics/t", {})
         busy.say(id=7, type="call", method="POST", path="/v1/topics/t/groups/g/receive", body={"wait_ms": 50000})
         self.assertEqual(busy.call("GET", "/livez")["status"], 200)
-        node.process.terminate()
+        node.send_signal(signal.SIGTERM)
         self.assertEqual(idle.closed(), (1001, "shutting_down"))
         self.assertEqual(busy.hear()["body"], {"messages": []})
         self.assertEqual(busy.closed(), (1001, "shutting_down"))
-        self.assertEqual(node.process.wait(60 * SLOW), 0)
+        node.wait_for_exit(0)
 
 
 class Resumes(ClusterTest):

@@ -370,7 +370,7 @@ class Secret(ClusterTest):
         cluster.stop(2)
         give(2, new)
         cluster.launch(2)
-        self.assertEqual(node.process.wait(timeout=30 * SLOW), 1)
+        node.wait_for_exit(1)
         self.assertIn("put the old line after the new one", node.log_text())
         give(2, new + old)
         cluster.launch(2)
@@ -440,7 +440,7 @@ class Majority(ClusterTest):
         cluster.nodes[halted].halt()
         cluster.wait("the last write", lambda: writer.post("/v1/reminders", {"title": "last"}).status == 201)
         for i in (leader, halted):
-            cluster.nodes[i].process.send_signal(signal.SIGKILL)
+            cluster.nodes[i].send_signal(signal.SIGKILL)
         for i in (leader, halted):
             cluster.kill(i)
             shutil.rmtree(cluster.nodes[i].data)

@@ -3,6 +3,7 @@ that change, nodes that were removed or belong to another cluster. Each node is 
 import os
 import re
 import shutil
+import signal
 import time
 import unittest
 
@@ -89,7 +90,7 @@ class Forms(HostsTest):
         self.hosts.wait("h1 reaches h2 at its new address", lambda: " up" in self.nodes(h1)["h2:9080"] and h2.is_ready())
         self.assertEqual(h2.sign_up("moved"), 201)
         for host in self.hosts[:6]:
-            host.process.terminate()
+            host.send_signal(signal.SIGTERM)
         for host in self.hosts[:6]:
             host.stop()
             host.move(200 + host.number)

@@ -91,7 +91,7 @@ def test_a_corrupt_record_stops_the_start_and_a_deleted_one_retries():
         node.kill()
         record.write_text(text.replace("crashes=2", "crashes=0"))
         node.launch()
-        wait("the start fails", lambda: node.process.poll() == 1)
+        node.wait_for_exit(1)
         assert "halt-1 cannot be used" in node.log_text()
         record.unlink()
         node.launch()

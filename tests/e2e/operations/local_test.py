@@ -16,6 +16,7 @@ from certificates import Certificates
 from harness import Client, Endpoint, ports, settings, wait
 from harness.cli import belfry, fails, succeeds
 from harness.client import expect
+from harness.runs import faults_in_log
 from rig.real.attached import Invocation, holder
 from rig.real.system import SetupError
 
@@ -61,6 +62,7 @@ class Local:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
         wait("the nodes have ended", lambda: not self.pids())
+        assert [fault for log in self.folder.glob("*.log") for fault in faults_in_log(log.read_bytes())] == []
 
 
 @pytest.fixture

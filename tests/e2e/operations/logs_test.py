@@ -162,6 +162,7 @@ class Faults(unittest.TestCase):
         with Cluster(3) as cluster:
             victim, name = cluster.nodes[2], cluster.nodes[2].log_text()
             name = re.findall(r'"node":"([0-9a-f-]{36})"', name)[-1]
+            victim.expect_crash(b"signal ILL")
             victim.process.send_signal(signal.SIGILL)  # a sanitizer has the others
             victim.process.wait(timeout=20 * SLOW)
             self.assertRegex(victim.log_text(), r'"msg":"fatal internal error","detail":"signal ILL","stack":" 0x')

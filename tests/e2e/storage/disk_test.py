@@ -9,6 +9,7 @@ import pytest
 
 from belfry import Node, NodeTest, SLOW, fill_log, wait_until
 from harness import preload
+from harness.bulk import get_all
 
 SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]
 
@@ -87,9 +88,8 @@ class Full(NodeTest):
 
     def check_reads(self, client=None):
         client = client or self.node.client(self.user.token)
-        for id_, title in self.made.items():
-            answer = self.expect(client.get("/v1/reminders/" + id_), 200)
-            self.assertEqual(answer.json["title"], title)
+        for title, (status, body) in zip(self.made.values(), get_all(client, ["/v1/reminders/" + id_ for id_ in self.made])):
+            self.assertEqual((status, body["title"]), (200, title))
 
     def heals(self):
         pid = self.node.process.pid
@@ -312,6 +312,6 @@ class Addresses(unittest.TestCase):
         self.addCleanup(node.close)
         node.prefix = ["prlimit", "--as=%d" % (8 << 30)]
         node.launch()
-        self.assertEqual(node.process.wait(60 * SLOW), 1)
+        node.wait_for_exit(1)
         self.assertIn("needs at least 12 GiB of address space, more than this process is allowed: ulimit -v unlimited", node.log_text())
         self.assertFalse(os.path.exists(node.data))

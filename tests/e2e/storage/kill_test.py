@@ -5,6 +5,7 @@ import fcntl
 import http.client
 import os
 import random
+import signal
 import subprocess
 import threading
 import time
@@ -143,9 +144,9 @@ class LongLog(unittest.TestCase):
 
     def test_a_stop_before_it_is_ready_loses_nothing(self):
         wait_until("it is halted in its start", self.is_halted_in_its_start)
-        self.node.process.terminate()
+        self.node.send_signal(signal.SIGTERM)
         self.node.go_on()
-        self.assertEqual(self.node.process.wait(60 * SLOW), 0)
+        self.node.wait_for_exit(0)
         self.assertEqual(self.node.start().client(self.user.token).get(self.path).status, 200)
 
 

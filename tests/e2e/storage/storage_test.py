@@ -110,7 +110,7 @@ class Operated(NodeTest):
         self.run_belfry("secret", self.node.dir + "/secret")
         other.peer_listen = "nobody.invalid:9"  # a name: it is looked up when the data is open
         other.launch()
-        self.assertEqual(other.process.wait(60 * SLOW), 1)
+        other.wait_for_exit(1)
         other.peer_listen = "127.0.0.1:0"
         other.start()
         self.assertNotIn("did not shut down gracefully", other.log_text())

@@ -12,7 +12,6 @@ from typing import Any
 import yaml
 
 from harness import settings
-from harness.node import open_logs
 from recipes import PACKAGING, run
 
 
@@ -97,7 +96,4 @@ class Kubelet:
 
     def launch(self, host: Any, pod: Any, partitions: int = 2) -> None:
         prefix = self.prefixes[pod["metadata"]["name"]] = [*host.prefix, *self.container(pod)]
-        open_logs.add(host.log_path)
-        with open(host.log_path, "ab") as log:
-            host.process = subprocess.Popen([*prefix, "belfry", *arguments_of(pod), *host.hashing_flags,
-                                             f"--partitions={partitions}"], stdout=log, stderr=log)
+        host.launch_command([*prefix, "belfry", *arguments_of(pod), *host.hashing_flags, f"--partitions={partitions}"])

@@ -35,8 +35,3 @@ MARKERS: dict[str, str] = {
         console_calls.Calls.test_two_and console_calls.Calls.test_a_call_outlasts_its_token
         console_calls.Calls.test_who_finds""",
 }
-
-# The slowest suites, which start first so that no worker is left running alone at the end.
-SLOWEST = """
-    access_matrix clients beanstalkd damage disk http reminders events forming presence clocks waits kill webhooks
-    install balance package overload slow local backup skip""".split()

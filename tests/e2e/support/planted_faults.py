@@ -4,11 +4,16 @@ import http.client
 import json
 import os
 import resource
+import signal
 from typing import Any
 
 from harness import Client, Node
+from harness.runs import Run
 
 POISON = "poisonous"
+# What the log gives as the cause of each fault's crash.
+CAUSES = {"check": b"hooks/fault.c", "memory": b"out of memory", "segv": b"signal SEGV", "overflow": b"signal SEGV",
+          "bus": b"signal BUS"}
 
 
 def plant(node: Node, fault: str, operation: str = "do_create", text: str = POISON) -> None:
@@ -17,6 +22,15 @@ def plant(node: Node, fault: str, operation: str = "do_create", text: str = POIS
                   for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")]
     node.prefix = ["env", f"FAULT={fault}", f"FAULT_OPERATION={operation}", f"FAULT_TEXT={text}", *sanitizers]
     node.before_exec = lambda: resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+
+
+def expect_planted_end(run: Run) -> None:
+    """Only a run that has a fault may end by it, and by no other."""
+    for name, _, value in (str(word).partition("=") for word in run.command):
+        if name == "KILL_AT" or (name, value) == ("FAULT", "kill"):
+            run.expected_statuses.add(-signal.SIGKILL)
+        elif name == "FAULT" and value in CAUSES:
+            run.expect_crash(CAUSES[value])
 
 
 def log_lines(node: Node, msg: str) -> list[dict[str, Any]]:

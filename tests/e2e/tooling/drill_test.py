@@ -3,6 +3,7 @@ pauses are is not judged here: other work on the machine decides."""
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import unittest
@@ -54,6 +55,8 @@ class Drill(unittest.TestCase):
         self.assertEqual(report["failed"], 0, report["failures"])
 
     def test_kill(self):
+        for node in self.cluster.nodes:
+            node.expect_exit(-signal.SIGKILL)
         done, report = self.drill("--fault", "kill", "--rounds", "2", "--every", "3", "--away", "0.7")
         self.check(done, report, 2)
         self.assertTrue(all(r["led"] > 0 for r in report["rounds"]))

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.release
 E2E = Path(__file__).resolve().parents[1]
 
 PLANTED = '''
-import os, threading, unittest
+import os, signal, threading, unittest
 import pytest
 from belfry import Node, wait_until
 
@@ -56,7 +56,81 @@ def test_running_node(node):
 @pytest.mark.failover
 def test_failover():
     assert "BELFRY_ELECTION_TIMEOUT_MS" not in os.environ
+
+def test_a_follower_crashes(cluster):
+    cluster.nodes[2].send_signal(signal.SIGABRT)
+    cluster.nodes[2].process.wait()
+
+def crash(node):
+    node.send_signal(signal.SIGSEGV)
+    node.process.wait()
+
+def log(node, line):
+    with open(node.log_path, "a") as file:
+        print(line, file=file)
+
+def test_crash_before_restart(node):
+    crash(node)
+    node.start()
+
+def test_crash_before_close(node):
+    crash(node)
+    node.close()
+
+def test_killed_by_another(node):
+    node.kill()
+    node.start()
+    os.kill(node.process.pid, signal.SIGKILL)
+    node.process.wait()
+
+def test_exit_with_zero(node):
+    os.kill(node.process.pid, signal.SIGTERM)
+    node.process.wait()
+
+def test_asked_to_end(node):
+    node.kill()
+    node.start().stop()
+    node.start().expect_crash(b"signal SEGV")
+    crash(node)
+
+def test_crash_after_the_expected_one(node):
+    node.expect_crash(b"signal SEGV")
+    crash(node)
+    crash(node.start())
+
+def test_another_crash_than_expected(node):
+    node.expect_crash(b"out of memory")
+    crash(node)
+
+class TestSharedNode:
+    @pytest.fixture(scope="class")
+    def node(self):
+        node = Node().start()
+        yield node
+        node.close()
+
+    def test_survived_check(self, node):
+        log(node, '{"level":"error","msg":"internal error in a query"}')
+
+    def test_check_in_a_child(self, node):
+        log(node, "CHECK failed: len > 0 at x.c:1")
+
+    def test_users_text(self, node):
+        log(node, '{"msg":"request","detail":"x: runtime error: CHECK failed ERROR: AddressSanitizer"}')
+
+    def test_undefined_behaviour(self, node):
+        log(node, "x.c:1:2: runtime error: signed integer overflow")
+
+    def test_report_beside_expected_crash(self, node):
+        node.expect_crash(b"signal SEGV")
+        log(node, "==7==ERROR: AddressSanitizer: heap-use-after-free")
 '''
+FAULTS = {"a_follower_crashes": "unexpected exit status -6", "crash_before_restart": "fatal internal error",
+          "crash_before_close": "unexpected exit status -11", "killed_by_another": "unexpected exit status -9",
+          "exit_with_zero": "unexpected exit status 0", "survived_check": "an internal error",
+          "check_in_a_child": "an internal error", "undefined_behaviour": "a sanitizer report",
+          "crash_after_the_expected_one": "signal SEGV", "another_crash_than_expected": "signal SEGV",
+          "report_beside_expected_crash": "a sanitizer report"}
 
 
 @pytest.fixture(scope="module")
@@ -68,7 +142,7 @@ def run(tmp_path_factory):
         shutil.copy(E2E / name, folder)
     env = {key: value for key, value in os.environ.items() if not key.startswith("PYTEST_")}
     env.update(PYTHONPATH=str(E2E / "support"), BELFRY=os.path.abspath(BINARY),
-               BELFRY_FAILURE_LOGS=str(folder / "logs"))
+               BELFRY_FAILURE_LOGS=str(folder / "logs"), TEST_TIMES_LOG=str(folder / "planted.times"))
     done = subprocess.run([sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-rA", "planted_test.py"],
                           cwd=folder, env=env, capture_output=True, text=True)
     assert done.returncode == 1, done.stdout + done.stderr
@@ -79,8 +153,33 @@ def test_outcomes(run):
     summary = re.findall(r"^([A-Z]+) planted_test.py::\S*test_(\w+)", run[0], re.M)
     outcomes = {name: outcome for outcome, name in summary}
     assert outcomes == {"thread": "FAILED", "skip": "FAILED", "subtest": "FAILED", "closed_node": "FAILED",
-                        "running_node": "FAILED", "functional": "PASSED", "failover": "PASSED"}, run[0]
+                        "running_node": "FAILED", "functional": "PASSED", "failover": "PASSED",
+                        "asked_to_end": "PASSED", "users_text": "PASSED", **dict.fromkeys(FAULTS, "FAILED")}, run[0]
     assert "unexpected skip" in run[0] and "a tool is missing" in run[0]
+
+
+@pytest.mark.parametrize("name, cause", FAULTS.items())
+def test_the_fault_of_a_node_is_named(run, name, cause):
+    assert cause in re.search(rf"test_{name} _+\n(.*?)logs of the nodes", run[0], re.S)[1]
+
+
+def report_times(folder, *options):
+    command = [E2E.parents[1] / "tools/lib/testing/report-times", folder, "--file", folder / "times.tsv", *options]
+    return subprocess.check_output(command, text=True)
+
+
+def test_a_runs_times_are_recorded_beside_those_of_other_steps(run):
+    record = run[1].parent / "times.tsv"
+    record.write_text("step\tsuite\tcpu_s\tduration_s\nother\tkept\t1\t2\nplanted\tremoved\t1\t2\n")
+    assert "planted_test.py::test_a_follower_crashes (planted)" in report_times(record.parent, "--record")
+    kept, new = (line.split() for line in record.read_text().splitlines()[1:])
+    assert kept == ["other", "kept", "1.0", "2.0"] and new[:2] == ["planted", "planted"] and float(new[2]) > 0
+
+
+def test_a_slower_machine_makes_no_suite_look_grown(tmp_path):
+    (tmp_path / "times.tsv").write_text("step\tsuite\tcpu_s\tduration_s\n" + "".join(f"s\t{n}\t10\t1\n" for n in "abc"))
+    (tmp_path / "s.times").write_text("20\t1\ta_test.py::x\n20\t1\tb_test.py::x\n50\t1\tc_test.py::x\n")
+    assert re.findall("grown: .*", report_times(tmp_path)) == ["grown: c in s, from 20 to 50 s of CPU"]
 
 
 def test_class_cleanups_run(run):

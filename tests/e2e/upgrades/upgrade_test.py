@@ -178,7 +178,7 @@ class Upgrade(ClusterTest):
         newcomer = Node(*node.flags)
         self.addCleanup(newcomer.close)
         launch(newcomer, OLD)
-        self.assertEqual(newcomer.process.wait(timeout=60 * SLOW), 1)
+        newcomer.wait_for_exit(1)
         self.assertIn("needs belfry 9.0.0", newcomer.log_text())
         self.change(cluster, 1, NEW)
 

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TypeVar
 
+from harness import settings
 from harness.client import Client
 from harness.node import Node
 from harness.ports import free_ports
@@ -99,11 +100,17 @@ class Cluster:
             node.stop()
 
     def close(self) -> None:
-        for node in self.nodes:
-            if node.is_running():
-                node.go_on()
-                node.kill()
-            node.close()
+        """Kills the nodes. Only a graceful stop finds leaks, so under ASan a healthy cluster gets one."""
+        try:
+            for i in self.running():
+                self.nodes[i].go_on()
+            if settings.CHECKS_LEAKS and all(node.is_running() and node.is_ready() for node in self.nodes):
+                self.stop_all()
+        finally:
+            for node in self.nodes:
+                if node.is_running():
+                    node.kill()
+                node.close()
 
     # ---- health and leadership ----
 

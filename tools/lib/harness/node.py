@@ -10,11 +10,15 @@ from typing import BinaryIO
 
 from harness import processes, settings
 from harness.client import Client, Endpoint, expect
+from harness.runs import STATUS_AFTER, Run
 from harness.waiting import wait
 
 # The log files of all nodes that are not closed, and functions that get a log file just before it is deleted.
 open_logs: set[str] = set()
 before_log_deleted: list[Callable[[str], None]] = []
+# Functions that get a node's log file before each launch, and its new run afterwards.
+before_launch: list[Callable[[str], None]] = []
+after_launch: list[Callable[[Run], None]] = []
 
 
 class Node(Endpoint):
@@ -33,6 +37,7 @@ class Node(Endpoint):
         self.prefix: list[str] = []  # a command that runs the binary
         self.before_exec: Callable[[], None] | None = None  # runs in the child process
         self.process: subprocess.Popen[bytes] | None = None
+        self._run: Run | None = None
 
     # ---- starting and stopping ----
 
@@ -40,10 +45,19 @@ class Node(Endpoint):
         """Starts the process without waiting. Returns the offset in the log at which this run begins."""
         command = [*self.prefix, self.binary or settings.BINARY, "serve", "--data", self.data, "--listen", self.listen,
                    "--peer-listen", self.peer_listen, *self.hashing_flags, *self.flags, *flags]
+        return self.launch_command(command)
+
+    def launch_command(self, command: list[str]) -> int:
+        """Like launch(), with a whole command line."""
         open_logs.add(self.log_path)
+        for function in before_launch:
+            function(self.log_path)
         with open(self.log_path, "ab") as log:
             offset = log.tell()
             self.process = self.spawn(command, log)
+        self._run = Run(command, self.process, self.log_path, offset)
+        for observer in after_launch:
+            observer(self._run)
         return offset
 
     def spawn(self, command: list[str], log: BinaryIO) -> subprocess.Popen[bytes]:
@@ -59,6 +73,7 @@ class Node(Endpoint):
             text = self.log_text(offset)
             line = re.search(r'"msg":"ready","detail":"HTTP on port (\d+)', text)
             if exited and not line:
+                self.expect_exit(1, 2)  # a refused start, which the caller hears of
                 raise AssertionError("the node did not start:\n" + text[-3000:])
             return line
         self.port = int(wait("the node is ready", ready_line, timeout, 0.005, lambda: self.log_text(offset)[-3000:])[1])
@@ -71,7 +86,26 @@ class Node(Endpoint):
         assert self.process is not None, "the node was never launched"
         return self.process
 
+    def expect_exit(self, *statuses: int) -> None:
+        """This run may end by itself with one of these statuses (runs.py)."""
+        if self._run:
+            self._run.expected_statuses.update(statuses)
+
+    def expect_crash(self, cause: bytes) -> None:
+        """This run may log internal errors that contain this text, and end by a fatal signal."""
+        assert self._run is not None, "the node was never launched"
+        self._run.expect_crash(cause)
+
+    def wait_for_exit(self, status: int, timeout: float = 60) -> None:
+        """Fails unless this run ends with that status."""
+        self.expect_exit(status)
+        actual = self._launched().wait(timeout=timeout * settings.SLOW)
+        if actual != status:
+            raise AssertionError(f"exit status {actual}\n{self.log_text()[-3000:]}")
+
     def send_signal(self, number: int) -> None:
+        if number in STATUS_AFTER and self.is_running():
+            self.expect_exit(STATUS_AFTER[number])
         self._launched().send_signal(number)
 
     def halt(self) -> None:
@@ -94,9 +128,7 @@ class Node(Endpoint):
     def stop(self) -> None:
         """Stops the node gracefully, and fails unless it exits with status 0."""
         self.send_signal(signal.SIGTERM)
-        status = self._launched().wait(timeout=60 * settings.SLOW)
-        if status != 0:
-            raise AssertionError(f"exit status {status}\n{self.log_text()[-3000:]}")
+        self.wait_for_exit(0)
 
     def close(self) -> None:
         """Stops the node and deletes its directory."""

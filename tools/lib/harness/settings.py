@@ -9,6 +9,8 @@ BINARY: str = os.environ.get("BELFRY", "build/belfry")
 SLOW: float = float(os.environ.get("BELFRY_SLOW", "1"))
 # A long wait polls less often, up to this many seconds apart. Benchmarks time their waits, and leave it at 0.
 MAX_POLL_INTERVAL: float = 0
+# Whether the binary reports leaked memory when it exits.
+CHECKS_LEAKS: bool = False
 # Password hashing that costs next to nothing.
 CHEAP_HASHING: list[str] = ["--argon2-memory-kib", "8", "--argon2-passes", "1"]
 # The addresses, as (host, port), to which clients speak HTTPS.
