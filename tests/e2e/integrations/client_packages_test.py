@@ -12,6 +12,7 @@ pytestmark = [pytest.mark.release, pytest.mark.needs("node", "pip")]
 LEFTOVERS = shutil.ignore_patterns("__pycache__", "build", "*.egg-info")
 
 
+@pytest.mark.generated
 def test_the_generated_files_are_current(tmp_path):
     copy = tmp_path / "clients"
     for language in ("javascript", "python"):
@@ -19,7 +20,7 @@ def test_the_generated_files_are_current(tmp_path):
     subprocess.run([ROOT / "tools/clients/generate", "--binary", settings.BINARY, "--into", copy], check=True)
     names = [path.relative_to(copy) for path in copy.rglob("*") if path.is_file()]
     stale = [str(name) for name in names if (copy / name).read_bytes() != (ROOT / "tools/clients" / name).read_bytes()]
-    assert not stale, "run tools/clients/generate"
+    assert not stale, "run tools/generate"
 
 
 def test_both_install_from_a_clone_and_commonjs_can_require_one(tmp_path):

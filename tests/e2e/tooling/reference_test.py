@@ -18,11 +18,12 @@ FOLDER = Path(__file__).resolve().parents[3] / "docs/reference"
 
 
 @pytest.mark.needs("gdb")
+@pytest.mark.generated
 def test_the_generated_pages_are_current():
     stale = [line for name, text in pages.generate(Path(BINARY).resolve()).items()
              for line in difflib.unified_diff((FOLDER / name).read_text("utf-8").splitlines(), text.splitlines(),
                                               name, "the binary", n=0, lineterm="")]
-    assert not stale, "docs/reference is stale: run tools/reference and commit the result\n" + "\n".join(stale)
+    assert not stale, "docs/reference is stale: run tools/generate and commit the result\n" + "\n".join(stale)
 
 
 def test_an_error_without_advice_is_refused():

@@ -1,5 +1,6 @@
 """tools/test, tools/deps and tools/up on a user's machine. The soak parts fresh-12 and fresh-13 run them whole."""
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -13,6 +14,7 @@ from harness.settings import ROOT
 
 pytestmark = [pytest.mark.release, pytest.mark.disk]  # /dev/shm may forbid code, and one test hides it
 SOURCES = "source tools/lib/testing/environment.sh; source tools/lib/testing/steps.sh\n"
+SUITES = "source tools/lib/testing/tiers.sh; source tools/lib/testing/suites.sh\n"
 
 
 def bash(script, *prefix, cwd=ROOT, **variables):
@@ -25,7 +27,8 @@ def bash(script, *prefix, cwd=ROOT, **variables):
 def archive():
     """A tree without history, in a path with a space."""
     with tempfile.TemporaryDirectory(prefix="my belfry") as folder:
-        shutil.copytree(ROOT / "tools/lib/testing", Path(folder, "tools/lib/testing"))
+        for name in ("tools/lib/testing", "tools/lib/cmake"):
+            shutil.copytree(ROOT / name, Path(folder, name))
         for name in ("test", "check", "up", "rules", "release-binary"):
             Path(folder, "tools", name).symlink_to(ROOT / "tools" / name)
         yield Path(folder)
@@ -53,6 +56,40 @@ def test_the_full_tier_names_all_that_it_lacks_before_it_installs(archive):
     assert status == 1 and "tools/deps" not in output
     for lack in ("Debian 12", "full history", "/dev/shm", "namespaces"):
         assert lack in output
+
+
+@pytest.mark.parametrize("words, error", [
+    ("qeue", "there is no suite 'qeue'"), ("'*'", "there is no suite '*'"), ("--stress", "--stress needs a suite"),
+    ("--full queue", "--full takes no suite"), ("queue -k", "-k needs a pattern")])
+def test_a_wrong_choice_of_suites_is_named(words, error):
+    status, output = bash("tools/test " + words)
+    assert status == 2 and error in output
+
+
+def test_suites_are_found_by_name_or_path_and_get_the_sessions_of_their_tests():
+    status, output = bash(SOURCES + SUITES + """
+        for name in gate::test_outcomes tests/e2e/cluster/departure_test.py storage/state_test.c
+        do add_suite $name; done
+        plan_sessions; echo "plan: ${SESSIONS[*]} ${UNIT_PROGRAMS[*]}"; finish""")
+    assert status == 0 and "plan: portable simulated storage_state_test\n" in output, output
+
+
+@pytest.mark.parametrize("failing, summary", [(0, "20 passed, 0 failed"), (3, "2 passed, 1 failed")])
+def test_stress_repeats_until_the_first_failure(failing, summary):
+    status, output = bash(SOURCES + SUITES + f"""trap 'rm -rf "$LOGS"' EXIT
+        unit_tests() {{ echo >>"$LOGS/runs"; [ "$(wc -l <"$LOGS/runs")" -ne {failing} ]; }}
+        add_suite storage_state_test; stress_suites release; finish""")
+    assert status == bool(failing) and output.endswith(f"steps: {summary}\n"), output
+
+
+def test_a_finding_of_a_linter_ends_the_run_before_any_build(archive):
+    (archive / "tools/rules").unlink()
+    for name, program in {"deps": "true", "rules": "true", "lint": "false"}.items():
+        (archive / "tools" / name).symlink_to("/bin/" + program)
+    (archive / "tools/lib/testing/check-machine").write_text("#!/bin/sh\n")
+    status, output = bash("tools/test --full", cwd=archive)
+    shutil.rmtree(re.search(r"^logs: (/tmp/belfry-test-\w+)$", output, re.M)[1])
+    assert status == 1 and "failed: lint\n" in output and "build" not in output, output
 
 
 def test_rules_says_that_it_needs_a_clone(archive):

@@ -43,11 +43,13 @@ def statements(suffix):
 
 
 @pytest.mark.parametrize("name", PINNED)
+@pytest.mark.generated
 def test_each_entry_spends_what_it_did(name, replays):
     problems = replays[name].spending_differences(FIXTURES / name / "spending.txt") + replays[name].differences()
     assert not problems, "\n".join([*problems, "A new amount needs a new command version: tests/fixtures/README.md"])
 
 
+@pytest.mark.generated
 def test_the_logs_reach_every_statement_that_spends(replays):
     reached = set().union(*(replay.lines["reached"] for replay in replays.values()))
     sites = [[f"{name}:{line}" for line in lines] for name, lines in statements(".c")]

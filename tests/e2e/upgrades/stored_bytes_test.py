@@ -77,6 +77,7 @@ each_release = pytest.mark.parametrize("fixture", FIXTURES, ids=lambda fixture: 
 # ---- rows and log entries ----
 
 @each_release
+@pytest.mark.generated
 def test_the_log_replays_to_the_same_rows(fixture, replays):
     replay = replays[fixture.release][1]
     assert replay.rows("stored")
@@ -84,6 +85,7 @@ def test_the_log_replays_to_the_same_rows(fixture, replays):
 
 
 @each_release
+@pytest.mark.generated
 def test_the_layout_is_the_released_one(fixture, replays):
     replay = replays[fixture.release][1]
     released, current = ({line.partition(" # ")[0]: line for line in lines[1:]}
@@ -101,11 +103,13 @@ def test_the_layout_is_the_released_one(fixture, replays):
 
 # ---- the newest fixture leaves nothing out ----
 
+@pytest.mark.generated
 def test_the_newest_fixture_has_the_numbers_of_this_build(newest):
     assert numbers(newest) == (FIXTURES[-1].format, FIXTURES[-1].version), \
         "a new format or command version needs a fixture: see tests/fixtures/README.md"
 
 
+@pytest.mark.generated
 def test_every_table_has_a_row(newest):
     filled = {newest.table_of(key) for key in newest.rows("stored")}
     assert set(newest.tables.values()) - filled == set(NEVER_AT_REST), \
@@ -114,6 +118,7 @@ def test_every_table_has_a_row(newest):
     assert set(NEVER_AT_REST) <= pinned
 
 
+@pytest.mark.generated
 def test_every_command_is_in_the_log(newest):
     missing = {line.partition(" # ")[2] for line in newest.lines["command"]
                if line.split()[0] not in newest.lines["applied"]}

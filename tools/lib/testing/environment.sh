@@ -22,15 +22,16 @@ clear_environment() {
 
 # portable COMMAND...: runs it with an empty home, with only those programs, and with its data in memory if that fits.
 portable() (
-    local program found memory=$LOGS
+    local program found own memory=$LOGS
     if [ -w /dev/shm ] && [ "$(df --output=avail -k /dev/shm | tail -n 1)" -ge $((4 << 20)) ]; then memory=/dev/shm; fi
     memory=$(mktemp -d "$memory/belfry-XXXXXX")
-    mkdir "$LOGS"/{bin,home,tmp}
-    printf '%s\n' "$memory" "$LOGS"/{bin,home,tmp} >>"$LOGS/scratch"
+    own=$(mktemp -d "$LOGS/XXX") # a short name, since the path of a Unix socket has at most 107 bytes
+    mkdir "$own"/{bin,home}
+    printf '%s\n' "$memory" "$own" >>"$LOGS/scratch"
     for program in "${PORTABLE_PROGRAMS[@]}"; do
         found=$(PATH=$SYSTEM_PATH:$PATH type -P "$program") || { echo "the tests need the program $program"; exit 1; }
-        ln -s "$found" "$LOGS/bin/"
+        ln -s "$found" "$own/bin/"
     done
-    env --default-signal -u XDG_CACHE_HOME PATH="$LOGS/bin" HOME="$LOGS/home" TMPDIR="$LOGS/tmp" \
+    env --default-signal -u XDG_CACHE_HOME PATH="$own/bin" HOME="$own/home" TMPDIR="$own" \
         BELFRY_MEMORY_TMP="$memory" "$@"
 )

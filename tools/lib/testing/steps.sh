@@ -9,6 +9,7 @@ export BELFRY_FAILURE_LOGS=$LOGS/nodes
 declare -A FOLDERS=([release]=build [asan]=build-asan [tsan]=build-tsan)
 PLUGINS=(-p xdist.plugin -p pytest_timeout)
 PYTEST=(/usr/bin/python3 -m pytest "${PLUGINS[@]}")
+NAME_PATTERN= # for pytest's -k
 export PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 # whatever else is installed must not change a run
 
 # Background steps ignore SIGINT, so pass it on.
@@ -55,7 +56,8 @@ step() {
     shift
     printf '   ... %5d s  %s\n' 0 "$name"
     exec {running}> >(show_progress "$name" "$log")
-    { time "$@" </dev/null >"$log" 2>&1; } 2>"$log.time" {running}>&- || outcome=failed
+    # In a subshell, or the time would include each background step that ends meanwhile.
+    (time TEST_TIMES_LOG=${log%.txt}.times "$@" </dev/null >"$log" 2>&1) 2>"$log.time" {running}>&- || outcome=failed
     exec {running}>&-
     read -r wall user system < <(tail -n 1 "$log.time")
     echo "$name" >>"$LOGS/$outcome"
@@ -73,37 +75,46 @@ step() {
 build() {
     local folder=build-$1 options=(--preset "$1")
     [ "$1" != release ] || folder=build options=(-S . -B build -DBUILD_TESTING=ON)
-    cmake "${options[@]}" >/dev/null && cmake --build "$folder" -j "$CORES" --target "${@:2}"
+    tools/lib/cmake/configure "${options[@]}" >/dev/null && cmake --build "$folder" -j "$CORES" --target "${@:2}"
 }
 
-# The same, and a new build directory uses Ninja and ccache.
+# The same, and a new build directory uses ccache.
 cached_build() {
     # CCACHE_DEPEND: on a miss ccache does not run the preprocessor first, which would be a sixth of the build.
-    CMAKE_GENERATOR=Ninja CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=$PWD CCACHE_DEPEND=1 build "$@"
+    CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=$PWD CCACHE_DEPEND=1 build "$@"
 }
 
-# Finds errors in suites and markers, and compiles the suites once for all workers.
-collect() {
-    "${PYTEST[@]}" --collect-only -qq tests/e2e
-}
-
-# e2e BUILD WORKERS MARKERS [SUITE[::CLASS]...]: the end-to-end tests that the marker expression selects.
-e2e() {
-    local build=$1 workers=$2 markers=$3 suite paths=()
-    shift 3
-    for suite in "$@"; do
-        paths+=("$(echo tests/e2e/*/"${suite%%::*}"_test.py)${suite#"${suite%%::*}"}")
+# select_tests MARKERS [SUITE[::TEST]...]: sets SELECTION to pytest's arguments for these tests.
+select_tests() {
+    local suite
+    SELECTION=(-m "$1" -k "$NAME_PATTERN")
+    [ $# -gt 1 ] || SELECTION+=(tests/e2e)
+    for suite in "${@:2}"; do
+        SELECTION+=("$(echo tests/e2e/*/"${suite%%::*}"_test.py)${suite#"${suite%%::*}"}")
     done
+}
+
+# collect MARKERS [SUITE...]: finds errors in suites and markers, and compiles the suites once for all workers.
+collect() {
+    select_tests "$@"
+    "${PYTEST[@]}" --collect-only -qq "${SELECTION[@]}" && return
+    [ $? -ne 5 ] || echo "No test is selected by: ${SELECTION[*]@Q}"
+    return 1
+}
+
+# e2e BUILD WORKERS MARKERS [SUITE...]: the end-to-end tests that the marker expression selects.
+e2e() {
     # Timeouts are stretched for the sanitizers, and because suites run side by side.
     local -A slow=([release]=2 [asan]=4 [tsan]=5)
-    BELFRY=$PWD/${FOLDERS[$build]}/belfry BELFRY_SLOW=${BELFRY_SLOW:-${slow[$build]}} \
-        "${PYTEST[@]}" --durations=20 --dist loadgroup \
-        --tx "$workers*popen//python=tools/lib/testing/isolate" -m "$markers" "${paths[@]:-tests/e2e}"
+    select_tests "${@:3}"
+    BELFRY=$PWD/${FOLDERS[$1]}/belfry BELFRY_SLOW=${BELFRY_SLOW:-${slow[$1]}} \
+        "${PYTEST[@]}" --dist loadgroup --tx "$2*popen//python=tools/lib/testing/isolate" "${SELECTION[@]}"
 }
 
-# simulated BUILD MARKERS: the same in virtual time, which needs no namespaces and no stretched timeouts.
+# simulated BUILD MARKERS [SUITE...]: the same in virtual time, which needs no namespaces and no stretched timeouts.
 simulated() {
-    tools/simulate --binary "${FOLDERS[$1]}/belfry" --pytest -p pytest_timeout --durations=20 -m "$2" tests/e2e
+    select_tests "${@:2}"
+    tools/simulate --binary "${FOLDERS[$1]}/belfry" --pytest -p pytest_timeout "${SELECTION[@]}"
 }
 
 # Ends the run if a step has failed so far.

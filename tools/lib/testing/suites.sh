@@ -1,0 +1,79 @@
+# shellcheck shell=bash
+# tools/test SUITE...: builds what the named suites need, and runs each test the way that its tier would.
+
+STRESS_RUNS=20
+E2E_SUITES=() UNIT_PROGRAMS=() SESSIONS=()
+
+# add_suite NAME[::TEST]: NAME is an end-to-end suite, a unit test program, or the path of either's source file.
+add_suite() {
+    local name=${1%%::*} selector=${1#"${1%%::*}"} suite program
+    name=${name#"$PWD/"} name=${name#./}
+    suite=${name##*/} suite=${suite%.py} suite=${suite%_test}
+    program=${name%.c} program=${program//\//_}
+    if [[ $suite =~ ^[a-z0-9_]+$ ]] && compgen -G "tests/e2e/*/${suite}_test.py" >/dev/null; then
+        E2E_SUITES+=("$suite$selector")
+    elif [ -z "$selector" ] &&
+        find actors cluster node storage tests -name '*_test.c' | tr / _ | grep -Fx -- "$program.c" >/dev/null; then
+        UNIT_PROGRAMS+=("$program")
+    else
+        return 1
+    fi
+}
+
+# Sets SESSIONS to the kinds of pytest session that have a selected test (tests/e2e/conftest.py).
+plan_sessions() {
+    [ "${#E2E_SUITES[@]}" -gt 0 ] || return 0
+    (clear_environment && step "e2e collection" collect "$SHORT" "${E2E_SUITES[@]}")
+    require_success
+    mapfile -t SESSIONS < <(sed -n 's/^session: //p' "$LOGS/e2e-collection.txt")
+}
+
+# build_suites BUILD
+build_suites() {
+    local targets=("${UNIT_PROGRAMS[@]}") release=()
+    [ "${#SESSIONS[@]}" -eq 0 ] || release=("${DEFAULT_TARGETS[@]}")
+    if [[ ${SESSIONS[*]} =~ isolated|simulated ]]; then release=("${FULL_TARGETS[@]}"); fi
+    if [[ ${SESSIONS[*]} =~ isolated ]]; then
+        tools/lib/testing/check-machine
+        tools/deps --test
+        prepare_full_tier
+    elif [ "$1" = asan ]; then
+        tools/deps --test
+    fi
+    if [ "$1" = asan ]; then
+        [ "${#SESSIONS[@]}" -eq 0 ] || targets+=(belfry belfry_next belfry_replay belfry_waits power_shim wall_shim)
+        step "build asan" cached_build asan "${targets[@]}"
+    else
+        release+=("${targets[@]}")
+    fi
+    [ "${#release[@]}" -eq 0 ] || step build build release "${release[@]}"
+    require_success
+}
+
+# run_suites BUILD LABEL
+run_suites() {
+    local session workers=$((${#E2E_SUITES[@]} < 2 * CORES ? ${#E2E_SUITES[@]} : 2 * CORES))
+    if [ "${#UNIT_PROGRAMS[@]}" -gt 0 ]; then
+        step "unit tests$2" unit_tests "${FOLDERS[$1]}" "$CORES" -R "^($(IFS='|' && echo "${UNIT_PROGRAMS[*]}"))\$"
+    fi
+    for session in "${SESSIONS[@]}"; do
+        case $session in
+        portable) step "end-to-end tests$2" portable_e2e "$1" "$workers" "${E2E_SUITES[@]}" ;;
+        isolated) step "e2e $1$2" e2e "$1" "$workers" "needs and not simulated and $SHORT" "${E2E_SUITES[@]}" ;;
+        simulated) step "e2e simulated $1$2" simulated "$1" "$SHORT" "${E2E_SUITES[@]}" ;;
+        esac
+    done
+}
+
+# stress_suites BUILD: a test that depends on the machine's speed fails sooner beside busy loops.
+stress_suites() {
+    local run loops=()
+    for _ in 1 2; do
+        while kill -0 $$; do :; done 2>/dev/null &
+        loops+=($!)
+    done
+    for run in $(seq $STRESS_RUNS); do
+        [ -s "$LOGS/failed" ] || run_suites "$1" ", run $run"
+    done
+    kill "${loops[@]}"
+}
