@@ -159,7 +159,8 @@ def test_a_replica_that_returns_during_a_skip_is_not_copied():
             post_as_operator(others[0], f"/partitions/skip?partition=1&entry={entry}&accept_loss=true", 0)
             return all(log_lines(node, "skip held") for node in others)
         outage.wait("the skip is in both logs", has_logged_the_skip)
-        offset = absent.launch()
+        outage.without_promise.append(absent)
+        offset = outage.launch(absent)
         outage.wait("its snapshots are taken, or refused several times",
                     lambda: absent.log_text(offset).count("sending a snapshot") >= 4
                     or all(log_lines(node, "snapshot installed") for node in others))
@@ -204,7 +205,8 @@ def test_an_unreachable_replica_needs_accept_loss_and_is_repaired_if_it_differs(
         entry = apply_at_the_last_node_and_stop_it(outage)
         assert "use --accept-loss" in try_skip(others[0], entry).stderr
         skip(outage, entry, "--accept-loss")
-        absent.launch()
+        outage.without_promise.append(absent)
+        outage.launch(absent)
         outage.wait("it has a snapshot", lambda: "snapshot installed" in absent.log_text())
         assert_skipped(outage)
         assert [line["operation"] for line in fatal_lines(absent)[2:]] == ["skip", "skip"]
@@ -219,6 +221,7 @@ def test_a_new_member_gets_past_a_skipped_entry():
         new = outage.nodes[2]
         new.kill()
         shutil.rmtree(new.data)
+        outage.without_promise.append(new)
         outage.fix(new)
         outage.wait("it has the block", lambda: 'belfry_partition_blocks{partition="1"} 1' in new.probe("/metrics")[1])
         assert_skipped(outage)

@@ -41,7 +41,7 @@ def _cpu_seconds() -> float:
     return _tree_cpu_seconds(1 if os.getppid() == 1 else os.getpid())
 
 
-@pytest.hookimpl(hookwrapper=True)
+@pytest.hookimpl(hookwrapper=True)  # type: ignore[misc]  # pluggy has no annotations
 def pytest_runtest_protocol(item: pytest.Item) -> Iterator[None]:
     os.environ.pop("TEST_TIMES_LOG", None)  # a pytest session inside a test counts for that test
     cpu, began = _cpu_seconds(), time.monotonic()

@@ -40,7 +40,7 @@ def pytest_configure() -> None:
     harness.node.before_log_deleted.append(_collect)
 
 
-@pytest.hookimpl(hookwrapper=True)
+@pytest.hookimpl(hookwrapper=True)  # type: ignore[misc]  # pluggy has no annotations
 def pytest_runtest_makereport() -> Generator[None, Any, None]:
     report = (yield).get_result()
     _collect()

@@ -5,7 +5,6 @@ a host of hosts.py. The seccomp profile and the resource limits are left out.
 """
 import re
 import shutil
-import subprocess
 from pathlib import Path
 from typing import Any
 

@@ -23,6 +23,7 @@ class Outage:
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.nodes = cluster, cluster.nodes
+        self.without_promise: list[Node] = []  # these may apply a skipped entry, and then crash at the skip
         self.numbers = itertools.count()
         self.victim, self.bystander = self.user_in(1), self.user_in(2)
         self.acknowledged: list[tuple[Client, str]] = []
@@ -37,9 +38,15 @@ class Outage:
         def check() -> T | None:
             for node in self.nodes:
                 if node.process and node.process.poll() in (-signal.SIGABRT, -signal.SIGSEGV):
-                    node.launch()
+                    self.launch(node)
             return condition()
         return self.cluster.wait(what, check)
+
+    def launch(self, node: Node) -> int:
+        offset = node.launch()
+        if node in self.without_promise:
+            node.expect_crash(b'"operation":"skip"')
+        return offset
 
     def running(self) -> list[Node]:
         return [node for node in self.nodes if node.is_running()]
@@ -86,7 +93,7 @@ class Outage:
             node.kill()
         for node in nodes:
             node.prefix = []
-            node.launch()
+            self.launch(node)
 
     def verify(self, partition: int = 1) -> None:
         """Checks that every node has each acknowledged write, and stops the nodes to compare their hashes."""

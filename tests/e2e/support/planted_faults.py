@@ -13,7 +13,7 @@ from harness.runs import Run
 POISON = "poisonous"
 # What the log gives as the cause of each fault's crash.
 CAUSES = {"check": b"hooks/fault.c", "memory": b"out of memory", "segv": b"signal SEGV", "overflow": b"signal SEGV",
-          "bus": b"signal BUS"}
+          "bus": b"signal BUS", "error": b"returns no error after a write"}
 
 
 def plant(node: Node, fault: str, operation: str = "do_create", text: str = POISON) -> None:
