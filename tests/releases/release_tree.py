@@ -80,8 +80,9 @@ class ReleaseTree:
         built, folder = Path(self.environment["BELFRY"]), self.checkout.with_name("held-binaries")
         folder.mkdir()
         shutil.copy(f"{built}_hooks", folder / built.name)
-        for helper in (*built.parent.glob(built.name + "_*"), *built.parent.glob("*.so")):
-            (folder / helper.name).symlink_to(helper)
+        for pattern in (built.name + "_*", "*.so", "drill-files", "cmake_install.cmake"):
+            for helper in built.parent.glob(pattern):
+                (folder / helper.name).symlink_to(helper)
         shutil.copy(HERE / "held_plugin.py", self.checkout)
         self.plugins.append("held_plugin")
         self.environment |= {"BELFRY": str(folder / built.name), "HELD_RELEASE": release,
