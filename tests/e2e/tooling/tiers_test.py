@@ -27,8 +27,7 @@ def bash(script, *prefix, cwd=ROOT, **variables):
 def archive():
     """A tree without history, in a path with a space."""
     with tempfile.TemporaryDirectory(prefix="my belfry") as folder:
-        for name in ("tools/lib/testing", "tools/lib/cmake"):
-            shutil.copytree(ROOT / name, Path(folder, name))
+        shutil.copytree(ROOT / "tools/lib/testing", Path(folder, "tools/lib/testing"))
         for name in ("test", "check", "up", "rules", "release-binary"):
             Path(folder, "tools", name).symlink_to(ROOT / "tools" / name)
         yield Path(folder)

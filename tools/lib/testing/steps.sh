@@ -75,7 +75,8 @@ step() {
 build() {
     local folder=build-$1 options=(--preset "$1")
     [ "$1" != release ] || folder=build options=(-S . -B build -DBUILD_TESTING=ON)
-    tools/lib/cmake/configure "${options[@]}" >/dev/null && cmake --build "$folder" -j "$CORES" --target "${@:2}"
+    if command -v ninja >/dev/null; then export CMAKE_GENERATOR=${CMAKE_GENERATOR:-Ninja}; fi # as in tools/up
+    cmake "${options[@]}" >/dev/null && cmake --build "$folder" -j "$CORES" --target "${@:2}"
 }
 
 # The same, and a new build directory uses ccache.
