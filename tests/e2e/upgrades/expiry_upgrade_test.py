@@ -35,8 +35,8 @@ def test_the_upgrade_catches_up():
         give(old, NEW, OLD).binary = None
         cluster.start()
         assert counts(wait_complete(new), "current") == {"second_factors": 1}
+        cluster.wait("expiry has run", lambda: total(old, "belfry_commands_total", kind="expiry"))
         settle(cluster)
-        assert any('belfry_commands_total{kind="expiry"' in cluster.get(i, "/metrics")[1] for i in range(3))
         compared = total(old, "belfry_replica_comparisons_total", partition="1")
         cluster.wait("hashes are compared",
                      lambda: total(old, "belfry_replica_comparisons_total", partition="1") > compared)
