@@ -41,9 +41,9 @@ FLAGS = ["--headless", "--no-sandbox",  # in containers tests run as root, and t
          # A spare renderer is one more process to start for each tab.
          "--kiosk", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
          "--force-prefers-reduced-motion",  # text that is fading in has too little contrast for axe-core
-         # Fewer processes, and no optimising compiler: a test's page ends before its work would pay.
-         "--in-process-gpu", "--disable-software-rasterizer", "--enable-features=NetworkServiceInProcess2", "--js-flags=--max-opt=1",
          "--remote-debugging-pipe"]
+# Fewer processes, and no optimising compiler: a test's page ends before its work would pay.
+SHELL_FLAGS = ["--in-process-gpu", "--disable-software-rasterizer", "--enable-features=NetworkServiceInProcess2", "--js-flags=--max-opt=1"]
 NO_ERROR = r"status of 404 .*/v1/users/me/auto-reply$"  # how the API says that none is set
 # A page lists only 250 requests by default, and the console makes more when it stores its files for offline use.
 LIST_ALL_REQUESTS = "performance.setResourceTimingBufferSize(100000)"
@@ -97,7 +97,7 @@ class Browser:
         with open(os.path.join(self.dir, "log"), "wb") as log:
             self.process = subprocess.Popen(
                 ["bash", "-c", 'exec "$@" 3<&%d 4>&%d %d<&- %d>&-' % (commands, answers, commands, answers), "browser",
-                 CHROMIUM if full else HEADLESS_SHELL, *FLAGS, "--user-data-dir=" + os.path.join(self.dir, "profile"), *flags, "about:blank"],
+                 *([CHROMIUM] if full else [HEADLESS_SHELL, *SHELL_FLAGS]), *FLAGS, "--user-data-dir=" + os.path.join(self.dir, "profile"), *flags, "about:blank"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, "HOME": self.dir},
                 pass_fds=(commands, answers), start_new_session=True)
         for fd in (to_read, to_write, commands, answers):
