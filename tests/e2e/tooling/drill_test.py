@@ -60,6 +60,7 @@ class Drill(unittest.TestCase):
         done, report = self.drill("--fault", "kill", "--rounds", "2", "--every", "3", "--away", "0.7")
         self.check(done, report, 2)
         self.assertTrue(all(r["led"] > 0 for r in report["rounds"]))
+        self.assertTrue(all(pid_of(node.data) for node in self.cluster.nodes))  # or the clean-up would leave them running
 
     def test_pause(self):
         done, report = self.drill("--fault", "stop", "--rounds", "1", "--every", "3", "--away", "1.5")

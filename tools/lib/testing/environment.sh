@@ -3,7 +3,7 @@
 
 # All that a test of the default tier finds on PATH. So a test that does not declare a need fails on every machine.
 PORTABLE_PROGRAMS=(sh bash env python3 cat cp dirname ls mkdir mv rm sleep true false timeout nice head tail grep sed
-    awk base64 sort tar gzip prlimit taskset setsid setpriv ps pgrep curl jq openssl oathtool)
+    awk base64 sort stat tar gzip prlimit taskset setsid setpriv ps pgrep curl jq openssl oathtool)
 SYSTEM_PATH=/usr/bin:/usr/sbin:/bin:/sbin
 
 # Keeps only the variables that say where programs, libraries and caches are.
