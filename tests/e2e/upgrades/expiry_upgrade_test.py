@@ -35,6 +35,9 @@ def test_the_upgrade_catches_up():
         give(old, NEW, OLD).binary = None
         cluster.start()
         assert counts(wait_complete(new), "current") == {"second_factors": 1}
+        # Any command erases some expired responses. If the re-encryption came before the upgrade, only its own is left.
+        settle(cluster)
+        advance(cluster, minutes=4)
         cluster.wait("expiry has run", lambda: total(old, "belfry_commands_total", kind="expiry"))
         settle(cluster)
         compared = total(old, "belfry_replica_comparisons_total", partition="1")
