@@ -116,7 +116,12 @@ enum {
     WEBHOOK_TAKE_OVER_SINCE = 4,
 
     /* Release 0.5.0 */
-    DEDUP_USAGE_SINCE = 5, /* a topic shows the bytes of its deduplication ids, and a shorter window frees them */
+    CLAIM_CHECKS_SINCE = 5,   /* an unfinished claim of an address or an identity is completed or freed */
+    DEDUP_USAGE_SINCE = 5,    /* a topic shows the bytes of its deduplication ids, and a shorter window frees them */
+    EXACT_IMPORT_SINCE = 5,   /* a topic stores which messages of an export it has imported */
+    FOLLOW_UPS_SINCE = 5,     /* a command records what must follow in other partitions, and the outbox delivers it */
+    GROUP_ACTIVITY_SINCE = 5, /* a group's work in one partition counts in all partitions of its topic */
+    TOPIC_VERSIONS_SINCE = 5, /* a topic's home versions its settings, its groups and its deletion */
     WEBHOOK_AWAITS_GROUP_SINCE = 5, /* a webhook whose group cannot exist yet is stored, with that as its failure */
 };
 
