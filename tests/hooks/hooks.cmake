@@ -36,3 +36,7 @@ else()
   belfry_program(belfry_hooks ../node/main.c)
   target_link_libraries(belfry_hooks PRIVATE test_hooks)
 endif()
+
+add_library(cut_shim MODULE hooks/cut_shim.c)
+set_target_properties(cut_shim PROPERTIES PREFIX "")
+target_link_libraries(cut_shim PRIVATE dl)

@@ -17,7 +17,7 @@ part() {
     PARTS+=("$1")
     NEEDS[$1]=$2 COMMAND[$1]=$3 SUMMARY[$1]=$4
 }
-NODE=release:belfry,belfry_hooks,power_shim,wall_shim
+NODE=release:belfry,belfry_hooks,power_shim,wall_shim,cut_shim
 LAST_RELEASE=0.4.0
 
 part release-0.1.0 "$NODE alone" "release_tests 0.1.0" "the tests of release 0.1.0 against this build"

@@ -41,7 +41,8 @@ build_suites() {
         tools/deps --test
     fi
     if [ "$1" = asan ]; then
-        [ "${#SESSIONS[@]}" -eq 0 ] || targets+=(belfry belfry_next belfry_replay belfry_waits power_shim wall_shim)
+        [ "${#SESSIONS[@]}" -eq 0 ] ||
+            targets+=(belfry belfry_next belfry_replay belfry_waits power_shim wall_shim cut_shim)
         step "build asan" cached_build asan "${targets[@]}"
     else
         release+=("${targets[@]}")

@@ -2,7 +2,7 @@
 # The two tiers of tools/test. Together they run each test once on each build that it is for.
 
 SHORT="not soak and not speed"
-DEFAULT_TARGETS=(belfry belfry_hooks belfry_next belfry_replay power_shim wall_shim)
+DEFAULT_TARGETS=(belfry belfry_hooks belfry_next belfry_replay power_shim wall_shim cut_shim)
 FULL_TARGETS=("${DEFAULT_TARGETS[@]}" belfry_waits simulation_shim bench_live_client)
 
 # unit_tests FOLDER JOBS [OPTION of ctest]...
