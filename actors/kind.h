@@ -39,6 +39,15 @@ enum op_flags {
     OP_SIGN_IN = 8192 /* gives or ends access, so a node with --read-only allows it (node/exec/writes/read_only.h) */
 };
 
+/* How a procedure that sends commands to several partitions is finished if its node dies between two of them
+ * (node/exec/writes/completion.h). Prefer one command with follow-ups (actors/events/follow_up.h). */
+enum op_completion {
+    COMPLETION_ATOMIC,   /* one partition decides, and any others get its follow-ups */
+    COMPLETION_BY_ALARM, /* the first command stores the intent, and background work finishes or undoes it */
+    COMPLETION_HARMLESS, /* clients see the effect of one command only; the others prepare it or clean up */
+    COMPLETION_PARTIAL   /* by design each partition's part stands alone, as in a batch: the client repeats the rest */
+};
+
 struct idempotency_key {
     struct bytes key, body; /* digests: of the method, path, key and account; of the account and body */
     unsigned known;         /* the cluster's command version (versions.h) */
@@ -124,6 +133,12 @@ struct op {
     bool travels;
     /* OP_COMMAND: applying it twice is harmless, so its response is not remembered (node/partition/apply.h). */
     bool is_idempotent;
+    /* OP_COMMAND: its reducer may call follow_up_send. The procedure's next step waits until those are applied. */
+    bool has_follow_ups;
+    /* OP_COMMAND: it may end somebody's access, so a full outbox does not refuse it (node/partition/full_outbox.h). */
+    bool ends_access;
+    /* enum op_completion. On a command, it declares that command's part in every procedure that sends it. */
+    uint8_t completion;
     uint32_t body_max; /* bytes, LIMIT_BODY_BYTES_MIN to LIMIT_BODY_BYTES_MAX: 413; 0: LIMIT_BODY_BYTES */
     uint8_t since;     /* command version (versions.h); 0: 1. Of an alarm's procedure: it waits until then */
 };

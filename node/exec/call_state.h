@@ -83,6 +83,10 @@ struct call {
     bool hashed;               /* `by` is the node that computed the hash */
     bool unmet;                /* `sent` is not met, so the call may change nothing */
     enum err refused;          /* why the step cannot have what it asked for */
+    /* For completion.h. The first two are kept in the outermost call. */
+    bool has_written;          /* it has sent a command, which may take effect */
+    unsigned deciding;         /* 1 + the partition of its commands that declare no completion; 0: none yet */
+    struct completion *sequel; /* what remains to do when the awaited command has succeeded; NULL: nothing */
     /* For partitions that other nodes hold (call_remote.h). */
     const struct call_engine *engine;
     struct call_remote *remote_reads; /* NULL: there were none so far */

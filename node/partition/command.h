@@ -29,6 +29,7 @@ struct command {
     bool check;                           /* only asks whether it would be carried out; writes nothing */
     struct bytes idem_key;                /* digest of the client's Idempotency-Key, method and path */
     struct bytes idem_body;               /* digest of account and body */
+    struct bytes audit;                   /* a packed struct audit_record, stored if the command succeeds */
     /* From the head; the table does not have these. */
     uint8_t version; /* command_encode makes 1 of 0 */
     uint8_t kind, op;
