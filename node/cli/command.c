@@ -55,6 +55,7 @@ static const struct {
     [OPTION_FILL_FROM] = {"--fill-from", "FILE", NULL,
                           "an older backup, or its place, with the partitions that a partial backup lacks"},
     [OPTION_CLUSTER] = {"--cluster", "ID", NULL, "only backups of this cluster; belfry backups list shows the ids"},
+    [OPTION_CHAIN] = {"--chain", "NAME", NULL, "only this backup of the place, with its increments"},
     [OPTION_ACCEPT_LOSS] = {"--accept-loss", NULL, NULL, "go on although acknowledged writes may be lost"},
     [OPTION_S3_ENDPOINT] = {"--s3-endpoint", "URL", NULL, "S3 endpoint; also AWS_ENDPOINT_URL; default: AWS"},
     [OPTION_S3_REGION] = {"--s3-region", "NAME", NULL, "S3 region; also AWS_REGION; default: us-east-1"},

@@ -54,7 +54,7 @@ struct config {
     int64_t mailbox_limit, max_connections, durable_interval_ms, sync_gap_us, state_quota_mib, backup_every_s,
         backup_increment_s, backup_keep, verify_backups, disk_reserve_mib, log_segment_mib, log_keep_mib,
         log_history_mib, log_history_days, actor_idle_ms, signing_key_every_s;
-    int64_t log_segment_kib, scrub_interval_s, scrub_rate_mib;
+    int64_t log_segment_kib, scrub_interval_s, scrub_rate_mib, backup_keep_s;
     char token_issuer[CONFIG_TEXT], token_audience[CONFIG_TEXT];
     int64_t refresh_grace_s;
     char copies[CONFIG_TEXT], zone[CONFIG_TEXT]; /* copies: 3, 5 or all */
