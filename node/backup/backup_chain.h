@@ -13,6 +13,8 @@
 
 #define INCREMENTS_FOLDER "increments"
 enum { INCREMENT_NAME_BYTES = 160 };
+/* In a manifest, as the installed_index of a partition that was unreachable: it is as the parent has it. */
+#define INCREMENT_STALE UINT64_MAX
 
 struct increment {
     struct id cluster;
