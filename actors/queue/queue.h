@@ -83,6 +83,7 @@ enum queue_op {
     QUEUE_MOVE,
     QUEUE_MOVES,
     QUEUE_MOVE_CANCEL,
+    QUEUE_GRANTS = 89,
     QUEUE_TENANTS = 90
 };
 

@@ -121,7 +121,8 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_MOVED = 'm',      /* id -> number, where they differ */
                  ROW_DEDUP = 'u',      /* digest -> struct dedup_row */
                  ROW_DEDUP_TIME = 't', /* time, digest */
-                 ROW_IMPORT = 'I',     /* id of an export (import.h) */
+                 ROW_IMPORT = 'I',     /* id of an export (import_progress.h) */
+                 ROW_IMPORTED = 'B',   /* id of an export, block -> a bit for each of its messages */
                  ROW_GROUP_NAME = 'g', /* name -> gid */
                  ROW_SPAN = 'r',       /* number of its last message -> struct key_span */
                  ROW_UNIQUE = 'q',     /* digest of a unique_id -> id (unique.h) */

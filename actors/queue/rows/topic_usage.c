@@ -47,6 +47,7 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
     case ROW_DEDUP_TIME: return BOUND("one for each ROW_DEDUP");
     case ROW_GROUP_NAME: return BOUND("LIMIT_QUEUE_GROUPS of a topic");
     case ROW_IMPORT: return BOUND("LIMIT_TOPIC_IMPORTS of a topic");
+    case ROW_IMPORTED: return BOUND("IMPORT_BLOCKS_MAX for each ROW_IMPORT");
     case ROW_MOVES: return BOUND("LIMIT_MOVES_KEPT of a topic");
     case ROW_STATE:
     case ROW_GIVEN:
