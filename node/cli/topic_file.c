@@ -8,6 +8,7 @@
 #include "node/cli/operator.h"
 #include "node/codec/field_any.h"
 #include "node/codec/json_member.h"
+#include "node/codec/json_token.h"
 
 enum { TRIES = 20 };
 
@@ -15,7 +16,7 @@ enum { TRIES = 20 };
 static bool is_object(struct bytes text)
 {
     struct buf shape = {0};
-    for (struct bytes token; (token = field_any_take_token(&text)).len > 0;) {
+    for (struct bytes token; (token = json_take_token(&text)).len > 0;) {
         buf_add_bytes(&shape, strchr("{}[]:,", token.ptr[0]) != NULL ? token : BYTES_LIT("\"\""));
     }
     json_t *value = json_loadb((const char *)shape.ptr, shape.len, 0, NULL);

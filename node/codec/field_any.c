@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/base/text.h"
+#include "node/codec/json_token.h"
 
 const struct field field_any[] = {FIELDS_END};
 
@@ -12,53 +13,48 @@ static bool is_one_of(uint8_t c, const char *all)
     return c != 0 && strchr(all, c) != NULL;
 }
 
-struct bytes field_any_take_token(struct bytes *rest)
-{
-    const uint8_t *at = rest->ptr, *end = at + rest->len;
-    while (at < end && (*at <= ' ' || *at >= 0x80)) { /* white space, or a byte order mark */
-        at++;
-    }
-    const uint8_t *start = at;
-    if (at < end && *at == '"') {
-        for (at++; at + 1 < end && *at != '"'; at++) {
-            at += *at == '\\';
-        }
-        at += at < end;
-    } else if (at < end && is_one_of(*at, "[]{},:")) {
-        at++;
-    } else {
-        while (at<end && * at> ' ' && !is_one_of(*at, "]},")) {
-            at++;
-        }
-    }
-    *rest = bytes_of(at, (size_t)(end - at));
-    return bytes_of(start, (size_t)(at - start));
-}
-
 static struct bytes take_node(struct json_source *source)
 {
     struct bytes token;
     do {
-        token = field_any_take_token(&source->rest);
-    } while (token.len > 0 && is_one_of(token.ptr[0], "]},:"));
+        token = json_take_token(&source->rest);
+    } while (token.len > 0 && (json_is_closing(token.ptr[0]) || json_is_separator(token.ptr[0])));
     source->node++;
     return token;
 }
 
-void field_any_add(struct buf *out, struct json_source *source, size_t node)
+/* Takes what follows an opening bracket, up to the closing one. Each run between white space is one copy. */
+static void add_container(struct buf *out, struct bytes *rest)
+{
+    const uint8_t *at = rest->ptr, *run = at, *end = at + rest->len;
+    for (int depth = 1; depth > 0 && at < end;) {
+        uint8_t c = *at++;
+        if (c == '"') {
+            at = json_skip_string(at, end);
+        } else if (c <= ' ') {
+            buf_add(out, run, (size_t)(at - 1 - run));
+            run = at;
+        } else if (c >= '[') {
+            depth += json_is_opening(c) - json_is_closing(c);
+        }
+    }
+    buf_add(out, run, (size_t)(at - run));
+    *rest = bytes_of(at, (size_t)(end - at));
+}
+
+void field_any_add(struct buf *out, struct json_source *source, size_t node, size_t next)
 {
     CHECK(source->node <= node);
     while (source->node < node) {
         (void)take_node(source);
     }
-    struct bytes token = take_node(source), rest = source->rest;
-    int depth = 0;
+    struct bytes token = take_node(source);
     buf_add_char(out, (char)ANY_MARK);
-    while (token.len > 0) {
-        buf_add_bytes(out, token);
-        depth += is_one_of(token.ptr[0], "[{") - is_one_of(token.ptr[0], "]}");
-        token = depth > 0 ? field_any_take_token(&rest) : BYTES_NONE;
+    buf_add_bytes(out, token);
+    if (token.len > 0 && json_is_opening(token.ptr[0])) {
+        add_container(out, &source->rest);
     }
+    source->node = next;
 }
 
 bool field_any_is_in(const struct field *fields)
@@ -114,7 +110,7 @@ struct bytes field_any_mask_numbers(struct bytes text, struct arena *arena)
     static const uint8_t mask[] = {'0', '.', '0'}; /* no wide number is shorter */
     uint8_t *copy = memcpy(arena_alloc(arena, text.len), text.ptr, text.len);
     struct bytes rest = text;
-    for (struct bytes token = field_any_take_token(&rest); token.len > 0; token = field_any_take_token(&rest)) {
+    for (struct bytes token = json_take_token(&rest); token.len > 0; token = json_take_token(&rest)) {
         if (is_wide_number(token)) {
             memcpy(memset(copy + (token.ptr - text.ptr), ' ', token.len), mask, sizeof mask);
         }

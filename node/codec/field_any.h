@@ -33,16 +33,13 @@ bool field_any_is_in(const struct field *fields);
  * FIELD_ANY takes its value from the original, and no other field accepts a fraction. */
 struct bytes field_any_mask_numbers(struct bytes text, struct arena *arena);
 
-/* Takes a string, a number, a literal or one punctuation mark. The result is empty at the end of the text. */
-struct bytes field_any_take_token(struct bytes *rest);
-
 /* A valid JSON text, read forwards. The values and names in it are numbered as the nodes of its json_tree. */
 struct json_source {
     struct bytes rest;
     size_t node; /* the first one in rest */
 };
-/* Appends ANY_MARK and the text of this node, which is not before the one of the last call. Numbers keep all their
- * digits. */
-void field_any_add(struct buf *out, struct json_source *source, size_t node);
+/* Appends ANY_MARK and the text of this node, which is not before the last call's `next`: the node after its
+ * descendants. Numbers keep all their digits. */
+void field_any_add(struct buf *out, struct json_source *source, size_t node, size_t next);
 
 #endif

@@ -460,7 +460,7 @@ static bool decode_strings(struct decoder *d, const struct field *field, const s
 static bool decode_any(struct decoder *d, const struct field *field, const struct json_node *json, struct bytes *out)
 {
     struct buf text = {0};
-    field_any_add(&text, &d->source, (size_t)(json - d->root));
+    field_any_add(&text, &d->source, (size_t)(json - d->root), (size_t)(json_node_after(json) - d->root));
     bool fits = field->max == 0 || text.len - 1 <= (size_t)field->max;
     if (fits) {
         *out = arena_copy(d->arena, buf_bytes(&text));

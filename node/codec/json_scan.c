@@ -1,8 +1,10 @@
 /* Builds a json_tree from a common request body in one pass, without copying strings that have no escapes.
  *
  * It reports no errors. It gives up at anything invalid, and also at what is valid but rare: a root that is not an
- * object, a byte order mark, a fraction or exponent, more than DIGITS_MAX digits, more than MEMBERS_MAX members.
+ * object, a byte order mark, a number that may not fit an int64_t or a double.
  * Every function that returns false gives up, and may leave the scanner anywhere. */
+#include <float.h>
+#include <stdlib.h>
 #include <utf8proc.h>
 
 #include "node/base/json_plain.h"
@@ -11,8 +13,8 @@
 #include "node/codec/json_tree.h"
 
 enum {
-    DIGITS_MAX = 18,                /* these cannot overflow an int64_t */
-    MEMBERS_MAX = LIMIT_MAP_ENTRIES /* bounds the quadratic search for duplicate names */
+    DIGITS_MAX = 19, /* these cannot overflow a uint64_t */
+    FEW_MEMBERS = 32 /* bounds the quadratic search for duplicate names */
 };
 
 struct scanner {
@@ -103,21 +105,15 @@ static bool unescape(struct scanner *s)
     return true;
 }
 
-/* Copies a string whose first `plain` bytes stand for themselves. No escape is shorter than its meaning, so memory as
- * long as the rest of the text holds this string and all later ones. */
-static bool scan_escaped_string(struct scanner *s, size_t plain)
+/* Copies a string whose first `plain` bytes stand for themselves to s->unescaped. */
+static inline bool copy_string(struct scanner *s, size_t plain)
 {
-    if (s->unescaped == NULL) {
-        s->unescaped = arena_alloc(&s->tree->strings, rest(s).len);
-    }
-    const uint8_t *text = s->unescaped;
     for (; plain < rest(s).len; plain = json_plain_prefix(rest(s))) {
         memcpy(s->unescaped, s->at, plain);
         s->unescaped += plain;
         s->at += plain;
         uint8_t c = *s->at++;
         if (c == '"') {
-            json_tree_add(s->tree, (struct json_node){JSON_NODE_STRING, (uint32_t)(s->unescaped - text), .text = text});
             return true;
         }
         if (c == 0x7f) {
@@ -127,6 +123,29 @@ static bool scan_escaped_string(struct scanner *s, size_t plain)
         }
     }
     return false;
+}
+
+size_t json_unescape(struct bytes text, uint8_t *out)
+{
+    struct scanner s = {.at = text.ptr, .end = text.ptr + text.len};
+    s.unescaped = out;
+    (void)copy_string(&s, json_plain_prefix(text));
+    return (size_t)(s.unescaped - out);
+}
+
+/* No escape is shorter than its meaning, so memory as long as the rest of the text holds this string and all later
+ * ones. */
+static bool scan_escaped_string(struct scanner *s, size_t plain)
+{
+    if (s->unescaped == NULL) {
+        s->unescaped = arena_alloc(&s->tree->strings, rest(s).len);
+    }
+    const uint8_t *text = s->unescaped;
+    if (!copy_string(s, plain)) {
+        return false;
+    }
+    json_tree_add(s->tree, (struct json_node){JSON_NODE_STRING, (uint32_t)(s->unescaped - text), .text = text});
+    return true;
 }
 
 /* Reads what follows the opening quote. */
@@ -143,20 +162,59 @@ static inline bool scan_string(struct scanner *s)
 
 /* ---- other values ---- */
 
-/* A fraction or an exponent stays unread, so the caller finds no comma or bracket and gives up. */
-static bool scan_integer(struct scanner *s)
+static inline bool take_byte(struct scanner *s, uint8_t wanted)
 {
-    bool negative = take_word(s, BYTES_LIT("-"));
-    const uint8_t *first = s->at;
-    int64_t number = 0;
-    for (; s->at < s->end && *s->at >= '0' && *s->at <= '9'; s->at++) {
-        if (s->at - first == DIGITS_MAX) {
+    bool is_there = s->at < s->end && *s->at == wanted;
+    s->at += is_there;
+    return is_there;
+}
+
+/* Returns how many digits it took. Their value is right up to DIGITS_MAX of them. */
+static inline size_t take_digits(struct scanner *s, uint64_t *out_value)
+{
+    const uint8_t *first = s->at, *at = first;
+    uint64_t value = 0;
+    for (; at < s->end && *at >= '0' && *at <= '9'; at++) {
+        value = value * 10 + (uint64_t)(*at - '0');
+    }
+    s->at = at;
+    *out_value = value;
+    return (size_t)(at - first);
+}
+
+/* Reads the fraction and the exponent. libjansson refuses a number that overflows a double, but no underflow. */
+static bool scan_real(struct scanner *s, size_t whole_digits)
+{
+    uint64_t fraction, exponent = 0;
+    if (take_byte(s, '.') && take_digits(s, &fraction) == 0) {
+        return false;
+    }
+    if (take_byte(s, 'e') || take_byte(s, 'E')) {
+        bool is_negative = !take_byte(s, '+') && take_byte(s, '-');
+        size_t digits = take_digits(s, &exponent);
+        if (digits == 0 || digits > DIGITS_MAX) {
             return false;
         }
-        number = number * 10 + (*s->at - '0');
+        exponent = is_negative ? 0 : exponent;
     }
-    json_tree_add(s->tree, (struct json_node){JSON_NODE_INT, .number = negative ? -number : number});
-    return s->at > first && (*first != '0' || s->at == first + 1);
+    json_tree_add(s->tree, (struct json_node){.type = JSON_NODE_REAL});
+    return whole_digits + exponent <= DBL_MAX_10_EXP;
+}
+
+static bool scan_number(struct scanner *s)
+{
+    bool is_negative = take_byte(s, '-');
+    const uint8_t *first = s->at;
+    uint64_t value;
+    size_t digits = take_digits(s, &value);
+    if (digits == 0 || (digits > 1 && *first == '0')) {
+        return false;
+    }
+    if (s->at < s->end && (*s->at == '.' || *s->at == 'e' || *s->at == 'E')) {
+        return scan_real(s, digits);
+    }
+    json_tree_add(s->tree, (struct json_node){JSON_NODE_INT, .number = (int64_t)(is_negative ? -value : value)});
+    return digits <= DIGITS_MAX && value <= (uint64_t)INT64_MAX + is_negative;
 }
 
 static inline bool scan_literal(struct scanner *s, struct bytes word, enum json_node_type type, int64_t number)
@@ -165,8 +223,8 @@ static inline bool scan_literal(struct scanner *s, struct bytes word, enum json_
     return take_word(s, word);
 }
 
-/* Reads a member's name and colon. `object` is the index of the object's node. */
-static bool scan_name(struct scanner *s, size_t object)
+/* Reads a member's name and colon. `object` is the index of the object's node, which has `len` members so far. */
+static bool scan_name(struct scanner *s, size_t object, uint32_t len)
 {
     const uint8_t *unescaped = s->unescaped;
     if (!take(s, '"') || !scan_string(s)) {
@@ -176,13 +234,35 @@ static bool scan_name(struct scanner *s, size_t object)
     if (s->unescaped != unescaped && memchr(name->text, 0, name->len) != NULL) {
         return false;
     }
-    for (const struct json_node *other = json_tree_at(s->tree, object + 1); other < name;
+    for (const struct json_node *other = json_tree_at(s->tree, object + 1); other < name && len < FEW_MEMBERS;
          other = json_node_after(other + 1)) {
         if (bytes_eq(json_node_text(other), json_node_text(name))) {
             return false;
         }
     }
     return take(s, ':');
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+/* For an object with many members. It sorts them, since a sender could choose names that collide in a hash set. */
+static bool has_distinct_names(const struct json_node *object)
+{
+    struct bytes *names = mem_alloc(object->len * sizeof *names);
+    const struct json_node *name = object + 1;
+    for (size_t i = 0; i < object->len; i++, name = json_node_after(name + 1)) {
+        names[i] = json_node_text(name);
+    }
+    qsort(names, object->len, sizeof *names, compare_names);
+    size_t distinct = 1;
+    while (distinct < object->len && !bytes_eq(names[distinct - 1], names[distinct])) {
+        distinct++;
+    }
+    free(names);
+    return distinct == object->len;
 }
 
 static bool scan_value(struct scanner *s, int levels_left);
@@ -198,7 +278,7 @@ static bool scan_container(struct scanner *s, enum json_node_type type, int leve
         if (len > 0 && !take(s, ',')) {
             return false;
         }
-        if (type == JSON_NODE_OBJECT && (len == MEMBERS_MAX || !scan_name(s, index))) {
+        if (type == JSON_NODE_OBJECT && !scan_name(s, index, len)) {
             return false;
         }
         if (!scan_value(s, levels_left)) {
@@ -206,7 +286,7 @@ static bool scan_container(struct scanner *s, enum json_node_type type, int leve
         }
     }
     *json_tree_at(s->tree, index) = (struct json_node){type, len, .descendants = json_tree_len(s->tree) - index - 1};
-    return true;
+    return len <= FEW_MEMBERS || type == JSON_NODE_ARRAY || has_distinct_names(json_tree_at(s->tree, index));
 }
 
 static bool scan_value(struct scanner *s, int levels_left)
@@ -218,7 +298,7 @@ static bool scan_value(struct scanner *s, int levels_left)
     case 't': return scan_literal(s, BYTES_LIT("true"), JSON_NODE_BOOL, 1);
     case 'f': return scan_literal(s, BYTES_LIT("false"), JSON_NODE_BOOL, 0);
     case 'n': return scan_literal(s, BYTES_LIT("null"), JSON_NODE_NULL, 0);
-    default: return scan_integer(s);
+    default: return scan_number(s);
     }
 }
 

@@ -39,6 +39,10 @@ bool json_tree_scan(struct json_tree *tree, struct bytes text) MUST_USE;
 bool json_tree_parse(struct json_tree *tree, struct bytes text, struct arena *arena, const char **out_detail) MUST_USE;
 void json_tree_close(struct json_tree *tree);
 
+/* `text` follows the opening quote of a valid string. Writes its meaning, at most text.len bytes, and returns how many.
+ */
+size_t json_unescape(struct bytes text, uint8_t *out);
+
 static inline struct json_node *json_tree_at(const struct json_tree *tree, size_t index)
 {
     return (struct json_node *)(void *)tree->nodes.ptr + index;

@@ -6,6 +6,7 @@
 #include "node/base/text.h"
 #include "node/codec/field_decode.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/support/json_reference.h"
 #include "tests/support/json_trees.h"
 
 struct inner {
@@ -135,6 +136,7 @@ static void check_parsers_agree(const struct field *fields, size_t size, struct 
     void *expected_out = arena_zalloc(&arena, size);
     bool valid = json_tree_parse(&slow, input, &arena, &expected.json_detail);
     CHECK(!json_tree_scan(&fast, input) || (valid && json_trees_equal(&fast, &slow)));
+    CHECK(!valid || (json_matches_reference(&slow, 0) && json_matches_reference(&slow, 1 + input.len % 4)));
     CHECK(err == (valid ? field_decode_tree(fields, NULL, &slow, &arena, expected_out, &expected) : ERR_INVALID_JSON));
     json_tree_close(&fast);
     json_tree_close(&slow);
