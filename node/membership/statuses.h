@@ -36,6 +36,7 @@ struct status {
     char zone[LAYOUT_ZONE_BYTES]; /* empty for release 0.1.0 */
     bool zone_is_default;         /* it is the host name; releases before 0.3.0 do not say so */
     bool is_gateway;
+    bool avoids_leadership;
     bool reports_weights; /* false up to release 0.3.0; then `copy_room` and its replicas' weights are all zero */
     struct node_room copy_room;
     struct replica_weight *weights;      /* by partition; only for the owner */
