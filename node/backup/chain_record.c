@@ -48,13 +48,12 @@ bool chain_record_read(struct backup_place *place, const struct secrets *keys, s
         return false;
     }
     len -= TAG_BYTES;
-    for (unsigned i = 0; i < keys->len; i++) {
+    bool is_accepted = keys == NULL;
+    for (unsigned i = 0; !is_accepted && i < keys->len; i++) {
         compute_tag(keys->list[i], name, bytes_of(content, len), tag);
-        if (sodium_memcmp(tag, content + len, TAG_BYTES) == 0) {
-            return body_unpack(record_fields, bytes_of(content + MAGIC_BYTES, len - MAGIC_BYTES), out) == OK;
-        }
+        is_accepted = sodium_memcmp(tag, content + len, TAG_BYTES) == 0;
     }
-    return false;
+    return is_accepted && body_unpack(record_fields, bytes_of(content + MAGIC_BYTES, len - MAGIC_BYTES), out) == OK;
 }
 
 enum err chain_record_write(struct backup_place *place, const struct secrets *keys, struct id cluster, int64_t base_ms,

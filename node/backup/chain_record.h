@@ -22,7 +22,8 @@ struct chain_record {
 
 /* The name includes the folder. */
 void chain_record_name(struct id cluster, int64_t base_ms, char out[INCREMENT_NAME_BYTES]);
-/* Returns false if there is no record, it cannot be read, or no key authenticates it. */
+/* Returns false if there is no record, it cannot be read, or no key authenticates it. With keys NULL it is not
+ * authenticated, which is only good for a listing. */
 bool chain_record_read(struct backup_place *place, const struct secrets *keys, struct id cluster, int64_t base_ms,
                        struct chain_record *out) MUST_USE;
 enum err chain_record_write(struct backup_place *place, const struct secrets *keys, struct id cluster, int64_t base_ms,
