@@ -40,7 +40,7 @@ enum op_flags {
 };
 
 /* How a procedure that sends commands to several partitions is finished if its node dies between two of them
- * (node/exec/writes/completion.h). Prefer one command with follow-ups (actors/events/follow_up.h). */
+ * (node/exec/writes/completion.h). Prefer one command with follow-ups (actors/shared/follow_up.h). */
 enum op_completion {
     COMPLETION_ATOMIC,   /* one partition decides, and any others get its follow-ups */
     COMPLETION_BY_ALARM, /* the first command stores the intent, and background work finishes or undoes it */

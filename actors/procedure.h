@@ -57,7 +57,7 @@ struct procedure {
     bool is_private; /* --private */
     bool has_secret; /* the cluster has a secret; else anybody can make the keys of procedure_derive */
     uint64_t stream; /* of an OP_STREAM with steps: which one; 0: it is not open yet, and gets an empty answer */
-    /* The audit lines of the next command (actors/events/audit_lines.h). */
+    /* The audit lines of the next command (actors/shared/audit_lines.h). */
     struct bytes audit_lines;
     /* Set by the functions below. */
     const struct step *steps;

@@ -3,18 +3,15 @@
 #include "actors/events/limits.h"
 #include "actors/events/log.h"
 #include "actors/services/leaders.h"
+#include "actors/shared/audit_lines.h"
+#include "actors/shared/follow_up_row.h"
 #include "actors/shared/steps.h"
-#include "node/base/endian.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
 
-/* TABLE_OUTBOX: target partition (2) | number (8) -> what is for it. TABLE_INBOX: source partition (2) -> the last
- * number taken. Numbers are made of order_ms, so that they rise for ever, also behind a restored backup. */
-enum { KEY_BYTES = 10, SEQUENCE_MAX = 256, RELAY_BYTES = 256 * 1024 };
-/* A command has COMMAND_NUMBERS for each target; those from RELAY_SENDS on are for relay_append. Its first parcels stay
- * small, because each item rewrites its parcel. */
-enum { COMMAND_NUMBERS = 8192, SMALL_PARCELS = 128, SMALL_PARCEL_BYTES = 1500 };
-_Static_assert(LIMIT_STAMPED < SEQUENCE_MAX, "the commands of a stamp are told apart");
+enum { RELAY_BYTES = 256 * 1024 };
+/* The first parcels of relay_append stay small, because each item rewrites its parcel. */
+enum { SMALL_PARCELS = 128, SMALL_PARCEL_BYTES = 1500 };
 
 struct parcel {
     struct fieldset set;
@@ -30,47 +27,6 @@ const struct field relay_deliver_fields[] = {FIELD_INT(1, relay_deliver, source,
 const struct field relay_delivered_fields[] = {FIELD_INT(1, relay_delivered, target, 1, ID_PARTITION_MAX, 0),
                                                FIELD_INT(2, relay_delivered, last, 1, INT64_MAX, 0), FIELDS_END};
 
-struct outbox_key {
-    uint8_t b[KEY_BYTES];
-};
-
-static struct outbox_key outbox_key(unsigned target, uint64_t number)
-{
-    struct outbox_key key;
-    put_be(key.b, 2, target);
-    put_be(key.b + 2, 8, number);
-    return key;
-}
-
-static struct bytes key_bytes(const struct outbox_key *key)
-{
-    return bytes_of(key->b, sizeof key->b);
-}
-
-static unsigned key_target(struct bytes key)
-{
-    return (unsigned)get_be(key.ptr, 2);
-}
-
-/* The last number taken from a source; 0: none yet. */
-static enum err inbox_load(struct rows *rows, struct bytes key, uint64_t *out)
-{
-    struct bytes value;
-    *out = 0;
-    enum err err = rows_get(rows, TABLE_INBOX, key, &value);
-    if (err == OK) {
-        TRY(value.len == sizeof *out ? OK : ERR_CORRUPT);
-        memcpy(out, value.ptr, sizeof *out);
-    }
-    return err == ERR_NOT_FOUND ? OK : err;
-}
-
-static uint64_t first_number(const struct command_context *ctx)
-{
-    CHECK(ctx->sequence < SEQUENCE_MAX);
-    return ((uint64_t)ctx->order_ms * SEQUENCE_MAX + ctx->sequence) * COMMAND_NUMBERS;
-}
-
 static enum err put(struct command_context *ctx, uint64_t number, struct id account, uint8_t type, struct bytes data)
 {
     struct parcel parcel = {0};
@@ -80,7 +36,7 @@ static enum err put(struct command_context *ctx, uint64_t number, struct id acco
     FIELD_SET(parcel_fields, &parcel, struct parcel, data, data);
     field_pack(&packed, parcel_fields, &parcel);
     struct outbox_key key = outbox_key(id_partition(account), number);
-    enum err err = rows_put(ctx->rows, TABLE_OUTBOX, key_bytes(&key), buf_bytes(&packed));
+    enum err err = rows_put(ctx->rows, TABLE_OUTBOX, outbox_key_bytes(&key), buf_bytes(&packed));
     buf_free(&packed);
     return err;
 }
@@ -90,13 +46,13 @@ enum err relay_send(struct command_context *ctx, struct id account, uint8_t type
     if (!id_is_placed(account, ctx->partitions)) {
         return OK; /* nobody is there: as a parcel for an account that is gone, it is dropped */
     }
-    CHECK(ctx->sends < RELAY_SENDS);
-    return put(ctx, first_number(ctx) + ctx->sends++, account, type, data);
+    return put(ctx, outbox_next_number(ctx), account, type, data);
 }
 
 enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items)
 {
-    uint64_t first = first_number(ctx) + RELAY_SENDS, end = first_number(ctx) + COMMAND_NUMBERS, number = first;
+    uint64_t first = outbox_first_number(ctx) + RELAY_SENDS, end = outbox_first_number(ctx) + OUTBOX_COMMAND_NUMBERS,
+             number = first;
     struct outbox_key after = outbox_key(partition, end);
     struct id nobody = id_make(0, partition, 0);
     struct parcel last = {0};
@@ -105,10 +61,10 @@ enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t t
     if (!id_is_placed(nobody, ctx->partitions)) {
         return OK;
     }
-    enum err err = rows_seek_lt(ctx->rows, TABLE_OUTBOX, key_bytes(&after), &key, &value);
+    enum err err = rows_seek_lt(ctx->rows, TABLE_OUTBOX, outbox_key_bytes(&after), &key, &value);
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    if (err == OK && key_target(key) == partition && get_be(key.ptr + 2, 8) >= first) {
-        number = get_be(key.ptr + 2, 8);
+    if (err == OK && outbox_key_prefix(key) == partition && outbox_key_number(key) >= first) {
+        number = outbox_key_number(key);
         TRY(field_unpack(parcel_fields, value, &last));
         bool is_full = last.data.len >= (number - first < SMALL_PARCELS ? SMALL_PARCEL_BYTES : RELAY_BYTES);
         number += is_full;
@@ -134,7 +90,8 @@ enum err relay_send_record(struct command_context *ctx, struct id account, uint8
 int64_t relay_due(struct rows *rows)
 {
     struct bytes key, value;
-    return rows_seek_ge(rows, TABLE_OUTBOX, BYTES_NONE, &key, &value) == OK ? 0 : INT64_MAX;
+    enum err err = rows_seek_ge(rows, TABLE_OUTBOX, BYTES_NONE, &key, &value);
+    return err == OK && outbox_key_prefix(key) < OUTBOX_FOLLOW_UPS ? 0 : INT64_MAX;
 }
 
 /* ---- the procedure ---- */
@@ -150,18 +107,18 @@ static enum err gather(struct procedure *p, struct rows *rows, struct bytes from
     enum err err = OK;
     for (unsigned n = 0; n < LIMIT_RELAY_BATCH && out->len < RELAY_BYTES; n++) {
         err = rows_seek_ge(rows, TABLE_OUTBOX, from, &key, &value);
-        if (err != OK || (n > 0 && key_target(key) != st->target)) {
+        if (err != OK || (n > 0 && outbox_key_prefix(key) != st->target)) {
             break;
         }
-        uint64_t number = key_u64(bytes_of(key.ptr + 2, 8));
+        uint64_t number = outbox_key_number(key);
         uint32_t len = (uint32_t)value.len;
-        st->target = key_target(key);
+        st->target = outbox_key_prefix(key);
         FIELD_SET(relay_deliver_fields, &st->deliver, struct relay_deliver, last, (int64_t)number);
         buf_add(out, &number, sizeof number);
         buf_add(out, &len, sizeof len);
         buf_add_bytes(out, value);
         next = outbox_key(st->target, number + 1);
-        from = key_bytes(&next);
+        from = outbox_key_bytes(&next);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -173,8 +130,11 @@ static enum err find_target(struct procedure *p, struct rows *rows, unsigned *ta
     for (;; ++*target) {
         struct bytes key, value;
         struct outbox_key from = outbox_key(*target, 0);
-        TRY(rows_seek_ge(rows, TABLE_OUTBOX, key_bytes(&from), &key, &value));
-        *target = key_target(key);
+        TRY(rows_seek_ge(rows, TABLE_OUTBOX, outbox_key_bytes(&from), &key, &value));
+        *target = outbox_key_prefix(key);
+        if (*target >= OUTBOX_FOLLOW_UPS) {
+            return ERR_NOT_FOUND;
+        }
         if (!procedure_is_unreachable(p, *target)) {
             return OK;
         }
@@ -208,7 +168,7 @@ static enum err deliver(struct procedure *p)
     }
     TRY(err);
     struct outbox_key start = outbox_key(target, 0);
-    err = gather(p, outbox, key_bytes(&start), &rows);
+    err = gather(p, outbox, outbox_key_bytes(&start), &rows);
     struct bytes copy = arena_copy(p->arena, buf_bytes(&rows));
     buf_free(&rows);
     TRY(err);
@@ -283,23 +243,20 @@ static enum err take(struct command_context *ctx, struct bytes *rows, uint64_t t
 enum err relay_deliver_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct relay_deliver *in = raw;
-    uint8_t key[2];
     struct bytes rest = in->rows;
     uint64_t taken;
     (void)reply;
-    put_be(key, sizeof key, (uint64_t)in->source);
     if (!is_whole(rest)) {
         return ERR_BAD_REQUEST; /* of another version */
     }
-    TRY(inbox_load(ctx->rows, bytes_of(key, sizeof key), &taken));
+    TRY(inbox_load(ctx->rows, (unsigned)in->source, &taken));
     while (rest.len > 0) {
         TRY(take(ctx, &rest, taken));
     }
     if ((uint64_t)in->last <= taken) {
         return OK;
     }
-    taken = (uint64_t)in->last;
-    return rows_put(ctx->rows, TABLE_INBOX, bytes_of(key, sizeof key), bytes_of(&taken, sizeof taken));
+    return inbox_store(ctx->rows, (unsigned)in->source, (uint64_t)in->last);
 }
 
 /* ---- at the source again ---- */
@@ -307,22 +264,26 @@ enum err relay_deliver_reduce(struct command_context *ctx, const void *raw, stru
 enum err relay_delivered_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct relay_delivered *in = raw;
-    struct bytes key, value;
-    struct outbox_key from = outbox_key((unsigned)in->target, 0);
     (void)reply;
-    for (;;) {
-        enum err err = rows_seek_ge(ctx->rows, TABLE_OUTBOX, key_bytes(&from), &key, &value);
-        if (err == ERR_NOT_FOUND ||
-            (err == OK && (key_target(key) != in->target || key_u64(bytes_of(key.ptr + 2, 8)) > (uint64_t)in->last))) {
-            return OK;
-        }
-        TRY(err);
-        struct outbox_key found = outbox_key((unsigned)in->target, key_u64(bytes_of(key.ptr + 2, 8)));
-        TRY(rows_del(ctx->rows, TABLE_OUTBOX, key_bytes(&found)));
-    }
+    return outbox_erase(ctx->rows, (unsigned)in->target, (uint64_t)in->last);
 }
 
 /* ---- invariants ---- */
+
+static enum err check_row(struct bytes key, struct bytes value)
+{
+    if (outbox_key_prefix(key) == OUTBOX_AUDIT) {
+        return field_unpack(audit_record_fields, value, &(struct audit_record){0});
+    }
+    if (outbox_key_prefix(key) >= OUTBOX_FOLLOW_UPS) {
+        struct follow_up follow_up = {0};
+        TRY(field_unpack(follow_up_fields, value, &follow_up));
+        return (uint64_t)follow_up.number == outbox_key_number(key) ? OK : ERR_CORRUPT;
+    }
+    struct parcel parcel = {0};
+    TRY(field_unpack(parcel_fields, value, &parcel));
+    return id_partition(parcel.account) == outbox_key_prefix(key) ? OK : ERR_CORRUPT;
+}
 
 enum err relay_check(struct rows *rows)
 {
@@ -330,10 +291,7 @@ enum err relay_check(struct rows *rows)
     struct bytes key, value;
     enum err err;
     while ((err = walk_next(&walk, &key, &value)) == OK) {
-        struct parcel parcel = {0};
-        TRY(key.len == KEY_BYTES ? OK : ERR_CORRUPT);
-        TRY(field_unpack(parcel_fields, value, &parcel));
-        TRY(id_partition(parcel.account) == key_target(key) ? OK : ERR_CORRUPT);
+        TRY(key.len == sizeof(struct outbox_key) ? check_row(key, value) : ERR_CORRUPT);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }

@@ -8,9 +8,6 @@
 
 enum { RELAY_DELIVER = 32, RELAY_DELIVERED = 33, EVENT_DO_WEBHOOK = 34 };
 
-/* What one command may send. Whoever may have more receivers pages them over several commands:
- * a reducer that has written cannot fail any more. */
-enum { RELAY_SENDS = 7936 };
 /* In a reducer: into the outbox. The partition is that of the account; for parcels any id of it. What goes to a
  * partition that does not exist is dropped, as what goes to an account that does not exist. type: of a struct
  * parcel_type, or of a struct event_type, which then is added to the account's log. */
@@ -23,7 +20,7 @@ enum err relay_send_record(struct command_context *ctx, struct id account, uint8
  * These arrive after the command's other parcels. All calls of a command must have the same type. */
 enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items) MUST_USE;
 
-/* The alarm: at once when the outbox holds anything. */
+/* The alarm: at once when the outbox holds any parcel. */
 int64_t relay_due(struct rows *rows);
 
 /* To the target: what the outbox holds for it up to last; rows hold, one behind another, a number (8), a length (4)

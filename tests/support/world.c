@@ -120,7 +120,7 @@ unsigned world_deliver(struct world *world, unsigned most)
     struct bytes key, value;
     struct buf rows = {0};
     unsigned n = 0;
-    for (; n < most && walk_next(&walk, &key, &value) == OK; n++) {
+    for (; n < most && walk_next(&walk, &key, &value) == OK && outbox_key_prefix(key) < OUTBOX_FOLLOW_UPS; n++) {
         uint64_t number = get_be(key.ptr + 2, 8);
         uint32_t len = (uint32_t)value.len;
         buf_add(&rows, &number, sizeof number);

@@ -8,8 +8,8 @@
  * were stored. The request delivers them itself before its next step (struct op.has_follow_ups). If it does not, the
  * source's leader does. They have their own range of the outbox, so they wait behind no events, and pass a full disk.
  */
-#ifndef BELFRY_ACTORS_EVENTS_FOLLOW_UP_H
-#define BELFRY_ACTORS_EVENTS_FOLLOW_UP_H
+#ifndef BELFRY_ACTORS_SHARED_FOLLOW_UP_H
+#define BELFRY_ACTORS_SHARED_FOLLOW_UP_H
 
 #include "actors/kind.h"
 
