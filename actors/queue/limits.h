@@ -76,4 +76,6 @@
 #define LIMIT_MOVE_RATE 500     /* the largest rate_limit of a move: 422 */
 #define LIMIT_REDRIVE 100000    /* in one request */
 
+#define LIMIT_REQUEST_RECORDS 100 /* purges, and seeks, that a topic remembers: the oldest is forgotten */
+
 #endif

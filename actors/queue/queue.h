@@ -84,6 +84,12 @@ enum queue_op {
     QUEUE_MOVES,
     QUEUE_MOVE_CANCEL,
     QUEUE_GRANTS = 89,
+    QUEUE_DO_COPY = 110,
+    QUEUE_DO_ADD_GROUP,
+    QUEUE_DO_SEEK,
+    QUEUE_DO_PURGE_ONCE,
+    QUEUE_DO_ALIGN,
+    QUEUE_ALIGN,
     QUEUE_TENANTS = 90
 };
 
@@ -236,6 +242,8 @@ struct put_topic {
     struct bytes tags_before; /* if given: ERR_CONFLICT unless the topic has these */
     bool owner_pays;          /* the caller is one of --topic-provisioners */
     int64_t growth;           /* for op.growth; not logged */
+    int64_t fence;            /* if given, a new topic needs it (copies/fence.h) */
+    struct bytes group;       /* if given, a packed struct control_ask that is applied with the settings */
 };
 extern const struct field put_topic_fields[];
 enum err topic_tag(const struct command_context *ctx, const void *in, uint64_t *out);

@@ -18,6 +18,7 @@ struct purge_in {
     struct fieldset set;
     struct bytes topic;
     struct bytes group; /* not in requests: this group also loses its leases of the erased messages */
+    struct publish_key idempotency;
 };
 struct put_group_in {
     struct fieldset set;
@@ -145,6 +146,7 @@ struct seek_in {
     struct bytes topic, group;
     int to;
     int64_t time;
+    struct publish_key idempotency;
 };
 struct queue_groups_in {
     struct fieldset set;

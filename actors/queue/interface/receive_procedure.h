@@ -4,6 +4,7 @@
 
 #include "actors/queue/interface/delivered.h"
 #include "actors/queue/interface/settle_procedure.h"
+#include "actors/queue/interface/topic_sync.h"
 
 enum receive_search {
     SEARCH_FRESH,   /* all shards, behind a barrier before it finds nothing. Only this one waits or acknowledges */
@@ -37,6 +38,8 @@ struct queue_receive {
     /* Private. */
     struct procedure_frame frame;
     struct receive_request request;
+    struct topic_sync sync;
+    bool has_group;        /* it is known to exist in all shards */
     struct bytes item;     /* of DO_RECEIVE, once one was sent */
     unsigned shard, first; /* the one at hand, and the one at which this round began */
     unsigned tries;

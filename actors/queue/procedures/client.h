@@ -5,6 +5,7 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/interface/operations.h"
 #include "actors/queue/interface/topic_handle.h"
+#include "actors/queue/interface/topic_sync.h"
 #include "actors/queue/procedures/json.h"
 
 /* What a procedure keeps between its steps. */
@@ -21,6 +22,7 @@ struct client {
     bool may_not_create; /* a PUT is sent as PUT_CHANGE */
     struct dead_ask dead;
     struct queue_group_ask ask;
+    struct topic_sync sync;
     struct no_input none;
     int64_t count, left;
     struct topic_out out;

@@ -13,6 +13,8 @@ struct put_in {
     /* For facades. */
     bool only_creates;               /* a topic that exists stays as it is */
     const struct bytes *tags_before; /* unless NULL, ERR_CONFLICT if the topic has other tags by now */
+    /* Unless NULL, the same command creates this group, and sets its dead-letter topic. Since TOPIC_VERSIONS_SINCE. */
+    const struct put_group_in *group;
 };
 struct topic_out {
     struct fieldset set;

@@ -575,6 +575,7 @@ static enum err check_time(struct rows *rows, struct arena *arena, struct bytes 
         MUST(has_row(rows, TABLE_QUEUE, &delayed));
         return OK;
     }
+    case TIME_PURGE:
     case TIME_SWEEP: break;
     }
     return ERR_CORRUPT;

@@ -170,7 +170,8 @@ bool queue_is_refusal(enum err err);
 enum err queue_group_load(struct queue *queue, uint32_t gid, struct queue_group **out) MUST_USE;
 enum err queue_group_named(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
 enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
-/* The one of that name; made if it is not there yet. Errors: ERR_LIMIT_REACHED. */
+/* The one of that name; made if it is not there yet. Errors: ERR_LIMIT_REACHED; ERR_NOT_FOUND if the topic has copies,
+ * whose groups begin at its home (topic_sync.h). */
 enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
 bool queue_may_add_group(const struct topic *topic, const struct topic_state *state);
 /* Names the limit that a further group would exceed. */

@@ -38,6 +38,7 @@ struct topic {
     bool is_given;                /* the owner has not accepted it yet (ownership.h) */
     struct id giver;              /* none: that account was deleted */
     int64_t published_when_given; /* topic_state.published of this partition */
+    int64_t version;              /* of the settings, if the topic has copies (copies/copy.h); else 0 */
 };
 extern const struct field topic_fields[];
 /* An empty map is one byte. */
@@ -128,11 +129,14 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_UNIQUE = 'q',     /* digest of a unique_id -> id (unique.h) */
                  ROW_UNIQUE_OF = 'i',  /* id -> that digest */
                  ROW_MOVES = 'w',      /* message_move.h */
+                 ROW_PURGE = 'P',      /* id (request_record.h) */
+                 ROW_SEEK = 'S',       /* the same */
                  /* tenants/subqueue.h */
                  ROW_SUBQUEUE = 'Q',        /* tenant, priority -> struct subqueue */
                  ROW_SUBQUEUE_ENTRY = 'E',  /* tenant, priority, number -> ordinal in the subqueue */
                  ROW_SUBQUEUE_NEWEST = 'N', /* number, tenant, priority */
                  /* Of no topic: behind tid 0. */
+                 ROW_FENCE = 'X',   /* a hash of topics' names (copies/fence.h) */
                  ROW_GIVEN = 'v',   /* giver, name */
                  ROW_ORDINAL = 'o', /* ordinal -> tid */
                  ROW_SURPLUS = 'n', /* int64_t, unless it is 0 (message_rows.h) */
@@ -198,6 +202,7 @@ enum err queue_rows_erase(struct rows *rows, uint8_t table, struct queue_key pre
 enum queue_time {
     TIME_CATCH_UP = 20, /* groups count the new messages of tenants (tenants/turns.h) */
     TIME_TENANT,        /* gid, tenant: a delivery leaves its rate window */
+    TIME_PURGE = 18,    /* id: the alarm continues a purge (purge.h) */
     TIME_SWEEP = 1,
     TIME_LEASE,
     TIME_WAIT,

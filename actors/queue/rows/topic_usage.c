@@ -49,6 +49,9 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
     case ROW_IMPORT: return BOUND("LIMIT_TOPIC_IMPORTS of a topic");
     case ROW_IMPORTED: return BOUND("IMPORT_BLOCKS_MAX for each ROW_IMPORT");
     case ROW_MOVES: return BOUND("LIMIT_MOVES_KEPT of a topic");
+    case ROW_PURGE:
+    case ROW_SEEK: return BOUND("LIMIT_REQUEST_RECORDS of a topic");
+    case ROW_FENCE: return BOUND("256 rows");
     case ROW_STATE:
     case ROW_GIVEN:
     case ROW_ORDINAL: return BOUND("one for each topic");

@@ -1,0 +1,24 @@
+/* Sub-procedures that wait until the partitions of a topic have what its home has decided (copies/copy.h). They skip
+ * partitions that are down, as consumers do. Since TOPIC_VERSIONS_SINCE. */
+#ifndef BELFRY_ACTORS_QUEUE_TOPIC_SYNC_H
+#define BELFRY_ACTORS_QUEUE_TOPIC_SYNC_H
+
+#include "actors/queue/interface/topic_handle.h"
+
+/* A private part of the caller's state. */
+struct topic_sync {
+    struct procedure_frame frame;
+    const struct topic_handle *handle;
+    struct bytes group;
+    unsigned partition, shard, shards;
+};
+
+/* Ends a step (procedure_call). Before the next one, the first `shards` have applied all changes so far. */
+enum err topic_sync(struct procedure *p, struct topic_sync *sync, const struct topic_handle *handle,
+                    unsigned shards) MUST_USE;
+/* The same for all shards, after it has created the group in all of them if `partition` lacks it. The handle needs no
+ * settings. Errors, among others: ERR_LIMIT_REACHED, the topic can have no further group. */
+enum err topic_sync_group(struct procedure *p, struct topic_sync *sync, const struct topic_handle *handle,
+                          struct bytes group, unsigned partition) MUST_USE;
+
+#endif
