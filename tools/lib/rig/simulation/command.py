@@ -22,6 +22,7 @@ from rig.scenarios.mishaps import MISHAPS
 from rig.simulation import overlap
 from rig.simulation.healing import events
 from rig.simulation.launcher import LIBRARY, MEMORY, Job, Launcher, Verdict, current_core, pin_to_core
+from rig.simulation.queue_model.actions import ACTIONS
 from rig.simulation.scenarios import SCENARIOS
 
 BUILD = Path(__file__).resolve().parents[4] / "build"
@@ -40,13 +41,16 @@ def make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--minutes", type=float, help="search, and start no run after this time")
     parser.add_argument("--jobs", type=int, default=1, metavar="N", help="runs at a time, on one core each (1)")
     parser.add_argument("--fail-fast", action="store_true", help="end a search at the first failure")
-    parser.add_argument("--nodes", type=int, choices=range(3, 10), metavar="3..9", help="default: the seed picks")
-    parser.add_argument("--search", choices=("overlap", "healing"),
-                        help="overlap (default): faults that end; healing: lasting faults, small disks and an operator")
+    parser.add_argument("--nodes", type=int, choices=(1, *range(3, 10)), metavar="3..9",
+                        help="or 1 with --search queue; default: the seed picks")
+    parser.add_argument("--search", choices=("overlap", "healing", "queue"),
+                        help="overlap (default): faults that end; healing: lasting faults, small disks and an operator; "
+                             "queue: a model accounts for every message of every group")
     faults = parser.add_mutually_exclusive_group()
     faults.add_argument("--scenario", choices=SCENARIOS, metavar="NAME", help="run a script instead of random faults")
     faults.add_argument("--only", metavar="FAULT,...",
-                        help=f"choose among these: {', '.join(overlap.KINDS)}; for healing: {', '.join(events.KINDS)}")
+                        help=f"choose among these: {', '.join(overlap.KINDS)}; for healing: {', '.join(events.KINDS)}; "
+                             f"for queue: {', '.join(ACTIONS)}")
     parser.add_argument("--flags", help="more flags of belfry serve, as in --flags='--log-level debug'")
     parser.add_argument("--binary", help="a release or ASan build (build/belfry)")
     parser.add_argument("--old-binary", type=lambda path: str(Path(path).absolute()),
@@ -78,7 +82,9 @@ def parse(argv: Sequence[str]) -> argparse.Namespace:
         parser.error("--seed must be a number of up to 12 digits")
     if options.search and options.scenario:
         parser.error("--search and --scenario exclude each other")
-    known = events.KINDS if options.search == "healing" else overlap.KINDS
+    if options.nodes == 1 and options.search != "queue":
+        parser.error("--nodes 1 needs --search queue")
+    known = {"healing": list(events.KINDS), "queue": list(ACTIONS)}.get(options.search, list(overlap.KINDS))
     kinds = options.only.split(",") if options.only else known
     for kind in kinds:
         if kind not in known:

@@ -16,6 +16,7 @@ from rig.simulation import overlap, world
 from rig.simulation.healing import search
 from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, TRACE_FILE, VERDICT_FILE, Job, Verdict
+from rig.simulation.queue_model import search as queue_search
 from rig.simulation.scenarios import SCENARIOS, SCRIPTS
 from rig.simulation.shape import Shape
 from rig.traffic import Traffic
@@ -44,20 +45,22 @@ def simulate(job: Job) -> Result:
     return run.execute(lambda step: print(terminal.step_lines(step)), fail_fast=True)
 
 
+def judge(result: Result) -> Verdict:
+    print(f"\n{terminal.requests(result)}")
+    problems = (f"{problem.category} ({problem.kind}): {problem.detail}"
+                for step in result.steps for problem in step.problems)
+    figures = {"acknowledged writes": sum(result.acknowledged.values()), **result.figures}
+    return Verdict(world.digest(), next(problems, None), figures)
+
+
 def main() -> None:
     job = Job(**json.loads(sys.argv[1]))
     world.begin(job.seed, Path(TRACE_FILE).exists())
     try:
-        result = simulate(job)
+        verdict = queue_search.run(job) if job.search == "queue" else judge(simulate(job))
     except Exception as error:
         traceback.print_exc()
         verdict = Verdict(world.digest(), f"{type(error).__name__}: {error}")
-    else:
-        print(f"\n{terminal.requests(result)}")
-        problems = (f"{problem.category} ({problem.kind}): {problem.detail}"
-                    for step in result.steps for problem in step.problems)
-        figures = {"acknowledged writes": sum(result.acknowledged.values()), **result.figures}
-        verdict = Verdict(world.digest(), next(problems, None), figures)
     Path(VERDICT_FILE).write_text(json.dumps(dataclasses.asdict(verdict)))
     os._exit(0)  # threads of a failed run may never end
 

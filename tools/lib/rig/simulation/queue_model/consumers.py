@@ -1,0 +1,170 @@
+"""The ways of consuming. Each records its deliveries and acknowledgements in the topic's ledger."""
+import contextlib
+import http.client
+import http.server
+import json
+import socketserver
+import threading
+import time
+from collections.abc import Sequence
+from typing import Any
+
+from rig.real.network import DRILL_ADDRESS
+from rig.simulation.queue_model.ledger import Json, require, some
+from rig.simulation.queue_model.topic import Topic
+
+WEBHOOK_PORT = 7080
+DELIVERY_S = 10  # a consumer that waits gets a ready message within this time
+POLL_S = 0.05
+
+
+class Consumer:
+    """Its first request creates the group, if that does not exist."""
+
+    def __init__(self, topic: Topic, name: str) -> None:
+        self.topic, self.ledger, self.path = topic, topic.ledger, f"/groups/{name}"
+        self.group = self.ledger.begin_group(name)
+        self.group.has_asked = True
+
+    def record_deliveries(self, deliveries: Sequence[Json], began: float) -> None:
+        self.topic.figures[f"deliveries to a {type(self).__name__.lower()}"] += len(deliveries)
+        self.group.touched_at = time.monotonic()
+        for delivery in deliveries:
+            self.ledger.record_delivery(self.group, delivery["body"], began)
+
+    def record_results(self, verb: str, deliveries: Sequence[Json], results: list[str], began: float) -> None:
+        require(results == ["ok"] * len(deliveries), "receipt", f"{verb} in group {self.group.name}: {results}")
+        self.ledger.record_work(self.group, began)
+        if verb == "ack":
+            self.group.owed -= {delivery["body"] for delivery in deliveries}
+
+    def settle(self, verb: str, deliveries: Sequence[Json]) -> None:
+        if deliveries:
+            began, receipts = time.monotonic(), [delivery["receipt"] for delivery in deliveries]
+            response = self.topic.call("POST", f"{self.path}/{verb}", {"receipts": receipts})
+            self.record_results(verb, deliveries, response["results"], began)
+
+    def due(self) -> set[int]:
+        """The messages that the group must still get."""
+        return set() if self.group.is_paused else self.group.owed - self.group.excused
+
+    def wait_until_nothing_is_in_flight(self) -> None:
+        deadline = time.monotonic() + DELIVERY_S
+        while self.topic.call("GET", self.path)["in_flight"]:
+            require(time.monotonic() < deadline, "stuck", f"group {self.group.name} keeps messages in flight")
+            time.sleep(POLL_S)
+        self.group.touched_at = time.monotonic()
+
+
+class Receiver(Consumer):
+    def receive(self, count: int, ack: Sequence[Json] = (), **options: Any) -> list[Json]:
+        began = time.monotonic()
+        if ack:
+            options["ack"] = [delivery["receipt"] for delivery in ack]
+        response = self.topic.call("POST", f"{self.path}/receive", {"max": count, **options})
+        if ack:
+            self.record_results("ack", ack, response["results"], began)
+        self.record_deliveries(response["messages"], began)
+        return list(response["messages"])
+
+    def drain(self) -> None:
+        batch = self.receive(100)
+        while batch:
+            batch = self.receive(100, ack=batch)
+        require(not self.due(), "lost", f"group {self.group.name} does not get {some(self.due())}")
+
+
+class Stream(Consumer):
+    def take(self, count: int, credit: int) -> None:
+        """Acknowledges up to `count` messages, and disconnects."""
+        node, began = self.topic.any_client(), time.monotonic()
+        with contextlib.closing(http.client.HTTPConnection(node.host, node.port, timeout=DELIVERY_S)) as connection:
+            connection.request("GET", f"{self.topic.path}{self.path}/stream?credit={credit}",
+                               headers={"Authorization": f"Bearer {self.topic.token}"})
+            with connection.getresponse() as response:
+                require(response.status == 200, "failed", f"a stream: {response.status}")
+                for _ in range(min(count, len(self.due()))):
+                    delivery = self._next(response)
+                    self.record_deliveries([delivery], began)
+                    self.settle("ack", [delivery])
+                time.sleep(4 * POLL_S)  # the stream fills its credit, which the disconnect must return
+        time.sleep(POLL_S)
+        self.wait_until_nothing_is_in_flight()
+
+    def _next(self, response: http.client.HTTPResponse) -> Json:
+        event, delivery = b"", {}
+        with contextlib.suppress(TimeoutError):
+            while not delivery and (line := response.readline()):
+                if line.startswith(b"event:"):
+                    event = line.split()[1]
+                elif line.startswith(b"data:") and event == b"message":
+                    delivery = json.loads(line.removeprefix(b"data:"))
+        require(delivery, "stuck", f"the stream of group {self.group.name} does not get {some(self.due())}")
+        return delivery
+
+
+class Webhook(Consumer):
+    """Its server accepts `capacity` messages, and then responds with 410, which disables the webhook."""
+    by_path: dict[str, "Webhook"] = {}
+
+    def __init__(self, topic: Topic, name: str, capacity: int) -> None:
+        super().__init__(topic, name)
+        self.capacity, self.is_disabled = capacity, False
+        self._requests: list[tuple[Json, int]] = []  # the server's threads append, and only catch_up() records
+        self._since = time.monotonic()
+        path = f"/{len(self.by_path)}"
+        self.by_path[path] = topic.background[name] = self
+        topic.call("PUT", f"{self.path}/webhook", {"url": f"http://{DRILL_ADDRESS}:{WEBHOOK_PORT}{path}"})
+        topic.lab.wait("the webhook's group exists", lambda: topic.request("GET", self.path).status == 200, DELIVERY_S)
+
+    def respond(self, delivery: Json) -> int:
+        self.capacity -= 1
+        status = 204 if self.capacity >= 0 else 410
+        self._requests.append((delivery, status))
+        return status
+
+    def catch_up(self) -> None:
+        progress_at = time.monotonic()
+        while self._requests or self._is_busy() or self._requests:
+            while self._requests:
+                delivery, status = self._requests.pop(0)
+                self.record_deliveries([delivery], self._since)
+                if status == 204:
+                    self.group.owed.remove(delivery["body"])
+                self.is_disabled |= status == 410
+                progress_at = time.monotonic()
+            require(time.monotonic() < progress_at + DELIVERY_S, "stuck",
+                    f"the webhook of group {self.group.name} does not get {some(self.due())}")
+            time.sleep(POLL_S)
+            self.group.touched_at = time.monotonic()
+        self._since = time.monotonic()
+
+    def _is_busy(self) -> bool:
+        shown = self.topic.call("GET", self.path)
+        return bool(shown["in_flight"] or shown["waiting"]
+                    or (shown["depth"] and not self.is_disabled and not self.group.is_paused))
+
+
+class _Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def do_POST(self) -> None:
+        event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.send_response_only(Webhook.by_path[self.path].respond(event["data"]))
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    def handle(self) -> None:
+        with contextlib.suppress(OSError):  # the node was killed
+            super().handle()
+
+
+class _Server(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+    request_queue_size = 128
+
+
+def serve_webhooks() -> None:
+    """Listens in the simulated network, which has no route to any other."""
+    server = _Server((DRILL_ADDRESS, WEBHOOK_PORT), _Handler)
+    threading.Thread(target=server.serve_forever, args=(3600,), daemon=True).start()

@@ -1,0 +1,183 @@
+"""What the manual says that each group of a topic must get. It sends no request, and knows nothing of partitions.
+
+A group owes a message from its publication until the group acknowledges it. The topic may erase an owed message only
+with an excuse: a documented cause that applied at some moment of the current step. Excuses end with the step's audit,
+so a group that was idle once cannot lose messages later.
+"""
+import time
+from collections.abc import Collection
+from dataclasses import dataclass, field
+from typing import Any
+
+CLOCK_SLACK_S = 0.05  # between the driver's clock and the cluster's
+Json = dict[str, Any]
+
+
+class Violation(Exception):
+    """The API has contradicted the manual."""
+
+
+def require(holds: object, rule: str, detail: str) -> None:
+    if not holds:
+        raise Violation(f"{rule}: {detail}")
+
+
+def some(numbers: Collection[int]) -> str:
+    return f"{len(numbers)} messages, such as {sorted(numbers)[:5]}"
+
+
+@dataclass
+class Message:
+    number: int  # its body
+    fields: Json
+    id: str = ""
+    available_at: float = 0
+    was_finished: bool = False  # by all groups; a later group or a seek need not block its unique id again
+
+
+@dataclass
+class Group:
+    name: str
+    worked_at: float  # its last delivery or settlement was not before this
+    touched_at: float  # nothing that could count as work came after this
+    owed: set[int] = field(default_factory=set)
+    excused: set[int] = field(default_factory=set)
+    dropped: int = 0
+    is_paused: bool = False
+    has_asked: bool = False
+    has_received: bool = False
+
+
+class Ledger:
+    def __init__(self, settings: Json) -> None:
+        self.settings = settings
+        self.stored: dict[int, Message] = {}
+        self.erasable: set[int] = set()  # in this step
+        self.groups: dict[str, Group] = {}
+        self.by_unique_id: dict[str, int] = {}
+
+    def debtors(self, number: int) -> list[Group]:
+        return [group for group in self.groups.values() if number in group.owed]
+
+    def finished(self) -> set[int]:
+        """A topic without groups keeps everything."""
+        return set(self.stored).difference(*(group.owed for group in self.groups.values())) if self.groups else set()
+
+    # ---- idle groups ----
+
+    def may_be_idle(self, group: Group) -> bool:
+        idle_s: float = self.settings["idle_group_ms"] / 1000
+        return not group.is_paused and time.monotonic() - group.worked_at > idle_s - CLOCK_SLACK_S
+
+    def must_be_idle(self, group: Group, at: float) -> bool:
+        idle_s: float = self.settings["idle_group_ms"] / 1000
+        since = max([group.touched_at, *(self.stored[number].available_at for number in group.owed)])
+        return not group.is_paused and at - since > idle_s + CLOCK_SLACK_S
+
+    def excuse_if_full(self, incoming: int = 0) -> None:
+        """Call it before anything that could end an excuse, such as a group's work or a change of the settings."""
+        if len(self.stored) + incoming < self.settings["max_messages"]:
+            return
+        working = [group for group in self.groups.values() if not self.may_be_idle(group)]
+        numbers = set(self.stored)
+        if self.settings["overflow"] == "reject":
+            numbers = {number for number in numbers.difference(*(group.owed for group in working))
+                       if len(self.debtors(number)) < len(self.groups)}
+        self.excuse(numbers)
+
+    def excuse(self, numbers: set[int]) -> None:
+        self.erasable |= numbers
+        for group in self.groups.values():
+            group.excused |= numbers & group.owed
+
+    # ---- publishing ----
+
+    def record_publish(self, message: Message, outcome: str, began: float) -> None:
+        if "unique_id" in message.fields:
+            self._check_unique(message.fields["unique_id"], outcome, began)
+        else:
+            require(outcome == "stored", "outcome", f"message {message.number} is {outcome}")
+        if outcome == "stored":
+            self.store(message)
+
+    def store(self, message: Message) -> None:
+        message.available_at = time.monotonic() + message.fields.get("delay_ms", 0) / 1000
+        self.stored[message.number] = message
+        if "unique_id" in message.fields:
+            self.by_unique_id[message.fields["unique_id"]] = message.number
+        for group in self.groups.values():
+            group.owed.add(message.number)
+
+    def _check_unique(self, unique_id: str, outcome: str, began: float) -> None:
+        earlier = self.stored.get(self.by_unique_id.get(unique_id, -1))
+        if earlier is None:
+            require(outcome == "stored", "unique id held", f"no message has {unique_id}")
+            return
+        debtors = self.debtors(earlier.number)
+        nobody_finished = len(debtors) == len(self.groups)
+        if outcome == "stored":
+            holders = [group.name for group in debtors
+                       if nobody_finished or group.is_paused or (group.has_received and not self.may_be_idle(group))]
+            require(earlier.was_finished or earlier.number in self.erasable or (self.groups and not holders),
+                    "unique id released", f"{unique_id} is stored again, but {holders} owe message {earlier.number}")
+        else:
+            may_hold = (group.is_paused or (group.has_asked and not self.must_be_idle(group, began))
+                        for group in debtors)
+            require(nobody_finished or any(may_hold), "unique id held", f"no working group owes {unique_id}")
+
+    def check_refusal(self, count: int, began: float) -> None:
+        """A topic that refuses `count` messages must be full of messages that it may not erase."""
+        require(self.settings["overflow"] == "reject", "refused", "the topic drops its oldest messages")
+        working = [group for group in self.groups.values() if not self.must_be_idle(group, began)]
+        held = [number for number in self.stored
+                if any(number in group.owed for group in working) or len(self.debtors(number)) == len(self.groups)]
+        require(len(held) + count > self.settings["max_messages"], "refused",
+                f"{count} messages, although working groups owe only {len(held)}")
+
+    # ---- consuming ----
+
+    def begin_group(self, name: str, at_end: bool = False) -> Group:
+        if name not in self.groups:
+            now = time.monotonic()
+            self.groups[name] = Group(name, now, now, set() if at_end else set(self.stored))
+        return self.groups[name]
+
+    def record_work(self, group: Group, began: float) -> None:
+        if self.may_be_idle(group):
+            self.excuse_if_full()
+        group.worked_at, group.touched_at = max(group.worked_at, began), time.monotonic()
+
+    def record_delivery(self, group: Group, number: int, began: float) -> None:
+        require(not group.is_paused, "paused", f"group {group.name} got message {number}")
+        require(number in group.owed, "duplicated", f"group {group.name} got message {number}, which it does not owe")
+        self.record_work(group, began)
+        group.has_received = True
+        if key := self.stored[number].fields.get("key"):
+            passed = [other for other in group.owed - group.excused
+                      if other < number and self.stored[other].fields.get("key") == key]
+            require(not passed, "key order", f"group {group.name} got message {number} before {some(passed)}")
+
+    # ---- the end of a step ----
+
+    def reconcile(self, listed: set[int]) -> None:
+        """Takes the messages that the topic lists, and accounts for all others."""
+        self.excuse_if_full()
+        require(listed <= set(self.stored), "unexpected", f"the topic has {some(listed - set(self.stored))}")
+        erased = set(self.stored) - listed
+        for group in self.groups.values():
+            lost = (erased & group.owed) - group.excused
+            require(not lost, "lost", f"group {group.name} had not finished {some(lost)}")
+        require(erased <= self.erasable, "erased early", some(erased - self.erasable))
+        self.erase(erased)
+        self.erasable.clear()
+        for group in self.groups.values():
+            group.excused.clear()
+        for number in self.finished():
+            self.stored[number].was_finished = True
+
+    def erase(self, numbers: set[int]) -> None:
+        for number in numbers:
+            del self.stored[number]
+        for group in self.groups.values():
+            group.dropped += len(numbers & group.owed)
+            group.owed -= numbers

@@ -1,0 +1,80 @@
+"""One topic under test: its requests, each at a random node, and its ledger."""
+import itertools
+import random
+import time
+from collections import Counter
+from collections.abc import Sequence
+from typing import Any, Protocol
+
+from harness import Client, Response
+from rig.lab import Lab
+from rig.simulation.queue_model.ledger import Json, Ledger, Message, require
+
+TIMEOUT_S = 30
+
+
+class BackgroundConsumer(Protocol):
+    """A consumer that goes on between the steps, such as a webhook."""
+
+    def catch_up(self) -> None:
+        """Waits until it has nothing more to do, and records its work in the ledger."""
+
+
+class Topic:
+    ledger: Ledger
+
+    def __init__(self, lab: Lab, token: str, name: str, partitions: int, figures: Counter[str]) -> None:
+        self.lab, self.token, self.partitions, self.figures = lab, token, partitions, figures
+        self.path = f"/v1/topics/{name}"
+        self.clients = [Client(node.port, token, node.host, TIMEOUT_S) for node in lab.members]
+        self.background: dict[str, BackgroundConsumer] = {}  # by group
+        self._routes, self._numbers = random.Random(name), itertools.count()
+
+    def any_client(self) -> Client:
+        return self._routes.choice(self.clients)
+
+    def request(self, method: str, path: str, body: Any = None) -> Response:
+        self.figures["requests"] += 1
+        return self.any_client().request(method, self.path + path, body)
+
+    def call(self, method: str, path: str, body: Any = None) -> Any:
+        response = self.request(method, path, body)
+        require(response.status < 300, "failed", f"{method} {path}: {response.status} {response.text}")
+        return response.json if response.body else None
+
+    def items(self, path: str) -> list[Json]:
+        return self.any_client().items(f"{self.path}{path}?limit=100")
+
+    def disconnect(self) -> None:
+        for client in self.clients:
+            client.close()
+
+    def create(self, settings: Json) -> None:
+        self.ledger = Ledger(self.call("PUT", "", {"partitions": self.partitions, "max_attempts": 0, **settings}))
+        self.background.clear()
+
+    def publish(self, batch: Sequence[Json]) -> list[Message]:
+        """Takes each message's fields, and returns the messages that were stored."""
+        messages, began = [Message(next(self._numbers), fields) for fields in batch], time.monotonic()
+        response = self.request("POST", "/messages?outcomes=true",
+                                {"messages": [{"body": message.number, **message.fields} for message in messages]})
+        self.ledger.excuse_if_full(len(messages))
+        body = response.json
+        if response.status == 409 and body["code"] == "topic_full":
+            self.figures["refused publishes"] += 1
+            self.ledger.check_refusal(len(messages), began)
+            results = [(messages[item["index"]], item["id"], item["outcome"]) for item in body.get("accepted", [])]
+        else:
+            require(response.status == 201, "failed", f"a publish: {response.status} {response.text}")
+            results = list(zip(messages, body["ids"], body["outcomes"], strict=True))
+        for message, message_id, outcome in results:
+            message.id = message_id
+            self.ledger.record_publish(message, outcome, began)
+            self.figures[f"{outcome} messages"] += 1
+        self.ledger.excuse_if_full()
+        self.catch_up()
+        return [message for message, _, outcome in results if outcome == "stored"]
+
+    def catch_up(self) -> None:
+        for consumer in self.background.values():
+            consumer.catch_up()
