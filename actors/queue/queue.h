@@ -90,7 +90,9 @@ enum queue_op {
     QUEUE_DO_PURGE_ONCE,
     QUEUE_DO_ALIGN,
     QUEUE_ALIGN,
-    QUEUE_TENANTS = 90
+    QUEUE_TENANTS = 90,
+    QUEUE_DO_PUBLISH_SURVEYED = 100,
+    QUEUE_DO_SHRINK
 };
 
 /* ---- what coalesced commands hold (actors/shared/coalesced.h) ---- */
@@ -218,7 +220,8 @@ struct run_due_ask {
 extern const struct field run_due_ask_fields[];
 struct run_due_done {
     struct fieldset set;
-    bool more; /* is due already */
+    bool more;               /* is due already */
+    struct bytes unsurveyed; /* a topic that cannot shrink without a survey (activity/survey.h) */
 };
 extern const struct field run_due_done_fields[];
 enum err run_due_reduce(struct command_context *ctx, const void *in, struct reply *reply);

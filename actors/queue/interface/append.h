@@ -10,6 +10,8 @@ struct append_request {
     struct bytes topic; /* in the command's partition */
     struct caller publisher;
     struct bytes item; /* from message_encode, which a procedure runs, so that a later release may change it */
+    /* Optional, from survey_take. Without it, every group of a topic with several partitions holds its unique ids. */
+    struct bytes survey;
     /* SOURCE_FORWARDED has these in place of an item. */
     const struct queue_message *message;
     size_t bytes; /* that it had on its way, and needs room for */

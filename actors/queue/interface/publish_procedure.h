@@ -15,7 +15,7 @@ struct publish_request {
 
 struct published {
     unsigned partition; /* known after queue_publish_add */
-    uint64_t id;
+    uint64_t id;        /* 0 until its shard has accepted it */
     enum publish_outcome outcome;
     struct bytes item; /* private */
 };
@@ -31,6 +31,7 @@ struct queue_publish {
     unsigned default_shard, shard;
     enum queue_op op;
     struct digest digest; /* of DO_PUBLISH_CANONICAL (publish_digest.h) */
+    struct bytes survey;  /* empty until a shard has asked for one (activity/survey.h) */
     bool has_refreshed_usage;
 };
 

@@ -116,6 +116,9 @@ struct dead { /* ROW_DEAD */
     int64_t until;            /* it is kept so long */
 };
 
+/* What a command knows of the groups' work in the topic's other partitions (activity/survey.h). */
+enum survey_status { SURVEY_NONE, SURVEY_COMPLETE, SURVEY_FAILED };
+
 /* An open topic. */
 struct queue {
     struct command_context *ctx;
@@ -127,6 +130,8 @@ struct queue {
     struct queue_group *groups; /* those that were looked at */
     bool all;                   /* that is all of them */
     bool changed, touched;
+    bool needs_survey; /* a message or a unique id was kept only for lack of a survey */
+    enum survey_status survey;
     struct job_changes job_changes;
     size_t sent;                    /* bytes of messages that go on to other topics */
     unsigned moves;                 /* messages moved or dropped in this command */
