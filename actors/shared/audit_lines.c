@@ -3,10 +3,11 @@
 
 #include "actors/shared/outbox.h"
 
-const struct field audit_line_fields[] = {FIELD_BLOB(1, audit_line, action, 0), FIELD_BLOB(2, audit_line, user, 0),
-                                          FIELD_BLOB(3, audit_line, detail, 0), FIELDS_END};
+const struct field audit_action_fields[] = {FIELD_BLOB(1, audit_action, action, 0),
+                                            FIELD_BLOB(2, audit_action, user, 0),
+                                            FIELD_BLOB(3, audit_action, detail, 0), FIELDS_END};
 const struct field audit_record_fields[] = {{FIELD_AT(TYPE_OBJECTS, 1, audit_record, lines, 0),
-                                             .sub = audit_line_fields, .sub_size = sizeof(struct audit_line)},
+                                             .sub = audit_action_fields, .sub_size = sizeof(struct audit_action)},
                                             FIELD_ID(2, audit_record, by, 0),
                                             FIELD_BLOB(3, audit_record, remote, 0),
                                             FIELD_BLOB(4, audit_record, request_id, 0),
@@ -16,13 +17,13 @@ const struct field audit_record_fields[] = {{FIELD_AT(TYPE_OBJECTS, 1, audit_rec
 
 void procedure_audit_command(struct procedure *p, const char *action, struct bytes user, struct bytes detail)
 {
-    struct audit_line line = {0};
+    struct audit_action line = {0};
     struct buf lines = {0};
-    FIELD_SET(audit_line_fields, &line, struct audit_line, action, bytes_str(action));
-    FIELD_SET(audit_line_fields, &line, struct audit_line, user, user);
-    FIELD_SET(audit_line_fields, &line, struct audit_line, detail, detail);
+    FIELD_SET(audit_action_fields, &line, struct audit_action, action, bytes_str(action));
+    FIELD_SET(audit_action_fields, &line, struct audit_action, user, user);
+    FIELD_SET(audit_action_fields, &line, struct audit_action, detail, detail);
     buf_add_bytes(&lines, p->audit_lines);
-    field_objects_add(&lines, audit_line_fields, &line);
+    field_objects_add(&lines, audit_action_fields, &line);
     p->audit_lines = arena_copy(p->arena, buf_bytes(&lines));
     buf_free(&lines);
 }

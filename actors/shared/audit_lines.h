@@ -13,18 +13,18 @@
 /* Adds a line to the next procedure_command. Below FOLLOW_UPS_SINCE only the entry node knows of it. */
 void procedure_audit_command(struct procedure *p, const char *action, struct bytes user, struct bytes detail);
 
-struct audit_line {
+struct audit_action {
     struct fieldset set;
     struct bytes action, user, detail;
 };
 struct audit_record {
     struct fieldset set;
-    struct bytes lines; /* objects: struct audit_line */
+    struct bytes lines; /* objects: struct audit_action */
     struct id by;
     struct bytes remote, request_id;
     int64_t stored_ms, changed_at; /* the command's now_ms and wall_ms; only in the outbox */
 };
-extern const struct field audit_line_fields[], audit_record_fields[];
+extern const struct field audit_action_fields[], audit_record_fields[];
 #define AUDIT_RECORD_SET(record, member, value) \
     FIELD_SET(audit_record_fields, record, struct audit_record, member, value)
 
