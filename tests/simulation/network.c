@@ -393,3 +393,16 @@ EXPORT void simulation_reset_connections(int machine)
         }
     }
 }
+
+/* Resets the driver's connections to this port, at both ends. */
+EXPORT void simulation_reset_clients(unsigned port)
+{
+    for (int i = 1; i < world->sockets_end; i++) {
+        struct socket *socket = &world->sockets[i];
+        if (socket->state == SOCKET_OPEN && socket->process == DRIVER_PROCESS && socket->remote_port == port &&
+            socket->peer != 0) {
+            fail_at(socket, ECONNRESET, world->now_ns);
+            fail_at(&world->sockets[socket->peer], ECONNRESET, world->now_ns);
+        }
+    }
+}

@@ -9,10 +9,12 @@ import subprocess
 import time
 from pathlib import Path
 
-from explorer.job import Job, Outcome
+from explorer.job import CUT_LIBRARY, Job, Outcome
 from harness.settings import ROOT
 from releases import COMMITS
 from rig.simulation.launcher import LIBRARY, Launcher, current_core, pin_to_core
+
+REQUESTS, INTERRUPTS_REQUESTS_MAX = 10_000, 500_000
 
 
 def find_binary(release: str) -> str | None:
@@ -33,17 +35,27 @@ def parse() -> argparse.Namespace:
     add("--against", metavar="RELEASE", help="send each request to this build too, and compare the responses: a "
         "version such as 0.4.0, a commit, or a binary")
     add("--all-differences", action="store_true", help="with --against, report the expected differences too")
-    add("--nodes", type=int, choices=(1, 3), default=1)
-    add("--requests", type=int, default=10_000, help="for each seed; default: %(default)s")
+    add("--search", choices=("interrupts", "races"), help="interrupt each operation after each of its commands, or race "
+        "pairs of operations; default: send unusual requests, without faults")
+    add("--nodes", type=int, choices=(1, 3, 6), default=1, help="6 needs --search")
+    add("--requests", type=int, help=f"for each seed; default: {REQUESTS}, or all that --search interrupts needs")
     add("--minutes", type=float, default=0, help="start the following seeds too, until this time has passed")
     add("--only", metavar="REGEX", help="explore only these operations, such as 'POST /v1/topics' or '^beep'")
     add("--keep-going", action="store_true", help="continue after a finding, and restart crashed nodes")
     add("--fail-on-costly", action="store_true", help="a costly command fails the run; by default it is only listed")
     add("--keep", action="store_true", help="keep the requests and logs of runs without findings too")
+    add("--shims", metavar="FOLDER", help="has the preloaded libraries; default: the binary's folder, or else build/")
     options = parser.parse_args()
-    beside = Path(options.binary).parent / LIBRARY
-    options.library = beside if beside.exists() else ROOT / "build" / LIBRARY
-    for path in (Path(options.binary), options.library):
+    if options.search and options.against:
+        parser.error("--search and --against exclude each other")
+    if options.nodes == 6 and not options.search:
+        parser.error("--nodes 6 needs --search")
+    if options.requests is None:
+        options.requests = INTERRUPTS_REQUESTS_MAX if options.search == "interrupts" else REQUESTS
+    shims, beside = [LIBRARY, CUT_LIBRARY] if options.search else [LIBRARY], Path(options.binary).parent
+    usual = beside if all((beside / name).exists() for name in shims) else ROOT / "build"
+    options.shims = os.path.abspath(options.shims or usual)
+    for path in (Path(options.binary), *(Path(options.shims, name) for name in shims)):
         if not path.is_file():
             parser.error(f"{path} is missing: cmake --build build --target {path.stem}")
     if options.against is not None:
@@ -77,6 +89,9 @@ def print_summary(total: Outcome) -> None:
             reached = len(successes) - len(missed)
             print(f"{title}: {reached} of {len(successes)} operations succeeded ({100 * reached // len(successes)} %)",
                   *missed, sep="\n  no success: ")
+    if total.trials:
+        print(f"{sum(total.trials.values())} trials of {len(total.trials)} operations",
+              *(f"{count:5} {name}" for name, count in sorted(total.trials.items())), sep="\n")
     for label, texts in (("note", total.notes), ("FINDING", total.findings)):
         for text in sorted(texts.values()):
             print(f"{label}: {text}")
@@ -85,7 +100,7 @@ def print_summary(total: Outcome) -> None:
 def main() -> int:
     options, total = parse(), Outcome()
     job = Job(**{field.name: getattr(options, field.name) for field in dataclasses.fields(Job)})
-    launcher = Launcher(options.library, prints_report=True, keeps_all_logs=options.keep, traces=False)
+    launcher = Launcher(Path(options.shims, LIBRARY), prints_report=True, keeps_all_logs=options.keep, traces=False)
     deadline = time.monotonic() + 60 * options.minutes
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     pin_to_core(0, current_core())

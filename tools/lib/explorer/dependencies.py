@@ -66,6 +66,7 @@ PLANS = {
     r"/second-factor/confirm|/totp/complete": Plan([FACTOR]),
     r"/second-factor/|^(GET|DELETE) .*/second-factor": Plan([FACTOR + "/confirm"]),
     r"^POST .*\}/api-keys": Plan(["POST /v1/bots"]),
+    r"^DELETE .*/identities/": Plan(["POST /v1/users/me/identities/oidc"], [Step("GET /v1/users/me/identities")]),
     r"/auth/sessions/": Plan(steps=[Step("POST /v1/auth/login"), Step("GET /v1/auth/sessions")]),
     r"/auth/(refresh|cookie)": Plan(steps=[Step("POST /v1/auth/login")]),
     r"/auth/password|/verify-reset-password": Plan(steps=[Step("POST /v1/users/{username}/password-link")]),

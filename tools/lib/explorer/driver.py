@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from explorer import dependencies, facades, mocks, tactics
+from explorer.atomicity import search
 from explorer.comparison.monitor import ComparingMonitor
 from explorer.comparison.pair import Pair
 from explorer.generator import Style
@@ -101,6 +102,9 @@ def explore(job: Job, outcome: Outcome) -> None:
     rng = random.Random(job.seed)
     require_isolation()
     mocks.start()
+    if job.search:
+        search.run(job, outcome)
+        return
     monitor, lab = start_nodes(job, outcome, partitions=rng.choice([1, 2, 4]))
     if not monitor.lab.checks_invariants:
         outcome.notes["invariants"] = "this binary cannot check its invariants"

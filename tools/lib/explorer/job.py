@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 
 from harness.settings import ROOT
 
+CUT_LIBRARY = "./cut_shim.so"
+
 
 @dataclass(frozen=True)
 class Job:
@@ -20,6 +22,8 @@ class Job:
     fail_on_costly: bool
     against: str | None = None  # the path of a binary
     all_differences: bool = False
+    search: str | None = None  # interrupts or races
+    shims: str | None = None  # the folder of the preloaded libraries
 
     def replay_command(self) -> str:
         options = (f"--{name.replace('_', '-')}" + ("" if value is True else f"={value}")
@@ -46,9 +50,11 @@ class Outcome:
     notes: dict[str, str] = field(default_factory=dict)  # findings that do not fail the run
     described: dict[str, int] = field(default_factory=dict)  # the successes of each operation of /openapi.json
     undescribed: dict[str, int] = field(default_factory=dict)  # and of facades.py
+    trials: dict[str, int] = field(default_factory=dict)  # the interruptions or races of each operation
 
     def add(self, other: "Outcome") -> None:
         self.requests += other.requests
         self.findings, self.notes = other.findings | self.findings, other.notes | self.notes
-        for own, more in ((self.described, other.described), (self.undescribed, other.undescribed)):
+        for own, more in ((self.described, other.described), (self.undescribed, other.undescribed),
+                          (self.trials, other.trials)):
             own.update({name: own.get(name, 0) + count for name, count in more.items()})

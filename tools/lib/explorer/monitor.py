@@ -137,13 +137,13 @@ class Monitor:
             self.report(name, texts)
         self._end_at_finding()
 
-    def stop_and_verify(self) -> None:
+    def stop_and_verify(self, compares: bool = True) -> None:
         """Only a graceful stop reports leaks, but its elections can leave replicas at different entries."""
         self.watch()
         self.lab.stop()
         self._read_logs()
         for attempt in range(COMPARISONS_MAX):
-            if len(self.lab.nodes) > 1:
+            if compares and len(self.lab.nodes) > 1:
                 self.start()
                 time.sleep(2.3 + attempt)
                 self.watch()
@@ -153,6 +153,6 @@ class Monitor:
             for oracle in self.oracles:
                 self.report(oracle.name, oracle.on_verify(reports))
             self._end_at_finding()
-            if oracles.are_comparable(reports):
+            if not compares or oracles.are_comparable(reports):
                 return
         self.outcome.notes["busy"] = f"some replicas were too busy to be compared (seed {self.job.seed})"

@@ -31,6 +31,8 @@ class Operation:
     body: Schema | None = None
     encoding: str = "json"  # or bytes, form, multipart
     needs_admin: bool = False
+    is_stream: bool = False
+    is_partial: bool = False  # by design, an interruption may leave a part of it done
 
     @functools.cached_property
     def name(self) -> str:
@@ -85,6 +87,8 @@ def _operation(document: Schema, method: str, path: str) -> Operation:
     elif body:
         operation.body, operation.encoding = {"type": "bytes", "maxLength": body.get("x-max-bytes", 1 << 20)}, "bytes"
     operation.needs_admin = any("admin" in scheme.get("bearer", ()) for scheme in described.get("security", ()))
+    operation.is_stream = "text/event-stream" in described.get("responses", {}).get("200", {}).get("content", {})
+    operation.is_partial = described.get("x-completion") == "partial"
     return operation
 
 

@@ -84,6 +84,10 @@ def reset_connections(machine: int) -> None:
     _library.simulation_reset_connections(machine)
 
 
+def reset_clients(port: int) -> None:
+    _library.simulation_reset_clients(port)
+
+
 @dataclass(frozen=True)
 class DiskState:
     sync_extra_s: float = 0
