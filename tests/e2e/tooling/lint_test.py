@@ -53,7 +53,6 @@ class Repository:
 
 @pytest.fixture(scope="module")
 def shared_repository(tmp_path_factory):
-    """One for all tests, which therefore share mypy's cache."""
     return Repository(tmp_path_factory.mktemp("lint"))
 
 
@@ -278,3 +277,15 @@ def test_a_file_that_passed_is_checked_again_when_a_header_of_its_header_changes
     repo.assert_passes()
     repo.write("node/inner.h", "#define DIVISOR 0\n")
     repo.assert_fails("clang-tidy", "node/half.c")
+
+
+def test_a_file_that_passed_is_checked_again_when_it_or_the_rules_change(repo):
+    repo.write("tests/e2e/new_test.py", "number = 1234567890\n")
+    repo.assert_passes()
+    repo.write(".flake8", "[flake8]\nmax-line-length = 10\n")
+    try:
+        repo.assert_fails("flake8", "E501")
+    finally:
+        shutil.copy(ROOT / ".flake8", repo.path)
+    repo.write("tests/e2e/new_test.py", "import os\n")
+    repo.assert_fails("flake8", "F401")

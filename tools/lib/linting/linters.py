@@ -11,7 +11,7 @@ from linting import LintError, files, passed
 
 NAMES = ("clang-format", "clang-tidy", "flake8", "mypy", "eslint", "shellcheck")
 CACHE = "build-lint"
-FORMAT_BATCH_FILES = 300
+BATCH_FILES = 100
 
 
 @dataclasses.dataclass
@@ -20,7 +20,7 @@ class Job:
     command: list[str]
     paths: list[str]
     env: dict[str, str] = dataclasses.field(default_factory=dict)
-    stamp: pathlib.Path | None = None  # exists once the job has passed with these inputs
+    stamps: list[pathlib.Path] = dataclasses.field(default_factory=list)  # one for each path, once it has passed
 
 
 def require_installed() -> None:
@@ -31,12 +31,20 @@ def require_installed() -> None:
         raise LintError(f"not installed: {', '.join(missing)}; run tools/deps --test")
 
 
+def batch_jobs(command: list[str], paths: list[str]) -> list[Job]:
+    """For a linter that judges each file alone. The files that have passed share one job, which does not run."""
+    stamps = {path: passed.stamp(command[0], path) for path in paths}
+    changed = [path for path in paths if not stamps[path].exists()]
+    batches = [changed[start:start + BATCH_FILES] for start in range(0, len(changed), BATCH_FILES)]
+    return [Job(command[0], [*command, *batch], batch, stamps=[stamps[path] for path in batch])
+            for batch in [sorted(set(paths) - set(changed)), *batches]]
+
+
 def clang_jobs(all_c: list[str], new_c: list[str]) -> list[Job]:
     """A header is a translation unit of its own. No build is needed: .clang-tidy has the compiler's flags."""
-    batches = [all_c[start:start + FORMAT_BATCH_FILES] for start in range(0, len(all_c), FORMAT_BATCH_FILES)]
-    return [*(Job("clang-format", ["clang-format", "--dry-run", "--Werror", *batch], batch) for batch in batches),
-            *(Job("clang-tidy", ["clang-tidy", "--quiet", path, "--"], [path], stamp=passed.stamp(path))
-              for path in new_c)]
+    return [*batch_jobs(["clang-format", "--dry-run", "--Werror"], all_c),
+            *(Job("clang-tidy", ["clang-tidy", "--quiet", path, "--"], [path],
+                  stamps=[passed.stamp("clang-tidy", path)]) for path in new_c)]
 
 
 def module_names(path: str) -> list[str]:
@@ -56,6 +64,16 @@ def mypy_config(exempt: set[str]) -> str:
     return str(config)
 
 
+def mypy_command(config: str, number: int) -> list[str]:
+    """Checkouts share mypy's cache, so that a new clone finds it warm. mypy does not lock it."""
+    cache = passed.cache_folder() / f"mypy-{number}"
+    with contextlib.suppress(OSError):
+        cache.mkdir(parents=True, exist_ok=True)
+    if not os.access(cache, os.W_OK):
+        return ["mypy", "--config-file", config, f"--cache-dir={os.devnull}"]
+    return ["flock", str(cache), "mypy", "--config-file", config, f"--cache-dir={cache}"]
+
+
 def mypy_jobs(sources: list[str], exempt: set[str]) -> list[Job]:
     """One run cannot have two top-level modules of the same name, so each further one goes to a further run."""
     runs: list[dict[str, str]] = []
@@ -65,8 +83,8 @@ def mypy_jobs(sources: list[str], exempt: set[str]) -> list[Job]:
         if all(module in run for run in runs):
             runs.append({})
         next(run for run in runs if module not in run)[module] = path
-    command = ["mypy", "--config-file", mypy_config(exempt)] if runs else []
-    return [Job("mypy", [*command, f"--cache-dir={CACHE}/mypy-{number}", *run.values()], list(run.values()))
+    config = mypy_config(exempt) if runs else ""
+    return [Job("mypy", [*mypy_command(config, number), *run.values()], list(run.values()))
             for number, run in enumerate(runs)]
 
 
@@ -95,7 +113,7 @@ def plan(selected: list[str], exempt: set[str]) -> list[Job]:
 
     jobs = [*mypy_jobs([path for path in new("python") if not files.is_python_test(path)], exempt),
             *clang_jobs([path for path in selected if languages[path] == "c"], new("c")),
-            Job("flake8", ["flake8", "--jobs=1", *new("python")], new("python")),
+            *batch_jobs(["flake8", "--jobs=1"], new("python")),
             eslint_job(new("javascript")),
             docs_job(selected),
             Job("shellcheck", ["shellcheck", "--external-sources", "--format=gcc", *new("shell")], new("shell"))]
@@ -104,15 +122,15 @@ def plan(selected: list[str], exempt: set[str]) -> list[Job]:
 
 def run(job: Job) -> str:
     """Returns the linter's findings, or an empty string if it passed."""
-    if job.stamp and job.stamp.exists():
+    if job.stamps and all(stamp.exists() for stamp in job.stamps):
         return ""
     done = subprocess.run(job.command, env=os.environ | job.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, errors="replace")
     if done.returncode == 0:
-        if job.stamp:
+        for stamp in job.stamps:
             with contextlib.suppress(OSError):  # without a writable cache, each run checks all
-                job.stamp.parent.mkdir(parents=True, exist_ok=True)
-                job.stamp.touch()
+                stamp.parent.mkdir(parents=True, exist_ok=True)
+                stamp.touch()
         return ""
     output = re.sub(r"(?m)^\d+ warnings? generated\.\n", "", done.stdout)  # clang counts suppressed ones, too
     return output.strip() or f"{job.linter} exited with status {done.returncode}"
