@@ -48,6 +48,7 @@ struct reminder_body {
     int64_t based_on;      /* the version that they were computed for */
     bool of_tasks;         /* comes through the tasks facade */
     int64_t entered_at;    /* when the user made a request that was sent later */
+    bool is_current;       /* in no field: it acts only on the version that If-Match names, so it is no stale copy */
 };
 extern const struct field reminder_create_in[], reminder_put_in[], reminder_patch_in[];
 #define BODY_HAS(in, member) FIELD_HAS(reminder_patch_in, in, struct reminder_body, member)

@@ -85,6 +85,8 @@ static enum err schedule_as_entered(struct procedure *p, const struct reminder *
                                     const struct reminder_body *in, struct reminder *out)
 {
     struct reminder seen = *before;
+    struct reminder_body sent = *in;
+    sent.is_current = p->conditional;
     int64_t wall_ms = p->wall_ms;
     if (HAS(in, entered_at) && in->entered_at < wall_ms) {
         wall_ms = in->entered_at;
@@ -92,7 +94,7 @@ static enum err schedule_as_entered(struct procedure *p, const struct reminder *
             CLEAR(&seen, fired_at); /* a move ends that ringing, which its author has not heard */
         }
     }
-    TRY(recurrence_input_schedule(&seen, in, whole, wall_ms, p->arena, out, p->reply));
+    TRY(recurrence_input_schedule(&seen, &sent, whole, wall_ms, p->arena, out, p->reply));
     if (wall_ms < p->wall_ms) {
         schedule_skip_missed(out, p->wall_ms);
     }

@@ -139,6 +139,7 @@ struct wish {
     bool series;                      /* the whole of it is meant */
     bool is_new;                      /* there was no such reminder */
     bool no_status;                   /* nothing of the status */
+    bool is_deliberate;               /* the sender has the current version, and does not speak of completing */
     int status;
 };
 
@@ -152,6 +153,7 @@ static struct wish wish_of(const struct reminder *before, const struct reminder_
     bool had = REMINDER_HAS(before, due_at);
     struct wish w = {.is_new = !REMINDER_HAS(before, id),
                      .no_status = !whole && !HAS(in, status) && !HAS(in, completed),
+                     .is_deliberate = in->is_current && !HAS(in, completed) && !schedule_says_done(in),
                      .sent_due = HAS(in, due_at),
                      .series = HAS(in, whole_series) && in->whole_series,
                      .due_at = HAS(in, due_at) ? in->due_at : before->due_at,
@@ -208,13 +210,19 @@ static enum err check_texts(const struct wish *w, struct reply *reply)
     return OK;
 }
 
+/* Whether this is the time of an occurrence before the open one. */
+static bool find_earlier(const struct reminder *r, int64_t sent, int64_t *out)
+{
+    return sent < own_time(r) && find_next(r, second_of(sent) - 1, out) == RECUR_FOUND && is_same(sent, *out);
+}
+
 /* A copy of before: what was sent is an occurrence that is over, and that of a series that has not changed since. Where
  * the last one was moved to, the next one may be moved as well: then nothing is said of its status. */
 static bool is_old_copy(const struct reminder *before, const struct wish *w, int64_t wall_ms)
 {
     int64_t found, own = own_time(before);
     if (!REMINDER_HAS(before, recurrence) || !w->new_due || w->new_rule || w->new_zone || w->series ||
-        w->all_day != before->all_day || is_same(w->due_at, own)) {
+        w->is_deliberate || w->all_day != before->all_day || is_same(w->due_at, own)) {
         return false;
     }
     bool finishes = w->status == DONE && !before->completed; /* so it means an occurrence that there was */
@@ -224,8 +232,7 @@ static bool is_old_copy(const struct reminder *before, const struct wish *w, int
     if (w->due_at >= own) {
         return false;
     }
-    return (finishes && rings_at(before, w->due_at) <= wall_ms) ||
-           (find_next(before, second_of(w->due_at) - 1, &found) == RECUR_FOUND && is_same(w->due_at, found));
+    return (finishes && rings_at(before, w->due_at) <= wall_ms) || find_earlier(before, w->due_at, &found);
 }
 
 /* ---- carrying it out ---- */
@@ -272,10 +279,11 @@ static void move_zone(struct reminder *r, const struct reminder *before, int64_t
     }
 }
 
-/* This occurrence alone; the others stay where they are. */
+/* This occurrence alone; the others stay where they are. Set back to an earlier one, the series goes on from there. */
 static void move_occurrence(struct reminder *r, const struct reminder *before, const struct wish *w, int64_t wall_ms)
 {
-    int64_t own = own_time(before);
+    int64_t earlier;
+    int64_t own = w->is_deliberate && find_earlier(before, w->due_at, &earlier) ? earlier : own_time(before);
     bool back = is_same(w->due_at, own);
     SET(r, due_at, back ? own : w->due_at);
     SET(r, occurrence_at, own);

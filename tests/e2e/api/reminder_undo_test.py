@@ -1,4 +1,5 @@
 """Undoing a completion restores a reminder exactly; a search finds words in any order and without accents."""
+import random
 from datetime import datetime, timedelta, timezone
 from urllib.parse import quote
 
@@ -103,3 +104,42 @@ def test_time_passes_between_done_and_undo(node):
     ada.sign_in(node)
     assert "Nothing to undo" in ada.call(409, "POST", hourly + "/undo")["detail"]
     assert "one hour" in ada.call(409, "POST", old + "/undo")["detail"]
+
+
+def patch_current(user, path, body, tag=None):
+    tag = tag or user.client.get("/v1" + path).headers["ETag"]
+    return user.client.request("PATCH", "/v1" + path, body, headers={"If-Match": tag})
+
+
+@pytest.mark.parametrize("fields", [DAILY, {**DAILY, "due_at": "2099-01-01"}], ids=["time", "day"])
+def test_only_an_edit_of_the_current_version_reopens_an_occurrence(node, fields):
+    ada = User(node)
+    path, twin, back = create(ada, **fields), create(ada, **fields), {"due_at": fields["due_at"]}
+    old_tag = ada.client.get("/v1" + path).headers["ETag"]
+    second = ada.call(200, "PATCH", path, DONE)["due_at"]
+    assert patch_current(ada, path, back, old_tag).status == 412
+    assert ada.call(200, "PATCH", path, back)["due_at"] == second
+    assert patch_current(ada, path, {**back, **DONE}).json["due_at"] == second
+    assert patch_current(ada, path, back).json["due_at"] == fields["due_at"]
+    assert finish_all(ada, path) == finish_all(ada, twin)
+
+
+def test_a_reopened_occurrence_fires(node):
+    ada = User(node)
+    due_at = datetime.fromtimestamp(now_ms(node) // 1000 + 120, timezone.utc).isoformat()
+    path = create(ada, due_at=due_at, recurrence="FREQ=DAILY")
+    ada.call(200, "PATCH", path, DONE)
+    patch_current(ada, path, {"due_at": due_at})
+    advance(node, minutes=3)
+    settle(node)
+    assert "fired_at" in ada.get(path)
+
+
+def test_a_conditional_edit_stores_the_time_that_was_sent(node):
+    ada = User(node)
+    path = create(ada, **{**DAILY, "recurrence": "FREQ=DAILY"})
+    for _ in range(60):
+        due_at = f"2099-01-0{random.randint(1, 4)}T0{random.choice('889')}:00:00.000Z"
+        patch_current(ada, path, random.choice([DONE, {"title": "Drops"}]))
+        assert patch_current(ada, path, {"due_at": due_at, **random.choice([{}, {"status": "doing"}])}).status == 200
+        assert ada.get(path)["due_at"] == due_at
