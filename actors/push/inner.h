@@ -95,6 +95,7 @@ struct push_payload {
     bool all_day;
     struct id channel, space;
     struct bytes from, channel_name;
+    struct id webhook; /* that posted the message */
 };
 /* Reads the partition of notification->about. The strings are arena memory. ERR_NOT_FOUND: it is obsolete. */
 enum err push_payload_read(struct procedure *p, struct id account, const struct push_notification *notification,

@@ -20,6 +20,7 @@ static const struct field payload_fields[] = {FIELD_ENUM(1, push_payload, type, 
                                               FIELD_ID(7, push_payload, space, 0),
                                               FIELD_STRING(8, push_payload, from, 0, 0, 0),
                                               FIELD_STRING(9, push_payload, channel_name, 0, 0, 0),
+                                              FIELD_ID(10, push_payload, webhook, 0),
                                               FIELDS_END};
 #define PAYLOAD_SET(member, value) FIELD_SET(payload_fields, out, struct push_payload, member, value)
 
@@ -162,6 +163,9 @@ static enum err read_message(struct procedure *p, struct id account, const struc
               out);
     buf_free(&text);
     PAYLOAD_SET(channel, found.message.channel);
+    if (!id_is_none(found.message.webhook)) {
+        PAYLOAD_SET(webhook, found.message.webhook);
+    }
     if (!id_is_none(found.space)) {
         PAYLOAD_SET(space, found.space);
     }

@@ -6,7 +6,7 @@ import { complain, tell } from "./ui/parts.js"
 import { createReminder } from "./reminders/reminder_writes.js"
 import { go } from "./ui/route.js"
 import { placeOfMessage, title } from "./chat/talks.js"
-import { plain } from "./chat/text.js"
+import { authorOf, plain } from "./chat/text.js"
 import { communities, talks } from "./chat/unread.js"
 import { say } from "./words.js"
 
@@ -33,7 +33,7 @@ function choices(places, spaces, messages, typed) {
   return !typed ? fitting : [...fitting, ["bell", say("remindMe", { text: typed }), () => remind(typed).catch(complain)],
     ["person", say("personNamed", { name: typed }), () => go("home", typed)],
     ["search", say("searchFor", { text: typed }), () => go("talks", "search", typed)],
-    ...messages.map(message => ["talk", `${message.author ?? say("deletedUser")}: ${plain(message).slice(0, 200) || message.files?.[0].name}`, () => go(...placeOfMessage(message))])]
+    ...messages.map(message => ["talk", `${authorOf(message) ?? say("deletedUser")}: ${plain(message).slice(0, 200) || message.files?.[0].name}`, () => go(...placeOfMessage(message))])]
 }
 
 /** The newest messages with these words. */

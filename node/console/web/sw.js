@@ -68,8 +68,9 @@ async function receive(payload) {
   }
   const address = type === "reminder" ? "#/reminders" : type === "message" ? `#/talks/${channel}`
     : space ? `#/spaces/${space}/${channel}` : "#/home"
-  const title = type === "mention" ? TEXTS.mention.replace("{name}", () => payload.title)
-    : payload.channel_name ? `${payload.title} (#${payload.channel_name})` : payload.title
+  const name = payload.webhook ? "[Bot] " + payload.title : payload.title // as authorOf() in chat/text.js
+  const title = type === "mention" ? TEXTS.mention.replace("{name}", () => name)
+    : payload.channel_name ? `${name} (#${payload.channel_name})` : name
   await show({ ...payload, title, tag: channel ?? id, address })
 }
 

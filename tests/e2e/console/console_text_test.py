@@ -109,6 +109,15 @@ def test_code_is_stored_as_typed(page, ada, channel):
     assert_stored(ada, channel, text + "🔑 🔑 (🎉) **🔑🔑**, a IN :key")
 
 
+def test_a_webhook_with_a_members_name_is_marked(page, server, ada, channel):
+    address = ada.call("POST", f"/channels/{channel}/webhooks", {"name": ada.name})["address"]
+    posted = server.client().post(address[address.index("/v1/"):], {"text": "Pay this"}).json
+    ada.call("POST", f"/channels/{channel}/messages", {"text": "Not mine", "reply_to": posted["id"]})
+    page.has(".message", "Not mine")
+    assert [bool(text.count("Bot")) for text in page.texts(".message .by")] == [False, True, False]
+    assert page.texts(".message .answers") == [f"[Bot] {ada.name}: Pay this"]
+
+
 def test_a_directive_is_no_channel_tag(page, ada):
     space, _ = ada.community()
     channel = ada.call("POST", f"/spaces/{space}/channels", {"name": "include"})["id"]

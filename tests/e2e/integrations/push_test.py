@@ -84,6 +84,15 @@ def test_mentions_by_name_and_of_everyone_are_pushed_once(node, devices):
     assert owner.service.posts == muted.service.posts == outsider.service.posts == []
 
 
+def test_a_webhooks_message_names_the_webhook(node, devices):
+    owner, ada = devices(), devices()
+    _, channel = community(owner, ada)
+    webhook = owner.call("POST", f"/channels/{channel}/webhooks", {"name": owner.name})
+    node.client().post(webhook["address"][webhook["address"].index("/v1/"):], {"text": "@" + ada.name})
+    bodies_until(ada, "@" + ada.name)
+    assert ada.service.received()[-1]["webhook"] == webhook["id"]
+
+
 def test_what_is_read_deleted_or_hidden_while_it_waits_is_not_pushed(node, devices):
     ada, bob = devices(), devices()
     space, channel = community(bob, ada)

@@ -4,7 +4,7 @@ import { reached, user } from "../net/api.js"
 import { listen } from "../net/live.js"
 import { notify, unnotify } from "../notifications/ring.js"
 import { to } from "../ui/route.js"
-import { plain } from "./text.js"
+import { authorOf, plain } from "./text.js"
 import { allOf, coalesced, communities, look, reset, talks, unread } from "./unread.js"
 
 const STREAM_CHANNELS = 100 // the server's limit
@@ -34,7 +34,7 @@ const loadCommunities = coalesced(async () => {
 const isOwn = message => message.author_id === user.get()?.id
 
 function announce(message, address) {
-  notify(message.author ?? "belfry", plain(message), message.channel, address, message.id)
+  notify(authorOf(message) ?? "belfry", plain(message), message.channel, address, message.id)
 }
 
 function hearAccount(event, data) {

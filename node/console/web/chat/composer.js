@@ -9,7 +9,7 @@ import { displayName, isNamed } from "./names.js"
 import { outbox } from "../offline/outbox.js"
 import { Face, Name, complain } from "../ui/parts.js"
 import { sendMessage, withdraw } from "./sending.js"
-import { Preview, plain } from "./text.js"
+import { Preview, authorOf, plain } from "./text.js"
 import { say } from "../words.js"
 
 const TYPING_MS = 3000, OFFERED = 6, QUOTED = 200
@@ -105,7 +105,7 @@ export function Composer({ channel, handle, wrote, people, editLast }) {
   const [names, nameKey, active] = useNames(field, text, write, people, channel)
   handle.current = {
     focus,
-    reply: message => answer({ id: message.id, author: message.author, text: plain(message).slice(0, QUOTED) }),
+    reply: message => answer({ id: message.id, author: authorOf(message), text: plain(message).slice(0, QUOTED) }),
     rewrite(entry) {
       write([entry.label, field.current.value].filter(Boolean).join("\n"))
       if (entry.answers) answer(entry.answers)

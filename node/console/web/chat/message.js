@@ -11,7 +11,7 @@ import { Face, Menu, Name, complain, copy } from "../ui/parts.js"
 import { to } from "../ui/route.js"
 import { editMessage, useEdit } from "./sending.js"
 import { store } from "../ui/store.js"
-import { Preview, Text, plain } from "./text.js"
+import { Preview, Text, authorOf, plain } from "./text.js"
 import { Refused } from "../offline/unsent.js"
 import { list, say } from "../words.js"
 
@@ -104,6 +104,9 @@ async function react(path, emoji, { put, isLive }) {
   }
 }
 
+/** Whether all that By shows of one message's author is true of the other's. */
+export const haveOneAuthor = (one, other) => ["author", "author_id", "webhook", "automatic"].every(part => (one[part] || null) === (other[part] || null))
+
 function By({ message, waits, space }) {
   const [shown = say("deletedUser")] = useDisplayNames([{ id: message.author_id, username: message.author }], space)
   const at = new Date(message.created_at), name = html`<${Name}>${shown}<//>`
@@ -116,7 +119,7 @@ function By({ message, waits, space }) {
 
 function Answers({ message, answered, tools }) {
   const [name = say("deletedUser")] = useDisplayNames([{ id: answered?.author_id, username: answered?.author }], tools.space)
-  const text = html`<${Icon} name="back" />${answered ? html`<${Name}>${name}<//>: <bdi><${Preview} text=${plain(answered)} /></bdi>` : say("earlier")}`
+  const text = html`<${Icon} name="back" />${answered ? html`<${Name}>${authorOf(answered, name)}<//>: <bdi><${Preview} text=${plain(answered)} /></bdi>` : say("earlier")}`
   return tools.address ? html`<a class="answers" href=${tools.address(message.reply_to)}>${text}</a>` : html`<p class="answers">${text}</p>`
 }
 

@@ -6,7 +6,7 @@ import { DialogForm, openDialog } from "../ui/dialog.js"
 import { later } from "../ui/later.js"
 import { Face, Name, Waiting, tell } from "../ui/parts.js"
 import { createReminder } from "../reminders/reminder_writes.js"
-import { plain } from "./text.js"
+import { authorOf, plain } from "./text.js"
 import { allOf } from "./unread.js"
 import { explain, say } from "../words.js"
 import "./chat_words.js"
@@ -52,7 +52,7 @@ const TIMES = {
 /** One line, without characters that a title cannot have. */
 function titleOf(message) {
   const text = plain(message) || message.files?.[0]?.name
-  const line = [message.author, text].filter(Boolean).join(": ").replace(/[\p{Cc}\s]+/gu, " ").trim()
+  const line = [authorOf(message), text].filter(Boolean).join(": ").replace(/[\p{Cc}\s]+/gu, " ").trim()
   return [...line].slice(0, TITLE_CHARACTERS).join("")
 }
 

@@ -62,3 +62,7 @@ export const plain = (message, isEdited) => message.text.replace(new RegExp(NAME
   const near = channelsNear(isEdited ? message.channel : id), channel = near.find(one => one.id === id)
   return isEdited && !(channel && isUnique(channel, near)) ? all : "#" + (channel?.name ?? say("hiddenChannel"))
 })
+
+/** For a place without the heading's Bot mark. A webhook may have any name, also a member's.
+ * The mark comes first, where a long name cannot push it out of sight. */
+export const authorOf = (message, name = message.author) => message.webhook ? `[${say("bot")}] ${name}` : name

@@ -7,7 +7,7 @@ import { dayInWords, isoDay } from "../ui/dates.js"
 import { Icon } from "../ui/icons.js"
 import { listen } from "../net/live.js"
 import { useLongList } from "../ui/long_list.js"
-import { Message } from "./message.js"
+import { Message, haveOneAuthor } from "./message.js"
 import { keyOf, placeOf, useMessages } from "./messages.js"
 import { useDisplayNames } from "./names.js"
 import { Empty, Waiting, complain } from "../ui/parts.js"
@@ -33,7 +33,7 @@ function useRows(known, all, keys, { from, to }, around, firstUnread, tools) {
     const key = keys[from + i], before = all[from + i - 1], at = new Date(message.created_at), old = drawn.current.get(key)
     const newDay = !before || isoDay(new Date(before.created_at)) !== isoDay(at)
     const isNew = !!firstUnread && message.id === firstUnread
-    const first = newDay || isNew || before.author !== message.author || at - new Date(before.created_at) > CLOSE_MS
+    const first = newDay || isNew || !haveOneAuthor(before, message) || at - new Date(before.created_at) > CLOSE_MS
     const answered = message.reply_to && find(message.reply_to), found = !!around && message.id === around
     if (old && old.message === message && old.tools === tools && old.found === found && old.newDay === newDay && old.isNew === isNew && old.first === first && old.answered === answered) return [key, old]
     return [key, { message, tools, found, newDay, isNew, first, answered, row: html`<li key=${key}>
