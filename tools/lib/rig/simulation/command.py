@@ -20,6 +20,7 @@ from harness import preload
 from rig import terminal
 from rig.scenarios.mishaps import MISHAPS
 from rig.simulation import overlap
+from rig.simulation.backups import search as backups
 from rig.simulation.healing import events
 from rig.simulation.launcher import LIBRARY, MEMORY, Job, Launcher, Verdict, current_core, pin_to_core
 from rig.simulation.queue_model.actions import ACTIONS
@@ -28,6 +29,8 @@ from rig.simulation.scenarios import SCENARIOS
 BUILD = Path(__file__).resolve().parents[4] / "build"
 RELEASE_BINARY = BUILD.parent / "tools/release-binary"
 MEMORY_PER_JOB = 1 << 30
+SEARCHES = {"overlap": list(overlap.KINDS), "healing": list(events.KINDS), "queue": list(ACTIONS),
+            "backups": list(backups.EVENTS)}
 DESCRIPTION = """Runs real nodes in virtual time, under the chaos drill's load and overlapping faults, and checks all
 data. The same seed and binary give the same run. It needs no root. The exit status is 1 if a run fails."""
 
@@ -42,15 +45,15 @@ def make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--jobs", type=int, default=1, metavar="N", help="runs at a time, on one core each (1)")
     parser.add_argument("--fail-fast", action="store_true", help="end a search at the first failure")
     parser.add_argument("--nodes", type=int, choices=(1, *range(3, 10)), metavar="3..9",
-                        help="or 1 with --search queue; default: the seed picks")
-    parser.add_argument("--search", choices=("overlap", "healing", "queue"),
-                        help="overlap (default): faults that end; healing: lasting faults, small disks and an operator; "
-                             "queue: a model accounts for every message of every group")
+                        help="or 1 with --search queue or backups; default: the seed picks")
+    parser.add_argument("--search", choices=SEARCHES,
+                        help="overlap (default): faults that end; healing: lasting faults, small disks and an "
+                             "operator; queue: a model accounts for every message of every group; "
+                             "backups: restores after all that an operator and a store may do")
     faults = parser.add_mutually_exclusive_group()
     faults.add_argument("--scenario", choices=SCENARIOS, metavar="NAME", help="run a script instead of random faults")
     faults.add_argument("--only", metavar="FAULT,...",
-                        help=f"choose among these: {', '.join(overlap.KINDS)}; for healing: {', '.join(events.KINDS)}; "
-                             f"for queue: {', '.join(ACTIONS)}")
+                        help="; ".join(f"for {name}: {', '.join(kinds)}" for name, kinds in SEARCHES.items()))
     parser.add_argument("--flags", help="more flags of belfry serve, as in --flags='--log-level debug'")
     parser.add_argument("--binary", help="a release or ASan build (build/belfry)")
     parser.add_argument("--old-binary", type=lambda path: str(Path(path).absolute()),
@@ -82,9 +85,9 @@ def parse(argv: Sequence[str]) -> argparse.Namespace:
         parser.error("--seed must be a number of up to 12 digits")
     if options.search and options.scenario:
         parser.error("--search and --scenario exclude each other")
-    if options.nodes == 1 and options.search != "queue":
-        parser.error("--nodes 1 needs --search queue")
-    known = {"healing": list(events.KINDS), "queue": list(ACTIONS)}.get(options.search, list(overlap.KINDS))
+    if options.nodes == 1 and options.search not in ("queue", "backups"):
+        parser.error("--nodes 1 needs --search queue or backups")
+    known = SEARCHES[options.search or "overlap"]
     kinds = options.only.split(",") if options.only else known
     for kind in kinds:
         if kind not in known:

@@ -13,6 +13,7 @@ from rig.scenarios import plan
 from rig.result import Result
 from rig.runner import Run, node_flags, zones_for
 from rig.simulation import overlap, world
+from rig.simulation.backups import search as backups
 from rig.simulation.healing import search
 from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, TRACE_FILE, VERDICT_FILE, Job, Verdict
@@ -57,7 +58,8 @@ def main() -> None:
     job = Job(**json.loads(sys.argv[1]))
     world.begin(job.seed, Path(TRACE_FILE).exists())
     try:
-        verdict = queue_search.run(job) if job.search == "queue" else judge(simulate(job))
+        own_run = {"queue": queue_search.run, "backups": backups.run}.get(job.search or "")
+        verdict = own_run(job) if own_run else judge(simulate(job))
     except Exception as error:
         traceback.print_exc()
         verdict = Verdict(world.digest(), f"{type(error).__name__}: {error}")

@@ -1,0 +1,1 @@
+"""`tools/simulate --search backups`: does a restore return what was saved, whatever the operator did before?"""

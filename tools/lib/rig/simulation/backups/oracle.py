@@ -1,0 +1,71 @@
+"""Restores from the store, and compares the result with the ledger. It reads nothing from the names of files."""
+import contextlib
+import json
+import re
+from collections.abc import Set
+
+from rig.machine import CommandFailed
+from rig.simulation.backups.site import Point, Site, stored_files
+
+LOAD = "load"  # the title of writes that the ledger does not count
+DAMAGE = "missing|corrupt|truncated|not a belfry backup|gap|after the last|before the first"
+EXPIRY = "before the first|gap"
+
+
+class Violation(Exception):
+    """A restore has returned something else than was saved, or has refused without a cause."""
+
+
+def restore(site: Site, *options: str, excuse: str = "") -> bool:
+    """Restores to the spare machine. Returns False after a refusal that matches `excuse`."""
+    site.spare.erase()
+    site.figures["restores"] += 1
+    try:
+        site.spare.command("restore", *site.source, *options)
+    except CommandFailed as refusal:
+        if site.has_rival and "--cluster" in str(refusal) and "--cluster" not in options:
+            return restore(site, *options, "--cluster", site.cluster, excuse=excuse)
+        if not excuse or not re.search(excuse, str(refusal)):
+            raise Violation(f"restore {' '.join(options)} was refused: {refusal}") from None
+        site.figures["refusals"] += 1
+        return False
+    return True
+
+
+def restored_writes(site: Site) -> set[str]:
+    site.spare.flags = ["--read-only", "--workers", "1", "--limits", "off", "--log-segment-kib", "256"]
+    site.spare.start()
+    titles: set[str] = set()
+    for token in site.tokens.values():
+        with contextlib.closing(site.spare.client(token)) as client:
+            if client.get("/v1/reminders?limit=1").status == 200:  # else the account is lost too
+                titles |= {item["title"] for item in client.items("/v1/reminders?limit=200")}
+    site.spare.kill()
+    return titles - {LOAD}
+
+
+def compare(site: Site, what: str, required: Set[str], allowed: Set[str]) -> None:
+    found = restored_writes(site)
+    if not required <= found <= allowed:
+        raise Violation(f"{what} lacks {sorted(required - found)}, and must not have {sorted(found - allowed)}")
+
+
+def check_newest(site: Site) -> None:
+    """No retention and no earlier damage excuses the loss of the best point."""
+    restore(site)
+    compare(site, "the newest point", site.saved, site.written)
+
+
+def check_point(site: Site, point: Point) -> None:
+    excuse = DAMAGE if point.files & site.damaged else "" if point.files <= stored_files() else EXPIRY
+    if restore(site, "--at", point.at, excuse=excuse):
+        compare(site, f"--at {point.at}", point.writes, point.writes)
+
+
+def check_list(site: Site) -> None:
+    """What is listed as restorable restores. The cluster must be down, so that retention deletes nothing meanwhile."""
+    output = site.spare.execute([site.lab.binary, "backups", "list", *site.source, "-o", "json"])[1]
+    ends = [(base["increments"]["restorable_until"], base["cluster"]) for base in json.loads(output)["items"]
+            if base.get("increments", {}).get("restorable_until")]
+    for at, cluster in site.chance.sample(ends, min(len(ends), 4)):
+        restore(site, "--at", at, "--cluster", cluster)
