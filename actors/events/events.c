@@ -2,10 +2,13 @@
 
 #include "actors/events/activity.h"
 #include "actors/events/cursor.h"
+#include "actors/events/follow_up_delivery.h"
+#include "actors/events/late_audit.h"
 #include "actors/events/log.h"
 #include "actors/events/relay.h"
 #include "actors/events/stream.h"
 #include "actors/events/webhook.h"
+#include "actors/features.h"
 #include "actors/shared/sealed_field.h"
 #include "node/base/event_list.h"
 
@@ -142,9 +145,24 @@ static const struct op ops[] = {
      .reduce = relay_deliver_reduce},
     {RELAY_DELIVERED, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "delivered", .in = relay_delivered_fields,
      .in_size = sizeof(struct relay_delivered), .reduce = relay_delivered_reduce},
+    {FOLLOW_UPS_DELIVER, OP_PROCEDURE, .name = "deliver_follow_ups", .state_size = sizeof(struct follow_up_delivery),
+     .steps = follow_ups_deliver_steps, .completion = COMPLETION_BY_ALARM, .since = FOLLOW_UPS_SINCE},
+    {FOLLOW_UPS_RESUME, OP_PROCEDURE, .name = "resume_follow_ups", .state_size = sizeof(struct follow_up_delivery),
+     .steps = follow_ups_resume_steps, .since = FOLLOW_UPS_SINCE},
+    {LATE_AUDIT_WRITE, OP_PROCEDURE, .name = "write_late_audit", .state_size = sizeof(struct follow_up_receipt),
+     .steps = late_audit_steps, .since = FOLLOW_UPS_SINCE},
+    {FOLLOW_UPS_APPLY, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "apply_follow_ups", .in = follow_up_batch_fields,
+     .in_size = sizeof(struct follow_up_batch), .reduce = follow_ups_apply_reduce, .is_idempotent = true,
+     .ends_access = true, .since = FOLLOW_UPS_SINCE},
+    {FOLLOW_UPS_ERASE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "erase_follow_ups", .in = follow_up_receipt_fields,
+     .in_size = sizeof(struct follow_up_receipt), .reduce = follow_ups_erase_reduce, .is_idempotent = true,
+     .since = FOLLOW_UPS_SINCE},
     {0}};
 static const struct parcel_type parcels[] = {{PARCEL_ACTIVITIES, "activities", activities_take}, {0}};
-static const struct alarm alarms[] = {{"relay", RELAY, relay_due}, {0}};
+static const struct alarm alarms[] = {{"relay", RELAY, relay_due},
+                                      {"follow-ups", FOLLOW_UPS_RESUME, follow_ups_due, .includes_system = true},
+                                      {"late audit lines", LATE_AUDIT_WRITE, late_audit_due, .includes_system = true},
+                                      {0}};
 
 /* The log itself repeats what other kinds export. */
 static const struct export_part exports[] = {{"webhook", TABLE_EVENT_WEBHOOK, webhook_fields}, {0}};

@@ -34,5 +34,8 @@ enum err audit_record_store(struct rows *rows, uint64_t index, struct bytes pack
 
 /* Writes a struct audit_record to this node's log. The next step does not wait. */
 enum { SERVICE_AUDIT_RECORD = SERVICE_ID('a', 'u', 'd', 'r') };
+/* Before the next step: the lines have left the process, so their record may be erased. If the log's output is blocked,
+ * the step runs after a second all the same. The request is NULL. */
+enum { SERVICE_AUDIT_FLUSH = SERVICE_ID('a', 'u', 'd', 'f') };
 
 #endif

@@ -38,7 +38,8 @@ struct inner_request {
 
 /* The request may end before this returns. */
 void inner_request_start(struct node_worker *worker, struct inner_request *inner);
-/* Nobody waits for the answer any more: the request ends without one. */
-void inner_request_abandon(struct inner_request *inner);
+/* Nobody waits for the answer any more: the request ends without one. `text` holds inner->text. A request that
+ * must go on takes that buffer, and leaves it empty. */
+void inner_request_abandon(struct inner_request *inner, struct buf *text);
 
 #endif

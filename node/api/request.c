@@ -3,6 +3,7 @@
 #include "node/api/access/authenticate.h"
 #include "node/api/access/request_caller.h"
 #include "node/api/decode.h"
+#include "node/api/detached_requests.h"
 #include "node/api/request_admission.h"
 #include "node/api/request_end.h"
 #include "node/api/responses/file_answer.h"
@@ -446,7 +447,9 @@ static void on_gone(void *ctx, struct http_conn *conn)
 {
     struct request *request = http_conn_data(conn);
     (void)ctx;
-    if (request != NULL) {
+    if (request != NULL && request_outlives_client(request)) {
+        request_detach(request, http_request_memory_take(conn));
+    } else if (request != NULL) {
         give_up(request);
         if (request->stream != NULL) {
             request_stream_done(request);
@@ -518,9 +521,14 @@ void inner_request_start(struct node_worker *worker, struct inner_request *inner
     }
 }
 
-void inner_request_abandon(struct inner_request *inner)
+void inner_request_abandon(struct inner_request *inner, struct buf *text)
 {
     struct request *request = inner->request;
+    if (request_outlives_client(request)) {
+        request_detach(request, (struct http_request_memory){.message = *text, .parser = inner->parser});
+        *text = (struct buf){0};
+        return;
+    }
     give_up(request);
     request_leave_inner(request);
     request_free(request);

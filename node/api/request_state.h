@@ -46,6 +46,7 @@ struct request {
     struct stream *stream;                 /* the answer is a stream; NULL: it is not */
     struct named_stream *named;            /* it has a name; NULL: it has none */
     struct file_answer *file;              /* the answer is a file's bytes; NULL: it is not */
+    struct detached_request *detached;     /* its client has gone; NULL: it has not */
     char id[REQUEST_ID_MAX + 1];
     struct trace trace;
     struct bytes tracestate; /* in the arena */

@@ -16,6 +16,7 @@
 #include "node/base/json_out.h"
 #include "node/base/last_words.h"
 #include "node/base/log_mask.h"
+#include "node/base/log_progress.h"
 #include "node/base/url_secrets.h"
 #include "node/base/when.h"
 
@@ -219,6 +220,26 @@ void log_flush(struct log *log)
     while (log->done < wanted && pthread_cond_timedwait(&log->written_out, &log->mutex, &until) == 0) {
     }
     CHECK(pthread_mutex_unlock(&log->mutex) == 0);
+}
+
+uint64_t log_begin_flush(struct log *log)
+{
+    CHECK(pthread_mutex_lock(&log->mutex) == 0);
+    uint64_t position = log->added;
+    if (log->pending.len > 0) {
+        log->urgent = true;
+        CHECK(pthread_cond_signal(&log->wake) == 0);
+    }
+    CHECK(pthread_mutex_unlock(&log->mutex) == 0);
+    return position;
+}
+
+bool log_is_flushed(struct log *log, uint64_t position)
+{
+    CHECK(pthread_mutex_lock(&log->mutex) == 0);
+    bool is_flushed = log->done >= position;
+    CHECK(pthread_mutex_unlock(&log->mutex) == 0);
+    return is_flushed;
 }
 
 void log_keep(struct log *log, struct log_keeper *keeper)

@@ -1,6 +1,7 @@
 #include "node/exec/call.h"
 
 #include "actors/registry/long_query.h"
+#include "actors/shared/follow_up_row.h"
 #include "actors/versions.h"
 #include "node/base/activity.h"
 #include "node/base/trace.h"
@@ -21,6 +22,7 @@
 #include "node/exec/reads/query.h"
 #include "node/exec/reads/watch.h"
 #include "node/exec/services/audit.h"
+#include "node/exec/writes/completion.h"
 #include "node/exec/writes/read_only.h"
 #include "node/exec/writes/storage_admission.h"
 #include "node/membership/precedence.h"
@@ -32,6 +34,7 @@
 
 static void run_procedure(struct call *call);
 static void run_query(struct call *call);
+static struct call *ask_for_operation(struct call *call, const struct kind *kind, const struct op *op, const void *in);
 static void retry_read(struct call *call);
 
 static void describe(const void *subject, struct activity_facts *facts)
@@ -431,6 +434,32 @@ static bool waits_for_system(struct call *call, unsigned partition)
     return !begin_read(call);
 }
 
+static void delivery_done(struct call *delivery)
+{
+    struct call *call = call_of(delivery->outer);
+    enum err err = completion_end(call, delivery);
+    reply_close(&delivery->reply);
+    resume(call, err);
+}
+
+/* Returns true if the next step waits for what follows the command. It still gets the command's own answer. */
+static bool waits_for_completion(struct call *call, bool is_replayed)
+{
+    const struct follow_up_request *request = call->procedure.err == OK ? completion_begin(call, is_replayed) : NULL;
+    if (request == NULL) {
+        return false;
+    }
+    const struct kind *events = kind_find(KIND_EVENTS);
+    call_end_wait(call);
+    if (request->has_follow_ups) {
+        call_remote_forget(call, 1, call->procedure.partitions);
+    }
+    struct call *delivery = ask_for_operation(call, events, kind_op(events, FOLLOW_UPS_DELIVER), request);
+    delivery->done = delivery_done;
+    call_start(delivery);
+    return true;
+}
+
 static void command_done(struct submission *submission)
 {
     struct call *call = submission->data;
@@ -455,7 +484,11 @@ static void command_done(struct submission *submission)
         call->reply.detail = arena_text(call->arena, call->procedure.answer.detail);
     }
     unsigned partition = submission->partition->number;
+    bool is_replayed = outcome != NULL && outcome->replayed;
     submission_free(submission);
+    if (UNLIKELY(call->sequel != NULL) && waits_for_completion(call, is_replayed)) {
+        return;
+    }
     if (!waits_for_system(call, partition)) {
         resume(call, OK);
     }
@@ -501,7 +534,12 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
                               .account = caller->account,
                               .session = caller->session,
                               .role = (int64_t)caller->role};
-    if (call_has_missed(call) || !is_addressable(call, address) || !is_known(call, kind_op(kind_find(kind), op), in) ||
+    const struct op *definition = kind_op(kind_find(kind), op);
+    struct bytes audit_lines = call->procedure.audit_lines;
+    if (as != AS_CHECK) {
+        call->procedure.audit_lines = BYTES_NONE;
+    }
+    if (call_has_missed(call) || !is_addressable(call, address) || !is_known(call, definition, in) ||
         !may_write(call)) {
         return;
     }
@@ -513,6 +551,10 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
     if (as == AS_MAIN) {
         command.idem_key = call->idem_key;
         command.idem_body = call->idem_body;
+    }
+    call->sequel = NULL;
+    if (UNLIKELY(definition->has_follow_ups || audit_lines.len > 0) && as != AS_CHECK) {
+        call->sequel = completion_prepare(call, definition, address.partition, audit_lines, &command);
     }
     struct submission *submission = submission_make(call->worker, address.partition, &command, in);
     if (storage_is_limited(call->worker->node) &&
@@ -695,6 +737,9 @@ bool call_leave(struct call *call)
 bool call_is_droppable(const struct call *call)
 {
     const struct call_wait *wait = &call->awaited;
+    if (call->has_written) {
+        return false;
+    }
     if (wait->type == CALL_WAIT_OPERATION) {
         return call_is_droppable(wait->inner);
     }
@@ -858,9 +903,10 @@ static void inner_done(struct call *inner)
     call_resume(call, inner->err);
 }
 
-static void service_operate(struct procedure *procedure, const struct kind *kind, const struct op *op, const void *in)
+static struct call *ask_for_operation(struct call *call, const struct kind *kind, const struct op *op, const void *in)
 {
-    struct call *call = call_of(procedure), *inner = arena_zalloc(call->arena, sizeof *inner);
+    struct procedure *procedure = &call->procedure;
+    struct call *inner = arena_zalloc(call->arena, sizeof *inner);
     CHECK(op->type == OP_QUERY || op->type == OP_PROCEDURE);
     inner->worker = call->worker;
     inner->kind = kind;
@@ -879,9 +925,14 @@ static void service_operate(struct procedure *procedure, const struct kind *kind
     inner->claims = call->claims;
     inner->ticket = call->ticket;
     inner->outer = procedure;
-    inner->done = inner_done;
     call_wait_ask(&call->awaited, CALL_WAIT_OPERATION);
     call->awaited.inner = inner;
+    return inner;
+}
+
+static void service_operate(struct procedure *procedure, const struct kind *kind, const struct op *op, const void *in)
+{
+    ask_for_operation(call_of(procedure), kind, op, in)->done = inner_done;
 }
 
 static const struct procedure_services services = {.rows = service_rows,
@@ -914,6 +965,7 @@ static void await_command(struct call *call)
     }
     call_remote_forget(call, partition, partition);
     set_deadline(call, LIMIT_COMMIT_MS);
+    call_outermost(call)->has_written = true;
     if (is_own) {
         wait->command.is_sent = true;
         homes_submit(wait->command.submission);

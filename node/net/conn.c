@@ -7,6 +7,7 @@
 
 #include "node/base/limits.h"
 #include "node/net/conn_inner.h"
+#include "node/net/conn_input.h"
 #include "node/net/proxy_header.h"
 
 enum { KEEP_IN_BYTES = 2048, KEEP_OUT_BYTES = 16384, LINGER_MS = 2000 };
@@ -104,6 +105,15 @@ void conn_close(struct conn *conn)
         conn->protocol->closed(conn->self);
     }
     uv_close(&conn->uv.handle, conn_free);
+}
+
+struct buf conn_take_input(struct conn *conn)
+{
+    CHECK(conn->closing);
+    struct buf in = conn->in;
+    conn->in = (struct buf){0};
+    conn->at = conn->used = 0;
+    return in;
 }
 
 /* ---- deadlines: the timer is moved only when it fires, so deadlines of a busy connection cost nothing ---- */

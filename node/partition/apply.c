@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "actors/features.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/system/skips.h"
 #include "actors/system/system.h"
 #include "cluster/raft_group.h"
@@ -358,6 +359,9 @@ static enum err run_command(struct state *state, unsigned partitions, uint16_t g
     }
     if (out->err != OK && metadata->set_hash != before) {
         return ERR_CORRUPT; /* reducers check before they write, so rows that they need are missing */
+    }
+    if (UNLIKELY(command->audit.len > 0) && out->err == OK) {
+        TRY(audit_record_store(rows, entry->index, command->audit, command->stamp.now_ms, command->stamp.wall_ms));
     }
     /* A command whose preconditions failed has done nothing, and may come again with others. */
     bool keeps = err_status(out->err) < 500 && out->err != ERR_PRECONDITION_FAILED && (op->flags & OP_SECRET) == 0;

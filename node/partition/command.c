@@ -1,5 +1,7 @@
 #include "node/partition/command.h"
 
+#include "actors/features.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/coalesced.h"
 #include "actors/versions.h"
 #include "node/base/limits.h"
@@ -13,17 +15,19 @@ _Static_assert(LIMIT_COMMAND_BYTES + sizeof(struct record_header) * (2 + 2 * (ID
 
 enum { AT_STAMP = 8, AT_REQUEST_ID = 32, AT_SEED = 48 }; /* in the head */
 
-static const struct field command_fields[] = {FIELD_BLOB(1, command, key, 0),
-                                              FIELD_ID(2, command, account, 0),
-                                              FIELD_ID(3, command, session, 0),
-                                              FIELD_INT(4, command, role, 0, 255, 0),
-                                              FIELD_BLOB(5, command, params, 0),
-                                              FIELD_BLOB(6, command, if_match, 0),
-                                              FIELD_BLOB(7, command, idem_key, 0),
-                                              FIELD_BLOB(8, command, idem_body, 0),
-                                              FIELD_BLOB(9, command, if_none_match, 0),
-                                              FIELD_BOOL(10, command, check, 0),
-                                              FIELDS_END};
+static const struct field command_fields[] = {
+    FIELD_BLOB(1, command, key, 0),
+    FIELD_ID(2, command, account, 0),
+    FIELD_ID(3, command, session, 0),
+    FIELD_INT(4, command, role, 0, 255, 0),
+    FIELD_BLOB(5, command, params, 0),
+    FIELD_BLOB(6, command, if_match, 0),
+    FIELD_BLOB(7, command, idem_key, 0),
+    FIELD_BLOB(8, command, idem_body, 0),
+    FIELD_BLOB(9, command, if_none_match, 0),
+    FIELD_BOOL(10, command, check, 0),
+    {FIELD_AT(TYPE_BYTES, 11, command, audit, FIELD_HIDDEN), .since = FOLLOW_UPS_SINCE},
+    FIELDS_END};
 FIELDS_FOR_PEERS(log_entry, command_fields);
 
 struct bytes command_encode(const struct command *command)
@@ -45,6 +49,7 @@ struct bytes command_encode_with(const struct command *command, const struct par
     copy.set.has |= copy.idem_key.len > 0 ? field_bit(6) | field_bit(7) : 0;
     copy.set.has |= copy.if_none_match.ptr != NULL ? field_bit(8) : 0;
     copy.set.has |= copy.check ? field_bit(9) : 0;
+    copy.set.has |= copy.audit.len > 0 ? field_bit(10) : 0;
     field_pack_parts(&out, command_fields, &copy, params == NULL ? NULL : &copy.params, params);
     return parts_take(&out);
 }
@@ -113,6 +118,9 @@ enum err command_check(struct bytes payload)
     enum err err = command_decode(payload, &command);
     if (err == OK && (op == NULL || op->reduce == NULL)) {
         err = ERR_CORRUPT;
+    }
+    if (err == OK && command.audit.len > 0) {
+        err = field_unpack(audit_record_fields, command.audit, &(struct audit_record){0});
     }
     if (err == OK && op->in != NULL) {
         void *in = arena_zalloc(&arena, op->in_size);

@@ -11,11 +11,13 @@ struct undo_record {
     struct bytes key, value;
 };
 
-/* A delivery is never refused: two partitions with full outboxes would wait for each other. */
+/* A delivery is never refused: two partitions with full outboxes would wait for each other. Nor is the end of
+ * somebody's access, which must not depend on an unrelated partition. */
 bool full_outbox_applies(const struct state_partition *metadata, const struct command *command)
 {
     return metadata->counts[TABLE_OUTBOX] >= FULL_OUTBOX_ROWS && command->version >= OUTBOX_BOUND_SINCE &&
-           !(command->kind == KIND_EVENTS && command->op == RELAY_DELIVER);
+           !(command->kind == KIND_EVENTS && command->op == RELAY_DELIVER) &&
+           !(command->version >= FOLLOW_UPS_SINCE && kind_op(kind_find(command->kind), command->op)->ends_access);
 }
 
 static struct full_outbox *guard_of(struct rows *rows)

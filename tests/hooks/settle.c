@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "actors/events/follow_up_delivery.h"
+#include "node/api/detached_requests.h"
 #include "node/core/disabled_operations.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
@@ -65,6 +67,10 @@ static void probe_alarms(struct partition *partition, struct buf *busy)
         return;
     }
     struct rows *rows = snapshot_rows(partition->home, partition->number);
+    if (follow_ups_due(rows) != INT64_MAX &&
+        !operation_is_disabled(kind_op(kind_find(KIND_EVENTS), FOLLOW_UPS_RESUME))) {
+        buf_printf(busy, "partition %u: follow-ups are not delivered\n", partition->number);
+    }
     for (const struct kind *const *kind = kinds; *kind != NULL; kind++) {
         for (const struct alarm *alarm = (*kind)->alarms; alarm != NULL && alarm->name != NULL; alarm++) {
             if ((partition->number != 0 || alarm->includes_system) &&
@@ -132,6 +138,9 @@ static void probe_worker(struct timer *timer)
         {
             probe_partition(settle, container_of(link, struct partition, link));
         }
+    }
+    if (detached_requests_count(worker) > 0) {
+        buf_printf(&settle->busy, "worker %u: requests without a client are running\n", worker->worker.index);
     }
     if (has_woken_procedures(worker)) {
         buf_printf(&settle->busy, "worker %u: woken procedures have not run yet\n", worker->worker.index);

@@ -383,6 +383,11 @@ static void add_op(struct buf *out, const struct subject *subject)
     if ((op->flags & OP_DEPRECATED) != 0) {
         json_out_bool(out, "deprecated", true);
     }
+    if (op->completion != COMPLETION_ATOMIC) {
+        static const char *const names[] = {
+            [COMPLETION_BY_ALARM] = "alarm", [COMPLETION_HARMLESS] = "harmless", [COMPLETION_PARTIAL] = "partial"};
+        json_out_str(out, "x-completion", names[op->completion]);
+    }
     add_security(out, op);
     add_parameters(out, subject);
     add_body(out, op);

@@ -194,7 +194,8 @@ static void on_gone(void *self)
 {
     struct chat_socket *socket = self;
     if (!list_empty(&socket->waiting)) {
-        inner_request_abandon(&container_of(socket->waiting.next, struct frame, link)->inner);
+        struct frame *first = container_of(socket->waiting.next, struct frame, link);
+        inner_request_abandon(&first->inner, &first->text);
     }
     while (!list_empty(&socket->waiting)) {
         frame_free(container_of(socket->waiting.next, struct frame, link));

@@ -598,7 +598,7 @@ static void on_gone(void *self)
     while (!list_empty(&socket->calls)) {
         struct socket_call *call = container_of(socket->calls.next, struct socket_call, link);
         if (!call->is_queued) {
-            inner_request_abandon(&call->inner);
+            inner_request_abandon(&call->inner, &call->text);
         }
         call_free(call);
     }

@@ -13,5 +13,8 @@ struct audit_source {
 };
 void audit_write(struct log *log, const struct audit_source *by, const char *action, struct bytes user,
                  struct bytes detail);
+struct audit_record;
+/* Lines from the outbox also say when their change was made. */
+void audit_write_record(struct log *log, const struct audit_record *record);
 
 #endif
