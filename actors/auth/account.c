@@ -1,4 +1,5 @@
 /* The account row and what happens to it. */
+#include "actors/auth/access.h"
 #include "actors/auth/app_password.h"
 #include "actors/auth/email.h"
 #include "actors/auth/first_admin.h"
@@ -329,6 +330,7 @@ enum err account_set_password(struct command_context *ctx, const void *raw, stru
         return ERR_CONFLICT; /* changed by somebody else in between */
     }
     TRY(session_end_all(ctx, account.id, in->keep));
+    TRY(access_revoke_tokens(ctx, account.id, in->keep));
     TRY(app_passwords_erase(ctx->rows, account.id));
     FIELD_CLEAR(account_fields, &account, struct account, link); /* in every command version */
     TRY(links_end(ctx, &account));
@@ -365,6 +367,15 @@ enum err account_change(struct command_context *ctx, const void *raw, struct rep
         return OK;
     }
     return route_account_event(ctx, account.disabled ? ROUTED_ACCOUNT_DISABLED : ROUTED_ACCOUNT_ENABLED, account.id);
+}
+
+enum err account_administer(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct account_change *in = raw;
+    struct id id;
+    TRY(key_id(ctx->key, &id));
+    TRY(account_change(ctx, in, reply));
+    return in->disabled ? access_revoke_all(ctx, id) : access_revoke_tokens(ctx, id, (struct id){{0}});
 }
 
 enum err account_put_link(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -416,7 +427,8 @@ enum err account_mark_deleted(struct command_context *ctx, const void *in, struc
     enum err err = load_own(ctx, &account);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(err == OK ? route_account_event(ctx, ROUTED_ACCOUNT_DELETED, account.id) : OK);
-    return account_mark_deleted_silently(ctx, in, reply);
+    TRY(account_mark_deleted_silently(ctx, in, reply));
+    return access_revoke_all(ctx, account.id);
 }
 
 /* One bounded step of erasing, in any partition: every kind gives up what it holds there. */

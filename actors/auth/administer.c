@@ -1,7 +1,10 @@
 #include "actors/auth/administer.h"
 
+#include "actors/auth/access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
@@ -26,7 +29,7 @@ static enum err revoke_step(struct procedure *p)
     struct change_state *st = p->state;
     struct account account = {0};
     TRY(account_find(procedure_rows(p, id_partition(st->account)), st->account, &account));
-    change_revoke(p, st->account, (struct id){{0}});
+    legacy_revoke_tokens(p, st->account, (struct id){{0}});
     return OK;
 }
 
@@ -66,13 +69,22 @@ static enum err administer_check(struct procedure *p)
     if (FIELD_HAS(administer_fields, in, struct administer_in, disabled)) {
         FIELD_SET(account_change_fields, &st->change, struct account_change, disabled, in->disabled);
     }
-    procedure_check(p, KIND_AUTH, AUTH_CHANGE, address_of_account(&st->account), &st->change);
+    if (p->known < FOLLOW_UPS_SINCE) {
+        procedure_check(p, KIND_AUTH, AUTH_CHANGE, address_of_account(&st->account), &st->change);
+    }
     return OK;
 }
 
 static enum err administer_change(struct procedure *p)
 {
+    const struct administer_in *in = p->in;
     struct change_state *st = p->state;
+    if (FIELD_HAS(administer_fields, in, struct administer_in, role)) {
+        procedure_audit_command(p, "role_changed", in->username, bytes_str(account_roles[in->role]));
+    }
+    if (FIELD_HAS(administer_fields, in, struct administer_in, disabled)) {
+        procedure_audit_command(p, in->disabled ? "account_disabled" : "account_enabled", in->username, BYTES_NONE);
+    }
     procedure_command(p, KIND_AUTH, AUTH_CHANGE, address_of_account(&st->account), &st->change, true);
     return OK;
 }
@@ -84,30 +96,20 @@ static enum err administer_revoke_again(struct procedure *p)
     struct change_state *st = p->state;
     reply_record(p->reply, account_fields, buf_bytes(&p->answer.body), TABLE_ACCOUNT, id_bytes(&st->account));
     if (st->change.disabled) {
-        change_revoke_with_api_keys(p, st->account);
+        legacy_revoke_all(p, st->account);
     } else {
-        change_revoke(p, st->account, (struct id){{0}});
+        legacy_revoke_tokens(p, st->account, (struct id){{0}});
     }
     return OK;
 }
 
-static enum err administer_answer(struct procedure *p)
-{
-    const struct administer_in *in = p->in;
-    if (FIELD_HAS(administer_fields, in, struct administer_in, role)) {
-        p->services->audit(p, "role_changed", in->username, bytes_str(account_roles[in->role]));
-    }
-    if (FIELD_HAS(administer_fields, in, struct administer_in, disabled)) {
-        p->services->audit(p, in->disabled ? "account_disabled" : "account_enabled", in->username, BYTES_NONE);
-    }
-    return OK;
-}
-
-const struct step administer_steps[] = {
-    {"name", administer_name, false},     {"account", change_find_account, false},
-    {"check", administer_check, false},   {"revoke", revoke_step, false},
-    {"change", administer_change, false}, {"revoke_again", administer_revoke_again, false},
-    {"answer", administer_answer, false}, {0}};
+const struct step administer_steps[] = {{"name", administer_name, false},
+                                        {"account", change_find_account, false},
+                                        {"check", administer_check, false},
+                                        {"revoke", revoke_step, false},
+                                        {"change", administer_change, false},
+                                        {"revoke_again", administer_revoke_again, false},
+                                        {0}};
 
 /* ---- deleting, and sessions ---- */
 
@@ -134,19 +136,16 @@ const struct step user_sessions_steps[] = {
 static enum err sessions_end(struct procedure *p)
 {
     struct change_state *st = p->state;
+    procedure_audit_command(p, "sessions_ended", st->username, BYTES_NONE);
     procedure_command(p, KIND_AUTH, AUTH_END_SESSIONS, address_of_account(&st->account), &st->end, true);
     return OK;
 }
 
-static enum err sessions_ended(struct procedure *p)
-{
-    p->services->audit(p, "sessions_ended", ((const struct username_in *)p->in)->username, BYTES_NONE);
-    return OK;
-}
-
-const struct step end_user_sessions_steps[] = {
-    {"name", name_step, false},   {"account", change_find_account, false}, {"revoke", revoke_step, false},
-    {"end", sessions_end, false}, {"answer", sessions_ended, false},       {0}};
+const struct step end_user_sessions_steps[] = {{"name", name_step, false},
+                                               {"account", change_find_account, false},
+                                               {"revoke", revoke_step, false},
+                                               {"end", sessions_end, false},
+                                               {0}};
 
 /* ---- links ---- */
 
@@ -167,6 +166,7 @@ static enum err link_put(struct procedure *p)
     p->services->random(p, st->link.secret, sizeof st->link.secret);
     struct digest digest = link_digest(&st->link);
     FIELD_SET(put_link_fields, &st->put_link, struct put_link, link, arena_copy(p->arena, digest_bytes(&digest)));
+    procedure_audit_command(p, "password_link_made", st->shared.username, BYTES_NONE);
     procedure_command(p, KIND_AUTH, AUTH_PUT_LINK, address_of_account(&st->shared.account), &st->put_link, true);
     return OK;
 }
@@ -181,7 +181,6 @@ static enum err link_answer(struct procedure *p)
     FIELD_SET(link_out_fields, &out, struct link_out, expires_in, LIMIT_LINK_MS / 1000);
     reply_struct(p->reply, link_out_fields, &out);
     buf_free(&token);
-    p->services->audit(p, "password_link_made", st->shared.username, BYTES_NONE);
     return OK;
 }
 
@@ -231,6 +230,7 @@ static enum err use_set(struct procedure *p)
     struct administer_state *st = p->state;
     FIELD_SET(set_password_fields, &st->shared.set_password, struct set_password, password,
               bytes_str(st->shared.job.phc));
+    procedure_audit_command(p, "password_changed", st->shared.username, BYTES_LIT("by a link"));
     procedure_command(p, KIND_AUTH, AUTH_SET_PASSWORD, address_of_account(&st->shared.account),
                       &st->shared.set_password, true);
     return OK;
@@ -240,17 +240,9 @@ static enum err use_set(struct procedure *p)
 static enum err use_revoke(struct procedure *p)
 {
     struct administer_state *st = p->state;
-    change_revoke(p, st->shared.account, (struct id){{0}});
+    legacy_revoke_tokens(p, st->shared.account, (struct id){{0}});
     return OK;
 }
 
-static enum err use_answer(struct procedure *p)
-{
-    struct administer_state *st = p->state;
-    p->services->audit(p, "password_changed", st->shared.username, BYTES_LIT("by a link"));
-    return OK;
-}
-
-const struct step use_link_steps[] = {{"read", use_read, false},     {"hash", use_hash, false},
-                                      {"set", use_set, false},       {"revoke", use_revoke, false},
-                                      {"answer", use_answer, false}, {0}};
+const struct step use_link_steps[] = {
+    {"read", use_read, false}, {"hash", use_hash, false}, {"set", use_set, false}, {"revoke", use_revoke, false}, {0}};

@@ -1,9 +1,11 @@
 /* Users manage their own API keys; administrators see and revoke everybody's, and create those of bots. */
 #include "actors/auth/api_key_routes.h"
 
+#include "actors/auth/access.h"
 #include "actors/auth/limits.h"
 #include "actors/services/secrets.h"
 #include "actors/services/tokens.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/topic_name.h"
 #include "actors/system/api_key_scopes.h"
 #include "actors/system/system.h"
@@ -105,7 +107,10 @@ static enum err check_input(struct procedure *p)
 static enum err read_account(struct procedure *p)
 {
     struct api_key_state *st = p->state;
-    API_KEY_COMMAND_SET(&st->command, stamp_ms, procedure_stamp(p, st->command.account));
+    /* A revocation that was waiting may have ended the caller's token: with the first stamp, the command sees that. */
+    if (!st->has_awaited_revocations || !id_eq(st->command.account, p->caller.account)) {
+        API_KEY_COMMAND_SET(&st->command, stamp_ms, procedure_stamp(p, st->command.account));
+    }
     procedure_read(p, id_partition(st->command.account));
     return OK;
 }
@@ -168,12 +173,18 @@ static enum err check_administrators(struct procedure *p, const struct account *
     return OK;
 }
 
+enum { CREATE_READ = 3 };
+
 static enum err put_key(struct procedure *p)
 {
     const struct api_key_in *in = p->in;
     struct api_key_state *st = p->state;
     struct account account;
     uint64_t chance = 0;
+    if (access_awaits_revocations(p, st->command.account, &st->has_awaited_revocations)) {
+        procedure_goto(p, CREATE_READ);
+        return OK;
+    }
     TRY(account_find(procedure_rows(p, id_partition(st->command.account)), st->command.account, &account));
     TRY(account.disabled ? ERR_ACCOUNT_DISABLED : OK);
     if (in->username.len > 0 && !account.bot) {
@@ -190,6 +201,7 @@ static enum err put_key(struct procedure *p)
         API_KEY_COMMAND_SET(&st->command, signs, true);
     }
     API_KEY_COMMAND_SET(&st->command, row, pack_row(p, &st->text));
+    procedure_audit_command(p, "api_key_created", st->shared.username, in->name);
     procedure_command(p, KIND_SYSTEM, SYSTEM_PUT_API_KEY, system_address, &st->command, false);
     return OK;
 }
@@ -213,14 +225,13 @@ static enum err show_key(struct procedure *p)
     }
     reply_struct(p->reply, created_api_key_fields, &out);
     buf_free(&key);
-    p->services->audit(p, "api_key_created", st->shared.username, ((const struct api_key_in *)p->in)->name);
     return OK;
 }
 
 const struct step create_api_key_steps[] = {{"check", check_input, false},
                                             {"name", read_name, false},
                                             {"account", find_account, false},
-                                            {"read", read_account, false},
+                                            [CREATE_READ] = {"read", read_account, false},
                                             {"put", put_key, false},
                                             {"show", show_key, false},
                                             {0}};
@@ -247,25 +258,17 @@ const struct step list_api_keys_steps[] = {
 static enum err drop_key(struct procedure *p)
 {
     struct api_key_state *st = p->state;
-    API_KEY_COMMAND_SET(&st->command, id, ((const struct api_key_in *)p->in)->id);
+    const struct api_key_in *in = p->in;
+    char id[ID_TEXT_BYTES];
+    id_format(in->id, id);
+    API_KEY_COMMAND_SET(&st->command, id, in->id);
+    procedure_audit_command(p, "api_key_revoked", in->username, bytes_of(id, sizeof id));
     procedure_command(p, KIND_SYSTEM, SYSTEM_DROP_API_KEY, system_address, &st->command, true);
     return OK;
 }
 
-static enum err audit_revocation(struct procedure *p)
-{
-    const struct api_key_in *in = p->in;
-    char id[ID_TEXT_BYTES];
-    id_format(in->id, id);
-    p->services->audit(p, "api_key_revoked", in->username, bytes_of(id, sizeof id));
-    return OK;
-}
-
-const struct step revoke_api_key_steps[] = {{"name", read_name, false},
-                                            {"account", find_account, false},
-                                            {"drop", drop_key, false},
-                                            {"audit", audit_revocation, false},
-                                            {0}};
+const struct step revoke_api_key_steps[] = {
+    {"name", read_name, false}, {"account", find_account, false}, {"drop", drop_key, false}, {0}};
 
 /* ---- bots ---- */
 

@@ -33,6 +33,7 @@ struct api_key_state {
     struct api_key_text text;
     char secret_access_key[SECRET_ACCESS_KEY_CHARS];
     struct api_key_command command;
+    bool has_awaited_revocations;
 };
 struct bot_state {
     struct login_state login; /* first, as login.h asks */

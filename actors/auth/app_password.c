@@ -1,7 +1,9 @@
 #include "actors/auth/app_password.h"
 
+#include "actors/auth/access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/shared/audit_lines.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
 
@@ -91,7 +93,8 @@ enum err app_password_drop(struct command_context *ctx, const void *raw, struct 
     }
     memcpy(me.b, ctx->key.ptr, sizeof me.b);
     struct id_pair key = id_pair(me, in->id);
-    return rows_del(ctx->rows, TABLE_APP_PASSWORD, id_pair_bytes(&key));
+    TRY(rows_del(ctx->rows, TABLE_APP_PASSWORD, id_pair_bytes(&key)));
+    return access_revoke_tokens(ctx, me, ctx->caller.session);
 }
 
 enum err app_passwords_query(struct query_context *ctx, const void *in, struct reply *reply)
@@ -133,6 +136,7 @@ static enum err make_put(struct procedure *p)
     FIELD_SET(app_password_put_fields, &st->put, struct app_password_put, digest,
               arena_copy(p->arena, digest_bytes(&digest)));
     FIELD_SET(app_password_put_fields, &st->put, struct app_password_put, password, bytes_str(st->shared.job.phc));
+    procedure_audit_command(p, "app_password_made", st->shared.username, in->name);
     procedure_command(p, KIND_AUTH, AUTH_PUT_APP_PASSWORD, address_of_account(&p->caller.account), &st->put, true);
     return OK;
 }
@@ -148,7 +152,6 @@ static enum err make_answer(struct procedure *p)
     FIELD_SET(new_app_password_fields, &row, struct app_password, created_at, row.created_at);
     FIELD_SET(new_app_password_fields, &row, struct app_password, password, st->text);
     reply_struct(p->reply, new_app_password_fields, &row);
-    p->services->audit(p, "app_password_made", st->shared.username, row.name);
     return OK;
 }
 
@@ -170,12 +173,13 @@ static enum err end_revoke(struct procedure *p)
     TRY(rows_get(procedure_rows(p, id_partition(p->caller.account)), TABLE_APP_PASSWORD, id_pair_bytes(&key), &value));
     TRY(field_unpack(app_password_fields, value, &row));
     st->text = arena_copy(p->arena, row.name);
-    change_revoke(p, p->caller.account, p->caller.session);
+    legacy_revoke_tokens(p, p->caller.account, p->caller.session);
     return OK;
 }
 
 static enum err end_drop(struct procedure *p)
 {
+    procedure_audit_command(p, "app_password_ended", BYTES_NONE, ((const struct app_password_state *)p->state)->text);
     procedure_command(p, KIND_AUTH, AUTH_DROP_APP_PASSWORD, address_of_account(&p->caller.account), p->in, true);
     return OK;
 }
@@ -183,16 +187,12 @@ static enum err end_drop(struct procedure *p)
 /* Once more: a login that read the row before carries a time from before now. */
 static enum err end_revoke_again(struct procedure *p)
 {
-    change_revoke(p, p->caller.account, p->caller.session);
+    legacy_revoke_tokens(p, p->caller.account, p->caller.session);
     return OK;
 }
 
-static enum err end_answer(struct procedure *p)
-{
-    p->services->audit(p, "app_password_ended", BYTES_NONE, ((const struct app_password_state *)p->state)->text);
-    return OK;
-}
-
-const struct step end_app_password_steps[] = {{"read", read_me, false},      {"revoke", end_revoke, false},
-                                              {"drop", end_drop, false},     {"revoke_again", end_revoke_again, false},
-                                              {"answer", end_answer, false}, {0}};
+const struct step end_app_password_steps[] = {{"read", read_me, false},
+                                              {"revoke", end_revoke, false},
+                                              {"drop", end_drop, false},
+                                              {"revoke_again", end_revoke_again, false},
+                                              {0}};

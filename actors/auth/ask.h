@@ -190,7 +190,6 @@ struct change_state {
     struct set_password set_password;
     struct account_change change;
     struct name_in name_in;
-    struct revoke revoke;
     struct end_session end;
     struct auth_forget forget;
     unsigned partition;

@@ -2,8 +2,10 @@
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 
+#include "actors/auth/access.h"
 #include "actors/auth/limits.h"
 #include "actors/services/rate_limit.h"
+#include "actors/shared/audit_lines.h"
 #include "node/base/text.h"
 
 enum {
@@ -273,39 +275,25 @@ static const struct step move_steps[] = {{"put", move_put, false},      {"claim"
 
 /* ---- another role since the last time: tokens with the old one end ---- */
 
-static void revoke_all(struct procedure *p)
-{
-    struct identity_state *st = p->state;
-    FIELD_SET(revoke_fields, &st->login.revoke, struct revoke, account, st->login.token.account);
-    FIELD_SET(revoke_fields, &st->login.revoke, struct revoke, keep_ms, LIMIT_FACADE_TOKEN_S * 1000LL);
-    procedure_command(p, KIND_SYSTEM, SYSTEM_REVOKE, system_address, &st->login.revoke, false);
-}
-
 static enum err role_revoke(struct procedure *p)
 {
-    revoke_all(p);
+    const struct identity_state *st = p->state;
+    legacy_revoke_tokens(p, st->login.token.account, (struct id){{0}});
     return OK;
 }
 
 static enum err role_change(struct procedure *p)
 {
     struct identity_state *st = p->state;
+    procedure_audit_command(p, "role_changed", st->ask.username, bytes_str(account_roles[st->change.role]));
     procedure_command(p, KIND_AUTH, AUTH_CHANGE, address_of_account(&st->login.token.account), &st->change, false);
     return OK;
 }
 
-/* Once more: a login that read the account before the change carries a time from before now. */
-static enum err role_revoke_again(struct procedure *p)
-{
-    const struct identity_state *st = p->state;
-    p->services->audit(p, "role_changed", st->ask.username, bytes_str(account_roles[st->change.role]));
-    revoke_all(p);
-    return OK;
-}
-
+/* It revokes twice: a login that read the account before the change carries a time from before the second. */
 static const struct step role_steps[] = {{"revoke", role_revoke, false},
                                          {"change", role_change, false},
-                                         {"revoke_again", role_revoke_again, false},
+                                         {"revoke_again", role_revoke, false},
                                          {"done", open_session, false},
                                          {0}};
 

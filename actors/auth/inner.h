@@ -27,6 +27,8 @@ enum err account_settle(struct command_context *ctx, const void *in, struct repl
 /* struct op.etag: of the actor's account. */
 enum err account_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 enum err account_set_password(struct command_context *ctx, const void *in, struct reply *reply);
+/* account_change, and the revocation that follows it. */
+enum err account_administer(struct command_context *ctx, const void *in, struct reply *reply);
 enum err account_mark_deleted(struct command_context *ctx, const void *in, struct reply *reply);
 /* The same without a routed event, for a restore: it repeats a deletion, and cannot use the outbox. */
 enum err account_mark_deleted_silently(struct command_context *ctx, const void *in, struct reply *reply);
@@ -90,9 +92,5 @@ enum err change_confirm(struct procedure *p, const struct bytes *password, const
 /* Two steps that find the account of a username: then it is in st->account, and its partition was just read. */
 enum err change_find_name(struct procedure *p, struct bytes username);
 enum err change_find_account(struct procedure *p);
-/* Ends the account's access tokens, but for those of one session. */
-void change_revoke(struct procedure *p, struct id account, struct id except);
-/* Ends all its access tokens, and deletes its API keys. */
-void change_revoke_with_api_keys(struct procedure *p, struct id account);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/page.h"
 #include "actors/shared/placement.h"
 #include "node/base/limits.h"
@@ -240,6 +241,13 @@ struct invite_code invite_code_new(struct procedure *p, unsigned partition)
     return code;
 }
 
+static void audit_id(struct procedure *p, const char *action, struct id id)
+{
+    char text[ID_TEXT_BYTES];
+    id_format(id, text);
+    procedure_audit_command(p, action, BYTES_NONE, bytes_of(text, sizeof text));
+}
+
 static enum err make_put(struct procedure *p)
 {
     const struct invite_in *in = p->in;
@@ -250,16 +258,10 @@ static enum err make_put(struct procedure *p)
     st->digest = invite_code_digest(&st->code);
     st->in = *in;
     PUT(digest, digest_bytes(&st->digest));
+    audit_id(p, "invitation_made", st->code.id);
     procedure_command(p, KIND_AUTH, AUTH_PUT_INVITE,
                       (struct address){id_partition(st->code.id), id_bytes(&st->code.id)}, &st->in, true);
     return OK;
-}
-
-static void audit_id(struct procedure *p, const char *action, struct id id)
-{
-    char text[ID_TEXT_BYTES];
-    id_format(id, text);
-    p->services->audit(p, action, BYTES_NONE, bytes_of(text, sizeof text));
 }
 
 static enum err make_answer(struct procedure *p)
@@ -279,7 +281,6 @@ static enum err make_answer(struct procedure *p)
     p->reply->location = invite.id;
     reply_struct(p->reply, invite_fields, &invite);
     buf_free(&url);
-    audit_id(p, "invitation_made", invite.id);
     return OK;
 }
 
@@ -289,18 +290,13 @@ static enum err end_drop(struct procedure *p)
 {
     const struct session_id_in *in = p->in;
     TRY(id_is_placed(in->id, p->partitions) ? OK : ERR_NOT_FOUND);
+    audit_id(p, "invitation_ended", in->id);
     procedure_command(p, KIND_AUTH, AUTH_DROP_INVITE, (struct address){id_partition(in->id), id_bytes(&in->id)}, in,
                       true);
     return OK;
 }
 
-static enum err end_answer(struct procedure *p)
-{
-    audit_id(p, "invitation_ended", ((const struct session_id_in *)p->in)->id);
-    return OK;
-}
-
-const struct step end_invite_steps[] = {{"drop", end_drop, false}, {"answer", end_answer, false}, {0}};
+const struct step end_invite_steps[] = {{"drop", end_drop, false}, {0}};
 
 static bool want(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
 {

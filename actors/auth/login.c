@@ -3,6 +3,7 @@
 
 #include "actors/auth/login.h"
 
+#include "actors/auth/access.h"
 #include "actors/auth/app_password.h"
 #include "actors/auth/first_admin.h"
 #include "actors/auth/identity.h"
@@ -14,6 +15,7 @@
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/tokens.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/placement.h"
 #include "actors/system/system.h"
 #include "node/base/limits.h"
@@ -464,6 +466,16 @@ enum err login_verify(struct procedure *p)
     return OK;
 }
 
+static enum err login_verify_found(struct procedure *p)
+{
+    struct login_state *st = p->state;
+    if (access_awaits_revocations(p, st->token.account, &st->has_awaited_revocations)) {
+        procedure_chain(p, login_find_steps);
+        return OK;
+    }
+    return login_verify(p);
+}
+
 static enum err login_verified(struct procedure *p)
 {
     const struct login_state *st = p->state;
@@ -471,9 +483,9 @@ static enum err login_verified(struct procedure *p)
     return OK;
 }
 
-const struct step login_find_steps[] = {{"revocations", login_revocations, false}, {"name", login_name, false},
-                                        {"account", login_account, false},         {"verify", login_verify, false},
-                                        {"verified", login_verified, false},       {0}};
+const struct step login_find_steps[] = {
+    {"revocations", login_revocations, false}, {"name", login_name, false},         {"account", login_account, false},
+    {"verify", login_verify_found, false},     {"verified", login_verified, false}, {0}};
 
 static enum err login_rehash(struct procedure *p)
 {
@@ -502,6 +514,11 @@ static enum err login_rehash(struct procedure *p)
 static enum err login_session(struct procedure *p)
 {
     struct login_state *st = p->state;
+    if (!id_is_none(st->session.identity) &&
+        access_awaits_revocations(p, st->token.account, &st->has_awaited_revocations)) {
+        procedure_chain(p, login_session_steps);
+        return OK;
+    }
     make_token(p, &st->token);
     fill_new_session(p, &st->token, &st->session);
     if (st->job.rehash) {
@@ -598,19 +615,18 @@ static enum err refresh_answer(struct procedure *p)
     /* Somebody holds a token that was exchanged long ago: nobody may go on with this session. But a frozen node that
      * goes on finds such requests too, whose clients have repeated them elsewhere. While the first command was under
      * way, the node has heard whether the client still waits. */
-    if (!st->rotate.ends) {
-        if (p->left) {
-            return ERR_INVALID_REFRESH_TOKEN;
-        }
+    if (!st->rotate.ends && p->left) {
+        return ERR_INVALID_REFRESH_TOKEN;
+    }
+    if (!st->rotate.ends && p->known < FOLLOW_UPS_SINCE) {
         FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, ends, true);
         procedure_goto(p, REFRESH_ROTATE);
         return OK;
     }
     char account[ID_TEXT_BYTES];
     id_format(st->token.account, account);
-    p->services->audit(p, "refresh_token_reused", BYTES_NONE, bytes_of(account, sizeof account));
-    FIELD_SET(revoke_fields, &st->revoke, struct revoke, session, st->token.session);
-    procedure_command(p, KIND_SYSTEM, SYSTEM_REVOKE, system_address, &st->revoke, false);
+    procedure_audit_command(p, "refresh_token_reused", BYTES_NONE, bytes_of(account, sizeof account));
+    legacy_revoke_session(p, st->token.session);
     return OK;
 }
 

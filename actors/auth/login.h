@@ -48,7 +48,7 @@ struct login_state {
     struct name_in name_in;
     struct auth_rotate rotate;
     uint8_t salt[DERIVED_BYTES];
-    struct revoke revoke;
+    bool has_awaited_revocations;
     struct end_session end;
     struct auth_forget none;
     struct invite_code invited;

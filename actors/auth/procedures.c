@@ -1,11 +1,13 @@
 /* How people change or end their own accounts and sessions; and the alarms that finish such work when
- * whoever began it died. A revocation always comes before the change that causes it. */
+ * whoever began it died. The steps that revoke act only while an upgrade is held (access.h). */
 #include <stdio.h>
 
+#include "actors/auth/access.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/username.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/system/system.h"
 #include "node/base/limits.h"
 
@@ -22,35 +24,6 @@ const struct field delete_confirmed_fields[] = {
     FIELDS_NAMED("AccountDeletion")};
 const struct field session_id_fields[] = {FIELD_ID(1, session_id_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
 
-static void revoke_session(struct procedure *p, struct id session)
-{
-    struct change_state *st = p->state;
-    FIELD_SET(revoke_fields, &st->revoke, struct revoke, session, session);
-    FIELD_SET(revoke_fields, &st->revoke, struct revoke, keep_ms, LIMIT_FACADE_TOKEN_S * 1000LL);
-    procedure_command(p, KIND_SYSTEM, SYSTEM_REVOKE, system_address, &st->revoke, false);
-}
-
-static struct revoke *revoke_account(struct procedure *p, struct id account, struct id except)
-{
-    struct change_state *st = p->state;
-    FIELD_SET(revoke_fields, &st->revoke, struct revoke, account, account);
-    FIELD_SET(revoke_fields, &st->revoke, struct revoke, except, except);
-    FIELD_SET(revoke_fields, &st->revoke, struct revoke, keep_ms, LIMIT_FACADE_TOKEN_S * 1000LL);
-    return &st->revoke;
-}
-
-void change_revoke(struct procedure *p, struct id account, struct id except)
-{
-    procedure_command(p, KIND_SYSTEM, SYSTEM_REVOKE, system_address, revoke_account(p, account, except), false);
-}
-
-void change_revoke_with_api_keys(struct procedure *p, struct id account)
-{
-    struct revoke *revoke = revoke_account(p, account, (struct id){{0}});
-    revoke_include_api_keys(revoke, p->known);
-    procedure_command(p, KIND_SYSTEM, SYSTEM_REVOKE, system_address, revoke, false);
-}
-
 /* ---- logout, and ending one session ---- */
 
 static enum err logout_revoke(struct procedure *p)
@@ -58,10 +31,10 @@ static enum err logout_revoke(struct procedure *p)
     const struct logout_in *in = p->in;
     struct change_state *st = p->state;
     if (in->everywhere) {
-        change_revoke(p, p->caller.account, (struct id){{0}});
+        legacy_revoke_tokens(p, p->caller.account, (struct id){{0}});
     } else {
         FIELD_SET(end_session_fields, &st->end, struct end_session, session, p->caller.session);
-        revoke_session(p, p->caller.session);
+        legacy_revoke_session(p, p->caller.session);
     }
     return OK;
 }
@@ -104,7 +77,7 @@ static enum err drop_check(struct procedure *p)
     struct id_pair key = id_pair(p->caller.account, in->id);
     struct bytes value;
     TRY(rows_get(procedure_rows(p, id_partition(p->caller.account)), TABLE_SESSION, id_pair_bytes(&key), &value));
-    revoke_session(p, in->id);
+    legacy_revoke_session(p, in->id);
     return OK;
 }
 
@@ -179,7 +152,7 @@ static enum err password_hash(struct procedure *p)
 
 static enum err password_revoke(struct procedure *p)
 {
-    change_revoke(p, p->caller.account, p->caller.session);
+    legacy_revoke_tokens(p, p->caller.account, p->caller.session);
     return OK;
 }
 
@@ -188,6 +161,7 @@ static enum err password_set(struct procedure *p)
     struct change_state *st = p->state;
     FIELD_SET(set_password_fields, &st->set_password, struct set_password, password, bytes_str(st->job.phc));
     FIELD_SET(set_password_fields, &st->set_password, struct set_password, keep, p->caller.session);
+    procedure_audit_command(p, "password_changed", st->username, BYTES_NONE);
     procedure_command(p, KIND_AUTH, AUTH_SET_PASSWORD, address_of_account(&p->caller.account), &st->set_password, true);
     return OK;
 }
@@ -198,18 +172,13 @@ static enum err password_revoke_again(struct procedure *p)
     return password_revoke(p);
 }
 
-static enum err password_answer(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    p->services->audit(p, "password_changed", st->username, BYTES_NONE);
-    return OK;
-}
-
-const struct step password_steps[] = {
-    {"read", password_read, false},     {"verify", password_verify, false},
-    {"hash", password_hash, false},     {"revoke", password_revoke, false},
-    {"set", password_set, false},       {"revoke_again", password_revoke_again, false},
-    {"answer", password_answer, false}, {0}};
+const struct step password_steps[] = {{"read", password_read, false},
+                                      {"verify", password_verify, false},
+                                      {"hash", password_hash, false},
+                                      {"revoke", password_revoke, false},
+                                      {"set", password_set, false},
+                                      {"revoke_again", password_revoke_again, false},
+                                      {0}};
 
 /* ---- profiles: found by username ---- */
 
@@ -281,7 +250,7 @@ enum { /* rows of delete_now_steps */
 static enum err delete_revoke(struct procedure *p)
 {
     const struct change_state *st = p->state;
-    change_revoke(p, st->account, (struct id){{0}});
+    legacy_revoke_tokens(p, st->account, (struct id){{0}});
     return OK;
 }
 
@@ -303,7 +272,7 @@ static enum err delete_revoke_again(struct procedure *p)
     st->alias_username = alias_key(ALIAS_USERNAME, account.alias_username, p->arena);
     st->alias_email = alias_key(ALIAS_EMAIL, account.alias_email, p->arena);
     FIELD_SET(auth_forget_fields, &st->forget, struct auth_forget, keep_messages, account.keep_messages);
-    change_revoke_with_api_keys(p, st->account);
+    legacy_revoke_all(p, st->account);
     return OK;
 }
 
@@ -447,14 +416,8 @@ static enum err delete_alias_email(struct procedure *p)
 static enum err delete_remove(struct procedure *p)
 {
     struct change_state *st = p->state;
+    procedure_audit_command(p, "account_deleted", st->username, BYTES_NONE);
     procedure_command(p, KIND_AUTH, AUTH_REMOVE, address_of_account(&st->account), &st->end, false);
-    return OK;
-}
-
-static enum err delete_answer(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    p->services->audit(p, "account_deleted", st->username, BYTES_NONE);
     return OK;
 }
 
@@ -473,7 +436,6 @@ const struct step delete_now_steps[] = {{"revoke", delete_revoke, false},
                                         {"alias_username", delete_alias_username, false},
                                         {"alias_email", delete_alias_email, false},
                                         {"remove", delete_remove, false},
-                                        {"answer", delete_answer, false},
                                         {0}};
 
 static enum err delete_check(struct procedure *p)

@@ -1,4 +1,5 @@
 /* The row of a second factor: which codes are good, and what becomes of them. */
+#include "actors/auth/access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
@@ -259,7 +260,8 @@ enum err factor_start(struct command_context *ctx, const void *raw, struct reply
     SET(&factor, recovery, in->recovery);
     SET(&factor, recovery_codes, (int64_t)(in->recovery.len / DIGEST_BYTES));
     TRY(store(ctx->rows, account.id, &factor));
-    return mark_account(ctx, &account, true);
+    TRY(mark_account(ctx, &account, true));
+    return access_revoke_tokens(ctx, account.id, ctx->caller.session);
 }
 
 enum err factor_put_codes(struct command_context *ctx, const void *raw, struct reply *reply)

@@ -1,8 +1,10 @@
 #include "actors/auth/second_factor_steps.h"
 
+#include "actors/auth/access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/services/secrets.h"
+#include "actors/shared/audit_lines.h"
 #include "node/base/text.h"
 
 enum { SECRET_CHARS = 32, RECOVERY_GROUPS = 4 };
@@ -31,6 +33,13 @@ static void command(struct procedure *p, uint8_t op)
 {
     struct factor_state *st = p->state;
     procedure_command(p, KIND_AUTH, op, address_of_account(&p->caller.account), &st->change, true);
+}
+
+static void audited_command(struct procedure *p, uint8_t op, const char *action)
+{
+    const struct factor_state *st = p->state;
+    procedure_audit_command(p, action, st->shared.username, BYTES_NONE);
+    command(p, op);
 }
 
 /* ---- the password, and the code if there is a second factor already ---- */
@@ -74,13 +83,12 @@ static void draw_codes(struct procedure *p)
     buf_free(&codes);
 }
 
-static enum err answer_codes(struct procedure *p, const char *action)
+static enum err answer_codes(struct procedure *p)
 {
     const struct factor_state *st = p->state;
     struct codes_out out = {0};
     FIELD_SET(codes_out_fields, &out, struct codes_out, recovery_codes, st->codes);
     reply_struct(p->reply, codes_out_fields, &out);
-    p->services->audit(p, action, st->shared.username, BYTES_NONE);
     return OK;
 }
 
@@ -157,32 +165,27 @@ static enum err confirm_check(struct procedure *p)
     FIELD_SET(code_use_fields, &st->change.code, struct code_use, step, step);
     st->change.set.has |= field_bit(field_index(factor_change_fields, offsetof(struct factor_change, code)));
     draw_codes(p);
-    change_revoke(p, me, p->caller.session);
+    legacy_revoke_tokens(p, me, p->caller.session);
     return OK;
 }
 
 static enum err confirm_start(struct procedure *p)
 {
-    command(p, AUTH_START_FACTOR);
+    audited_command(p, AUTH_START_FACTOR, "second_factor_on");
     return OK;
 }
 
 /* Once more: a facade's login that read the account before carries a time from before now. */
 static enum err confirm_revoke_again(struct procedure *p)
 {
-    change_revoke(p, p->caller.account, p->caller.session);
+    legacy_revoke_tokens(p, p->caller.account, p->caller.session);
     return OK;
 }
 
-static enum err confirm_answer(struct procedure *p)
-{
-    return answer_codes(p, "second_factor_on");
-}
-
 const struct step confirm_factor_steps[] = {
-    {"read", read_me, false},          {"check", confirm_check, false},
-    {"start", confirm_start, false},   {"revoke_again", confirm_revoke_again, false},
-    {"answer", confirm_answer, false}, {0}};
+    {"read", read_me, false},        {"check", confirm_check, false},
+    {"start", confirm_start, false}, {"revoke_again", confirm_revoke_again, false},
+    {"answer", answer_codes, false}, {0}};
 
 /* ---- new recovery codes ---- */
 
@@ -190,19 +193,14 @@ static enum err codes_put(struct procedure *p)
 {
     TRY(verified(p));
     draw_codes(p);
-    command(p, AUTH_PUT_CODES);
+    audited_command(p, AUTH_PUT_CODES, "recovery_codes_made");
     return OK;
-}
-
-static enum err codes_answer(struct procedure *p)
-{
-    return answer_codes(p, "recovery_codes_made");
 }
 
 const struct step new_codes_steps[] = {{"read", read_me, false},
                                        {"verify", verify, false},
                                        {"put", codes_put, false},
-                                       {"answer", codes_answer, false},
+                                       {"answer", answer_codes, false},
                                        {0}};
 
 /* ---- turning it off ---- */
@@ -210,22 +208,12 @@ const struct step new_codes_steps[] = {{"read", read_me, false},
 static enum err disable_drop(struct procedure *p)
 {
     TRY(verified(p));
-    command(p, AUTH_DROP_FACTOR);
+    audited_command(p, AUTH_DROP_FACTOR, "second_factor_off");
     return OK;
 }
 
-static enum err disable_answer(struct procedure *p)
-{
-    const struct factor_state *st = p->state;
-    p->services->audit(p, "second_factor_off", st->shared.username, BYTES_NONE);
-    return OK;
-}
-
-const struct step disable_factor_steps[] = {{"read", read_me, false},
-                                            {"verify", verify, false},
-                                            {"drop", disable_drop, false},
-                                            {"answer", disable_answer, false},
-                                            {0}};
+const struct step disable_factor_steps[] = {
+    {"read", read_me, false}, {"verify", verify, false}, {"drop", disable_drop, false}, {0}};
 
 static enum err remove_name(struct procedure *p)
 {
@@ -237,18 +225,10 @@ static enum err remove_take(struct procedure *p)
     struct factor_state *st = p->state;
     struct account account = {0};
     TRY(account_find(procedure_rows(p, id_partition(st->shared.account)), st->shared.account, &account));
+    procedure_audit_command(p, "second_factor_removed", st->shared.username, BYTES_NONE);
     procedure_command(p, KIND_AUTH, AUTH_TAKE_FACTOR, address_of_account(&st->shared.account), &st->shared.end, true);
     return OK;
 }
 
-static enum err remove_answer(struct procedure *p)
-{
-    p->services->audit(p, "second_factor_removed", ((const struct username_in *)p->in)->username, BYTES_NONE);
-    return OK;
-}
-
-const struct step remove_factor_steps[] = {{"name", remove_name, false},
-                                           {"account", change_find_account, false},
-                                           {"take", remove_take, false},
-                                           {"answer", remove_answer, false},
-                                           {0}};
+const struct step remove_factor_steps[] = {
+    {"name", remove_name, false}, {"account", change_find_account, false}, {"take", remove_take, false}, {0}};

@@ -1,5 +1,6 @@
 /* Sessions: one row for each device that signed in. */
 #include "actors/auth/session.h"
+#include "actors/auth/access.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
@@ -359,9 +360,13 @@ enum err session_end(struct command_context *ctx, const void *raw, struct reply 
     }
     memcpy(id.b, ctx->key.ptr, sizeof id.b);
     if (!FIELD_HAS(end_session_fields, in, struct end_session, session)) {
-        return session_end_all(ctx, id, (struct id){{0}});
+        TRY(session_end_all(ctx, id, (struct id){{0}}));
+        return access_revoke_tokens(ctx, id, (struct id){{0}});
     }
-    return erase(ctx->rows, id, in->session);
+    enum err err = erase(ctx->rows, id, in->session);
+    /* A session that newer ones have displaced has no row, but may still have tokens. */
+    TRY(err == ERR_NOT_FOUND && ctx->known >= FOLLOW_UPS_SINCE ? OK : err);
+    return access_revoke_session(ctx, in->session);
 }
 
 bool refresh_token_parse(struct bytes text, struct refresh_token *out)

@@ -3,6 +3,7 @@
 
 #include "actors/features.h"
 #include "actors/services/room_check.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/system/members.h"
 #include "actors/system/system.h"
 #include "node/base/limits.h"
@@ -145,6 +146,7 @@ static enum err put_copies(struct procedure *p)
     struct system_place *place = p->state;
     TRY(procedure_check_room(p, (struct room_check){.copies = copies_values[in->copies]}));
     FIELD_SET(system_place_fields, place, struct system_place, copies, copies_values[in->copies]);
+    procedure_audit_command(p, "copies_changed", BYTES_NONE, bytes_str(copies_names[in->copies]));
     procedure_command(p, KIND_SYSTEM, SYSTEM_PLACE, system_address, place, true);
     return OK;
 }
@@ -152,7 +154,6 @@ static enum err put_copies(struct procedure *p)
 static enum err confirm_copies(struct procedure *p)
 {
     const struct system_copies *in = p->in;
-    p->services->audit(p, "copies_changed", BYTES_NONE, bytes_str(copies_names[in->copies]));
     reply_struct(p->reply, system_copies_fields, in);
     return OK;
 }

@@ -1,5 +1,6 @@
 #include "actors/system/members.h"
 
+#include "actors/shared/audit_lines.h"
 #include "actors/system/system.h"
 #include "node/base/limits.h"
 
@@ -91,6 +92,7 @@ static enum err ask(struct procedure *p, bool held)
 {
     struct system_members *in = p->state;
     FIELD_SET(system_members_fields, in, struct system_members, held, held);
+    procedure_audit_command(p, held ? "upgrade_held" : "upgrade_finished", BYTES_NONE, BYTES_NONE);
     procedure_command(p, KIND_SYSTEM, SYSTEM_HOLD, system_address, in, true);
     return OK;
 }
@@ -107,8 +109,6 @@ static enum err finish(struct procedure *p)
 
 static enum err answer(struct procedure *p)
 {
-    const struct system_members *in = p->state;
-    p->services->audit(p, in->held ? "upgrade_held" : "upgrade_finished", BYTES_NONE, BYTES_NONE);
     p->reply->status = 204;
     return OK;
 }

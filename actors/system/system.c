@@ -2,6 +2,7 @@
 
 #include "actors/features.h"
 #include "actors/services/room_check.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/sealed_field.h"
 #include "actors/system/api_keys.h"
 #include "actors/system/depart.h"
@@ -319,6 +320,9 @@ static enum err remove_node(struct procedure *p)
     TRY(err == ERR_NOT_FOUND ? OK : err);
     bool hands_over = is_placed(&layout, system_replica(&in->id));
     TRY(system_depart_prepare(p, &in->id, hands_over, &removal->depart));
+    char node[ID_TEXT_BYTES];
+    id_format(in->id, node);
+    procedure_audit_command(p, "node_removed", BYTES_NONE, bytes_of(node, sizeof node));
     if (p->known >= SYSTEM_DEPART_SINCE) {
         procedure_command(p, KIND_SYSTEM, SYSTEM_DEPART, system_address, &removal->depart, true);
     } else if (hands_over) {
@@ -333,17 +337,13 @@ static enum err remove_node(struct procedure *p)
 
 static enum err remove_node_answer(struct procedure *p)
 {
-    const struct node_in *in = p->in;
     struct removal *removal = p->state;
-    char node[ID_TEXT_BYTES];
     /* Another removal came first. */
     if (p->err == ERR_PRECONDITION_FAILED && !p->conditional && ++removal->attempts < LIMIT_PEERS) {
         procedure_goto(p, REMOVE_READ);
         return OK;
     }
     TRY(p->err);
-    id_format(in->id, node);
-    p->services->audit(p, "node_removed", BYTES_NONE, bytes_of(node, sizeof node));
     p->reply->status = 204;
     return OK;
 }

@@ -317,6 +317,32 @@ static void test_a_full_outbox_refuses_only_its_senders(void **state)
     assert_int_equal(state_partition(world->state, 1)->counts[TABLE_NAME], 1);
 }
 
+static void test_a_full_outbox_lets_access_end(void **state)
+{
+    struct world *world = *state;
+    struct id account = account_of(1);
+    struct account_change disable = {0};
+    const uint8_t ops[] = {AUTH_END_SESSIONS, AUTH_CHANGE};
+    uint64_t tag;
+    FIELD_SET(account_change_fields, &disable, struct account_change, disabled, true);
+    put_account(world, account, &tag);
+    claim_outbox_rows(world, FULL_OUTBOX_ROWS);
+    for (size_t i = 0; i < ARRAY_LEN(ops); i++) {
+        struct buf params = {0};
+        field_pack(&params, account_change_fields, ops[i] == AUTH_CHANGE ? &disable : &(struct account_change){0});
+        struct bytes payload = command_encode(&(struct command){.key = id_bytes(&account),
+                                                                .params = buf_bytes(&params),
+                                                                .version = FOLLOW_UPS_SINCE,
+                                                                .kind = KIND_AUTH,
+                                                                .op = ops[i],
+                                                                .request_id = id_make(NOW, 1, 200 + i)});
+        command_stamp(payload, (struct stamp){NOW, test_wall(NOW)}, NOW);
+        buf_free(&params);
+        expect(world, payload, OK, false);
+        assert_int_equal(state_partition(world->state, 1)->counts[TABLE_OUTBOX], FULL_OUTBOX_ROWS + i + 1);
+    }
+}
+
 static void test_what_the_log_cannot_hold_is_damage(void **state)
 {
     struct world *world = *state;
@@ -404,6 +430,7 @@ int main(void)
                                         close_world),
         cmocka_unit_test_setup_teardown(test_preconditions_are_part_of_the_entry, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_a_full_outbox_refuses_only_its_senders, open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_a_full_outbox_lets_access_end, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_what_a_later_release_wrote_is_not_applied, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_what_the_log_cannot_hold_is_damage, open_world, close_world)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,7 @@
 #include "actors/facades/beep/beep.h"
 #include "actors/services/posts.h"
 #include "actors/services/tokens.h"
+#include "actors/shared/audit_lines.h"
 #include "node/base/text.h"
 
 /* ---- names and picture: the client sends one of them at a time ---- */
@@ -99,15 +100,15 @@ static enum err off_command(struct procedure *p)
     static const struct end_session none;
     struct id *me = arena_alloc(p->arena, sizeof *me);
     *me = p->caller.account;
+    struct bytes username;
+    TRY(beep_username(p, *me, &username));
+    procedure_audit_command(p, "second_factor_off", username, BYTES_LIT("beep"));
     procedure_command(p, KIND_AUTH, AUTH_TAKE_FACTOR, address_of_account(me), &none, true);
     return OK;
 }
 
 static enum err off_answer(struct procedure *p)
 {
-    struct bytes username;
-    TRY(beep_username(p, p->caller.account, &username));
-    p->services->audit(p, "second_factor_off", username, BYTES_LIT("beep"));
     p->reply->status = 204;
     return OK;
 }

@@ -1,6 +1,7 @@
 /* Users as the product knows them: no unique names, no validation; see actors/auth/alias.h. */
 #include <stdio.h>
 
+#include "actors/auth/access.h"
 #include "actors/auth/old_password.h"
 #include "actors/facades/facade_id.h"
 #include "actors/facades/limits.h"
@@ -388,6 +389,11 @@ static enum err login_account(struct procedure *p)
     struct tasks_login *st = p->state;
     struct account account = {0};
     struct id id = st->shared.token.account;
+    if (access_awaits_revocations(p, id, &st->shared.has_awaited_revocations)) {
+        st->tries--;
+        procedure_goto(p, LOGIN_READ);
+        return OK;
+    }
     enum err err = account_find(procedure_rows(p, id_partition(id)), id, &account);
     if (err == ERR_NOT_FOUND) {
         pass_over(p);
