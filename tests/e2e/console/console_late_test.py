@@ -327,6 +327,7 @@ def test_the_console_writes_while_a_node_has_an_earlier_release(browser, link, m
         cluster.launch(2)
         cluster.wait_ready(2)
         link.target = new.port
+        link.cut()  # the browser may still have a connection to the suite's node
         link.mend()
         with contextlib.closing(OfflineTab(browser, ada, link)) as page:
             for member in (new, old):
