@@ -6,8 +6,11 @@
 #include "actors/queue/control/control.h"
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
+#include "actors/queue/control/seek.h"
 #include "actors/queue/control/trim.h"
 #include "actors/queue/control/withdrawal.h"
+#include "actors/queue/copies/align.h"
+#include "actors/queue/copies/copy.h"
 #include "actors/queue/export/export.h"
 #include "actors/queue/export/import.h"
 #include "actors/queue/inspection/history.h"
@@ -16,6 +19,7 @@
 #include "actors/queue/inspection/job_state.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
+#include "actors/queue/procedures/group_procedure.h"
 #include "actors/queue/procedures/growth.h"
 #include "actors/queue/procedures/message_routes.h"
 #include "actors/queue/procedures/subscribe.h"
@@ -303,11 +307,12 @@ static const struct op ops[] = {
      .state_size = sizeof(struct cancel_state), .steps = cancel_steps, .since = 2, .scope = NEEDS_THIS_TOPIC_WRITE},
     {QUEUE_TRIM, OP_PROCEDURE, 0, ROLE_USER, 200, "trim_topic", METHOD_POST, TOPIC "/trim",
      "Erase the messages that all groups have finished", IN(topic_in_fields, topic_in),
-     .state_size = sizeof(struct trim_state), .out = trimmed_fields, .steps = trim_steps, .since = 3,
-     .scope = NEEDS_THIS_TOPIC_BOTH},
+     .state_size = sizeof(struct trim_state), .out = trimmed_fields, .steps = trim_steps,
+     .completion = COMPLETION_PARTIAL, .since = 3, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_TOPIC_PURGE, OP_PROCEDURE, 0, ROLE_USER, 200, "purge_topic", METHOD_POST, TOPIC "/purge",
      "Erase all messages of a topic", IN(topic_in_fields, purge_in), .state_size = sizeof(struct purge_state),
-     .out = topic_purged_fields, .steps = purge_topic_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_BOTH},
+     .out = topic_purged_fields, .steps = purge_topic_steps, .take_idempotency_key = purge_take_key, .since = 3,
+     .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_MOVE, OP_PROCEDURE, 0, ROLE_USER, 201, "start_move", METHOD_POST, TOPIC "/moves",
      "Move a group's messages to another topic", IN(start_move_fields, move_in),
      .state_size = sizeof(struct move_state), .out = message_move_fields, .steps = start_move_steps, .since = 3,
@@ -328,7 +333,7 @@ static const struct op ops[] = {
     {QUEUE_GROUP, OP_PROCEDURE, 0, ROLE_USER, 200, "get_group", METHOD_GET, GROUP, "Get a consumer group's statistics",
      IN(queue_group_in_fields, queue_group_in), .state_size = sizeof(struct queue_group_list),
      .out = queue_group_out_fields, .steps = queue_group_steps, .scope = NEEDS_THIS_TOPIC_OBSERVE},
-    {QUEUE_GROUP_PUT, OP_PROCEDURE, 0, ROLE_USER, 200, "put_group", METHOD_PUT, GROUP,
+    {QUEUE_GROUP_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_group", METHOD_PUT, GROUP,
      "Create a consumer group, or change its settings", IN(put_group_in_fields, put_group_in),
      .state_size = sizeof(struct control_state), .out = queue_group_out_fields, .also = 201, .steps = put_group_steps,
      .since = 3, .scope = NEEDS_THIS_TOPIC_BOTH},
@@ -388,16 +393,16 @@ static const struct op ops[] = {
      .scope = NEEDS_THIS_TOPIC_READ},
     {QUEUE_REDRIVE, OP_PROCEDURE, 0, ROLE_USER, 200, "redrive_dead_letters", METHOD_POST, GROUP "/dead-letters/redrive",
      "Redrive dead letters for redelivery", IN(redrive_in_fields, redrive_in), STATE, .out = dead_done_fields,
-     .steps = redrive_steps, .scope = NEEDS_THIS_TOPIC_BOTH},
+     .steps = redrive_steps, .completion = COMPLETION_PARTIAL, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_PURGE, OP_PROCEDURE, 0, ROLE_USER, 200, "delete_dead_letters", METHOD_DELETE, GROUP "/dead-letters",
      "Delete dead letters", IN(queue_group_in_fields, queue_group_in), STATE, .out = dead_done_fields,
-     .steps = purge_steps, .scope = NEEDS_THIS_TOPIC_BOTH},
+     .steps = purge_steps, .completion = COMPLETION_PARTIAL, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_DEAD_DELETE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_dead_letter", METHOD_DELETE,
      GROUP "/dead-letters/{id}", "Delete one dead letter", IN(dead_letter_in_fields, dead_letter_in), STATE,
      .steps = delete_dead_letter_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_SEEK, OP_PROCEDURE, 0, ROLE_USER, 204, "seek_group", METHOD_POST, GROUP "/seek",
      "Seek a consumer group to another position", IN(seek_in_fields, seek_in), STATE, .steps = seek_steps,
-     .scope = NEEDS_THIS_TOPIC_BOTH},
+     .take_idempotency_key = seek_take_key, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_SUBSCRIBE, OP_STREAM, OP_DELIVERS, ROLE_USER, 200, "stream_messages", METHOD_GET, GROUP "/stream",
      "Subscribe to messages (text/event-stream)", IN(subscribe_in_fields, subscribe_in),
      .state_size = sizeof(struct subscribe_state), .steps = subscribe_steps, .watches = subscribe_watches,
@@ -422,9 +427,10 @@ static const struct op ops[] = {
     {QUEUE_RUN_DUE, OP_PROCEDURE, .name = "ring", .steps = run_due_steps},
     {QUEUE_RUN_DUE_DATES, OP_PROCEDURE, .name = "ring_dates", .steps = run_due_dates_steps},
     {QUEUE_DO_PUT, OP_COMMAND, .name = "do_put", IN(put_topic_fields, put_topic), .out = topic_fields,
-     .etag = topic_tag, .reduce = put_topic_reduce, .growth = {USAGE_TOPIC_EXTRAS, put_topic_growth}},
+     .etag = topic_tag, .reduce = put_topic_reduce, .has_follow_ups = true,
+     .growth = {USAGE_TOPIC_EXTRAS, put_topic_growth}},
     {QUEUE_DO_LOWER, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_lower", IN(put_topic_fields, put_topic),
-     .out = topic_fields, .etag = topic_tag, .reduce = put_topic_reduce, .since = 3},
+     .out = topic_fields, .etag = topic_tag, .reduce = put_topic_reduce, .has_follow_ups = true, .since = 3},
     {QUEUE_DO_TRIM, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_trim", IN(trim_step_fields, trim_step),
      .out = trim_step_fields, .reduce = trim_reduce, .since = 3},
     {QUEUE_DO_PURGE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_purge", IN(purge_step_fields, purge_step),
@@ -435,11 +441,26 @@ static const struct op ops[] = {
     {QUEUE_DO_MOVE, OP_COMMAND, .name = "do_move", IN(move_ask_fields, move_in), .out = message_move_fields,
      .reduce = move_reduce, .since = 3},
     {QUEUE_DO_CONTROL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_control", IN(control_ask_fields, control_ask),
-     .reduce = control_reduce, .since = 3},
+     .etag = control_tag, .reduce = control_reduce, .has_follow_ups = true, .completion = COMPLETION_BY_ALARM,
+     .since = 3},
+    {QUEUE_DO_ADD_GROUP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_add_group", IN(control_ask_fields, control_ask),
+     .reduce = control_reduce, .completion = COMPLETION_HARMLESS, .since = TOPIC_VERSIONS_SINCE},
+    {QUEUE_DO_COPY, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_copy", IN(topic_copy_fields, topic_copy),
+     .reduce = topic_copy_reduce, .since = TOPIC_VERSIONS_SINCE},
+    {QUEUE_DO_SEEK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_seek", IN(seek_request_fields, seek_request),
+     .out = seek_result_fields, .reduce = seek_reduce, .has_follow_ups = true, .completion = COMPLETION_HARMLESS,
+     .since = TOPIC_VERSIONS_SINCE},
+    {QUEUE_DO_PURGE_ONCE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_purge_once",
+     IN(purge_request_fields, purge_request), .out = purge_progress_fields, .reduce = purge_once_reduce,
+     .has_follow_ups = true, .completion = COMPLETION_BY_ALARM, .since = TOPIC_VERSIONS_SINCE},
+    {QUEUE_DO_ALIGN, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_align", IN(align_request_fields, align_request),
+     .reduce = align_reduce, .has_follow_ups = true, .since = TOPIC_VERSIONS_SINCE},
+    {QUEUE_ALIGN, OP_PROCEDURE, .name = "align_topic", .state_size = sizeof(struct align_state), .steps = align_steps,
+     .since = TOPIC_VERSIONS_SINCE},
     {QUEUE_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", IN(no_input_fields, no_input),
-     .etag = topic_tag, .reduce = delete_topic_reduce},
+     .etag = topic_tag, .reduce = delete_topic_reduce, .has_follow_ups = true},
     {QUEUE_DO_SEAL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_seal", IN(withdrawal_seal_fields, withdrawal_seal),
-     .reduce = withdrawal_seal_reduce, .since = GIFT_IN_USE_SINCE},
+     .reduce = withdrawal_seal_reduce, .completion = COMPLETION_HARMLESS, .since = GIFT_IN_USE_SINCE},
     {QUEUE_DO_PUBLISH, OP_COMMAND, .name = "do_publish", IN(coalesced_fields, coalesced), .reduce = publish_reduce,
      .growth = {USAGE_TOPICS, growth_of_insert, publish_long_bytes}, .brings = topic_watch_id},
     {QUEUE_DO_PUBLISH_ONCE, OP_COMMAND, .name = "do_publish_once", IN(coalesced_fields, coalesced),
@@ -459,7 +480,7 @@ static const struct op ops[] = {
     {QUEUE_DO_DEAD, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_dead", IN(dead_ask_fields, dead_ask),
      .out = dead_done_fields, .reduce = dead_reduce},
     {QUEUE_DO_GROUP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_group", IN(queue_group_ask_fields, queue_group_ask),
-     .reduce = queue_group_reduce},
+     .reduce = queue_group_reduce, .has_follow_ups = true},
     {QUEUE_DO_JOB, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_job", IN(job_ask_fields, job_ask),
      .out = job_done_fields, .reduce = job_reduce},
     {QUEUE_DO_LEFT, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_left", IN(left_ask_fields, left_ask),

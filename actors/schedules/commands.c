@@ -23,6 +23,18 @@ static enum err authorize(struct command_context *ctx, const struct schedule_cha
     return topic_allows(&topic, &ctx->caller, USE_MANAGE) ? OK : ERR_FORBIDDEN;
 }
 
+enum err schedule_tag(const struct command_context *ctx, const void *in, uint64_t *out)
+{
+    const struct schedule_change *change = in;
+    struct bytes row;
+    *out = 0;
+    if (ctx->known < TOPIC_VERSIONS_SINCE || change->name.len > LIMIT_TOPIC_BYTES) {
+        return OK; /* as the replicas of earlier releases decide */
+    }
+    const struct queue_key key = schedule_key((uint64_t)change->tid, change->name);
+    return rows_get(ctx->rows, TABLE_SCHEDULE, key_of(&key), &row);
+}
+
 static enum err require_room(struct command_context *ctx, uint64_t tid)
 {
     uint64_t count;

@@ -56,6 +56,8 @@ enum err schedule_put_reduce(struct command_context *ctx, const void *raw, struc
 enum err schedule_delete_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 enum err schedule_pause_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 enum err schedule_resume_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
+/* For op.etag: a schedule exists or not, and has no tag. */
+enum err schedule_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 
 /* runs.c */
 struct schedule_run schedule_run_of(struct bytes key, const struct topic_schedule *schedule, int64_t next_at);

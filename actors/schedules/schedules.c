@@ -22,7 +22,7 @@ static int64_t put_growth(const void *in, size_t size)
 #define STEPS(table) .steps = (table), .state_size = sizeof(struct schedule_request)
 #define SCHEDULES "/v1/topics/{topic}/schedules"
 static const struct op ops[] = {
-    {SCHEDULE_PUT, OP_PROCEDURE, 0, ROLE_USER, 200, "put_schedule", METHOD_PUT, SCHEDULES "/{name}",
+    {SCHEDULE_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_schedule", METHOD_PUT, SCHEDULES "/{name}",
      "Create or replace a schedule that publishes a message", IN(schedule_put_fields, topic_schedule),
      .out = topic_schedule_fields, .also = 201, STEPS(schedule_put_steps), .scope = NEEDS_THIS_TOPIC_BOTH},
     {SCHEDULE_GET, OP_PROCEDURE, 0, ROLE_USER, 200, "get_schedule", METHOD_GET, SCHEDULES "/{name}", "Get a schedule",
@@ -47,7 +47,8 @@ static const struct op ops[] = {
      .out = schedule_reset_fields, .steps = schedule_reset_steps, .state_size = sizeof(struct schedule_reset),
      .since = SCHEDULE_CONTROL_SINCE, .scope = NEEDS_SESSION},
     {SCHEDULE_DO_PUT, OP_COMMAND, .name = "do_put", IN(schedule_change_fields, schedule_change),
-     .out = topic_schedule_fields, .reduce = schedule_put_reduce, .growth = {USAGE_TOPIC_EXTRAS, put_growth}},
+     .out = topic_schedule_fields, .etag = schedule_tag, .reduce = schedule_put_reduce,
+     .growth = {USAGE_TOPIC_EXTRAS, put_growth}},
     {SCHEDULE_DO_DELETE, OP_COMMAND, OP_WHEN_FULL, .name = "do_delete", IN(schedule_change_fields, schedule_change),
      .reduce = schedule_delete_reduce},
     /* Schedules keep publishing if they themselves exceed the quota, as they may after an upgrade. */

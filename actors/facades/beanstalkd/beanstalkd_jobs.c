@@ -348,6 +348,7 @@ static enum err reserve_check(struct procedure *p)
     }
     st->best = best.at;
     TRY(topic_locate(p, &st->handle, tube_text(&session->watched[best.at])));
+    st->handle.shards = best.shards;
     const struct receive_request request = {.handle = &st->handle,
                                             .group = bytes_str(tube_group),
                                             .max = 1,

@@ -32,6 +32,7 @@ struct tube_state {
         struct queue_settle settle;
         struct queue_lease lease; /* of reserve-job */
         struct queue_group_ask pause;
+        struct topic_sync sync;
     };
     struct put_topic put;
     unsigned shard, tries;

@@ -1,6 +1,7 @@
 /* What is done with jobs: deleting, releasing, burying, kicking, giving back; and pausing tubes. */
 #include "actors/facades/beanstalkd/beanstalkd_procedure.h"
 #include "actors/facades/limits.h"
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 
 enum { ROUNDS = 1000 };
@@ -119,6 +120,19 @@ static enum err return_sent(struct procedure *p)
 const struct step tube_return_steps[] = {
     [RETURN_SEND] = {"send", return_send, false}, [RETURN_SENT] = {"sent", return_sent, true}, {0}};
 
+/* ---- the group of a tube with several partitions begins at its home ---- */
+
+static bool has_copies(const struct procedure *p, int64_t shards)
+{
+    return shards > 1 && p->known >= TOPIC_VERSIONS_SINCE;
+}
+
+static enum err sync_group(struct procedure *p, unsigned partition)
+{
+    struct tube_state *st = p->state;
+    return topic_sync_group(p, &st->sync, &st->handle, bytes_str(tube_group), partition);
+}
+
 /* ---- delete, kick-job and reserve-job, of jobs that nobody holds ---- */
 
 enum { JOB_SEND = 2 };
@@ -154,12 +168,15 @@ static enum err job_named(struct procedure *p)
     ASK(group, bytes_str(tube_group));
     ASK(verb, verb == TUBE_DELETE ? JOB_DELETE : verb == TUBE_KICK_JOB ? JOB_KICK : JOB_RESERVE);
     ASK(message, (int64_t)st->name.message);
-    return OK;
+    return has_copies(p, topic.partitions) ? sync_group(p, st->name.partition) : OK;
 }
 
 static enum err job_send(struct procedure *p)
 {
     struct tube_state *st = p->state;
+    if (p->err != OK) {
+        return p->err == ERR_NOT_FOUND ? tube_say(p, "NOT_FOUND\r\n") : p->err;
+    }
     procedure_command(p, KIND_QUEUE, QUEUE_DO_JOB, (struct address){st->name.partition, st->handle.name}, &st->ask,
                       false);
     return OK;
@@ -198,7 +215,7 @@ static enum err job_deliver(struct procedure *p)
 }
 
 const struct step tube_job_steps[] = {{"begin", job_begin, false},     {"named", job_named, false},
-                                      {"send", job_send, false},       {"sent", job_sent, true},
+                                      {"send", job_send, true},        {"sent", job_sent, true},
                                       {"deliver", job_deliver, false}, {0}};
 
 /* ---- kick ---- */
@@ -218,7 +235,10 @@ static enum err kick_found(struct procedure *p)
     struct tube_state *st = p->state;
     enum err err = topic_found(p, &st->handle);
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    return err == OK && topic_allows(&st->handle.topic, &p->caller, USE_CONSUME) ? OK : tube_say(p, "KICKED 0\r\n");
+    if (err != OK || !topic_allows(&st->handle.topic, &p->caller, USE_CONSUME)) {
+        return tube_say(p, "KICKED 0\r\n");
+    }
+    return has_copies(p, st->handle.shards) ? sync_group(p, st->handle.home) : OK;
 }
 
 static enum err kick_send(struct procedure *p)
@@ -287,6 +307,9 @@ static enum err pause_make(struct procedure *p)
 static enum err pause_group(struct procedure *p)
 {
     struct tube_state *st = p->state;
+    if (has_copies(p, st->handle.shards)) {
+        return sync_group(p, st->handle.home);
+    }
     ASK(group, bytes_str(tube_group));
     ASK(verb, JOB_KICK_SOME);
     ASK(max, 0);
@@ -298,6 +321,7 @@ static enum err pause_send(struct procedure *p)
 {
     struct tube_state *st = p->state;
     struct queue_group_ask *ask = &st->pause;
+    *ask = (struct queue_group_ask){0};
     int64_t until = p->now_ms + bounded_ms((int64_t)tube_input(p)->command.delay_s * 1000);
     FIELD_SET(queue_group_ask_fields, ask, struct queue_group_ask, group, bytes_str(tube_group));
     FIELD_SET(queue_group_ask_fields, ask, struct queue_group_ask, verb, QUEUE_GROUP_PAUSE);
@@ -309,7 +333,7 @@ static enum err pause_send(struct procedure *p)
 static enum err pause_sent(struct procedure *p)
 {
     struct tube_state *st = p->state;
-    if (++st->shard < st->handle.shards) {
+    if (!has_copies(p, st->handle.shards) && ++st->shard < st->handle.shards) {
         procedure_goto(p, PAUSE_GROUP);
         return OK;
     }

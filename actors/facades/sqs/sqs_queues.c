@@ -1,5 +1,6 @@
 /* Creating, finding, changing, describing, purging and deleting a queue. */
 #include "actors/facades/sqs/inner.h"
+#include "actors/features.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/codec/field_map.h"
@@ -18,7 +19,7 @@ static struct put_in *put_new(struct procedure *p)
 }
 
 /* Creates the group if need be, and gives it the dead-letter queue of the settings if they have a policy. */
-static void put_group(struct procedure *p)
+static struct put_group_in *group_new(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
     struct put_group_in *put = arena_zalloc(p->arena, sizeof *put);
@@ -27,7 +28,18 @@ static void put_group(struct procedure *p)
     if (st->settings->has_redrive_policy) {
         FIELD_SET(put_group_in_fields, put, struct put_group_in, dead_letter_topic, st->settings->dead_letter_queue);
     }
-    sqs_operate(p, QUEUE_GROUP_PUT, put);
+    return put;
+}
+
+static void put_group(struct procedure *p)
+{
+    sqs_operate(p, QUEUE_GROUP_PUT, group_new(p));
+}
+
+/* Whether one command changes both the topic and its group. */
+static bool is_atomic(const struct procedure *p)
+{
+    return p->known >= TOPIC_VERSIONS_SINCE;
 }
 
 static enum err describe(struct procedure *p, struct sqs_queue *out)
@@ -104,6 +116,7 @@ static enum err create_topic(struct procedure *p)
     struct put_in *put = put_new(p);
     TRY(st->rounds++ < ROUNDS_MAX ? check_dead_letter_queue(p) : ERR_OVERLOADED);
     put->only_creates = true;
+    put->group = is_atomic(p) ? group_new(p) : NULL;
     PUT_SET(retain_acked, false);
     PUT_SET(max_attempts, 0);
     PUT_SET(retention_ms, retention_default_ms);
@@ -118,7 +131,7 @@ static enum err create_topic(struct procedure *p)
     return OK;
 }
 
-/* The topic and its dead-letter queue are two commands. A request that finds only the first completes the creation. */
+/* A request that finds the topic without its dead-letter queue completes a creation that was not atomic. */
 static enum err create_look(struct procedure *p)
 {
     struct sqs_state *st = p->state;
@@ -145,7 +158,7 @@ static enum err create_look(struct procedure *p)
                           "A queue already exists with the same name and a different value for attribute %s",
                           attribute);
     }
-    if (lacks_target || st->rounds > 0) {
+    if (lacks_target || (st->rounds > 0 && !is_atomic(p))) {
         TRY(check_dead_letter_queue(p));
         put_group(p);
     }
@@ -291,13 +304,14 @@ static enum err change_found(struct procedure *p)
     return OK;
 }
 
-/* A dead-letter queue is set before the limit of attempts, and removed after it, so no message dies without one. */
+/* With two commands, a dead-letter queue is set before the limit of attempts, and removed after it, so no message dies
+ * without one. */
 static enum err change_add_target(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
     TRY(sqs_settings_apply(p, st->handle.topic.tags, put_new(p))); /* it may refuse */
-    if (st->settings->dead_letter_queue.len > 0) {
-        TRY(check_dead_letter_queue(p));
+    TRY(check_dead_letter_queue(p));
+    if (st->settings->dead_letter_queue.len > 0 && !is_atomic(p)) {
         put_group(p);
     }
     return OK;
@@ -313,6 +327,9 @@ static enum err change_topic(struct procedure *p)
         *before = topic_tags(&st->handle.topic);
         put->tags_before = before;
     }
+    if (st->settings->has_redrive_policy && is_atomic(p)) {
+        put->group = group_new(p);
+    }
     sqs_operate(p, QUEUE_PATCH, put);
     return OK;
 }
@@ -325,7 +342,7 @@ static enum err change_remove_target(struct procedure *p)
         return ++st->rounds < ROUNDS_MAX ? OK : ERR_OVERLOADED;
     }
     TRY(p->err);
-    if (st->settings->has_redrive_policy && st->settings->dead_letter_queue.len == 0) {
+    if (st->settings->has_redrive_policy && st->settings->dead_letter_queue.len == 0 && !is_atomic(p)) {
         put_group(p);
     }
     return OK;

@@ -6,6 +6,7 @@
 #include "actors/features.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/throttle.h"
+#include "actors/queue/copies/copy.h"
 #include "actors/queue/tenants/turns.h"
 
 const struct field control_ask_fields[] = {
@@ -29,6 +30,7 @@ const struct field control_ask_fields[] = {
     {FIELD_AT(TYPE_INT, 21, control_ask, tenant_rate_limit, 0), .max = LIMIT_GROUP_LIMIT, .since = TENANTS_SINCE},
     {FIELD_AT(TYPE_INT, 22, control_ask, tenant_rate_window_ms, 0), .max = LIMIT_RATE_WINDOW_MS,
      .since = TENANTS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 23, control_ask, must_exist, 0), .since = TOPIC_VERSIONS_SINCE},
     FIELDS_END};
 #define GIVEN(member) FIELD_HAS(control_ask_fields, in, struct control_ask, member)
 
@@ -93,10 +95,11 @@ static enum err put_shares(struct queue *queue, struct queue_group *group, const
 static enum err find_or_create(struct queue *queue, const struct control_ask *in, struct queue_group **out)
 {
     enum err err = queue_group_named(queue, in->group, out);
-    if (err != ERR_NOT_FOUND || (in->verb == CONTROL_COPY && !in->creates)) {
+    if (err != ERR_NOT_FOUND || (in->verb == CONTROL_COPY && !in->creates) || in->must_exist) {
         return err;
     }
-    TRY(queue_group_for(queue, in->group, out));
+    TRY(queue_may_add_group(&queue->topic, &queue->state) ? OK : ERR_LIMIT_REACHED);
+    TRY(queue_group_new(queue, in->group, out));
     struct queue_group_state *state = &(*out)->state;
     if (in->at_end) {
         state->start = state->cursor = queue->state.next;
@@ -217,6 +220,68 @@ static bool lacks_shares(struct queue *queue, const struct queue_group *group)
            rows_get(queue->rows, TABLE_QUEUE_SHARES, key_of(&key), &value) == ERR_NOT_FOUND;
 }
 
+#define COPY_SET(member, value) FIELD_SET(control_ask_fields, out, struct control_ask, member, value)
+
+enum err control_make_copy(struct queue *queue, const struct queue_group *group, unsigned shard,
+                           struct control_ask *out)
+{
+    const struct group_control *control = &group->state.control;
+    const struct tenant_limits *tenant_limits = &group->state.tenants.limits;
+    struct dead_letter_topic target = {0};
+    struct group_share *shares;
+    enum err err = control->moves_dead ? dead_letter_topic_find(queue->rows, &queue->topic, group->gid, &target) : OK;
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    *out = (struct control_ask){0};
+    COPY_SET(verb, CONTROL_COPY);
+    COPY_SET(group, group->name);
+    COPY_SET(creates, true);
+    COPY_SET(at_end, false);
+    COPY_SET(paused, control->is_paused != 0);
+    COPY_SET(paused_until, group->state.paused_until);
+    COPY_SET(max_in_flight, control->max_in_flight);
+    COPY_SET(rate_limit, control->rate_limit);
+    COPY_SET(rate_window_ms, control->rate_window_ms);
+    COPY_SET(dead_letter_topic, arena_copy(queue->ctx->arena, target.name));
+    COPY_SET(sender, target.sender);
+    if (tenant_limits->rate_window_ms != 0 || queue->ctx->known >= TOPIC_VERSIONS_SINCE) {
+        COPY_SET(tenant_max_in_flight, tenant_limits->max_in_flight);
+        COPY_SET(tenant_rate_limit, tenant_limits->rate_limit);
+        COPY_SET(tenant_rate_window_ms, tenant_limits->rate_window_ms);
+    }
+    err = group_shares_find(queue->rows, queue->ctx->arena, queue->tid, group->name, (size_t)queue->topic.partitions,
+                            &shares);
+    const struct group_share share = err == OK ? shares[shard] : (struct group_share){.version = control->version};
+    COPY_SET(version, (int64_t)share.version);
+    COPY_SET(flight_share, share.flight);
+    COPY_SET(rate_share, share.rate);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* Only a group that is new at the home may begin at the end elsewhere. An older one would skip messages. */
+static enum err send_copies(struct queue *queue, const struct queue_group *group, bool at_end)
+{
+    for (unsigned shard = 1; shard < queue->topic.partitions; shard++) {
+        struct control_ask copy;
+        TRY(control_make_copy(queue, group, shard, &copy));
+        copy.at_end = at_end;
+        TRY(copy_send(queue->ctx, queue->name, shard, COPY_GROUP, control_ask_fields, &copy));
+    }
+    return OK;
+}
+
+enum err control_raise_version(struct queue *queue, struct queue_group *group)
+{
+    const struct group_control before = group->state.control;
+    return spread_change(queue, group, &before);
+}
+
+enum err control_send_version(struct queue *queue, struct queue_group *group)
+{
+    TRY(control_raise_version(queue, group));
+    return send_copies(queue, group, false);
+}
+
+/* A request that changes nothing sends copies too, so that its response waits for those of an earlier one. */
 static enum err change(struct queue *queue, const struct control_ask *in)
 {
     struct queue_group *group;
@@ -225,6 +290,7 @@ static enum err change(struct queue *queue, const struct control_ask *in)
     if (redirects && !topic_allows(&queue->topic, &queue->ctx->caller, USE_MANAGE)) {
         return ERR_FORBIDDEN;
     }
+    const uint32_t groups_before = queue->state.groups;
     TRY(find_or_create(queue, in, &group));
     const struct group_control before = group->state.control;
     const struct tenant_limits tenant_limits = group->state.tenants.limits;
@@ -232,12 +298,16 @@ static enum err change(struct queue *queue, const struct control_ask *in)
     const struct dead_letter_topic target = {queue->topic.owner, in->dead_letter_topic};
     TRY(take_settings(queue, group, in));
     TRY(redirects ? dead_letter_topic_put(queue, group, &target) : OK);
+    if (topic_sends_copies(queue->ctx, &queue->topic)) {
+        TRY(spread_change(queue, group, &before));
+        return send_copies(queue, group, in->at_end && queue->state.groups > groups_before);
+    }
     bool is_same = has_same_settings(&before, &group->state.control) && paused_until == group->state.paused_until &&
                    tenant_limits_eq(&tenant_limits, &group->state.tenants.limits);
     return is_same && !redirects && !lacks_shares(queue, group) ? OK : spread_change(queue, group, &before);
 }
 
-static enum err copy(struct queue *queue, const struct control_ask *in)
+enum err control_take_copy(struct queue *queue, const struct control_ask *in)
 {
     const struct dead_letter_topic target = {in->sender, in->dead_letter_topic};
     struct queue_group *group;
@@ -282,10 +352,23 @@ enum err control_reduce(struct command_context *ctx, const void *raw, struct rep
     TRY(topic_name_is_good(in->group) ? OK : ERR_BAD_REQUEST);
     switch ((enum control_verb)in->verb) {
     case CONTROL_CHANGE: TRY(change(&queue, in)); break;
-    case CONTROL_COPY: TRY(copy(&queue, in)); break;
+    case CONTROL_COPY: TRY(control_take_copy(&queue, in)); break;
     case CONTROL_DIVIDE: TRY(divide(&queue, in)); break;
     }
     return queue_save(&queue);
+}
+
+enum err control_tag(const struct command_context *ctx, const void *raw, uint64_t *out)
+{
+    const struct control_ask *in = raw;
+    struct topic topic;
+    uint32_t gid;
+    *out = 0;
+    if (ctx->known < TOPIC_VERSIONS_SINCE) {
+        return OK; /* as the replicas of earlier releases decide */
+    }
+    TRY(topic_find(ctx->rows, ctx->key, &topic));
+    return queue_group_find_gid(ctx->rows, (uint64_t)topic.tid, in->group, &gid);
 }
 
 enum err control_inherit(struct queue *queue, struct queue_group *group, const struct queue_group *old)

@@ -1,5 +1,5 @@
 /* The settings of a consumer group: pause, limits and dead-letter topic. The topic's home partition decides, and the
- * others get copies (queue.md, "Limits"). */
+ * others get copies (copies/copy.h, and "Limits" in queue.md). */
 #ifndef BELFRY_ACTORS_QUEUE_CONTROL_H
 #define BELFRY_ACTORS_QUEUE_CONTROL_H
 
@@ -18,7 +18,7 @@ uint64_t group_shares_version(const struct group_share *shares, size_t shards);
 /* Erases the row of one group, or with BYTES_NONE those of the whole topic. */
 enum err group_shares_erase(struct rows *rows, uint64_t tid, struct bytes group) MUST_USE;
 
-/* DO_CONTROL. */
+/* DO_CONTROL, and DO_ADD_GROUP, whose procedure does not wait for the copies of partitions that are down. */
 enum control_verb {
     CONTROL_CHANGE, /* at the home: creates the group if need be, and changes the settings that are given */
     CONTROL_COPY,   /* elsewhere: takes the home's settings and a share, unless it has a later version */
@@ -28,8 +28,9 @@ struct control_ask {
     struct fieldset set;
     struct bytes group, dead_letter_topic;
     int64_t verb;
-    bool creates; /* COPY: else a missing group is ERR_NOT_FOUND */
-    bool at_end;  /* where a new group begins */
+    bool creates;    /* COPY: else a missing group is ERR_NOT_FOUND */
+    bool at_end;     /* where a new group begins */
+    bool must_exist; /* CHANGE: a missing group is ERR_NOT_FOUND */
     bool paused;
     int64_t paused_until, max_in_flight, rate_limit, rate_window_ms;
     int64_t tenant_max_in_flight, tenant_rate_limit, tenant_rate_window_ms;
@@ -40,6 +41,18 @@ struct control_ask {
 };
 extern const struct field control_ask_fields[];
 enum err control_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+/* For op.etag: a group exists or not, and has no tag. */
+enum err control_tag(const struct command_context *ctx, const void *in, uint64_t *out);
+
+/* Builds the CONTROL_COPY for a shard, which creates a missing group at the oldest message. It only reads. */
+enum err control_make_copy(struct queue *queue, const struct queue_group *group, unsigned shard,
+                           struct control_ask *out) MUST_USE;
+/* Errors, before any write: ERR_NOT_FOUND, ERR_LIMIT_REACHED. */
+enum err control_take_copy(struct queue *queue, const struct control_ask *in) MUST_USE;
+/* At the home: gives the group's settings and all shares a new version. */
+enum err control_raise_version(struct queue *queue, struct queue_group *group) MUST_USE;
+/* The same, and sends that version to the other shards. */
+enum err control_send_version(struct queue *queue, struct queue_group *group) MUST_USE;
 
 /* Gives the group that takes another's place after a seek its settings, and its deliveries within the rate window. */
 enum err control_inherit(struct queue *queue, struct queue_group *group, const struct queue_group *old) MUST_USE;
@@ -69,6 +82,8 @@ struct control_state {
     bool is_put, exists;
 };
 extern const struct step put_group_steps[], pause_steps[], resume_steps[], divide_steps[];
+/* Refuses a dead-letter topic that the caller may not give a topic of this owner. Its partition must be fresh. */
+enum err control_check_target(struct procedure *p, struct bytes name, struct id owner) MUST_USE;
 
 /* Adds a group's settings, as one partition has them, to its statistics. */
 enum err control_show(struct procedure *p, struct rows *rows, uint32_t gid, const struct queue_group_state *state,

@@ -1,8 +1,10 @@
-/* The reducer and the procedure that purge a topic, in bounded commands. Messages that are published meanwhile stay. */
+/* The reducers that purge a topic, in bounded commands. Messages that are published meanwhile stay. */
 #include "actors/queue/control/purge.h"
 
 #include "actors/features.h"
+#include "actors/queue/copies/copy.h"
 #include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/rows/request_record.h"
 
 #define COUNT FIELD_INT(1, purge_step, count, 0, INT64_MAX, FIELD_REQUIRED)
 const struct field purge_step_fields[] = {
@@ -149,54 +151,164 @@ static enum err purge_some(struct queue *queue, struct purge_step *step)
     return OK;
 }
 
+static enum err run_step(struct queue *queue, struct purge_step *step)
+{
+    enum err err = purge_some(queue, step);
+    return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* half of it may be written */
+}
+
 enum err purge_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     struct purge_step step = *(const struct purge_step *)raw;
     struct queue queue;
     TRY(queue_open(&queue, ctx, ctx->key));
     TRY(topic_allows(&queue.topic, &ctx->caller, USE_MANAGE) ? OK : ERR_FORBIDDEN);
-    enum err err = purge_some(&queue, &step);
-    TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err); /* half of it may be written */
+    TRY(run_step(&queue, &step));
     reply_struct(reply, purge_step_fields, &step);
     return queue_save(&queue);
 }
 
-enum { PURGE_SEND = 2 };
+/* ---- purges with a record ---- */
 
-static enum err purge_begin(struct procedure *p)
+const struct field purge_request_fields[] = {
+    FIELD_INT(1, purge_request, id, 0, INT64_MAX, 0), FIELD_BLOB(2, purge_request, key, DIGEST_BYTES),
+    FIELD_STRING(3, purge_request, group, 0, LIMIT_TOPIC_BYTES, 0), FIELDS_END};
+const struct field purge_progress_fields[] = {
+    FIELD_INT(1, purge_progress, id, 0, INT64_MAX, 0), FIELD_INT(2, purge_progress, count, 0, INT64_MAX, 0),
+    FIELD_BOOL(3, purge_progress, is_running, 0), FIELD_BOOL(4, purge_progress, is_repeat, 0), FIELDS_END};
+#define PROGRESS_SET(progress, member, value) \
+    FIELD_SET(purge_progress_fields, progress, struct purge_progress, member, value)
+
+enum { TAKE_OVER_MS = 1000 }; /* after the request's last command, the alarm continues */
+
+static struct queue_key purge_time_key(const struct queue *queue, const struct request_record *record)
 {
-    const struct client *client = p->state;
-    return client_require_all(p, client->handle.shards);
+    struct queue_key key = time_key(record->due_at, TIME_PURGE, queue->tid);
+    key_u64_add(&key, (uint64_t)record->id);
+    return key;
 }
 
-static enum err purge_send(struct procedure *p)
+static enum err put_time(struct queue *queue, const struct request_record *record)
 {
-    struct purge_state *st = p->state;
-    const struct purge_in *in = p->in;
-    if (in->group.len > 0 && p->known >= SQS_DELIVERY_SINCE) {
-        FIELD_SET(purge_step_fields, &st->step, struct purge_step, group, in->group);
+    const struct queue_key time = purge_time_key(queue, record);
+    return record->due_at == 0 ? OK : rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE);
+}
+
+static enum err store(struct queue *queue, struct request_record *record, const struct purge_step *step,
+                      int64_t pause_ms)
+{
+    struct buf packed = {0};
+    field_pack(&packed, purge_step_fields, step);
+    REQUEST_RECORD_SET(record, step, arena_copy(queue->ctx->arena, buf_bytes(&packed)));
+    buf_free(&packed);
+    REQUEST_RECORD_SET(record, due_at, step->end == 0 ? 0 : queue->ctx->now_ms + pause_ms);
+    TRY(request_record_put(queue, ROW_PURGE, record));
+    return put_time(queue, record);
+}
+
+static void report(int64_t id, const struct purge_step *step, struct purge_progress *out)
+{
+    PROGRESS_SET(out, id, id);
+    PROGRESS_SET(out, count, step->count);
+    PROGRESS_SET(out, is_running, step->end != 0);
+}
+
+enum err purge_begin(struct queue *queue, const struct purge_request *request, struct purge_progress *out)
+{
+    struct purge_step step = {0};
+    struct request_record record;
+    if (request->group.len > 0) {
+        FIELD_SET(purge_step_fields, &step, struct purge_step, group, request->group);
     }
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_PURGE, client_address(p, st->client.shard), &st->step, false);
+    TRY(run_step(queue, &step));
+    report(request->id, &step, out);
+    if (step.end == 0 && request->key.len == 0 && queue->topic.partitions == 1) {
+        return OK; /* nobody will ask again */
+    }
+    TRY(request_record_begin(queue, ROW_PURGE, request->id, request->key, &record));
+    return store(queue, &record, &step, TAKE_OVER_MS);
+}
+
+/* Errors: ERR_NOT_FOUND, before any write. */
+static enum err resume(struct queue *queue, int64_t id, int64_t pause_ms, struct purge_progress *out)
+{
+    struct purge_step step = {0};
+    struct request_record record;
+    TRY(request_record_find(queue->rows, queue->tid, ROW_PURGE, id, &record));
+    record.key = arena_copy(queue->ctx->arena, record.key);
+    TRY(field_unpack(purge_step_fields, arena_copy(queue->ctx->arena, record.step), &step));
+    if (step.end != 0) {
+        const struct queue_key time = purge_time_key(queue, &record);
+        TRY(rows_del(queue->rows, TABLE_QUEUE_TIME, key_of(&time)));
+        TRY(run_step(queue, &step));
+        TRY(store(queue, &record, &step, pause_ms));
+    }
+    report(id, &step, out);
     return OK;
 }
 
-static enum err purge_sent(struct procedure *p)
+static enum err begin_once(struct queue *queue, struct purge_request request, struct purge_progress *out)
 {
-    struct purge_state *st = p->state;
-    struct purge_step step = {0}, total = {0};
-    TRY(field_unpack(purge_step_fields, buf_bytes(&p->answer.body), &step));
-    st->step = step;
-    if (step.end != 0 || ++st->client.shard < st->client.handle.shards) {
-        procedure_goto(p, PURGE_SEND);
-        return OK;
+    TRY(topic_allows(&queue->topic, &queue->ctx->caller, USE_MANAGE) ? OK : ERR_FORBIDDEN);
+    enum err err = request_record_find_key(queue, ROW_PURGE, request.key, &request.id);
+    if (err != ERR_NOT_FOUND) {
+        TRY(err);
+        PROGRESS_SET(out, is_repeat, true);
+        return resume(queue, request.id, TAKE_OVER_MS, out);
     }
-    FIELD_SET(topic_purged_fields, &total, struct purge_step, count, step.count);
-    reply_struct(p->reply, topic_purged_fields, &total);
-    return procedure_done(p);
+    FIELD_SET(purge_request_fields, &request, struct purge_request, id, (int64_t)queue->ctx->version);
+    TRY(purge_begin(queue, &request, out));
+    FIELD_CLEAR(purge_request_fields, &request, struct purge_request, key);
+    return copy_send_all(queue->ctx, &queue->topic, COPY_PURGE, purge_request_fields, &request);
 }
 
-const struct step purge_topic_steps[] = {{"find", client_find_to_manage, false},
-                                         {"begin", purge_begin, false},
-                                         {"send", purge_send, false},
-                                         {"sent", purge_sent, false},
-                                         {0}};
+enum err purge_once_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct purge_request *in = raw;
+    struct purge_progress progress = {0};
+    struct queue queue;
+    TRY(queue_open(&queue, ctx, ctx->key));
+    TRY(in->id == 0 ? begin_once(&queue, *in, &progress) : resume(&queue, in->id, TAKE_OVER_MS, &progress));
+    reply_struct(reply, purge_progress_fields, &progress);
+    return queue_save(&queue);
+}
+
+enum err purge_find(struct rows *rows, uint64_t tid, int64_t id, struct purge_progress *out)
+{
+    struct purge_step step = {0};
+    struct request_record record;
+    TRY(request_record_find(rows, tid, ROW_PURGE, id, &record));
+    TRY(field_unpack(purge_step_fields, record.step, &step));
+    report(id, &step, out);
+    return OK;
+}
+
+enum err purge_run_due(struct queue *queue, uint64_t id)
+{
+    struct purge_progress progress = {0};
+    queue->moves++;
+    return resume(queue, (int64_t)id, 0, &progress);
+}
+
+enum err purge_check_time(struct queue *queue, uint64_t id, int64_t at)
+{
+    struct request_record record;
+    enum err err = request_record_find(queue->rows, queue->tid, ROW_PURGE, (int64_t)id, &record);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err; /* later purges have replaced it */
+    }
+    return record.due_at == at ? OK : ERR_CORRUPT;
+}
+
+enum err purge_repair(struct queue *queue)
+{
+    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_PURGE));
+    struct bytes id, value;
+    enum err err;
+    while ((err = walk_next(&walk, &id, &value)) == OK) {
+        struct request_record record = {0};
+        TRY(field_unpack(request_record_fields, value, &record));
+        TRY(put_time(queue, &record));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}

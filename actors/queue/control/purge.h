@@ -1,10 +1,13 @@
-/* POST /v1/topics/{topic}/purge: erases all messages that the topic has, whatever their state. */
+/* POST /v1/topics/{topic}/purge: erases all messages that the topic has, whatever their state.
+ *
+ * A large purge takes many commands. Each partition stores its progress (request_record.h), so the alarm finishes a
+ * purge whose request has ended, and a repeat with the same Idempotency-Key joins the first one. */
 #ifndef BELFRY_ACTORS_QUEUE_PURGE_H
 #define BELFRY_ACTORS_QUEUE_PURGE_H
 
 #include "actors/queue/procedures/client.h"
 
-/* The input and the result of DO_PURGE: each result is the next command's input. */
+/* How far a partition has come. Before TOPIC_VERSIONS_SINCE the request carries it from one DO_PURGE to the next. */
 struct purge_step {
     struct fieldset set;
     int64_t count;              /* erased so far */
@@ -16,10 +19,40 @@ struct purge_step {
 extern const struct field purge_step_fields[], topic_purged_fields[];
 enum err purge_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 
+/* DO_PURGE_ONCE. Without an id, at the home, it begins a purge in all partitions. With one it continues that. */
+struct purge_request {
+    struct fieldset set;
+    int64_t id;
+    struct bytes key;   /* the digest of an Idempotency-Key */
+    struct bytes group; /* as in struct purge_in */
+};
+/* Of one partition. */
+struct purge_progress {
+    struct fieldset set;
+    int64_t id, count;
+    bool is_running, is_repeat;
+};
+extern const struct field purge_request_fields[], purge_progress_fields[];
+enum err purge_once_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+/* Runs the first step in this partition. The request has its id. */
+enum err purge_begin(struct queue *queue, const struct purge_request *request, struct purge_progress *out) MUST_USE;
+/* Errors of these two: ERR_NOT_FOUND, the record is gone. */
+enum err purge_find(struct rows *rows, uint64_t tid, int64_t id, struct purge_progress *out) MUST_USE;
+enum err purge_run_due(struct queue *queue, uint64_t id) MUST_USE;
+/* Checks a TIME_PURGE, and writes all of them again after damage. */
+enum err purge_check_time(struct queue *queue, uint64_t id, int64_t at) MUST_USE;
+enum err purge_repair(struct queue *queue) MUST_USE;
+
+/* ---- purge_procedure.c ---- */
+
 struct purge_state {
     struct client client;
     struct purge_step step;
+    struct purge_request request;
+    bool is_repeat;
 };
 extern const struct step purge_topic_steps[];
+/* For op.take_idempotency_key. */
+void purge_take_key(void *in, const struct idempotency_key *key);
 
 #endif

@@ -109,17 +109,6 @@ static enum err receive_begin(struct procedure *p)
     return OK;
 }
 
-static enum err receive_ask(struct procedure *p)
-{
-    struct queue_receive *st = p->state;
-    if (st->item.len == 0) {
-        st->item = make_item(p, false);
-    }
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_RECEIVE, topic_address(p, st->request.handle, st->shard), st->item);
-    procedure_goto(p, RECEIVE_GOT);
-    return OK;
-}
-
 /* The group, as this replica knows it. ERR_NOT_FOUND. */
 static enum err look_at_group(struct procedure *p, const struct topic_handle *handle, unsigned shard,
                               struct bytes group, uint64_t subscriber, uint64_t *out_tid, uint32_t *out_gid,
@@ -134,6 +123,46 @@ static enum err look_at_group(struct procedure *p, const struct topic_handle *ha
     TRY(topic_state_find(rows, *out_tid, out_topic, &name));
     TRY(queue_group_find_gid(rows, *out_tid, group, out_gid));
     return queue_group_find(rows, *out_tid, *out_gid, out, &name);
+}
+
+static enum err sync_group(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    const struct topic_handle *handle = st->request.handle;
+    procedure_goto(p, RECEIVE_ASK);
+    return topic_sync_group(p, &st->sync, handle, st->request.group, topic_partition(p, handle, st->shard));
+}
+
+/* A group must exist in all shards before its first delivery, or the others might erase what it has yet to get. So a
+ * delivery in any shard proves that it does. */
+static enum err has_delivered(struct procedure *p, bool *out)
+{
+    const struct queue_receive *st = p->state;
+    struct topic_state state;
+    struct queue_group_state found;
+    uint64_t tid;
+    uint32_t gid;
+    enum err err = look_at_group(p, st->request.handle, st->shard, st->request.group, 0, &tid, &gid, &state, &found);
+    *out = err == OK && found.delivered > 0;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err receive_ask(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    if (st->request.handle->shards > 1 && !st->has_group && p->known >= TOPIC_VERSIONS_SINCE) {
+        TRY(has_delivered(p, &st->has_group));
+        if (!st->has_group) {
+            st->has_group = true;
+            return sync_group(p);
+        }
+    }
+    if (st->item.len == 0) {
+        st->item = make_item(p, false);
+    }
+    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_RECEIVE, topic_address(p, st->request.handle, st->shard), st->item);
+    procedure_goto(p, RECEIVE_GOT);
+    return OK;
 }
 
 /* Is there anything to get in a shard, as far as this replica knows? A group that is not there is to be made. */
@@ -295,7 +324,11 @@ static enum err take_lease(struct procedure *p)
         return OK;
     }
     st->has_given_up = st->tries++ == (st->request.subscriber != 0 ? LIMIT_CREDIT_TRIES : TRIES_MAX);
-    return st->has_given_up ? procedure_done(p) : receive_ask(p);
+    if (st->has_given_up) {
+        return procedure_done(p);
+    }
+    st->has_group = true;
+    return st->lease.received.gid == 0 ? sync_group(p) : receive_ask(p);
 }
 
 static enum err receive_got(struct procedure *p)

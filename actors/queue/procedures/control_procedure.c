@@ -1,5 +1,6 @@
 /* Creating, changing, pausing and resuming a group, and the background job that divides its limits among the topic's
- * partitions. All end with the same steps: copy the home's settings to each partition, then divide the limits again. */
+ * partitions. All end with the same steps: give each partition its shares, then divide the limits again. Before
+ * TOPIC_VERSIONS_SINCE, those steps also carry the group itself to the other partitions. */
 #include <sys/param.h>
 
 #include "actors/features.h"
@@ -65,6 +66,7 @@ static enum err find_shares(struct procedure *p, const struct shard_view *home, 
     const struct queue_group_in *in = p->in;
     const struct client *client = p->state;
     *out = NULL;
+    TRY(home->topic.partitions == client->handle.shards ? OK : ERR_NOT_FOUND); /* another topic has the name now */
     enum err err =
         group_shares_find(home->rows, p->arena, (uint64_t)home->topic.tid, in->group, client->handle.shards, out);
     return err == ERR_NOT_FOUND ? OK : err;
@@ -77,7 +79,8 @@ static void send_ask(struct procedure *p, enum control_verb verb, unsigned shard
     ASK(group, in->group);
     ASK(verb, (int64_t)verb);
     st->sent_to = client_partition(p, shard);
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_CONTROL, client_address(p, shard), &st->ask, false);
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_CONTROL, client_address(p, shard), &st->ask,
+                      verb == CONTROL_CHANGE && st->is_put);
 }
 
 /* ---- copying and dividing ---- */
@@ -98,31 +101,16 @@ static enum err spread_sent(struct procedure *p)
     return OK;
 }
 
-static enum err send_copy(struct procedure *p, const struct shard_view *home, struct group_share share)
+static enum err send_copy(struct procedure *p, const struct shard_view *home)
 {
     struct control_state *st = p->state;
-    const struct group_control *control = &home->group.control;
-    struct dead_letter_topic target = {0};
-    enum err err = control->moves_dead ? dead_letter_topic_find(home->rows, &home->topic, home->gid, &target) : OK;
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    st->ask = (struct control_ask){0};
-    ASK(creates, st->errand == NULL);
-    ASK(at_end, control->began_at_end != 0);
-    ASK(paused, control->is_paused != 0);
-    ASK(paused_until, home->group.paused_until);
-    ASK(max_in_flight, control->max_in_flight);
-    ASK(rate_limit, control->rate_limit);
-    ASK(rate_window_ms, control->rate_window_ms);
-    ASK(dead_letter_topic, arena_copy(p->arena, target.name));
-    ASK(sender, target.sender);
-    if (home->group.tenants.limits.rate_window_ms != 0) {
-        ASK(tenant_max_in_flight, home->group.tenants.limits.max_in_flight);
-        ASK(tenant_rate_limit, home->group.tenants.limits.rate_limit);
-        ASK(tenant_rate_window_ms, home->group.tenants.limits.rate_window_ms);
-    }
-    ASK(version, (int64_t)share.version);
-    ASK(flight_share, share.flight);
-    ASK(rate_share, share.rate);
+    const struct queue_group group = {
+        .gid = home->gid, .name = ((const struct queue_group_in *)p->in)->group, .state = home->group};
+    struct command_context ctx = {.arena = p->arena, .known = p->known};
+    struct queue queue = {.ctx = &ctx, .rows = home->rows, .topic = home->topic, .tid = (uint64_t)home->topic.tid};
+    TRY(control_make_copy(&queue, &group, st->list.client.shard, &st->ask));
+    ASK(creates, st->errand == NULL && p->known < TOPIC_VERSIONS_SINCE);
+    ASK(at_end, group.state.control.began_at_end != 0);
     send_ask(p, CONTROL_COPY, st->list.client.shard);
     procedure_goto(p, SPREAD_SENT);
     return OK;
@@ -137,6 +125,9 @@ static enum err spread_copy(struct procedure *p)
     struct group_share *shares;
     TRY(view_shard(p, 0, &home));
     TRY(find_shares(p, &home, &shares));
+    if (shares == NULL && p->known >= TOPIC_VERSIONS_SINCE) {
+        return OK;
+    }
     while (++client->shard < client->handle.shards) {
         if (st->errand != NULL && client_skips(p, client->shard)) {
             continue;
@@ -148,7 +139,7 @@ static enum err spread_copy(struct procedure *p)
             share = shares[client->shard];
         }
         if (other.group.control.version < share.version && (err == OK || st->errand == NULL)) {
-            return send_copy(p, &home, share);
+            return send_copy(p, &home);
         }
     }
     return OK;
@@ -373,12 +364,10 @@ static enum err resume_begin(struct procedure *p)
     return OK;
 }
 
-/* Only those who may set it learn whether the topic exists. The reducer refuses the others if they change it. */
-static enum err check_target(struct procedure *p, struct bytes name)
+enum err control_check_target(struct procedure *p, struct bytes name, struct id owner)
 {
-    const struct client *client = p->state;
     struct topic target;
-    if (name.len == 0 || client_may(p, USE_MANAGE) != OK) {
+    if (name.len == 0) {
         return OK;
     }
     if (!caller_may_publish(procedure_rows(p, 0), &p->caller, name)) {
@@ -386,26 +375,29 @@ static enum err check_target(struct procedure *p, struct bytes name)
                            "The API key lacks a scope: a dead-letter topic needs topics:write");
     }
     enum err err = topic_find(procedure_rows(p, partition_of_name(name, p->partitions)), name, &target);
-    if (err == ERR_NOT_FOUND || (err == OK && !id_eq(target.owner, client->handle.topic.owner))) {
+    if (err == ERR_NOT_FOUND || (err == OK && !id_eq(target.owner, owner))) {
         return refuse_target(p, "no_such_topic", "Create that topic first, with the same owner as this topic");
     }
     return err;
 }
 
+/* Only those who may set a dead-letter topic learn whether it exists. The reducer refuses the others. */
 static enum err change_read(struct procedure *p)
 {
     const struct control_state *st = p->state;
     const struct client *client = &st->list.client;
     if (client->shard == 0) {
-        TRY(check_target(p, st->ask.dead_letter_topic));
+        if (client_may(p, USE_MANAGE) == OK) {
+            TRY(control_check_target(p, st->ask.dead_letter_topic, client->handle.topic.owner));
+        }
         TRY(client_require_all(p, client->handle.shards));
     }
     procedure_read(p, client_partition(p, client->shard));
     return OK;
 }
 
-/* A group that a receive has created may be in any one partition. It began at the oldest message, and so it does in
- * the others. */
+/* A group that a receive has created before TOPIC_VERSIONS_SINCE has no version, and may be in any one partition. It
+ * began at the oldest message, and so it does in the others. If the home lacks one with a version, it was deleted. */
 static enum err change_send(struct procedure *p)
 {
     struct control_state *st = p->state;
@@ -413,13 +405,17 @@ static enum err change_send(struct procedure *p)
     struct shard_view view;
     enum err err = view_shard(p, client->shard, &view);
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    st->exists = err == OK;
+    const bool is_versioned = p->known >= TOPIC_VERSIONS_SINCE;
+    st->exists = err == OK && (client->shard == 0 || !is_versioned || view.group.control.version == 0);
     if (!st->exists && ++client->shard < client->handle.shards) {
         procedure_goto(p, CHANGE_READ);
         return OK;
     }
     TRY(st->exists || st->is_put ? OK : ERR_NOT_FOUND);
-    ASK(at_end, st->ask.at_end && !st->exists);
+    ASK(at_end, st->ask.at_end && (!st->exists || (is_versioned && client->shard == 0)));
+    if (is_versioned && !st->is_put && client->shard == 0) {
+        ASK(must_exist, true);
+    }
     client->shard = 0;
     send_ask(p, CONTROL_CHANGE, 0);
     procedure_chain(p, spread_steps);

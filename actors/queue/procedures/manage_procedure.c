@@ -1,10 +1,13 @@
-/* Changing topics and groups as a whole. Of a wide topic the partitions are gone through one after the other: what was
- * cut short is completed by asking again. */
+/* Changing and deleting topics, and their dead letters. The home's command reaches the other partitions by itself
+ * (copies/copy.h). Before TOPIC_VERSIONS_SINCE the procedure goes through them, and what was cut short is completed by
+ * asking again. */
 #include <sys/param.h>
 
 #include "actors/auth/auth.h"
 #include "actors/features.h"
+#include "actors/queue/control/control.h"
 #include "actors/queue/control/withdrawal.h"
+#include "actors/queue/copies/fence.h"
 #include "actors/queue/interface/trust.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
@@ -14,7 +17,8 @@
 
 /* ---- settings ---- */
 
-enum { PUT_SEND = 3, PUT_READ = 5 };
+enum { PUT_FENCE = 3, PUT_SEND, PUT_READ = 6 };
+enum { FENCE_TRIES_MAX = 8 };
 
 static enum err begin(struct procedure *p, enum put_how how)
 {
@@ -204,6 +208,26 @@ static enum err check_shards_and_quota(struct procedure *p)
     return OK;
 }
 
+static enum err add_group(struct procedure *p, const struct put_group_in *group)
+{
+    struct client *st = p->state;
+    struct control_ask ask = {0};
+    struct topic before;
+    enum err err = topic_find(procedure_rows(p, st->handle.home), st->handle.name, &before);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    const bool changes = err == OK && st->put.how != PUT_MAKE;
+    TRY(control_check_target(p, group->dead_letter_topic, changes ? before.owner : st->handle.topic.owner));
+    FIELD_SET(control_ask_fields, &ask, struct control_ask, group, group->group);
+    if (FIELD_HAS(put_group_in_fields, group, struct put_group_in, dead_letter_topic)) {
+        FIELD_SET(control_ask_fields, &ask, struct control_ask, dead_letter_topic, group->dead_letter_topic);
+    }
+    struct buf packed = {0};
+    field_pack(&packed, control_ask_fields, &ask);
+    FIELD_SET(put_topic_fields, &st->put, struct put_topic, group, arena_copy(p->arena, buf_bytes(&packed)));
+    buf_free(&packed);
+    return OK;
+}
+
 static enum err put_resolve(struct procedure *p)
 {
     const struct put_in *in = p->in;
@@ -228,6 +252,7 @@ static enum err put_resolve(struct procedure *p)
     TRY(resolve_owner(p, in->owner));
     TRY(restrict_creation(p));
     TRY(check_transfer(p));
+    TRY(in->group != NULL ? add_group(p, in->group) : OK);
     struct buf packed = {0};
     field_pack(&packed, topic_fields, topic);
     FIELD_SET(put_topic_fields, &st->put, struct put_topic, topic, arena_copy(p->arena, buf_bytes(&packed)));
@@ -264,7 +289,7 @@ static enum err put_same(struct procedure *p)
     struct topic wish = st->handle.topic, before = {.partitions = 1};
     TRY(p->known >= TOPIC_LOWERING_SINCE ? find_if_lowers(p) : OK);
     for (unsigned shard = 0; shard < (unsigned)before.partitions; shard++) {
-        if (p->conditional) {
+        if (p->conditional || st->put.group.len > 0) {
             return OK;
         }
         enum err err = topic_find(procedure_rows(p, client_partition(p, shard)), st->handle.topic.name, &before);
@@ -280,6 +305,19 @@ static enum err put_same(struct procedure *p)
     }
     procedure_goto(p, PUT_READ);
     return OK;
+}
+
+/* A new topic must not meet the partitions of a deleted one (fence.h). */
+static enum err put_fence(struct procedure *p)
+{
+    struct client *st = p->state;
+    int64_t fence;
+    if (st->handle.topic.partitions <= 1 || st->put.how == PUT_CHANGE || p->known < TOPIC_VERSIONS_SINCE) {
+        return OK;
+    }
+    TRY(fence_find(procedure_rows(p, st->handle.home), st->handle.name, &fence));
+    FIELD_SET(put_topic_fields, &st->put, struct put_topic, fence, fence);
+    return fence == 0 ? OK : topic_sync(p, &st->sync, &st->handle, (unsigned)st->handle.topic.partitions);
 }
 
 static enum err put_send(struct procedure *p)
@@ -300,13 +338,24 @@ static enum err put_sent(struct procedure *p)
         return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
                            "You may not create topics (--topic-creators): ask an administrator to create it for you");
     }
-    if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL && p->reply->detail == NULL) { /* not the storage quota */
+    if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL && p->reply->detail == NULL &&
+        p->answer.code == NULL) { /* not the storage quota */
         return reply_limit(p->reply, p->arena, p->err,
                            "The account's quota is %lld topics, counted once per partition: delete one first. A topic "
                            "that you gave away counts until its owner accepts it (GET /v1/topics?given=true)",
                            (long long)p->quotas->list[QUOTA_TOPICS]);
     }
+    if (p->err == ERR_OVERLOADED && FIELD_HAS(put_topic_fields, &st->put, struct put_topic, fence) &&
+        ++st->tries < FENCE_TRIES_MAX) {
+        procedure_read(p, st->handle.home);
+        procedure_goto(p, PUT_FENCE);
+        return OK;
+    }
     TRY(p->err);
+    if (p->known >= TOPIC_VERSIONS_SINCE) {
+        st->count = p->answer.status;
+        return OK;
+    }
     if (st->shard == 0) { /* the others get what the home has */
         struct topic topic = {0};
         st->put = (struct put_topic){0}; /* the quota was for the home */
@@ -339,14 +388,14 @@ static enum err put_answer(struct procedure *p)
     return procedure_done(p);
 }
 
-#define PUT_STEPS(begin)                                                                     \
-    {                                                                                        \
-        {"begin", begin, false}, {"resolve", put_resolve, false}, {"same", put_same, false}, \
-            {"send", put_send, false}, {"sent", put_sent, true}, {"read", put_read, false},  \
-            {"answer", put_answer, false},                                                   \
-        {                                                                                    \
-            0                                                                                \
-        }                                                                                    \
+#define PUT_STEPS(begin)                                                                      \
+    {                                                                                         \
+        {"begin", begin, false}, {"resolve", put_resolve, false}, {"same", put_same, false},  \
+            {"fence", put_fence, false}, {"send", put_send, false}, {"sent", put_sent, true}, \
+            {"read", put_read, false}, {"answer", put_answer, false},                         \
+        {                                                                                     \
+            0                                                                                 \
+        }                                                                                     \
     }
 const struct step put_topic_steps[] = PUT_STEPS(put_begin);
 const struct step patch_topic_steps[] = PUT_STEPS(patch_begin);
@@ -454,10 +503,13 @@ static enum err delete_unseal(struct procedure *p)
     return OK;
 }
 
-/* The home partition comes last: as long as it has the topic, what was cut short can be asked again. */
+/* Without copies the home partition comes last: as long as it has the topic, what was cut short can be asked again. */
 static enum err delete_send(struct procedure *p)
 {
-    const struct client *st = p->state;
+    struct client *st = p->state;
+    if (p->known >= TOPIC_VERSIONS_SINCE) {
+        st->shard = st->handle.shards - 1;
+    }
     unsigned shard = st->handle.shards - 1 - st->shard;
     procedure_command(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, shard), &st->none, shard == 0);
     return OK;
@@ -482,65 +534,6 @@ const struct step delete_topic_steps[] = {{"find", client_find_fresh, false},
                                           [DELETE_SEND] = {"send", delete_send, false},
                                           {"sent", delete_sent, true},
                                           {0}};
-
-/* ---- groups ---- */
-
-#define ASK(member, value) FIELD_SET(queue_group_ask_fields, &st->ask, struct queue_group_ask, member, value)
-
-static enum err queue_group_send(struct procedure *p, enum queue_group_verb verb, int64_t at)
-{
-    const struct queue_group_in *in = p->in;
-    struct client *st = p->state;
-    TRY(st->shard == 0 ? client_require_all(p, st->handle.shards) : OK);
-    ASK(group, in->group);
-    ASK(verb, (int64_t)verb);
-    ASK(at, at);
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_GROUP, client_address(p, st->shard), &st->ask, false);
-    return OK;
-}
-
-static enum err delete_group_send(struct procedure *p)
-{
-    const struct client *st = p->state;
-    TRY(strict_stage_check_deletion(p, &st->handle.topic));
-    return queue_group_send(p, QUEUE_GROUP_END, 0);
-}
-
-static enum err seek_send(struct procedure *p)
-{
-    static const enum queue_group_verb verbs[] = {QUEUE_GROUP_SEEK_START, QUEUE_GROUP_SEEK_END, QUEUE_GROUP_SEEK_TIME};
-    const struct seek_in *in = p->in;
-    bool given = FIELD_HAS(seek_in_fields, in, struct seek_in, time);
-    if ((verbs[in->to] == QUEUE_GROUP_SEEK_TIME) != given) {
-        return reply_invalid(p->reply, "/time", given ? "conflict" : "required",
-                             "A time is required with \"to\": \"time\", and not allowed otherwise");
-    }
-    return queue_group_send(p, verbs[in->to], given && in->time > 0 ? in->time : 0);
-}
-
-/* A group is in those partitions in which anything was received. */
-static enum err group_sent(struct procedure *p)
-{
-    struct client *st = p->state;
-    if (p->err != OK && p->err != ERR_NOT_FOUND) {
-        return p->err;
-    }
-    st->count += p->err == OK;
-    if (each_next(p, EACH_SEND)) {
-        return OK;
-    }
-    return st->count > 0 ? OK : ERR_NOT_FOUND;
-}
-
-#define GROUP_STEPS(find, send)                                                   \
-    {                                                                             \
-        {"find", find, false}, {"send", send, false}, {"sent", group_sent, true}, \
-        {                                                                         \
-            0                                                                     \
-        }                                                                         \
-    }
-const struct step delete_group_steps[] = GROUP_STEPS(client_find_to_manage, delete_group_send);
-const struct step seek_steps[] = GROUP_STEPS(client_find_to_consume, seek_send);
 
 /* ---- dead letters ---- */
 

@@ -1,6 +1,7 @@
 /* The invariants of the queue's rows in a partition. */
 #include "actors/queue/control/control.h"
 #include "actors/queue/control/message_move.h"
+#include "actors/queue/control/purge.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/key_hold.h"
@@ -575,7 +576,7 @@ static enum err check_time(struct rows *rows, struct arena *arena, struct bytes 
         MUST(has_row(rows, TABLE_QUEUE, &delayed));
         return OK;
     }
-    case TIME_PURGE:
+    case TIME_PURGE: return purge_check_time(&queue, key_read_u64(rest.ptr), at);
     case TIME_SWEEP: break;
     }
     return ERR_CORRUPT;

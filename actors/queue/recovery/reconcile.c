@@ -2,7 +2,9 @@
  */
 #include "actors/queue/recovery/reconcile.h"
 
+#include "actors/queue/copies/copy.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/recovery/reconcile_groups.h"
 
 /* The copy of a topic's settings that counts. */
 struct source {
@@ -12,7 +14,7 @@ struct source {
 
 static unsigned partition_at(const struct reconcile *r, unsigned home, unsigned shard)
 {
-    return (home - 1 + shard) % r->partitions + 1;
+    return shard_partition(home, shard, r->partitions);
 }
 
 /* Strings are arena memory. */
@@ -24,7 +26,8 @@ static enum err load(struct reconcile *r, unsigned partition, struct bytes name,
     return field_unpack(topic_fields, arena_copy(r->arena, packed), out);
 }
 
-/* The home's copy, unless the home is older and a shard of that topic, or of a later one with its name, survives. */
+/* The home's copy, unless the home is older and a shard of that topic, or of a later one with its name, survives. Of
+ * several survivors it is the one with the highest version, which the home's next version then exceeds. */
 static enum err find_source(struct reconcile *r, struct bytes name, struct source *out)
 {
     out->home = partition_of_name(name, r->partitions);
@@ -36,10 +39,11 @@ static enum err find_source(struct reconcile *r, struct bytes name, struct sourc
         struct topic copy;
         err = r->is_older[partition] ? ERR_NOT_FOUND : load(r, partition, name, &copy);
         TRY(err == ERR_NOT_FOUND ? OK : err);
-        if (err == OK && shard < copy.partitions && copy.created_at >= out->topic.created_at) {
+        const bool has_survivor = out->partition != 0 && out->partition != out->home;
+        if (err == OK && shard < copy.partitions && copy.created_at >= out->topic.created_at &&
+            (!has_survivor || copy.version > out->topic.version)) {
             out->partition = partition;
             out->topic = copy;
-            break;
         }
     }
     return OK;
@@ -64,11 +68,12 @@ static enum err update_shard(struct reconcile *r, const struct source *source, u
     struct topic shard;
     enum err err = load(r, partition, name, &shard);
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    if (err == OK && (!r->is_older[partition] || bytes_eq(pack_settings(r, shard), put.topic))) {
+    const bool is_behind = shard.created_at == source->topic.created_at && shard.version < source->topic.version;
+    if (err == OK && (!(r->is_older[partition] || is_behind) || bytes_eq(pack_settings(r, shard), put.topic))) {
         return OK;
     }
     const char *result = "gets the newer settings";
-    if (!r->is_older[partition]) {
+    if (err != OK && !r->is_older[partition]) {
         result = "starts empty, because the topic was deleted after the older backup and is back";
     } else if (err != OK || shard.created_at != source->topic.created_at) {
         result = "starts empty, because the topic was created after the older backup";
@@ -87,7 +92,7 @@ static enum err visit_topic(struct reconcile *r, const struct reconcile_row *row
         return OK;
     }
     TRY(find_source(r, row->key, &source));
-    unsigned shard = (row->partition + r->partitions - source.home) % r->partitions;
+    unsigned shard = partition_shard(source.home, row->partition, r->partitions);
     if (r->is_older[row->partition] && (source.partition == 0 || shard >= source.topic.partitions)) {
         reconcile_report(r,
                          "topic: partition %u of %s is dropped, because the topic was deleted after the older backup",
@@ -98,7 +103,7 @@ static enum err visit_topic(struct reconcile *r, const struct reconcile_row *row
         unsigned partition = partition_at(r, source.home, shard);
         TRY(r->is_older[partition] || r->is_older[source.home] ? update_shard(r, &source, partition) : OK);
     }
-    return OK;
+    return row->partition == source.partition ? reconcile_groups(r, &source.topic, source.partition) : OK;
 }
 
 enum err queue_reconcile(struct reconcile *r)

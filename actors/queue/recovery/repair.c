@@ -5,6 +5,7 @@
 
 #include "actors/queue/control/control.h"
 #include "actors/queue/control/message_move.h"
+#include "actors/queue/control/purge.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/job_note.h"
@@ -731,6 +732,7 @@ static enum err repair_topic(struct repair *repair, struct bytes name)
     TRY(unique_repair(&queue));
     TRY(repair_groups(repair));
     TRY(message_move_repair(&queue));
+    TRY(purge_repair(&queue));
     queue.state.holes = queue.state.holes == UINT64_MAX ? queue.state.next : queue.state.holes;
     TRY(queue.state.ordinal != 0 ? OK : ordinal_give(repair->rows, queue.tid, &queue.state.ordinal));
     queue.changed = true;

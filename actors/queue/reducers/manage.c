@@ -1,13 +1,19 @@
 /* What is done with topics and groups as a whole: settings, dead letters, beginning anew. */
+#include "actors/queue/reducers/manage.h"
+
+#include <sys/param.h>
+
 #include "actors/features.h"
 #include "actors/queue/control/control.h"
+#include "actors/queue/control/seek.h"
 #include "actors/queue/control/withdrawal.h"
+#include "actors/queue/copies/copy.h"
+#include "actors/queue/copies/fence.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/recovery/renumber.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/routing_slip.h"
-#include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/ownership.h"
 #include "actors/queue/tenants/subqueue.h"
@@ -23,6 +29,8 @@ const struct field put_topic_fields[] = {
     {FIELD_AT(TYPE_ID, 4, put_topic, owner, 0), .since = 2},
     {FIELD_AT(TYPE_BYTES, 5, put_topic, tags_before, FIELD_HIDDEN), .since = 3},
     {FIELD_AT(TYPE_BOOL, 6, put_topic, owner_pays, 0), .since = TOPIC_PROVISIONERS_SINCE},
+    {FIELD_AT(TYPE_INT, 7, put_topic, fence, 0), .max = INT64_MAX, .since = TOPIC_VERSIONS_SINCE},
+    {FIELD_AT(TYPE_BYTES, 8, put_topic, group, FIELD_HIDDEN), .since = TOPIC_VERSIONS_SINCE},
     FIELDS_END};
 const struct field no_input_fields[] = {FIELDS_END};
 const struct field dead_ask_fields[] = {FIELD_STRING(1, dead_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
@@ -67,13 +75,14 @@ enum err topic_index_users(struct rows *rows, const struct topic *topic, bool ad
     return OK;
 }
 
+/* `reply` may be NULL. */
 static enum err write_topic(struct command_context *ctx, struct topic *topic, struct reply *reply)
 {
     struct buf packed = {0};
     FIELD_SET(topic_fields, topic, struct topic, updated_at, ctx->wall_ms);
     field_pack(&packed, topic_fields, topic);
     enum err err = rows_put(ctx->rows, TABLE_TOPIC, topic->name, buf_bytes(&packed));
-    if (err == OK) {
+    if (err == OK && reply != NULL) {
         reply_struct(reply, topic_fields, topic);
     }
     buf_free(&packed);
@@ -97,8 +106,9 @@ static enum err erase_children(struct queue *queue, enum topic_children which)
     return OK;
 }
 
-static enum err erase_topic(struct command_context *ctx, struct queue *queue)
+enum err topic_erase(struct queue *queue)
 {
+    struct command_context *ctx = queue->ctx;
     struct queue_key sweep = time_key(ctx->now_ms, TIME_SWEEP, queue->tid), state = queue_key(queue->tid, ROW_STATE);
     TRY(queue_retain_at(queue, 0));
     TRY(queue_dedup_at(queue, 0));
@@ -115,25 +125,35 @@ static enum err erase_topic(struct command_context *ctx, struct queue *queue)
     return rows_put(ctx->rows, TABLE_QUEUE_TIME, key_of(&sweep), BYTES_NONE);
 }
 
+/* A topic's tid is the log index that created it. But one entry may deliver the copies of several topics, so a copy
+ * adds its ordinal, which rises too. This bit keeps those sums apart from log indexes. */
+#define COPY_TID_BIT (1ULL << 55)
+
+/* `reply` is NULL for a copy that a follow-up brings. */
 static enum err create_topic(struct command_context *ctx, struct topic *topic, struct reply *reply)
 {
     struct topic_state state = {.next = queue_first_number(ctx), .first = queue_first_number(ctx)};
+    uint64_t tid = ctx->version;
     topic_complete(topic, NULL);
     topic_note_gift(NULL, topic);
-    TRY(ordinal_give(ctx->rows, ctx->version, &state.ordinal));
+    TRY(ordinal_give(ctx->rows, tid, &state.ordinal));
+    if (reply == NULL) {
+        tid = COPY_TID_BIT | (tid + state.ordinal);
+        TRY(ordinal_put(ctx->rows, state.ordinal, tid));
+    } else {
+        reply->status = 201;
+    }
     if (!TOPIC_GIVEN(topic, created_at)) {
         FIELD_SET(topic_fields, topic, struct topic, created_at, ctx->wall_ms);
     }
-    FIELD_SET(topic_fields, topic, struct topic, tid, (int64_t)ctx->version);
-    reply->status = 201;
+    FIELD_SET(topic_fields, topic, struct topic, tid, (int64_t)tid);
     TRY(topic_count(ctx->rows, topic, 1));
-    TRY(topic_state_put(ctx->rows, ctx->version, &state, topic->name));
+    TRY(topic_state_put(ctx->rows, tid, &state, topic->name));
     return write_topic(ctx, topic, reply);
 }
 
 static enum err change_topic(struct command_context *ctx, struct queue *queue, struct topic *topic, struct reply *reply)
 {
-    FIELD_SET(topic_fields, topic, struct topic, created_at, queue->topic.created_at);
     FIELD_SET(topic_fields, topic, struct topic, tid, queue->topic.tid);
     topic_note_gift(queue, topic);
     TRY(topic_index_users(ctx->rows, &queue->topic, false));
@@ -154,6 +174,16 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
             : OK);
     TRY(queue_save(queue));
     return write_topic(ctx, topic, reply);
+}
+
+enum err topic_create_copy(struct command_context *ctx, struct topic *topic)
+{
+    return create_topic(ctx, topic, NULL);
+}
+
+enum err topic_change_copy(struct queue *queue, struct topic *topic)
+{
+    return change_topic(queue->ctx, queue, topic, NULL);
 }
 
 /* ERR_LIMIT_REACHED if its payer may not have another topic here (actors/shared/quota.h). */
@@ -182,8 +212,52 @@ static enum err may_take_name(struct command_context *ctx)
     return OK;
 }
 
-/* At the home partition of a topic, who made it decides. At its other partitions the home's settings come, with the
- * time at which it was made there: what is left there of another topic of that name goes. */
+/* The group must not be refused after the settings are written. */
+static enum err check_room_for_group(struct queue *queue, const struct topic *topic, struct bytes name)
+{
+    uint32_t gid;
+    enum err err = queue_group_find_gid(queue->rows, queue->tid, name, &gid);
+    if (err == ERR_NOT_FOUND && !queue_may_add_group(topic, &queue->state)) {
+        return context_limit(queue->ctx, ERR_LIMIT_REACHED, "%s", queue_group_limit_text(topic));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* At the home: stores the settings and the request's group, and sends their copies. `before` is NULL for a new topic. A
+ * restore may have given the home a version beyond its log index. */
+static enum err store_at_home(struct command_context *ctx, struct queue *before, const struct put_topic *in,
+                              struct topic *topic, struct reply *reply)
+{
+    if (topic_has_copies(topic, ctx->known)) {
+        const int64_t version = MAX((int64_t)ctx->version, before == NULL ? 0 : before->topic.version + 1);
+        FIELD_SET(topic_fields, topic, struct topic, version, version);
+    }
+    struct control_ask group = {0};
+    if (in->group.len > 0) {
+        TRY(field_unpack(control_ask_fields, in->group, &group));
+        TRY(topic_allows(topic, &ctx->caller, USE_MANAGE) && topic_name_is_good(group.group) ? OK : ERR_BAD_REQUEST);
+        TRY(before != NULL ? check_room_for_group(before, topic, group.group) : OK);
+    }
+    TRY(before == NULL ? create_topic(ctx, topic, reply) : change_topic(ctx, before, topic, reply));
+    TRY(copy_send_all(ctx, topic, COPY_SETTINGS, topic_fields, topic));
+    return in->group.len > 0 ? control_reduce(ctx, &group, reply) : OK;
+}
+
+static enum err put_new(struct command_context *ctx, const struct put_topic *in, struct topic *topic,
+                        struct reply *reply)
+{
+    const bool from_home = TOPIC_GIVEN(topic, created_at);
+    if (!from_home) {
+        TRY(may_take_name(ctx));
+        topic_choose_payer(ctx, NULL, in, topic);
+    }
+    TRY(is_in_quota(ctx, in, topic));
+    TRY(FIELD_HAS(put_topic_fields, in, struct put_topic, fence) ? fence_check(ctx, in->fence) : OK);
+    return from_home ? create_topic(ctx, topic, reply) : store_at_home(ctx, NULL, in, topic, reply);
+}
+
+/* At the home partition of a topic, who made it decides. Settings with the time at which it was made are a copy, from a
+ * restore or from a request before TOPIC_VERSIONS_SINCE: what is left here of another topic of that name goes. */
 enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct put_topic *in = raw;
@@ -195,20 +269,16 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
     bool from_home = TOPIC_GIVEN(&topic, created_at);
     enum err err = queue_open(&queue, ctx, ctx->key);
     if (err == ERR_NOT_FOUND && in->how != PUT_CHANGE) {
-        if (!from_home) {
-            TRY(may_take_name(ctx));
-            topic_choose_payer(ctx, NULL, in, &topic);
-        }
-        TRY(is_in_quota(ctx, in, &topic));
-        return create_topic(ctx, &topic, reply);
+        return put_new(ctx, in, &topic, reply);
     }
     TRY(err);
-    if (in->how == PUT_MAKE) {
+    bool is_late = from_home && topic.version < queue.topic.version && topic.created_at <= queue.topic.created_at;
+    if (in->how == PUT_MAKE || is_late) {
         reply_struct(reply, topic_fields, &queue.topic);
         return OK;
     }
     if (from_home && topic.created_at != queue.topic.created_at) {
-        TRY(erase_topic(ctx, &queue));
+        TRY(topic_erase(&queue));
         return create_topic(ctx, &topic, reply);
     }
     if (!from_home && !topic_allows(&queue.topic, &ctx->caller, USE_MANAGE)) {
@@ -225,14 +295,16 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
                              "A topic's partitions cannot change, and retain_acked can be false only with one "
                              "partition and one group");
     }
-    if (!from_home) {
-        TRY(withdrawal_check_unsealed(&queue));
-        struct id owner = id_is_none(in->owner) ? queue.topic.owner : in->owner;
-        FIELD_SET(topic_fields, &topic, struct topic, owner, owner);
-        topic_choose_payer(ctx, &queue.topic, in, &topic);
-        TRY(id_eq(*topic_payer(&topic), *topic_payer(&queue.topic)) ? OK : is_in_quota(ctx, in, &topic));
+    if (from_home) {
+        return change_topic(ctx, &queue, &topic, reply);
     }
-    return change_topic(ctx, &queue, &topic, reply);
+    TRY(withdrawal_check_unsealed(&queue));
+    struct id owner = id_is_none(in->owner) ? queue.topic.owner : in->owner;
+    FIELD_SET(topic_fields, &topic, struct topic, owner, owner);
+    FIELD_SET(topic_fields, &topic, struct topic, created_at, queue.topic.created_at);
+    topic_choose_payer(ctx, &queue.topic, in, &topic);
+    TRY(id_eq(*topic_payer(&topic), *topic_payer(&queue.topic)) ? OK : is_in_quota(ctx, in, &topic));
+    return store_at_home(ctx, &queue, in, &topic, reply);
 }
 
 enum err topic_tag(const struct command_context *ctx, const void *in, uint64_t *out)
@@ -248,7 +320,11 @@ enum err delete_topic_reduce(struct command_context *ctx, const void *in, struct
     (void)reply;
     TRY(queue_open(&queue, ctx, ctx->key));
     TRY(topic_check_deletion(&queue));
-    return erase_topic(ctx, &queue);
+    if (topic_sends_copies(ctx, &queue.topic)) {
+        TRY(fence_raise(ctx));
+        TRY(copy_send_all(ctx, &queue.topic, COPY_DELETION, NULL, NULL));
+    }
+    return topic_erase(&queue);
 }
 
 /* ---- an account is erased: it is named nowhere any more. What it owned goes on, in the hands of administrators ----
@@ -306,7 +382,6 @@ enum err queue_forget(struct command_context *ctx, struct id account, unsigned l
     while (*out_erased < limit) {
         struct bytes key, value;
         struct queue queue;
-        struct reply ignored = {0};
         enum err err = rows_seek_ge(ctx->rows, TABLE_TOPIC_USER, id_bytes(&account), &key, &value);
         if (err == ERR_NOT_FOUND || (err == OK && !bytes_start_with(key, id_bytes(&account)))) {
             return OK;
@@ -323,10 +398,9 @@ enum err queue_forget(struct command_context *ctx, struct id account, unsigned l
             topic_set_payer(&queue.topic, nobody);
             TRY(erase_children(&queue, OWNERS_DELEGATIONS));
         }
-        err = write_topic(ctx, &queue.topic, &ignored);
-        reply_close(&ignored);
-        TRY(err);
+        TRY(write_topic(ctx, &queue.topic, NULL));
         (*out_erased)++;
+        TRY(copy_send_forgotten(ctx, &queue.topic, limit, out_erased));
     }
     return OK;
 }
@@ -417,92 +491,34 @@ enum err dead_reduce(struct command_context *ctx, const void *raw, struct reply 
 
 /* ---- groups ---- */
 
-/* Places rise with dates: the first message that became available at that date or later. If dates were set back, a date
- * may have been passed twice; then it is one of these places. */
-static enum err find_time(struct queue *queue, int64_t at, uint64_t *out)
-{
-    uint64_t low = queue->state.first, high = queue->state.next;
-    while (low < high) {
-        uint64_t middle = low + (high - low) / 2;
-        struct queue_message message;
-        uint64_t number;
-        enum err err = queue_message_seek(queue, middle, &number, &message);
-        TRY(err == ERR_NOT_FOUND ? OK : err);
-        if (err == OK && message.available_date < at) {
-            low = number + 1;
-        } else {
-            high = middle;
-        }
-    }
-    *out = low;
-    return OK;
-}
-
-static enum err first_from(struct queue *queue, uint64_t number, uint64_t *out, uint64_t *out_ordinal)
-{
-    struct queue_message message;
-    enum err err = queue_message_seek(queue, number, &number, &message);
-    *out = queue->state.next;
-    *out_ordinal = queue->state.available;
-    if (err == OK) {
-        *out = number;
-        *out_ordinal = message.ordinal;
-    }
-    return err == ERR_NOT_FOUND ? OK : err;
-}
-
-/* How many messages a group that begins with the first one at or behind that number is through with. Behind a hole
- * nobody knows, unless it is all that is kept. */
-static enum err passed_before(struct queue *queue, uint64_t number, uint64_t *out)
-{
-    uint64_t oldest, ordinal, from;
-    TRY(first_from(queue, queue->state.first, &oldest, &ordinal));
-    TRY(first_from(queue, number, &from, out));
-    if (from == oldest) {
-        *out = queue->state.available - queue->state.retained;
-        return OK;
-    }
-    return from < queue->state.holes ? ERR_CONFLICT : OK;
-}
-
-/* A new group of that name takes its place; dead letters and numbers of old go with the old one. */
-static enum err begin_anew(struct queue *queue, struct queue_group *old, uint64_t start, uint64_t passed)
-{
-    struct queue_group *group;
-    struct bytes name = old->name;
-    TRY(queue_group_end(queue, old));
-    TRY(queue_group_new(queue, name, &group));
-    group->state.start = group->state.cursor = start;
-    group->state.passed = passed;
-    queue->touched = true;
-    if (queue->ctx->known >= SPARE_GROUPS_SINCE && old->state.receipts_from != 0) {
-        group->state.receipts_from = queue->ctx->version * LIMIT_DELIVERIES_EACH; /* it has had consumers */
-    }
-    TRY(control_inherit(queue, group, old));
-    return seek_leases_inherit(queue, group, old);
-}
-
-static enum err seek(struct queue *queue, struct queue_group *group, const struct queue_group_ask *in)
-{
-    uint64_t number = queue->state.first, passed = queue->state.available - queue->state.retained;
-    if (in->verb == QUEUE_GROUP_SEEK_END) {
-        number = queue->state.next;
-        passed = queue->state.available;
-    } else if (in->verb == QUEUE_GROUP_SEEK_TIME) {
-        TRY(queue->topic.retain_acked ? OK : ERR_CONFLICT); /* there are gaps: nobody knows how many are left */
-        TRY(find_time(queue, in->at, &number));
-        TRY(passed_before(queue, number, &passed));
-    }
-    return begin_anew(queue, group, number, passed);
-}
-
-static enum err pause(struct queue *queue, struct queue_group *group, int64_t until)
+static enum err pause_until(struct queue *queue, struct queue_group *group, int64_t until)
 {
     bool over = until <= queue->ctx->now_ms;
     queue->touched = over;
     group->state.pauses++;
     group->state.paused_at = queue->ctx->now_ms;
     return queue_resume_at(queue, group, over ? 0 : until);
+}
+
+enum err queue_group_act(struct queue *queue, struct queue_group *group, const struct queue_group_ask *in)
+{
+    if (in->verb == QUEUE_GROUP_END) {
+        TRY(group_shares_erase(queue->rows, queue->tid, group->name));
+        return queue_group_end(queue, group);
+    }
+    return in->verb == QUEUE_GROUP_PAUSE ? pause_until(queue, group, in->at) : group_seek(queue, group, in);
+}
+
+static enum err send_action(struct queue *queue, struct queue_group *group, const struct queue_group_ask *in)
+{
+    if (in->verb == QUEUE_GROUP_END) {
+        TRY(fence_raise(queue->ctx));
+    } else if (in->verb == QUEUE_GROUP_PAUSE) {
+        TRY(control_send_version(queue, group));
+    } else {
+        return OK; /* a seek that began before the upgrade, and visits each partition itself */
+    }
+    return copy_send_all(queue->ctx, &queue->topic, COPY_GROUP_ACTION, queue_group_ask_fields, in);
 }
 
 enum err queue_group_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -525,15 +541,7 @@ enum err queue_group_reduce(struct command_context *ctx, const void *raw, struct
         }
     }
     TRY(err);
-    switch ((enum queue_group_verb)in->verb) {
-    case QUEUE_GROUP_END:
-        TRY(group_shares_erase(ctx->rows, queue.tid, group->name));
-        TRY(queue_group_end(&queue, group));
-        break;
-    case QUEUE_GROUP_PAUSE: TRY(pause(&queue, group, in->at)); break;
-    case QUEUE_GROUP_SEEK_START:
-    case QUEUE_GROUP_SEEK_END:
-    case QUEUE_GROUP_SEEK_TIME: TRY(seek(&queue, group, in)); break;
-    }
+    TRY(queue_group_act(&queue, group, in));
+    TRY(topic_sends_copies(ctx, &queue.topic) ? send_action(&queue, group, in) : OK);
     return queue_save(&queue);
 }

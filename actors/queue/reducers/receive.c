@@ -5,6 +5,7 @@
 #include "actors/queue/control/consumers.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/control/throttle.h"
+#include "actors/queue/copies/copy.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/receive_options.h"
@@ -505,7 +506,7 @@ enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_gr
     if (!queue_may_add_group(&queue->topic, &queue->state)) {
         return ERR_LIMIT_REACHED;
     }
-    return queue_group_new(queue, name, out);
+    return topic_has_copies(&queue->topic, queue->ctx->known) ? ERR_NOT_FOUND : queue_group_new(queue, name, out);
 }
 
 static enum err receive(struct queue *queue, const struct caller *caller, struct receive_ask ask, struct bytes consumer,
@@ -517,7 +518,11 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
         return ERR_FORBIDDEN;
     }
     TRY(ask.options == 0 || queue->ctx->known >= SQS_DELIVERY_SINCE ? OK : ERR_BAD_REQUEST);
-    TRY(queue_group_for(queue, group, &pick.group));
+    enum err found = queue_group_for(queue, group, &pick.group);
+    if (found != OK) {
+        out->more = true; /* with gid 0: the procedure creates the group at the home, and asks again */
+        return found == ERR_NOT_FOUND ? OK : found;
+    }
     if (consumer.len > 0) {
         ask.consumer = consumer_label(consumer);
         TRY(consumer_note(queue, pick.group, consumer, ask.consumer));

@@ -5,6 +5,7 @@
 #include "actors/features.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/message_move.h"
+#include "actors/queue/control/purge.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
@@ -331,7 +332,7 @@ static enum err due_of_topic(struct due_run *run, struct bytes time)
     case TIME_SPLIT: return message_rows_split(&run->queue, key_read_u64(rest.ptr));
     case TIME_MOVE: return message_move_run(&run->queue, (int64_t)key_read_u64(time.ptr));
     case TIME_RENEWAL: return renewal_ends(run, time, key_read_u64(rest.ptr + 4));
-    case TIME_PURGE:
+    case TIME_PURGE: return purge_run_due(&run->queue, key_read_u64(rest.ptr));
     case TIME_SWEEP: break;
     }
     return ERR_CORRUPT;

@@ -3,6 +3,7 @@
 
 #include "actors/auth/auth.h"
 #include "actors/features.h"
+#include "actors/queue/copies/copy.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/packed_row.h"
 #include "actors/shared/quota.h"
@@ -172,6 +173,7 @@ enum err topic_forget_giver(struct command_context *ctx, struct id account, unsi
         TRY(queue_open(&queue, ctx, name));
         TRY(change_payer(&queue, (struct id){{0}}));
         ++*erased;
+        TRY(copy_send_forgotten(ctx, &queue.topic, limit, erased));
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }

@@ -31,6 +31,7 @@ const struct field topic_fields[] = {
     {FIELD_AT(TYPE_BOOL, 24, topic, is_given, FIELD_HIDDEN), .since = TOPIC_GIFTS_SINCE},
     TOPIC_SETTINGS_BYTES(STORED) TOPIC_SETTINGS_JITTER(STORED) TOPIC_SETTINGS_LATEST(STORED)
     {FIELD_AT(TYPE_INT, 27, topic, published_when_given, FIELD_HIDDEN), .max = INT64_MAX, .since = GIFT_IN_USE_SINCE},
+    {FIELD_AT(TYPE_INT, 28, topic, version, FIELD_HIDDEN), .max = INT64_MAX, .since = TOPIC_VERSIONS_SINCE},
     FIELDS_END};
 /* clang-format on */
 

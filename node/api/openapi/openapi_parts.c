@@ -22,7 +22,7 @@ static const struct {
      "A retry with the same key returns the first response and has no second effect", LIMIT_IDEMPOTENCY_KEY_BYTES,
      NULL},
     {"PublishKey", "Idempotency-Key", "header",
-     "A retry with the same key and body gets the same ids and stores nothing", 0, NULL},
+     "A retry with the same key and body gets the same response and changes nothing", 0, NULL},
     {"Consistency", "consistency", "query",
      "local: read this node's replica without contacting the leader; may be stale", 0, consistencies},
     {"LastEventId", "Last-Event-ID", "header", "The id of the last event received; overrides the cursor",

@@ -85,6 +85,10 @@ def before_the_backup(w):
     w.old_orders = publish(w.ada, w.orders, "old")
     w.dropped, w.restricted = wide_topic(w, "dropped", kept), wide_topic(w, "restricted", lost, consume=["*"])
     publish(w.ada, w.dropped, "dropped")
+    w.steered = [wide_topic(w, "steered", lost), wide_topic(w, "steering", kept)]
+    for topic in w.steered:
+        for group in "g", "gone":
+            ok(w.ada.put(f"{topic}/groups/{group}", {}))
     ok(w.ada.put(w.restricted + "/schedules/nightly", {"cron": "0 3 * * *", "paused": True, "message": {"body": 1}}))
     ok(w.bob.put("/v1/users/me/scripts/mention", {"source": "log(1)"}))
     ok(w.bob.put("/v1/users/me/auto-reply", {"text": "away"}))
@@ -119,6 +123,10 @@ def in_the_lost_time(w):
     w.receipts = [message["receipt"] for _ in range(PARTITIONS)
                   for message in ok(w.ada.post(w.orders + "/groups/g/receive", {"max": 100}))["messages"]]
     ok(w.ada.delete(w.dropped))
+    for topic in w.steered:
+        ok(w.ada.patch(topic, {"max_messages": 1}))
+        ok(w.ada.post(topic + "/groups/g/pause", {}))
+        ok(w.ada.delete(topic + "/groups/gone"))
     ok(w.ada.patch(w.restricted, {"consume": []}))
     w.young = {topic: publish(w.ada, topic, "young")
                for topic in (wide_topic(w, "young", lost), wide_topic(w, "youth", kept))}
@@ -387,6 +395,23 @@ def test_the_partitions_of_each_topic_agree(restored):
     assert stored(w.ada, w.dropped) == {}
     expect(w.gus.post(w.restricted + "/groups/g/receive", {}), 403)
     assert not reported(w, "topic", w.orders.rpartition("/")[2])
+
+
+@pytest.mark.needs("faketime")
+def test_the_versions_of_a_topic_and_its_groups_still_rise(restored):
+    ada = restored.ada
+
+    def receive_all(topic):
+        return {message["id"] for _ in range(PARTITIONS)
+                for message in ok(ada.post(topic + "/groups/g/receive", {"max": 100}))["messages"]}
+
+    for topic in restored.steered:
+        assert [(group["group"], group.get("paused")) for group in ada.items(topic + "/groups")] == [("g", True)]
+        ok(ada.patch(topic, {"max_messages": 100}))
+        published = publish(ada, topic, "after")
+        assert not receive_all(topic)
+        ok(ada.post(topic + "/groups/g/resume"))
+        assert receive_all(topic) == published.keys()
 
 
 @pytest.mark.needs("faketime")

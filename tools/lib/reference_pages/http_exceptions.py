@@ -66,5 +66,7 @@ def exceptions_page(binary: Path) -> str:
                 table(["rule", "holds", "exceptions", "undecided"], rows),
                 "## Requests that are not safe to repeat",
                 wrap("These take neither an `Idempotency-Key` nor a `nonce`, so a repeat may act again. The client "
-                     "libraries send them once. If a response is lost, check whether the request took effect."),
+                     "libraries send them once. If a response is lost, check whether the request took effect. The "
+                     "exceptions are [a purge and a seek](jobs.md#repeating-a-purge-or-a-seek), which you can repeat "
+                     "with a key."),
                 listed(once), *sections)

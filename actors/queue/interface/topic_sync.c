@@ -1,0 +1,83 @@
+/* Delivers the follow-ups of a topic's home, and creates the groups that consumers begin with. */
+#include "actors/queue/interface/topic_sync.h"
+
+#include "actors/hint.h"
+#include "actors/queue/control/control.h"
+#include "actors/shared/follow_up.h"
+
+enum { SYNC_READ_SHARD, SYNC_ADD_GROUP, SYNC_READ_HOME, SYNC_DELIVER };
+
+static enum err read_shard(struct procedure *p)
+{
+    const struct topic_sync *st = p->state;
+    procedure_read(p, st->partition);
+    return OK;
+}
+
+static enum err add_group(struct procedure *p)
+{
+    const struct topic_sync *st = p->state;
+    struct rows *rows = procedure_rows(p, st->partition);
+    struct topic topic;
+    uint32_t gid;
+    HINT(rows, PROBE_GROUP, .topic = st->handle->name, .group = st->group);
+    enum err err = topic_find(rows, st->handle->name, &topic);
+    if (err == OK) {
+        err = queue_group_find_gid(rows, (uint64_t)topic.tid, st->group, &gid);
+    }
+    if (err != ERR_NOT_FOUND) {
+        return err;
+    }
+    struct control_ask *ask = arena_zalloc(p->arena, sizeof *ask);
+    FIELD_SET(control_ask_fields, ask, struct control_ask, verb, CONTROL_CHANGE);
+    FIELD_SET(control_ask_fields, ask, struct control_ask, group, st->group);
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_ADD_GROUP, topic_address(p, st->handle, 0), ask, false);
+    return OK;
+}
+
+static enum err read_home(struct procedure *p)
+{
+    const struct topic_sync *st = p->state;
+    TRY(p->err == ERR_LIMIT_REACHED ? topic_refuse_group(p, st->handle) : p->err);
+    procedure_read(p, st->handle->home);
+    return OK;
+}
+
+static enum err deliver(struct procedure *p)
+{
+    struct topic_sync *st = p->state;
+    struct rows *home = procedure_rows(p, st->handle->home);
+    if (st->shards == 0) {
+        struct topic topic;
+        TRY(topic_find(home, st->handle->name, &topic));
+        st->shards = (unsigned)topic.partitions;
+    }
+    while (++st->shard < st->shards) {
+        const unsigned partition = topic_partition(p, st->handle, st->shard);
+        if (follow_ups_are_pending(home, partition) && !topic_skips(p, st->handle, st->shard)) {
+            procedure_deliver_follow_ups(p, st->handle->home, partition);
+            procedure_goto(p, SYNC_DELIVER);
+            break;
+        }
+    }
+    return OK;
+}
+
+static const struct step steps[] = {[SYNC_READ_SHARD] = {"read_shard", read_shard, false},
+                                    [SYNC_ADD_GROUP] = {"add_group", add_group, false},
+                                    [SYNC_READ_HOME] = {"read_home", read_home, true},
+                                    [SYNC_DELIVER] = {"deliver", deliver, false},
+                                    {0}};
+
+enum err topic_sync(struct procedure *p, struct topic_sync *sync, const struct topic_handle *handle, unsigned shards)
+{
+    *sync = (struct topic_sync){.handle = handle, .shards = shards};
+    return procedure_call(p, &sync->frame, steps, SYNC_READ_HOME, sync);
+}
+
+enum err topic_sync_group(struct procedure *p, struct topic_sync *sync, const struct topic_handle *handle,
+                          struct bytes group, unsigned partition)
+{
+    *sync = (struct topic_sync){.handle = handle, .group = group, .partition = partition};
+    return procedure_call(p, &sync->frame, steps, SYNC_READ_SHARD, sync);
+}

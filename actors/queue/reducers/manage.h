@@ -1,0 +1,15 @@
+/* Changes of one partition's topic or group as a whole. They check no permission, and send no copies. */
+#ifndef BELFRY_ACTORS_QUEUE_MANAGE_H
+#define BELFRY_ACTORS_QUEUE_MANAGE_H
+
+#include "actors/queue/queue.h"
+
+/* Stores the home's settings, in a partition that lacks the topic or has it. */
+enum err topic_create_copy(struct command_context *ctx, struct topic *topic) MUST_USE;
+enum err topic_change_copy(struct queue *queue, struct topic *topic) MUST_USE;
+/* The queue must not be saved afterwards. */
+enum err topic_erase(struct queue *queue) MUST_USE;
+/* Deletes, seeks or pauses the group. Errors: ERR_CONFLICT, as group_seek. */
+enum err queue_group_act(struct queue *queue, struct queue_group *group, const struct queue_group_ask *in) MUST_USE;
+
+#endif
