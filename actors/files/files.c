@@ -6,8 +6,8 @@
 static const struct op ops[] = {
     {FILES_UPLOAD, OP_PROCEDURE, OP_RAW, ROLE_USER, 201, "upload_file", METHOD_POST, "/v1/files",
      "Upload a file for a message", IN(file_upload_fields, upload_in), .out = file_fields,
-     .state_size = sizeof(struct upload_state), .steps = file_upload_steps, .body_max = LIMIT_UPLOAD_BYTES,
-     .scope = NEEDS_CHANNELS_WRITE},
+     .state_size = sizeof(struct upload_state), .steps = file_upload_steps, .completion = COMPLETION_BY_ALARM,
+     .body_max = LIMIT_UPLOAD_BYTES, .scope = NEEDS_CHANNELS_WRITE},
     {FILES_GO_ON, OP_PROCEDURE, OP_RAW, ROLE_USER, 200, "upload_file_part", METHOD_PUT, FILE_PATH,
      "Upload the next part of a file", IN(file_go_on_fields, upload_in), .out = file_fields,
      .state_size = sizeof(struct upload_state), .steps = file_go_on_steps, .body_max = LIMIT_UPLOAD_BYTES,

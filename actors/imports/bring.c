@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "actors/imports/inner.h"
+#include "actors/shared/audit_lines.h"
 
 const struct field bring_fields[] = {FIELD_ENUM(1, bring_in, product, product_names, FIELD_QUERY | FIELD_REQUIRED),
                                      {FIELD_AT(TYPE_OBJECTS, 2, bring_in, things, FIELD_REQUIRED), .sub = thing_fields,
@@ -34,6 +35,17 @@ static enum err bring_plan(struct procedure *p)
         procedure_wait(p, st->newest_ms + 1 - p->now_ms);
     }
     return OK;
+}
+
+/* The line `imported` has the counts, so it comes last, and is missing if the node dies before. */
+static void audit_start(struct procedure *p)
+{
+    struct bring_state *st = p->state;
+    if (!st->has_started) {
+        st->has_started = true;
+        procedure_audit_command(p, "import_started", BYTES_NONE,
+                                bytes_str(product_names[((const struct bring_in *)p->in)->product]));
+    }
 }
 
 /* Sends the next one, and has this step run again. */
@@ -88,6 +100,7 @@ static enum err bring_take(struct procedure *p)
     FIELD_SET(take_fields, &st->take, struct take_in, product, ((const struct bring_in *)p->in)->product);
     FIELD_SET(take_fields, &st->take, struct take_in, moves, arena_copy(p->arena, buf_bytes(&moves)));
     buf_free(&moves);
+    audit_start(p);
     procedure_command(p, KIND_IMPORTS, IMPORTS_TAKE, (struct address){st->partition, BYTES_LIT("import")}, &st->take,
                       false);
     return OK;

@@ -132,6 +132,7 @@ struct bring_state {
     unsigned partition;
     size_t take_end; /* the command has the partition's plans before this one */
     struct take_in take;
+    bool has_started;
 };
 /* In a step after all partitions were read; plan->thing is set. A refusal is no error. */
 enum err import_plan(struct procedure *p, struct plan *plan) MUST_USE;

@@ -6,6 +6,7 @@
 #include "actors/files/limits.h"
 #include "actors/messages/limits.h"
 #include "actors/moves/inner.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/steps.h"
 #include "actors/spaces/limits.h"
 #include "actors/spaces/membership_quota.h"
@@ -195,6 +196,11 @@ static enum err send(struct procedure *p, enum moves_op op)
                                              "One of these accounts does not exist in this cluster")
                              : err);
     struct address address = {partition_of_name(id_bytes(&in->id), p->partitions), id_bytes(&in->id)};
+    if (op == MOVES_DO_BEGIN) {
+        char name[ID_TEXT_BYTES];
+        id_format(in->id, name);
+        procedure_audit_command(p, "space_imported", BYTES_NONE, bytes_of(name, sizeof name));
+    }
     procedure_command(p, KIND_MOVES, (uint8_t)op, address, in, true);
     return OK;
 }
@@ -212,14 +218,6 @@ static enum err send_begin(struct procedure *p)
 static enum err send_add(struct procedure *p)
 {
     return send(p, MOVES_DO_ADD);
-}
-
-static enum err begun(struct procedure *p)
-{
-    char name[ID_TEXT_BYTES];
-    id_format(((const struct move_in *)p->in)->id, name);
-    p->services->audit(p, "space_imported", BYTES_NONE, bytes_of(name, sizeof name));
-    return procedure_answer(p);
 }
 
 static enum err added(struct procedure *p)
@@ -254,6 +252,6 @@ static enum err added(struct procedure *p)
 }
 
 const struct step move_begin_steps[] = {
-    {"read", step_read_all, false}, {"command", send_begin, false}, {"answer", begun, false}, {0}};
+    {"read", step_read_all, false}, {"command", send_begin, false}, {"answer", procedure_answer, false}, {0}};
 const struct step move_add_steps[] = {
     {"read", step_read_all, false}, {"command", send_add, false}, {"answer", added, false}, {0}};

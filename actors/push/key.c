@@ -3,6 +3,7 @@
 #include "actors/features.h"
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
+#include "actors/shared/audit_lines.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
@@ -136,16 +137,11 @@ static enum err find_or_create(struct procedure *p)
 
 static enum err delete_key(struct procedure *p)
 {
+    procedure_audit_command(p, "push_key_deleted", BYTES_NONE, BYTES_NONE);
     send_change(p, PUSH_KEY_DELETE, BYTES_LIT(""), BYTES_LIT(""));
-    return OK;
-}
-
-static enum err audit_deletion(struct procedure *p)
-{
-    p->services->audit(p, "push_key_deleted", BYTES_NONE, BYTES_NONE);
     return OK;
 }
 
 const struct step push_get_key_steps[] = {
     {"read", read_key, false}, {"find", find_or_create, false}, {"answer", procedure_answer, false}, {0}};
-const struct step push_delete_key_steps[] = {{"delete", delete_key, false}, {"audit", audit_deletion, false}, {0}};
+const struct step push_delete_key_steps[] = {{"delete", delete_key, false}, {0}};

@@ -1,8 +1,10 @@
 /* The stages of the chat pipeline: their row, and the operations with which administrators set and watch them. */
 #include "actors/features.h"
 #include "actors/queue/interface/operations.h"
+#include "actors/routing/copies.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/packed_row.h"
 #include "actors/shared/steps.h"
 #include "node/codec/field_list.h"
@@ -23,19 +25,33 @@ static bool has_stage(struct bytes stages, struct bytes topic, size_t *out_len)
     return is_found;
 }
 
+/* Orders the change after the stored one, whose `strict` stays unless the change has its own. */
+static enum err decide(struct command_context *ctx, const struct chat_pipeline *stored, struct chat_pipeline *change)
+{
+    if (change->version <= stored->version) {
+        change->version = stored->version + 1;
+    }
+    if (!FIELD_HAS(chat_pipeline_fields, change, struct chat_pipeline, strict)) {
+        PIPELINE_SET(change, strict, stored->strict);
+    }
+    return routing_send_copies(ctx, ROUTING_DO_SET_PIPELINE, change);
+}
+
 /* The stages of the older list stay as removed ones, also if it arrives second: messages may have entered them. */
 enum err chat_pipeline_set_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
-    const struct chat_pipeline *sent = in;
-    struct chat_pipeline stored, merged = {0};
+    struct chat_pipeline sent = *(const struct chat_pipeline *)in, stored, merged = {0};
     struct chat_stage stage;
     struct buf stages = {0};
     size_t len;
     (void)reply;
     TRY(chat_pipeline_load(ctx->rows, ctx->arena, &stored));
-    const struct chat_pipeline *newer = sent->version > stored.version ? sent : &stored;
+    if (routing_decides(ctx)) {
+        TRY(decide(ctx, &stored, &sent));
+    }
+    const struct chat_pipeline *newer = sent.version > stored.version ? &sent : &stored;
     buf_add_bytes(&stages, newer->stages);
-    for (struct bytes older = newer == sent ? stored.stages : sent->stages; chat_stage_next(&older, &stage);) {
+    for (struct bytes older = newer == &sent ? stored.stages : sent.stages; chat_stage_next(&older, &stage);) {
         if (!has_stage(buf_bytes(&stages), stage.topic, &len) && len < LIMIT_CHAT_STAGES_KEPT) {
             STAGE_SET(&stage, is_removed, true);
             field_objects_add(&stages, chat_stage_fields, &stage);
@@ -311,27 +327,17 @@ static enum err make_pipeline(struct procedure *p)
     }
     PIPELINE_SET(&change->pipeline, stages, arena_copy(p->arena, buf_bytes(&stages)));
     PIPELINE_SET(&change->pipeline, version, routing_next_version(p, newest.version));
-    if (FIELD_HAS(chat_pipeline_in_fields, in, struct chat_pipeline_in, strict) ? in->strict : newest.strict) {
-        PIPELINE_SET(&change->pipeline, strict, true);
+    const bool names_strict = FIELD_HAS(chat_pipeline_in_fields, in, struct chat_pipeline_in, strict);
+    change->is_strict = names_strict ? in->strict : newest.strict;
+    /* The home knows best what `strict` was, unless it has missed a change, as after a partial restore. */
+    if (p->known >= FOLLOW_UPS_SINCE ? names_strict || is_uneven : change->is_strict) {
+        PIPELINE_SET(&change->pipeline, strict, change->is_strict);
     }
     buf_free(&stages);
     return OK;
 }
 
-/* The partition that delivers comes first, so it knows every stage that a message can enter. */
-static enum err write_copies(struct procedure *p)
-{
-    struct chat_pipeline_change *change = p->state;
-    unsigned partition = (partition_of_name(CHAT_DELIVERY_TOPIC, p->partitions) - 1 + change->written) % p->partitions;
-    procedure_command(p, KIND_ROUTING, ROUTING_DO_SET_PIPELINE, (struct address){partition + 1, CHAT_PIPELINE_KEY},
-                      &change->pipeline, false);
-    if (++change->written < p->partitions) {
-        procedure_goto(p, p->next - 1);
-    }
-    return OK;
-}
-
-static enum err audit_change(struct procedure *p)
+static void audit_change(struct procedure *p)
 {
     const struct chat_pipeline_change *change = p->state;
     struct buf names = {0};
@@ -339,10 +345,21 @@ static enum err audit_change(struct procedure *p)
         buf_add_str(&names, i > 0 ? "," : "");
         buf_add_bytes(&names, change->names[i]);
     }
-    buf_add_str(&names, change->pipeline.strict ? " strict" : "");
-    p->services->audit(p, "chat_pipeline_set", BYTES_NONE, buf_bytes(&names));
+    buf_add_str(&names, change->is_strict ? " strict" : "");
+    procedure_audit_command(p, "chat_pipeline_set", BYTES_NONE, buf_bytes(&names));
     buf_free(&names);
-    return step_read_all(p);
+}
+
+/* The home is the partition that delivers, so it knows every stage that a message can enter. */
+static enum err write_copies(struct procedure *p)
+{
+    struct chat_pipeline_change *change = p->state;
+    const struct address home = {partition_of_name(CHAT_DELIVERY_TOPIC, p->partitions), CHAT_PIPELINE_KEY};
+    if (change->written == 0) {
+        audit_change(p);
+    }
+    routing_send_change(p, ROUTING_DO_SET_PIPELINE, home, &change->pipeline, &change->written);
+    return OK;
 }
 
 static enum err show_pipeline(struct procedure *p)
@@ -353,5 +370,5 @@ static enum err show_pipeline(struct procedure *p)
 
 const struct step chat_pipeline_put_steps[] = {{"names", take_names, false},      {"check", check_topics, false},
                                                {"create", create_missing, false}, {"make", make_pipeline, false},
-                                               {"write", write_copies, false},    {"audit", audit_change, false},
+                                               {"write", write_copies, false},    {"reread", step_read_all, false},
                                                {"show", show_pipeline, false},    {0}};

@@ -22,9 +22,6 @@ enum routing_op {
     ROUTING_DO_SET_PIPELINE
 };
 
-/* A version above `newest`, for a setting of which each partition has a copy. */
-int64_t routing_next_version(struct procedure *p, int64_t newest);
-
 /* ---- route.c ---- */
 
 /* Each data partition has a copy. The one with the higher version wins. */
@@ -126,6 +123,7 @@ struct chat_pipeline_change {
     struct chat_topic topics[LIMIT_CHAT_STAGES + 1];
     size_t len;
     struct chat_pipeline pipeline;
+    bool is_strict;
     unsigned written; /* copies */
 };
 extern const struct field chat_pipeline_in_fields[], chat_pipeline_out_fields[];

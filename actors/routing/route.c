@@ -1,6 +1,7 @@
 /* A partition's copy of the route, and the way of an event from its reducer to the backlog. */
 #include "actors/auth/details.h"
 #include "actors/events/relay.h"
+#include "actors/routing/copies.h"
 #include "actors/routing/inner.h"
 #include "actors/shared/packed_row.h"
 #include "actors/shared/topic_name.h"
@@ -62,8 +63,16 @@ static enum err adopt(struct command_context *ctx, const struct event_route *rou
 
 enum err event_route_set_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
+    struct event_route route = *(const struct event_route *)in, stored;
     (void)reply;
-    return adopt(ctx, in);
+    if (routing_decides(ctx)) {
+        TRY(event_route_load(ctx->rows, ctx->arena, &stored));
+        if (route.version <= stored.version) {
+            route.version = stored.version + 1;
+        }
+        TRY(routing_send_copies(ctx, ROUTING_DO_SET, &route));
+    }
+    return adopt(ctx, &route);
 }
 
 enum err routed_event_send(struct command_context *ctx, const struct event_route *route, struct bytes event)

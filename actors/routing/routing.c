@@ -1,12 +1,14 @@
 /* The kind's table, and the operations with which administrators set and watch the route. */
 #include "actors/features.h"
 #include "actors/routing/chat_messages.h"
+#include "actors/routing/copies.h"
 #include "actors/routing/inner.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/steps.h"
 #include "actors/shared/topic_name.h"
 #include "node/codec/field_list.h"
 
-enum { DEFAULT_TYPES = (1 << (ROUTED_REMINDER_FIRED + 1)) - 1, VERSION_RANDOM_BITS = 24 };
+enum { DEFAULT_TYPES = (1 << (ROUTED_REMINDER_FIRED + 1)) - 1 };
 
 struct route_in {
     struct fieldset set;
@@ -134,7 +136,7 @@ static void write_metrics(struct query_context *ctx, struct bytes led, struct bu
 
 struct route_change {
     struct event_route route;
-    unsigned partition; /* the last one that was sent the route */
+    unsigned written; /* copies */
 };
 #define ROUTE_SET(member, value) FIELD_SET(event_route_fields, &change->route, struct event_route, member, value)
 
@@ -161,14 +163,6 @@ static enum err parse_types(struct procedure *p, struct bytes packed, int64_t *o
         *out |= (int64_t)1 << type;
     }
     return OK;
-}
-
-/* The random bits order two changes that are made at once. */
-int64_t routing_next_version(struct procedure *p, int64_t newest)
-{
-    uint32_t chance;
-    p->services->random(p, &chance, sizeof chance);
-    return ((newest >> VERSION_RANDOM_BITS) + 1) << VERSION_RANDOM_BITS | chance >> (32 - VERSION_RANDOM_BITS);
 }
 
 static enum err choose_version(struct procedure *p)
@@ -204,18 +198,11 @@ static enum err check_route(struct procedure *p)
 static enum err write_copies(struct procedure *p)
 {
     struct route_change *change = p->state;
-    procedure_command(p, KIND_ROUTING, ROUTING_DO_SET, (struct address){++change->partition, BYTES_LIT("route")},
-                      &change->route, false);
-    if (change->partition < p->partitions) {
-        procedure_goto(p, p->next - 1);
+    const struct bytes topic = change->route.topic;
+    if (change->written == 0) {
+        procedure_audit_command(p, topic.len > 0 ? "event_route_set" : "event_route_deleted", BYTES_NONE, topic);
     }
-    return OK;
-}
-
-static enum err audit_change(struct procedure *p)
-{
-    struct bytes topic = ((const struct route_change *)p->state)->route.topic;
-    p->services->audit(p, topic.len > 0 ? "event_route_set" : "event_route_deleted", BYTES_NONE, topic);
+    routing_send_change(p, ROUTING_DO_SET, (struct address){1, BYTES_LIT("route")}, &change->route, &change->written);
     return OK;
 }
 
@@ -226,18 +213,11 @@ static enum err show_route(struct procedure *p)
     return err == ERR_NOT_FOUND ? ERR_CONFLICT : err; /* another request has deleted it */
 }
 
-static const struct step put_steps[] = {{"read", step_read_all, false},
-                                        {"check", check_route, false},
-                                        {"write", write_copies, false},
-                                        {"audit", audit_change, false},
-                                        {"reread", step_read_all, false},
-                                        {"show", show_route, false},
-                                        {0}};
-static const struct step delete_steps[] = {{"read", step_read_all, false},
-                                           {"version", choose_version, false},
-                                           {"write", write_copies, false},
-                                           {"audit", audit_change, false},
-                                           {0}};
+static const struct step put_steps[] = {{"read", step_read_all, false}, {"check", check_route, false},
+                                        {"write", write_copies, false}, {"reread", step_read_all, false},
+                                        {"show", show_route, false},    {0}};
+static const struct step delete_steps[] = {
+    {"read", step_read_all, false}, {"version", choose_version, false}, {"write", write_copies, false}, {0}};
 
 /* ---- the kind ---- */
 
@@ -257,7 +237,7 @@ static const struct op ops[] = {
     {ROUTING_RUN, OP_PROCEDURE, .name = "run_route", .state_size = sizeof(struct route_drain),
      .steps = route_drain_steps, .since = ROUTING_SINCE},
     {ROUTING_DO_SET, OP_COMMAND, .name = "set_route", .in = event_route_fields, .in_size = sizeof(struct event_route),
-     .reduce = event_route_set_reduce, .since = ROUTING_SINCE},
+     .reduce = event_route_set_reduce, .has_follow_ups = true, .since = ROUTING_SINCE},
     {ROUTING_DO_DRAIN, OP_COMMAND, .name = "drain_route", .in = route_drain_fields,
      .in_size = sizeof(struct route_drain), .reduce = route_drain_reduce, .since = ROUTING_SINCE},
     {ROUTING_GET_PIPELINE, OP_QUERY, OP_ALL_PARTITIONS, ROLE_ADMIN, 200, "get_chat_pipeline", METHOD_GET, PIPELINE_PATH,
@@ -267,7 +247,7 @@ static const struct op ops[] = {
      "Set the topics that the chat facade's messages pass", .in = chat_pipeline_in_fields,
      .in_size = sizeof(struct chat_pipeline_in), .out = chat_pipeline_out_fields,
      .state_size = sizeof(struct chat_pipeline_change), .steps = chat_pipeline_put_steps, .since = ROUTING_SINCE,
-     .scope = NEEDS_SESSION},
+     .completion = COMPLETION_HARMLESS, .scope = NEEDS_SESSION},
     {ROUTING_SUBMIT_CHAT, OP_PROCEDURE, .name = "submit_chat", .state_size = sizeof(struct chat_submit_state),
      .steps = chat_submit_steps, .since = ROUTING_SINCE},
     {ROUTING_DELIVER_CHAT, OP_PROCEDURE, .name = "deliver_chat", .state_size = sizeof(struct chat_delivery_state),
@@ -275,7 +255,8 @@ static const struct op ops[] = {
     {ROUTING_PASS_CHAT, OP_PROCEDURE, .name = "pass_chat", .state_size = sizeof(struct chat_consumer),
      .steps = chat_pass_steps, .since = ROUTING_SINCE},
     {ROUTING_DO_SET_PIPELINE, OP_COMMAND, .name = "set_chat_pipeline", .in = chat_pipeline_fields,
-     .in_size = sizeof(struct chat_pipeline), .reduce = chat_pipeline_set_reduce, .since = ROUTING_SINCE},
+     .in_size = sizeof(struct chat_pipeline), .reduce = chat_pipeline_set_reduce, .has_follow_ups = true,
+     .since = ROUTING_SINCE},
     {0}};
 static const struct table tables[] = {{TABLE_EVENT_ROUTE, "event_route", false, .bound = "a fixed number of rows"},
                                       {TABLE_ROUTED_EVENT, "routed_events", false, .bound = "LIMIT_ROUTED_BYTES"},

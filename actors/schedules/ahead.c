@@ -3,6 +3,7 @@
 
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
+#include "actors/shared/audit_lines.h"
 
 enum { STEP_READ, STEP_SEND, STEP_NEXT };
 
@@ -82,8 +83,12 @@ static enum err send_page(struct procedure *p)
 {
     const struct schedule_reset *reset = p->state;
     struct buf runs = {0};
+    const bool is_first = reset->partition == 1 && reset->from.len == 0;
     enum err err = plan_page(p, &runs);
     if (err == OK) {
+        if (is_first) {
+            procedure_audit_command(p, "schedules_reset", BYTES_NONE, BYTES_NONE);
+        }
         schedule_batch_send(p, SCHEDULE_DO_POSTPONE_BATCH, reset->partition, buf_bytes(&runs));
     }
     buf_free(&runs);
@@ -105,7 +110,6 @@ static enum err next_page(struct procedure *p)
         procedure_goto(p, reset->from.len > 0 ? STEP_SEND : STEP_READ);
         return OK;
     }
-    p->services->audit(p, "schedules_reset", BYTES_NONE, BYTES_NONE);
     reply_struct(p->reply, schedule_reset_fields, reset);
     return procedure_done(p);
 }

@@ -1,4 +1,5 @@
 /* How much a community has, and how much it may have: by the cluster's quotas, or by its own. */
+#include "actors/shared/audit_lines.h"
 #include "actors/spaces/inner.h"
 
 enum { MIB = 1 << 20 };
@@ -181,17 +182,12 @@ static enum err answer(struct procedure *p)
 
 static enum err send_put(struct procedure *p)
 {
-    return spaces_send(p, SPACE_QUOTA_PUT);
-}
-
-static enum err put_done(struct procedure *p)
-{
     char name[ID_TEXT_BYTES];
     id_format(((const struct space_ask *)p->in)->id, name);
-    p->services->audit(p, "space_quota_set", BYTES_NONE, bytes_of(name, sizeof name));
-    return read_space(p);
+    procedure_audit_command(p, "space_quota_set", BYTES_NONE, bytes_of(name, sizeof name));
+    return spaces_send(p, SPACE_QUOTA_PUT);
 }
 
 const struct step space_quota_get_steps[] = {{"read", read_space, false}, {"answer", answer, false}, {0}};
 const struct step space_quota_put_steps[] = {
-    {"command", send_put, false}, {"read", put_done, false}, {"answer", answer, false}, {0}};
+    {"command", send_put, false}, {"read", read_space, false}, {"answer", answer, false}, {0}};

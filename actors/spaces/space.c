@@ -1,6 +1,7 @@
 /* A community as a whole: creating, changing, showing. */
 #include "actors/auth/auth.h"
 #include "actors/features.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/inner.h"
 #include "node/base/limits.h"
@@ -354,17 +355,13 @@ static enum err send_delete(struct procedure *p)
 
 static enum err send_delete_any(struct procedure *p)
 {
-    return spaces_send(p, SPACE_DELETE_ANY);
-}
-
-static enum err deleted_any(struct procedure *p)
-{
     char name[ID_TEXT_BYTES];
     id_format(((const struct space_ask *)p->in)->id, name);
-    p->services->audit(p, "space_deleted", BYTES_NONE, bytes_of(name, sizeof name));
-    return procedure_answer(p);
+    procedure_audit_command(p, "space_deleted", BYTES_NONE, bytes_of(name, sizeof name));
+    return spaces_send(p, SPACE_DELETE_ANY);
 }
 
 const struct step space_patch_steps[] = {{"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
 const struct step space_delete_steps[] = {{"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
-const struct step space_delete_any_steps[] = {{"command", send_delete_any, false}, {"answer", deleted_any, false}, {0}};
+const struct step space_delete_any_steps[] = {
+    {"command", send_delete_any, false}, {"answer", procedure_answer, false}, {0}};
