@@ -35,8 +35,8 @@ def parse() -> argparse.Namespace:
     add("--against", metavar="RELEASE", help="send each request to this build too, and compare the responses: a "
         "version such as 0.4.0, a commit, or a binary")
     add("--all-differences", action="store_true", help="with --against, report the expected differences too")
-    add("--search", choices=("interrupts", "races"), help="interrupt each operation after each of its commands, or race "
-        "pairs of operations; default: send unusual requests, without faults")
+    add("--search", choices=("interrupts", "races"), help="interrupt each operation after each of its commands, or "
+        "race pairs of operations; default: send unusual requests, without faults")
     add("--nodes", type=int, choices=(1, 3, 6), default=1, help="6 needs --search")
     add("--requests", type=int, help=f"for each seed; default: {REQUESTS}, or all that --search interrupts needs")
     add("--minutes", type=float, default=0, help="start the following seeds too, until this time has passed")

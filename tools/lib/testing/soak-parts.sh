@@ -37,6 +37,9 @@ part repairs "$NODE,simulation_shim" repairs "removals, placement, and full and 
 part simulate-scripts release:belfry,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
     "the simulation's scenarios pass, and find planted bugs"
 part explore "release:simulation_shim asan:belfry" explore "the stateful API fuzzer under ASan"
+SEARCH=release:belfry_hooks,simulation_shim,cut_shim
+part explore-interrupts "$SEARCH" explore_interrupts "each operation is interrupted after each of its commands"
+part explore-races "$SEARCH" explore_races "pairs of operations race on three and six nodes"
 part explore-against release:belfry,simulation_shim explore_against "this build responds as release $LAST_RELEASE does"
 part coverage "release:simulation_shim coverage:belfry,belfry_next jmeter" coverage \
     "the lines of the cluster's code that the simulation reaches"
@@ -165,6 +168,23 @@ repairs() {
 
 explore() {
     step explore tools/explore --binary build-asan/belfry --seed "$SEED" --minutes "$(scaled 4)" --keep-going
+}
+
+# explore_search SEARCH NODES REQUESTS
+explore_search() {
+    step "explore $1 on $2" tools/explore --binary build/belfry_hooks --seed "$((SEED + $2))" --keep-going \
+        --search "$1" --nodes "$2" --requests "$(scaled "$3")"
+}
+
+explore_interrupts() {
+    explore_search interrupts 1 60000
+    explore_search interrupts 3 8000
+    explore_search interrupts 6 4000
+}
+
+explore_races() {
+    explore_search races 3 20000
+    explore_search races 6 10000
 }
 
 explore_against() {

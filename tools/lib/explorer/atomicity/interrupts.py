@@ -35,7 +35,7 @@ def _cut(trials: Trials, experiment: Experiment, after: int, by: str) -> str | N
         trials.monitor.start()
     lab.recover()
     view = observer.observe()
-    if is_cut and partial.is_declared(operation):
+    if is_cut and partial.is_declared(experiment.variants[0], by):
         return None
     return trials.fault(experiment, view, OUTCOMES if is_cut else {"done": OUTCOMES["done"]})
 
@@ -43,11 +43,12 @@ def _cut(trials: Trials, experiment: Experiment, after: int, by: str) -> str | N
 def _preludes(trials: Trials, variant: Variant, writes: Sequence[Operation]) -> list[Variant]:
     """What may do the opposite: another value of the field, or a neighbouring route that sends the same commands."""
     operation, commands = variant.operation, set(trials.profile(variant).commands)
+    own = [other for other in reversed(variants_of(operation)) if other.value is not None and other != variant]
     if variant.field:
-        return [other for other in variants_of(operation) if other.field == variant.field and other != variant]
+        return [other for other in own if other.field == variant.field]
     neighbours = [Variant(other) for other in writes if other is not operation and other.api == operation.api
                   and os.path.dirname(other.path) == os.path.dirname(operation.path)]
-    return [other for other in neighbours if set(trials.profile(other).commands) == commands]
+    return [other for other in neighbours if set(trials.profile(other).commands) == commands] + own
 
 
 def _with_effect(trials: Trials, variant: Variant, writes: Sequence[Operation]) -> Experiment | None:

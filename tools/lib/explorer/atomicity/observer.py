@@ -16,8 +16,9 @@ from explorer.operations import NATIVE, Operation, Request
 from explorer.vocabulary import PASSWORD
 from harness import Response
 
-# These describe the cluster, sample over time, or fetch from elsewhere.
-UNREAD = re.compile(r"^/v1/(nodes|people|cluster/|push/key|auth/(options|providers)|reminders.ics)|/history$|/preview")
+# These describe the cluster, sample over time, fetch from elsewhere, or show a random partition.
+UNREAD = re.compile(r"^/v1/(nodes|people|cluster/|push/key|auth/(options|providers)|reminders.ics)"
+                    r"|/history$|/preview|/topics/.*/messages$")
 # A read that needs a session.
 SESSION_PATHS = {NATIVE: "/v1/reminders", "tasks": "/tasks", "remindme": "/api/profile/", "minitwit": "/",
                  "beep": "/users/@me"}
@@ -81,7 +82,8 @@ class Observer:
     def _sign_in(self) -> None:
         scene = self.scene
         for login in (name + suffix for name in scene.names for suffix in ("", "@example.org")):
-            self._note_sign_in(f"sign-in of {login}", scene.send("POST", "/v1/auth/login", login=login, password=PASSWORD))
+            self._note_sign_in(f"sign-in of {login}",
+                               scene.send("POST", "/v1/auth/login", login=login, password=PASSWORD))
         for name in scene.names:
             self._note_sign_in(f"sign-in of {name} with the new password",
                                scene.send("POST", "/v1/auth/login", login=name, password=NEW_PASSWORD))
@@ -89,7 +91,8 @@ class Observer:
 
     def _use_identities(self, label: str) -> None:
         for provider, subject in self.scene.identities:
-            response = self.scene.send("POST", identities.SIGN_IN_PATHS[provider], **self.scene.proof(provider, subject))
+            proof = self.scene.proof(provider, subject)
+            response = self.scene.send("POST", identities.SIGN_IN_PATHS[provider], **proof)
             self._note_sign_in(f"{label} of the {provider} identity {subject}", response)
 
     def _claim_again(self) -> None:

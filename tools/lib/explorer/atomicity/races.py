@@ -50,11 +50,11 @@ def _race(trials: Trials, gateway: Node, experiment: Experiment, after: int) -> 
 def _draw(trials: Trials, operations: Sequence[Operation]) -> Variant | None:
     variant = trials.rng.choice(variants_of(trials.rng.choice(operations)))
     profile = trials.profile(variant)
-    return variant if profile.succeeds and profile.awaited else None
+    return variant if profile.succeeds and profile.awaited and not partial.is_declared(variant) else None
 
 
 def run(trials: Trials, chosen: Sequence[Operation], gateway: Node) -> None:
-    whole = [operation for operation in chosen if not partial.is_declared(operation)]
+    whole = [operation for operation in chosen if not partial.is_declared(Variant(operation))]
     for _ in range(DRAWS_MAX if whole else 0):
         if not trials.has_budget():
             return

@@ -80,6 +80,7 @@ class Scene:
         self.identities: list[tuple[str, str]] = []  # provider and subject
         self.credentials: dict[str, tuple[str, dict[str, str]]] = {}  # by a label: API and headers
         self.refresh_tokens: list[str] = []
+        self.partitions = PARTITIONS
         self.produced: set[str] = set()
         self.rng = random.Random(0)
         session.memory = Memory(self.rng)
@@ -138,6 +139,8 @@ class Scene:
     def prepare(self, operation: Operation) -> None:
         """Makes the calls that the operation depends on. Two operations share the resources that both need."""
         plan = self.session.plans[operation]
+        if "move" in operation.name.lower():  # only a topic with one partition can
+            self.partitions = 1
         if operation.api.startswith("minitwit"):
             for user in (self.owner, self.guest):
                 self.send("PATCH", "/v1/users/me", user, minitwit=True)
@@ -160,6 +163,7 @@ class Scene:
     def build(self, variant: Variant, fields: dict[str, Any] | None = None) -> Call:
         operation, session = variant.operation, self.session
         fixed = {name: value for name, value in FIELDS.items() if name != "email" or operation.api == NATIVE}
+        fixed["partitions"] = self.partitions
         if operation.name == "POST /v1/topics/{topic}/messages":
             fixed["messages"] = MESSAGES
         if operation.needs_admin and "username" in operation.types and "POST /v1/bots" not in self.produced:

@@ -1,6 +1,7 @@
 """One run of either search."""
 import random
 import re
+from collections.abc import Iterator
 
 from explorer import dependencies, facades, oracles
 from explorer.atomicity import interrupts, races
@@ -16,9 +17,17 @@ from explorer.session import Session
 CLUSTER_WIDE = re.compile(r"/v1/cluster/[^{]*$|" + dependencies.EXCLUDED.pattern)
 
 
+class _UndeclaredCompletion(oracles.Oracle):
+    name = "internal error"
+
+    def on_log(self, log: str, exit_status: int | None) -> Iterator[str]:
+        yield from re.findall(r'"msg":"internal error in a procedure",?(.*)}', log)
+
+
 class _Monitor(Monitor):
     """Nearly all requests are the same few reads, whose schemas the default search checks."""
-    oracle_types = [oracle for oracle in oracles.ORACLES if oracle is not oracles.ResponseSchema]
+    oracle_types = [oracle for oracle in [*oracles.ORACLES, _UndeclaredCompletion]
+                    if oracle is not oracles.ResponseSchema]
 
 
 def run(job: Job, outcome: Outcome) -> None:

@@ -11,7 +11,12 @@ SHOWN_PLACES = 4
 _TAG = re.compile(r"zq\d{5}")
 _OPAQUE = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|[\w-]{20,}|^\d+-\d+$")
 # These depend on the time, on a random partition, or on how many commands it took.
-_VOLATILE = re.compile(r"cursor|(^|_)(age|idle|oldest|lag)_|^(partition|version|key|seq|prefix|receipt|last_used_at)$")
+_VOLATILE = re.compile(r"cursor|(^|_)(age|idle|oldest|lag)_|^(partition|version|(busy_)?key|seq|prefix|receipt|nonce)$")
+
+
+def _is_loose_upload(item: Any) -> bool:
+    """An account's export lists a file that nothing shows until it expires, like any abandoned upload."""
+    return isinstance(item, dict) and item.get("type") == "file" and not {"message", "picture"} & item["data"].keys()
 
 
 def normalized(value: Any, aliases: Mapping[str, str]) -> Any:
@@ -21,7 +26,7 @@ def normalized(value: Any, aliases: Mapping[str, str]) -> Any:
                 for name, member in value.items() if not _VOLATILE.search(name)
                 and not (name == "position" and "items" in value)}
     if isinstance(value, list):
-        texts = sorted(json.dumps(normalized(item, aliases)) for item in value)
+        texts = sorted(json.dumps(normalized(item, aliases)) for item in value if not _is_loose_upload(item))
         return [json.loads(text) for text in texts if not _TAG.search(text)]
     if isinstance(value, str):
         for text, alias in aliases.items():
