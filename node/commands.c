@@ -49,9 +49,9 @@ static const char no_schedule[] =
     "there is no such topic or schedule; belfry topics create adds a topic, and topics schedules lists its schedules";
 static const char no_space[] = "there is no such community; belfry spaces lists them";
 static const char no_backups[] = "backups are not configured: the node has no --backup-dir";
-#define PLACES                                                                                                        \
-    "FILE may be s3://BUCKET/PREFIX/NAME.backup. For a directory or s3://BUCKET/PREFIX, the newest backup is used;\n" \
-    "  so are its increments. If unrelated clusters have backups there, choose one with --cluster. - is standard "    \
+#define PLACES                                                                                                      \
+    "FILE may be s3://BUCKET/PREFIX/NAME.backup. For a directory or s3://BUCKET/PREFIX, the newest data is used,\n" \
+    "  increments included. If histories compete there, choose one with --cluster or --chain. - is standard "       \
     "input."
 #define NODE_NAMES "NODE is its address, with or without the port, or the first eight or more characters of its id."
 
@@ -469,6 +469,11 @@ static const struct command commands[] = {
      "backups list s3://backups/belfry",
      "Prints name, bytes, cluster and restorable period. The cluster of a 0.1.0 backup is known only with --key-file.",
      WITH(KEY_FILE) | WITH(CLUSTER) | WITH(FORM) | STORED, operator_backups},
+    {"backups prune", "DIR KEEP", "delete all but the newest KEEP backups, with their increments",
+     "backups prune /mnt/backups 2 --key-file key",
+     "DIR may be s3://BUCKET/PREFIX. Manual backups stay, and so does one with writes that the newest lacks.\n"
+     "  To delete all chains of an earlier cluster, keep 0, with --cluster and --accept-loss.",
+     WITH(KEY_FILE) | WITH(CLUSTER) | WITH(ACCEPT_LOSS) | STORED, operator_backups_prune},
 
     {"backup", "FILE", "back up --data DIR; its node may be running", "backup today.backup --key-file key",
      "The backup is encrypted with the key. FILE may be a directory, s3://BUCKET/PREFIX, or - for standard output.",
@@ -485,10 +490,10 @@ static const struct command commands[] = {
      "  The result is the first node of a new cluster. Stop all old nodes, start this one, and then the others with\n"
      "  empty data directories. For belfry local --data DIR --nodes 3, restore into DIR/node1.\n"
      "  To look at the data while the old cluster runs, use belfry serve --read-only.",
-     WITH(DATA) | WITH(KEY_FILE) | WITH(AT) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | STORED,
+     WITH(DATA) | WITH(KEY_FILE) | WITH(AT) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | WITH(CHAIN) | STORED,
      operator_restore, .is_common = true},
     {"verify", "[FILE]", "check a backup or a stopped node's data for corruption", "verify today.backup --key-file key",
-     PLACES, WITH(DATA) | WITH(KEY_FILE) | WITH(INVARIANTS) | WITH(CLUSTER) | STORED, operator_verify},
+     PLACES, WITH(DATA) | WITH(KEY_FILE) | WITH(INVARIANTS) | WITH(CLUSTER) | WITH(CHAIN) | STORED, operator_verify},
     {"recover", "", "discard corrupt data in --data DIR so that its node starts",
      "recover --data /var/lib/belfry --accept-loss", "Restoring a backup may lose less data.",
      WITH(DATA) | WITH(ACCEPT_LOSS), operator_recover},

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "node/backup/archive_inner.h"
-#include "node/backup/backup_catalog.h"
 #include "node/backup/backup_coverage.h"
 #include "node/backup/backup_files.h"
+#include "node/backup/backup_list.h"
 #include "node/backup/backup_output.h"
 #include "node/backup/backup_watchdog.h"
 #include "node/backup/gather.h"
@@ -500,7 +500,7 @@ int archive_list(const struct backup_where *where, const char *key_file, bool as
     if (key_file != NULL && !archive_read_key(key_file, &keys)) {
         return 1;
     }
-    enum err err = backup_catalog_format(where, key_file != NULL ? &keys : NULL, as_json, out, why);
+    enum err err = backup_list_format(where, key_file != NULL ? &keys : NULL, as_json, out, why);
     sodium_memzero(&keys, sizeof keys);
     return err == OK ? 0 : archive_fail(why, err);
 }

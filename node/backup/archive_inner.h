@@ -14,9 +14,6 @@ void archive_print_manifest(const struct backup_manifest *manifest);
 void archive_add_lacking(struct buf *out, const struct backup_manifest *manifest);
 /* Adds a secret unless the list has it. Returns false if there is no room. */
 bool archive_add_secret(struct secrets *secrets, const uint8_t *secret);
-/* Reads a backup from wherever it is. On an error `why`, of BACKUP_WHY_BYTES, says more. */
-enum err archive_receive(const struct backup_where *where, const struct secrets *keys, const struct backup_sink *sink,
-                         struct backup_manifest *out_manifest, char *why) MUST_USE;
 /* Adds the secrets of a data directory's node. */
 enum err archive_read_secrets(const char *data, struct secrets *out) MUST_USE;
 /* In a transaction: gives a partition the metadata of a manifest. Returns false if its rows have another set hash. */

@@ -1,16 +1,15 @@
 /* Attributes backups to clusters, so that a node deletes, and a restore takes, only those of the right one. */
 #include "node/backup/backup_catalog.h"
 
-#include <sodium.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "node/backup/backup_chain.h"
-#include "node/base/clock.h"
-#include "node/base/json_out.h"
+#include "node/backup/chain_record.h"
 #include "node/base/when.h"
 #include "storage/backup.h"
 
-enum { TRIES = 6 };
+enum { LIVE_CHAINS = 2 }; /* a chain is extended until the next base is complete */
 
 void backup_cluster_text(struct id cluster, char out[BACKUP_CLUSTER_TEXT_BYTES])
 {
@@ -24,32 +23,37 @@ void backup_cluster_text(struct id cluster, char out[BACKUP_CLUSTER_TEXT_BYTES])
 
 /* ---- reading ---- */
 
-/* Returns an error, so that the rows are not read. */
-static enum err on_manifest(void *ctx, const struct backup_manifest *manifest)
+void backup_entry_inspect(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys)
 {
-    struct backup_label *label = ctx;
-    label->cluster = manifest->cluster;
-    label->is_partial = manifest->is_partial;
-    label->is_manual = label->is_manual || manifest->is_partial;
-    if (label->made_ms == 0) {
-        label->made_ms = manifest->created_ms;
-    }
-    return ERR_SHUTTING_DOWN;
-}
-
-static void inspect(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys)
-{
-    const struct backup_sink sink = {.begin = on_manifest, .ctx = &entry->label};
+    struct backup_label *label = &entry->label;
     struct backup_manifest manifest;
     char why[BACKUP_WHY_BYTES];
-    FILE *file = backup_place_open(place, entry->name);
-    if (file == NULL) {
+    if (entry->is_inspected || keys == NULL) {
         return;
     }
-    enum err err = backup_receive(file, entry->name, keys, &sink, &manifest, why, sizeof why);
-    entry->is_inspected = err != ERR_IO && ferror(file) == 0;
-    sodium_memzero(&manifest.secrets, sizeof manifest.secrets);
-    (void)fclose(file);
+    enum err err = backup_place_read_manifest(place, entry->name, keys, &manifest, why);
+    entry->is_inspected = err == OK || err == ERR_CORRUPT;
+    entry->created_ms = manifest.created_ms;
+    entry->complete_ms = manifest.complete_ms;
+    if (err == OK && id_is_none(label->cluster)) {
+        label->cluster = manifest.cluster;
+        label->is_partial = manifest.is_partial;
+        label->is_manual = label->is_manual || manifest.is_partial;
+    }
+    if (label->made_ms == 0) {
+        label->made_ms = manifest.created_ms;
+    }
+    backup_manifest_close(&manifest);
+}
+
+int64_t backup_entry_date_ms(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys,
+                             int64_t now_ms)
+{
+    if (entry->label.made_ms <= now_ms + BACKUP_SKEW_MS) {
+        return entry->label.made_ms;
+    }
+    backup_entry_inspect(entry, place, keys);
+    return entry->created_ms != 0 ? entry->created_ms : entry->label.made_ms;
 }
 
 static int by_name(const void *a, const void *b)
@@ -64,8 +68,8 @@ static void identify(struct backup_entry *entry, const struct backup_catalog *ea
         earlier->len == 0 ? NULL : bsearch(entry, earlier->entries, earlier->len, sizeof *entry, by_name);
     if (known != NULL && known->is_inspected && known->bytes == entry->bytes) {
         *entry = *known;
-    } else if (keys != NULL) {
-        inspect(entry, place, keys);
+    } else if (id_is_none(entry->label.cluster)) {
+        backup_entry_inspect(entry, place, keys);
     }
 }
 
@@ -85,9 +89,7 @@ enum err backup_catalog_read(struct backup_catalog *catalog, struct backup_place
     }
     buf_free(&list);
     for (size_t i = 0; i < fresh.len; i++) {
-        if (id_is_none(fresh.entries[i].label.cluster)) {
-            identify(&fresh.entries[i], catalog, place, keys);
-        }
+        identify(&fresh.entries[i], catalog, place, keys);
     }
     backup_catalog_close(catalog);
     *catalog = fresh;
@@ -100,43 +102,12 @@ void backup_catalog_close(struct backup_catalog *catalog)
     *catalog = (struct backup_catalog){0};
 }
 
-/* ---- retention ---- */
-
 bool backup_is_managed_by(const struct backup_entry *entry, struct id cluster)
 {
     return !entry->label.is_manual && !id_is_none(cluster) && id_eq(entry->label.cluster, cluster);
 }
 
-enum err backup_catalog_prune(const struct backup_catalog *catalog, struct backup_place *place, struct id cluster,
-                              size_t keep, const char *made, char *out_why)
-{
-    size_t seen = 0;
-    enum err err = OK;
-    /* Object Lock protects the newer backups, which come first, and must not keep the older ones too. */
-    for (size_t i = catalog->len; i > 0 && (err == OK || err == ERR_FORBIDDEN); i--) {
-        const struct backup_entry *entry = &catalog->entries[i - 1];
-        if (backup_is_managed_by(entry, cluster) && ++seen > keep && strcmp(entry->name, made) != 0) {
-            enum err removed = backup_place_remove(place, entry->name, out_why);
-            err = removed == OK ? err : removed;
-        }
-    }
-    return err;
-}
-
-/* ---- for the commands ---- */
-
-static enum err read_place(const struct backup_where *where, const struct secrets *keys, struct backup_catalog *out,
-                           struct increment_list *out_increments, char *out_why)
-{
-    struct backup_place *place;
-    TRY(backup_place_new(where, TRIES, NULL, &place, out_why));
-    enum err err = backup_catalog_read(out, place, keys, out_why);
-    if (err == OK && out_increments != NULL && out->len > 0) {
-        err = increment_list_read_if_allowed(place, where->cluster, out_increments, out_why);
-    }
-    backup_place_free(place);
-    return err;
-}
+/* ---- the choice of a cluster ---- */
 
 /* Returns NULL if the cluster has no backup. */
 static const struct backup_entry *newest_of(const struct backup_catalog *catalog, struct id cluster)
@@ -176,7 +147,25 @@ static void print_cluster(const struct backup_catalog *catalog, struct id cluste
                   (unsigned long long)newest->bytes);
 }
 
-static void print_clusters(const struct backup_catalog *catalog)
+/* Without this line a trial, with its fresh base, would look newer than the cluster that went on. */
+static void print_last_increment(const struct backup_catalog *catalog, struct backup_place *place, struct id cluster)
+{
+    struct increment_range range = {.cluster = cluster};
+    struct increment_list list = {0};
+    char why[BACKUP_WHY_BYTES];
+    for (size_t i = catalog->len, seen = 0; i > 0 && seen < LIVE_CHAINS; i--) {
+        if (backup_is_managed_by(&catalog->entries[i - 1], cluster)) {
+            range.base_ms = catalog->entries[i - 1].label.made_ms;
+            seen++;
+        }
+    }
+    if (range.base_ms != 0 && increment_list_read_range(place, range, &list, why) == OK && list.len > 0) {
+        (void)fprintf(stderr, "  last increment: %s\n", time_text_of(list.items[list.len - 1].cut_ms).text);
+    }
+    free(list.items);
+}
+
+static void print_clusters(const struct backup_catalog *catalog, struct backup_place *place)
 {
     for (size_t i = 0; i < catalog->len; i++) {
         size_t first = 0;
@@ -185,6 +174,7 @@ static void print_clusters(const struct backup_catalog *catalog)
         }
         if (first == i) {
             print_cluster(catalog, catalog->entries[i].label.cluster);
+            print_last_increment(catalog, place, catalog->entries[i].label.cluster);
         }
     }
 }
@@ -213,18 +203,55 @@ static struct id youngest_cluster(const struct backup_catalog *catalog)
     return youngest;
 }
 
-/* Whether all other backups are of the cluster's lineage, and from before its restore. An origin that made a backup
- * afterwards has lived on, so the restored cluster may be only a copy for tests. */
-static bool succeeds_all_others(const struct backup_catalog *catalog, struct id cluster)
+static size_t count_later_chains(const struct backup_catalog *catalog, size_t at)
 {
+    size_t count = 0;
+    for (size_t i = at + 1; i < catalog->len && count < LIVE_CHAINS; i++) {
+        count += backup_is_managed_by(&catalog->entries[i], catalog->entries[at].label.cluster);
+    }
+    return count;
+}
+
+static int64_t first_backup_ms(const struct backup_catalog *catalog, struct id cluster)
+{
+    int64_t first_ms = INT64_MAX;
     for (size_t i = 0; i < catalog->len; i++) {
-        const struct backup_label *label = &catalog->entries[i].label;
-        if (!id_eq(label->cluster, cluster) &&
-            (!backup_lineage_is_shared(cluster, label->cluster) || label->made_ms > id_ms(cluster))) {
-            return false;
+        if (id_eq(catalog->entries[i].label.cluster, cluster)) {
+            first_ms = MIN(first_ms, catalog->entries[i].label.made_ms);
         }
     }
-    return true;
+    return first_ms;
+}
+
+/* Returns ERR_CONFLICT unless all other backups are of the cluster's lineage, and their clusters ended with its
+ * restore. An origin has lived on if it made a backup or an increment afterwards, or was idle beside the restored
+ * cluster. That one may then be only a trial. */
+static enum err check_succession(const struct backup_catalog *catalog, struct backup_place *place,
+                                 const struct secrets *keys, struct id cluster, char *out_why)
+{
+    int64_t started_ms = first_backup_ms(catalog, cluster), restored_ms = MIN(id_ms(cluster), started_ms);
+    for (size_t i = 0; i < catalog->len; i++) {
+        const struct backup_label *other = &catalog->entries[i].label;
+        struct chain_record record;
+        int64_t later_ms;
+        if (id_eq(other->cluster, cluster)) {
+            continue;
+        }
+        if (!backup_lineage_is_shared(cluster, other->cluster) || other->made_ms > restored_ms) {
+            return ERR_CONFLICT;
+        }
+        if (other->is_manual || count_later_chains(catalog, i) >= LIVE_CHAINS) {
+            continue;
+        }
+        const struct increment_range later = {other->cluster, other->made_ms, restored_ms + 1, other->made_ms + 1};
+        enum err err = increment_find_first(place, later, &later_ms, out_why);
+        TRY(err == ERR_FORBIDDEN ? OK : err);
+        if (later_ms != 0 || (chain_record_read(place, keys, other->cluster, other->made_ms, &record) &&
+                              record.idle_until_ms > started_ms)) {
+            return ERR_CONFLICT;
+        }
+    }
+    return OK;
 }
 
 /* A partial backup is used only if it is named. */
@@ -255,10 +282,29 @@ static void drop_founded_after(struct backup_catalog *catalog, int64_t at_ms)
     }
 }
 
-enum err backup_catalog_newest(struct backup_catalog *catalog, const struct backup_where *where,
-                               const struct backup_entry **out, char *out_why)
+static enum err cluster_of_chain(const struct backup_catalog *catalog, const struct backup_where *where, struct id *out,
+                                 char *out_why)
+{
+    for (size_t i = 0; i < catalog->len; i++) {
+        if (strcmp(catalog->entries[i].name, where->chain) == 0) {
+            *out = catalog->entries[i].label.cluster;
+            return OK;
+        }
+    }
+    (void)snprintf(out_why, BACKUP_WHY_BYTES,
+                   "%.200s has no backup named '%.100s': belfry backups list shows the names for --chain", where->path,
+                   where->chain);
+    return ERR_NOT_FOUND;
+}
+
+enum err backup_catalog_choose_cluster(struct backup_catalog *catalog, struct backup_place *place,
+                                       const struct secrets *keys, const struct backup_where *where, struct id *out,
+                                       char *out_why)
 {
     drop_partial(catalog);
+    if (where->chain != NULL) {
+        return cluster_of_chain(catalog, where, out, out_why);
+    }
     if (where->at_ms != 0 && id_is_none(where->cluster)) {
         drop_founded_after(catalog, where->at_ms);
     }
@@ -277,12 +323,13 @@ enum err backup_catalog_newest(struct backup_catalog *catalog, const struct back
         return ERR_IO;
     }
     if (newest == NULL) {
-        print_clusters(catalog);
+        print_clusters(catalog, place);
         (void)snprintf(out_why, BACKUP_WHY_BYTES, "there is no backup of that cluster in %.200s", where->path);
         return ERR_NOT_FOUND;
     }
-    if (!is_named && !succeeds_all_others(catalog, cluster)) {
-        print_clusters(catalog);
+    enum err err = is_named ? OK : check_succession(catalog, place, keys, cluster, out_why);
+    if (err == ERR_CONFLICT) {
+        print_clusters(catalog, place);
         (void)snprintf(out_why, BACKUP_WHY_BYTES,
                        "%.200s has backups of several clusters: choose one with --cluster ID, or name the backup",
                        where->path);
@@ -292,93 +339,6 @@ enum err backup_catalog_newest(struct backup_catalog *catalog, const struct back
     if (unknown > 0) {
         (void)fprintf(stderr, "belfry: backups skipped because this key does not decrypt them: %zu\n", unknown);
     }
-    *out = newest;
-    return OK;
-}
-
-enum err backup_catalog_choose(const struct backup_where *where, const struct secrets *keys, char out_path[PATH_MAX],
-                               char *out_why)
-{
-    struct backup_catalog catalog = {0};
-    if (!backup_is_place(where->path)) {
-        (void)snprintf(out_path, PATH_MAX, "%s", where->path);
-        return OK;
-    }
-    const struct backup_entry *newest;
-    TRY(read_place(where, keys, &catalog, NULL, out_why));
-    enum err err = backup_catalog_newest(&catalog, where, &newest, out_why);
-    if (err == OK) {
-        backup_where_path(where, newest->name, out_path);
-    }
-    backup_catalog_close(&catalog);
+    *out = cluster;
     return err;
-}
-
-static void add_json(struct buf *out, const struct backup_entry *entry, const struct backup_chain *chain)
-{
-    json_out_open(out, NULL, '{');
-    json_out_str(out, "name", entry->name);
-    json_out_int(out, "bytes", (int64_t)entry->bytes);
-    if (id_is_none(entry->label.cluster)) {
-        json_out_null(out, "cluster");
-    } else {
-        json_out_id(out, "cluster", entry->label.cluster);
-    }
-    if (entry->label.made_ms == 0) {
-        json_out_null(out, "created_at");
-    } else {
-        json_out_time(out, "created_at", entry->label.made_ms);
-    }
-    json_out_bool(out, "manual", entry->label.is_manual);
-    json_out_bool(out, "partial", entry->label.is_partial);
-    if (chain->len > 0) {
-        json_out_open(out, "increments", '{');
-        json_out_int(out, "count", (int64_t)chain->len);
-        json_out_int(out, "bytes", (int64_t)chain->bytes);
-        json_out_bool(out, "broken", chain->is_broken);
-        if (chain->last != NULL) {
-            json_out_time(out, "restorable_from", chain->first->cut_ms);
-            json_out_time(out, "restorable_until", chain->last->cut_ms);
-        }
-        buf_add_char(out, '}');
-    }
-    buf_add_char(out, '}');
-}
-
-static void add_line(struct buf *out, const struct backup_entry *entry, const struct backup_chain *chain)
-{
-    char cluster[BACKUP_CLUSTER_TEXT_BYTES];
-    backup_cluster_text(entry->label.cluster, cluster);
-    buf_printf(out, "%s %llu %s%s", entry->name, (unsigned long long)entry->bytes, cluster,
-               entry->label.is_partial ? " partial" : "");
-    if (chain->last != NULL) {
-        buf_printf(out, " restorable from %s to %s (%lld s ago), increments: %zu, %llu bytes",
-                   time_text_of(chain->first->cut_ms).text, time_text_of(chain->last->cut_ms).text,
-                   (long long)(clock_wall_ms(clock_system()) - chain->last->cut_ms) / 1000, chain->len,
-                   (unsigned long long)chain->bytes);
-    }
-    buf_add_str(out, chain->is_broken ? " BROKEN: an increment is missing\n" : "\n");
-}
-
-enum err backup_catalog_format(const struct backup_where *where, const struct secrets *keys, bool as_json,
-                               struct buf *out, char *out_why)
-{
-    struct backup_catalog catalog = {0};
-    struct increment_list increments = {0};
-    enum err err = read_place(where, keys, &catalog, &increments, out_why);
-    if (err != OK) {
-        backup_catalog_close(&catalog);
-        return err;
-    }
-    buf_add_str(out, as_json ? "{\"items\":[" : "");
-    for (size_t i = 0; i < catalog.len; i++) {
-        if (id_is_none(where->cluster) || id_eq(catalog.entries[i].label.cluster, where->cluster)) {
-            const struct backup_chain chain = backup_chain_of(&increments, &catalog.entries[i].label);
-            (as_json ? add_json : add_line)(out, &catalog.entries[i], &chain);
-        }
-    }
-    buf_add_str(out, as_json ? "]}\n" : "");
-    free(increments.items);
-    backup_catalog_close(&catalog);
-    return OK;
 }

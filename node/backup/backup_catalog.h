@@ -7,6 +7,11 @@
 #include "node/backup/backup_place.h"
 #include "node/base/secrets.h"
 
+enum {
+    BACKUP_SKEW_MS = 60000, /* by so much the wall clock of another node may be ahead */
+    BACKUP_LATE_MS = 5000   /* a backup that lacks more is of a lagging node */
+};
+
 struct backup_catalog {
     struct backup_entry *entries; /* sorted by name */
     size_t len;
@@ -21,21 +26,18 @@ void backup_catalog_close(struct backup_catalog *catalog);
 
 /* Whether nodes of this cluster count the backup towards their schedule and --backup-keep. */
 bool backup_is_managed_by(const struct backup_entry *entry, struct id cluster);
-/* Deletes all but the newest `keep` backups that the cluster manages. The one named `made` stays in any case. */
-enum err backup_catalog_prune(const struct backup_catalog *catalog, struct backup_place *place, struct id cluster,
-                              size_t keep, const char *made, char *out_why) MUST_USE;
+/* Reads the entry's manifest, unless that was done before. */
+void backup_entry_inspect(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys);
+/* When the backup was made. Names always ascend, so after the date was set back only the manifest can tell. */
+int64_t backup_entry_date_ms(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys,
+                             int64_t now_ms);
 
-/* Finds the backup that a command means: the path itself, or the newest backup of where->cluster in a directory or
- * PREFIX. Errors: ERR_NOT_FOUND; ERR_CONFLICT (no cluster is named, and none succeeds all others: stderr lists them).
- */
-enum err backup_catalog_choose(const struct backup_where *where, const struct secrets *keys, char out_path[PATH_MAX],
-                               char *out_why) MUST_USE;
-/* The same choice in a catalog. It drops the partial backups, and those of clusters founded after where->at_ms. */
-enum err backup_catalog_newest(struct backup_catalog *catalog, const struct backup_where *where,
-                               const struct backup_entry **out, char *out_why) MUST_USE;
-/* Appends name, size, cluster and restorable period of each backup. */
-enum err backup_catalog_format(const struct backup_where *where, const struct secrets *keys, bool as_json,
-                               struct buf *out, char *out_why) MUST_USE;
+/* Finds the cluster that a command means: the one that `where` names, or the one that has succeeded all others. It
+ * drops the partial backups, and those of clusters founded after where->at_ms. Errors: ERR_NOT_FOUND; ERR_CONFLICT
+ * (stderr lists the clusters); those of the place. */
+enum err backup_catalog_choose_cluster(struct backup_catalog *catalog, struct backup_place *place,
+                                       const struct secrets *keys, const struct backup_where *where, struct id *out,
+                                       char *out_why) MUST_USE;
 
 enum { BACKUP_CLUSTER_TEXT_BYTES = ID_TEXT_BYTES + 1 };
 /* Writes the id, or "unknown". */

@@ -1,50 +1,327 @@
-/* What retention and a restore make of a partial backup in a directory. */
+/* What a restore, the list and retention make of the files in a directory. The backups here have no rows. */
 #include "node/backup/backup_catalog.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "node/backup/backup_list.h"
+#include "node/backup/backup_retention.h"
+#include "node/backup/chain_record.h"
+#include "node/backup/restore_plan.h"
 #include "storage/disk.h"
+#include "storage/disk_names.h"
 #include "tests/support/test.h"
 
-static void make_file(const char *dir, const struct backup_label *label, char out_path[PATH_MAX])
+static const struct secrets keys = {1, {{1}}};
+static char dir[32], why[BACKUP_WHY_BYTES], last_path[PATH_MAX];
+static struct id cluster;
+static struct backup_place *place;
+static struct backup_link last_link;
+
+static int make_place(void **state)
+{
+    (void)state;
+    (void)snprintf(dir, sizeof dir, "/tmp/belfry-catalog-XXXXXX");
+    assert_non_null(mkdtemp(dir));
+    disk_path(dir, INCREMENTS_FOLDER, last_path);
+    assert_int_equal(disk_create_dir(last_path), OK);
+    cluster = id_make(1000, 0, 1);
+    return backup_place_new(&(struct backup_where){.path = dir}, 1, NULL, &place, why) == OK ? 0 : -1;
+}
+
+static int remove_place(void **state)
+{
+    (void)state;
+    backup_place_free(place);
+    (void)disk_remove_dir(dir, INCREMENTS_FOLDER);
+    (void)disk_remove_dir("/tmp", dir + sizeof "/tmp");
+    return 0;
+}
+
+static enum err no_rows(void *ctx, unsigned partition, const struct backup_sink *sink)
+{
+    (void)ctx, (void)partition, (void)sink;
+    return OK;
+}
+
+static enum err no_files(void *ctx, const struct backup_sink *sink, uint64_t *out_lacking)
+{
+    (void)ctx, (void)sink;
+    *out_lacking = 0;
+    return OK;
+}
+
+struct file_sketch {
+    int64_t ms; /* in its name */
+    uint64_t applied[2], term;
+    int64_t true_ms; /* if its name is later */
+    bool lags, is_manual, is_partial;
+};
+
+static void write_file(const char *name, struct file_sketch sketch, struct backup_link link)
+{
+    static const struct backup_feed feed = {.rows = no_rows, .files = no_files};
+    struct state_partition books[] = {{sketch.applied[0], sketch.term}, {sketch.applied[1], sketch.term}};
+    int64_t true_ms = sketch.true_ms != 0 ? sketch.true_ms : sketch.ms;
+    struct backup_manifest manifest = {.cluster = cluster,
+                                       .created_ms = link.id != 0 ? sketch.ms : true_ms,
+                                       .complete_ms = sketch.lags ? 0 : true_ms,
+                                       .partitions = 2,
+                                       .books = books,
+                                       .feed = &feed,
+                                       .link = link};
+    disk_path(dir, name, last_path);
+    FILE *file = fopen(last_path, "we");
+    assert_non_null(file);
+    assert_int_equal(backup_send(file, keys.list[0], NULL, &manifest), OK);
+    assert_int_equal(fclose(file), 0);
+}
+
+static void add_base(struct file_sketch sketch)
 {
     char name[BACKUP_NAME_BYTES];
-    backup_name_format(label, name);
-    disk_path(dir, name, out_path);
-    assert_int_equal(disk_replace(disk_posix(), dir, name, BYTES_LIT("x")), OK);
+    backup_name_format(&(struct backup_label){sketch.ms, cluster, sketch.is_manual, sketch.is_partial}, name);
+    last_link = (struct backup_link){.base_ms = sketch.ms, .interval_ms = 1000};
+    write_file(name, sketch, last_link);
 }
+
+static void add_increment(struct file_sketch sketch)
+{
+    char name[INCREMENT_NAME_BYTES];
+    last_link.parent_id = last_link.id++;
+    increment_name_format(&(struct increment){cluster, last_link.base_ms, sketch.ms, last_link.id, last_link.parent_id},
+                          name);
+    write_file(name, sketch, last_link);
+}
+
+#define BASE(...) add_base((struct file_sketch){__VA_ARGS__})
+#define INCREMENT(...) add_increment((struct file_sketch){__VA_ARGS__})
+
+static void add_record(int64_t idle_until_ms)
+{
+    const struct chain_record record = {.increment_id = (int64_t)last_link.id, .idle_until_ms = idle_until_ms};
+    assert_int_equal(chain_record_write(place, &keys, cluster, last_link.base_ms, record, why), OK);
+}
+
+/* Returns the time in the name of the last file that a restore reads, or 0 if it refuses. */
+static int64_t restored_ms(int64_t at_ms, int64_t chain_ms)
+{
+    char name[BACKUP_NAME_BYTES];
+    struct restore_plan plan;
+    int64_t ms = 0;
+    backup_name_format(&(struct backup_label){chain_ms, cluster}, name);
+    const struct backup_where where = {.path = dir, .at_ms = at_ms, .chain = chain_ms != 0 ? name : NULL};
+    if (restore_plan_make(&plan, &where, &keys, why) == OK &&
+        restore_plan_check(&plan, plan.chain, plan.target, why) == OK) {
+        ms = plan.target != NULL ? plan.target->cut_ms : plan.chain->base->label.made_ms;
+    }
+    restore_plan_close(&plan);
+    return ms;
+}
+
+static void assert_refused(int64_t at_ms, const char *cause)
+{
+    assert_int_equal(restored_ms(at_ms, 0), 0);
+    assert_non_null(strstr(why, cause));
+}
+
+/* Runs retention after the base of `made_ms`, and compares the seconds in the names of the backups that stay. */
+static void assert_kept(struct backup_retention retention, int64_t made_ms, const char *expected)
+{
+    char name[BACKUP_NAME_BYTES];
+    struct backup_catalog catalog = {0};
+    struct buf kept = {0};
+    backup_name_format(&(struct backup_label){made_ms, cluster}, name);
+    retention.cluster = cluster;
+    retention.confirmed = name;
+    assert_int_equal(backup_catalog_read(&catalog, place, &keys, why), OK);
+    assert_int_equal(backup_retention_apply(&retention, &catalog, place, &keys, why), OK);
+    assert_int_equal(backup_catalog_read(&catalog, place, &keys, why), OK);
+    for (size_t i = 0; i < catalog.len; i++) {
+        buf_printf(&kept, "%s%lld", i > 0 ? " " : "", (long long)catalog.entries[i].label.made_ms / 1000);
+    }
+    buf_add_char(&kept, 0);
+    assert_string_equal((const char *)kept.ptr, expected);
+    buf_free(&kept);
+    backup_catalog_close(&catalog);
+}
+
+static const struct backup_retention keep_one = {.keep = 1};
 
 static void test_a_partial_backup_never_stands_in_for_a_complete_one(void **state)
 {
     (void)state;
-    char dir[] = "/tmp/belfry-catalog-XXXXXX", why[BACKUP_WHY_BYTES];
-    char oldest[PATH_MAX], complete[PATH_MAX], partial[PATH_MAX], chosen[PATH_MAX];
-    const struct id cluster = id_make(1000, 0, 1);
-    const struct backup_where where = {.path = mkdtemp(dir)};
-    struct backup_catalog catalog = {0};
-    struct backup_place *place;
-    make_file(dir, &(struct backup_label){.made_ms = 2000, .cluster = cluster}, oldest);
-    make_file(dir, &(struct backup_label){.made_ms = 3000, .cluster = cluster}, complete);
-    make_file(dir, &(struct backup_label){.made_ms = 4000, .cluster = cluster, .is_partial = true}, partial);
-
-    assert_int_equal(backup_catalog_choose(&where, NULL, chosen, why), OK);
-    assert_string_equal(chosen, complete);
-
-    assert_int_equal(backup_place_new(&where, 1, NULL, &place, why), OK);
-    assert_int_equal(backup_catalog_read(&catalog, place, NULL, why), OK);
-    assert_int_equal(backup_catalog_prune(&catalog, place, cluster, 1, "", why), OK);
-    backup_catalog_close(&catalog);
-    backup_place_free(place);
-    assert_int_not_equal(access(oldest, F_OK), 0);
-    assert_int_equal(unlink(complete), 0);
-    assert_int_equal(backup_catalog_choose(&where, NULL, chosen, why), ERR_NOT_FOUND);
-    assert_int_equal(unlink(partial), 0);
-    assert_int_equal(rmdir(dir), 0);
+    BASE(4000, {3, 3}, .is_partial = true);
+    assert_refused(0, "there is no backup");
+    BASE(2000, {1, 1});
+    BASE(3000, {2, 2});
+    assert_int_equal(restored_ms(0, 0), 3000);
+    assert_kept(keep_one, 3000, "3 4");
 }
+
+static void test_lagging_backups_displace_only_each_other(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {5, 5});
+    BASE(4000, {5, 4}, .lags = true);
+    BASE(5000, {5, 4}, .lags = true, .is_manual = true);
+    BASE(6000, {5, 4}, .lags = true);
+    assert_kept(keep_one, 6000, "2 5 6");
+    assert_int_equal(restored_ms(0, 0), 3000);
+    INCREMENT(7000, {5, 5});
+    assert_kept(keep_one, 6000, "5 6");
+    assert_int_equal(restored_ms(0, 0), 7000);
+}
+
+static void test_points_that_are_each_ahead_somewhere_compete(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {5, 5});
+    BASE(4000, {90, 4}, .lags = true);
+    assert_kept(keep_one, 4000, "2 4");
+    assert_refused(0, "--chain NAME");
+    assert_int_equal(restored_ms(0, 2000), 3000);
+    assert_int_equal(restored_ms(0, 4000), 4000);
+}
+
+static void test_a_directory_that_was_set_back_competes_until_it_has_an_increment(void **state)
+{
+    (void)state;
+    BASE(2000, {9, 9}, 1);
+    BASE(3000, {5, 5}, 2);
+    assert_refused(0, "--chain NAME");
+    INCREMENT(4000, {6, 6}, 2);
+    assert_int_equal(restored_ms(0, 0), 4000);
+}
+
+static void test_a_wrong_clock_neither_hides_nor_promotes_a_manual_backup(void **state)
+{
+    (void)state;
+    BASE(5000, {1, 1});
+    INCREMENT(6000, {5, 5});
+    BASE(900000, {4, 4}, .is_manual = true);
+    assert_int_equal(restored_ms(0, 0), 6000);
+    BASE(2000, {6, 6}, .is_manual = true);
+    assert_int_equal(restored_ms(0, 0), 2000);
+}
+
+static void test_a_damaged_chain_is_not_passed_over_for_a_lagging_backup(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {5, 5});
+    INCREMENT(4000, {6, 6});
+    assert_int_equal(truncate(last_path, 0), 0);
+    BASE(5000, {4, 4}, .lags = true);
+    assert_refused(0, "is truncated");
+    assert_kept(keep_one, 5000, "2 5");
+    BASE(6000, {7, 7});
+    assert_int_equal(restored_ms(0, 0), 6000);
+    assert_kept(keep_one, 6000, "6");
+}
+
+static void test_a_second_writer_may_have_extended_the_previous_chain(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(5000, {6, 6});
+    BASE(3000, {2, 2});
+    INCREMENT(4000, {5, 5});
+    assert_int_equal(restored_ms(0, 0), 5000);
+    INCREMENT(6000, {7, 7});
+    assert_int_equal(restored_ms(5500, 0), 5000);
+}
+
+static void test_an_origin_that_lives_on_competes_with_its_successor(void **state)
+{
+    (void)state;
+    const struct id origin = cluster;
+    cluster = id_make(5000, 0, 2);
+    backup_lineage_inherit(&cluster, origin);
+    BASE(7000, {900, 900});
+    cluster = origin;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {2, 2});
+    add_record(6000);
+    assert_int_equal(restored_ms(0, 0), 7000);
+    add_record(8000);
+    assert_refused(0, "--cluster ID");
+    add_record(0);
+    INCREMENT(6000, {3, 3});
+    assert_refused(0, "--cluster ID");
+    assert_refused(6000, "--cluster ID");
+    assert_int_equal(restored_ms(3000, 0), 3000);
+}
+
+static void test_after_the_date_was_set_back_the_order_of_chains_decides(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {2, 2});
+    last_link.idle_from_ms = 3000;
+    last_link.idle_until_ms = 599000;
+    INCREMENT(600000, {3, 3});
+    INCREMENT(600001, {4, 4}, .true_ms = 9000);
+    INCREMENT(600002, {5, 5}, .true_ms = 10000);
+    assert_refused(25000, "--at 1970-01-01T00:00:03.000Z, which lacks them, or --at 1970-01-01T00:10:00.002Z");
+    BASE(11000, {5, 5});
+    INCREMENT(12000, {6, 6});
+    add_record(30000);
+    assert_int_equal(restored_ms(25000, 0), 12000);
+    assert_int_equal(restored_ms(0, 0), 12000);
+    assert_int_equal(restored_ms(600000, 0), 600000);
+    assert_refused(8000, "set back");
+    assert_refused(30001, "after the last");
+}
+
+static void test_a_period_is_kept_whatever_the_number_of_bases(void **state)
+{
+    (void)state;
+    for (int64_t ms = 10000; ms <= 50000; ms += 10000) {
+        BASE(ms, {1, 1});
+    }
+    assert_kept((struct backup_retention){.keep = 1, .keep_ms = 25000, .now_ms = 50000}, 50000, "20 30 40 50");
+    assert_kept((struct backup_retention){.keep = 3, .keep_ms = 1, .now_ms = 60000}, 50000, "30 40 50");
+    BASE(900000, {1, 1}, .true_ms = 60000);
+    BASE(901000, {1, 1}, .true_ms = 70000);
+    assert_kept((struct backup_retention){.keep = 1, .keep_ms = 5000, .now_ms = 70000}, 901000, "900 901");
+}
+
+static void test_the_list_ends_the_period_before_an_empty_increment(void **state)
+{
+    (void)state;
+    struct buf out = {0};
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {2, 2});
+    INCREMENT(4000, {3, 3});
+    assert_int_equal(truncate(last_path, 0), 0);
+    INCREMENT(5000, {4, 4});
+    assert_int_equal(backup_list_format(&(struct backup_where){.path = dir}, NULL, false, &out, why), OK);
+    buf_add_char(&out, 0);
+    assert_non_null(strstr((const char *)out.ptr, " to 1970-01-01T00:00:03.000Z"));
+    assert_non_null(strstr((const char *)out.ptr, "BROKEN"));
+    buf_free(&out);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, make_place, remove_place)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_partial_backup_never_stands_in_for_a_complete_one)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest tests[] = {
+        TEST(test_a_partial_backup_never_stands_in_for_a_complete_one),
+        TEST(test_lagging_backups_displace_only_each_other),
+        TEST(test_points_that_are_each_ahead_somewhere_compete),
+        TEST(test_a_directory_that_was_set_back_competes_until_it_has_an_increment),
+        TEST(test_a_wrong_clock_neither_hides_nor_promotes_a_manual_backup),
+        TEST(test_a_damaged_chain_is_not_passed_over_for_a_lagging_backup),
+        TEST(test_a_second_writer_may_have_extended_the_previous_chain),
+        TEST(test_an_origin_that_lives_on_competes_with_its_successor),
+        TEST(test_after_the_date_was_set_back_the_order_of_chains_decides),
+        TEST(test_a_period_is_kept_whatever_the_number_of_bases),
+        TEST(test_the_list_ends_the_period_before_an_empty_increment),
+    };
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "node/outbound/s3.h"
+
 #define SUFFIX ".increment"
+
+enum { FIRST_KEYS = 4 }; /* chain records may come before the first increment of a range */
 
 /* Offsets in a name. */
 enum {
@@ -98,11 +102,12 @@ static int by_chain_and_cut(const void *left, const void *right)
 static void link_to_parent(struct increment *items, size_t at)
 {
     struct increment *child = &items[at];
-    child->is_linked = child->parent_id == 0;
+    bool has_content = child->bytes >= BACKUP_FILE_BYTES_MIN;
+    child->is_linked = has_content && child->parent_id == 0;
     for (; at > 0 && by_chain(&items[at - 1], child) == 0; at--) {
         if (items[at - 1].id == child->parent_id) {
             child->parent = &items[at - 1];
-            child->is_linked = child->parent->is_linked;
+            child->is_linked = has_content && child->parent->is_linked;
             return;
         }
     }
@@ -117,13 +122,11 @@ static void format_prefix(struct id cluster, int64_t base_ms, char out[INCREMENT
     }
 }
 
-enum err increment_list_read(struct backup_place *place, struct id cluster, int64_t base_ms, struct increment_list *out,
-                             char *out_why)
+static enum err read_names(struct backup_place *place, const struct s3_range *names, struct increment_list *out,
+                           char *out_why)
 {
-    char prefix[INCREMENT_NAME_BYTES];
     struct buf found = {0};
-    format_prefix(cluster, base_ms, prefix);
-    enum err err = backup_place_each(place, prefix, add_listed, &found, out_why);
+    enum err err = backup_place_each(place, names, add_listed, &found, out_why);
     *out = (struct increment_list){0};
     if (err == ERR_FORBIDDEN && found.len > 0) {
         err = ERR_IO; /* there are increments, so no caller may go on without them */
@@ -139,16 +142,39 @@ enum err increment_list_read(struct backup_place *place, struct id cluster, int6
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-enum err increment_list_read_if_allowed(struct backup_place *place, struct id cluster, struct increment_list *out,
-                                        char *out_why)
+enum err increment_list_read(struct backup_place *place, struct id cluster, int64_t base_ms, struct increment_list *out,
+                             char *out_why)
 {
-    enum err err = increment_list_read(place, cluster, 0, out, out_why);
-    if (err != ERR_FORBIDDEN) {
-        return err;
-    }
-    (void)fprintf(stderr, "belfry: using only full backups, because " INCREMENTS_FOLDER "/ cannot be listed: %s\n",
-                  out_why);
-    return OK;
+    char prefix[INCREMENT_NAME_BYTES];
+    format_prefix(cluster, base_ms, prefix);
+    return read_names(place, &(struct s3_range){.prefix = prefix}, out, out_why);
+}
+
+static enum err read_range(struct backup_place *place, struct increment_range range, unsigned enough,
+                           struct increment_list *out, char *out_why)
+{
+    char prefix[INCREMENT_NAME_BYTES], after[INCREMENT_NAME_BYTES], before[INCREMENT_NAME_BYTES];
+    format_prefix(range.cluster, 0, prefix);
+    format_prefix(range.cluster, range.end_base_ms, before);
+    increment_name_format(&(struct increment){range.cluster, range.base_ms, range.cut_ms}, after);
+    return read_names(place, &(struct s3_range){prefix, after, range.end_base_ms != 0 ? before : NULL, enough}, out,
+                      out_why);
+}
+
+enum err increment_list_read_range(struct backup_place *place, struct increment_range range, struct increment_list *out,
+                                   char *out_why)
+{
+    return read_range(place, range, 0, out, out_why);
+}
+
+enum err increment_find_first(struct backup_place *place, struct increment_range range, int64_t *out_cut_ms,
+                              char *out_why)
+{
+    struct increment_list list;
+    enum err err = read_range(place, range, FIRST_KEYS, &list, out_why);
+    *out_cut_ms = list.len > 0 ? list.items[0].cut_ms : 0;
+    free(list.items);
+    return err;
 }
 
 static bool extends(const struct increment *increment, const struct backup_label *base)
@@ -193,28 +219,54 @@ static bool has_base(struct bytes entries, const struct increment *increment)
     return false;
 }
 
+struct orphans {
+    struct id cluster;
+    struct buf bases; /* of struct backup_entry */
+    struct buf names; /* each with its zero byte */
+};
+
+static void add_orphan(void *ctx, const char *name, uint64_t bytes)
+{
+    struct orphans *orphans = ctx;
+    struct increment chain = {.cluster = orphans->cluster};
+    (void)bytes;
+    if (strlen(name) >= CUT_AT && backup_name_parse_time(name + BASE_AT, &chain.base_ms) &&
+        !has_base(buf_bytes(&orphans->bases), &chain)) {
+        buf_add(&orphans->names, name, strlen(name) + 1);
+    }
+}
+
+static void abort_uploads(struct backup_place *place, struct bytes names)
+{
+    char prefix[INCREMENT_NAME_BYTES];
+    struct increment increment;
+    for (size_t at = 0; at < names.len; at += strlen((const char *)names.ptr + at) + 1) {
+        if (increment_name_parse((const char *)names.ptr + at, &increment) && increment.parent_id == 0) {
+            format_prefix(increment.cluster, increment.base_ms, prefix);
+            backup_place_abort_uploads(place, prefix);
+        }
+    }
+}
+
 /* The base goes first, so a chain never looks complete while it loses increments. */
 enum err backup_chain_prune(struct backup_place *place, struct id cluster, int64_t newest_ms, char *out_why)
 {
-    struct increment_list list;
-    struct buf bases = {0};
-    char name[INCREMENT_NAME_BYTES];
-    enum err err = increment_list_read(place, cluster, 0, &list, out_why);
-    TRY(err == ERR_FORBIDDEN ? OK : err); /* only a writer of increments needs that permission, and reports it */
-    err = list.len > 0 ? backup_place_list(place, &bases, out_why) : OK;
-    for (size_t i = 0; i < list.len && list.items[i].base_ms < newest_ms && err == OK; i++) {
-        const struct increment *increment = &list.items[i];
-        if (has_base(buf_bytes(&bases), increment)) {
-            continue;
-        }
-        if (increment->parent_id == 0) {
-            format_prefix(cluster, increment->base_ms, name);
-            backup_place_abort_uploads(place, name);
-        }
-        increment_name_format(increment, name);
-        err = backup_place_remove(place, name, out_why);
+    struct orphans orphans = {.cluster = cluster};
+    char prefix[INCREMENT_NAME_BYTES], before[INCREMENT_NAME_BYTES];
+    format_prefix(cluster, 0, prefix);
+    format_prefix(cluster, newest_ms, before);
+    const struct s3_range range = {.prefix = prefix, .before = newest_ms != 0 ? before : NULL};
+    enum err err = backup_place_list(place, &orphans.bases, out_why);
+    if (err == OK) {
+        err = backup_place_each(place, &range, add_orphan, &orphans, out_why);
     }
-    buf_free(&bases);
-    free(list.items);
+    if (err == OK) {
+        abort_uploads(place, buf_bytes(&orphans.names));
+        err = backup_place_remove_many(place, buf_bytes(&orphans.names), out_why);
+    } else if (err == ERR_FORBIDDEN || err == ERR_NOT_FOUND) {
+        err = OK; /* only a writer of increments needs that folder, and reports it */
+    }
+    buf_free(&orphans.bases);
+    buf_free(&orphans.names);
     return err;
 }

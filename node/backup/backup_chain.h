@@ -23,7 +23,7 @@ struct increment {
     /* Set by a listing. */
     uint64_t bytes;
     const struct increment *parent; /* NULL: it follows the base, or its parent is missing */
-    bool is_linked;                 /* no increment is missing between the base and this one */
+    bool is_linked;                 /* no increment from the base to this one is missing or empty */
 };
 
 struct increment increment_of(const struct backup_manifest *manifest);
@@ -41,9 +41,17 @@ struct increment_list {
 enum err increment_list_read(struct backup_place *place, struct id cluster, int64_t base_ms, struct increment_list *out,
                              char *out_why) MUST_USE;
 
-/* For commands that also work without increments: if the credentials may not list them, it warns and finds none. */
-enum err increment_list_read_if_allowed(struct backup_place *place, struct id cluster, struct increment_list *out,
-                                        char *out_why) MUST_USE;
+/* The increments of a cluster from one cut of one chain on, in the order of their names. */
+struct increment_range {
+    struct id cluster;
+    int64_t base_ms, cut_ms; /* cut_ms 0: from the chain's beginning */
+    int64_t end_base_ms;     /* the first chain that is left out; 0: none */
+};
+enum err increment_list_read_range(struct backup_place *place, struct increment_range range, struct increment_list *out,
+                                   char *out_why) MUST_USE;
+/* Finds the cut of the first increment in the range, or 0, with one small request. */
+enum err increment_find_first(struct backup_place *place, struct increment_range range, int64_t *out_cut_ms,
+                              char *out_why) MUST_USE;
 
 /* A part of a list. */
 struct backup_chain {
@@ -55,7 +63,7 @@ struct backup_chain {
 };
 struct backup_chain backup_chain_of(const struct increment_list *list, const struct backup_label *base);
 
-/* Deletes the cluster's increments whose base is gone and older than `newest_ms`. */
+/* Deletes the cluster's increments and chain records whose base is gone and older than `newest_ms` (0: any). */
 enum err backup_chain_prune(struct backup_place *place, struct id cluster, int64_t newest_ms, char *out_why) MUST_USE;
 
 /* A time for printf. */

@@ -4,16 +4,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/backup/backup_output.h"
+#include "node/base/clock.h"
 #include "node/outbound/s3.h"
 #include "storage/disk.h"
 
 static const char scheme[] = "s3://", prefix[] = BACKUP_NAME_PREFIX, suffix[] = BACKUP_NAME_SUFFIX;
-enum { TRIES = 6, ABANDONED_MS = 24 * 3600 * 1000 };
+enum { TRIES = 6, PATIENCE_MINUTES = 10, NOTICE_MS = 30000, ABANDONED_MS = 24 * 3600 * 1000 };
 
 /* ---- names ---- */
 
@@ -97,6 +99,30 @@ enum err backup_place_new(const struct backup_where *where, unsigned tries, cons
     return err;
 }
 
+/* Many threads may wait for one outage. */
+static void print_wait(const char *why)
+{
+    static _Atomic int64_t quiet_until_ms;
+    int64_t now_ms = clock_boot_ms(clock_system());
+    if (atomic_exchange(&quiet_until_ms, now_ms + NOTICE_MS) <= now_ms) {
+        (void)fprintf(stderr, "belfry: retrying for up to %d minutes: %s\n", PATIENCE_MINUTES, why);
+    }
+}
+
+static void be_patient(struct s3 *s3)
+{
+    s3_set_patience(s3, (int64_t)PATIENCE_MINUTES * 60000, print_wait);
+}
+
+enum err backup_place_new_patient(const struct backup_where *where, struct backup_place **out, char *out_why)
+{
+    TRY(backup_place_new(where, TRIES, NULL, out, out_why));
+    if ((*out)->s3 != NULL) {
+        be_patient((*out)->s3);
+    }
+    return OK;
+}
+
 void backup_place_free(struct backup_place *place)
 {
     if (place != NULL) {
@@ -117,8 +143,8 @@ static enum err explain(const struct backup_place *place, enum err err, char *ou
 
 struct finding {
     const struct backup_place *place;
-    const char *start;
-    int folder_len; /* of `start`, with its slash */
+    const struct s3_range *range;
+    int folder_len; /* of its prefix, with its slash */
     void (*each)(void *ctx, const char *name, uint64_t bytes);
     void *ctx;
 };
@@ -147,22 +173,34 @@ static void on_file(void *ctx, const char *file)
     const struct finding *finding = ctx;
     char name[PATH_MAX], path[PATH_MAX];
     struct stat st;
-    (void)snprintf(name, sizeof name, "%.*s%s", finding->folder_len, finding->start, file);
+    (void)snprintf(name, sizeof name, "%.*s%s", finding->folder_len, finding->range->prefix, file);
     disk_path(finding->place->dir, name, path);
-    if (bytes_start_with(bytes_str(name), bytes_str(finding->start)) && stat(path, &st) == 0 && S_ISREG(st.st_mode)) {
+    if (s3_range_contains(finding->range, name) && stat(path, &st) == 0 && S_ISREG(st.st_mode)) {
         finding->each(finding->ctx, name, (uint64_t)st.st_size);
     }
 }
 
-enum err backup_place_each(struct backup_place *place, const char *start,
+static const char *key_of(const struct backup_place *place, const char *name, char out[PATH_MAX])
+{
+    if (name == NULL) {
+        return NULL;
+    }
+    backup_place_path(place, name, out);
+    return out;
+}
+
+enum err backup_place_each(struct backup_place *place, const struct s3_range *range,
                            void (*each)(void *ctx, const char *name, uint64_t bytes), void *ctx, char *out_why)
 {
-    const char *slash = strchr(start, '/');
-    struct finding finding = {place, start, slash != NULL ? (int)(slash + 1 - start) : 0, each, ctx};
+    const char *start = range->prefix, *slash = strchr(start, '/');
+    struct finding finding = {place, range, slash != NULL ? (int)(slash + 1 - start) : 0, each, ctx};
     char path[PATH_MAX];
     backup_place_path(place, start, path);
     if (place->s3 != NULL) {
-        return explain(place, s3_list(place->s3, path, on_object, &finding), out_why);
+        char after[PATH_MAX], before[PATH_MAX];
+        const struct s3_range keys = {path, key_of(place, range->after, after), key_of(place, range->before, before),
+                                      range->enough};
+        return explain(place, s3_list(place->s3, &keys, on_object, &finding), out_why);
     }
     strrchr(path, '/')[1] = 0;
     return explain(place, disk_posix()->list(disk_posix(), path, on_file, &finding), out_why);
@@ -170,7 +208,7 @@ enum err backup_place_each(struct backup_place *place, const char *start,
 
 enum err backup_place_list(struct backup_place *place, struct buf *out, char *out_why)
 {
-    return backup_place_each(place, prefix, add, out, out_why);
+    return backup_place_each(place, &(struct s3_range){.prefix = prefix}, add, out, out_why);
 }
 
 struct s3 *backup_place_s3(const struct backup_place *place)
@@ -187,33 +225,84 @@ void backup_place_path(const struct backup_place *place, const char *name, char 
     }
 }
 
-FILE *backup_place_open(struct backup_place *place, const char *name)
+static enum err open_file(struct backup_place *place, const char *name, FILE **out)
 {
     char path[PATH_MAX];
-    FILE *file;
     backup_place_path(place, name, path);
-    if (place->s3 == NULL) {
-        return fopen(path, "re");
+    if (place->s3 != NULL) {
+        return s3_download(place->s3, path, out);
     }
-    return s3_download(place->s3, path, &file) == OK ? file : NULL;
+    *out = fopen(path, "re");
+    if (*out == NULL && errno == EACCES) {
+        return ERR_FORBIDDEN;
+    }
+    if (*out == NULL) {
+        return errno == ENOENT ? ERR_NOT_FOUND : ERR_IO;
+    }
+    return OK;
+}
+
+FILE *backup_place_open(struct backup_place *place, const char *name)
+{
+    FILE *file;
+    return open_file(place, name, &file) == OK ? file : NULL;
+}
+
+void backup_file_explain(const struct s3 *s3, const char *name, char *out_why)
+{
+    (void)snprintf(out_why, BACKUP_WHY_BYTES, "the backup %.160s: %.240s", name,
+                   s3 != NULL ? s3_why(s3) : strerror(errno));
+}
+
+enum err backup_file_receive(FILE *file, const struct s3 *s3, const char *name, const struct secrets *keys,
+                             const struct backup_sink *sink, struct backup_manifest *out_manifest, char *out_why)
+{
+    enum err err = backup_receive(file, name, keys, sink, out_manifest, out_why, BACKUP_WHY_BYTES);
+    if (err != OK && ferror(file) != 0) {
+        backup_file_explain(s3, name, out_why);
+        err = ERR_IO;
+    }
+    (void)fclose(file);
+    return err;
 }
 
 enum err backup_place_receive(struct backup_place *place, const char *name, const struct secrets *keys,
                               const struct backup_sink *sink, struct backup_manifest *out_manifest, char *out_why)
 {
-    FILE *file = backup_place_open(place, name);
-    *out_manifest = (struct backup_manifest){0};
-    enum err err =
-        file != NULL ? backup_receive(file, name, keys, sink, out_manifest, out_why, BACKUP_WHY_BYTES) : ERR_IO;
-    if (file == NULL || ferror(file) != 0) {
-        (void)snprintf(out_why, BACKUP_WHY_BYTES, "the backup %.160s: %.240s", name,
-                       place->s3 != NULL ? s3_why(place->s3) : strerror(errno));
-        err = err != OK ? ERR_IO : OK;
+    FILE *file;
+    enum err err = open_file(place, name, &file);
+    if (err != OK) {
+        *out_manifest = (struct backup_manifest){0};
+        backup_file_explain(place->s3, name, out_why);
+        return err;
     }
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    return err;
+    return backup_file_receive(file, place->s3, name, keys, sink, out_manifest, out_why);
+}
+
+enum err backup_manifest_keep(void *ctx, const struct backup_manifest *manifest)
+{
+    struct backup_manifest *copy = ctx;
+    *copy = *manifest;
+    copy->books = mem_copy(manifest->books, manifest->partitions * sizeof *manifest->books);
+    return ERR_SHUTTING_DOWN;
+}
+
+void backup_manifest_close(struct backup_manifest *manifest)
+{
+    free(manifest->books);
+    sodium_memzero(&manifest->secrets, sizeof manifest->secrets);
+    *manifest = (struct backup_manifest){0};
+}
+
+enum err backup_place_read_manifest(struct backup_place *place, const char *name, const struct secrets *keys,
+                                    struct backup_manifest *out, char *out_why)
+{
+    const struct backup_sink sink = {.begin = backup_manifest_keep, .ctx = out};
+    struct backup_manifest unused;
+    *out = (struct backup_manifest){0};
+    enum err err = backup_place_receive(place, name, keys, &sink, &unused, out_why);
+    backup_manifest_close(&unused);
+    return out->books != NULL ? OK : err;
 }
 
 /* ---- tidying up ---- */
@@ -230,6 +319,29 @@ enum err backup_place_remove(struct backup_place *place, const char *name, char 
         return err;
     }
     return explain(place, unlink(path) == 0 || errno == ENOENT ? OK : ERR_IO, out_why);
+}
+
+/* Single requests also serve a storage without DeleteObjects, and name the object that it refuses to delete. */
+static enum err remove_batch(struct backup_place *place, struct bytes names, char *out_why)
+{
+    if (place->s3 != NULL && s3_remove_many(place->s3, place->dir, names) == OK) {
+        return OK;
+    }
+    for (size_t at = 0; at < names.len; at += strlen((const char *)names.ptr + at) + 1) {
+        TRY(backup_place_remove(place, (const char *)names.ptr + at, out_why));
+    }
+    return OK;
+}
+
+enum err backup_place_remove_many(struct backup_place *place, struct bytes names, char *out_why)
+{
+    for (size_t from = 0, to = 0; from < names.len; from = to) {
+        for (unsigned count = 0; count < S3_REMOVE_MAX && to < names.len; count++) {
+            to += strlen((const char *)names.ptr + to) + 1;
+        }
+        TRY(remove_batch(place, bytes_of(names.ptr + from, to - from), out_why));
+    }
+    return OK;
 }
 
 /* A backup that this process makes, or has tried to. */
@@ -343,6 +455,7 @@ enum err backup_source_open(const struct backup_where *where, struct backup_sour
         return out->file != NULL ? OK : errno == ENOENT ? ERR_NOT_FOUND : ERR_IO;
     }
     TRY(open_bucket(where, TRIES, NULL, &out->s3, key, out_why));
+    be_patient(out->s3);
     enum err err = s3_download(out->s3, key, &out->file);
     if (err != OK) {
         (void)snprintf(out_why, BACKUP_WHY_BYTES, "the backup %.200s: %s", out->name, s3_why(out->s3));

@@ -12,13 +12,14 @@
 #include "node/base/err.h"
 #include "storage/backup.h"
 
-enum { BACKUP_WHY_BYTES = 512 };
+enum { BACKUP_WHY_BYTES = 512, BACKUP_FILE_BYTES_MIN = 64 /* less than any header with its manifest */ };
 
 struct backup_where {
     const char *path; /* DIR, s3://BUCKET/PREFIX, or either with the name of a backup behind it */
     struct s3_settings s3;
     struct id cluster; /* whose backups a command means; none: not said */
     int64_t at_ms;     /* the point in time that it means; 0: the newest */
+    const char *chain; /* the name of the only backup that it means, with its increments; NULL: not said */
 };
 
 /* The path of a backup in that directory or PREFIX. */
@@ -28,29 +29,45 @@ bool backup_is_remote(const char *path) MUST_USE;
 bool backup_is_place(const char *path) MUST_USE;
 
 struct backup_place;
+struct s3_range;
 
 /* tries, stop: as in node/outbound/s3_request.h. On an error out_why, of BACKUP_WHY_BYTES, says more. */
 enum err backup_place_new(const struct backup_where *where, unsigned tries, const atomic_bool *stop,
                           struct backup_place **out, char *out_why) MUST_USE;
+/* For a command that reads backups: it waits for minutes if the storage fails, and says so on standard error. */
+enum err backup_place_new_patient(const struct backup_where *where, struct backup_place **out, char *out_why) MUST_USE;
 void backup_place_free(struct backup_place *place);
 
 struct backup_entry {
     char name[BACKUP_NAME_BYTES];
     uint64_t bytes;
     struct backup_label label;
-    bool is_inspected; /* backup_catalog.h has tried the key on its manifest */
+    bool is_inspected;               /* backup_catalog.h has tried the key on its manifest */
+    int64_t created_ms, complete_ms; /* of that manifest; 0: unknown */
 };
 /* Adds the entries of all backups there to a buffer, in no order. Their labels are those of their names. */
 enum err backup_place_list(struct backup_place *place, struct buf *out, char *out_why) MUST_USE;
-/* Calls `each` for the files whose names begin with `start`. That, and then the names, may include one folder. */
-enum err backup_place_each(struct backup_place *place, const char *start,
+/* Calls `each` for the files whose names are in the range. Its prefix, and then the names, may include one folder. */
+enum err backup_place_each(struct backup_place *place, const struct s3_range *range,
                            void (*each)(void *ctx, const char *name, uint64_t bytes), void *ctx,
                            char *out_why) MUST_USE;
 /* The path of a file, or the key of an object. */
 void backup_place_path(const struct backup_place *place, const char *name, char out[PATH_MAX]);
 /* NULL for a directory. */
 struct s3 *backup_place_s3(const struct backup_place *place);
-/* As backup_receive. */
+/* Reads only the manifest. On success the caller closes it with backup_manifest_close. */
+enum err backup_place_read_manifest(struct backup_place *place, const char *name, const struct secrets *keys,
+                                    struct backup_manifest *out, char *out_why) MUST_USE;
+void backup_manifest_close(struct backup_manifest *manifest);
+/* For backup_sink.begin: copies the manifest to `ctx`, and ends the reading with ERR_SHUTTING_DOWN. */
+enum err backup_manifest_keep(void *ctx, const struct backup_manifest *manifest) MUST_USE;
+/* Explains the error of that client, or else errno. */
+void backup_file_explain(const struct s3 *s3, const char *name, char *out_why);
+/* As backup_receive, but it closes the file. s3: the client that has opened it, or NULL. */
+enum err backup_file_receive(FILE *file, const struct s3 *s3, const char *name, const struct secrets *keys,
+                             const struct backup_sink *sink, struct backup_manifest *out_manifest,
+                             char *out_why) MUST_USE;
+/* Opens a backup, and does the same. Further errors: ERR_NOT_FOUND, ERR_FORBIDDEN. */
 enum err backup_place_receive(struct backup_place *place, const char *name, const struct secrets *keys,
                               const struct backup_sink *sink, struct backup_manifest *out_manifest,
                               char *out_why) MUST_USE;
@@ -59,6 +76,8 @@ void backup_place_abort_uploads(struct backup_place *place, const char *start);
 /* Opens a backup for reading, or returns NULL. Close the file before the place is freed. */
 FILE *backup_place_open(struct backup_place *place, const char *name);
 enum err backup_place_remove(struct backup_place *place, const char *name, char *out_why) MUST_USE;
+/* The names end with a zero byte each. It stops at the first that cannot be deleted. */
+enum err backup_place_remove_many(struct backup_place *place, struct bytes names, char *out_why) MUST_USE;
 /* Deletes what is left of unfinished backups after the attempt named `last`. It spares those that may still be running,
  * and the uploads of other clusters. */
 enum err backup_place_tidy(struct backup_place *place, const char *last, char *out_why) MUST_USE;

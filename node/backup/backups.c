@@ -10,18 +10,21 @@
 #include "node/backup/backup_chain.h"
 #include "node/backup/backup_drill.h"
 #include "node/backup/backup_lock.h"
+#include "node/backup/backup_retention.h"
 #include "node/backup/increments.h"
 #include "node/base/clock.h"
 #include "node/base/log.h"
 #include "node/core/metrics.h"
 #include "node/crypto/key_file.h"
 #include "node/loop/job_pool.h"
+#include "node/membership/precedence.h"
 #include "node/partition/partition.h"
 #include "storage/disk_names.h"
 
 enum {
-    LATE_MS = 5000,
-    SKEW_MS = 60000, /* by so much the wall clock of another node may be ahead */
+    INSPECTED_MAX = 8,   /* the newest backups, in search of a recovery point */
+    RETENTION_MS = 1000, /* until retention runs again if it has spared a chain; then twice as long each time */
+    RETENTION_RETRIES = 12,
     FIRST_MS = 10000,
     LOCK_MS_MIN = 60000, /* a node may hold the directory's lock for an interval, and at least so long */
     AGAIN_MS_MIN = 500,
@@ -45,9 +48,13 @@ struct backups {
     bool has_increments;
     /* The job may outlive the node (backup_process_close), so it uses this only under the mutex; then it is NULL.
      */
-    const struct node *node;
-    struct job job;            /* the only one; the tick reads the two times below only while the queue is idle */
-    int64_t turn_ms, pause_ms; /* the boot clock at the end of the last turn; the time until the next */
+    struct node *node;
+    struct job job;                    /* the only one; the tick reads the times below only while the queue is idle */
+    int64_t turn_ms, pause_ms;         /* the boot clock at the end of the last turn; the time until the next */
+    int64_t retention_due_ms;          /* by the boot clock; 0: retention has spared no chain */
+    unsigned retention_retries;        /* the job's alone */
+    char confirmed[BACKUP_NAME_BYTES]; /* the last good backup of this node; the job's alone */
+    bool is_confirmed_current;         /* the node did not lag then; the job's alone */
     struct backup_process process;
     atomic_bool cut;               /* ends what the job asks a storage */
     unsigned undrilled;            /* backups made since the last drill; the job's alone */
@@ -55,7 +62,7 @@ struct backups {
     struct backup_lock lock;       /* the job's alone */
     struct buf reported;           /* the ids of the foreign clusters that the log has named; the job's alone */
     pthread_mutex_t mutex;         /* protects the members below */
-    int64_t every_s, keep, drill_every;
+    int64_t every_s, keep, keep_s, drill_every;
     int64_t planned_s; /* the every_s of the last turn */
     bool asked, running;
     bool needs_listing;    /* without a schedule, nothing else would find another node's base */
@@ -95,15 +102,17 @@ static void job_log(struct backups *backups, enum log_level level, const char *m
 struct node_standing {
     int64_t behind_ms; /* as partitions_behind_ms */
     bool leads;        /* the system partition */
+    int64_t date_ms;   /* the cluster's date, which one wrong wall clock does not change */
 };
 
 static struct node_standing standing_of(struct backups *backups)
 {
-    struct node_standing standing = {.behind_ms = -1};
+    struct node_standing standing = {.behind_ms = -1, .date_ms = clock_wall_ms(clock_system())};
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     if (backups->node != NULL) {
         standing.behind_ms = partitions_behind_ms(backups->node);
         standing.leads = atomic_load(&backups->node->partitions[0].leader);
+        standing.date_ms = increments_date_ms(backups->node);
     }
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     return standing;
@@ -150,16 +159,15 @@ static const struct field stored_fields[] = {FIELD_STRING(1, stored_out, name, 0
                                              FIELD_TIME(5, stored_out, made_at, 0),
                                              FIELDS_NAMED("StoredBackup")};
 
-/* Lists this cluster's backups for other threads, newest first. Of those that it manages, only `keep` are left. */
-static void publish_catalog(struct backups *backups, size_t keep)
+/* Lists this cluster's backups for other threads, newest first. */
+static void publish_catalog(struct backups *backups)
 {
-    size_t managed = 0, listed = 0;
+    size_t listed = 0;
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     backups->listed.len = 0;
     for (size_t i = backups->catalog.len; i > 0 && listed < LISTED_MAX; i--) {
         const struct backup_entry *entry = &backups->catalog.entries[i - 1];
-        if (!id_eq(entry->label.cluster, backups->cluster) ||
-            (backup_is_managed_by(entry, backups->cluster) && managed++ >= keep)) {
+        if (!id_eq(entry->label.cluster, backups->cluster)) {
             continue;
         }
         struct stored_out out = {.set.has = field_bit(entry->label.made_ms > 0 ? 5 : 4) - 1,
@@ -174,14 +182,31 @@ static void publish_catalog(struct backups *backups, size_t keep)
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
 }
 
-static enum err read_catalog(struct backups *backups, struct backup_place *place, char *out_why)
+/* The place and its keys, for one look or one pass of retention. */
+struct place_access {
+    struct backup_place *place;
+    struct secrets secrets;
+    const struct secrets *keys; /* NULL: the key file cannot be read */
+};
+
+/* Close it in any case. */
+static enum err access_open(struct backups *backups, unsigned tries, struct place_access *out, char *out_why)
 {
-    struct secrets keys;
+    const struct backup_where place_where = where(backups);
+    out->keys = key_file_read_secrets(backups->key_file, &out->secrets) == OK ? &out->secrets : NULL;
+    return backup_place_new(&place_where, tries, &backups->cut, &out->place, out_why);
+}
+
+static void access_close(struct place_access *access)
+{
+    backup_place_free(access->place);
+    sodium_memzero(&access->secrets, sizeof access->secrets);
+}
+
+static enum err read_catalog(struct backups *backups, const struct place_access *access, char *out_why)
+{
     size_t foreign = 0;
-    bool has_key = key_file_read_secrets(backups->key_file, &keys) == OK;
-    enum err err = backup_catalog_read(&backups->catalog, place, has_key ? &keys : NULL, out_why);
-    sodium_memzero(&keys, sizeof keys);
-    TRY(err);
+    TRY(backup_catalog_read(&backups->catalog, access->place, access->keys, out_why));
     for (size_t i = 0; i < backups->catalog.len; i++) {
         if (!id_eq(backups->catalog.entries[i].label.cluster, backups->cluster)) {
             report_foreign(backups, &backups->catalog.entries[i]);
@@ -191,69 +216,119 @@ static enum err read_catalog(struct backups *backups, struct backup_place *place
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     backups->foreign = foreign;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    publish_catalog(backups, SIZE_MAX);
+    publish_catalog(backups);
     return OK;
 }
 
-/* Reads the catalog. A storage that does not answer is asked again at the next look. */
-static enum err list(struct backups *backups, char *out_why)
+/* Returns the time by which the backup has all acknowledged writes, or 0. A base that was made during an election does
+ * not know it, but its first increment follows a quorum. */
+static int64_t recovery_point_ms(struct backup_entry *entry, const struct place_access *access, int64_t now_ms)
 {
-    const struct backup_where place_where = where(backups);
-    struct backup_place *place;
-    TRY(backup_place_new(&place_where, 1, &backups->cut, &place, out_why));
-    enum err err = read_catalog(backups, place, out_why);
-    backup_place_free(place);
-    return err;
+    const struct increment_range chain = {entry->label.cluster, entry->label.made_ms, 0, entry->label.made_ms + 1};
+    int64_t date_ms = backup_entry_date_ms(entry, access->place, access->keys, now_ms), first_ms;
+    char why[BACKUP_WHY_BYTES];
+    backup_entry_inspect(entry, access->place, access->keys);
+    if (date_ms > now_ms + BACKUP_SKEW_MS || entry->bytes < BACKUP_FILE_BYTES_MIN) {
+        return 0;
+    }
+    if (entry->complete_ms != 0 || entry->created_ms == 0) { /* without its manifest, its name must do */
+        return date_ms - (entry->created_ms - entry->complete_ms);
+    }
+    return increment_find_first(access->place, chain, &first_ms, why) == OK && first_ms != 0 ? date_ms : 0;
 }
 
-/* Looks for this cluster's newest backup, which another node may have made. Returns the time in its name, 0: none. */
-static int64_t look(struct backups *backups)
+/* Of this cluster's scheduled backups; 0: there is none. */
+struct newest_backup {
+    int64_t named_ms, date_ms; /* of the last one */
+    int64_t complete_ms;       /* the best recovery point */
+};
+
+static struct newest_backup find_newest(struct backups *backups, const struct place_access *access)
+{
+    struct newest_backup newest = {0};
+    int64_t now_ms = standing_of(backups).date_ms;
+    for (size_t i = backups->catalog.len, seen = 0; i > 0 && seen < INSPECTED_MAX; i--) {
+        struct backup_entry *entry = &backups->catalog.entries[i - 1];
+        if (!backup_is_managed_by(entry, backups->cluster) || entry->label.made_ms <= newest.complete_ms) {
+            continue;
+        }
+        if (seen++ == 0) {
+            newest.named_ms = entry->label.made_ms;
+            newest.date_ms = backup_entry_date_ms(entry, access->place, access->keys, now_ms);
+        }
+        int64_t complete_ms = recovery_point_ms(entry, access, now_ms);
+        newest.complete_ms = MAX(newest.complete_ms, complete_ms);
+    }
+    return newest;
+}
+
+/* Looks for this cluster's newest backup, which another node may have made. A storage that does not answer is asked
+ * again at the next look. */
+static struct newest_backup look(struct backups *backups)
 {
     char why[BACKUP_WHY_BYTES] = "";
-    int64_t now_ms = clock_wall_ms(clock_system()), newest_ms = 0;
-    enum err err = list(backups, why);
-    for (size_t i = 0; i < backups->catalog.len && err == OK; i++) {
-        const struct backup_entry *entry = &backups->catalog.entries[i];
-        if (backup_is_managed_by(entry, backups->cluster) && entry->label.made_ms > newest_ms) {
-            newest_ms = entry->label.made_ms;
-        }
+    struct newest_backup newest = {0};
+    struct place_access access;
+    enum err err = access_open(backups, 1, &access, why);
+    if (err == OK) {
+        err = read_catalog(backups, &access, why);
     }
+    if (err == OK) {
+        newest = find_newest(backups, &access);
+    }
+    access_close(&access);
     if (err != OK && err != ERR_NOT_FOUND && !atomic_load(&backups->cut)) {
         job_log(backups, LOG_WARN, "cannot list the backups", "%s: %s", backups->dir, why);
     }
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    if (newest_ms > backups->named_ms &&
-        newest_ms <= now_ms + SKEW_MS) { /* else it is this node's, which knows it better */
-        backups->newest_ms = newest_ms;
+    if (newest.named_ms > backups->named_ms &&
+        newest.complete_ms != 0) { /* else it is this node's, which knows it better */
+        backups->newest_ms = newest.complete_ms;
     }
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    return newest_ms;
+    return newest;
+}
+
+/* The previous chain grows while a base is made, so it may be ahead until the new chain has its first increment. */
+static enum err retain(struct backups *backups, const struct place_access *access, size_t keep, char *out_why)
+{
+    struct backup_retention retention = {.cluster = backups->cluster,
+                                         .keep = keep,
+                                         .now_ms = standing_of(backups).date_ms,
+                                         .confirmed = backups->confirmed,
+                                         .is_current = backups->is_confirmed_current};
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    retention.keep_ms = backups->keep_s * 1000;
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    TRY(read_catalog(backups, access, out_why));
+    enum err err = backup_retention_apply(&retention, &backups->catalog, access->place, access->keys, out_why);
+    publish_catalog(backups);
+    if (retention.spared > 0 && backups->retention_retries == 0) {
+        job_log(backups, retention.is_current ? LOG_INFO : LOG_WARN, "kept backups beyond --backup-keep",
+                "%zu in %s may have writes that %s lacks", retention.spared, backups->dir, backups->confirmed);
+    }
+    if (retention.spared > 0 && backups->has_increments && backups->retention_retries < RETENTION_RETRIES) {
+        backups->retention_due_ms =
+            clock_boot_ms(clock_system()) + ((int64_t)RETENTION_MS << backups->retention_retries++);
+    }
+    return err;
 }
 
 /* Deletes what is too much. Returns the size of the backup that was just made. */
 static uint64_t tidy(struct backups *backups, const char *made, bool good, size_t keep)
 {
-    const struct backup_where place_where = where(backups);
-    struct backup_place *place;
+    struct place_access access;
     char why[BACKUP_WHY_BYTES] = "";
     uint64_t bytes = 0;
-    enum err err = backup_place_new(&place_where, 2, &backups->cut, &place, why);
+    backups->retention_due_ms = 0;
+    enum err err = access_open(backups, 2, &access, why);
     if (err == OK) {
-        err = good ? read_catalog(backups, place, why) : OK;
-        if (err == OK && good) {
-            err = backup_catalog_prune(&backups->catalog, place, backups->cluster, keep, made, why);
-            publish_catalog(backups, err == OK ? keep : SIZE_MAX);
-            if (backups->catalog.len > keep) {
-                char unused[BACKUP_WHY_BYTES];
-                int64_t made_ms = backup_name_parse(made).made_ms;
-                enum err pruned = backup_chain_prune(place, backups->cluster, made_ms, err == OK ? why : unused);
-                err = err == OK ? pruned : err;
-            }
-        }
-        enum err tidied = backup_place_tidy(place, made, why); /* also without the permission to delete objects */
+        err = good ? retain(backups, &access, keep, why) : OK;
+        enum err tidied =
+            backup_place_tidy(access.place, made, why); /* also without the permission to delete objects */
         err = err == OK ? tidied : err;
-        backup_place_free(place);
     }
+    access_close(&access);
     for (size_t i = 0; i < backups->catalog.len; i++) {
         if (strcmp(backups->catalog.entries[i].name, made) == 0) {
             bytes = backups->catalog.entries[i].bytes;
@@ -344,12 +419,49 @@ static void report(struct backups *backups, bool good, bool late, const char *fi
             "%s%s%s", file, said[0] != 0 ? ": " : "", said);
 }
 
+/* Retention runs only after a good backup, so it cannot help a place that is full. Storages name that in many ways. */
+static void advise_if_full(char said[BACKUP_SAID_BYTES])
+{
+    static const char advice[] = ". To make room, run belfry backups prune";
+    static const char *const signs[] = {"(disk_full)", "is full", "responded with 507", "quota"};
+    for (size_t i = 0; i < ARRAY_LEN(signs); i++) {
+        if (strcasestr(said, signs[i]) != NULL) {
+            memcpy(said + MIN(strlen(said), BACKUP_SAID_BYTES - sizeof advice), advice, sizeof advice);
+            return;
+        }
+    }
+}
+
+/* Publishes the result of the backup that began with this standing. */
+static void note_result(struct backups *backups, bool good, const char *said, uint64_t bytes,
+                        struct node_standing standing)
+{
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    end(&backups->last, good, said);
+    int64_t took_ms = backups->last.finished_ms - backups->last.started_ms;
+    backups->running = false;
+    backups->is_base_fresh = true;
+    backups->base_retry_ms = good ? 0 : clock_boot_ms(clock_system()) + MIN(took_ms + BASE_RETRY_MS, AGAIN_MS_MAX);
+    backups->bytes = bytes;
+    backups->behind_ms = standing.behind_ms;
+    if (good) {
+        backups->good_ms = standing.date_ms;
+        backups->named_ms = backup_name_parse(backups->confirmed).made_ms;
+    }
+    int64_t complete_ms = standing.date_ms - standing.behind_ms;
+    if (good && standing.behind_ms >= 0 && (backups->is_confirmed_current || complete_ms > backups->newest_ms)) {
+        backups->newest_ms = complete_ms;
+    }
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+}
+
 static void make_one(struct backups *backups)
 {
     char name[BACKUP_NAME_BYTES], file[PATH_MAX], said[BACKUP_SAID_BYTES];
-    int64_t now_ms = clock_wall_ms(clock_system()), behind_ms = standing_of(backups).behind_ms;
-    int64_t newest_ms = look(backups); /* may be ahead of the clock; the new name must still sort last */
-    const struct backup_label label = {.made_ms = now_ms > newest_ms ? now_ms : newest_ms + 1,
+    struct node_standing standing = standing_of(backups);
+    /* It may be ahead of the date, and the listing may fail; the new name must still sort last. */
+    int64_t newest_ms = look(backups).named_ms;
+    const struct backup_label label = {.made_ms = MAX(standing.date_ms, MAX(newest_ms, backups->named_ms) + 1),
                                        .cluster = backups->cluster};
     backup_name_format(&label, name);
     disk_path(backups->dir, name, file);
@@ -362,7 +474,16 @@ static void make_one(struct backups *backups)
                                 BACKUP_PROCESS_OPTIONS(backups->data, backups->key_file, where(backups).s3), NULL};
     bool good = backup_process_run(&backups->process, argv, 0, false, said);
     if (good && backups->has_increments && said[0] == 0) {
-        behind_ms = 0; /* it may begin before the first elections end; without a warning it has waited for a cut */
+        /* It may begin before the first elections end; without a warning it has waited for a cut. */
+        standing.behind_ms = 0;
+    }
+    bool is_late = standing.behind_ms < 0 || standing.behind_ms > BACKUP_LATE_MS;
+    if (good) {
+        memcpy(backups->confirmed, name, sizeof name);
+        backups->is_confirmed_current = !is_late;
+        backups->retention_retries = 0;
+    } else {
+        advise_if_full(said);
     }
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     size_t keep = (size_t)backups->keep;
@@ -372,22 +493,8 @@ static void make_one(struct backups *backups)
     bool drills_chain = drills && backups->has_increments && newest_ms != 0;
     uint64_t bytes = tidy(backups, name, good, drills_chain ? MAX(keep, 2) : keep);
     backup_lock_release(&backups->lock);
-    report(backups, good, behind_ms < 0 || behind_ms > LATE_MS, file, said);
-    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    end(&backups->last, good, said);
-    backups->running = false;
-    backups->is_base_fresh = true;
-    backups->base_retry_ms =
-        good ? 0
-             : clock_boot_ms(clock_system()) + MIN(backups->last.finished_ms - now_ms + BASE_RETRY_MS, AGAIN_MS_MAX);
-    backups->bytes = bytes;
-    backups->behind_ms = behind_ms;
-    if (good) {
-        backups->good_ms = now_ms;
-        backups->named_ms = label.made_ms;
-        backups->newest_ms = behind_ms >= 0 ? now_ms - behind_ms : backups->newest_ms;
-    }
-    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    report(backups, good, is_late, file, said);
+    note_result(backups, good, said, bytes, standing);
     if (drills && drill(backups, file, bytes, NULL) && drills_chain) {
         drill_chain(backups, newest_ms, bytes);
     }
@@ -403,7 +510,7 @@ static void make_one(struct backups *backups)
 static bool is_the_one(struct backups *backups, bool is_overdue)
 {
     int64_t behind_ms = standing_of(backups).behind_ms;
-    bool is_current = behind_ms >= 0 && behind_ms <= LATE_MS;
+    bool is_current = behind_ms >= 0 && behind_ms <= BACKUP_LATE_MS;
     if (backup_is_remote(backups->dir)) {
         return is_current && standing_of(backups).leads;
     }
@@ -414,12 +521,12 @@ static bool is_the_one(struct backups *backups, bool is_overdue)
  * failure it stays due. *out_ms: look again after so long. */
 static bool is_due(struct backups *backups, int64_t *out_ms)
 {
-    int64_t newest_ms = look(backups), now_ms = clock_wall_ms(clock_system());
+    int64_t newest_ms = look(backups).date_ms, now_ms = standing_of(backups).date_ms;
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     int64_t every_ms = backups->every_s * 1000, last_ms = backups->good_ms;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     last_ms = last_ms > now_ms ? 0 : last_ms; /* the clock was set back */
-    last_ms = newest_ms > last_ms && newest_ms <= now_ms + SKEW_MS ? newest_ms : last_ms;
+    last_ms = newest_ms > last_ms && newest_ms <= now_ms + BACKUP_SKEW_MS ? newest_ms : last_ms;
     int64_t left_ms = last_ms + every_ms - now_ms, again_ms = every_ms / 10;
     again_ms = again_ms < AGAIN_MS_MIN ? AGAIN_MS_MIN : again_ms > AGAIN_MS_MAX ? AGAIN_MS_MAX : again_ms;
     *out_ms = left_ms > 0 ? left_ms : again_ms;
@@ -469,11 +576,35 @@ static void take_turn(struct job *job)
     backups->turn_ms = clock_boot_ms(clock_system());
 }
 
+static void retain_again(struct job *job)
+{
+    struct backups *backups = container_of(job, struct backups, job);
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    size_t keep = (size_t)backups->keep;
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    (void)tidy(backups, backups->confirmed, true, keep);
+}
+
+/* A node that is fenced, or may yet be, must not write to the place: it may be a trial with the production's settings.
+ * A request waits for the decision. */
+static bool is_barred(struct backups *backups, struct node *node)
+{
+    const char *why = precedence_why(node);
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    if (why != NULL && backups->asked && atomic_load(&node->gave_way)) {
+        backups->asked = false;
+        backups->last = (struct run){.started_ms = clock_wall_ms(clock_system())};
+        end(&backups->last, false, why);
+    }
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    return why != NULL;
+}
+
 /* Starts a turn if a backup is asked for, the schedule has changed, or the pause of a schedule is over. */
 static void tick(struct node_worker *worker)
 {
     struct backups *backups = backups_of(worker->node);
-    if (backups == NULL || !job_queue_is_idle(backups->process.queue)) {
+    if (backups == NULL || !job_queue_is_idle(backups->process.queue) || is_barred(backups, worker->node)) {
         return;
     }
     bool paused = clock_boot_ms(clock_system()) - backups->turn_ms < backups->pause_ms;
@@ -481,8 +612,9 @@ static void tick(struct node_worker *worker)
     bool wanted = backups->asked || backups->needs_listing || backups->planned_s != backups->every_s ||
                   (backups->every_s > 0 && !paused);
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    backups->job.work = take_turn;
-    CHECK(!wanted || job_submit(backups->process.queue, &backups->job));
+    bool retains = backups->retention_due_ms != 0 && clock_boot_ms(clock_system()) >= backups->retention_due_ms;
+    backups->job.work = wanted ? take_turn : retain_again;
+    CHECK(!(wanted || retains) || job_submit(backups->process.queue, &backups->job));
 }
 
 static void backups_change(struct backups *backups, const struct config *config)
@@ -490,11 +622,12 @@ static void backups_change(struct backups *backups, const struct config *config)
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     backups->every_s = config->backup_every_s;
     backups->keep = config->backup_keep;
+    backups->keep_s = config->backup_keep_s;
     backups->drill_every = config->verify_backups;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
 }
 
-static struct backups *backups_new(const struct node *node)
+static struct backups *backups_new(struct node *node)
 {
     const struct config *config = &node->config;
     if (config->backup_dir[0] == 0) {

@@ -1,5 +1,5 @@
 /* The backups that the node makes by itself: on a schedule, and when an administrator asks. They go into --backup-dir,
- * encrypted with --backup-key-file; only the newest --backup-keep of them stay. Each is made by a process of its own,
+ * encrypted with --backup-key-file; old ones are deleted (backup_retention.h). Each is made by a process of its own,
  * `belfry backup`, with a low priority. It only reads, and makes nobody wait. If --backup-dir is a storage (s3://),
  * which all nodes share, the leader of the system partition makes the scheduled backups for all. With --verify-backups
  * N each Nth backup is restored as a drill (backup_drill.h). A node counts and deletes only the backups that nodes of

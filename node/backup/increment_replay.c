@@ -36,6 +36,13 @@ static enum err refuse_result(struct replaying *replaying, unsigned partition)
     return ERR_CORRUPT;
 }
 
+static bool applies(const struct replaying *replaying, unsigned partition)
+{
+    const struct increment_replay *replay = replaying->replay;
+    return replay->state != NULL &&
+           (replay->only == NULL || (partition < replay->manifest->partitions && replay->only[partition]));
+}
+
 static enum err count_change(struct replaying *replaying)
 {
     if (++replaying->changes % LIMIT_APPLY_BATCH != 0) {
@@ -76,7 +83,7 @@ static enum err on_entry(void *ctx, unsigned partition, const struct backup_log_
     if (logged->index != ++replaying->applied[partition]) {
         return refuse(replaying, "it does not continue its parent");
     }
-    if (replaying->replay->state == NULL) {
+    if (!applies(replaying, partition)) {
         return OK;
     }
     enum err err = log_tail_apply_entry(replaying->replay->state, (uint16_t)partition,
@@ -103,7 +110,7 @@ static enum err on_clear(void *ctx, unsigned partition)
 {
     struct replaying *replaying = ctx;
     replaying->applied[partition] = replaying->manifest->books[partition].applied_index;
-    for (unsigned table = 1; table < STATE_TABLES && replaying->replay->state != NULL; table++) {
+    for (unsigned table = 1; table < STATE_TABLES && applies(replaying, partition); table++) {
         TRY(clear_table(replaying, partition, (uint8_t)table));
     }
     return OK;
@@ -112,6 +119,9 @@ static enum err on_clear(void *ctx, unsigned partition)
 static enum err on_row(void *ctx, unsigned partition, uint8_t table, struct bytes key, struct bytes value)
 {
     struct replaying *replaying = ctx;
+    if (!applies(replaying, partition)) {
+        return OK;
+    }
     TRY(rows_put(state_rows(replaying->replay->state, partition), table, key, value));
     return count_change(replaying);
 }
@@ -119,6 +129,9 @@ static enum err on_row(void *ctx, unsigned partition, uint8_t table, struct byte
 static enum err on_file(void *ctx, struct id file, uint64_t at, struct bytes part)
 {
     const struct replaying *replaying = ctx;
+    if (!applies(replaying, id_partition(file))) {
+        return OK;
+    }
     return file_bytes_write(disk_posix(), replaying->replay->files, file, at, part);
 }
 
@@ -129,7 +142,7 @@ static enum err compare_and_commit(struct replaying *replaying, const struct bac
         if (replaying->applied[p] != manifest->books[p].applied_index) {
             return refuse(replaying, "it does not continue its parent");
         }
-        if (state != NULL && !archive_adopt_metadata(state, p, &manifest->books[p])) {
+        if (applies(replaying, p) && !archive_adopt_metadata(state, p, &manifest->books[p])) {
             return refuse_result(replaying, p);
         }
     }
@@ -140,14 +153,11 @@ enum err increment_replay(const struct increment_replay *replay, const struct in
 {
     struct replaying replaying = {.replay = replay,
                                   .applied = mem_zalloc(replay->manifest->partitions * sizeof *replaying.applied)};
-    struct backup_sink sink = {.begin = on_manifest, .entry = on_entry, .clear = on_clear, .ctx = &replaying};
+    const struct backup_sink sink = {
+        .begin = on_manifest, .row = on_row, .file = on_file, .entry = on_entry, .clear = on_clear, .ctx = &replaying};
     struct backup_manifest manifest;
-    if (replay->state != NULL) {
-        sink.row = on_row;
-        sink.file = on_file;
-    }
     increment_name_format(increment, replaying.name);
-    enum err err = backup_place_receive(replay->place, replaying.name, replay->keys, &sink, &manifest, why);
+    enum err err = increment_reader_next(replay->reader, &sink, &manifest, why);
     if (err == OK) {
         err = compare_and_commit(&replaying, &manifest);
     }

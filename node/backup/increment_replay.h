@@ -2,14 +2,14 @@
 #ifndef BELFRY_BACKUP_INCREMENT_REPLAY_H
 #define BELFRY_BACKUP_INCREMENT_REPLAY_H
 
-#include "node/backup/backup_chain.h"
+#include "node/backup/increment_reader.h"
 
 struct increment_replay {
-    struct backup_place *place;
-    const struct secrets *keys;
+    struct increment_reader *reader;  /* whose next increment is the one to replay */
     struct backup_manifest *manifest; /* the parent's; on success the increment's, with the sum of `files_lacking` */
     struct state *state;              /* without an open transaction; NULL: only check */
     const char *files;                /* the folder of uploaded files */
+    const bool *only;                 /* by partition: whether the state gets it; NULL: all */
 };
 
 /* After an error the state must be discarded; `why`, of BACKUP_WHY_BYTES, names the cause. */

@@ -107,11 +107,27 @@ static enum err apply_one(struct state *state, uint16_t group, unsigned data_par
     return log_tail_apply_entry(state, group, data_partitions, &entry);
 }
 
+/* A node that was cut off may have entries that the cluster has replaced. They do not continue another node's backup.
+ */
+static bool has_diverged(const struct raft_group_start *start, const struct state_partition *restored)
+{
+    for (size_t i = 0; i < start->entries_len; i++) {
+        if (start->entries[i].index == restored->applied_index) {
+            return start->entries[i].term != restored->applied_term;
+        }
+    }
+    return false;
+}
+
 static enum err apply_group(const struct log_tail *tail, struct state *state, uint16_t group,
                             const struct pending_skips *skips)
 {
     const struct raft_group_start *start = &tail->recovery.starts[group];
     uint64_t count = 0;
+    if (has_diverged(start, state_partition(state, group))) {
+        (void)printf("partition %u: nothing from the log, whose last entries the cluster has replaced\n", group);
+        return OK;
+    }
     TRY(state_begin(state));
     for (size_t i = 0; i < start->entries_len; i++) {
         if (start->entries[i].index != state_applied_index(state, group) + 1) {

@@ -32,21 +32,6 @@ enum { RESTORE_BATCH = 5000 };
 
 /* ---- verify ---- */
 
-enum err archive_receive(const struct backup_where *where, const struct secrets *keys, const struct backup_sink *sink,
-                         struct backup_manifest *out_manifest, char *why)
-{
-    struct backup_source source;
-    char path[PATH_MAX];
-    TRY(backup_catalog_choose(where, keys, path, why));
-    TRY(backup_source_open(&(struct backup_where){.path = path, .s3 = where->s3}, &source, why));
-    enum err err = backup_receive(source.file, source.name, keys, sink, out_manifest, why, BACKUP_WHY_BYTES);
-    if (err != OK) {
-        backup_source_explain(&source, why);
-    }
-    backup_source_close(&source);
-    return err;
-}
-
 /* wanted: the value of --cluster, or none. */
 static enum err check_cluster(struct id wanted, const struct backup_manifest *manifest, char *why)
 {
@@ -63,19 +48,19 @@ static int verify(const struct backup_where *where, const struct secrets *keys)
 {
     struct backup_manifest manifest = {0};
     struct backup_sink nothing = {0};
-    struct restore_chain chain;
+    struct restore_chain chain = {0};
     struct buf report = {0};
     char why[BACKUP_WHY_BYTES] = "";
-    enum err err = restore_chain_open(&chain, where, keys, why);
-    if (err == OK) {
-        err = archive_receive(&(struct backup_where){.path = chain.base, .s3 = where->s3}, keys, &nothing, &manifest,
-                              why);
+    enum err err = restore_plan_make(&chain.plan, where, keys, why);
+    bool is_planned = err == OK;
+    if (is_planned) {
+        err = restore_chain_read_base(&chain, &nothing, &manifest, why);
     }
     err = err == OK ? check_cluster(where->cluster, &manifest, why) : err;
     if (err != OK) {
         buf_printf(&report, "%s\n", why);
     }
-    enum err chain_err = restore_chain_verify(&chain, &report);
+    enum err chain_err = is_planned ? restore_chain_verify(&chain.plan, &report) : OK;
     err = err == OK ? chain_err : err;
     buf_add_char(&report, 0);
     if (err == ERR_CONFLICT) {
@@ -88,7 +73,7 @@ static int verify(const struct backup_where *where, const struct secrets *keys)
         (void)fputs((const char *)report.ptr, stdout);
     }
     buf_free(&report);
-    restore_chain_close(&chain);
+    restore_plan_close(&chain.plan);
     free(manifest.books);
     return err == OK ? 0 : 1;
 }
@@ -123,9 +108,9 @@ struct restore {
 /* Whether the partition comes from the backup that is being read. */
 static bool takes(const struct restore *restore, unsigned partition)
 {
-    bool is_older = restore->fill.is_older != NULL && partition < restore->manifest->partitions &&
-                    restore->fill.is_older[partition];
-    return is_older == restore->is_filling;
+    bool is_filled = restore->fill.is_taken != NULL && partition < restore->manifest->partitions &&
+                     restore->fill.is_taken[partition];
+    return is_filled == restore->is_filling;
 }
 
 static enum err restore_row(void *ctx, unsigned partition, uint8_t table, struct bytes key, struct bytes value)
@@ -191,33 +176,54 @@ bool archive_adopt_metadata(struct state *state, unsigned partition, const struc
     return true;
 }
 
-/* Writes the metadata, after a check that the hash of the written rows is right. */
-static enum err commit_state(struct restore *restore)
+/* Writes the metadata of the backup that was just read, after a check that the hash of the written rows is right. */
+static enum err commit_state(struct restore *restore, const struct backup_manifest *manifest)
 {
-    const struct backup_manifest *manifest = restore->manifest;
+    (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be written", restore->data);
     if (manifest->is_first_layout) {
         return first_layout_finish(&restore->conversion, manifest->books, manifest->partitions, manifest->created_ms);
     }
     for (unsigned p = 0; p < restore->manifest->partitions; p++) {
-        TRY(archive_adopt_metadata(restore->state, p, &manifest->books[p]) ? OK : ERR_CORRUPT);
+        TRY(!takes(restore, p) || archive_adopt_metadata(restore->state, p, &manifest->books[p]) ? OK : ERR_CORRUPT);
     }
     return state_commit(restore->state);
+}
+
+/* Reconciles the partitions that come from an earlier time than the others: those of --fill-from, or those that the
+ * last increment could not reach. */
+static enum err reconcile_older(struct restore *restore, const struct restore_chain *chain, int64_t wall_ms)
+{
+    const struct backup_manifest *manifest = restore->manifest;
+    const bool *filled = restore->fill.is_older;
+    bool *is_older = mem_zalloc(manifest->partitions * sizeof *is_older);
+    const char *separator = "older:";
+    for (unsigned p = 0; p < manifest->partitions; p++) {
+        is_older[p] = filled != NULL ? filled[p] : manifest->books[p].installed_index == INCREMENT_STALE;
+        if (is_older[p]) {
+            (void)printf("%s partition %u", separator, p);
+            separator = ",";
+        }
+    }
+    (void)printf(" as of %s, from %s\n", time_text_of(chain->reached_ms).text, chain->plan.base);
+    restore_fill_print(&restore->fill);
+    enum err err = restore_reconcile(restore->state, manifest->partitions, is_older, chain->reached_now_ms, wall_ms);
+    free(is_older);
+    return err;
 }
 
 /* Completes and syncs the state, and takes a durable point. */
 static enum err finish_state(struct restore *restore)
 {
     struct disk *disk = disk_posix();
-    const struct restore_fill *fill = &restore->fill;
-    const struct backup_manifest *oldest = fill->is_older != NULL ? &fill->older : restore->manifest;
-    int64_t wall_ms = clock_wall_ms(clock_system()), age_ms = wall_ms - oldest->created_ms;
+    bool fills = restore->fill_from.path != NULL;
+    const struct restore_chain *oldest = fills ? &restore->fill.chain : &restore->chain;
+    int64_t wall_ms = clock_wall_ms(clock_system()), age_ms = wall_ms - oldest->reached_ms;
     if (restore->with_log != NULL) {
         TRY(log_tail_apply(&restore->tail, restore->state, restore->why, sizeof restore->why));
     }
     TRY(restore_epoch_begin(restore->state, restore->manifest->partitions, age_ms));
-    if (fill->is_older != NULL) {
-        restore_fill_print(fill);
-        TRY(restore_reconcile(restore->state, restore->manifest->partitions, fill->is_older, fill->older_ms, wall_ms));
+    if (fills || restore_chain_has_stale(restore->manifest)) {
+        TRY(reconcile_older(restore, oldest, wall_ms));
     }
     TRY(durable_save_state(disk, restore->data, "state", "durable", restore->manifest->partitions, restore->state));
     return durable_mark_restored(disk, restore->data);
@@ -334,17 +340,34 @@ static enum err plan_fill(struct restore *restore, const struct backup_manifest 
     return OK;
 }
 
-/* commit_state finds out if the file is not the one that was planned with. */
+/* The file may have been replaced since it was planned with. */
+static enum err fill_begin(void *ctx, const struct backup_manifest *manifest)
+{
+    struct restore *restore = ctx;
+    if (!id_eq(manifest->cluster, restore->manifest->cluster) ||
+        manifest->partitions != restore->manifest->partitions) {
+        (void)snprintf(restore->why, sizeof restore->why, "--fill-from found a backup of another cluster");
+        return ERR_CONFLICT;
+    }
+    return state_begin(restore->state);
+}
+
+/* Adds the partitions of the older backup, and replays its increments on them. */
 static enum err fill(struct restore *restore, char *why)
 {
-    const struct backup_sink sink = {.row = restore_row, .file = restore_file, .ctx = restore};
-    const struct backup_where where = {.path = restore->fill.path, .s3 = restore->fill_from.s3};
+    const struct backup_sink sink = {fill_begin, restore_row, restore_file, restore};
     struct backup_manifest older = {0};
     restore->is_filling = true;
-    enum err err = archive_receive(&where, restore->keys, &sink, &older, why);
+    restore->why[0] = 0;
+    enum err err = restore_chain_read_base(&restore->fill.chain, &sink, &older, why);
+    if (err == OK) {
+        err = commit_state(restore, &older);
+    }
+    if (err == OK) {
+        err = restore_chain_apply(&restore->fill.chain, restore->state, restore->files, &older, restore->why);
+    }
     restore->fill.merged.files_lacking += older.files_lacking;
-    sodium_memzero(&older.secrets, sizeof older.secrets);
-    free(older.books);
+    backup_manifest_close(&older);
     return err;
 }
 
@@ -363,7 +386,7 @@ static enum err restore_begin(void *ctx, const struct backup_manifest *manifest)
     TRY(plan_fill(restore, &manifest));
     restore->manifest = manifest;
     TRY(check_versions(restore, manifest));
-    if (restore->with_log != NULL && restore->chain.target == NULL) {
+    if (restore->with_log != NULL && restore->chain.plan.target == NULL) {
         TRY(log_tail_open(&restore->tail, restore->with_log, manifest, restore->why, sizeof restore->why));
     }
     TRY(make_directory(restore));
@@ -383,29 +406,24 @@ static enum err load(struct restore *restore, const struct backup_where *where, 
 {
     const struct backup_sink sink = {restore_begin, restore_row, restore_file, restore};
     struct restore_chain *chain = &restore->chain;
-    TRY(restore_chain_open(chain, where, restore->keys, why));
-    TRY(restore_chain_plan(chain, why));
-    if (chain->target != NULL) {
-        (void)printf("loading %s\n", chain->base);
+    struct backup_where source = *where;
+    if (restore->fill_from.path != NULL) { /* --at and --chain choose in that place */
+        source = (struct backup_where){.path = where->path, .s3 = where->s3, .cluster = where->cluster};
+    }
+    TRY(restore_plan_make(&chain->plan, &source, restore->keys, why));
+    TRY(restore_plan_check(&chain->plan, chain->plan.chain, chain->plan.target, why));
+    if (chain->plan.target != NULL) {
+        (void)printf("loading %s\n", chain->plan.base);
         (void)fflush(stdout);
     }
-    enum err err = archive_receive(&(struct backup_where){.path = chain->base, .s3 = where->s3}, restore->keys, &sink,
-                                   manifest, why);
-    if (err == ERR_CORRUPT && chain->target != NULL) {
-        restore_chain_add_period(chain, chain->target->base_ms, why);
-    }
-    TRY(err);
+    TRY(restore_chain_read_base(chain, &sink, manifest, why));
+    TRY(commit_state(restore, manifest));
     if (restore->fill_from.path != NULL) {
         restore->fill.merged.files_lacking = manifest->files_lacking;
-        TRY(fill(restore, why));
-    }
-    (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be written", restore->data);
-    TRY(commit_state(restore));
-    if (chain->target == NULL) {
-        return OK;
+        return fill(restore, why);
     }
     TRY(restore_chain_apply(chain, restore->state, restore->files, manifest, restore->why));
-    return restore->with_log == NULL
+    return restore->with_log == NULL || chain->plan.target == NULL
                ? OK
                : log_tail_open(&restore->tail, restore->with_log, manifest, restore->why, sizeof restore->why);
 }
@@ -455,12 +473,13 @@ static int restore(const struct backup_where *where, const char *key_file, const
                    const char *with_log, const char *fill_from)
 {
     struct backup_manifest manifest = {0};
-    struct restore restore = {.data = data,
-                              .with_log = with_log,
-                              .cluster = where->cluster,
-                              .tail.lock = -1,
-                              .keys = keys,
-                              .fill_from = {.path = fill_from, .s3 = where->s3}};
+    struct restore restore = {
+        .data = data,
+        .with_log = with_log,
+        .cluster = where->cluster,
+        .tail.lock = -1,
+        .keys = keys,
+        .fill_from = {.path = fill_from, .s3 = where->s3, .at_ms = where->at_ms, .chain = where->chain}};
     char why[BACKUP_WHY_BYTES], mark[PATH_MAX], begun[PATH_MAX];
     disk_path(data, RESTORE_MARK, mark);
     disk_path(data, RESTORE_MARK ".tmp", begun);
@@ -489,7 +508,7 @@ static int restore(const struct backup_where *where, const char *key_file, const
         }
     }
     free(manifest.books);
-    restore_chain_close(&restore.chain);
+    restore_plan_close(&restore.chain.plan);
     restore_fill_close(&restore.fill);
     log_tail_close(&restore.tail);
     sodium_memzero(&restore.conversion.secrets, sizeof restore.conversion.secrets);

@@ -1,4 +1,4 @@
-/* Plans a restore to a point in time, and walks a chain from its base. */
+/* Walks a chain from its base, to restore or to verify it. */
 #include "node/backup/restore_chain.h"
 
 #include <sodium.h>
@@ -8,284 +8,133 @@
 #include "node/backup/increment_replay.h"
 #include "node/base/clock.h"
 
-enum {
-    S3_TRIES = 6,
-    PROGRESS_MS = 2000,
-    LATE_CUT_MS = 10000 /* a cut may be this late, as after a failover, and leave no gap */
-};
-
-/* ---- the place ---- */
-
-static struct backup_label base_label(const struct increment *increment)
-{
-    return (struct backup_label){.made_ms = increment->base_ms, .cluster = increment->cluster};
-}
-
-/* Returns the time of the cluster's first base from `from_ms` on, or 0. */
-static int64_t next_base_ms(const struct restore_chain *chain, int64_t from_ms)
-{
-    for (size_t i = 0; i < chain->catalog.len; i++) {
-        const struct backup_entry *entry = &chain->catalog.entries[i];
-        if (backup_is_managed_by(entry, chain->newest->label.cluster) && entry->label.made_ms >= from_ms) {
-            return entry->label.made_ms;
-        }
-    }
-    return 0;
-}
-
-static bool is_restorable(const struct restore_chain *chain, const struct increment *increment)
-{
-    return increment->is_linked && next_base_ms(chain, increment->base_ms) == increment->base_ms;
-}
-
-enum err restore_chain_open(struct restore_chain *chain, const struct backup_where *where, const struct secrets *keys,
-                            char *why)
-{
-    *chain = (struct restore_chain){.where = where, .keys = keys};
-    if (!backup_is_place(where->path)) {
-        (void)snprintf(chain->base, sizeof chain->base, "%s", where->path);
-        return OK;
-    }
-    TRY(backup_place_new(where, S3_TRIES, NULL, &chain->place, why));
-    TRY(backup_catalog_read(&chain->catalog, chain->place, keys, why));
-    TRY(backup_catalog_newest(&chain->catalog, where, &chain->newest, why));
-    backup_where_path(where, chain->newest->name, chain->base);
-    const struct id cluster = chain->newest->label.cluster;
-    if (!id_is_none(cluster)) {
-        TRY(where->at_ms != 0 ? increment_list_read(chain->place, cluster, 0, &chain->listed, why)
-                              : increment_list_read_if_allowed(chain->place, cluster, &chain->listed, why));
-    }
-    int64_t oldest_ms = next_base_ms(chain, 0);
-    for (chain->list = chain->listed; chain->list.len > 0 && chain->list.items->base_ms < oldest_ms;) {
-        chain->list.items++;
-        chain->list.len--;
-    }
-    return OK;
-}
-
-void restore_chain_close(struct restore_chain *chain)
-{
-    free(chain->listed.items);
-    backup_catalog_close(&chain->catalog);
-    backup_place_free(chain->place);
-}
-
-/* ---- the plan ---- */
-
-/* Appends the first and last restorable cut between two times, both excluded. Returns false if there is none. */
-static bool add_range(const struct restore_chain *chain, const char *prefix, int64_t after_ms, int64_t before_ms,
-                      char *why)
-{
-    int64_t from_ms = INT64_MAX, until_ms = 0;
-    size_t len = strlen(why);
-    for (size_t i = 0; i < chain->list.len; i++) {
-        const struct increment *increment = &chain->list.items[i];
-        if (increment->cut_ms > after_ms && increment->cut_ms < before_ms && is_restorable(chain, increment)) {
-            from_ms = MIN(from_ms, increment->cut_ms);
-            until_ms = MAX(until_ms, increment->cut_ms);
-        }
-    }
-    if (until_ms != 0) {
-        (void)snprintf(why + len, BACKUP_WHY_BYTES - len, "%s from %s to %s", prefix, time_text_of(from_ms).text,
-                       time_text_of(until_ms).text);
-    }
-    return until_ms != 0;
-}
-
-void restore_chain_add_period(const struct restore_chain *chain, int64_t before_ms, char *why)
-{
-    size_t len = strlen(why);
-    if (!add_range(chain, ". Restorable with --at:", 0, before_ms, why)) {
-        (void)snprintf(why + len, BACKUP_WHY_BYTES - len, ". Name a full backup; belfry backups list shows them");
-    }
-}
-
-static enum err check_restorable(const struct restore_chain *chain, const struct increment *increment, char *why)
-{
-    char base[BACKUP_NAME_BYTES];
-    if (is_restorable(chain, increment)) {
-        return OK;
-    }
-    while (increment->parent != NULL) {
-        increment = increment->parent;
-    }
-    increment_base_name(increment, base);
-    if (increment->is_linked) {
-        (void)snprintf(why, BACKUP_WHY_BYTES, "the backup %s is missing, and its increments need it", base);
-    } else {
-        (void)snprintf(why, BACKUP_WHY_BYTES, "the increment %016llx of %s is missing, the last one before %s",
-                       (unsigned long long)increment->parent_id, base, time_text_of(increment->cut_ms).text);
-    }
-    restore_chain_add_period(chain, increment->cut_ms, why);
-    return ERR_CORRUPT;
-}
-
-/* Finds the last cut up to a time, and the first one after it. */
-static void find_neighbours(const struct increment_list *list, int64_t at_ms, const struct increment **before,
-                            const struct increment **after)
-{
-    *before = *after = NULL;
-    for (size_t i = 0; i < list->len; i++) {
-        const struct increment *increment = &list->items[i];
-        if (increment->cut_ms <= at_ms && (*before == NULL || increment->cut_ms >= (*before)->cut_ms)) {
-            *before = increment;
-        } else if (increment->cut_ms > at_ms && (*after == NULL || increment->cut_ms < (*after)->cut_ms)) {
-            *after = increment;
-        }
-    }
-}
-
-/* Returns an error, so that the rest is not read. */
-static enum err keep_link(void *ctx, const struct backup_manifest *manifest)
-{
-    *(struct backup_link *)ctx = manifest->link;
-    return ERR_SHUTTING_DOWN;
-}
-
-/* Fails if the target may lack more than an interval of the writes before at_ms. Names cannot tell an idle cluster from
- * backups that had stopped, but the next increment's manifest can. */
-static enum err check_no_gap(const struct restore_chain *chain, int64_t at_ms, const struct increment *next, char *why)
-{
-    struct backup_link link = {0};
-    const struct backup_sink sink = {.begin = keep_link, .ctx = &link};
-    struct backup_manifest unused;
-    char name[INCREMENT_NAME_BYTES];
-    int64_t cut_ms = chain->target->cut_ms;
-    if (at_ms - cut_ms <= LATE_CUT_MS) {
-        return OK;
-    }
-    increment_name_format(next, name);
-    enum err err = backup_place_receive(chain->place, name, chain->keys, &sink, &unused, why);
-    if (err != ERR_SHUTTING_DOWN) {
-        restore_chain_add_period(chain, at_ms, why);
-        return err;
-    }
-    int64_t complete_ms = link.idle_from_ms == cut_ms ? MAX(cut_ms, link.idle_until_ms) : cut_ms;
-    if (at_ms - MIN(complete_ms, at_ms) - LATE_CUT_MS <= link.interval_ms) {
-        return OK;
-    }
-    (void)snprintf(why, BACKUP_WHY_BYTES,
-                   "%s is in a gap: the cluster or its backups had stopped, or increments were deleted. The last point "
-                   "before it is --at %s, which lacks any writes after %s",
-                   time_text_of(at_ms).text, time_text_of(cut_ms).text, time_text_of(complete_ms).text);
-    restore_chain_add_period(chain, at_ms, why);
-    (void)add_range(chain, ", and", at_ms, INT64_MAX, why);
-    return ERR_NOT_FOUND;
-}
-
-/* It names the last point, because the newest one may hold the mistake by the time of a second try. */
-static enum err refuse_outside(const struct restore_chain *chain, int64_t at_ms, char *why)
-{
-    if (chain->target == NULL) {
-        (void)snprintf(why, BACKUP_WHY_BYTES, "%s is before the first increment", time_text_of(at_ms).text);
-    } else {
-        (void)snprintf(why, BACKUP_WHY_BYTES,
-                       "%s is after the last increment. Use --at %s: it has the same data if the cluster was idle in "
-                       "between, but lacks writes if its backups had stopped (on a running node, belfry backups shows "
-                       "complete_at)",
-                       time_text_of(at_ms).text, time_text_of(chain->target->cut_ms).text);
-    }
-    restore_chain_add_period(chain, INT64_MAX, why);
-    return ERR_NOT_FOUND;
-}
-
-static enum err choose_by_time(struct restore_chain *chain, int64_t at_ms, char *why)
-{
-    const struct increment *after;
-    if (chain->list.len == 0) {
-        (void)snprintf(why, BACKUP_WHY_BYTES,
-                       "%.200s has no increments: --at needs the --backup-dir of nodes with --backup-increment-s",
-                       chain->where->path);
-        return ERR_NOT_FOUND;
-    }
-    find_neighbours(&chain->list, at_ms, &chain->target, &after);
-    if (chain->target != NULL && chain->target->cut_ms == at_ms) {
-        return OK;
-    }
-    if (chain->target != NULL) {
-        TRY(check_restorable(chain, chain->target, why));
-    }
-    if (chain->target == NULL || after == NULL) {
-        return refuse_outside(chain, at_ms, why);
-    }
-    if (!after->is_linked) {
-        return check_restorable(chain, after, why); /* the missing one may be the right one */
-    }
-    return check_no_gap(chain, at_ms, after, why);
-}
-
-/* The newest chain counts, whatever the clocks said; but a full backup may be newer still. */
-static const struct increment *newest_point(const struct restore_chain *chain)
-{
-    const struct increment *last = chain->list.len > 0 ? &chain->list.items[chain->list.len - 1] : NULL;
-    return last != NULL && MAX(last->base_ms, last->cut_ms) >= chain->newest->label.made_ms ? last : NULL;
-}
-
-enum err restore_chain_plan(struct restore_chain *chain, char *why)
-{
-    char base[BACKUP_NAME_BYTES];
-    if (chain->where->at_ms != 0) {
-        TRY(choose_by_time(chain, chain->where->at_ms, why));
-    } else {
-        chain->target = newest_point(chain);
-    }
-    if (chain->target == NULL) {
-        return OK;
-    }
-    increment_base_name(chain->target, base);
-    backup_where_path(chain->where, base, chain->base);
-    return check_restorable(chain, chain->target, why);
-}
+enum { PROGRESS_MS = 2000 };
 
 /* ---- reading ---- */
 
-/* Reads the increments from the base to `last`. */
-static enum err walk(struct restore_chain *chain, const struct increment *last, const struct increment_replay *replay,
-                     char *why)
+/* A store that fails has lost nothing, so only an error of the file itself ends the restorable period. */
+static void add_remedy(struct restore_plan *plan, enum err err, int64_t cut_ms, char *why)
 {
-    size_t len = 0;
-    size_t *path = mem_alloc(chain->list.len * sizeof *path);
-    int64_t printed_ms = clock_boot_ms(clock_system());
-    enum err err = OK;
-    for (; last != NULL; last = last->parent) {
-        path[len++] = (size_t)(last - chain->list.items);
+    size_t len = strlen(why);
+    if (err == ERR_CORRUPT || err == ERR_NOT_FOUND || err == ERR_CONFLICT) {
+        restore_plan_add_period(plan, cut_ms, why);
+    } else {
+        (void)snprintf(why + len, BACKUP_WHY_BYTES - len, ". No damage was found: remove the cause, and try again");
     }
-    for (size_t done = 1; done <= len && err == OK; done++) {
-        const struct increment *increment = &chain->list.items[path[len - done]];
-        err = increment_replay(replay, increment, why);
-        if (err != OK) {
-            restore_chain_add_period(chain, increment->cut_ms, why);
-            break;
+}
+
+enum err restore_chain_read_base(struct restore_chain *chain, const struct backup_sink *sink,
+                                 struct backup_manifest *out_manifest, char *why)
+{
+    struct restore_plan *plan = &chain->plan;
+    struct backup_source source;
+    if (plan->place != NULL) {
+        enum err err = backup_place_receive(plan->place, plan->chain->base->name, plan->keys, sink, out_manifest, why);
+        if (err == ERR_CORRUPT && plan->target != NULL) {
+            restore_plan_add_period(plan, plan->chain->list.items[0].cut_ms, why);
         }
-        if (replay->manifest->link.doubt[0] == 0) {
-            chain->consistent_ms = increment->cut_ms;
-        }
-        if (replay->state != NULL && (done == len || clock_boot_ms(clock_system()) - printed_ms >= PROGRESS_MS)) {
-            printed_ms = clock_boot_ms(clock_system());
-            (void)printf("applied increment %zu of %zu: %s\n", done, len, time_text_of(increment->cut_ms).text);
-            (void)fflush(stdout);
-        }
+        return err;
     }
-    free(path);
+    TRY(backup_source_open(&plan->where, &source, why));
+    enum err err = backup_receive(source.file, source.name, plan->keys, sink, out_manifest, why, BACKUP_WHY_BYTES);
+    if (err != OK) {
+        backup_source_explain(&source, why);
+    }
+    backup_source_close(&source);
     return err;
+}
+
+bool restore_chain_has_stale(const struct backup_manifest *manifest)
+{
+    for (unsigned p = 0; p < manifest->partitions; p++) {
+        if (manifest->books[p].installed_index == INCREMENT_STALE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_point(struct restore_chain *chain, const struct backup_manifest *manifest)
+{
+    if (manifest->link.id != 0 && manifest->link.doubt[0] == 0) {
+        chain->consistent_ms = manifest->created_ms;
+    }
+    if (restore_chain_has_stale(manifest)) {
+        return;
+    }
+    chain->reached_ms = manifest->complete_ms > 0 ? manifest->complete_ms : manifest->created_ms;
+    for (unsigned p = 0; p < manifest->partitions; p++) {
+        chain->reached_now_ms = MAX(chain->reached_now_ms, manifest->books[p].now_ms);
+    }
+}
+
+/* Returns copies of the increments from the base to `last`. */
+static struct increment_list path_to(const struct increment *last)
+{
+    struct increment_list path = {0};
+    for (const struct increment *at = last; at != NULL; at = at->parent) {
+        path.len++;
+    }
+    path.items = mem_alloc(path.len * sizeof *path.items);
+    for (size_t i = path.len; last != NULL; last = last->parent) {
+        path.items[--i] = *last;
+    }
+    return path;
+}
+
+static enum err walk(struct restore_chain *chain, const struct increment_list *path,
+                     const struct increment_replay *replay, char *why)
+{
+    FILE *progress = chain->only != NULL ? stderr : stdout; /* the output of --fill-from is its report */
+    int64_t printed_ms = clock_boot_ms(clock_system());
+    for (size_t done = 1; done <= path->len; done++) {
+        const struct increment *increment = &path->items[done - 1];
+        enum err err = increment_replay(replay, increment, why);
+        if (err != OK) {
+            add_remedy(&chain->plan, err, increment->cut_ms, why);
+            return err;
+        }
+        note_point(chain, replay->manifest);
+        if (done == path->len || clock_boot_ms(clock_system()) - printed_ms >= PROGRESS_MS) {
+            printed_ms = clock_boot_ms(clock_system());
+            (void)fprintf(progress, "applied increment %zu of %zu: %s\n", done, path->len,
+                          time_text_of(increment->cut_ms).text);
+            (void)fflush(progress);
+        }
+    }
+    return increment_replay_finish(replay);
 }
 
 enum err restore_chain_apply(struct restore_chain *chain, struct state *state, const char *files,
                              struct backup_manifest *manifest, char *why)
 {
-    const struct increment_replay replay = {chain->place, chain->keys, manifest, state, files};
-    TRY(walk(chain, chain->target, &replay, why));
-    return increment_replay_finish(&replay);
+    const struct restore_plan *plan = &chain->plan;
+    note_point(chain, manifest);
+    /* Only a warning: a copy of a directory that was being written looks the same. */
+    if (plan->place != NULL && plan->where.at_ms == 0 &&
+        backup_history_check(&plan->history, plan->chain) == CHAIN_LACKS_END) {
+        (void)fprintf(stderr, "belfry: the newest increments of %s are missing, so their writes are not restored\n",
+                      plan->chain->base->name);
+    }
+    if (plan->target == NULL) {
+        return OK;
+    }
+    const struct increment_list path = path_to(plan->target);
+    struct increment_reader *reader = increment_reader_new(plan->place, plan->keys, path.items, path.len);
+    enum err err = walk(chain, &path, &(struct increment_replay){reader, manifest, state, files, chain->only}, why);
+    increment_reader_free(reader);
+    free(path.items);
+    return err;
 }
 
 void restore_chain_print(const struct restore_chain *chain, const struct backup_manifest *manifest)
 {
-    if (chain->target == NULL) {
+    if (chain->plan.target == NULL) {
         return;
     }
-    if (chain->where->at_ms - manifest->created_ms > LATE_CUT_MS) {
+    if (chain->plan.where.at_ms - manifest->created_ms > RESTORE_LATE_CUT_MS) {
         (void)printf("no later increment was due by %s: the cluster was idle, or the interval had not ended\n",
-                     time_text_of(chain->where->at_ms).text);
+                     time_text_of(chain->plan.where.at_ms).text);
     }
     (void)printf("restored to %s\n", time_text_of(manifest->created_ms).text);
     if (manifest->link.doubt[0] != 0) {
@@ -300,13 +149,14 @@ void restore_chain_print(const struct restore_chain *chain, const struct backup_
 /* ---- verify ---- */
 
 /* Keeps each manifest until its last child is read, so that forks cost no second pass. */
-static enum err verify_increments(struct restore_chain *chain, const struct backup_chain *one,
+static enum err verify_increments(struct restore_plan *plan, const struct increment_list *one,
                                   struct backup_manifest *base, char *why)
 {
     struct kept {
         size_t children;
         struct state_partition *books;
     } *kept = mem_zalloc(one->len * sizeof *kept);
+    struct increment_reader *reader = increment_reader_new(plan->place, plan->keys, one->items, one->len);
     enum err err = OK;
     for (size_t i = 0; i < one->len; i++) {
         if (one->items[i].parent != NULL) {
@@ -322,9 +172,9 @@ static enum err verify_increments(struct restore_chain *chain, const struct back
             free(parent->books);
             parent->books = NULL;
         }
-        err = increment_replay(&(struct increment_replay){chain->place, chain->keys, &manifest}, increment, why);
+        err = increment_replay(&(struct increment_replay){reader, &manifest}, increment, why);
         if (err != OK) {
-            restore_chain_add_period(chain, increment->cut_ms, why);
+            add_remedy(plan, err, increment->cut_ms, why);
         }
         kept[i].books = manifest.books;
         sodium_memzero(&manifest.secrets, sizeof manifest.secrets);
@@ -333,42 +183,51 @@ static enum err verify_increments(struct restore_chain *chain, const struct back
         free(kept[i].books);
     }
     free(kept);
+    increment_reader_free(reader);
     return err;
 }
 
-static enum err verify_one(struct restore_chain *chain, const struct backup_chain *one, char *line)
+static enum err verify_one(struct restore_plan *plan, const struct history_chain *chain, char *line)
 {
+    const struct increment_list *list = &chain->list;
     const struct backup_sink nothing = {0};
+    const char *name = chain->base->name;
     struct backup_manifest base;
-    char name[BACKUP_NAME_BYTES];
-    for (size_t i = 0; i < one->len; i++) {
-        TRY(check_restorable(chain, &one->items[i], line));
+    for (size_t i = 0; i < list->len; i++) {
+        TRY(restore_plan_check(plan, chain, &list->items[i], line));
     }
-    increment_base_name(one->items, name);
-    TRY(backup_place_receive(chain->place, name, chain->keys, &nothing, &base, line));
-    sodium_memzero(&base.secrets, sizeof base.secrets);
-    enum err err = verify_increments(chain, one, &base, line);
-    free(base.books);
-    if (err == OK) {
-        (void)snprintf(line, BACKUP_WHY_BYTES, "%s: intact from %s to %s, increments: %zu", name,
-                       time_text_of(one->first->cut_ms).text, time_text_of(one->last->cut_ms).text, one->len);
+    TRY(backup_place_receive(plan->place, name, plan->keys, &nothing, &base, line));
+    enum err err = verify_increments(plan, list, &base, line);
+    backup_manifest_close(&base);
+    TRY(err);
+    int64_t last_ms = list->items[list->len - 1].cut_ms;
+    if (backup_history_check(&plan->history, chain) == CHAIN_LACKS_END) {
+        (void)snprintf(line, BACKUP_WHY_BYTES, "the end of the chain of %s is missing", name);
+        restore_plan_add_period(plan, last_ms + 1, line);
+        return ERR_CORRUPT;
     }
-    return err;
+    (void)snprintf(line, BACKUP_WHY_BYTES, "%s: intact from %s to %s, increments: %zu", name,
+                   time_text_of(list->items[0].cut_ms).text, time_text_of(last_ms).text, list->len);
+    return OK;
 }
 
-enum err restore_chain_verify(struct restore_chain *chain, struct buf *report)
+enum err restore_chain_verify(struct restore_plan *plan, struct buf *report)
 {
-    enum err first_err = OK;
-    for (size_t at = 0; at < chain->list.len;) {
-        const struct backup_label base = base_label(&chain->list.items[at]);
-        const struct backup_chain one = backup_chain_of(&chain->list, &base);
-        char line[BACKUP_WHY_BYTES];
-        enum err err = verify_one(chain, &one, line);
+    char line[BACKUP_WHY_BYTES];
+    enum err first_err = backup_history_list_all(&plan->history, line);
+    if (first_err != OK) {
+        buf_printf(report, "%s\n", line);
+        return first_err;
+    }
+    for (size_t i = 0; i < plan->history.len; i++) {
+        if (plan->history.chains[i].list.len == 0) {
+            continue;
+        }
+        enum err err = verify_one(plan, &plan->history.chains[i], line);
         if (first_err == OK) {
             first_err = err;
         }
         buf_printf(report, "%s\n", line);
-        at += one.len;
     }
     return first_err;
 }

@@ -3,24 +3,12 @@
 
 #include <sodium.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "node/backup/archive_inner.h"
-#include "node/backup/backup_catalog.h"
-#include "node/base/when.h"
-
-/* Returns an error, so that the rows are not read. */
-static enum err keep_manifest(void *ctx, const struct backup_manifest *manifest)
-{
-    struct backup_manifest *copy = ctx;
-    *copy = *manifest;
-    copy->books = mem_copy(manifest->books, manifest->partitions * sizeof *manifest->books);
-    return ERR_SHUTTING_DOWN;
-}
 
 static enum err refuse(const struct restore_fill *fill, const char *cause, char *out_why)
 {
-    (void)snprintf(out_why, BACKUP_WHY_BYTES, "--fill-from cannot use %.200s: %s", fill->path, cause);
+    (void)snprintf(out_why, BACKUP_WHY_BYTES, "--fill-from cannot use %.200s: %s", fill->chain.plan.base, cause);
     return ERR_CONFLICT;
 }
 
@@ -38,7 +26,7 @@ static enum err check_fit(const struct restore_fill *fill, const struct backup_m
             return refuse(fill, "it is partial too, and lacks a partition that is needed", out_why);
         }
     }
-    if (older->books[0].applied_index > partial->books[0].applied_index) {
+    if (older->books[0].applied_index > partial->books[0].applied_index && !restore_chain_has_stale(older)) {
         return refuse(fill, "it is newer than the partial backup. Name an older one, or restore this one alone",
                       out_why);
     }
@@ -55,37 +43,59 @@ static void merge_secrets(struct restore_fill *fill)
     }
 }
 
-/* A replica without a quorum may be further behind than the older backup. */
+/* A replica without a quorum may be further behind than the older backup. Increments that went on without the lost set
+ * may be ahead of the partial backup: only their stale partitions are older. */
 static void merge(struct restore_fill *fill, const struct backup_manifest *partial)
 {
     fill->merged = *partial;
     fill->merged.is_partial = false;
     fill->merged.books = mem_copy(partial->books, partial->partitions * sizeof *partial->books);
     fill->is_older = mem_zalloc(partial->partitions * sizeof *fill->is_older);
+    fill->is_taken = mem_zalloc(partial->partitions * sizeof *fill->is_taken);
+    bool went_on = restore_chain_has_stale(&fill->older);
     for (unsigned p = 0; p < partial->partitions; p++) {
         const struct state_partition *older = &fill->older.books[p];
-        fill->is_older[p] = older->applied_index > partial->books[p].applied_index;
-        if (fill->is_older[p]) {
+        fill->is_taken[p] = older->applied_index > partial->books[p].applied_index;
+        fill->is_older[p] =
+            fill->is_taken[p] && (!went_on || backup_lacks(partial, p) || older->installed_index == INCREMENT_STALE);
+        if (fill->is_taken[p]) {
             fill->merged.books[p] = *older;
         }
-        fill->older_ms = MAX(fill->older_ms, older->now_ms);
     }
+    fill->chain.only = fill->is_taken;
     merge_secrets(fill);
+}
+
+/* A broken chain still has more than its base. */
+static enum err read_last_manifest(struct restore_fill *fill, char *out_why)
+{
+    const struct backup_sink sink = {.begin = backup_manifest_keep, .ctx = &fill->older};
+    struct restore_plan *plan = &fill->chain.plan;
+    struct backup_manifest unused = {0};
+    char name[INCREMENT_NAME_BYTES];
+    if (restore_plan_check(plan, plan->chain, plan->target, out_why) != OK) {
+        (void)fprintf(stderr, "belfry: --fill-from uses only the intact part of the chain: %s\n", out_why);
+        plan->target = backup_chain_of(&plan->chain->list, &plan->chain->base->label).last;
+    }
+    if (plan->target == NULL) {
+        enum err err = restore_chain_read_base(&fill->chain, &sink, &unused, out_why);
+        backup_manifest_close(&unused);
+        return fill->older.books != NULL ? OK : err;
+    }
+    increment_name_format(plan->target, name);
+    enum err err = backup_place_read_manifest(plan->place, name, plan->keys, &fill->older, out_why);
+    if (err == ERR_CORRUPT) {
+        restore_plan_add_period(plan, plan->target->cut_ms, out_why);
+    }
+    return err;
 }
 
 enum err restore_fill_plan(struct restore_fill *fill, struct backup_where where, const struct secrets *keys,
                            const struct backup_manifest *partial, char *out_why)
 {
-    const struct backup_sink sink = {.begin = keep_manifest, .ctx = &fill->older};
-    struct backup_manifest unused;
     where.cluster = partial->cluster;
-    TRY(backup_catalog_choose(&where, keys, fill->path, out_why));
-    where.path = fill->path;
-    enum err err = archive_receive(&where, keys, &sink, &unused, out_why);
-    sodium_memzero(&unused.secrets, sizeof unused.secrets);
-    if (fill->older.books == NULL) {
-        return err;
-    }
+    TRY(restore_plan_make(&fill->chain.plan, &where, keys, out_why));
+    TRY(read_last_manifest(fill, out_why));
     TRY(check_fit(fill, partial, out_why));
     merge(fill, partial);
     return OK;
@@ -93,16 +103,6 @@ enum err restore_fill_plan(struct restore_fill *fill, struct backup_where where,
 
 void restore_fill_print(const struct restore_fill *fill)
 {
-    char created[WHEN_TEXT_BYTES];
-    const char *separator = "older:";
-    for (unsigned p = 0; p < fill->merged.partitions; p++) {
-        if (fill->is_older[p]) {
-            (void)printf("%s partition %u", separator, p);
-            separator = ",";
-        }
-    }
-    when_format(fill->older.complete_ms > 0 ? fill->older.complete_ms : fill->older.created_ms, created);
-    (void)printf(" as of %.*s, from %s\n", WHEN_TEXT_BYTES, created, fill->path);
     if (fill->secrets_added > 0) {
         (void)puts("secret: the older backup has an earlier cluster secret, which was added to the secret file");
     }
@@ -117,5 +117,7 @@ void restore_fill_close(struct restore_fill *fill)
     free(fill->older.books);
     free(fill->merged.books);
     free(fill->is_older);
+    free(fill->is_taken);
+    restore_plan_close(&fill->chain.plan);
     sodium_memzero(fill, sizeof *fill);
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "node/backup/archive.h"
+#include "node/backup/backup_retention.h"
 #include "node/backup/increment_writer.h"
 #include "node/base/clock.h"
 #include "node/base/quantity.h"
@@ -266,6 +267,7 @@ static bool where_of(const struct line *line, struct backup_where *out)
 {
     const char *cluster = line->options[OPTION_CLUSTER];
     *out = (struct backup_where){.path = line->words[0],
+                                 .chain = line->options[OPTION_CHAIN],
                                  .s3 = {line->options[OPTION_S3_ENDPOINT], line->options[OPTION_S3_REGION],
                                         line->options[OPTION_S3_CREDENTIALS], line->options[OPTION_S3_ADDRESSING]}};
     if (cluster != NULL && !id_parse(bytes_str(cluster), &out->cluster)) {
@@ -284,6 +286,22 @@ int operator_backups(struct line *line)
     operator_print_body(buf_bytes(&list));
     buf_free(&list);
     return end;
+}
+
+int operator_backups_prune(struct line *line)
+{
+    struct backup_where where;
+    uint64_t keep;
+    if (!where_of(line, &where) || !has_key(line) ||
+        !command_quantity(BYTES_LIT("KEEP"), line->words[1], QUANTITY_COUNT, 0, INT32_MAX, &keep)) {
+        return END_USAGE;
+    }
+    if (keep == 0 && (id_is_none(where.cluster) || line->options[OPTION_ACCEPT_LOSS] == NULL)) {
+        (void)fputs("belfry: keeping 0 deletes all chains of a cluster, so it needs --cluster ID and --accept-loss\n",
+                    stderr);
+        return END_USAGE;
+    }
+    return backup_retention_prune(&where, line->options[OPTION_KEY_FILE], (size_t)keep);
 }
 
 int operator_verify(struct line *line)
@@ -328,12 +346,13 @@ int operator_backup_increments(struct line *line)
 {
     const struct archive_node node = node_of(line, true);
     struct backup_where where;
-    uint64_t interval_s;
+    bool is_ms = strstr(line->words[1], "ms") != NULL; /* so a benchmark writes a day's chain in minutes */
+    uint64_t interval;
     if (!where_of(line, &where) || !has_key(line) ||
-        !quantity_parse(bytes_str(line->words[1]), QUANTITY_S, 1, INT32_MAX, &interval_s, NULL)) {
+        !quantity_parse(bytes_str(line->words[1]), is_ms ? QUANTITY_MS : QUANTITY_S, 1, INT32_MAX, &interval, NULL)) {
         return END_USAGE;
     }
-    return increment_writer_run(&node, &where, line->options[OPTION_KEY_FILE], (int64_t)interval_s * 1000);
+    return increment_writer_run(&node, &where, line->options[OPTION_KEY_FILE], (int64_t)interval * (is_ms ? 1 : 1000));
 }
 
 /* A time needs its zone, and an age its unit: a guess could restore the mistake that is to be undone. */
@@ -346,8 +365,8 @@ static bool parse_at(const struct line *line, int64_t *out_ms)
     if (at == NULL) {
         return true;
     }
-    if (line->options[OPTION_WITH_LOG] != NULL || line->options[OPTION_FILL_FROM] != NULL) {
-        (void)fputs("belfry: --at cannot be combined with --with-log or --fill-from\n", stderr);
+    if (line->options[OPTION_WITH_LOG] != NULL) {
+        (void)fputs("belfry: --at cannot be combined with --with-log\n", stderr);
         return false;
     }
     if (snprintf(text, sizeof text, "%s", at) > WHEN_DAY_BYTES && text[WHEN_DAY_BYTES] == ' ') {

@@ -99,6 +99,7 @@ int operator_backup(struct line *line);
 int operator_backup_base(struct line *line);
 int operator_backup_increments(struct line *line);
 int operator_backups(struct line *line);
+int operator_backups_prune(struct line *line);
 int operator_restore(struct line *line);
 int operator_verify(struct line *line);
 int operator_recover(struct line *line);

@@ -279,6 +279,8 @@ const struct flag config_flags[] = {
     NUMBER("backup-increment-s", backup_increment_s, 0, 86400, 0,
            "continuous backups for restore --at: time between increments; 0: none"),
     NUMBER("backup-keep", backup_keep, 1, 100000, 7, "number of backups to keep; older ones are deleted"),
+    NUMBER("backup-keep-s", backup_keep_s, 0, 3153600000, 0,
+           "also keep the backups that a restore to any time of this period needs, like 14d; 0: none"),
     NUMBER("verify-backups", verify_backups, 0, 100000, 0,
            "restore and verify one in this many backups as a drill; 0: none"),
     NUMBER("scrub-interval-s", scrub_interval_s, 0, 31536000, 86400,
@@ -297,7 +299,7 @@ static const char *const live[] = {
     "max-connections", "backup-every-s",     "backup-keep",        "verify-backups", "limits",
     "quotas",          "trusted-proxies",    "hsts-max-age-s",     "signup",         "topic-creators",
     "queue-target-ms", "topic-provisioners", "disable-operations", "mail-templates", "mail-link-url",
-    "password-policy"};
+    "backup-keep-s",   "password-policy"};
 
 void *config_flag_member(struct config *config, const struct flag *flag)
 {

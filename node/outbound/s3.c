@@ -25,6 +25,32 @@ enum err s3_remove(struct s3 *s3, const char *key)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+/* No character that s3_is_key allows needs escaping in XML. */
+enum err s3_remove_many(struct s3 *s3, const char *prefix, struct bytes names)
+{
+    struct buf body = {0};
+    char checksum[64];
+    buf_add_lit(&body, "<Delete xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">");
+    for (size_t at = 0; at < names.len; at += strlen((const char *)names.ptr + at) + 1) {
+        buf_printf(&body, "<Object><Key>%s%s</Key></Object>", prefix, (const char *)names.ptr + at);
+    }
+    buf_add_lit(&body, "<Quiet>true</Quiet></Delete>");
+    s3_format_content_md5(buf_bytes(&body), checksum, sizeof checksum);
+    struct s3_request request = {.method = "POST",
+                                 .key = "",
+                                 .query = BYTES_LIT("delete="),
+                                 .headers = {"Content-Type: application/xml", checksum},
+                                 .body = buf_bytes(&body)};
+    enum err err = s3_send(s3, &request);
+    if (err == OK && (!request.xml.is_whole || !s3_xml_root_is(&request.xml, "DeleteResult") ||
+                      s3_xml_next(&request.xml, S3_XML_ROOT, S3_XML_ROOT, "Error") != 0)) {
+        err = s3_refuse(s3, "the storage did not confirm the deletion of all objects");
+    }
+    s3_request_close(&request);
+    buf_free(&body);
+    return err;
+}
+
 enum err s3_probe(struct s3 *s3, const char *key, enum s3_presence *out)
 {
     struct s3_request request = {.method = "GET", .key = key, .range_bytes = 1}; /* HEAD would get no error code */
@@ -55,14 +81,14 @@ struct download {
     size_t taken; /* of the piece */
 };
 
-static enum err next_piece(struct download *download)
+static enum err next_piece(struct download *download, size_t bytes)
 {
     bool is_first = download->next == 0;
     struct s3_request request = {.method = "GET",
                                  .key = download->key,
                                  .headers = {download->same[0] == 0 ? NULL : download->same},
                                  .range_from = download->next,
-                                 .range_bytes = is_first ? FIRST_PIECE_BYTES : S3_PART_BYTES, /* some read no more */
+                                 .range_bytes = bytes,
                                  .answer = download->piece};
     enum err err = s3_send(download->s3, &request);
     download->piece = request.answer;
@@ -92,7 +118,7 @@ static ssize_t give_read(void *cookie, char *to, size_t len)
         if (download->next >= download->size) {
             return 0;
         }
-        if (next_piece(download) != OK) {
+        if (next_piece(download, S3_PART_BYTES) != OK) {
             errno = EIO;
             return -1;
         }
@@ -113,11 +139,16 @@ static int end_download(void *cookie)
 
 enum err s3_download(struct s3 *s3, const char *key, FILE **out)
 {
+    return s3_download_ahead(s3, key, FIRST_PIECE_BYTES, out); /* some read no more */
+}
+
+enum err s3_download_ahead(struct s3 *s3, const char *key, size_t first_bytes, FILE **out)
+{
     const cookie_io_functions_t functions = {.read = give_read, .close = end_download};
     struct download *download = mem_zalloc(sizeof *download);
     download->s3 = s3;
     (void)snprintf(download->key, sizeof download->key, "%s", key);
-    enum err err = next_piece(download);
+    enum err err = next_piece(download, first_bytes);
     if (err != OK) {
         (void)end_download(download);
         return err;

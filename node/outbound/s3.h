@@ -13,20 +13,31 @@
 
 #include "node/outbound/s3_request.h"
 
-enum { S3_KEY_BYTES = 1025, S3_PART_BYTES = 8 << 20, S3_PARTS_MAX = 10000 };
+enum { S3_KEY_BYTES = 1025, S3_PART_BYTES = 8 << 20, S3_PARTS_MAX = 10000, S3_REMOVE_MAX = 1000 };
 
 /* Whether belfry can ask for an object of that name: letters, digits and -._~/ alone. libcurl's versions differ in how
  * they sign other characters. */
 bool s3_is_key(const char *key) MUST_USE;
 
-/* Calls each with every object whose name begins with the prefix, in the order of their names. */
-enum err s3_list(struct s3 *s3, const char *prefix, void (*each)(void *ctx, const char *key, uint64_t bytes),
+struct s3_range {
+    const char *prefix;
+    const char *after, *before; /* both excluded; NULL: no bound */
+    unsigned enough;            /* no further page is requested after so many objects; 0: no bound */
+};
+bool s3_range_contains(const struct s3_range *range, const char *key) MUST_USE;
+/* Calls each with every object in the range, in the order of their names. */
+enum err s3_list(struct s3 *s3, const struct s3_range *range, void (*each)(void *ctx, const char *key, uint64_t bytes),
                  void *ctx) MUST_USE;
 /* S3_UNKNOWN: the storage does not tell, for example to credentials that may only write. */
 enum s3_presence { S3_ABSENT, S3_PRESENT, S3_UNKNOWN };
 enum err s3_probe(struct s3 *s3, const char *key, enum s3_presence *out) MUST_USE;
 /* OK also when there was no such object. ERR_FORBIDDEN: the storage refuses it, and may still delete others. */
 enum err s3_remove(struct s3 *s3, const char *key) MUST_USE;
+/* Deletes up to S3_REMOVE_MAX objects with one request (DeleteObjects). Their keys are the prefix and each of `names`,
+ * which end with a zero byte each. After an error some may be left; not all storages have this request. */
+enum err s3_remove_many(struct s3 *s3, const char *prefix, struct bytes names) MUST_USE;
+/* Writes the header that carries a body's MD5. */
+void s3_format_content_md5(struct bytes body, char *out, size_t cap);
 
 /* Stores a small object with one request. It replaces one of that name. */
 enum err s3_put(struct s3 *s3, const char *key, struct bytes content) MUST_USE;
@@ -54,5 +65,7 @@ enum err s3_upload_clean(struct s3 *s3, const char *prefix, bool (*is_abandoned)
 /* Opens an object for reading. The caller closes the file, and does so before s3_free. If the object is replaced
  * meanwhile, reading fails. */
 enum err s3_download(struct s3 *s3, const char *key, FILE **out) MUST_USE;
+/* The same, but it fetches up to `first_bytes` before it returns. */
+enum err s3_download_ahead(struct s3 *s3, const char *key, size_t first_bytes, FILE **out) MUST_USE;
 
 #endif

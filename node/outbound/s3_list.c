@@ -9,6 +9,8 @@ enum { PAGES_MAX = 10000 };
 struct listing {
     struct s3 *s3;
     const char *prefix;
+    const struct s3_range *range; /* of objects */
+    size_t found;
     void (*each)(void *ctx, const char *key, uint64_t bytes);
     bool (*is_abandoned)(void *ctx, const char *key);
     void *ctx;
@@ -79,6 +81,20 @@ static enum err read_pages(struct listing *listing, const char *root,
 
 /* ---- objects ---- */
 
+bool s3_range_contains(const struct s3_range *range, const char *key)
+{
+    return strncmp(key, range->prefix, strlen(range->prefix)) == 0 &&
+           (range->after == NULL || strcmp(key, range->after) > 0) &&
+           (range->before == NULL || strcmp(key, range->before) < 0);
+}
+
+static bool needs_more(const struct listing *listing)
+{
+    const struct s3_range *range = listing->range;
+    return (range->enough == 0 || listing->found < range->enough) &&
+           (range->before == NULL || strcmp(listing->last, range->before) < 0);
+}
+
 static void ask_for_objects(struct listing *listing, const char *token)
 {
     if (token[0] != 0) {
@@ -86,6 +102,9 @@ static void ask_for_objects(struct listing *listing, const char *token)
     }
     s3_query_add(&listing->next, "encoding-type", "url");
     s3_query_add(&listing->next, "list-type", "2");
+    if (listing->range->enough > 0) {
+        buf_printf(&listing->next, "&max-keys=%u", listing->range->enough);
+    }
     s3_query_add(&listing->next, "prefix", listing->prefix);
     if (token[0] == 0 && listing->last[0] != 0) {
         s3_query_add(&listing->next, "start-after", listing->last);
@@ -101,19 +120,22 @@ static enum err read_objects(struct listing *listing, const struct s3_xml *page)
         if (!read_key(listing, page, item, "Key") || isdigit((uint8_t)size[0]) == 0) {
             return refuse_page(listing);
         }
-        if (s3_is_key(listing->last)) {
+        if (s3_is_key(listing->last) && s3_range_contains(listing->range, listing->last)) {
+            listing->found++;
             listing->each(listing->ctx, listing->last, strtoull(size, NULL, 10));
         }
     }
-    if (is_truncated(page, token)) {
+    if (is_truncated(page, token) && needs_more(listing)) {
         ask_for_objects(listing, token);
     }
     return OK;
 }
 
-enum err s3_list(struct s3 *s3, const char *prefix, void (*each)(void *ctx, const char *key, uint64_t bytes), void *ctx)
+enum err s3_list(struct s3 *s3, const struct s3_range *range, void (*each)(void *ctx, const char *key, uint64_t bytes),
+                 void *ctx)
 {
-    struct listing listing = {.s3 = s3, .prefix = prefix, .each = each, .ctx = ctx};
+    struct listing listing = {.s3 = s3, .prefix = range->prefix, .range = range, .each = each, .ctx = ctx};
+    (void)snprintf(listing.last, sizeof listing.last, "%s", range->after != NULL ? range->after : "");
     ask_for_objects(&listing, "");
     return read_pages(&listing, "ListBucketResult", read_objects);
 }

@@ -29,6 +29,9 @@ struct s3 {
     struct s3_account account;
     char bucket[64];
     unsigned tries;
+    int64_t patience_ms;
+    void (*on_wait)(const char *why);
+    bool has_responded;
     const atomic_bool *stop;
     bool closing; /* a request that is sent whatever `stop` says */
     CURL *handle; /* keeps its connection from one request to the next */
@@ -56,6 +59,20 @@ struct s3 *s3_new(const struct s3_account *account, const char *bucket, unsigned
     s3->handle = curl_easy_init();
     CHECK(s3->handle != NULL);
     return s3;
+}
+
+struct s3 *s3_clone(const struct s3 *s3, const atomic_bool *stop)
+{
+    struct s3 *clone = s3_new(&s3->account, s3->bucket, s3->tries, stop);
+    s3_set_patience(clone, s3->patience_ms, s3->on_wait);
+    clone->has_responded = s3->has_responded;
+    return clone;
+}
+
+void s3_set_patience(struct s3 *s3, int64_t patience_ms, void (*on_wait)(const char *why))
+{
+    s3->patience_ms = patience_ms;
+    s3->on_wait = on_wait;
 }
 
 void s3_free(struct s3 *s3)
@@ -304,6 +321,7 @@ static enum err send_once(struct s3 *s3, struct s3_request *request, struct atte
     buf_free(&url);
     if (code == CURLE_OK) {
         (void)curl_easy_getinfo(s3->handle, CURLINFO_RESPONSE_CODE, &request->status);
+        s3->has_responded = true;
         return judge(out);
     }
     if (code != CURLE_URL_MALFORMAT && code != CURLE_PEER_FAILED_VERIFICATION && code != CURLE_WRITE_ERROR) {
@@ -333,12 +351,21 @@ static bool adapt(struct s3 *s3, enum s3_remedy remedy)
     return remedy == S3_RENEW_CREDENTIALS && account->renew != NULL && account->renew(account);
 }
 
+static bool may_try(const struct s3 *s3, unsigned tried, int64_t began_ms)
+{
+    return tried < s3->tries || (s3->has_responded && clock_boot_ms(clock_system()) - began_ms < s3->patience_ms);
+}
+
 /* Exponential backoff with jitter, so that throttled nodes do not return in step. */
 static enum err try_often(struct s3 *s3, struct s3_request *request)
 {
     struct attempt attempt = {.remedy = S3_RETRY};
     enum err err = ERR_IO;
-    for (unsigned n = 0; n < s3->tries && attempt.remedy == S3_RETRY && !stops(s3); n++) {
+    int64_t began_ms = clock_boot_ms(clock_system());
+    for (unsigned n = 0; attempt.remedy == S3_RETRY && may_try(s3, n, began_ms) && !stops(s3); n++) {
+        if (n == s3->tries && s3->on_wait != NULL) {
+            s3->on_wait(s3->why);
+        }
         if (n > 0) {
             int64_t backoff_ms = backoff_delay_ms(PAUSE_MS, n - 1, PAUSE_MS_MAX);
             int64_t pause_ms = backoff_ms + randombytes_uniform((uint32_t)backoff_ms / 4);

@@ -37,6 +37,11 @@ struct s3;
 /* `stop`: NULL, or the calls end soon after it has become true. tries: how often each request is sent at most. */
 struct s3 *s3_new(const struct s3_account *account, const char *bucket, unsigned tries, const atomic_bool *stop);
 void s3_free(struct s3 *s3);
+/* A client with the same settings and a connection of its own, for another thread. */
+struct s3 *s3_clone(const struct s3 *s3, const atomic_bool *stop);
+/* Once the storage has responded at all, so that the endpoint is right, requests are retried beyond their tries for
+ * `patience_ms`. on_wait is called when a request has used up its tries. */
+void s3_set_patience(struct s3 *s3, int64_t patience_ms, void (*on_wait)(const char *why));
 /* After an error: what went wrong. */
 const char *s3_why(const struct s3 *s3);
 /* Says it for an error that the caller found. Returns ERR_IO. */

@@ -50,7 +50,7 @@ static void add_to_manifest(struct s3_upload *upload, const char *etag)
 }
 
 /* A bucket with Object Lock requires this header. Of the checksums that satisfy it, all storages know this one. */
-static void format_content_md5(struct bytes body, char *out, size_t cap)
+void s3_format_content_md5(struct bytes body, char *out, size_t cap)
 {
     MD5_CTX md5;
     uint8_t digest[MD5_DIGEST_LENGTH];
@@ -67,7 +67,7 @@ static void format_content_md5(struct bytes body, char *out, size_t cap)
 enum err s3_put(struct s3 *s3, const char *key, struct bytes content)
 {
     char checksum[64];
-    format_content_md5(content, checksum, sizeof checksum);
+    s3_format_content_md5(content, checksum, sizeof checksum);
     struct s3_request request = {.method = "PUT", .key = key, .headers = {octet_stream, checksum}, .body = content};
     enum err err = s3_send(s3, &request);
     if (err == OK && request.etag[0] == 0) {
@@ -87,7 +87,7 @@ static enum err send_part(struct s3_upload *upload)
     }
     buf_printf(&query, "partNumber=%u", upload->count);
     s3_query_add(&query, "uploadId", upload->id);
-    format_content_md5(part, checksum, sizeof checksum);
+    s3_format_content_md5(part, checksum, sizeof checksum);
     struct s3_request request = {.method = "PUT",
                                  .key = upload->key,
                                  .query = buf_bytes(&query),

@@ -19,12 +19,12 @@ from pathlib import Path
 import pytest
 
 from accounts import administrator
-from backups import hashes
+from backups import hashes, make_backup
 from belfry import BINARY, Node, NodeTest, SLOW, wait_until
-from chains import Place, remind, saved
+from chains import SMALL, Place, remind, saved, titles
 from cluster import Cluster
 from harness import free_ports
-from harness.cli import belfry, succeeds
+from harness.cli import belfry, operate, succeeds
 from harness.settings import ROOT
 
 pytestmark = pytest.mark.needs("conda")
@@ -46,6 +46,8 @@ class Proxy:
         self.hold = None       # bytes of a connection after which nothing more of it goes up
         self.spoil = False     # a bit of each large answer is another one
         self.up = 0            # bytes that went up since
+        self.down_at = None    # bytes of a request from which on all requests get 503
+        self.is_down = False
 
     def accept(self):
         with contextlib.suppress(OSError):
@@ -66,6 +68,11 @@ class Proxy:
         passed, is_held = 0, False
         with contextlib.suppress(OSError):
             while data := near.recv(65536):
+                if self.down_at is not None and self.down_at in data:
+                    self.is_down = True
+                if self.is_down and self.down_at is not None:
+                    near.sendall(b"HTTP/1.1 503 Unavailable\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+                    break
                 is_held = is_held or (self.hold is not None and passed > self.hold)
                 if is_held:
                     continue
@@ -324,6 +331,52 @@ class Nodes(StorageTest):
 
 
 class Increments(StorageTest):
+    def test_a_trial_does_not_replace_production_and_an_outage_only_delays_the_restore(self):
+        place = Place(Path(self.dir), self.where, self.s3)
+        with place.node() as node, contextlib.closing(Node(*SMALL, *place.flags)) as trial:
+            user, cluster = node.signup("ada"), node.identity("cluster")
+            remind(user, "a")
+            saved(node)
+            operate(trial, "restore", *place.source)
+            remind(trial.start().client(user.token), "trial")
+            saved(trial)
+            trial.stop()
+            remind(user, "b")
+            at = saved(node)
+            for refusal in place.refusal(), place.refusal("--at", at), belfry("verify", *place.source, status=1).stderr:
+                self.assertRegex(refusal, f"(?s){cluster}.*last increment.*{trial.identity('cluster')}.*--cluster ID")
+        storage.proxy.down_at = b"-0000000000000000.increment HTTP"
+        with contextlib.closing(Node(*SMALL)) as node:
+            with subprocess.Popen([BINARY, "restore", *place.source, "--cluster", cluster, "--data", node.data],
+                                  stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as restore:
+                notice = restore.stderr.readline()
+                storage.proxy.well()
+                self.assertRegex(notice, "retrying for up to 10 minutes: .* 503")
+                self.assertEqual(restore.wait(60 * SLOW), 0)
+            self.assertEqual(titles(node.start(), user), {"a", "b"})
+        succeeds("backups", "prune", self.where, 0, *place.source[1:], "--cluster", cluster, "--accept-loss")
+        self.assertEqual({cluster in name for name in storage.names(self.bucket)}, {False})
+
+    def test_a_lagging_survivor_neither_hides_nor_deletes_the_chain(self):
+        place = Place(Path(self.dir), self.where, self.s3)
+        with Cluster(3, *SMALL, *place.flags, "--backup-keep", "1") as cluster:
+            user, survivor = cluster.signup(0, "ada"), cluster.nodes[2]
+            remind(user, "a")
+            saved(cluster.nodes[0])
+            cluster.stop(2)
+            cluster.wait("the write succeeds", lambda: user.post("/v1/reminders", {"title": "b"}).status == 201)
+            saved(cluster.nodes[0])
+            cluster.kill(0)
+            cluster.kill(1)
+            operate(survivor, "backup", *place.source)
+            cluster.launch(2)
+            cluster.wait("it responds", lambda: cluster.get(2, "/metrics")[0] == 200)
+            self.assertTrue(make_backup(survivor)["last"]["ok"])
+            cluster.stop(2)
+            self.assertEqual(place.titles(user), {"a", "b"})
+            self.assertEqual(place.titles(user, "--with-log", survivor.data), {"a", "b"})
+            self.assertIn("kept backups beyond --backup-keep", survivor.log_text())
+
     @pytest.mark.soak
     def test_the_loss_of_all_nodes_under_load_costs_at_most_seven_seconds(self):
         place, acknowledged = Place(Path(self.dir), self.where, self.s3), {}

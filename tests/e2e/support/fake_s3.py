@@ -70,6 +70,8 @@ class Request(BaseHTTPRequestHandler):
             super().handle()
 
     def operation(self) -> str:
+        if not self.key and "delete" in self.query:
+            return "delete_objects"
         if not self.key:
             return "list_uploads" if "uploads" in self.query else "list_objects"
         if "uploadId" in self.query:
@@ -217,15 +219,16 @@ class FakeS3(ThreadingHTTPServer):
         """Every other page is empty, beginning with the first; the others have one key."""
         if self.listing is not None:
             return Response(body=self.listing)
-        keys = sorted(key for key in self.objects if key.startswith(request.query["prefix"]))
-        token = re.fullmatch(r"<page&/(\d+)\+=", request.query.get("continuation-token", "<page&/0+="))
+        first = "<page&/0+=" + request.query.get("start-after", "")
+        token = re.fullmatch(r"<page&/(\d+)\+=(.*)", request.query.get("continuation-token", first))
         if not token or request.query.get("list-type") != "2":
             raise Refusal(400, "InvalidArgument", "The continuation token provided is incorrect")
         number = int(token[1])
+        keys = sorted(key for key in self.objects if key.startswith(request.query["prefix"]) and key > token[2])
         text = "".join(f"<Contents>{elements(Key=self.listed(request, key), Size=len(self.objects[key]))}</Contents>"
                        for key in keys[number // 2:][:number % 2])
         if number + 1 < 2 * len(keys):
-            text += elements(IsTruncated="true", NextContinuationToken=f"<page&/{number + 1}+=")
+            text += elements(IsTruncated="true", NextContinuationToken=f"<page&/{number + 1}+={token[2]}")
         else:
             text += elements(IsTruncated="false")
         return self.page(request, "ListBucketResult", text)
@@ -309,3 +312,13 @@ class FakeS3(ThreadingHTTPServer):
             raise Refusal(403, "AccessDenied", "Access Denied because object protected by object lock.")
         self.objects.pop(request.key, None)
         return Response(204)
+
+    def delete_objects(self, request: Request) -> Response:
+        self.check_digest(request)
+        keys = [key.text or "" for key in ElementTree.fromstring(request.body).iterfind("{*}Object/{*}Key")]
+        if not 1 <= len(keys) <= 1000:
+            raise Refusal(400, "MalformedXML")
+        for key in set(keys) - self.locked:
+            self.objects.pop(key, None)
+        return Response(body=document("DeleteResult", "".join(
+            f"<Error>{elements(Key=key, Code='AccessDenied')}</Error>" for key in keys if key in self.locked)))
