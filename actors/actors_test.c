@@ -8,6 +8,7 @@
 #include "actors/system/system.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
+#include "node/base/walk.h"
 #include "tests/support/world.h"
 
 enum { ACCOUNTS = 6, NAMES = 4 };
@@ -209,11 +210,12 @@ static void test_names_and_accounts_settle(void **state)
         case 3: /* a saga that goes on, or the sweeper: only with what the account's partition says */
         case 4: {
             struct bytes pending;
-            struct id account;
+            struct name row;
+            struct walk walk = walk_of(&world.replicas[0].rows.rows, TABLE_PENDING, BYTES_NONE);
             struct auth_settled settled = {0};
             struct arena arena = {0};
-            if (name_find_pending(&world.replicas[0].rows.rows, &arena, &pending, &account) == OK) {
-                struct name_in by = {.set.has = 1, .account = account};
+            if (name_next_pending(&walk, &arena, &pending, &row) == OK) {
+                struct name_in by = {.set.has = 1, .account = row.account};
                 assert_int_equal(
                     world_run(&world, &auth_kind, AUTH_SETTLE, id_bytes(&by.account), by.account, &none, &reply), OK);
                 assert_int_equal(field_unpack(auth_settled_fields, buf_bytes(&reply.body), &settled), OK);

@@ -465,6 +465,7 @@ enum err account_remove(struct command_context *ctx, const void *raw, struct rep
     TRY(rows_del(ctx->rows, TABLE_DELETING, ctx->key));
     struct id id;
     TRY(key_id(ctx->key, &id));
+    TRY(claims_release_all(ctx, id));
     TRY(username_erase(ctx, id));
     err = rows_del(ctx->rows, TABLE_ACCOUNT, ctx->key);
     return err == ERR_NOT_FOUND ? OK : err; /* lost to damage, perhaps */

@@ -2,6 +2,7 @@
 #include "actors/auth/administer.h"
 #include "actors/auth/api_key_routes.h"
 #include "actors/auth/app_password.h"
+#include "actors/auth/cross_checks.h"
 #include "actors/auth/details.h"
 #include "actors/auth/email.h"
 #include "actors/auth/export.h"
@@ -46,7 +47,7 @@ static enum err auth_repair(struct rows *rows)
     return names_repair(rows);
 }
 
-/* Invariants: every pending name exists and is not confirmed; every unconfirmed name is pending; aliases have their
+/* Invariants: every pending name exists; exactly the unconfirmed or claimed names are pending; aliases have their
  * form; the table of administrators has those accounts that are some; and that of second_factors_check. */
 static enum err auth_check(struct rows *rows, struct arena *arena)
 {
@@ -63,7 +64,7 @@ static enum err auth_check(struct rows *rows, struct arena *arena)
     while ((err = walk_next(&names, &key, &value)) == OK) {
         struct name name = {0};
         TRY(field_unpack(name_fields, value, &name));
-        unconfirmed += !name.confirmed;
+        unconfirmed += !id_is_none(name_claimant(&name));
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(pending == unconfirmed ? aliases_check(rows) : ERR_CORRUPT);
@@ -267,7 +268,8 @@ static const struct op ops[] = {
      "Request a password reset email", IN(forgot_fields, email_in), EMAIL_STATE, .steps = forgot_steps,
      .scope = OPEN_NO_USER_DATA},
     {AUTH_CLAIM_EMAIL, OP_COMMAND, .name = "claim_email", IN(name_in_fields, name_in), .reduce = name_claim},
-    {AUTH_CHANGE_EMAIL, OP_COMMAND, .name = "change_email", IN(email_ask_fields, email_ask), .reduce = email_change},
+    {AUTH_CHANGE_EMAIL, OP_COMMAND, .name = "change_email", IN(email_ask_fields, email_ask), .reduce = email_change,
+     .has_follow_ups = true},
     {AUTH_ASK_LINK, OP_COMMAND, .name = "ask_link", IN(auth_forget_fields, auth_forget), .reduce = email_ask_link},
     {AUTH_DROP_ASK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "drop_ask", IN(auth_forget_fields, auth_forget),
      .reduce = email_drop_ask},
@@ -310,11 +312,13 @@ static const struct op ops[] = {
     {AUTH_PUT_IDENTITY, OP_COMMAND, .name = "put_identity", IN(identity_fields, identity), .out = identity_fields,
      .reduce = identity_put},
     {AUTH_DROP_IDENTITY, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "drop_identity",
-     IN(session_id_fields, session_id_in), .reduce = identity_drop},
-    {AUTH_RESERVE_NAME, OP_COMMAND, .name = "reserve_name", IN(name_in_fields, name_in), .reduce = name_reserve},
-    {AUTH_CONFIRM_NAME, OP_COMMAND, .name = "confirm_name", IN(name_in_fields, name_in), .reduce = name_confirm},
+     IN(session_id_fields, session_id_in), .reduce = identity_drop, .has_follow_ups = true},
+    {AUTH_RESERVE_NAME, OP_COMMAND, .name = "reserve_name", IN(name_in_fields, name_in), .reduce = name_reserve,
+     .completion = COMPLETION_BY_ALARM},
+    {AUTH_CONFIRM_NAME, OP_COMMAND, .name = "confirm_name", IN(name_in_fields, name_in), .reduce = name_confirm,
+     .completion = COMPLETION_BY_ALARM},
     {AUTH_FREE_NAME, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "free_name", IN(name_in_fields, name_in),
-     .reduce = name_free},
+     .reduce = name_free, .completion = COMPLETION_BY_ALARM},
     {AUTH_CREATE, OP_COMMAND, OP_SECRET, .name = "create", IN(auth_create_fields, auth_create),
      .reduce = account_create},
     {AUTH_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "settle", IN(auth_forget_fields, auth_forget),
@@ -337,13 +341,32 @@ static const struct op ops[] = {
     {AUTH_FORGET, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "forget", IN(auth_forget_fields, auth_forget),
      .reduce = account_forget},
     {AUTH_REMOVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "remove", IN(end_session_fields, end_session),
-     .reduce = account_remove},
+     .reduce = account_remove, .has_follow_ups = true},
     {AUTH_UPDATE, OP_COMMAND, .name = "update", IN(account_patch_fields, account_patch), .etag = account_tag,
      .reduce = account_update},
-    {AUTH_PUT_ALIASES, OP_COMMAND, .name = "put_aliases", IN(alias_in_fields, alias_in), .reduce = aliases_put},
+    {AUTH_PUT_ALIASES, OP_COMMAND, .name = "put_aliases", IN(alias_in_fields, alias_in), .reduce = aliases_put,
+     .completion = COMPLETION_HARMLESS},
     {AUTH_DROP_ALIASES, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "drop_aliases", IN(alias_in_fields, alias_in),
-     .reduce = aliases_drop},
-    {AUTH_SETTLE_NAME, OP_PROCEDURE, .name = "settle_name", .state_size = sizeof(struct change_state),
+     .reduce = aliases_drop, .completion = COMPLETION_HARMLESS},
+    {AUTH_OPEN_CLAIM, OP_COMMAND, .name = "open_claim", IN(claim_in_fields, claim_in), .reduce = name_open_claim,
+     .completion = COMPLETION_BY_ALARM, .since = CLAIM_CHECKS_SINCE},
+    {AUTH_SETTLE_CLAIM, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "settle_claim",
+     IN(claim_settle_fields, claim_settle), .reduce = claim_settle_reduce, .has_follow_ups = true,
+     .since = CLAIM_CHECKS_SINCE},
+    {AUTH_CLOSE_CLAIM, OP_COMMAND, .name = "close_claim", IN(claim_in_fields, claim_in), .reduce = name_close_claim,
+     .since = CLAIM_CHECKS_SINCE},
+    {AUTH_RENAME, OP_COMMAND, .name = "rename", IN(username_rename_fields, username_rename),
+     .reduce = username_rename_reduce, .has_follow_ups = true, .since = CLAIM_CHECKS_SINCE},
+    {AUTH_LINK_IDENTITY, OP_COMMAND, .name = "link_identity", IN(identity_link_fields, identity_link),
+     .out = identity_fields, .reduce = identity_link_reduce, .has_follow_ups = true, .since = CLAIM_CHECKS_SINCE},
+    {AUTH_REVOKE_DISABLED, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "revoke_disabled",
+     IN(auth_forget_fields, auth_forget), .reduce = account_revoke_disabled, .ends_access = true,
+     .has_follow_ups = true, .since = CLAIM_CHECKS_SINCE},
+    {AUTH_REPAIR_NAME, OP_PROCEDURE, .name = "repair_name", .state_size = sizeof(struct id), .steps = repair_name_steps,
+     .since = CLAIM_CHECKS_SINCE},
+    {AUTH_REPAIR_ACCESS, OP_PROCEDURE, .name = "repair_access", .state_size = sizeof(struct id),
+     .steps = repair_access_steps, .since = CLAIM_CHECKS_SINCE},
+    {AUTH_SETTLE_NAME, OP_PROCEDURE, .name = "settle_name", .state_size = sizeof(struct claim),
      .steps = settle_name_steps},
     {AUTH_FINISH_DELETE, OP_PROCEDURE, .name = "finish_delete", .state_size = sizeof(struct change_state),
      .steps = finish_delete_steps},

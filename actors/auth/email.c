@@ -9,6 +9,7 @@
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/rate_limit.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/mail_text.h"
 #include "actors/shared/routed_event.h"
 #include "node/base/limits.h"
@@ -43,6 +44,8 @@ const struct field email_ask_fields[] = {
     FIELD_BOOL(4, email_ask, reminders, 0),
     FIELD_BOOL(5, email_ask, verifies, 0),
     {FIELD_AT(TYPE_BYTES, 6, email_ask, password, FIELD_HIDDEN), .since = LINKS_END_SINCE},
+    {FIELD_AT(TYPE_INT, 7, email_ask, epoch, 0), .max = INT64_MAX, .since = CLAIM_CHECKS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 8, email_ask, by_provider, 0), .since = CLAIM_CHECKS_SINCE},
     FIELDS_END};
 
 /* ---- rows ---- */
@@ -104,8 +107,16 @@ enum err email_note_verified(struct command_context *ctx, struct id id, struct b
     TRY(load_account(ctx->rows, id, ctx->arena, &account));
     TRY(load(ctx->rows, id, ctx->arena, &email));
     FIELD_SET(email_fields, &email, struct email, verified, true);
-    bool has = address.len > 0 && bytes_eq(account.email, address);
-    return has ? store(ctx->rows, TABLE_EMAIL, id, email_fields, &email) : OK;
+    if (address.len == 0 || !bytes_eq(account.email, address)) {
+        return OK;
+    }
+    TRY(store(ctx->rows, TABLE_EMAIL, id, email_fields, &email));
+    return claim_announce(ctx, id, name_key(NAME_EMAIL, address, ctx->arena));
+}
+
+bool email_may_adopt(const struct account *account, const struct email *email, struct bytes address)
+{
+    return !email->verified && email->wanted.len == 0 && (account->email.len == 0 || bytes_eq(account->email, address));
 }
 
 enum err email_wants_reminders(struct rows *rows, struct id account, bool *out)
@@ -163,6 +174,13 @@ static enum err want(struct command_context *ctx, const struct email_ask *in, co
     return mail_put(ctx, id, MAIL_ADDRESS, (struct id){{0}});
 }
 
+static enum err announce_change(struct command_context *ctx, struct id account, struct bytes old, struct bytes address)
+{
+    struct bytes old_key = name_key(NAME_EMAIL, old, ctx->arena), key = name_key(NAME_EMAIL, address, ctx->arena);
+    TRY(claim_announce(ctx, account, key));
+    return bytes_eq(old_key, key) ? OK : claim_announce(ctx, account, old_key);
+}
+
 /* A link verifies the address for which it was sent, which may have changed since. Replies with the old address. */
 static enum err set(struct command_context *ctx, const struct email_ask *in, struct account *account,
                     struct email *email, struct reply *reply)
@@ -172,7 +190,12 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
                     !bytes_eq(to_verify(account, email), in->email))) {
         return ERR_INVALID_LINK;
     }
-    if (!bytes_eq(account->email, in->email)) {
+    if (in->by_provider && !email_may_adopt(account, email, in->email)) {
+        return ERR_CONFLICT;
+    }
+    TRY(claim_check_epoch(ctx, account->id, in->epoch));
+    struct bytes before = account->email;
+    if (!bytes_eq(before, in->email)) {
         TRY(links_end(ctx, account));
         TRY(account_notify(ctx, account, MAIL_ADDRESS_CHANGED));
     }
@@ -182,13 +205,14 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
         reply_struct(reply, email_out_fields, &old);
     }
     struct email fresh = {0};
-    FIELD_SET(email_fields, &fresh, struct email, verified, by_link);
+    FIELD_SET(email_fields, &fresh, struct email, verified, by_link || in->by_provider);
     FIELD_SET(email_fields, &fresh, struct email, reminders, email->reminders);
     FIELD_SET(account_fields, account, struct account, email, in->email);
     FIELD_SET(account_fields, account, struct account, updated_at, ctx->wall_ms);
     TRY(store(ctx->rows, TABLE_EMAIL, account->id, email_fields, &fresh));
     TRY(in->verifies ? mail_put(ctx, account->id, MAIL_ADDRESS, (struct id){{0}}) : OK);
     TRY(store(ctx->rows, TABLE_ACCOUNT, account->id, account_fields, account));
+    TRY(announce_change(ctx, account->id, before, in->email));
     return route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, account->id);
 }
 
@@ -281,82 +305,46 @@ struct bytes email_make_link(struct procedure *p, struct id account, enum mail_t
     return out;
 }
 
-/* ---- the new address becomes the account's: take it, write it down, give the old one back ---- */
+/* ---- the new address becomes the account's ---- */
+
+void email_send_set(struct procedure *p, const struct claim *claim, struct email_ask *ask, bool main)
+{
+    FIELD_SET(email_ask_fields, ask, struct email_ask, verb, EMAIL_SET);
+    if (p->known >= CLAIM_CHECKS_SINCE) {
+        FIELD_SET(email_ask_fields, ask, struct email_ask, epoch, claim->epoch);
+    }
+    procedure_command(p, KIND_AUTH, AUTH_CHANGE_EMAIL, address_of_account(&claim->account), ask, main);
+}
+
+static void take_decide(struct procedure *p, struct claim *claim)
+{
+    struct email_state *st = container_of(claim, struct email_state, claim);
+    procedure_audit_command(p, claim->verified ? "email_verified" : "email_changed", st->shared.username, BYTES_NONE);
+    email_send_set(p, claim, &st->ask, true);
+}
 
 static enum err take_claim(struct procedure *p)
 {
     struct email_state *st = p->state;
-    FIELD_SET(name_in_fields, &st->shared.name_in, struct name_in, account, st->shared.account);
-    FIELD_SET(name_in_fields, &st->shared.name_in, struct name_in, verified, st->ask.link.len > 0);
-    procedure_command(p, KIND_AUTH, AUTH_CLAIM_EMAIL, address_of_name(st->shared.key, p->partitions),
-                      &st->shared.name_in, false);
-    return OK;
+    st->claim = (struct claim){
+        .account = st->shared.account, .key = st->shared.key, .verified = st->ask.link.len > 0, .decide = take_decide};
+    return claim_run(p, &st->claim);
 }
-
-static enum err take_write(struct procedure *p)
-{
-    send_ask(p, EMAIL_SET, true);
-    return OK;
-}
-
-static void free_unless_current(struct procedure *p, struct bytes address, struct bytes current)
-{
-    struct email_state *st = p->state;
-    struct bytes key = name_key(NAME_EMAIL, address, p->arena);
-    if (key.len > 0 && !bytes_eq(key, name_key(NAME_EMAIL, current, p->arena))) {
-        procedure_command(p, KIND_AUTH, AUTH_FREE_NAME, address_of_name(key, p->partitions), &st->shared.name_in,
-                          false);
-    }
-}
-
-/* Another request may have set the same address, as when a link is opened twice. */
-static enum err undo_claim(struct procedure *p)
-{
-    struct email_state *st = p->state;
-    struct id id = st->shared.account;
-    struct account account;
-    enum err err = load_account(procedure_rows(p, id_partition(id)), id, p->arena, &account);
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    free_unless_current(p, st->ask.email, err == OK ? account.email : BYTES_NONE);
-    return OK;
-}
-
-static enum err undo_answer(struct procedure *p)
-{
-    return ((const struct email_state *)p->state)->refusal;
-}
-
-static const struct step undo_steps[] = {{"undo", undo_claim, false}, {"refuse", undo_answer, false}, {0}};
 
 /* The account may have changed since it was read, so the command's reply decides what is freed. */
-static enum err take_free(struct procedure *p)
+static enum err take_legacy_free(struct procedure *p)
 {
     struct email_state *st = p->state;
     struct email_out old = {.email = st->old};
-    if (p->err == ERR_INVALID_LINK || p->err == ERR_INVALID_CREDENTIALS || p->err == ERR_NOT_FOUND) {
-        st->refusal = p->err;
-        procedure_read(p, id_partition(st->shared.account));
-        procedure_chain(p, undo_steps);
-        return OK;
-    }
-    TRY(p->err);
     TRY(p->answer.body.len > 0 ? field_unpack(email_out_fields, buf_bytes(&p->answer.body), &old) : OK);
-    free_unless_current(p, old.email, st->ask.email);
+    struct bytes key = name_key(NAME_EMAIL, old.email, p->arena);
+    if (!bytes_eq(key, st->shared.key)) {
+        claim_legacy_free(p, st->shared.account, key);
+    }
     return OK;
 }
 
-static enum err take_answer(struct procedure *p)
-{
-    const struct email_state *st = p->state;
-    p->services->audit(p, st->ask.link.len > 0 ? "email_verified" : "email_changed", st->shared.username, BYTES_NONE);
-    return OK;
-}
-
-static const struct step take_steps[] = {{"claim", take_claim, false},
-                                         {"write", take_write, false},
-                                         {"free", take_free, true},
-                                         {"answer", take_answer, false},
-                                         {0}};
+static const struct step take_steps[] = {{"claim", take_claim, false}, {"free", take_legacy_free, false}, {0}};
 
 /* ---- PUT /v1/users/me/email ---- */
 
@@ -403,22 +391,16 @@ static enum err put_change(struct procedure *p)
     if (procedure_mail_sender(p) == NULL) {
         procedure_chain(p, take_steps);
     } else {
+        procedure_audit_command(p, "email_asked", st->shared.username, BYTES_NONE);
         send_ask(p, EMAIL_WANT, true);
     }
-    return OK;
-}
-
-static enum err put_answer(struct procedure *p)
-{
-    const struct email_state *st = p->state;
-    p->services->audit(p, "email_asked", st->shared.username, BYTES_NONE);
     return OK;
 }
 
 const struct step put_email_steps[] = {{"read", put_read, false},
                                        {"verify", put_verify, false},
                                        {"change", put_change, false},
-                                       {"answer", put_answer, false},
+
                                        {0}};
 
 /* ---- PUT /v1/users/{username}/email: an administrator is taken at his word, if the address is free ---- */

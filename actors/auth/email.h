@@ -4,6 +4,7 @@
 #define BELFRY_ACTORS_AUTH_EMAIL_H
 
 #include "actors/auth/administer.h"
+#include "actors/auth/claim.h"
 #include "actors/shared/mail_queue.h"
 
 /* Operation tags: in logs for ever. They go on from those of ask.h. */
@@ -98,13 +99,19 @@ struct email_ask {
     bool reminders;
     bool verifies;         /* of EMAIL_SET: a mail is to show that the address is the account's */
     struct bytes password; /* the hash against which the caller was checked; it must still be the account's */
+    int64_t epoch;         /* of EMAIL_SET: that of its claim */
+    bool by_provider;      /* of EMAIL_SET: an identity provider has verified the address */
 };
+/* Whether the account takes an address that its provider has verified. One that the user has chosen stays. */
+bool email_may_adopt(const struct account *account, const struct email *email, struct bytes address);
+/* For struct claim.decide: sends `ask` as EMAIL_SET. */
+void email_send_set(struct procedure *p, const struct claim *claim, struct email_ask *ask, bool main);
 struct email_state {
     struct change_state shared; /* first: the steps of inner.h work on it */
     struct link_token link;
     struct email_ask ask;
     struct bytes old; /* the address before */
-    enum err refusal; /* of the write, while its claim is undone */
+    struct claim claim;
 };
 extern const struct field put_email_fields[], email_of_fields[], patch_email_fields[], forgot_fields[],
     email_token_fields[], email_out_fields[], email_ask_fields[];

@@ -4,6 +4,8 @@
 #include "actors/auth/email.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
+#include "actors/shared/audit_lines.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
 
@@ -16,6 +18,9 @@ const struct field identity_fields[] = {FIELD_ID(1, identity, id, FIELD_REQUIRED
                                         FIELD_BLOB(5, identity, key, 1 + DIGEST_BYTES),
                                         FIELD_BOOL(6, identity, made, FIELD_HIDDEN),
                                         FIELDS_NAMED("Identity")};
+const struct field identity_link_fields[] = {
+    FIELD_OBJECT(1, identity_link, identity, identity_fields, 0), FIELD_INT(2, identity_link, epoch, 0, INT64_MAX, 0),
+    FIELD_BLOB(3, identity_link, password, 0), FIELD_ID(4, identity_link, replaces, 0), FIELDS_END};
 const struct field provider_fields[] = {FIELD_ENUM(1, provider_out, provider, provider_names, FIELD_REQUIRED),
                                         FIELD_STRING(2, provider_out, name, 0, 0, FIELD_REQUIRED),
                                         FIELDS_NAMED("Provider")};
@@ -119,9 +124,76 @@ enum err identity_put(struct command_context *ctx, const void *raw, struct reply
     struct id me;
     TRY(read_key(ctx, &me));
     TRY(account_find(ctx->rows, me, &account));
+    TRY(claim_check_epoch(ctx, me, 0));
     TRY(identity_add(ctx, me, &row));
     reply_struct(reply, identity_fields, &row);
     return OK;
+}
+
+/* The name key of one of the account's identities, in arena memory. Errors: ERR_NOT_FOUND. */
+static enum err find_key(struct rows *rows, struct id account, struct id id, struct arena *arena, struct bytes *out)
+{
+    struct identity row = {0};
+    enum err err = identity_must_be(rows, account, id, &row);
+    TRY(err == ERR_INVALID_CREDENTIALS ? ERR_NOT_FOUND : err);
+    *out = arena_copy(arena, row.key);
+    return OK;
+}
+
+/* The same for one that is to be unlinked. Errors, too: ERR_CONFLICT, the user could never sign in again. */
+static enum err find_unlinkable(struct rows *rows, struct id me, struct id id, struct arena *arena, struct bytes *out)
+{
+    struct account account;
+    uint64_t count;
+    enum err err = account_find(rows, me, &account);
+    TRY(account.deleted ? OK : err);
+    TRY(find_key(rows, me, id, arena, out));
+    TRY(walk_count(rows, TABLE_IDENTITY, id_bytes(&me), &count));
+    return !account.deleted && account.password.len == 0 && count == 1 ? ERR_CONFLICT : OK;
+}
+
+static enum err unlink_row(struct command_context *ctx, struct id account, struct id id, struct bytes name)
+{
+    struct id_pair key = id_pair(account, id);
+    TRY(rows_del(ctx->rows, TABLE_IDENTITY, id_pair_bytes(&key)));
+    return claim_announce(ctx, account, name);
+}
+
+enum err identity_link_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct identity_link *in = raw;
+    struct identity row = in->identity;
+    struct account account;
+    struct id me;
+    TRY(read_key(ctx, &me));
+    TRY(account_find(ctx->rows, me, &account));
+    if (FIELD_HAS(identity_link_fields, in, struct identity_link, password) &&
+        !bytes_eq(account.password, in->password)) {
+        return ERR_INVALID_CREDENTIALS;
+    }
+    TRY(claim_check_epoch(ctx, me, in->epoch));
+    if (!id_is_none(in->replaces)) { /* this makes room, so identity_add cannot refuse */
+        struct bytes legacy;
+        TRY(find_key(ctx->rows, me, in->replaces, ctx->arena, &legacy));
+        TRY(unlink_row(ctx, me, in->replaces, legacy));
+    }
+    TRY(identity_add(ctx, me, &row));
+    TRY(identity_find(ctx->rows, me, in->identity.key, &row));
+    reply_struct(reply, identity_fields, &row);
+    return claim_announce(ctx, me, in->identity.key);
+}
+
+void identity_send_link(struct procedure *p, const struct claim *claim, struct identity_link *link,
+                        const struct identity *identity, bool main)
+{
+    struct address address = address_of_account(&claim->account);
+    if (p->known < CLAIM_CHECKS_SINCE) {
+        procedure_command(p, KIND_AUTH, AUTH_PUT_IDENTITY, address, identity, main);
+        return;
+    }
+    FIELD_SET(identity_link_fields, link, struct identity_link, identity, *identity);
+    FIELD_SET(identity_link_fields, link, struct identity_link, epoch, claim->epoch);
+    procedure_command(p, KIND_AUTH, AUTH_LINK_IDENTITY, address, link, main);
 }
 
 enum err identity_drop(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -130,6 +202,11 @@ enum err identity_drop(struct command_context *ctx, const void *raw, struct repl
     struct id me;
     (void)reply;
     TRY(read_key(ctx, &me));
+    if (ctx->known >= CLAIM_CHECKS_SINCE) {
+        struct bytes name;
+        TRY(find_unlinkable(ctx->rows, me, in->id, ctx->arena, &name));
+        return unlink_row(ctx, me, in->id, name);
+    }
     struct id_pair key = id_pair(me, in->id);
     enum err err = rows_del(ctx->rows, TABLE_IDENTITY, id_pair_bytes(&key));
     return err == ERR_NOT_FOUND ? OK : err; /* a repeat */
@@ -198,6 +275,7 @@ static enum err join_verify(struct procedure *p)
     struct account account = {0};
     TRY(account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account));
     st->shared.account = p->caller.account;
+    FIELD_SET(identity_link_fields, &st->link, struct identity_link, password, arena_copy(p->arena, account.password));
     st->shared.job.matches = account.password.len == 0;
     return st->shared.job.matches ? OK : change_verify(p, st->own_password, &account);
 }
@@ -230,35 +308,28 @@ static enum err join_choose_key(struct procedure *p)
     return OK;
 }
 
-/* The identity leads to this account first, and then the account knows it. If a node dies in between, the next attempt
- * goes on. */
+static void join_decide(struct procedure *p, struct claim *claim)
+{
+    struct join_state *st = container_of(claim, struct join_state, claim);
+    procedure_audit_command(p, "identity_joined", BYTES_NONE, st->ask.username);
+    identity_send_link(p, claim, &st->link, &st->row, true);
+}
+
 static enum err join_claim(struct procedure *p)
 {
     struct join_state *st = p->state;
-    FIELD_SET(name_in_fields, &st->shared.name_in, struct name_in, account, p->caller.account);
-    procedure_command(p, KIND_AUTH, AUTH_CLAIM_EMAIL, address_of_name(st->shared.key, p->partitions),
-                      &st->shared.name_in, false);
-    return OK;
-}
-
-static enum err join_put(struct procedure *p)
-{
-    struct join_state *st = p->state;
-    TRY(p->err == ERR_EMAIL_TAKEN ? ERR_CONFLICT : p->err); /* it leads to another account */
     FIELD_SET(identity_fields, &st->row, struct identity, provider, (int)st->provider);
     FIELD_SET(identity_fields, &st->row, struct identity, name, st->ask.username);
     FIELD_SET(identity_fields, &st->row, struct identity, key, st->shared.key);
-    procedure_command(p, KIND_AUTH, AUTH_PUT_IDENTITY, address_of_account(&p->caller.account), &st->row, true);
-    return OK;
+    st->claim = (struct claim){.account = p->caller.account, .key = st->shared.key, .decide = join_decide};
+    return claim_run(p, &st->claim);
 }
 
 static enum err join_answer(struct procedure *p)
 {
-    const struct join_state *st = p->state;
     struct identity row = {0};
     TRY(field_unpack(identity_fields, buf_bytes(&p->answer.body), &row));
     reply_struct(p->reply, identity_fields, &row);
-    p->services->audit(p, "identity_joined", BYTES_NONE, st->ask.username);
     return OK;
 }
 
@@ -268,7 +339,6 @@ static const struct step join_steps[] = {{"ask", join_ask, false},
                                          {"look_up", join_look_up, false},
                                          {"choose_key", join_choose_key, false},
                                          {"claim", join_claim, false},
-                                         {"put", join_put, true},
                                          {"answer", join_answer, false},
                                          {0}};
 
@@ -304,48 +374,23 @@ const struct step ldap_join_steps[] = {{"begin", ldap_join, false}, {0}};
 
 /* ---- ending one ---- */
 
-/* Whoever has no password and no other identity could never sign in again. */
+/* Before CLAIM_CHECKS_SINCE only this step checks that a way to sign in remains. */
 static enum err end_check(struct procedure *p)
 {
+    const struct session_id_in *in = p->in;
     struct change_state *st = p->state;
     struct id me = p->caller.account;
-    struct rows *rows = procedure_rows(p, id_partition(me));
-    struct walk walk = walk_of(rows, TABLE_IDENTITY, id_bytes(&me));
-    struct account account = {0};
-    struct identity row;
-    unsigned others = 0;
-    enum err err;
-    TRY(account_find(rows, me, &account));
-    while ((err = next_row(&walk, &row)) == OK) {
-        if (id_eq(row.id, ((const struct session_id_in *)p->in)->id)) {
-            st->key = arena_copy(p->arena, row.key);
-        } else {
-            others++;
-        }
-    }
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    TRY(st->key.len == 0 ? ERR_NOT_FOUND : OK);
-    TRY(account.password.len == 0 && others == 0 ? ERR_CONFLICT : OK);
-    procedure_command(p, KIND_AUTH, AUTH_DROP_IDENTITY, address_of_account(&p->caller.account), p->in, true);
+    TRY(find_unlinkable(procedure_rows(p, id_partition(me)), me, in->id, p->arena, &st->key));
+    procedure_audit_command(p, "identity_ended", BYTES_NONE, BYTES_NONE);
+    procedure_command(p, KIND_AUTH, AUTH_DROP_IDENTITY, address_of_account(&p->caller.account), in, true);
     return OK;
 }
 
-static enum err end_free(struct procedure *p)
+static enum err end_legacy_free(struct procedure *p)
 {
-    struct change_state *st = p->state;
-    FIELD_SET(name_in_fields, &st->name_in, struct name_in, account, p->caller.account);
-    procedure_command(p, KIND_AUTH, AUTH_FREE_NAME, address_of_name(st->key, p->partitions), &st->name_in, false);
+    claim_legacy_free(p, p->caller.account, ((const struct change_state *)p->state)->key);
     return OK;
 }
 
-static enum err end_answer(struct procedure *p)
-{
-    p->services->audit(p, "identity_ended", BYTES_NONE, BYTES_NONE);
-    return OK;
-}
-
-const struct step end_identity_steps[] = {{"read", join_read, false},
-                                          {"check", end_check, false},
-                                          {"free", end_free, false},
-                                          {"answer", end_answer, false},
-                                          {0}};
+const struct step end_identity_steps[] = {
+    {"read", join_read, false}, {"check", end_check, false}, {"free", end_legacy_free, false}, {0}};

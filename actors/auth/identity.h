@@ -50,6 +50,19 @@ enum err identity_add_packed(struct command_context *ctx, struct id account, str
 /* Errors: ERR_INVALID_CREDENTIALS, the account does not have it any more. */
 enum err identity_must_be(struct rows *rows, struct id account, struct id identity, struct identity *out) MUST_USE;
 enum err identity_put(struct command_context *ctx, const void *in, struct reply *reply);
+/* AUTH_LINK_IDENTITY decides the claim of an identity. It replaces AUTH_PUT_IDENTITY. */
+struct identity_link {
+    struct fieldset set;
+    struct identity identity;
+    int64_t epoch;
+    struct bytes password; /* the hash against which the caller was checked; it must still be the account's */
+    struct id replaces;    /* the same identity under a legacy key */
+};
+extern const struct field identity_link_fields[];
+enum err identity_link_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+/* For struct claim.decide: sends `link` with this identity. */
+void identity_send_link(struct procedure *p, const struct claim *claim, struct identity_link *link,
+                        const struct identity *identity, bool main);
 enum err identity_drop(struct command_context *ctx, const void *in, struct reply *reply);
 /* The account's identity with this key; its strings point into the row. Errors: ERR_NOT_FOUND. */
 enum err identity_find(struct rows *rows, struct id account, struct bytes key, struct identity *out) MUST_USE;
@@ -93,6 +106,8 @@ struct identity_state {
     struct identity legacy;       /* the row that `row` replaces */
     struct session_id_in dropped; /* its id */
     struct email_ask email;
+    struct identity_link link;
+    struct claim claim;
 };
 struct join_state {
     struct change_state shared; /* first: the steps of inner.h work on it */
@@ -101,6 +116,8 @@ struct join_state {
     struct bytes own_password;
     struct identity row;
     size_t key_index; /* for identity_key_at */
+    struct identity_link link;
+    struct claim claim;
 };
 extern const struct field provider_fields[], oidc_address_fields[], oidc_login_fields[], ldap_login_fields[],
     oidc_join_fields[], ldap_join_fields[];

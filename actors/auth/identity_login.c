@@ -4,6 +4,7 @@
 
 #include "actors/auth/access.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/services/rate_limit.h"
 #include "actors/shared/audit_lines.h"
 #include "node/base/text.h"
@@ -214,15 +215,13 @@ static const struct step enter_steps[] = {{"known", enter_known, true},
                                           {"open", enter_open, false},
                                           {0}};
 
-/* ---- an identity under a legacy key moves to the current one. One of the two keys leads to the account after each
- * step, and the legacy row goes last, so the next sign-in finishes a move that was interrupted ---- */
+/* ---- an identity under a legacy key moves to the current one ---- */
 
+/* Before CLAIM_CHECKS_SINCE that takes four commands. One of the two keys leads to the account after each, and the
+ * legacy row goes last, so the next sign-in finishes a move that was interrupted. */
 static enum err move_put(struct procedure *p)
 {
     struct identity_state *st = p->state;
-    st->moved = true;
-    st->row = st->legacy;
-    st->row.key = identity_key_at(&st->ask, 0, p->arena);
     procedure_command(p, KIND_AUTH, AUTH_PUT_IDENTITY, address_of_account(&st->login.token.account), &st->row, false);
     return OK;
 }
@@ -269,9 +268,41 @@ static enum err move_drop(struct procedure *p)
     return OK;
 }
 
-static const struct step move_steps[] = {{"put", move_put, false},      {"claim", move_claim, true},
-                                         {"free", move_free, true},     {"drop", move_drop, false},
-                                         {"again", enter_again, false}, {0}};
+static const struct step legacy_move_steps[] = {{"put", move_put, false},      {"claim", move_claim, true},
+                                                {"free", move_free, true},     {"drop", move_drop, false},
+                                                {"again", enter_again, false}, {0}};
+
+static void move_decide(struct procedure *p, struct claim *claim)
+{
+    struct identity_state *st = container_of(claim, struct identity_state, claim);
+    FIELD_SET(identity_link_fields, &st->link, struct identity_link, replaces, st->legacy.id);
+    identity_send_link(p, claim, &st->link, &st->row, false);
+}
+
+static enum err move_begin(struct procedure *p)
+{
+    struct identity_state *st = p->state;
+    st->moved = true;
+    st->row = st->legacy;
+    st->row.key = identity_key_at(&st->ask, 0, p->arena);
+    if (p->known < CLAIM_CHECKS_SINCE) {
+        procedure_chain(p, legacy_move_steps);
+        return OK;
+    }
+    st->claim = (struct claim){.account = st->login.token.account, .key = st->row.key, .decide = move_decide};
+    return claim_run(p, &st->claim);
+}
+
+/* Another sign-in may have moved it first. On a full disk the user signs in under the legacy key. */
+static enum err move_end(struct procedure *p)
+{
+    if (p->err == OK || p->err == ERR_NOT_FOUND || p->err == ERR_DISK_FULL) {
+        return enter_again(p);
+    }
+    return p->err == ERR_USERNAME_TAKEN ? ERR_CONFLICT : p->err;
+}
+
+static const struct step move_steps[] = {{"claim", move_begin, false}, {"again", move_end, true}, {0}};
 
 /* ---- another role since the last time: tokens with the old one end ---- */
 

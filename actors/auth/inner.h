@@ -83,7 +83,7 @@ extern const struct field logout_fields[], password_fields[], username_fields[],
     session_id_fields[], delete_fields[], delete_confirmed_fields[];
 enum err list_users_query(struct query_context *ctx, const void *in, struct reply *reply);
 extern const struct step logout_steps[], drop_session_steps[], password_steps[], profile_steps[], delete_now_steps[],
-    patch_me_steps[], delete_steps[], delete_confirmed_steps[], finish_delete_steps[], settle_name_steps[];
+    patch_me_steps[], delete_steps[], delete_confirmed_steps[], finish_delete_steps[];
 /* Compares a password with the caller's, whose account was just read. */
 enum err change_verify(struct procedure *p, struct bytes password, struct account *out) MUST_USE;
 /* The same, but the session is enough for an account that was made for an identity, and has no password. `password` is

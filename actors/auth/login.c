@@ -192,12 +192,22 @@ static enum err signup_reserved(struct procedure *p, enum err taken)
 static enum err signup_invitation(struct procedure *p)
 {
     struct login_state *st = p->state;
-    TRY(signup_reserved(p, ERR_EMAIL_TAKEN));
+    TRY(signup_reserved(p, st->identity != NULL ? ERR_USERNAME_TAKEN : ERR_EMAIL_TAKEN));
     if (st->refused == OK && st->is_invited) {
         st->invite_use = invite_use(st->invited.id, st->token.account, p->arena);
         ask_name(p, st->invite_use, AUTH_RESERVE_NAME);
     }
     return OK;
+}
+
+static void audit_signup(struct procedure *p, const struct login_state *st)
+{
+    char detail[sizeof "invitation " + ID_TEXT_BYTES] = "invitation ";
+    id_format(st->invited.id, detail + strlen(detail));
+    procedure_audit_command(p, "signup", st->signup->username,
+                            st->first_admin  ? BYTES_LIT("the first administrator")
+                            : st->is_invited ? bytes_str(detail)
+                                             : BYTES_NONE);
 }
 
 static enum err signup_create(struct procedure *p)
@@ -241,6 +251,7 @@ static enum err signup_create(struct procedure *p)
         create->set.has |= field_bit(field_index(auth_create_fields, offsetof(struct auth_create, session)));
     }
     st->stamp_ms = procedure_stamp(p, st->token.account);
+    audit_signup(p, st);
     procedure_command(p, KIND_AUTH, AUTH_CREATE, address_of_account(&st->token.account), create, true);
     procedure_goto(p, SIGNUP_CONFIRM);
     return OK;
@@ -303,12 +314,6 @@ static enum err signup_confirm_invitation(struct procedure *p)
 static enum err signup_made(struct procedure *p)
 {
     struct login_state *st = p->state;
-    char detail[sizeof "invitation " + ID_TEXT_BYTES] = "invitation ";
-    id_format(st->invited.id, detail + strlen(detail));
-    p->services->audit(p, "signup", st->signup->username,
-                       st->first_admin  ? BYTES_LIT("the first administrator")
-                       : st->is_invited ? bytes_str(detail)
-                                        : BYTES_NONE);
     procedure_chain(p, st->then);
     return OK;
 }

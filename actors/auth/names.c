@@ -1,16 +1,26 @@
 /* Names are unique in the whole cluster although accounts live in many partitions: a name is an
  * actor of its own, reserved before the account is made and confirmed after. A reservation is freed
  * only by the saga that made it, or after the account's partition has durably refused the account. */
+#include <sys/param.h>
+
+#include "actors/auth/claim.h"
 #include "actors/auth/email.h"
 #include "actors/auth/invite.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
-const struct field name_fields[] = {FIELD_ID(1, name, account, 0), FIELD_TIME(2, name, reserved_at, 0),
-                                    FIELD_BOOL(3, name, confirmed, 0), FIELD_BOOL(4, name, verified, 0), FIELDS_END};
+const struct field name_fields[] = {
+    FIELD_ID(1, name, account, 0),
+    FIELD_TIME(2, name, reserved_at, 0),
+    FIELD_BOOL(3, name, confirmed, 0),
+    FIELD_BOOL(4, name, verified, 0),
+    {FIELD_AT(TYPE_ID, 5, name, claimant, 0), .since = CLAIM_CHECKS_SINCE},
+    {FIELD_AT(TYPE_INT, 6, name, epoch, 0), .max = INT64_MAX, .since = CLAIM_CHECKS_SINCE},
+    FIELDS_END};
 const struct field name_in_fields[] = {FIELD_ID(1, name_in, account, FIELD_REQUIRED),
                                        FIELD_BOOL(2, name_in, verified, 0), FIELDS_END};
 
@@ -113,6 +123,16 @@ static enum err taken(struct bytes key)
     return key.ptr[0] == NAME_EMAIL ? ERR_EMAIL_TAKEN : ERR_USERNAME_TAKEN;
 }
 
+struct id name_claimant(const struct name *name)
+{
+    return name->confirmed || !id_is_none(name->claimant) ? name->claimant : name->account;
+}
+
+static bool is_pending(const struct name *name)
+{
+    return !id_is_none(name_claimant(name));
+}
+
 enum err name_reserve(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct name_in *in = raw;
@@ -161,11 +181,16 @@ enum err name_confirm(struct command_context *ctx, const void *raw, struct reply
     }
     FIELD_SET(name_fields, &name, struct name, confirmed, true);
     TRY(invite_is_use(ctx->key) ? rows_del(ctx->rows, TABLE_NAME, ctx->key) : store(ctx, &name));
-    return rows_del(ctx->rows, TABLE_PENDING, pending_key(ctx, &name));
+    return is_pending(&name) ? OK : rows_del(ctx->rows, TABLE_PENDING, pending_key(ctx, &name));
 }
 
-/* An account that exists takes an email address, or an identity. An address that nobody has verified belongs to whoever
- * does. */
+/* An address that nobody has verified belongs to whoever does. */
+static bool may_take(struct bytes key, const struct name *name, struct id account, bool verified)
+{
+    return id_eq(name->account, account) || (verified && !name->verified && key.ptr[0] != NAME_IDENTITY);
+}
+
+/* Gives an account the name without asking its partition: in a restore, and before CLAIM_CHECKS_SINCE. */
 enum err name_claim(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct name_in *in = raw;
@@ -175,9 +200,7 @@ enum err name_claim(struct command_context *ctx, const void *raw, struct reply *
     if (err != OK && err != ERR_NOT_FOUND) {
         return err;
     }
-    bool others = err == OK && !id_eq(name.account, in->account);
-    bool stays = name.verified || !in->verified || ctx->key.ptr[0] == NAME_IDENTITY;
-    if (err == OK && (!name.confirmed || (others && stays))) {
+    if (err == OK && (is_pending(&name) || !may_take(ctx->key, &name, in->account, in->verified))) {
         return taken(ctx->key);
     }
     FIELD_SET(name_fields, &name, struct name, account, in->account);
@@ -187,20 +210,87 @@ enum err name_claim(struct command_context *ctx, const void *raw, struct reply *
     return store(ctx, &name);
 }
 
-enum err name_free(struct command_context *ctx, const void *raw, struct reply *reply)
+enum err name_open_claim(struct command_context *ctx, const void *raw, struct reply *reply)
 {
-    const struct name_in *in = raw;
+    const struct claim_in *in = raw;
     struct name name = {0};
     (void)reply;
     enum err err = load(ctx->rows, ctx->key, &name);
-    if (err == ERR_NOT_FOUND || (err == OK && !id_eq(name.account, in->account))) {
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (err == ERR_NOT_FOUND) {
+        FIELD_SET(name_fields, &name, struct name, account, in->account);
+    } else if (!may_take(ctx->key, &name, in->account, in->verified)) {
+        return taken(ctx->key);
+    } else if (is_pending(&name)) {
+        TRY(id_eq(name_claimant(&name), in->account) ? OK : taken(ctx->key));
+        TRY(rows_del(ctx->rows, TABLE_PENDING, pending_key(ctx, &name)));
+    }
+    FIELD_SET(name_fields, &name, struct name, reserved_at, ctx->now_ms);
+    FIELD_SET(name_fields, &name, struct name, claimant, in->account);
+    FIELD_SET(name_fields, &name, struct name, epoch, MAX(name.epoch, in->epoch));
+    TRY(store(ctx, &name));
+    return rows_put(ctx->rows, TABLE_PENDING, pending_key(ctx, &name), BYTES_NONE);
+}
+
+static void set_holder(struct name *name, struct id account, bool confirmed, bool verified)
+{
+    FIELD_SET(name_fields, name, struct name, account, account);
+    FIELD_SET(name_fields, name, struct name, confirmed, confirmed);
+    FIELD_SET(name_fields, name, struct name, verified, verified);
+}
+
+/* Leaves `account` none if nobody has or claims the name any more. */
+static void apply_verdict(struct name *name, const struct claim_in *verdict)
+{
+    bool is_holder = id_eq(name->account, verdict->account), is_claimant = id_eq(name->claimant, verdict->account);
+    if (is_claimant && name->epoch < verdict->epoch) {
+        name->claimant = (struct id){{0}};
+        FIELD_CLEAR(name_fields, name, struct name, claimant);
+        FIELD_CLEAR(name_fields, name, struct name, epoch);
+    }
+    if (verdict->is_held && (is_holder || (is_claimant && verdict->verified))) {
+        set_holder(name, verdict->account, true, verdict->verified);
+    } else if (is_holder) {
+        set_holder(name, name->claimant, false, false);
+    }
+}
+
+enum err name_close_claim(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct claim_in *verdict = raw;
+    struct name name = {0};
+    (void)reply;
+    enum err err = load(ctx->rows, ctx->key, &name);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (err == ERR_NOT_FOUND || !(id_eq(name.account, verdict->account) || id_eq(name.claimant, verdict->account))) {
         return OK;
     }
-    TRY(err);
-    if (!name.confirmed) {
+    bool was_pending = is_pending(&name), is_use = invite_is_use(ctx->key);
+    apply_verdict(&name, verdict);
+    if (was_pending && !is_pending(&name)) {
         TRY(rows_del(ctx->rows, TABLE_PENDING, pending_key(ctx, &name)));
-        TRY(invite_is_use(ctx->key) ? invite_give_back(ctx) : OK);
+        TRY(is_use && !verdict->is_held ? invite_give_back(ctx) : OK);
     }
+    return is_use || id_is_none(name.account) ? rows_del(ctx->rows, TABLE_NAME, ctx->key) : store(ctx, &name);
+}
+
+/* An open claim stays, because only its account's partition can close it. */
+enum err name_free(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct name_in *in = raw;
+    return name_close_claim(ctx, &(struct claim_in){.account = in->account}, reply);
+}
+
+enum err name_erase(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    struct name name = {0};
+    (void)in;
+    (void)reply;
+    enum err err = load(ctx->rows, ctx->key, &name);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(is_pending(&name) ? rows_del(ctx->rows, TABLE_PENDING, pending_key(ctx, &name)) : OK);
     return rows_del(ctx->rows, TABLE_NAME, ctx->key);
 }
 
@@ -213,7 +303,8 @@ static enum err repair_pending(struct rows *rows)
     while ((err = walk_next(&walk, &pending, &value)) == OK) {
         struct name name = {0};
         err = load(rows, bytes_of(pending.ptr + 8, pending.len - 8), &name);
-        if (err == ERR_NOT_FOUND || (err == OK && (name.confirmed || name.reserved_at != (int64_t)key_u64(pending)))) {
+        if (err == ERR_NOT_FOUND ||
+            (err == OK && (!is_pending(&name) || name.reserved_at != (int64_t)key_u64(pending)))) {
             err = rows_del(rows, TABLE_PENDING, pending);
         }
         TRY(err);
@@ -232,8 +323,10 @@ static enum err repair_names(struct rows *rows)
         TRY(field_unpack(name_fields, value, &name));
         buf_add_be(&pending, 8, (uint64_t)name.reserved_at);
         buf_add_bytes(&pending, text);
-        err = name.confirmed ? OK : rows_get(rows, TABLE_PENDING, buf_bytes(&pending), &found);
-        if (err == ERR_NOT_FOUND) {
+        err = is_pending(&name) ? rows_get(rows, TABLE_PENDING, buf_bytes(&pending), &found) : OK;
+        if (err == ERR_NOT_FOUND && !id_is_none(name.claimant)) { /* the alarm settles the claim */
+            err = rows_put(rows, TABLE_PENDING, buf_bytes(&pending), BYTES_NONE);
+        } else if (err == ERR_NOT_FOUND) {
             err = rows_del(rows, TABLE_NAME, text);
         }
         buf_free(&pending);
@@ -255,13 +348,11 @@ int64_t names_due(struct rows *rows)
     return any ? (int64_t)key_u64(key) + LIMIT_SAGA_SWEEP_MS : INT64_MAX;
 }
 
-enum err name_find_pending(struct rows *rows, struct arena *arena, struct bytes *out_name, struct id *out_account)
+enum err name_next_pending(struct walk *walk, struct arena *arena, struct bytes *out_key, struct name *out)
 {
     struct bytes key, value;
-    struct name name = {0};
-    TRY(rows_seek_ge(rows, TABLE_PENDING, BYTES_NONE, &key, &value));
-    *out_name = arena_copy(arena, bytes_of(key.ptr + 8, key.len - 8));
-    TRY(load(rows, *out_name, &name));
-    *out_account = name.account;
-    return OK;
+    *out = (struct name){0};
+    TRY(walk_next(walk, &key, &value));
+    *out_key = arena_copy(arena, bytes_of(key.ptr + 8, key.len - 8));
+    return load(walk->rows, *out_key, out);
 }

@@ -12,8 +12,13 @@ struct name {
     struct id account;
     int64_t reserved_at;      /* by command.now_ms */
     bool confirmed, verified; /* verified: a mail has shown that the address is the account's (email.h) */
+    /* An open claim (claim.h). Its account differs from `account` while it verifies an address that the other has. */
+    struct id claimant;
+    int64_t epoch;
 };
 extern const struct field name_fields[];
+/* The account whose verdict the name waits for, or none. Exactly such names have a row in TABLE_PENDING. */
+struct id name_claimant(const struct name *name);
 /* Input of the three name operations; the key comes with the address. */
 struct name_in {
     struct fieldset set;
@@ -33,11 +38,14 @@ enum err name_reserve(struct command_context *ctx, const void *in, struct reply 
 enum err name_confirm(struct command_context *ctx, const void *in, struct reply *reply);
 enum err name_free(struct command_context *ctx, const void *in, struct reply *reply);
 enum err name_claim(struct command_context *ctx, const void *in, struct reply *reply);
+/* For a restore: erases the name, whoever has or claims it. */
+enum err name_erase(struct command_context *ctx, const void *in, struct reply *reply);
 enum err names_repair(struct rows *rows) MUST_USE;
 
-/* Reservations whose sign-up died (an alarm): when the first of them is due, and which it is. ERR_NOT_FOUND. */
+/* When the alarm must settle the oldest reservation or claim. */
 int64_t names_due(struct rows *rows);
-enum err name_find_pending(struct rows *rows, struct arena *arena, struct bytes *out_name,
-                           struct id *out_account) MUST_USE;
+/* The next name of a walk through TABLE_PENDING. Its key is arena memory. Errors: ERR_NOT_FOUND. */
+struct walk;
+enum err name_next_pending(struct walk *walk, struct arena *arena, struct bytes *out_key, struct name *out) MUST_USE;
 
 #endif

@@ -7,6 +7,7 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/username.h"
+#include "actors/features.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/system/system.h"
 #include "node/base/limits.h"
@@ -244,7 +245,8 @@ enum { /* rows of delete_now_steps */
        DELETE_FORGET = 4,
        DELETE_IDENTITIES = 5,
        DELETE_NAMES = 8,
-       DELETE_FORMER = 10
+       DELETE_FORMER = 10,
+       DELETE_ALIASES = 12
 };
 
 static enum err delete_revoke(struct procedure *p)
@@ -306,6 +308,10 @@ static enum err delete_forget(struct procedure *p)
 /* One identity after the other: the name that leads here, and then the row. */
 static enum err delete_identities(struct procedure *p)
 {
+    if (p->known >= CLAIM_CHECKS_SINCE) { /* AUTH_REMOVE frees all names */
+        procedure_goto(p, DELETE_ALIASES);
+        return OK;
+    }
     procedure_read(p, id_partition(((const struct change_state *)p->state)->account));
     return OK;
 }
@@ -500,29 +506,3 @@ static enum err finish_begin(struct procedure *p)
 }
 
 const struct step finish_delete_steps[] = {{"read", left_read, false}, {"begin", finish_begin, false}, {0}};
-
-/* A reservation holds if its account came to be. */
-static enum err settle_ask(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    if (names_due(left_rows(p)) > p->now_ms) {
-        return procedure_done(p);
-    }
-    TRY(name_find_pending(left_rows(p), p->arena, &st->key, &st->account));
-    procedure_command(p, KIND_AUTH, AUTH_SETTLE, address_of_account(&st->account), &st->end, false);
-    return OK;
-}
-
-static enum err settle_act(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    struct auth_settled settled = {0};
-    TRY(field_unpack(auth_settled_fields, buf_bytes(&p->answer.body), &settled));
-    FIELD_SET(name_in_fields, &st->name_in, struct name_in, account, st->account);
-    procedure_command(p, KIND_AUTH, settled.live ? AUTH_CONFIRM_NAME : AUTH_FREE_NAME,
-                      address_of_name(st->key, p->partitions), &st->name_in, false);
-    return OK;
-}
-
-const struct step settle_name_steps[] = {
-    {"read", left_read, false}, {"ask", settle_ask, false}, {"act", settle_act, false}, {0}};

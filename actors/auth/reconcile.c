@@ -199,9 +199,9 @@ static enum err visit_name(struct reconcile *r, const struct reconcile_row *row,
 
 /* ---- the surviving accounts' names on the older side ---- */
 
-enum claim { CLAIM_IF_FREE, CLAIM_UNVERIFIED, CLAIM_VERIFIED, CLAIM_ALWAYS };
+enum claim_mode { CLAIM_IF_FREE, CLAIM_UNVERIFIED, CLAIM_VERIFIED, CLAIM_ALWAYS };
 
-static bool displaces(const struct reconcile *r, enum claim claim, const struct name *held)
+static bool displaces(const struct reconcile *r, enum claim_mode claim, const struct name *held)
 {
     bool is_older = id_is_placed(held->account, r->partitions) && r->is_older[id_partition(held->account)];
     return claim >= CLAIM_VERIFIED ||
@@ -211,7 +211,6 @@ static bool displaces(const struct reconcile *r, enum claim claim, const struct 
 static enum err displace(struct reconcile *r, struct bytes key, const struct name *held)
 {
     struct account holder;
-    TRY(free_name(r, key, held->account));
     if (!held->confirmed || !id_is_placed(held->account, r->partitions) || !r->is_older[id_partition(held->account)]) {
         return OK;
     }
@@ -227,7 +226,7 @@ static enum err displace(struct reconcile *r, struct bytes key, const struct nam
     return OK;
 }
 
-static enum err claim_name(struct reconcile *r, struct id account, struct bytes key, enum claim claim)
+static enum err claim_name(struct reconcile *r, struct id account, struct bytes key, enum claim_mode claim)
 {
     struct name held;
     if (!is_older_name(r, key)) {
@@ -239,7 +238,6 @@ static enum err claim_name(struct reconcile *r, struct id account, struct bytes 
         if (held.verified || claim != CLAIM_VERIFIED) {
             return OK;
         }
-        TRY(free_name(r, key, account));
     } else if (err == OK) {
         if (!displaces(r, claim, &held)) {
             return OK;
@@ -247,6 +245,7 @@ static enum err claim_name(struct reconcile *r, struct id account, struct bytes 
         TRY(displace(r, key, &held));
     }
     const struct name_in in = {.account = account, .verified = claim == CLAIM_VERIFIED};
+    TRY(reconcile_apply(r, address_of_name(key, r->partitions), name_erase, NULL));
     return reconcile_apply(r, address_of_name(key, r->partitions), name_claim, &in);
 }
 

@@ -1,5 +1,6 @@
 /* Declares the tables of accounts. */
 #include "actors/auth/auth.h"
+#include "actors/auth/claim.h"
 #include "actors/auth/invite.h"
 #include "actors/auth/names.h"
 
@@ -40,6 +41,7 @@ const struct table auth_tables[] = {
     {TABLE_NAME, "names", true, .bound = "an account's username, address, former names and identities",
      .parent = {RECORD_PARENT(ACCOUNT, name, account)}},
     {TABLE_PENDING, "pending_names", true, .follows = TABLE_NAME},
+    {TABLE_CLAIM_EPOCH, "claim_epochs", false, .follows = TABLE_ACCOUNT, .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_DELETING, "deleting_accounts", true, .follows = TABLE_ACCOUNT},
     {TABLE_ALIAS, "aliases", true, .follows = TABLE_ACCOUNT},
     {TABLE_ADMIN, "administrators", false, .follows = TABLE_ACCOUNT, .parent = {KEY_PARENT(ACCOUNT, 0)}},

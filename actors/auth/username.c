@@ -2,12 +2,16 @@
 
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/routed_event.h"
 #include "node/base/walk.h"
 
 const struct field former_name_fields[] = {FIELD_STRING(1, former_name, username, 0, 0, FIELD_REQUIRED), FIELDS_END};
 const struct field new_username_fields[] = {
     FIELD_STRING(1, username_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_REQUIRED), FIELDS_NAMED("NewUsername")};
+const struct field username_rename_fields[] = {FIELD_STRING(1, username_rename, username, 0, 0, 0),
+                                               FIELD_INT(2, username_rename, epoch, 0, INT64_MAX, 0), FIELDS_END};
 const struct field username_of_fields[] = {
     FIELD_STRING(1, username_of_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_QUERY | FIELD_REQUIRED),
     {.name = "new",
@@ -52,6 +56,15 @@ static enum err put(struct command_context *ctx, struct id account, struct bytes
     enum err err = rows_put(ctx->rows, TABLE_FORMER_NAME, row_key(ctx->arena, account, name), buf_bytes(&packed));
     buf_free(&packed);
     return err;
+}
+
+enum err username_find(struct rows *rows, const struct account *account, struct bytes key, struct arena *arena)
+{
+    struct bytes value;
+    if (bytes_eq(name_key(NAME_USERNAME, account->username, arena), key)) {
+        return OK;
+    }
+    return rows_get(rows, TABLE_FORMER_NAME, row_key(arena, account->id, key), &value);
 }
 
 enum err username_next_former(struct rows *rows, struct id account, struct bytes key, struct arena *arena,
@@ -142,7 +155,28 @@ enum err username_set(struct command_context *ctx, const void *raw, struct reply
     return err == OK ? route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, id) : err;
 }
 
-/* ---- PUT /v1/users/me/username: note it, take it, write it into the account ---- */
+enum err username_rename_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct username_rename *in = raw;
+    const struct username_in name = {.username = in->username};
+    struct bytes key = name_key(NAME_USERNAME, in->username, ctx->arena);
+    struct account account;
+    TRY(find(ctx, &account));
+    TRY(claim_check_epoch(ctx, account.id, in->epoch));
+    enum err err = username_find(ctx->rows, &account, key, ctx->arena);
+    TRY(err == ERR_NOT_FOUND ? username_want(ctx, &name, reply) : err);
+    TRY(username_set(ctx, &name, reply));
+    return claim_announce(ctx, account.id, key);
+}
+
+/* ---- PUT /v1/users/me/username ---- */
+
+static void audit_change(struct procedure *p, const struct username_state *st)
+{
+    char account[ID_TEXT_BYTES];
+    id_format(st->shared.account, account);
+    procedure_audit_command(p, "username_changed", st->ask.username, bytes_of(account, sizeof account));
+}
 
 static void ask_name(struct procedure *p, uint8_t op)
 {
@@ -163,12 +197,10 @@ static enum err begin(struct procedure *p, struct bytes username, const char *po
     struct username_state *st = p->state;
     st->shared.key = name_key(NAME_USERNAME, username, p->arena);
     FIELD_SET(new_username_fields, &st->ask, struct username_in, username, username);
-    TRY(username_check(st->shared.key, pointer, p->reply));
-    procedure_read(p, partition_of_name(st->shared.key, p->partitions));
-    return OK;
+    return username_check(st->shared.key, pointer, p->reply);
 }
 
-enum { PUT_SET = 2 }; /* in put_steps */
+enum { PUT_SET = 2 }; /* in legacy_steps */
 
 /* Whose is the name? His own, as it is or was, needs not be taken. */
 static enum err put_want(struct procedure *p)
@@ -195,6 +227,7 @@ static enum err put_take(struct procedure *p)
 
 static enum err put_set(struct procedure *p)
 {
+    audit_change(p, p->state);
     ask_account(p, AUTH_SET_USERNAME);
     return OK;
 }
@@ -210,16 +243,45 @@ static enum err put_confirm(struct procedure *p)
 static enum err put_answer(struct procedure *p)
 {
     const struct username_state *st = p->state;
-    char account[ID_TEXT_BYTES];
-    id_format(st->shared.account, account);
-    p->services->audit(p, "username_changed", st->ask.username, bytes_of(account, sizeof account));
     reply_record(p->reply, account_fields, st->shared.username, TABLE_ACCOUNT, id_bytes(&st->shared.account));
     return OK;
 }
 
-static const struct step put_steps[] = {{"want", put_want, false},     {"take", put_take, false},
-                                        {"set", put_set, false},       {"confirm", put_confirm, false},
-                                        {"answer", put_answer, false}, {0}};
+/* Before CLAIM_CHECKS_SINCE: note the name, reserve it, write it into the account, confirm it. */
+static const struct step legacy_steps[] = {{"want", put_want, false},     {"take", put_take, false},
+                                           {"set", put_set, false},       {"confirm", put_confirm, false},
+                                           {"answer", put_answer, false}, {0}};
+
+static void put_decide(struct procedure *p, struct claim *claim)
+{
+    const struct username_state *st = container_of(claim, struct username_state, claim);
+    struct username_rename *in = arena_zalloc(p->arena, sizeof *in);
+    FIELD_SET(username_rename_fields, in, struct username_rename, username, st->ask.username);
+    FIELD_SET(username_rename_fields, in, struct username_rename, epoch, claim->epoch);
+    audit_change(p, st);
+    procedure_command(p, KIND_AUTH, AUTH_RENAME, address_of_account(&claim->account), in, true);
+}
+
+static enum err put_claim(struct procedure *p)
+{
+    struct username_state *st = p->state;
+    if (p->known < CLAIM_CHECKS_SINCE) {
+        procedure_read(p, partition_of_name(st->shared.key, p->partitions));
+        procedure_chain(p, legacy_steps);
+        return OK;
+    }
+    st->claim = (struct claim){.account = st->shared.account, .key = st->shared.key, .decide = put_decide};
+    return claim_run(p, &st->claim);
+}
+
+static enum err put_renamed(struct procedure *p)
+{
+    const struct username_state *st = p->state;
+    reply_record(p->reply, account_fields, buf_bytes(&p->answer.body), TABLE_ACCOUNT, id_bytes(&st->shared.account));
+    return OK;
+}
+
+static const struct step put_steps[] = {{"claim", put_claim, false}, {"answer", put_renamed, false}, {0}};
 
 static enum err put_begin(struct procedure *p)
 {

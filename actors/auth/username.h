@@ -5,6 +5,7 @@
 #define BELFRY_ACTORS_AUTH_USERNAME_H
 
 #include "actors/auth/ask.h"
+#include "actors/auth/claim.h"
 
 /* Operation tags: in logs for ever. They go on from those of ask.h. */
 enum username_op { AUTH_PUT_USERNAME = 144, AUTH_WANT_USERNAME, AUTH_SET_USERNAME, AUTH_PUT_USERNAME_OF };
@@ -20,9 +21,19 @@ struct username_of_in {
 };
 extern const struct field former_name_fields[], new_username_fields[], username_of_fields[];
 
+/* AUTH_RENAME decides the claim of a username. It replaces AUTH_WANT_USERNAME and AUTH_SET_USERNAME. */
+struct username_rename {
+    struct fieldset set;
+    struct bytes username;
+    int64_t epoch;
+};
+extern const struct field username_rename_fields[];
+enum err username_rename_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+
 struct username_state {
     struct change_state shared; /* first: the steps of inner.h work on it */
     struct username_in ask;
+    struct claim claim;
 };
 enum err username_want(struct command_context *ctx, const void *in, struct reply *reply);
 enum err username_set(struct command_context *ctx, const void *in, struct reply *reply);
@@ -30,6 +41,9 @@ extern const struct step put_username_steps[], username_of_steps[];
 
 /* Whether somebody may be called so, by the name's key: the answer says why not. pointer: static text. */
 enum err username_check(struct bytes key, const char *pointer, struct reply *reply) MUST_USE;
+/* Looks for the key among the account's present and former usernames. Errors: ERR_NOT_FOUND. */
+enum err username_find(struct rows *rows, const struct account *account, struct bytes key,
+                       struct arena *arena) MUST_USE;
 /* The key of one of the account's earlier names that sorts behind `key`, in arena memory. ERR_NOT_FOUND. */
 enum err username_next_former(struct rows *rows, struct id account, struct bytes key, struct arena *arena,
                               struct bytes *out) MUST_USE;

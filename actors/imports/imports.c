@@ -69,7 +69,7 @@ static const struct op ops[] = {
      METHOD_GET, "/v1/cluster/products/{product}/things", "List imported records (deprecated: use .../records)",
      IN(origins_in_fields, origins_in), .out = origin_out_fields, .query = origins_query, .scope = NEEDS_SESSION},
     {IMPORTS_TAKE, OP_COMMAND, .name = "take", IN(take_fields, take_in), .out = import_out_fields,
-     .reduce = imports_take},
+     .reduce = imports_take, .has_follow_ups = true},
     {0}};
 
 const struct kind imports_kind = {

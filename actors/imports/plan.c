@@ -3,6 +3,7 @@
 #include "actors/auth/email.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/username.h"
+#include "actors/features.h"
 #include "actors/imports/deleted.h"
 #include "actors/imports/inner.h"
 #include "actors/messages/limits.h"
@@ -164,6 +165,12 @@ static struct side_command for_email(struct planner *to, uint8_t op, struct byte
     return (struct side_command){KIND_AUTH, op, address_of_name(key, to->p->partitions), in};
 }
 
+/* From CLAIM_CHECKS_SINCE on, the account's reducer tells the name that it is verified. */
+static bool needs_legacy_claim(const struct planner *to)
+{
+    return to->thing->verified && to->p->known < CLAIM_CHECKS_SINCE;
+}
+
 static struct side_command for_alias(struct planner *to, enum alias_type type, struct bytes text)
 {
     struct alias_in *in = arena_zalloc(to->p->arena, sizeof *in);
@@ -207,7 +214,7 @@ static enum err plan_email(struct planner *to, struct auth_create *create)
     }
     CREATE_SET(create, email, to->thing->email);
     to->plan->after[0] = for_email(to, AUTH_CONFIRM_NAME, key);
-    to->plan->after[1] = to->thing->verified ? for_email(to, AUTH_CLAIM_EMAIL, key) : (struct side_command){0};
+    to->plan->after[1] = needs_legacy_claim(to) ? for_email(to, AUTH_CLAIM_EMAIL, key) : (struct side_command){0};
     return OK;
 }
 
@@ -266,7 +273,7 @@ static enum err plan_known_account(struct planner *to)
         to->plan->note = BYTES_LIT("The account has another email address in belfry, which is kept");
     }
     TRY(find_holder(to, email, &holder));
-    if (thing->verified && id_eq(holder, id)) {
+    if (needs_legacy_claim(to) && id_eq(holder, id)) {
         to->plan->after[0] = for_email(to, AUTH_CLAIM_EMAIL, email);
     }
     if (thing->disabled && !account.disabled) { /* before and after, as when an administrator does it */

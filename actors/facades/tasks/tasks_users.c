@@ -7,6 +7,7 @@
 #include "actors/facades/limits.h"
 #include "actors/facades/tasks/tasks.h"
 #include "actors/services/tokens.h"
+#include "actors/shared/audit_lines.h"
 #include "node/base/json_out.h"
 #include "node/base/limits.h"
 
@@ -230,6 +231,7 @@ static enum err signup_create(struct procedure *p)
     SET_IF(create, alias_email, st->email);
     SET_IF(create, username_key, st->username_key);
     SET_IF(create, email_key, st->email_key);
+    procedure_audit_command(p, "signup", create->username, BYTES_LIT("tasks"));
     procedure_command(p, KIND_AUTH, AUTH_CREATE, address_of_account(&st->shared.token.account), create, true);
     return OK;
 }
@@ -246,7 +248,6 @@ static enum err signup_answer(struct procedure *p)
     TRY(tasks_add_user(procedure_context(&ctx, p), NULL, out, "user", &account, TASKS_NONE, 0));
     enum err err = add_token(p, out, &account, procedure_stamp(p, account.id));
     buf_add_char(out, '}');
-    p->services->audit(p, "signup", account.username, BYTES_LIT("tasks"));
     return err;
 }
 
