@@ -2,6 +2,7 @@
  * fit together (kind_check.h). */
 #include "actors/auth/auth.h"
 #include "actors/backfill/backfill.h"
+#include "actors/consistency/consistency.h"
 #include "actors/delegations/delegations.h"
 #include "actors/events/events.h"
 #include "actors/expiry/expiry.h"
@@ -50,6 +51,7 @@ const struct kind *const kinds[] = {
     &schedules_kind, /* messages that are published at recurring times */
     &rotation_kind,  /* re-encrypts stored secrets */
     &expiry_kind,    /* erases old responses and events */
+    &consistency_kind,
 #ifdef TEST_KIND
     &TEST_KIND,
 #endif

@@ -10,6 +10,7 @@
 #include "tests/support/test.h"
 
 enum { PARTITIONS = 3 };
+static const uint64_t last_entries[PARTITIONS] = {0, 0, 1};
 
 static void write_state(const char *data, bool has_stray_row)
 {
@@ -33,14 +34,14 @@ static void test_a_broken_invariant_names_kind_and_partition(void **unused)
     char data[] = "/tmp/belfry-invariants-XXXXXX";
     struct buf broken = {0};
     assert_non_null(mkdtemp(data));
-    assert_int_not_equal(invariants_check(data, PARTITIONS, &broken), OK);
+    assert_int_not_equal(invariants_check(data, PARTITIONS, last_entries, &broken), OK);
 
     write_state(data, false);
-    assert_int_equal(invariants_check(data, PARTITIONS, &broken), OK);
+    assert_int_equal(invariants_check(data, PARTITIONS, last_entries, &broken), OK);
     assert_int_equal(broken.len, 0);
 
     write_state(data, true);
-    assert_int_equal(invariants_check(data, PARTITIONS, &broken), OK);
+    assert_int_equal(invariants_check(data, PARTITIONS, last_entries, &broken), OK);
     assert_true(bytes_is(buf_bytes(&broken), "invariants: the rows of messages in partition 2 are inconsistent\n"));
 
     buf_free(&broken);

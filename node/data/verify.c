@@ -37,7 +37,7 @@ static bool check_invariants(const struct recovery *recovery, struct buf *broken
         (void)fprintf(stderr, "belfry: cannot check invariants before the log is replayed: start and stop the node\n");
         return false;
     }
-    enum err err = invariants_check(recovery->data, recovery->partitions, broken);
+    enum err err = invariants_check(recovery->data, recovery->partitions, recovery->last, broken);
     if (err != OK) {
         (void)fprintf(stderr, "belfry: cannot open the state to check invariants: %s\n", err_code(err));
     }

@@ -14,6 +14,7 @@
 #include "node/core/upgrade.h"
 #include "node/exec/background/alarms.h"
 #include "node/exec/background/errands.h"
+#include "node/exec/background/repair_passes.h"
 #include "node/exec/background/reseal_passes.h"
 #include "node/exec/reads/wait.h"
 #include "node/listener.h"
@@ -103,6 +104,9 @@ static void probe_partition(struct settle *settle, struct partition *partition)
     }
     if (reseal_pass_is_pending(partition)) {
         buf_printf(busy, "partition %u: secrets are being re-encrypted\n", number);
+    }
+    if (repair_pass_is_due(partition)) {
+        buf_printf(busy, "partition %u: the repair pass is running\n", number);
     }
     if (leads) {
         probe_alarms(partition, busy);

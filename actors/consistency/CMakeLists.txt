@@ -1,0 +1,1 @@
+belfry_module(USES actors/auth actors/queue)
