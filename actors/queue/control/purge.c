@@ -286,8 +286,8 @@ enum err purge_find(struct rows *rows, uint64_t tid, int64_t id, struct purge_pr
 enum err purge_run_due(struct queue *queue, uint64_t id)
 {
     struct purge_progress progress = {0};
-    queue->moves++;
-    return resume(queue, (int64_t)id, 0, &progress);
+    const int64_t pause_ms = has_time(queue) ? 0 : 1; /* or this command would meet it again, in vain */
+    return resume(queue, (int64_t)id, pause_ms, &progress);
 }
 
 enum err purge_check_time(struct queue *queue, uint64_t id, int64_t at)
