@@ -134,8 +134,8 @@ static enum err sync_group(struct procedure *p)
 }
 
 /* A group must exist in all shards before its first delivery, or the others might erase what it has yet to get. So a
- * delivery in any shard proves that it does. */
-static enum err has_delivered(struct procedure *p, bool *out)
+ * delivery in any shard proves that it does. Before that, all shards must show the same version of it. */
+static enum err is_group_complete(struct procedure *p, bool *out)
 {
     const struct queue_receive *st = p->state;
     struct topic_state state;
@@ -143,7 +143,14 @@ static enum err has_delivered(struct procedure *p, bool *out)
     uint64_t tid;
     uint32_t gid;
     enum err err = look_at_group(p, st->request.handle, st->shard, st->request.group, 0, &tid, &gid, &state, &found);
-    *out = err == OK && found.delivered > 0;
+    *out = err == OK;
+    for (unsigned shard = 0; *out && found.delivered == 0 && shard < st->request.handle->shards; shard++) {
+        struct queue_group_state other;
+        if (!topic_skips(p, st->request.handle, shard)) {
+            err = look_at_group(p, st->request.handle, shard, st->request.group, 0, &tid, &gid, &state, &other);
+            *out = err == OK && other.control.version == found.control.version;
+        }
+    }
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
@@ -151,7 +158,7 @@ static enum err receive_ask(struct procedure *p)
 {
     struct queue_receive *st = p->state;
     if (st->request.handle->shards > 1 && !st->has_group && p->known >= TOPIC_VERSIONS_SINCE) {
-        TRY(has_delivered(p, &st->has_group));
+        TRY(is_group_complete(p, &st->has_group));
         if (!st->has_group) {
             st->has_group = true;
             return sync_group(p);
