@@ -1,11 +1,13 @@
-"""The cost of incremental backups: beside a full backup, with ten times the data, and for each write.
+"""The cost of incremental backups: beside a full backup, with ten times the data, for each write, and to restore.
 
 The data is queue messages, and a file of 1 MiB for each 2,000 of them. The change is 1 % of the smaller size.
 """
 import contextlib
 import os
+import re
 import resource
 import signal
+import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
@@ -16,6 +18,7 @@ from core import loads
 from core.belfry import CHECKPOINT_S, Belfry
 from core.flags import AddFlag, positive
 from core.servers import cpu_seconds
+from core.slow_bucket import slow_bucket
 from core.trial import Figures, Row, Trial
 from harness import wait
 from harness.cli import operate, succeeds
@@ -24,6 +27,8 @@ from harness.client import ok
 MIB = 1 << 20
 MESSAGES_PER_MIB = 2000
 INTERVAL_S = 5
+REQUEST_DELAY_S = 0.1
+CHAIN_WRITE_RATE = 500
 NO_QUOTAS = ("--quotas", "off")
 
 
@@ -35,6 +40,8 @@ class Cost(NamedTuple):
 def add_flags(add: AddFlag) -> None:
     add("--backup-messages", type=positive, default=200_000, metavar="N", help="of the smaller size (%(default)s)")
     add("--backup-write-rate", type=positive, default=2000, metavar="N", help="writes a second (%(default)s)")
+    add("--backup-increments", type=positive, default=86_400 // INTERVAL_S, metavar="N",
+        help="in the restored chain (%(default)s: a day)")
 
 
 @contextlib.contextmanager
@@ -125,5 +132,51 @@ def increment_load(trial: Trial) -> Figures:
         yield "CPU per write, with increments every 5 s over without", cpu_per_write(trial, servers) / without
 
 
+def write_chain(trial: Trial, folder: Path, count: int) -> None:
+    """Runs the real writer without its pauses, beside a load."""
+    flags = ("--backup-dir", str(folder), "--backup-key-file", f"{folder}/key", *NO_QUOTAS)
+    with trial.started(trial.belfry(1, *flags)) as servers:
+        writes = servers.writes()
+        with subprocess.Popen([trial.options.binary, "backup-increments", folder, "1ms",
+                               "--data", servers.nodes[0].data, "--key-file", folder / "key"]) as writer:
+            try:
+                wait("the chain begins", lambda: increments(folder), 60)
+                while len(increments(folder)) < count:
+                    assert writer.poll() is None, "the writer has failed"
+                    loads.paced(servers.ports, writes, CHAIN_WRITE_RATE, 2)
+            finally:
+                writer.kill()
+
+
+def restore(trial: Trial, folder: Path, *source: str) -> tuple[int, float, float]:
+    """Returns the number of increments, the seconds, and the peak of resident memory in MiB."""
+    environment = os.environ | {"AWS_ACCESS_KEY_ID": "bench", "AWS_SECRET_ACCESS_KEY": "bench", "no_proxy": "*"}
+    began, peak_kib = time.monotonic(), 0
+    with tempfile.TemporaryDirectory() as data, tempfile.TemporaryFile("w+") as output:
+        with subprocess.Popen([trial.options.binary, "restore", *source, "--key-file", folder / "key", "--data", data],
+                              stdout=output, env=environment) as process:
+            while process.poll() is None:  # ru_maxrss would include this process's memory from before the exec
+                if found := re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{process.pid}/status").read_text()):
+                    peak_kib = int(found[1])
+                time.sleep(0.02)
+        assert process.returncode == 0, "the restore has failed"
+        output.seek(0)
+        return int(re.findall(r"applied increment (\d+)", output.read())[-1]), time.monotonic() - began, peak_kib / 1024
+
+
+def restore_time(trial: Trial) -> Figures:
+    with place(trial) as (folder, _flags):
+        write_chain(trial, folder, trial.options.backup_increments)
+        _, local_s, local_mib = restore(trial, folder, str(folder))
+        with slow_bucket(folder, REQUEST_DELAY_S) as endpoint:
+            count, distant_s, distant_mib = restore(trial, folder, "s3://bucket", "--s3-endpoint", endpoint)
+    assert count >= trial.options.backup_increments, "the increments are of several chains"
+    yield "restored increments", count
+    yield "restore from a directory, s", local_s
+    yield "restore with 100 ms for each request, s", distant_s
+    yield "restore with 100 ms for each request: more memory, MiB", distant_mib - local_mib
+
+
 ROWS = [Row("increment_size", increment_size, rounds=1, seconds=0),
-        Row("increment_load", increment_load, rounds=3, seconds=20)]
+        Row("increment_load", increment_load, rounds=3, seconds=20),
+        Row("restore_time", restore_time, rounds=1, seconds=0)]
