@@ -8,12 +8,14 @@
 
 /* In the order of their repair: a group that is completed makes messages unfinished, which then keep their limits. */
 enum mismatch_type {
+    /* shard_is_foreign, with unfinished messages. Nothing is repaired: a completed topic would show them to its owner.
+     */
+    MISMATCH_FOREIGN,
     MISMATCH_ORPHAN,  /* the home has no topic that includes the partition */
     MISMATCH_MISSING, /* the partition lacks the topic, or has an earlier one of that name */
     MISMATCH_GROUP,   /* one of the two lacks a group, or its last change */
     MISMATCH_SETTINGS,
     /* These are left to the operator. */
-    MISMATCH_FOREIGN,     /* shard_is_foreign, with unfinished messages */
     MISMATCH_GROUP_LIMIT, /* there is no room to complete a group */
     MISMATCH_LIMITS,      /* shard_keep_limits */
     MISMATCH_NONE

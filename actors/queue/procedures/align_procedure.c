@@ -94,14 +94,15 @@ static enum err compare(struct procedure *p)
         return OK;
     }
     const bool is_stuck = st->last.type == MISMATCH_ORPHAN && st->repairs > ORPHAN_RESTORE_HOME;
-    return st->last.type >= MISMATCH_FOREIGN || is_stuck ? OK : send_repair(p);
+    const bool needs_operator = st->last.type == MISMATCH_FOREIGN || st->last.type >= MISMATCH_GROUP_LIMIT;
+    return needs_operator || is_stuck ? OK : send_repair(p);
 }
 
 static enum err report(struct procedure *p)
 {
     static const char *const advice[MISMATCH_NONE] = {
         [MISMATCH_ORPHAN] = ". Its name is in use, so its unfinished messages stay until their retention ends",
-        [MISMATCH_FOREIGN] = ". Export the topic if they are needed; its next change erases them",
+        [MISMATCH_FOREIGN] = ". The topic is left as it is. Its next change or its deletion erases them",
         [MISMATCH_GROUP_LIMIT] = ". Delete a group that is not needed",
         [MISMATCH_LIMITS] = ". Export or finish those messages, then PATCH the topic with the settings that you want"};
     const struct align_state *st = p->state;
