@@ -12,6 +12,7 @@
 #include "actors/queue/copies/align.h"
 #include "actors/queue/copies/copy.h"
 #include "actors/queue/export/export.h"
+#include "actors/queue/export/grants.h"
 #include "actors/queue/export/import.h"
 #include "actors/queue/inspection/history.h"
 #include "actors/queue/inspection/holds.h"
@@ -277,6 +278,10 @@ static const struct op ops[] = {
     {QUEUE_BACKLOGS, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE | OP_LONG, ROLE_ADMIN, 200, "list_backlogs", METHOD_GET,
      "/v1/cluster/queues", "List the backlogs of all groups, oldest message first", IN(backlogs_in_fields, backlogs_in),
      .out = backlog_fields, .query = backlogs_query, .scope = NEEDS_SESSION},
+    {QUEUE_GRANTS, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "get_topic_grants", METHOD_GET,
+     "/v1/cluster/topics/{topic}/grants", "Get the ids of the accounts that may use a topic",
+     IN(topic_in_fields, topic_in), STATE, .out = topic_grants_fields, .steps = topic_grants_steps,
+     .scope = NEEDS_SESSION},
     {QUEUE_EXPORT, OP_PROCEDURE, OP_PAGE, ROLE_ADMIN, 200, "export_topic", METHOD_GET,
      "/v1/cluster/topics/{topic}/export", "Export a topic's unfinished messages",
      IN(topic_export_in_fields, topic_export_in), STATE, .out = exported_message_fields, .steps = topic_export_steps,

@@ -35,3 +35,11 @@ int64_t past_date(struct procedure *p, int64_t ms)
         key.len == KEY_BYTES && field_unpack(tick_fields, packed, &tick) == OK;
     return is_frozen ? ms + tick.offset_ms : procedure_date(p, ms);
 }
+
+int64_t past_dates_restored_ms(struct procedure *p)
+{
+    struct bytes key, packed;
+    bool is_restored = rows_seek_lt(procedure_rows(p, 0), TABLE_DATES, system_address.key, &key, &packed) == OK &&
+                       key.len == KEY_BYTES;
+    return is_restored ? (int64_t)get_be(key.ptr, KEY_BYTES) : p->now_ms;
+}

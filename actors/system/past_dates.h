@@ -12,5 +12,7 @@
 enum err past_dates_freeze(struct rows *rows, int64_t until_ms) MUST_USE;
 /* As procedure_date, for a moment that may lie before a restore. */
 int64_t past_date(struct procedure *p, int64_t ms);
+/* The cluster's time at the point that was restored last; now if there is none. */
+int64_t past_dates_restored_ms(struct procedure *p);
 
 #endif

@@ -5,9 +5,9 @@
 #include "actors/schedules/record.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
-#include "node/base/text.h"
 #include "node/cli/export_file.h"
 #include "node/cli/topic_file.h"
+#include "node/cli/topic_users.h"
 #include "node/codec/json_member.h"
 
 struct exporter {
@@ -17,12 +17,6 @@ struct exporter {
     int64_t groups, schedules, messages;
     int64_t missing_dead_letters;
 };
-
-static int64_t number_at(struct bytes object, const char *name)
-{
-    uint64_t number;
-    return text_parse_u64(topic_json_word(object, name), &number) ? (int64_t)number : 0;
-}
 
 static struct buf *begin_line(struct exporter *exporter)
 {
@@ -37,8 +31,8 @@ static void end_line(struct exporter *exporter)
     (void)fwrite(exporter->text.ptr, 1, exporter->text.len, exporter->out);
 }
 
-/* Ends the line with the members of a response that its PUT accepts. */
-static void end_with_settings(struct exporter *exporter, struct bytes shown, const struct field *accepted)
+/* Adds the members of a response that its PUT accepts. */
+static void add_settings(struct exporter *exporter, struct bytes shown, const struct field *accepted)
 {
     json_out_open(&exporter->text, "settings", '{');
     for (; accepted->name != NULL; accepted++) {
@@ -48,7 +42,6 @@ static void end_with_settings(struct exporter *exporter, struct bytes shown, con
         }
     }
     buf_add_char(&exporter->text, '}');
-    end_line(exporter);
 }
 
 static void leave_out(struct exporter *exporter, const char *what, struct bytes name)
@@ -62,9 +55,10 @@ static int write_group(struct exporter *exporter, struct bytes group)
 {
     const struct bytes name = topic_json_word(group, "group");
     exporter->groups++;
-    exporter->missing_dead_letters += number_at(group, "dead_letters");
+    exporter->missing_dead_letters += topic_json_number(group, "dead_letters");
     json_out_text(begin_line(exporter), "group", name);
-    end_with_settings(exporter, group, put_group_in_fields);
+    add_settings(exporter, group, put_group_in_fields);
+    end_line(exporter);
     if (json_member(group, "paused_until").len > 0) {
         leave_out(exporter, "the timed pause of group ", name);
     }
@@ -80,7 +74,11 @@ static int write_schedule(struct exporter *exporter, struct bytes schedule)
 {
     exporter->schedules++;
     json_out_text(begin_line(exporter), "schedule", topic_json_word(schedule, "name"));
-    end_with_settings(exporter, schedule, schedule_put_fields);
+    add_settings(exporter, schedule, schedule_put_fields);
+    if (topic_json_word(schedule, "paused_at").len > 0) {
+        json_out_raw(&exporter->text, "paused_at", json_member(schedule, "paused_at"));
+    }
+    end_line(exporter);
     return END_GOOD;
 }
 
@@ -149,8 +147,12 @@ static int write_topic(struct exporter *exporter, struct bytes topic)
     json_out_int(text, "belfry_topic", TOPIC_FILE_FORMAT);
     json_out_int(text, "export_id", clock_wall_ms(clock_system()) * 1000 + randombytes_uniform(1000));
     json_out_text(text, "topic", exporter->requests.topic);
-    end_with_settings(exporter, topic, put_in_fields);
-    int end = write_list(exporter, "/v1/topics/{}/groups?", write_group);
+    add_settings(exporter, topic, put_in_fields);
+    int end = topic_source_write(&exporter->requests, topic, text);
+    end_line(exporter);
+    if (end == END_GOOD) {
+        end = write_list(exporter, "/v1/topics/{}/groups?", write_group);
+    }
     if (end == END_GOOD) {
         char list[64];
         (void)snprintf(list, sizeof list, "/v1/cluster/topics/{}/export?groups=%lld&", (long long)exporter->groups);

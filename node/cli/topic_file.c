@@ -2,10 +2,13 @@
 #include "node/cli/topic_file.h"
 
 #include <jansson.h>
+#include <stdarg.h>
+#include <stdlib.h>
 
 #include "node/base/text.h"
 #include "node/cli/export_file.h"
 #include "node/cli/operator.h"
+#include "node/cli/operator_json.h"
 #include "node/codec/field_any.h"
 #include "node/codec/json_member.h"
 #include "node/codec/json_token.h"
@@ -50,6 +53,35 @@ int topic_request_failure(struct topic_requests *requests)
         return export_fail("the node's response is not JSON");
     }
     return operator_answer(requests->line, requests->status, &requests->response, requests->line->command->missing);
+}
+
+int topic_request_find(struct topic_requests *requests, const char *path, struct bytes name, struct arena *arena,
+                       struct bytes *out)
+{
+    *out = BYTES_LIT("{}");
+    if (topic_request(requests, "GET", path, name, BYTES_NONE)) {
+        *out = arena_copy(arena, buf_bytes(&requests->response));
+        return END_GOOD;
+    }
+    return requests->status == 404 ? END_GOOD : topic_request_failure(requests);
+}
+
+void topic_note(const char *format, ...)
+{
+    char *text;
+    va_list args;
+    va_start(args, format);
+    CHECK(vasprintf(&text, format, args) >= 0);
+    va_end(args);
+    operator_write_json_text(stderr, bytes_str(text));
+    (void)fputc('\n', stderr);
+    free(text);
+}
+
+int64_t topic_json_number(struct bytes object, const char *name)
+{
+    uint64_t number;
+    return text_parse_u64(topic_json_word(object, name), &number) ? (int64_t)number : 0;
 }
 
 struct bytes topic_json_word(struct bytes object, const char *name)

@@ -1,15 +1,17 @@
 /* `belfry topics export` and `import`. The file has these lines, in this order (tests/fixtures/topics/):
  *
- *   {"belfry_topic":1,"export_id":N,"topic":NAME,"settings":{...}}
+ *   {"belfry_topic":1,"export_id":N,"topic":NAME,"settings":{...},"source":{...}}
  *   {"group":NAME,"settings":{...}}       settings are the body of a PUT
  *   {"message":{...}}                     actors/queue/export/exported.h
- *   {"schedule":NAME,"settings":{...}}
+ *   {"schedule":NAME,"settings":{...}}    with "paused_at" if an operator has paused it
  *   {"end":true}
  *
+ * Files of release 0.4.0 have no "source" (topic_users.h) and no "paused_at".
  * {"not_carried":TEXT} may stand anywhere between them. JSON is passed on as text, so numbers keep all their digits. */
 #ifndef BELFRY_CLI_TOPIC_FILE_H
 #define BELFRY_CLI_TOPIC_FILE_H
 
+#include "node/base/arena.h"
 #include "node/cli/command.h"
 
 enum { TOPIC_FILE_FORMAT = 1 };
@@ -29,6 +31,15 @@ bool topic_request(struct topic_requests *requests, const char *method, const ch
                    struct bytes body);
 /* Prints why the last request failed, and returns the exit status. */
 int topic_request_failure(struct topic_requests *requests);
+/* A GET that may find nothing: *out is then {}, and otherwise arena memory. Returns the exit status. */
+int topic_request_find(struct topic_requests *requests, const char *path, struct bytes name, struct arena *arena,
+                       struct bytes *out);
+/* Prints a line to standard error. It may hold users' text. */
+void topic_note(const char *format, ...) PRINTF_LIKE(1, 2);
+/* The two arguments of a %.*s. */
+#define TOPIC_TEXT(text) (int)(text).len, (text).len > 0 ? (const char *)(text).ptr : ""
+/* A member that is a number; 0 without one. */
+int64_t topic_json_number(struct bytes object, const char *name);
 /* A member of a response's object, without its quotation marks. Only for values without escapes. */
 struct bytes topic_json_word(struct bytes object, const char *name);
 

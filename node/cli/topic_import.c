@@ -1,22 +1,27 @@
 /* belfry topics import. It reads the file twice: to check it, and then to send it. Whatever exists already stays. */
-#include "actors/queue/export/exported.h"
+#include <jansson.h>
+#include <sys/param.h>
+
+#include "actors/queue/export/repartition.h"
 #include "actors/queue/interface/operations.h"
 #include "actors/schedules/record.h"
+#include "node/base/clock.h"
 #include "node/base/json_out.h"
 #include "node/base/text.h"
 #include "node/cli/export_file.h"
-#include "node/cli/operator_json.h"
-#include "node/cli/topic_file.h"
+#include "node/cli/topic_batches.h"
+#include "node/cli/topic_users.h"
 #include "node/codec/field_any.h"
 #include "node/codec/json_member.h"
 
-enum { LINE_BYTES = 8 << 20, BATCH_BYTES = 512 << 10 };
+enum { LINE_BYTES = 8 << 20 };
 
 struct topic_line {
     struct fieldset set;
-    int64_t belfry_topic, export_id;
+    int64_t belfry_topic, export_id, paused_at;
     struct bytes topic, group, schedule, settings, not_carried;
     struct exported_message message;
+    struct topic_source source;
     bool end;
 };
 static const struct field line_fields[] = {FIELD_INT(1, topic_line, belfry_topic, 1, INT64_MAX, 0),
@@ -28,6 +33,8 @@ static const struct field line_fields[] = {FIELD_INT(1, topic_line, belfry_topic
                                            FIELD_OBJECT(7, topic_line, message, imported_message_fields, 0),
                                            FIELD_STRING(8, topic_line, not_carried, 1, 1024, 0),
                                            FIELD_BOOL(9, topic_line, end, 0),
+                                           FIELD_OBJECT(10, topic_line, source, topic_source_fields, 0),
+                                           FIELD_TIME(11, topic_line, paused_at, 0),
                                            FIELDS_END};
 #define HAS(member) FIELD_HAS(line_fields, line, struct topic_line, member)
 
@@ -35,24 +42,17 @@ struct importer {
     struct topic_requests requests;
     struct export_reader reader;
     struct arena arena; /* of one line */
-    struct buf topic, owner, body;
+    struct buf topic, body;
     /* From the first reading. */
     int64_t export_id, sequence, messages;
-    json_t *groups; /* its keys are their names */
+    int64_t partitions, source_partitions; /* the second is 0 if the file does not say */
+    json_t *groups;                        /* its keys are their names */
     bool has_ended;
-    /* The messages that are not sent yet. */
-    struct buf batch;
-    int64_t batch_len, batch_partition;
-    long long unsent_line;
-    uint64_t imported;
+    /* From the second. */
+    struct bytes owner, publish, consume; /* present usernames, as JSON; they last as long as the first line */
+    struct topic_batches batches;
+    long long expired;
 };
-
-static void print_note(const char *before, struct bytes text)
-{
-    (void)fputs(before, stderr);
-    operator_write_json_text(stderr, text);
-    (void)fputc('\n', stderr);
-}
 
 /* ---- checking ---- */
 
@@ -73,7 +73,7 @@ static int refuse_fields(struct importer *importer, const struct field_errors *e
     importer->body.len = 0;
     json_out_str(&importer->body, NULL, errors->rows[0].pointer);
     buf_printf(&importer->body, ": %s", errors->rows[0].detail);
-    print_note("  ", buf_bytes(&importer->body));
+    topic_note("  %.*s", TOPIC_TEXT(buf_bytes(&importer->body)));
     return END_FAILED;
 }
 
@@ -81,7 +81,11 @@ static enum err check_fields(struct importer *importer, const struct topic_line 
 {
     struct arena *arena = &importer->arena;
     if (HAS(topic)) {
-        return field_decode_json(put_in_fields, NULL, line->settings, arena, &(struct put_in){0}, errors);
+        struct put_in settings = {0};
+        TRY(field_decode_json(put_in_fields, NULL, line->settings, arena, &settings, errors));
+        importer->partitions = MAX(settings.partitions, 1);
+        importer->source_partitions = line->source.partitions;
+        return OK;
     }
     if (HAS(group)) {
         return field_decode_json(put_group_in_fields, NULL, line->settings, arena, &(struct put_group_in){0}, errors);
@@ -102,6 +106,22 @@ static bool has_unknown_group(const struct importer *importer, struct bytes jobs
         }
     }
     return false;
+}
+
+/* Returns why the line does not fit the topic's `partitions`, or NULL. */
+static const char *partitions_fault(const struct importer *importer, const struct topic_line *line)
+{
+    if (HAS(message) && importer->source_partitions == 0 &&
+        !exported_message_is_placed(&line->message, importer->partitions)) {
+        return "the message does not fit \"partitions\". If you changed that setting, add its former value to the "
+               "first line, beside \"settings\": \"source\":{\"partitions\":N}";
+    }
+    const struct bytes scheduled = HAS(schedule) ? json_member(line->settings, "message") : BYTES_NONE;
+    if (importer->partitions > 1 &&
+        topic_json_word(scheduled, "key").len + topic_json_word(scheduled, "tenant").len > 0) {
+        return "a scheduled message can have a key or a tenant only if the topic has one partition";
+    }
+    return NULL;
 }
 
 static int check_line(struct importer *importer, const struct topic_line *line)
@@ -126,6 +146,10 @@ static int check_line(struct importer *importer, const struct topic_line *line)
     }
     if (has_unknown_group(importer, line->message.jobs)) {
         return refuse_line(importer, "a job names a group that the file does not have");
+    }
+    const char *fault = partitions_fault(importer, line);
+    if (fault != NULL) {
+        return refuse_line(importer, fault);
     }
     if (HAS(group)) {
         CHECK(json_object_setn_new(importer->groups, (const char *)line->group.ptr, line->group.len, json_true()) == 0);
@@ -180,40 +204,21 @@ static int send_request(struct importer *importer, const char *method, const cha
 /* *out is {} if there is no such resource, and lasts as long as the line. */
 static int get_existing(struct importer *importer, const char *path, struct bytes name, struct bytes *out)
 {
-    *out = BYTES_LIT("{}");
-    if (topic_request(&importer->requests, "GET", path, name, BYTES_NONE)) {
-        *out = arena_copy(&importer->arena, buf_bytes(&importer->requests.response));
-        return END_GOOD;
-    }
-    return importer->requests.status == 404 ? END_GOOD : topic_request_failure(&importer->requests);
-}
-
-/* Finds an account by its id, since its name may have passed to another user; or by the name that the operator has put
- * in its place. *out is {} if there is none. */
-static int find_account(struct importer *importer, struct bytes account, struct bytes *out)
-{
-    struct bytes page;
-    struct id id;
-    if (!id_parse(account, &id)) {
-        return get_existing(importer, "/v1/users/[]", account, out);
-    }
-    int end = get_existing(importer, "/v1/users?q=[]", account, &page);
-    for (struct bytes items = json_member(page, "items"); json_next_object(&items, out);) {
-        if (bytes_eq(topic_json_word(*out, "id"), account)) {
-            return end;
-        }
-    }
-    *out = BYTES_LIT("{}");
-    return end;
+    return topic_request_find(&importer->requests, path, name, &importer->arena, out);
 }
 
 /* Another user may have taken the topic's name, and must not get its messages. */
-static int check_owner(struct importer *importer, struct bytes settings, struct bytes existing)
+static int check_owner(struct importer *importer, const struct topic_users *users, struct bytes wanted,
+                       struct bytes existing)
 {
-    const struct bytes wanted = topic_json_word(settings, "owner"), present = topic_json_word(existing, "owner");
+    const struct bytes present = topic_json_word(existing, "owner");
     struct bytes account = BYTES_LIT("{}");
-    int end =
-        wanted.len + present.len > 0 ? find_account(importer, wanted.len > 0 ? wanted : present, &account) : END_GOOD;
+    int end = END_GOOD;
+    if (wanted.len > 0) {
+        end = topic_users_find_owner(users, wanted, &account);
+    } else if (present.len > 0) {
+        end = topic_users_find(users, present, &account);
+    }
     if (end != END_GOOD) {
         return end;
     }
@@ -225,8 +230,39 @@ static int check_owner(struct importer *importer, struct bytes settings, struct 
     if (present.len > 0 && !is_same) {
         return export_fail("the topic exists, and has another owner: transfer it, or import under another name");
     }
-    buf_add_bytes(&importer->owner, json_member(account, "username"));
+    importer->owner = json_member(account, "username");
     return END_GOOD;
+}
+
+/* An existing topic keeps its own lists of users. */
+static int resolve_users(struct importer *importer, const struct topic_line *line, struct bytes existing)
+{
+    struct topic_users users = {.requests = &importer->requests, .arena = &importer->arena, .source = &line->source};
+    struct field_errors errors = {0};
+    struct put_in settings = {0};
+    if (field_decode_json(put_in_fields, NULL, line->settings, &importer->arena, &settings, &errors) != OK) {
+        return refuse_fields(importer, &errors);
+    }
+    int end = topic_users_open(&users);
+    if (end == END_GOOD) {
+        end = check_owner(importer, &users, settings.owner, existing);
+    }
+    if (end != END_GOOD || !bytes_is(existing, "{}")) {
+        return end;
+    }
+    end = topic_users_resolve(&users, "publish", settings.publish, &importer->publish);
+    return end == END_GOOD ? topic_users_resolve(&users, "consume", settings.consume, &importer->consume) : end;
+}
+
+static struct bytes resolved_setting(const struct importer *importer, const char *name, struct bytes written)
+{
+    if (strcmp(name, "publish") == 0) {
+        return importer->publish;
+    }
+    if (strcmp(name, "consume") == 0) {
+        return importer->consume;
+    }
+    return strcmp(name, "owner") == 0 && importer->owner.len > 0 ? importer->owner : written;
 }
 
 /* Returns the settings that the resource does not have yet, and reports those that differ. */
@@ -242,11 +278,10 @@ static struct bytes missing_settings(struct importer *importer, const struct fie
         /* A limit or a new owner could erase what an existing topic has. */
         const bool may_add = present.len == 0 && (fields != put_in_fields || bytes_is(existing, "{}"));
         if (wanted.len > 0 && may_add) {
-            json_out_raw(body, field->name, is_owner && importer->owner.len > 0 ? buf_bytes(&importer->owner) : wanted);
+            json_out_raw(body, field->name, resolved_setting(importer, field->name, wanted));
         } else if (wanted.len > 0 && !bytes_eq(wanted, present) && !(is_owner && present.len > 0)) {
-            (void)fprintf(stderr, "not carried: %.*s exists, and keeps its own %s", (int)name.len,
-                          (const char *)name.ptr, field->name);
-            print_note(" instead of ", wanted);
+            topic_note("not carried: %.*s exists, and keeps its own %s instead of %.*s", TOPIC_TEXT(name), field->name,
+                       TOPIC_TEXT(wanted));
         }
     }
     buf_add_char(body, '}');
@@ -254,23 +289,23 @@ static struct bytes missing_settings(struct importer *importer, const struct fie
 }
 
 /* The PUT also completes a topic or a group that an interruption has left in only some partitions. */
-static int put_topic(struct importer *importer, struct bytes settings)
+static int put_topic(struct importer *importer, const struct topic_line *line)
 {
     const char *path = "/v1/topics/{}";
     struct bytes existing;
     int end = get_existing(importer, path, BYTES_NONE, &existing);
     if (end == END_GOOD) {
-        end = check_owner(importer, settings, existing);
+        end = resolve_users(importer, line, existing);
     }
     if (end != END_GOOD) {
         return end;
     }
-    if (!bytes_is(existing, "{}") &&
-        !bytes_eq(json_member(existing, "partitions"), json_member(settings, "partitions"))) {
-        return export_fail("the topic exists with another number of partitions: import under another name");
+    if (!bytes_is(existing, "{}") && topic_json_number(existing, "partitions") != importer->partitions) {
+        return export_fail("the topic exists with another number of partitions: change \"partitions\" in the file's "
+                           "settings, or import under another name");
     }
     return send_request(importer, "PUT", path, BYTES_NONE,
-                        missing_settings(importer, put_in_fields, importer->requests.topic, settings, existing));
+                        missing_settings(importer, put_in_fields, importer->requests.topic, line->settings, existing));
 }
 
 /* A worker that kept polling has created its group again, without settings. */
@@ -286,71 +321,75 @@ static int put_group(struct importer *importer, struct bytes name, struct bytes 
                         missing_settings(importer, put_group_in_fields, name, settings, existing));
 }
 
-static int put_schedule(struct importer *importer, struct bytes name, struct bytes settings)
+/* An operator's pause outlasts a PUT, and has a request of its own. An interruption may have come between the two. */
+static int put_schedule(struct importer *importer, const struct topic_line *line)
 {
     const char *path = "/v1/topics/{}/schedules/[]";
-    struct bytes existing;
-    int end = get_existing(importer, path, name, &existing);
-    if (!bytes_is(existing, "{}")) {
-        print_note("not carried: a schedule that exists already: ", name);
+    struct bytes settings;
+    int end = get_existing(importer, path, line->schedule, &settings);
+    if (!bytes_is(settings, "{}")) {
+        topic_note("not carried: a schedule that exists already: %.*s", TOPIC_TEXT(line->schedule));
     } else if (end == END_GOOD) {
-        end = send_request(importer, "PUT", path, name, settings);
+        settings = line->settings;
+        end = send_request(importer, "PUT", path, line->schedule, settings);
     }
-    return end;
+    if (end != END_GOOD || !HAS(paused_at)) {
+        return end;
+    }
+    if (!bytes_is(topic_json_word(settings, "paused"), "true")) {
+        topic_note("not carried: the pause of schedule %.*s, which runs", TOPIC_TEXT(line->schedule));
+        return END_GOOD;
+    }
+    return send_request(importer, "POST", "/v1/topics/{}/schedules/[]/pause", line->schedule, BYTES_NONE);
 }
 
-/* ---- messages ---- */
+/* ---- the file ---- */
 
-static int send_batch(struct importer *importer)
+static int send_message(struct importer *importer, struct exported_message message)
 {
-    uint64_t imported;
-    buf_add_lit(&importer->batch, "]}");
-    int end = send_request(importer, "POST", "/v1/cluster/topics/{}/import", BYTES_NONE, buf_bytes(&importer->batch));
-    if (end == END_GOOD &&
-        text_parse_u64(json_member(buf_bytes(&importer->requests.response), "imported"), &imported)) {
-        importer->imported += imported;
+    if (importer->source_partitions > 0) {
+        exported_message_repartition(&message, importer->source_partitions, importer->partitions, &importer->arena);
     }
-    importer->batch.len = 0;
-    importer->batch_len = 0;
-    return end;
-}
-
-/* Writes the JSON again, since a tool that has escaped the line may have made it too large for a request. */
-static void add_to_batch(struct importer *importer, const struct exported_message *message)
-{
-    if (importer->batch_len++ == 0) {
-        buf_printf(&importer->batch, "{\"export_id\":%lld,\"messages\":[", (long long)importer->export_id);
-        importer->batch_partition = message->partition;
-    }
-    importer->body.len = 0;
-    field_pack(&importer->body, imported_message_fields, message);
-    json_out_key(&importer->batch, NULL);
-    CHECK(field_json_from_pack(&importer->batch, imported_message_fields, buf_bytes(&importer->body)) == OK);
+    importer->expired += message.expires_at != 0 && message.expires_at <= clock_wall_ms(clock_system());
+    return topic_batches_add(&importer->batches, &message, importer->reader.number);
 }
 
 static int send_line(struct importer *importer, const struct topic_line *line)
 {
-    const bool fits = HAS(message) && line->message.partition == importer->batch_partition &&
-                      importer->batch_len < LIMIT_PAGE && importer->batch.len + importer->reader.len < BATCH_BYTES;
-    int end = importer->batch_len > 0 && !fits ? send_batch(importer) : END_GOOD;
+    if (HAS(message)) {
+        return send_message(importer, line->message);
+    }
+    int end = topic_batches_flush(&importer->batches);
     if (end != END_GOOD) {
         return end;
     }
-    if (importer->batch_len == 0) {
-        importer->unsent_line = importer->reader.number;
-    }
     if (HAS(topic)) {
-        end = put_topic(importer, line->settings);
+        end = put_topic(importer, line);
     } else if (HAS(group)) {
         end = put_group(importer, line->group, line->settings);
     } else if (HAS(schedule)) {
-        end = put_schedule(importer, line->schedule, line->settings);
-    } else if (HAS(message)) {
-        add_to_batch(importer, &line->message);
+        end = put_schedule(importer, line);
     } else if (HAS(not_carried)) {
-        print_note("not carried: ", line->not_carried);
+        topic_note("not carried: %.*s", TOPIC_TEXT(line->not_carried));
     }
     return end;
+}
+
+static int send_file(struct importer *importer)
+{
+    struct topic_batches *batches = &importer->batches;
+    batches->requests = &importer->requests;
+    batches->export_id = importer->export_id;
+    int end = read_lines(importer, send_line);
+    if (end != END_GOOD) {
+        (void)export_fail("the import stopped at the request for line %lld; repeating it stores nothing twice",
+                          batches->failed_line > 0 ? batches->failed_line : importer->reader.number);
+        return end;
+    }
+    if (importer->expired > 0) {
+        topic_note("messages that are past their expires_at, and will not be delivered: %lld", importer->expired);
+    }
+    return topic_batches_report(batches);
 }
 
 int operator_topic_import(struct line *line)
@@ -362,22 +401,13 @@ int operator_topic_import(struct line *line)
     }
     if (end == END_GOOD) {
         importer.requests.topic = line->words_len > 1 ? bytes_str(line->words[1]) : buf_bytes(&importer.topic);
-        end = read_lines(&importer, send_line);
-    }
-    if (end == END_GOOD) {
-        (void)printf(line->json ? "{\"imported\":%lld,\"already_imported\":%lld}\n"
-                                : "imported messages: %lld, already imported: %lld\n",
-                     (long long)importer.imported, (long long)importer.messages - (long long)importer.imported);
-    } else if (importer.unsent_line > 0) {
-        (void)export_fail("the import stopped at the request for line %lld; repeating it stores nothing twice",
-                          importer.unsent_line);
+        end = send_file(&importer);
     }
     export_reader_close(&importer.reader);
+    topic_batches_close(&importer.batches);
     buf_free(&importer.requests.response);
     json_decref(importer.groups);
     buf_free(&importer.topic);
-    buf_free(&importer.owner);
     buf_free(&importer.body);
-    buf_free(&importer.batch);
     return end;
 }

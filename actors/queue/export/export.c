@@ -8,6 +8,7 @@
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/unique.h"
+#include "actors/services/read_only_node.h"
 #include "actors/system/past_dates.h"
 #include "node/base/json_out.h"
 #include "node/base/text.h"
@@ -35,6 +36,12 @@ struct export_page {
     struct delivery_entry *flights;
     struct buf jobs, scratch;
 };
+
+/* The date of a deadline that has as much time left from now as it has from the page's time. */
+static int64_t deadline_date(const struct export_page *page, int64_t deadline_ms)
+{
+    return page->ctx.wall_ms + (deadline_ms - page->ctx.now_ms);
+}
 
 /* ---- a message in a group ---- */
 
@@ -76,8 +83,8 @@ static void describe_attempts(const struct job_found *job, struct taken taken, s
 }
 
 /* Leaves *out empty if the job is as good as new. A job in flight is exported as if it were released. */
-static void describe_place(struct procedure *p, const struct job_found *job, const struct delivery_entry *flight,
-                           struct exported_job *out)
+static void describe_place(const struct export_page *page, const struct job_found *job,
+                           const struct delivery_entry *flight, struct exported_job *out)
 {
     struct taken taken = {.attempts = job->pending.attempts,
                           .priority = job->pending.priority,
@@ -92,11 +99,11 @@ static void describe_place(struct procedure *p, const struct job_found *job, con
         taken.attempts--;
     } else if (job->state == JOB_WAITING) {
         JOB(state, EXPORTED_WAITING);
-        JOB(deliver_at, procedure_date(p, job->pending.until));
+        JOB(deliver_at, deadline_date(page, job->pending.until));
     } else if (job->state == JOB_DEAD) {
         JOB(state, EXPORTED_DEAD);
         JOB(reason, (int)job->dead.reason - 1);
-        JOB(died_at, past_date(p, job->dead.at));
+        JOB(died_at, past_date(page->p, job->dead.at));
         taken = (struct taken){
             .attempts = job->dead.attempts, .priority = job->dead.priority, .crashes = job->dead.crashes};
     }
@@ -137,7 +144,7 @@ static enum err describe_jobs(struct export_page *page, uint64_t id, bool *out_i
         if (move_back_excludes(&job.message, group->name)) {
             JOB(state, EXPORTED_FINISHED);
         } else if (job.state != JOB_UNTAKEN) {
-            describe_place(page->p, &job, &flights[job.number - page->first], out);
+            describe_place(page, &job, &flights[job.number - page->first], out);
             TRY(out->state != EXPORTED_FINISHED ? describe_notes(&page->queue, group, job.number, out) : OK);
         }
         *out_is_unfinished |= out->state != EXPORTED_FINISHED;
@@ -239,7 +246,7 @@ static enum err add_message(struct export_page *page, const struct queue_message
     OUT(partition, client->shard);
     OUT(published_at, message->published_date);
     if (message->expires_at > 0) {
-        OUT(expires_at, procedure_date(p, message->expires_at));
+        OUT(expires_at, deadline_date(page, message->expires_at));
     }
     describe_content(page, message, out);
     TRY(message->destinations.len > 0 ? describe_slip(page, message->destinations, out) : OK);
@@ -314,7 +321,7 @@ static enum err add_delayed(struct export_page *page, uint64_t id)
             memcpy(&out->publisher, publisher.ptr, publisher.len);
         }
         queue_undate(queue, &message);
-        OUT(deliver_at, procedure_date(page->p, message.available_at));
+        OUT(deliver_at, deadline_date(page, message.available_at));
         TRY(add_message(page, &message, out));
     }
     return err == ERR_NOT_FOUND ? OK : err;
@@ -343,9 +350,11 @@ static enum err export_begin(struct procedure *p)
 
 static enum err export_list(struct procedure *p)
 {
+    /* The time runs on in a read-only copy, for its sessions, but must not use up its jobs' time to live. */
+    const int64_t now_ms = procedure_is_read_only(p) ? past_dates_restored_ms(p) : p->now_ms;
     struct export_page page = {
         .p = p,
-        .ctx = {.rows = inspect_shard_rows(p), .arena = p->arena, .now_ms = p->now_ms, .wall_ms = p->wall_ms},
+        .ctx = {.rows = inspect_shard_rows(p), .arena = p->arena, .now_ms = now_ms, .wall_ms = p->wall_ms},
         .limit = inspect_limit_of(((const struct topic_export_in *)p->in)->limit)};
     enum err err = fill_page(&page);
     buf_free(&page.jobs);

@@ -3,13 +3,14 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/control/withdrawal.h"
+#include "actors/queue/export/import_progress.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/unique.h"
-#include "actors/shared/packed_row.h"
 #include "node/codec/field_any.h"
 
 const struct field import_item_fields[] = {
@@ -23,20 +24,12 @@ const struct field import_item_fields[] = {
 const struct field import_command_fields[] = {
     FIELD_INT(1, topic_import, export_id, 1, INT64_MAX, 0),
     FIELD_OBJECTS(2, topic_import, messages, import_item_fields, struct import_item, 1, LIMIT_PAGE, 0), FIELDS_END};
-const struct field import_result_fields[] = {FIELD_INT(1, import_result, imported, 0, INT64_MAX, FIELD_REQUIRED),
-                                             FIELD_BOOL(2, import_result, is_full, FIELD_HIDDEN),
-                                             FIELD_BOOL(3, import_result, has_more, FIELD_HIDDEN),
-                                             FIELDS_NAMED("ImportedMessages")};
-
-/* ROW_IMPORT. */
-struct import_progress {
-    struct fieldset set;
-    int64_t sequence, id; /* of the last message that is stored */
-    int64_t jobs_placed;  /* of that message */
-};
-static const struct field progress_fields[] = {FIELD_INT(1, import_progress, sequence, 0, INT64_MAX, 0),
-                                               FIELD_INT(2, import_progress, id, 0, INT64_MAX, 0),
-                                               FIELD_INT(3, import_progress, jobs_placed, 0, INT64_MAX, 0), FIELDS_END};
+const struct field import_result_fields[] = {
+    FIELD_INT(1, import_result, imported, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_BOOL(2, import_result, is_full, FIELD_HIDDEN),
+    FIELD_BOOL(3, import_result, has_more, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_INT, 4, import_result, already_imported, 0), .max = INT64_MAX, .since = EXACT_IMPORT_SINCE},
+    FIELDS_NAMED("ImportedMessages")};
 
 enum { MESSAGE_UNITS = 8 }; /* of the budget */
 #define HAS(member) FIELD_HAS(exported_job_fields, job, struct exported_job, member)
@@ -131,8 +124,8 @@ static enum err place_job(struct queue *queue, uint64_t id, const struct exporte
 
 static enum err place_jobs(struct queue *queue, struct bytes jobs, struct import_progress *progress, bool *out_has_more)
 {
-    struct bytes packed;
-    for (int64_t i = 0; !*out_has_more && field_objects_next(&jobs, &packed); i++) {
+    struct bytes rest = jobs, packed;
+    for (int64_t i = 0; !*out_has_more && field_objects_next(&rest, &packed); i++) {
         struct exported_job job = {0};
         if (i < progress->jobs_placed) {
             continue;
@@ -142,6 +135,7 @@ static enum err place_jobs(struct queue *queue, struct bytes jobs, struct import
         }
         progress->jobs_placed += !*out_has_more;
     }
+    progress->jobs = *out_has_more ? jobs : BYTES_NONE;
     return OK;
 }
 
@@ -177,7 +171,7 @@ static enum err store(struct queue *queue, const struct import_item *item, struc
     if (message.expires_at != 0) {
         message.expires_at = now + ms_until(queue, message.expires_at);
     }
-    *progress = (struct import_progress){.sequence = item->sequence, .id = (int64_t)message.id};
+    TRY(import_progress_add(queue, progress, item->sequence, message.id));
     queue->state.published++;
     if (queue->state.sized_from == 0) { /* a delayed successor may take its id, and its bytes must count */
         queue->state.sized_from = message.id;
@@ -189,16 +183,21 @@ static enum err store(struct queue *queue, const struct import_item *item, struc
     return is_unique ? unique_put(queue, item->unique_digest.ptr, holder) : OK;
 }
 
-/* A message is begun only with half of the budget left, so that it normally gets all its states in this command. */
+/* A message is begun only with half of the budget left, so that it normally gets all its states in this command.
+ * Otherwise the next command places the rest first, whichever part of the export it brings. */
 static enum err import_items(struct queue *queue, struct bytes rest, struct import_progress *progress,
                              struct import_result *out)
 {
     struct bytes packed;
+    TRY(place_jobs(queue, progress->jobs, progress, &out->has_more));
     while (!out->has_more && field_objects_next(&rest, &packed)) {
         struct import_item item = {0};
+        enum import_standing standing;
         TRY(field_unpack(import_item_fields, packed, &item));
         out->has_more = queue->ctx->spent >= BUDGET_UNITS / 2;
-        if (item.sequence > progress->sequence && !out->has_more) {
+        TRY(import_progress_standing(queue, progress, item.sequence, &standing));
+        out->already_imported += standing == IMPORT_STORED;
+        if (standing == IMPORT_MISSING && !out->has_more) {
             TRY(store(queue, &item, progress));
             out->imported++;
         }
@@ -220,44 +219,26 @@ static bool is_well_formed(struct bytes rest)
     return true;
 }
 
-/* A new export may displace the one with the smallest id, which is the oldest. */
-static enum err open_progress(struct queue *queue, const struct queue_key *key, struct import_progress *out)
-{
-    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_IMPORT));
-    struct bytes rest, row;
-    uint64_t count;
-    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(key), &row);
-    if (err != ERR_NOT_FOUND) {
-        return err == OK ? field_unpack(progress_fields, row, out) : err;
-    }
-    TRY(queue_rows_count(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_IMPORT), &count));
-    if (count < LIMIT_TOPIC_IMPORTS) {
-        return OK;
-    }
-    TRY(walk_next(&walk, &rest, &row));
-    return rows_del(queue->rows, TABLE_QUEUE, walk_key(&walk));
-}
-
 enum err topic_import_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
     const struct topic_import *command = in;
-    struct import_progress progress = {0};
+    struct import_progress progress;
     struct import_result result = {.set.has = field_bit(ARRAY_LEN(import_result_fields) - 1) - 1};
     struct queue queue;
     TRY(ctx->caller.role == ROLE_ADMIN ? queue_open(&queue, ctx, ctx->key) : ERR_FORBIDDEN);
     TRY(is_well_formed(command->messages) ? OK : ERR_BAD_REQUEST);
     TRY(withdrawal_check_unsealed(&queue));
     queue.topic.overflow = OVERFLOW_REJECT; /* for this command: old messages must not displace new ones */
-    struct queue_key key = queue_key(queue.tid, ROW_IMPORT);
-    key_u64_add(&key, (uint64_t)command->export_id);
-    TRY(open_progress(&queue, &key, &progress));
+    TRY(import_progress_open(&queue, command->export_id, &progress));
     enum err err = import_items(&queue, command->messages, &progress, &result);
     result.is_full = err == ERR_TOPIC_FULL;
     if (err != OK && !result.is_full) {
         return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
     }
-    progress.set.has = field_bit(ARRAY_LEN(progress_fields) - 1) - 1;
-    TRY(packed_row_put(queue.rows, TABLE_QUEUE, key_of(&key), progress_fields, &progress));
+    TRY(import_progress_save(&queue, &progress));
+    if (ctx->known < EXACT_IMPORT_SINCE) {
+        FIELD_CLEAR(import_result_fields, &result, struct import_result, already_imported);
+    }
     reply_struct(reply, import_result_fields, &result);
     return queue_save(&queue);
 }

@@ -1,5 +1,5 @@
-/* Appends exported messages to a topic, and gives each its state in the groups. A shard records how far each export is
- * imported (ROW_IMPORT), in the command that stores the messages, so a repeated import stores nothing twice. */
+/* Appends exported messages to a topic, and gives each its state in the groups. A repeated import stores nothing
+ * twice (import_progress.h). */
 #ifndef BELFRY_ACTORS_QUEUE_IMPORT_H
 #define BELFRY_ACTORS_QUEUE_IMPORT_H
 
@@ -21,12 +21,13 @@ struct import_item {
 };
 struct import_result {
     struct fieldset set;
-    int64_t imported;
+    int64_t imported, already_imported;
     bool is_full, has_more; /* not in the response */
 };
 struct import_state {
     struct client client;
     struct topic_import command;
+    int64_t confirmed; /* import_confirm.h */
 };
 extern const struct field topic_import_fields[], import_command_fields[], import_item_fields[], import_result_fields[];
 extern const struct step topic_import_steps[];

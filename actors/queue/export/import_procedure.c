@@ -1,7 +1,9 @@
 /* POST /v1/cluster/topics/{topic}/import: checks and encodes the messages, and sends DO_IMPORT until all are stored. */
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "actors/queue/export/import.h"
+#include "actors/queue/export/import_confirm.h"
 #include "actors/queue/interface/message_encode.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/ownership.h"
@@ -15,7 +17,7 @@ const struct field topic_import_fields[] = {
                   FIELD_REQUIRED),
     FIELDS_END};
 
-enum { STEP_FIND, STEP_ENCODE, STEP_SEND, STEP_SENT };
+enum { STEP_FIND, STEP_ENCODE, STEP_READ, STEP_CONFIRM, STEP_SEND, STEP_SENT };
 #define HAS(member) FIELD_HAS(imported_message_fields, in, struct exported_message, member)
 #define ITEM(member, value) FIELD_SET(import_item_fields, &item, struct import_item, member, value)
 
@@ -128,6 +130,20 @@ static enum err import_encode(struct procedure *p)
     return err;
 }
 
+static enum err import_read(struct procedure *p)
+{
+    const struct client *client = p->state;
+    procedure_read(p, client_partition(p, client->shard));
+    return OK;
+}
+
+/* Before the command, which may erase finished messages to make room. */
+static enum err import_confirm(struct procedure *p)
+{
+    struct import_state *state = p->state;
+    return import_count_confirmed(p, &state->command, &state->confirmed);
+}
+
 static enum err import_send(struct procedure *p)
 {
     struct import_state *state = p->state;
@@ -138,13 +154,17 @@ static enum err import_send(struct procedure *p)
 
 static enum err import_sent(struct procedure *p)
 {
-    struct client *client = p->state;
+    struct import_state *state = p->state;
+    struct client *client = &state->client;
     struct import_result result = {0};
     TRY(field_unpack(import_result_fields, buf_bytes(&p->answer.body), &result));
     if (result.is_full) {
         return reply_limit(p->reply, p->arena, ERR_TOPIC_FULL,
                            "An import drops no unfinished message: consume some, or raise max_messages or max_bytes");
     }
+    /* The command has also counted what this request's earlier commands stored. */
+    FIELD_SET(import_result_fields, &result, struct import_result, already_imported,
+              MAX(result.already_imported - client->count, 0) + state->confirmed);
     result.imported = client->count += result.imported;
     if (result.has_more) {
         procedure_goto(p, STEP_SEND);
@@ -156,6 +176,8 @@ static enum err import_sent(struct procedure *p)
 
 const struct step topic_import_steps[] = {[STEP_FIND] = {"find", client_find_fresh, false},
                                           [STEP_ENCODE] = {"encode", import_encode, false},
+                                          [STEP_READ] = {"read", import_read, false},
+                                          [STEP_CONFIRM] = {"confirm", import_confirm, false},
                                           [STEP_SEND] = {"send", import_send, false},
                                           [STEP_SENT] = {"sent", import_sent, false},
                                           {0}};

@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "actors/features.h"
+#include "actors/queue/interface/identity_scope.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/metadata.h"
@@ -119,17 +120,10 @@ static enum err encode_identity(struct procedure *p, const struct message_encode
     struct digest digest = is_unique ? digest_of(scope, in->unique_id) : digest_of(BYTES_LIT("dedup"), dedup_id);
     head->has_dedup = 1;
     memcpy(head->dedup, digest.b, sizeof head->dedup);
-    /* Keys are spread over partitions, which do not know each other's ids: there an id is one of its key, whether
-     * two keys share a partition or not. */
-    uint64_t of_key = encoder->topic->partitions > 1 || (encoder->topic->dedup_per_key && !is_unique)
-                          ? queue_message_key_hash(in->key)
-                          : 0;
-    if (encoder->topic->partitions >
-        1) { /* the same holds for tenants; doubled, so that an equal key does not cancel it */
-        of_key ^= 2 * queue_message_key_hash(in->tenant);
-    }
-    for (size_t i = 0; i < sizeof of_key; i++) {
-        head->dedup[i] ^= (uint8_t)(of_key >> 8 * i);
+    if (encoder->topic->partitions > 1) {
+        identity_scope_toggle(head->dedup, in->key, in->tenant);
+    } else if (encoder->topic->dedup_per_key && !is_unique) {
+        identity_scope_toggle(head->dedup, in->key, BYTES_NONE);
     }
     return OK;
 }

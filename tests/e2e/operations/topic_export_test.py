@@ -4,16 +4,20 @@ import contextlib
 import itertools
 import json
 import random
+import re
+from datetime import datetime
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
+from accounts import PASSWORD
 from harness import Node, settings, wait
-from harness.cli import belfry, operate
+from harness.cli import belfry, operate, succeeds
 from harness.client import ok
-from harness.hooks import advance, settle
-from releases import fixture_folders
+from harness.cuts import Cutter
+from harness.hooks import advance, now_ms, settle
+from releases import fixture_folders, release_binary
 
 FIXTURE = settings.ROOT / "tests/fixtures/topics/format1.jsonl"
 DAY = 86_400_000
@@ -28,10 +32,18 @@ def site():
         operate(node, "verify", "--invariants")
 
 
+@pytest.fixture(scope="module")
+def other():
+    """Another cluster, whose time is never advanced, and whose requests can be cut."""
+    with contextlib.closing(Node("--partitions", "1", "--limits", "off")) as node:
+        yield SimpleNamespace(cutter=Cutter(node), node=node.start(), ada=node.signup("ada"))
+
+
 class Topic:
     def __init__(self, site):
         self.site, self.name = site, f"t{next(numbers)}/(x)"
         self.path = "/v1/topics/" + self.name.replace("/", "%2F")
+        self.import_path = self.path.replace("/v1", "/v1/cluster") + "/import"
 
     def put(self, path="", **members):
         ok(self.site.ada.put(self.path + path, members))
@@ -65,7 +77,8 @@ class Topic:
         return path
 
     def load(self, path, status=0):
-        done = belfry("topics", "import", path, self.name, "--data", self.site.node.data, status=status)
+        done = belfry("topics", "import", path, self.name, "--data", self.site.node.data, status=status,
+                      binary=self.site.node.binary)
         return done.stdout + done.stderr
 
     def copy(self):
@@ -84,8 +97,22 @@ def content(path):
         if "jobs" in members:
             members["jobs"].sort(key=lambda job: job["group"])
         return {name: value[:10] if name in ("deliver_at", "expires_at", "died_at") else value
-                for name, value in members.items() if name not in ("id", "export_id", "topic", "owner")}
+                for name, value in members.items() if name not in ("id", "export_id", "topic", "owner", "source")}
     return [json.loads(line, object_hook=strip, parse_float=str) for line in path.read_bytes().splitlines()]
+
+
+def edited(path, keep=None, **changes):
+    """A copy of the file with other settings, and only the messages whose bodies are in `keep`."""
+    lines = [json.loads(line) for line in path.read_bytes().splitlines()]
+    lines[0]["settings"] |= changes
+    copy = path.with_name(f"{next(numbers)}.topic")
+    copy.write_text("".join(json.dumps(line) + "\n" for line in lines
+                            if keep is None or "message" not in line or line["message"]["body"] in keep))
+    return copy
+
+
+def counts(imported, already):
+    return f"imported messages: {imported}, already imported: {already}\n"
 
 
 def test_the_fixture_is_exported_as_it_was_imported(site):
@@ -245,6 +272,9 @@ def test_another_topic_of_that_name_gets_nothing(site):
     (lambda text: text.replace(b'"sequence":3', b'"sequence":2'), "line 6: the line is repeated"),
     (lambda text: text.replace(b'"attempts"', b'"tries"'), "/tries"),
     (lambda text: text.replace(b'"billing","state"', b'"Billing","state"'), "line 4: a job names a group"),
+    (lambda text: text.replace(b'["bob"]', b'["bob","nobody"]'), "the user nobody does not exist"),
+    (lambda text: text.replace(b'"partitions":1', b'"partitions":3'), 'does not fit "partitions"'),
+    (lambda text: text.replace(b'"2-10","partition":0', b'"2-10","partition":1'), 'does not fit "partitions"'),
     (lambda text: text.replace(b'"owner":"ada"', b'"owner":"nobody"'), "does not have the topic's owner")])
 def test_a_bad_file_changes_nothing(site, tmp_path, change, reason):
     topic, path = Topic(site), tmp_path / "bad"
@@ -258,3 +288,201 @@ def test_a_file_from_an_editor(site, tmp_path):
     path.write_bytes(b"\xef\xbb\xbf" + FIXTURE.read_bytes().replace(b"\n", b" \r\n\r\n").replace(b'":', b'": '))
     topic.load(path)
     assert content(topic.export()) == content(FIXTURE)
+
+
+def test_one_urgent_job_first_and_then_the_whole_file(site):
+    topic, target = Topic(site).put(), Topic(site)
+    topic.publish(range(100))
+    path = topic.export()
+    assert counts(1, 0) in target.load(edited(path, [89]))
+    assert counts(99, 1) in target.load(path)
+    assert bodies(target.drain("g")) == [89, *range(89), *range(90, 100)]
+
+
+@pytest.mark.parametrize("before, after", [(1, 1), (3, 3), (1, 3), (3, 2)])
+def test_parts_in_any_order_and_with_repeats_give_each_job_once(site, before, after):
+    topic, target, jobs = Topic(site).put(partitions=before).put("/groups/all"), Topic(site), range(240)
+    topic.post("/messages", messages=[{"body": n, random.choice(["key", "tenant", "unique_id", "dedup_id"]): str(n)}
+                                      for n in jobs])
+    topic.end("rest", "ack", finished := topic.receive("rest", 30))
+    path, stored, received = topic.export(), set(), []
+    parts = [set(random.sample(jobs, random.choice([1, 10, 100]))) for _ in range(4)]
+    for part in [*random.choices(parts, k=6), set(jobs)]:
+        assert counts(len(part - stored), len(part & stored)) in target.load(edited(path, part, partitions=after))
+        stored |= part
+        if random.random() < 0.3:
+            received += bodies(target.drain("all"))
+            target.post("/trim")
+    assert sorted(received + bodies(target.drain("all"))) == list(jobs)
+    assert sorted(bodies(target.drain("rest") + finished)) == list(jobs)
+
+
+def administrator(node):
+    node.signup("root")
+    operate(node, "admin", "root")
+    return node.login("root")
+
+
+def import_body(export_id, sequences, **members):
+    return {"export_id": export_id, "messages": [
+        {"sequence": n, "body": n, "published_at": "2020-01-01T00:00:00Z", **members} for n in sequences]}
+
+
+def test_the_record_of_an_export_is_bounded_and_never_stores_twice(site):
+    topic, root = Topic(site).put(), administrator(site.node)
+
+    def send(export_id, sequences):
+        result = ok(root.post(topic.import_path, import_body(export_id, sequences)))
+        return result["imported"], result["already_imported"]
+    assert send(1, [8191, 8193, 2**63 - 1]) == (3, 0)
+    assert send(1, [1, 8191, 8192, 8193, 2**63 - 1]) == (2, 3)
+    for first in range(2, 4200, 200):
+        assert send(1, [n * 8192 for n in range(first, first + 200)]) == (200, 0)
+    assert send(1, [1, 4000 * 8192]) == (0, 1)
+    for export_id in range(2, 102):
+        assert send(export_id, [1]) == (1, 0)
+    assert (send(2, [1]), send(1, [4000 * 8192])) == ((0, 1), (1, 0))
+
+
+@pytest.mark.parametrize("before, after", [(1, 3), (3, 1), (3, 2)])
+def test_other_partitions_keep_the_order_of_keys_and_unique_ids(site, before, after):
+    topic, target, keys = Topic(site).put(partitions=before), Topic(site), "abcdefgh"
+    scopes = [{}, {}, {"key": "k"}, {"tenant": "t"}, {"key": "l", "tenant": "u"}]
+
+    def publish(to, turn):
+        to.post("/messages", messages=[{"body": key + turn, "key": key} for key in keys] + [
+            {"body": mode + turn, "unique_id": f"{mode}{n}", "unique_mode": mode,
+             **{name: value + mode for name, value in scope.items()}}
+            for n, scope in enumerate(scopes) for mode in ("first", "latest")])
+
+    def receive_all():
+        return [job for _ in range(after) for job in target.receive("g")]
+    publish(topic, "1")
+    target.load(edited(topic.export(), partitions=after))
+    running = receive_all()
+    publish(target, "2")
+    assert len(running) == 18 and receive_all() == []
+    target.end("g", "ack", running)
+    assert sorted(bodies(target.drain("g"))) == [key + "2" for key in keys] + ["latest2"] * 5
+
+
+def test_a_schedule_that_needs_one_partition_is_refused_first(site):
+    topic, target = Topic(site).put().put("/schedules/s", every_ms=DAY, message={"body": 1, "key": "k"}), Topic(site)
+    assert "only if the topic has one partition" in target.load(edited(topic.export(), partitions=2), 1)
+    assert site.ada.get(target.path).status == 404
+
+
+def test_an_operators_pause_of_a_schedule_outlasts_the_next_put(site):
+    schedule = {"every_ms": DAY, "message": {"body": 1}}
+    topic = Topic(site).put().put("/schedules/held", **schedule).put("/schedules/plain", paused=True, **schedule)
+    topic.post("/schedules/held/pause")
+    path, interrupted = topic.export(), Topic(site).put().put("/schedules/held", paused=True, **schedule)
+    for target in Topic(site), interrupted:
+        target.load(path)
+        target.put("/schedules/held", **schedule).put("/schedules/plain", **schedule)
+        assert [one["paused"] for one in target.get("/schedules")["items"]] == [True, False]
+    assert "the pause of schedule held" in Topic(site).put().put("/schedules/held", **schedule).load(path)
+
+
+def take_name(node, name):
+    def sign_up():
+        response = node.client().post("/v1/auth/signup", {"username": name, "password": PASSWORD})
+        return response.status == 201 and node.client(response.json["access_token"])
+    return wait("the name is free", sign_up)
+
+
+def test_a_name_that_has_passed_to_a_stranger_grants_nothing(site):
+    node = site.node
+    gone, renamed = node.signup("gone"), node.signup("renamed")
+    topic = Topic(site).put(publish=["*", "gone"], consume=["gone", "renamed"])
+    topic.publish(["private"])
+    operate(node, "api", "PUT", "/v1/users/renamed/username", '{"new":"robert"}')
+    path, target = topic.export(), Topic(site)
+    ok(gone.delete("/v1/users/me"))
+    stranger = take_name(node, "gone")
+    output = target.load(edited(path, consume=["gone", "renamed", "bob"]))
+    for text in "not carried: gone in publish", "not carried: gone in consume", "is now robert", "by name: bob":
+        assert text in output
+    assert (target.get()["publish"], target.get()["consume"]) == (["*"], ["robert", "bob"])
+    assert [user.post(target.path + "/groups/g/receive", {}).status for user in (stranger, renamed)] == [403, 200]
+
+
+def test_another_cluster_and_a_file_without_ids_go_by_name(site, other):
+    bob = ok(other.node.signup("bob").get("/v1/users/me"))
+    for path in Topic(site).put(publish=["bob"]).export(), FIXTURE:
+        target = Topic(other)
+        assert f"bob in publish is the account {bob['id']}, created at {bob['created_at']}" in target.load(path)
+        assert target.get()["publish"] == ["bob"]
+
+
+def test_another_part_completes_the_states_of_an_interrupted_message(other):
+    target, root = Topic(other).put().put("/groups/g"), administrator(other.node)
+    for _ in range(3):
+        target.publish(range(1000))
+    path, dead = target.import_path, import_body(1, [2], jobs=[{"group": "g", "state": "dead"}])
+    settle(other.node)
+    assert other.cutter.cut(root, "POST", path, dead, after=1, by="kill")
+    other.ada, root = other.node.client(other.ada.token), other.node.client(root.token)
+    assert (target.get()["published"], target.get("/groups/g")["dead_letters"]) == (3001, 0)
+    assert ok(root.post(path, import_body(1, [1]))) == {"imported": 1, "already_imported": 0}
+    assert ok(root.post(path, dead)) == {"imported": 0, "already_imported": 1}
+    assert target.get("/groups/g")["dead_letters"] == 1
+
+
+def test_a_read_only_copy_keeps_the_time_left_and_the_ids(other, tmp_path):
+    site = other
+    leaver, minute = site.node.signup("leaver"), 60_000
+    topic, target = Topic(site).put(consume=["leaver"]), Topic(site)
+    topic.publish(["retried"])
+    topic.end("g", "nack", topic.receive("g"), delay_ms=4 * minute)
+    topic.post("/messages", messages=[{"body": "brief", "ttl_ms": 4 * minute},
+                                      {"body": "later", "delay_ms": 4 * minute}])
+    backup, path = (tmp_path / "backup", "--key-file", tmp_path / "key"), tmp_path / "topic"
+    succeeds("secret", tmp_path / "key")
+    operate(site.node, "backup", *backup)
+    with contextlib.closing(Node("--read-only")) as copy:
+        operate(copy, "restore", *backup)
+        advance(copy.start(), hours=1)
+        earliest = now_ms(copy)
+        operate(copy, "topics", "export", topic.name, path)
+        latest = now_ms(copy)
+    deadlines = [datetime.fromisoformat(text).timestamp() * 1000
+                 for text in re.findall(r'"(?:deliver|expires)_at":"(.*?)"', path.read_text())]
+    assert len(deadlines) == 3 and all(earliest + minute < at < latest + 5 * minute for at in deadlines)
+    ok(leaver.delete("/v1/users/me"))
+    take_name(site.node, "leaver")
+    assert "not carried: leaver in consume" in target.load(path)
+    assert bodies(target.drain("g")) == ["brief"]
+
+
+def test_messages_that_expired_in_the_file_are_counted(site, tmp_path):
+    (tmp_path / "old").write_bytes(FIXTURE.read_bytes().replace(b"2099-01-02", b"2021-01-02"))
+    assert "will not be delivered: 1" in Topic(site).load(tmp_path / "old")
+
+
+@pytest.mark.needs("history")
+def test_counts_are_true_for_imports_from_before_the_upgrade():
+    with contextlib.closing(Node("--partitions", "1", binary=release_binary("0.4.0"))) as node:
+        site = SimpleNamespace(node=node.start(), ada=node.signup("ada"))
+        topic, begun, picked, held, later = (Topic(site).put() for _ in range(5))
+        topic.publish(range(10))
+        path = topic.export()
+        begun.load(edited(path, range(4)))
+        picked.load(edited(path, [8]))
+        operate(node, "upgrade", "hold")
+        node.stop()
+        node.binary = None
+        site.ada = node.start().client(site.ada.token)
+        lost = "imported messages: 1, already imported: 1, unconfirmed: 8\n"
+        assert counts(2, 4) in begun.load(edited(path, range(6)))
+        held.load(edited(path, [8]))
+        assert lost in held.load(path, 1)
+
+        operate(node, "upgrade", "finish", "--yes")
+        later.post("/messages", messages=[{"body": 1, "dedup_id": "a"}])
+        wait("the version has risen", lambda: "dedup_bytes" in later.get())
+        assert counts(1, 0) in begun.load(edited(path, [8]))
+        assert counts(3, 7) in begun.load(path)
+        assert sorted(bodies(begun.drain("g"))) == list(range(10))
+        output = picked.load(path, 1)
+        assert lost in output and "at least 8 of the messages are missing" in output
