@@ -2,6 +2,7 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "node/backup/archive.h"
 #include "storage/disk.h"
@@ -31,6 +32,9 @@ bool backup_drill_run(const struct backup_drill *drill, struct backup_process *p
                        (unsigned long long)(need >> 20), drill->data);
         return false;
     }
+    /* A chain passes through every backlog between two backups, so its state file can be far larger than both. It may
+     * take all free space but that for the uploaded files and the log. */
+    const uint64_t file_max = MAX(need, room - drill->reserve_bytes - (need - drill->bytes));
     const char *const restore[] = {"restore",
                                    drill->file,
                                    BACKUP_PROCESS_OPTIONS(dir, drill->key_file, *drill->s3),
@@ -40,8 +44,8 @@ bool backup_drill_run(const struct backup_drill *drill, struct backup_process *p
                                    drill->cluster,
                                    NULL};
     const char *const verify[] = {"verify", "--data", dir, NULL};
-    bool good = backup_process_run(process, restore, need, false, out_why) &&
-                backup_process_run(process, verify, need, true, out_why);
+    bool good = backup_process_run(process, restore, file_max, false, out_why) &&
+                backup_process_run(process, verify, file_max, true, out_why);
     backup_drill_clean(drill->data);
     return good;
 }

@@ -1,6 +1,6 @@
 /* Tries whether a backup can be restored, as an operator would: `belfry restore` into a directory of its own below
  * --data, then `belfry verify` of that directory, which reads all of it as the start of a node does. Then the directory
- * is deleted. Needs twice the room of the backup for that time, and does nothing if the disk has less. */
+ * is deleted. Needs at least twice the room of the backup, and does nothing if the disk has less. */
 #ifndef BELFRY_BACKUP_DRILL_H
 #define BELFRY_BACKUP_DRILL_H
 
