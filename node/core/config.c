@@ -180,6 +180,8 @@ const struct flag config_flags[] = {
             "the host name",
             setting_zone),
     SWITCH("gateway", gateway, "serve clients without holding data partitions or a vote; needs --join"),
+    SWITCH("avoid-leadership", avoid_leadership,
+           "lead a partition only while no other healthy voter can; for a node that is far from the others"),
     SWITCH("remove-on-exit", remove_on_exit,
            "a gateway leaves the cluster when it stops, and joins as a new node at its next start; for autoscaling"),
     NUMBER("shutdown-delay-ms", shutdown_delay_ms, 0, 300000, 0,

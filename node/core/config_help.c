@@ -17,7 +17,7 @@ static const struct {
     {"Backups", "backup-dir backup-key-file backup-every-s backup-increment-s", true},
     {"Config files", "print-config example-config"},
     {"Membership and placement",
-     "advertise bootstrap partitions copies zone gateway remove-on-exit replace-after-s move-* rebalance-*"},
+     "advertise bootstrap partitions copies zone gateway avoid-* remove-on-exit replace-after-s move-* rebalance-*"},
     {"HTTP and proxies", "admin-listen trusted-proxies cors-origins tls-* hsts-* no-http2 shutdown-delay-ms"},
     {"Backup retention and S3", "backup-* verify-backups s3-*"},
     {"Limits and quotas", "limits quotas topic-* memory-mib max-connections state-quota-mib disk-*"},

@@ -91,6 +91,13 @@ static bool is_there(void *ctx, uint64_t replica)
            !statuses_is_draining(node->statuses, replica) && !statuses_is_excluded(node, replica);
 }
 
+/* Whether leaderships are spread to the node. One with --avoid-leadership gets them only as a last resort. */
+static bool is_willing(void *ctx, uint64_t replica)
+{
+    const struct look_at *at = ctx;
+    return is_there(ctx, replica) && !statuses_avoids_leadership(at->worker->node->statuses, replica);
+}
+
 /* Only a node that stops or is excluded hands a partition to one that is about to lose it. */
 static bool is_lasting(const struct look_at *at, uint64_t replica)
 {
@@ -120,7 +127,7 @@ static bool can_lead(void *ctx, uint64_t replica)
 static bool can_lead_well(void *ctx, uint64_t replica)
 {
     struct node *node = ((const struct look_at *)ctx)->worker->node;
-    return can_lead(ctx, replica) && statuses_hears(node, replica) &&
+    return can_lead(ctx, replica) && is_willing(ctx, replica) && statuses_hears(node, replica) &&
            statuses_health(node, replica).state == HEALTH_HEALTHY;
 }
 
@@ -177,8 +184,8 @@ static void spread_leaders(struct look_at *at, const struct raft_group_members *
     struct partition *partition = at->partition;
     uint64_t list[ID_PARTITION_MAX + 1];
     uint32_t loads[ID_PARTITION_MAX + 1];
-    struct placement_leaders leaders = {members,  list, node->partitions_len, node->replica,
-                                        is_there, at,   .loads = loads,       .group = partition->number};
+    struct placement_leaders leaders = {members,    list, node->partitions_len, node->replica,
+                                        is_willing, at,   .loads = loads,       .group = partition->number};
     atomic_int_fast64_t *handed_over_ms = module_state(node, &group_leader_module);
     int64_t now_ms = clock_boot_ms(node->clock), last_ms = atomic_load(handed_over_ms);
     leaders.may_shed_load = load_history_sustained(node, loads) && now_ms - last_ms >= load_history_rest_ms(node);
@@ -200,16 +207,17 @@ static void spread_leaders(struct look_at *at, const struct raft_group_members *
     }
 }
 
-/* A slow node yields only to a healthy one, and keeps tending its groups until there is one. Returns whether it is
- * slow. */
-static bool yield_if_slow(struct look_at *at, const struct raft_group_members *members)
+/* A node that is slow, or has --avoid-leadership, yields only to one that can lead well, and keeps tending its groups
+ * until there is one. Returns whether it wants to yield. */
+static bool yield_if_unfit(struct look_at *at, const struct raft_group_members *members)
 {
     const struct health_report health = statuses_health(at->worker->node, at->worker->node->replica);
-    uint64_t to = health_is_slow(&health) ? find_transferee(at, members) : 0;
+    const bool is_unfit = health_is_slow(&health) || at->worker->node->config.avoid_leadership;
+    uint64_t to = is_unfit ? find_transferee(at, members) : 0;
     if (to != 0 && can_lead_well(at, to) && !catch_up_is_behind(at->worker, to)) {
         hand_over(at->partition, to);
     }
-    return health_is_slow(&health);
+    return is_unfit;
 }
 
 /* If a node dies just when it is told to take over, the old leader has no lease for the rest of the term
@@ -336,7 +344,7 @@ static void tend_group(struct look_at *at, struct rows *rows)
         partition_publish(partition);
     } else if (step == PLACEMENT_HAND_OVER || is_lease_lost(partition, clock_boot_ms(node->clock))) {
         hand_over(partition, find_transferee(at, &current));
-    } else if (!yield_if_slow(at, &current)) {
+    } else if (!yield_if_unfit(at, &current)) {
         spread_leaders(at, &current);
     }
 }

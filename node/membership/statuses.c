@@ -81,7 +81,7 @@ struct status_message {
     int64_t disk_room, state_room;
     int64_t health_state, health_reason, stall_ms, delay_ms, sync_us; /* struct health_report */
     bool storage_full, storage_failed;
-    bool zone_is_default;
+    bool zone_is_default, avoids_leadership;
 };
 static const struct field status_fields[] = {
     FIELD_INT(1, status_message, started_ms, 0, INT64_MAX, 0),
@@ -114,6 +114,7 @@ static const struct field status_fields[] = {
     FIELD_BOOL(37, status_message, storage_failed, 0),
     FIELD_BOOL(38, status_message, zone_is_default, 0),
     FIELD_INT(50, status_message, sync_us, 0, INT64_MAX, 0),
+    FIELD_BOOL(51, status_message, avoids_leadership, 0),
     FIELDS_END};
 FIELDS_FOR_PEERS(status, status_fields);
 
@@ -309,6 +310,7 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     (void)snprintf(self->zone, sizeof self->zone, "%.*s", LAYOUT_ZONE_BYTES - 1, own_zone(node));
     self->zone_is_default = node->config.zone[0] == 0;
     self->is_gateway = node->config.gateway;
+    self->avoids_leadership = node->config.avoid_leadership;
     self->disk_bytes = node->statuses->sizes.disk_bytes;
     self->state_bytes = node->statuses->sizes.state_bytes;
     for (unsigned p = 0; p < node->partitions_len; p++) {
@@ -358,6 +360,7 @@ static void pack_self(struct node *node, struct buf *out)
                                      .zone = bytes_str(self->zone),
                                      .zone_is_default = self->zone_is_default,
                                      .gateway = self->is_gateway,
+                                     .avoids_leadership = self->avoids_leadership,
                                      .disk_bytes = (int64_t)self->disk_bytes,
                                      .state_bytes = (int64_t)self->state_bytes,
                                      .weights = buf_bytes(&weights),
@@ -433,6 +436,7 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
                    message.zone.len > 0 ? (const char *)message.zone.ptr : "");
     status->zone_is_default = message.zone_is_default;
     status->is_gateway = message.gateway;
+    status->avoids_leadership = message.avoids_leadership;
     status->disk_bytes = (uint64_t)message.disk_bytes;
     status->state_bytes = (uint64_t)message.state_bytes;
     decode_weights(&message, statuses->partitions, status);
@@ -561,6 +565,17 @@ bool statuses_is_draining(struct statuses *statuses, uint64_t replica)
 static bool is_fresh(const struct status *status, int64_t now_ms)
 {
     return now_ms - status->heard_ms < FRESH_MS;
+}
+
+bool statuses_avoids_leadership(struct statuses *statuses, uint64_t replica)
+{
+    bool avoids = false;
+    CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
+    for (unsigned i = 0; i < statuses->len; i++) {
+        avoids = avoids || (statuses->list[i].replica == replica && statuses->list[i].avoids_leadership);
+    }
+    CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
+    return avoids;
 }
 
 bool statuses_anyone_stays(struct node *node)

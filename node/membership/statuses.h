@@ -91,6 +91,8 @@ bool statuses_is_excluded(struct node *node, uint64_t replica);
 /* Whether that node drains; and whether any other node does not. */
 bool statuses_is_draining(struct statuses *statuses, uint64_t replica);
 bool statuses_anyone_stays(struct node *node);
+/* Whether that node has --avoid-leadership. */
+bool statuses_avoids_leadership(struct statuses *statuses, uint64_t replica);
 /* What an operator tells a node. */
 enum node_order {
     ORDER_TAKE_PART, /* again, after ORDER_DRAIN */
