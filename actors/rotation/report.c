@@ -10,10 +10,14 @@ struct rotation_node {
     struct bytes address;
     int state;
     struct bytes secret_ids;
+    bool old_backup_key, old_data_secret;
 };
 static const struct field node_fields[] = {FIELD_STRING(1, rotation_node, address, 0, 0, FIELD_REQUIRED),
                                            FIELD_ENUM(2, rotation_node, state, node_states, FIELD_REQUIRED),
-                                           FIELD_STRINGS(3, rotation_node, secret_ids, FIELD_REQUIRED), FIELDS_END};
+                                           FIELD_STRINGS(3, rotation_node, secret_ids, FIELD_REQUIRED),
+                                           FIELD_BOOL(4, rotation_node, old_backup_key, 0),
+                                           FIELD_BOOL(5, rotation_node, old_data_secret, 0),
+                                           FIELDS_END};
 
 struct rotation_count {
     struct fieldset set;
@@ -122,8 +126,12 @@ static void add_node(const struct member_secrets *member, enum rotation_node_sta
         buf_printf(&hex, "%016llx", (unsigned long long)key_u64(bytes_of(member->ids.ptr + at, SECRET_ID_BYTES)));
         field_strings_add(&ids, buf_bytes(&hex));
     }
-    const struct rotation_node node = {
-        .set.has = ALL_OF(node_fields), .address = member->address, .state = (int)state, .secret_ids = buf_bytes(&ids)};
+    const struct rotation_node node = {.set.has = ALL_OF(node_fields),
+                                       .address = member->address,
+                                       .state = (int)state,
+                                       .secret_ids = buf_bytes(&ids),
+                                       .old_backup_key = member->has_old_backup_key,
+                                       .old_data_secret = member->has_old_data_secret};
     field_objects_add(out, node_fields, &node);
     buf_free(&ids);
     buf_free(&hex);

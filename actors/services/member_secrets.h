@@ -10,8 +10,10 @@ enum { SECRET_ID_BYTES = 8 };
 
 struct member_secrets {
     struct bytes address;
-    struct bytes ids;     /* one after the other; the first one encrypts. Empty: the member is silent */
-    bool has_signing_key; /* the first one opens the newest signing key that the member has applied */
+    struct bytes ids;         /* one after the other; the first one encrypts. Empty: the member is silent */
+    bool has_signing_key;     /* the first one opens the newest signing key that the member has applied */
+    bool has_old_backup_key;  /* node/core/backup_key_history.h */
+    bool has_old_data_secret; /* in DIR/secret */
 };
 
 struct cluster_secrets {

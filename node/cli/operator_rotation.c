@@ -43,6 +43,23 @@ static void print_obstacles(const json_t *nodes, const json_t *stored)
     }
 }
 
+/* Prints the warning, and the nodes that it is about. */
+static void warn_of(const json_t *nodes, const char *flag, const char *warning)
+{
+    bool is_first = true;
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+        if (!json_is_true(json_object_get(node, flag))) {
+            continue;
+        }
+        if (is_first) {
+            (void)printf("\nWarning: %s\n", warning);
+        }
+        is_first = false;
+        (void)printf("- %s\n", member_string_or_empty(node, "address"));
+    }
+}
+
 static void print_report(const json_t *report, bool is_complete)
 {
     static const struct column node_columns[] = {
@@ -60,9 +77,16 @@ static void print_report(const json_t *report, bool is_complete)
     if (is_complete) {
         (void)puts("Only the first line of the secret file is needed. Any lines after it can be deleted,\n"
                    "which ends the access tokens from before the rotation.");
+        warn_of(nodes, "old_data_secret",
+                "DIR/secret has an old secret that nothing needs, and its tokens are still accepted.\n"
+                "Delete that file on these nodes, and restart them:");
     } else {
         print_obstacles(nodes, stored);
     }
+    warn_of(nodes, "old_backup_key",
+            "one backup key has encrypted both the old and the new secret, so whoever has that key\n"
+            "can read the new secret in the backups. After a theft, replace the backup key and the store's\n"
+            "credentials, and then rotate again. The key was not replaced first on these nodes:");
 }
 
 int operator_rotation(struct line *line)

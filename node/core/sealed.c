@@ -15,8 +15,9 @@
 enum { ID_TEXT = 2 * SEAL_ID_BYTES + 1 };
 
 struct sealed {
-    struct secrets secrets; /* these two do not change after the start */
+    struct secrets secrets; /* these three do not change after the start */
     struct seals *seals;
+    bool has_old_own_secret;
     atomic_bool key_is_current;    /* the first secret seals a signing key */
     atomic_bool newest_is_current; /* and that is the newest one */
     atomic_uint_fast64_t unopened; /* id of a missing secret that sealed a signing key; 0: none */
@@ -136,9 +137,20 @@ static void warn_if_unshared(const struct node *node, const struct secrets *own)
     if (node->config.join[0] != 0 && own->len > 0 && !has_secret(&sealed_of(node)->secrets, own->list[0])) {
         log_text(node->log, LOG_WARN, "the secret in the data directory is not in --secret-file",
                  "nodes without %.200s/" SEALED_OWN_SECRET " cannot use the tokens, webhooks and second factors that "
-                 "it encrypted: add its lines to the end of every node's --secret-file",
+                 "it encrypted: add its lines to the end of every node's --secret-file. If a rotation has retired it, "
+                 "delete that file once belfry rotation succeeds, and restart this node",
                  node->config.data);
     }
+}
+
+static bool has_other_than(const struct secrets *secrets, const uint8_t *secret)
+{
+    return secrets->len > (has_secret(secrets, secret) ? 1U : 0U);
+}
+
+bool sealed_has_old_own_secret(const struct node *node)
+{
+    return sealed_of(node)->has_old_own_secret;
 }
 
 /* Writes a file that is whole as soon as it has its name, and that survives a power failure. Only then is anything
@@ -200,6 +212,8 @@ enum err sealed_open(struct node *node, char *why, size_t why_cap)
                  data);
     }
     warn_if_unshared(node, &own);
+    sealed_of(node)->has_old_own_secret =
+        node->config.secret_file[0] != 0 && has_other_than(&own, sealed_of(node)->secrets.list[0]);
     sealed_of(node)->seals = seals_new(&sealed_of(node)->secrets, &own);
     sodium_memzero(&own, sizeof own);
     return OK;

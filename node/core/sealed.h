@@ -43,6 +43,8 @@ enum err sealed_add_key(struct node *node, struct bytes packed) MUST_USE;
 /* The cluster's secrets, and the keys derived from them. Any thread, after sealed_open. */
 const struct secrets *sealed_secrets(const struct node *node);
 const struct seals *sealed_seals(const struct node *node);
+/* Whether DIR/secret has a secret that --secret-file does not begin with, whose tokens this node therefore accepts. */
+bool sealed_has_old_own_secret(const struct node *node);
 /* Whether the first secret seals a signing key. Any thread. */
 bool sealed_key_is_current(const struct node *node);
 /* Whether it seals the newest one, without which a node does not start. Any thread. */

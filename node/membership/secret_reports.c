@@ -6,6 +6,7 @@
 
 #include "actors/features.h"
 #include "actors/rotation/rotation.h"
+#include "node/core/backup_key_watch.h"
 #include "node/core/identity.h"
 #include "node/core/sealed.h"
 #include "node/membership/members.h"
@@ -24,17 +25,19 @@ _Static_assert((int)SECRET_ID_BYTES == SEAL_ID_BYTES, "both headers say it");
 struct secrets_message {
     struct fieldset set;
     struct bytes ids;
-    bool has_signing_key;
+    bool has_signing_key, has_old_backup_key, has_old_data_secret;
 };
 static const struct field message_fields[] = {FIELD_BLOB(1, secrets_message, ids, IDS_BYTES),
-                                              FIELD_BOOL(2, secrets_message, has_signing_key, 0), FIELDS_END};
+                                              FIELD_BOOL(2, secrets_message, has_signing_key, 0),
+                                              FIELD_BOOL(3, secrets_message, has_old_backup_key, 0),
+                                              FIELD_BOOL(4, secrets_message, has_old_data_secret, 0), FIELDS_END};
 
 struct secret_report {
     uint64_t replica;
     int64_t heard_ms; /* boot clock */
     size_t len;       /* 0: there is no report */
     uint8_t ids[IDS_BYTES];
-    bool has_signing_key;
+    bool has_signing_key, has_old_backup_key, has_old_data_secret;
 };
 
 struct secret_reports {
@@ -71,6 +74,8 @@ static struct secret_report report_of(struct node *node, uint64_t replica)
         report.heard_ms = clock_boot_ms(node->clock);
         report.len = seals_ids(sealed_seals(node), report.ids);
         report.has_signing_key = sealed_newest_key_is_current(node);
+        report.has_old_backup_key = backup_key_exposes_secret(node);
+        report.has_old_data_secret = sealed_has_old_own_secret(node);
         return report;
     }
     CHECK(pthread_mutex_lock(&reports->mutex) == 0);
@@ -130,6 +135,8 @@ void secret_reports_list(struct node *node, struct arena *arena, struct cluster_
         if (own.heard_ms - report.heard_ms < FRESH_MS) {
             out->members[i].ids = arena_copy(arena, bytes_of(report.ids, report.len));
             out->members[i].has_signing_key = report.has_signing_key;
+            out->members[i].has_old_backup_key = report.has_old_backup_key;
+            out->members[i].has_old_data_secret = report.has_old_data_secret;
         }
     }
 }
@@ -145,7 +152,9 @@ static void on_report(struct node_worker *worker, const struct link_hello *from,
     struct secret_report report = {.replica = replica_of(from->node),
                                    .heard_ms = clock_boot_ms(worker->node->clock),
                                    .len = message.ids.len,
-                                   .has_signing_key = message.has_signing_key};
+                                   .has_signing_key = message.has_signing_key,
+                                   .has_old_backup_key = message.has_old_backup_key,
+                                   .has_old_data_secret = message.has_old_data_secret};
     memcpy(report.ids, message.ids.ptr, report.len);
     CHECK(pthread_mutex_lock(&reports->mutex) == 0);
     *slot_of(reports, report.replica) = report;
@@ -160,7 +169,10 @@ static void tick(struct node_worker *worker)
         return;
     }
     const struct secret_report own = report_of(worker->node, worker->node->replica);
-    struct secrets_message message = {.ids = bytes_of(own.ids, own.len), .has_signing_key = own.has_signing_key};
+    struct secrets_message message = {.ids = bytes_of(own.ids, own.len),
+                                      .has_signing_key = own.has_signing_key,
+                                      .has_old_backup_key = own.has_old_backup_key,
+                                      .has_old_data_secret = own.has_old_data_secret};
     struct buf body = {0};
     body_pack(&body, message_fields, &message);
     peers_broadcast(worker, PEER_SECRETS, buf_bytes(&body));
