@@ -27,6 +27,8 @@ spec:
     - name: belfry
       image: belfry
       command: [sleep, infinity]
+      envFrom: # the credentials for the bucket of continuous backups
+        - secretRef: {name: belfry-backups, optional: true}
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true

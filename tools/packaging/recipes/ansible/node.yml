@@ -20,12 +20,33 @@
     mode: "0640"
   no_log: true
 
+- name: Store the backup key
+  ansible.builtin.copy:
+    src: "{{ belfry_backup_key }}"
+    dest: /etc/belfry/backup.key
+    owner: root
+    group: belfry
+    mode: "0640"
+  diff: false
+  when: belfry_backup_key is defined
+
+- name: Store the S3 credentials
+  ansible.builtin.copy:
+    src: "{{ belfry_s3_credentials }}"
+    dest: /etc/belfry/s3-credentials
+    owner: root
+    group: belfry
+    mode: "0640"
+  diff: false
+  when: belfry_s3_credentials is defined
+  register: credentials
+
 - name: Write the settings
   ansible.builtin.blockinfile:
     path: /etc/belfry/belfry.conf
     validate: belfry serve --config %s --print-config
     block: |
-      {% for name, value in (required | combine(belfry_kept_settings, belfry_settings | default({}))).items() %}
+      {% for name, value in (required | combine(optional, belfry_settings | default({}))).items() %}
       {{ name }} = {{ value }}
       {% endfor %}
       {% if belfry_zone is defined %}
@@ -38,13 +59,24 @@
       advertise: "{{ inventory_hostname }}:9080"
       join: "{{ groups.belfry | map('regex_replace', '$', ':9080') | join(',') }}"
       secret-file: /etc/belfry/cluster.key
+    optional: >-
+      {{ belfry_kept_settings | combine(backups if belfry_backup_dir is defined else {},
+                                        s3 if belfry_s3_credentials is defined else {}) }}
+    backups:
+      backup-dir: "{{ belfry_backup_dir | default('') }}"
+      backup-key-file: /etc/belfry/backup.key
+      backup-every-s: 86400
+      backup-increment-s: 10
+      backup-keep: 14
+    s3:
+      s3-credentials-file: /etc/belfry/s3-credentials
   register: settings
 
 - name: Start the node
   ansible.builtin.systemd:
     name: belfry
     enabled: true
-    state: "{{ 'restarted' if settings.changed else 'started' }}"
+    state: "{{ 'restarted' if settings.changed or credentials.changed else 'started' }}"
 
 - name: Wait until the node is ready
   ansible.builtin.command: belfry status --data /var/lib/belfry

@@ -16,6 +16,13 @@
         fail_msg: Pass -e belfry_package=FILE, and no --limit.
         quiet: true
 
+    # A key that the playbook made would exist only on the hosts, and be lost with them.
+    - name: Check the backups' arguments
+      ansible.builtin.assert:
+        that: belfry_backup_dir is not defined or belfry_backup_key is defined
+        fail_msg: belfry_backup_dir needs belfry_backup_key=FILE. Make that file with belfry secret, and keep it.
+        quiet: true
+
     - name: Look for the cluster secret
       ansible.builtin.stat:
         path: /etc/belfry/cluster.key
