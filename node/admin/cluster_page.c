@@ -5,6 +5,7 @@
 
 #include "node/admin/advice.h"
 #include "node/admin/move_list.h"
+#include "node/admin/restore_room.h"
 #include "node/admin/room_advice.h"
 #include "node/backup/backups.h"
 #include "node/base/when.h"
@@ -186,6 +187,7 @@ struct cluster_out {
     bool settled;
     struct bytes moves;
     bool zones_set;
+    struct bytes restore_warning; /* not part of the advice, since it may stay in a healthy cluster */
 };
 const struct field cluster_out_fields[] = {
     FIELD_ID(1, cluster_out, cluster, FIELD_REQUIRED),
@@ -205,6 +207,7 @@ const struct field cluster_out_fields[] = {
     FIELD_OBJECTS(14, cluster_out, moves, move_out_fields, struct move_out, 0, ID_PARTITION_MAX *LIMIT_PEERS,
                   FIELD_REQUIRED),
     FIELD_BOOL(15, cluster_out, zones_set, FIELD_REQUIRED),
+    FIELD_STRING(16, cluster_out, restore_warning, 0, 0, 0),
     FIELDS_NAMED("Cluster")};
 
 struct node_view {
@@ -369,12 +372,13 @@ static void partition_add(struct node *node, const struct census *census, unsign
 static void write_json(struct node *node, const struct census *census, struct bytes nodes, struct bytes advice,
                        struct page_out *out)
 {
-    struct buf partitions = {0}, moves = {0};
+    struct buf partitions = {0}, moves = {0}, warning = {0};
     int64_t behind_ms = partitions_behind_ms(node); /* first, so that it holds for the applied indexes too */
     for (unsigned p = 0; p < node->partitions_len; p++) {
         partition_add(node, census, p, &partitions);
     }
     move_list_write(node, census, &moves);
+    restore_room_warn(restore_room_measure(node), &warning);
     struct cluster_out answer = {.set.has = field_bit(ARRAY_LEN(cluster_out_fields) - 1) - 1,
                                  .cluster = node->cluster_id,
                                  .node = node->id,
@@ -382,6 +386,7 @@ static void write_json(struct node *node, const struct census *census, struct by
                                  .partitions = buf_bytes(&partitions),
                                  .behind_ms = behind_ms,
                                  .advice = advice,
+                                 .restore_warning = buf_bytes(&warning),
                                  .failures_tolerated = members_failures_tolerated(node),
                                  .zone_loss_tolerated = members_survive_zone_loss(node),
                                  .zones_set = members_have_zones(node),
@@ -402,7 +407,11 @@ static void write_json(struct node *node, const struct census *census, struct by
     if (advice.len == 0) {
         FIELD_CLEAR(cluster_out_fields, &answer, struct cluster_out, advice);
     }
+    if (warning.len == 0) {
+        FIELD_CLEAR(cluster_out_fields, &answer, struct cluster_out, restore_warning);
+    }
     page_answer(out, cluster_out_fields, &answer);
+    buf_free(&warning);
     buf_free(&partitions);
     buf_free(&moves);
 }

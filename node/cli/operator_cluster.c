@@ -135,6 +135,10 @@ static void print_nodes(const json_t *cluster)
     listing_print(&listing, nodes);
     print_redundancy(cluster);
     operator_layout_print_weights(cluster);
+    const char *warning = json_string_value(json_object_get(cluster, "restore_warning"));
+    if (warning != NULL) {
+        (void)printf("%s\n", warning);
+    }
     const char *advice = json_string_value(json_object_get(cluster, "advice"));
     if (advice != NULL) {
         (void)printf("%s\n", advice);

@@ -16,6 +16,7 @@ import itertools
 import json
 import os
 import re
+import shutil
 import subprocess
 import time
 
@@ -258,3 +259,43 @@ def test_even_or_alternating_load_moves_nothing():
             cluster.user = cluster.nodes[0].login("ada")  # an access token expires
             cluster.load(phase, 5 * minute_s, 8 * len(phase))
         assert not list(cluster.logged("rebalancing", 0)) and not cluster.elections(began)
+
+
+@pytest.mark.failover
+def test_a_node_that_avoids_leadership_leads_only_as_a_last_resort():
+    with Placed(3, 2) as cluster:
+        *near, distant = cluster.nodes
+        distant.flags.append("--avoid-leadership")
+        cluster.begin(3)
+
+        def leads():
+            return distant.metrics().total("belfry_partition_leader")
+
+        operate(near[0], "drain", near[0].peer_listen)
+        operate(near[0], "drain", near[1].peer_listen)
+        wait("it leads all", lambda: leads() == 3, 30, 0.5)
+        cluster.publish(1)
+        for node in near:
+            operate(near[0], "drain", node.peer_listen, "--off")
+        wait("it leads nothing", lambda: leads() == 0, 30, 0.5)
+        distant.stop()
+        cluster.start([2])
+        for _ in range(16):  # leaderships are spread within five seconds
+            time.sleep(0.5)
+            assert leads() == 0
+
+
+@pytest.mark.needs("root")
+def test_small_disks_warn_before_a_restore_fits_on_none():
+    flags = "--log-keep-mib", "0", "--durable-interval-ms", "200", "--disk-reserve-mib", "12"
+    with Placed(6, 2, *flags) as cluster, small_disks(cluster.nodes, 64):
+        cluster.begin()
+        cluster.fill(cluster.topics, 2)
+        assert "restore_warning" not in cluster.view()
+        assert 0 < cluster.nodes[0].metric("belfry_restore_fill_ratio") < 0.8
+        for node in cluster.nodes:
+            with open(node.data + "/ballast", "wb") as ballast:
+                os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(node.data).free - 12 * MIB)
+        cluster.until("it warns", lambda view: "restore_warning" in view)
+        assert "A restore puts all data" in operate(cluster.nodes[0], "nodes")
+        assert cluster.nodes[0].metric("belfry_restore_fill_ratio") >= 0.8

@@ -238,6 +238,20 @@ groups:
         annotations:
           summary: "A restore drill failed on {{ $labels.instance }}."
           description: "GET /v1/cluster/backup and its log have the reason."
+      - alert: BelfryBackupForeign
+        expr: "max by (namespace, cluster) (belfry_backup_foreign) > 0"
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: "The backup directory or bucket has {{ $value }} backups of another cluster."
+          description: "Stop any restored copy that writes there, and check that no node has lost its volume. Then move or delete them."
+      - alert: BelfryRestoreOutgrown
+        expr: "max by (namespace, cluster) (belfry_restore_fill_ratio) >= 0.8"
+        for: 30m
+        labels: {severity: warn}
+        annotations:
+          summary: "The sharded cluster is outgrowing what one node can restore."
+          description: "Run belfry nodes to see which limit is near. Enlarge one node's disk, or delete data."
       - alert: BelfryCertificateEnds
         expr: "belfry_certificate_end_seconds - time() < 7 * 86400"
         for: 1h

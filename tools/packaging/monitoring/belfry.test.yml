@@ -145,6 +145,17 @@ tests:
           {labels: '{alertname="BelfryErrors"}', value: 1}, {labels: '{alertname="BelfryDiskFull"}', value: 1},
           {labels: '{alertname="BelfryDeadLetters"}', value: 1}, {labels: '{alertname="BelfryBackupDrill"}', value: 1}]}
       - {expr: 'count(ALERTS{alertname="BelfryCertificateEnds", alertstate="firing"})', eval_time: 2h, exp_samples: [{labels: '{}', value: 1}]}
+  - name: one cluster shares its backups' place, and outgrows its restore
+    interval: 1m
+    input_series:
+      - {series: 'belfry_backup_foreign{cluster="x", instance="a"}', values: '1x40'}
+      - {series: 'belfry_backup_foreign{cluster="x", instance="b"}', values: '1x40'}
+      - {series: 'belfry_backup_foreign{cluster="y", instance="c"}', values: '0x40'}
+      - {series: 'belfry_restore_fill_ratio{cluster="x", instance="a"}', values: '0.8x40'}
+      - {series: 'belfry_restore_fill_ratio{cluster="y", instance="c"}', values: '0.79x40'}
+    promql_expr_test:
+      - {expr: 'count by (cluster) (ALERTS{alertname=~"BelfryBackupForeign|BelfryRestoreOutgrown", alertstate="firing"})',
+         eval_time: 35m, exp_samples: [{labels: '{cluster="x"}', value: 2}]}
   - name: increments have stopped on one node
     interval: 10s
     input_series:
