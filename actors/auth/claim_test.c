@@ -216,7 +216,8 @@ static void test_a_name_has_one_owner_and_never_leaks(void **unused)
 {
     (void)unused;
     unsigned completed = 0, fenced = 0;
-    for (uint64_t world = 0, seed = test_seed("claims"), worlds = (uint64_t)test_runs(WORLDS); world < worlds; world++) {
+    for (uint64_t world = 0, seed = test_seed("claims"), worlds = (uint64_t)test_runs(WORLDS); world < worlds;
+         world++) {
         struct cluster c = {.now_ms = 1000000};
         random_init_seed(&c.random, seed + world);
         model_rows_init_strict(&c.partitions[1]);

@@ -1,4 +1,4 @@
-"""What interrupted requests of release 0.4.0 have left of accounts is found by `verify`, and repaired by the upgrade."""
+"""What interrupted requests of 0.4.0 have left of accounts is found by `verify`, and repaired by the upgrade."""
 import re
 from collections import Counter
 
