@@ -1,4 +1,4 @@
-/* Tells a procedure whether its node has --read-only (node/exec/writes/read_only.c). Nothing here waits. */
+/* Tells a procedure whether its node has --read-only (node/exec/services/leader_service.c). */
 #ifndef BELFRY_ACTORS_SERVICES_READ_ONLY_NODE_H
 #define BELFRY_ACTORS_SERVICES_READ_ONLY_NODE_H
 

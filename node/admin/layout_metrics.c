@@ -2,6 +2,7 @@
 #include "node/admin/layout_metrics.h"
 
 #include "node/admin/census.h"
+#include "node/admin/restore_room.h"
 #include "node/core/metrics.h"
 #include "node/membership/replica_meter.h"
 #include "node/partition/install_send.h"
@@ -65,6 +66,7 @@ void layout_metrics(struct node *node, struct buf *out)
     metrics_single(out, "belfry_zones_set", "gauge", "1 when every node but the gateways has a --zone.",
                    members_have_zones(node));
     write_weights(node, census, out);
+    restore_room_metrics(node, out);
     write_moves(census, out);
     census_free(census);
 }

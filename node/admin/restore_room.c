@@ -72,7 +72,7 @@ void restore_room_warn(struct restore_room room, struct buf *out)
     }
 }
 
-static void write_metrics(struct node *node, struct buf *out)
+void restore_room_metrics(struct node *node, struct buf *out)
 {
     const struct restore_room room = restore_room_measure(node);
     metrics_single(
@@ -80,5 +80,3 @@ static void write_metrics(struct node *node, struct buf *out)
         "Share of the largest node's disk, or of one state file, that a restore would fill; 0 unless data is sharded.",
         MAX(disk_ratio(room), state_ratio(room)));
 }
-
-struct module restore_room_module = {.metrics = write_metrics};

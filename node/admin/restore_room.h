@@ -4,7 +4,7 @@
 #define BELFRY_ADMIN_RESTORE_ROOM_H
 
 #include "cluster/layout_types.h"
-#include "node/core/module.h"
+#include "node/core/node.h"
 
 struct restore_room {
     struct layout_size data; /* one copy of each partition */
@@ -15,7 +15,6 @@ struct restore_room {
 struct restore_room restore_room_measure(struct node *node);
 /* Appends a warning from 80 % of either limit on. */
 void restore_room_warn(struct restore_room room, struct buf *out);
-
-extern struct module restore_room_module;
+void restore_room_metrics(struct node *node, struct buf *out);
 
 #endif

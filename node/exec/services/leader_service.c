@@ -1,5 +1,6 @@
-/* Tells procedures which partitions have no leader (actors/services/leaders.h). */
+/* Tells procedures where they cannot write: in partitions without a leader, and on a read-only node. */
 #include "actors/services/leaders.h"
+#include "actors/services/read_only_node.h"
 #include "node/core/module.h"
 #include "node/exec/call.h"
 #include "node/exec/reads/leaderless.h"
@@ -16,6 +17,12 @@ static void serve(struct call *call, void *raw)
     }
 }
 
-static const struct module_service services[] = {{SERVICE_UNREACHABLE, serve, true}, {0}};
+static void serve_read_only(struct call *call, void *request)
+{
+    *(bool *)request = call->worker->node->config.read_only;
+}
+
+static const struct module_service services[] = {
+    {SERVICE_UNREACHABLE, serve, true}, {SERVICE_READ_ONLY, serve_read_only, true}, {0}};
 
 struct module leader_service_module = {.needs_storage = true, .services = services};

@@ -1,9 +1,6 @@
 /* Decides which calls may write on a node with --read-only. */
 #include "node/exec/writes/read_only.h"
 
-#include "actors/services/read_only_node.h"
-#include "node/core/module.h"
-
 enum err read_only_refuse(struct call *call)
 {
     while ((call->op->flags & OP_SIGN_IN) == 0) {
@@ -15,12 +12,3 @@ enum err read_only_refuse(struct call *call)
     }
     return OK;
 }
-
-static void serve(struct call *call, void *request)
-{
-    *(bool *)request = call->worker->node->config.read_only;
-}
-
-static const struct module_service services[] = {{SERVICE_READ_ONLY, serve, .pure = true}, {0}};
-
-struct module read_only_module = {.services = services};
