@@ -186,7 +186,8 @@ def test_if_none_match_only_creates(ada, rest, body):
 @pytest.mark.parametrize("partitions", [1, 4])
 def test_a_purge_or_seek_with_a_key_acts_once(ada, partitions):
     topic = WideTopic(ada, partitions=partitions).with_group()
-    for path, body, result in (topic.path + "/purge", None, {"count": COUNT}), (topic.group + "/seek", {"to": "end"}, None):
+    for path, body, result in ((topic.path + "/purge", None, {"count": COUNT}),
+                               (topic.group + "/seek", {"to": "end"}, None)):
         topic.fill()
         first = ada.post(path, body, headers=KEY)
         topic.fill()

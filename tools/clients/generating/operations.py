@@ -8,7 +8,7 @@ JSON = "application/json"
 # POSTs without a key that do no harm if they run twice.
 REPEATABLE = re.compile(r"/v1/auth/(login|ldap|refresh)|.*/(receive|ack|nack|release|fail|extend|typing)")
 # Servers before 0.5.0, and clusters whose upgrade is held, ignore the key of these. A repeat could erase new messages.
-KEY_MAY_BE_IGNORED = ("purge_topic", "seek_group")
+KEY_MAY_BE_IGNORED = ("purgeTopic", "seekGroup")
 
 
 @dataclasses.dataclass

@@ -3579,7 +3579,7 @@ export interface components {
     IfNoneMatch: string;
     /** @description A retry with the same key returns the first response and has no second effect */
     IdempotencyKey: string;
-    /** @description A retry with the same key and body gets the same ids and stores nothing */
+    /** @description A retry with the same key and body gets the same response and changes nothing */
     PublishKey: string;
     /** @description local: read this node's replica without contacting the leader; may be stale */
     Consistency: "linearizable" | "local";
@@ -11122,7 +11122,7 @@ export interface operations {
         outcomes?: boolean;
       };
       header?: {
-        /** @description A retry with the same key and body gets the same ids and stores nothing */
+        /** @description A retry with the same key and body gets the same response and changes nothing */
         "Idempotency-Key"?: components["parameters"]["PublishKey"];
       };
       path: {
@@ -11185,7 +11185,7 @@ export interface operations {
         "Belfry-Tenant"?: string;
         "Belfry-Unique-Id"?: string;
         "Belfry-Unique-Mode"?: "first" | "latest";
-        /** @description A retry with the same key and body gets the same ids and stores nothing */
+        /** @description A retry with the same key and body gets the same response and changes nothing */
         "Idempotency-Key"?: components["parameters"]["PublishKey"];
       };
       path: {
@@ -11296,7 +11296,10 @@ export interface operations {
   purgeTopic: {
     parameters: {
       query?: never;
-      header?: never;
+      header?: {
+        /** @description A retry with the same key and body gets the same response and changes nothing */
+        "Idempotency-Key"?: components["parameters"]["PublishKey"];
+      };
       path: {
         /** @example photos */
         topic: string;
@@ -13104,7 +13107,12 @@ export interface operations {
   putGroup: {
     parameters: {
       query?: never;
-      header?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
       path: {
         /** @example photos */
         topic: string;
@@ -13789,7 +13797,10 @@ export interface operations {
   seekGroup: {
     parameters: {
       query?: never;
-      header?: never;
+      header?: {
+        /** @description A retry with the same key and body gets the same response and changes nothing */
+        "Idempotency-Key"?: components["parameters"]["PublishKey"];
+      };
       path: {
         /** @example photos */
         topic: string;
@@ -14178,7 +14189,12 @@ export interface operations {
   putSchedule: {
     parameters: {
       query?: never;
-      header?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
       path: {
         /** @example photos */
         topic: string;
