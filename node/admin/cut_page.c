@@ -1,13 +1,17 @@
 /* Serves the read barrier, the pause and the relay that `belfry backup` asks its node for. */
 #include "node/admin/cut_page.h"
 
+#include <limits.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "node/backup/backup_relay.h"
 #include "node/core/damage.h"
 #include "node/exec/reads/read.h"
 #include "node/partition/halt.h"
 #include "node/partition/pause.h"
+#include "node/peers/peers.h"
+#include "node/time/round_trips.h"
 
 enum { POLL_MS = 1 };
 static const char text_type[] = "text/plain; charset=utf-8";
@@ -47,7 +51,7 @@ static void write_applied(struct node *node, const struct read *read, struct buf
         return;
     }
     for (unsigned p = 0; p < node->partitions_len; p++) {
-        buf_add_u64(out, atomic_load(&node->partitions[p].applied));
+        buf_add_u64(out, read->points[p].index);
         buf_add_char(out, '\n');
     }
     commit_state(node);
@@ -128,6 +132,22 @@ struct pause_in {
 static const struct field pause_in_fields[] = {
     FIELD_INT(1, pause_in, ms, 0, PAUSE_MAX_MS, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
 
+/* To the farthest leader. A write that this node leads needs the nearest peer at least. */
+static unsigned round_trip_ms(struct node_worker *worker)
+{
+    const struct node *node = worker->node;
+    uint64_t peers[LIMIT_PEERS + 1];
+    size_t len = peers_list_up(worker, peers);
+    unsigned ms = len > 0 ? UINT_MAX : 0;
+    for (size_t i = 0; i < len; i++) {
+        ms = MIN(ms, round_trips_ms(node, peers[i]));
+    }
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        ms = MAX(ms, round_trips_ms(node, atomic_load(&node->partitions[p].leader_replica)));
+    }
+    return ms;
+}
+
 int cut_pause_page(struct node *node, const struct http_request *request, struct page_out *out)
 {
     struct pause_in in = {0};
@@ -140,6 +160,9 @@ int cut_pause_page(struct node *node, const struct http_request *request, struct
         return err_status(out->err);
     }
     pause_cluster(out->worker, in.ms);
+    if (out->is_local) {
+        buf_add_u64(&out->body, round_trip_ms(out->worker));
+    }
     return 200;
 }
 

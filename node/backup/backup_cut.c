@@ -1,8 +1,12 @@
 /* The backup process's side of a consistent cut: tests snapshots, and pauses writes until one passes. */
 #include "node/backup/backup_cut.h"
 
+#include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "cluster/raft_group.h"
@@ -12,8 +16,15 @@
 #include "node/partition/pause.h"
 
 enum { BARRIER_TRIES = 3, COMMIT_WAIT_MS = 10000, POLL_US = 500, REST_US = 100000, PATH_BYTES = 64 };
+enum {
+    DISTANT_MS = 15, /* from this round-trip time on, the first pauses are too short for two tests */
+    SYNC_MS = 20,    /* for the disks, beyond a write's round trip */
+    ROUND_TRIP_MS_MAX = 500,
+    BARRIER_ROUND_TRIPS = 4, /* a barrier that took longer was waiting for something else */
+    DISTANT_PAUSE_MS_MAX = 2000
+};
 
-/* The longest pause of each attempt. An idle cluster needs none. The last ones are for disks or links so slow that a
+/* The longest pause of each attempt. An idle cluster needs none. The last ones are for disks so slow that a
  * single write takes longer than the first ones. */
 static const int pauses_ms[] = {0, 70, 70, 70, 70, 70, 200, 400, PAUSE_MAX_MS, PAUSE_MAX_MS};
 
@@ -111,23 +122,69 @@ static enum cut_result test_snapshots(void *ctx, int64_t deadline_ms)
     return result;
 }
 
-static void pause_writes(const char *data, cut_post *post, int ms)
+/* ---- pauses ---- */
+
+/* A pause that may be longer than a node grants at a time. A thread renews it, so it still ends with this process. */
+struct write_pause {
+    const char *data;
+    cut_post *post;
+    int64_t until_ms;
+    int stop_fd; /* an eventfd */
+};
+
+/* Returns the round-trip time to the leaders. */
+static int64_t pause_writes(const struct write_pause *pause, int64_t ms)
 {
     char path[PATH_BYTES];
     struct buf body = {0};
-    (void)snprintf(path, sizeof path, "/backup/pause?ms=%d", ms);
-    (void)post(data, path, &body);
+    uint64_t round_trip_ms = 0;
+    (void)snprintf(path, sizeof path, "/backup/pause?ms=%d", (int)MIN(ms, PAUSE_MAX_MS));
+    bool is_known = pause->post(pause->data, path, &body) == 200 && text_parse_u64(buf_bytes(&body), &round_trip_ms);
     buf_free(&body);
+    return is_known ? (int64_t)MIN(round_trip_ms, ROUND_TRIP_MS_MAX) : 0;
 }
 
-static enum cut_result attempt(const char *data, cut_post *post, cut_test *test, void *ctx, int pause_ms)
+static void *renew_pause(void *arg)
 {
-    if (pause_ms == 0) {
-        return test(ctx, 0);
+    const struct write_pause *pause = arg;
+    struct pollfd stop = {.fd = pause->stop_fd, .events = POLLIN};
+    int64_t left_ms;
+    do {
+        left_ms = MAX(pause->until_ms - now_ms(), 0);
+        (void)pause_writes(pause, left_ms);
+    } while (left_ms > PAUSE_MAX_MS && poll(&stop, 1, PAUSE_MAX_MS / 2) <= 0);
+    return NULL;
+}
+
+/* Between distant nodes there is time for one test, so it begins when the writes in progress have committed. The pause
+ * then covers its first barrier. The second one needs none: it reaches a leader before a new write can commit there. */
+static enum cut_result test_at_distance(struct write_pause *pause, cut_test *test, void *ctx, int64_t round_trip_ms)
+{
+    pthread_t thread;
+    pause->stop_fd = eventfd(0, EFD_CLOEXEC);
+    CHECK(pause->stop_fd >= 0 && pthread_create(&thread, NULL, renew_pause, pause) == 0);
+    (void)usleep((useconds_t)(round_trip_ms + SYNC_MS) * 1000);
+    enum cut_result result = test(ctx, pause->until_ms);
+    CHECK(eventfd_write(pause->stop_fd, 1) == 0 && pthread_join(thread, NULL) == 0);
+    (void)close(pause->stop_fd);
+    return result;
+}
+
+/* barrier_ms: how long a barrier took without a pause. */
+static enum cut_result test_paused(struct write_pause *pause, cut_test *test, void *ctx, size_t attempt,
+                                   int64_t barrier_ms)
+{
+    enum cut_result result;
+    int64_t round_trip_ms = pause_writes(pause, pauses_ms[attempt]);
+    if (round_trip_ms < DISTANT_MS) {
+        result = test(ctx, now_ms() + pauses_ms[attempt]);
+    } else {
+        int64_t extra_ms =
+            MIN(barrier_ms, BARRIER_ROUND_TRIPS * round_trip_ms) + (int64_t)(attempt - 1) * round_trip_ms;
+        pause->until_ms = now_ms() + MIN(pauses_ms[attempt] + extra_ms, DISTANT_PAUSE_MS_MAX);
+        result = test_at_distance(pause, test, ctx, round_trip_ms);
     }
-    pause_writes(data, post, pause_ms);
-    enum cut_result result = test(ctx, now_ms() + pause_ms);
-    pause_writes(data, post, 0);
+    (void)pause_writes(pause, 0);
     if (result == CUT_BUSY) {
         (void)usleep(REST_US); /* the cluster works off its backlog */
     }
@@ -138,9 +195,17 @@ static enum cut_result attempt(const char *data, cut_post *post, cut_test *test,
 enum cut_result backup_cut_search(const char *data, cut_post *post, cut_test *test, void *ctx)
 {
     enum cut_result result = CUT_BUSY;
+    struct write_pause pause = {.data = data, .post = post};
+    int64_t barrier_ms = 0;
     unsigned failed_barriers = 0;
     for (size_t i = 0; i < ARRAY_LEN(pauses_ms) && failed_barriers < BARRIER_TRIES;) {
-        result = attempt(data, post, test, ctx, pauses_ms[i]);
+        if (i == 0) {
+            int64_t began_ms = now_ms();
+            result = test(ctx, 0);
+            barrier_ms = (now_ms() - began_ms) / 2;
+        } else {
+            result = test_paused(&pause, test, ctx, i, barrier_ms);
+        }
         if (result == CUT_BUSY) {
             i++;
         } else if (result == CUT_NO_QUORUM) {
