@@ -31,6 +31,7 @@ done
 part simulator release:group_sim simulator "random runs of a Raft group in virtual time"
 part simulate release:belfry,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
 part rewind release:belfry,simulation_shim rewind "increments under faults, and restores to random points in time"
+part restores release:belfry,simulation_shim restores "restores return what was saved, whatever the operator did"
 part hung-store "$NODE" hung_store "a backup store that hangs for ten minutes"
 part healing release:belfry,simulation_shim healing "clusters in virtual time must repair themselves"
 part repairs "$NODE,simulation_shim" repairs "removals, placement, and full and slow disks, in virtual time"
@@ -151,6 +152,10 @@ simulate() {
 
 rewind() {
     step rewind tools/simulate --scenario rewind --seed "$SEED" --runs "$(scaled 50)"
+}
+
+restores() {
+    step restores tools/simulate --search backups --seed "$SEED" --minutes "$(scaled 4)"
 }
 
 hung_store() {
