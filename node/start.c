@@ -12,6 +12,7 @@
 #include "node/api/request.h"
 #include "node/api/request_end.h"
 #include "node/api/streams/streams.h"
+#include "node/backup/increments.h"
 #include "node/core/damage.h"
 #include "node/core/identity.h"
 #include "node/core/metrics.h"
@@ -40,6 +41,7 @@
 #include "node/modules.h"
 #include "node/net/handover.h"
 #include "node/net/listen.h"
+#include "node/net/server_local.h"
 #include "node/partition/drop.h"
 #include "node/partition/effects.h"
 #include "node/partition/forward.h"
@@ -541,7 +543,11 @@ static void drain_worker(struct worker *base, struct worker_message *message)
     server_resume_parked(&node_worker_of(base)->server);
     streams_drain(node_worker_of(base));
     calls_drain(node_worker_of(base));
-    server_drain(&node_worker_of(base)->server);
+    if (node_worker_of(base)->node->config.backup_increment_s > 0) {
+        server_drain_except_local(&node_worker_of(base)->server); /* for the last increment */
+    } else {
+        server_drain(&node_worker_of(base)->server);
+    }
     free(message);
 }
 
@@ -676,6 +682,7 @@ void node_stop(struct node *node)
     wait_until_quiet(node, IDLE_MS);
     post_all(node, stop_idle_worker);
     wait_until_quiet(node, DRAIN_MS);
+    increments_finish(node);
     bool has_left = departure_leave(node);
     atomic_store(&node->stopping, true);
     post_all(node, close_worker);

@@ -7,7 +7,6 @@
 #include "actors/files/files.h"
 #include "node/backup/backup_files.h"
 #include "node/backup/backup_messages.h"
-#include "node/backup/backups.h"
 #include "node/backup/holder_log.h"
 #include "node/backup/increments.h"
 #include "node/core/damage.h"
@@ -90,7 +89,8 @@ static bool holds(const struct node *node, int64_t partition)
            !partition_is_remote(&node->partitions[partition]);
 }
 
-static void add_replica(struct task *task, unsigned number, bool fresh, struct bytes metadata)
+/* barrier: NULL, or the read of this partition. What was applied after its read index does not spoil a cut. */
+static void add_replica(struct task *task, unsigned number, const struct barrier *barrier, struct bytes metadata)
 {
     struct node *node = task->worker->node;
     struct holders members;
@@ -103,7 +103,7 @@ static void add_replica(struct task *task, unsigned number, bool fresh, struct b
                                      .applied = (int64_t)atomic_load(&partition->applied),
                                      .behind_ms = partition_behind_ms(partition),
                                      .leads = atomic_load(&partition->leader),
-                                     .is_fresh = fresh,
+                                     .is_fresh = barrier != NULL && is_fresh(barrier),
                                      .metadata = metadata};
     members_of_partition(node, number, &members);
     for (unsigned i = 0; i < members.len; i++) {
@@ -113,6 +113,9 @@ static void add_replica(struct task *task, unsigned number, bool fresh, struct b
         }
     }
     if (replica.applied > 0) {
+        if (replica.is_fresh) {
+            replica.applied = (int64_t)barrier->read.one.index;
+        }
         field_objects_add(&task->replicas, backup_replica_fields, &replica);
     }
 }
@@ -180,7 +183,7 @@ static enum err describe_snapshot(struct task *task, struct state_reader *reader
         TRY(state_reader_partition(reader, barrier->read.first, &metadata));
         partition_metadata_pack(&packed, &metadata);
         if (metadata.applied_index > 0) {
-            add_replica(task, barrier->read.first, is_fresh(barrier), buf_bytes(&packed));
+            add_replica(task, barrier->read.first, barrier, buf_bytes(&packed));
         }
         buf_free(&packed);
     }
@@ -277,7 +280,7 @@ static enum err read_file(struct task *task)
     disk_path(node->config.data, "files", dir);
     enum err err = file_bytes_read(disk_posix(), dir, ask->file, (uint64_t)ask->at, (size_t)ask->len, &task->bytes);
     task->answer.is_deleted = err != OK && is_deleted(node, ask);
-    add_replica(task, (unsigned)ask->partition, false, BYTES_NONE);
+    add_replica(task, (unsigned)ask->partition, NULL, BYTES_NONE);
     return err;
 }
 
@@ -375,7 +378,7 @@ static void poll_barriers(struct timer *timer)
         return;
     }
     for (size_t i = 0; i < task->barriers_len; i++) {
-        add_replica(task, task->barriers[i].read.first, is_fresh(&task->barriers[i]), BYTES_NONE);
+        add_replica(task, task->barriers[i].read.first, &task->barriers[i], BYTES_NONE);
     }
     send_answer(&task->job);
 }
@@ -415,18 +418,11 @@ void backup_holder_serve(struct node_worker *worker, uint64_t origin, struct byt
     if (!task->ask.is_routine) {
         reclaim_postpone(worker->node, 2 * (int64_t)BACKUP_RENEW_MS); /* a restart would end the backup */
     }
-    if (task->ask.op == BACKUP_PERIOD || task->ask.op == BACKUP_STANDBY) {
-        increments_note(worker->node, origin, &task->ask);
-        if (task->ask.op == BACKUP_PERIOD && backups_of(worker->node) != NULL) {
-            backups_note_chain(backups_of(worker->node));
-        }
-        send_answer(&task->job);
-    } else if (task->ask.op == BACKUP_NEED_BASE && backups_of(worker->node) != NULL) {
-        backups_need_base(backups_of(worker->node));
+    if (increments_serve(worker->node, origin, &task->ask, &task->bytes)) {
         send_answer(&task->job);
     } else if (task->ask.op == BACKUP_SURVEY) {
         for (unsigned p = 0; p < worker->node->partitions_len; p++) {
-            add_replica(task, p, false, BYTES_NONE);
+            add_replica(task, p, NULL, BYTES_NONE);
         }
         send_answer(&task->job);
     } else if (task->ask.op == BACKUP_SNAPSHOT || task->ask.op == BACKUP_BARRIER) {

@@ -15,12 +15,6 @@ static bool is_current(const struct backup_lock *lock)
     return fstat(lock->fd, &opened) == 0 && lstat(lock->path, &named) == 0 && opened.st_ino == named.st_ino;
 }
 
-static bool was_taken_before(const struct backup_lock *lock, int64_t wall_ms)
-{
-    struct stat st;
-    return fstat(lock->fd, &st) == 0 && (int64_t)st.st_mtime * 1000 < wall_ms;
-}
-
 bool backup_lock_try(struct backup_lock *lock, const char *dir, struct id cluster, int64_t stale_ms)
 {
     char id[ID_TEXT_BYTES];
@@ -36,21 +30,25 @@ bool backup_lock_try(struct backup_lock *lock, const char *dir, struct id cluste
         lock->is_held = true;
         return true;
     }
-    if (was_taken_before(lock, stale_ms) && is_current(lock)) {
+    struct stat st;
+    lock->renewed_ms = fstat(lock->fd, &st) == 0 ? (int64_t)st.st_mtime * 1000 : stale_ms;
+    if (lock->renewed_ms < stale_ms && is_current(lock)) {
         (void)unlink(lock->path);
     }
     (void)close(lock->fd);
     return false;
 }
 
-bool backup_lock_renew(struct backup_lock *lock)
+bool backup_lock_is_held(const struct backup_lock *lock)
 {
-    if (lock->is_held && is_current(lock)) {
+    return lock->is_held && is_current(lock);
+}
+
+void backup_lock_renew(const struct backup_lock *lock)
+{
+    if (lock->is_held) {
         (void)futimens(lock->fd, NULL);
-        return true;
     }
-    backup_lock_release(lock);
-    return false;
 }
 
 void backup_lock_release(struct backup_lock *lock)

@@ -11,14 +11,17 @@
 struct backup_lock {
     bool is_held;
     int fd;
+    int64_t renewed_ms; /* the mtime that the last failed try has found */
     char path[PATH_MAX];
 };
 
 /* Returns false if another node has the lock: try again later. A lock taken before `stale_ms` is broken for that next
  * try, because its holder may hang. Where locking fails it returns true: a duplicate is better than no backup. */
 bool backup_lock_try(struct backup_lock *lock, const char *dir, struct id cluster, int64_t stale_ms) MUST_USE;
-/* Keeps a lock from going stale. Returns false if it is not held, or was broken. */
-bool backup_lock_renew(struct backup_lock *lock) MUST_USE;
+/* Returns false if the lock was not taken, or was broken. */
+bool backup_lock_is_held(const struct backup_lock *lock) MUST_USE;
+/* Keeps a lock from going stale. */
+void backup_lock_renew(const struct backup_lock *lock);
 /* Does nothing if the lock is not held. */
 void backup_lock_release(struct backup_lock *lock);
 

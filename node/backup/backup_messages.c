@@ -32,6 +32,7 @@ const struct field backup_ask_fields[] = {
     COUNT(16, backup_ask, from_ms, INT64_MAX),
     COUNT(17, backup_ask, until_ms, INT64_MAX),
     COUNT(18, backup_ask, current_ms, INT64_MAX),
+    COUNT(19, backup_ask, stop_ms, INT64_MAX),
     FIELDS_END};
 
 const struct field backup_entry_item_fields[] = {

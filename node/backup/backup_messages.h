@@ -24,11 +24,16 @@ enum backup_op {
     BACKUP_SIZE,       /* estimate the bytes of your rows and files */
     BACKUP_FILE,       /* send `len` bytes of `file`, from `at` on */
     /* Since protocol 4. */
-    BACKUP_ENTRIES,  /* send the snapshot's log entries that you have, from `index` on, and the `size` of its rows */
-    BACKUP_FILE_LOG, /* send its TABLE_FILE_LOG from `from` on; each value is the file's row, or empty */
-    BACKUP_PERIOD,   /* note the restorable period */
-    BACKUP_STANDBY,  /* to the writer's own node: it is not the active one (increment_writer.h) */
-    BACKUP_NEED_BASE /* to the writer's own node: make a full backup */
+    BACKUP_ENTRIES,   /* send the snapshot's log entries that you have, from `index` on, and the `size` of its rows */
+    BACKUP_FILE_LOG,  /* send its TABLE_FILE_LOG from `from` on; each value is the file's row, or empty */
+    BACKUP_PERIOD,    /* note the restorable period */
+    BACKUP_STANDBY,   /* the sender's writer is not the active one */
+    BACKUP_NEED_BASE, /* to the writer's own node: make a full backup */
+    /* Since protocol 5. Nothing waits for another node's answer to these. */
+    BACKUP_HEARTBEAT, /* the sender's writer makes progress (writer_election.h) */
+    BACKUP_NEW_BASE,  /* the place may have a new base */
+    BACKUP_ORDERS,    /* to the writer's own node: send struct writer_orders */
+    BACKUP_WARN       /* to the writer's own node: log the text in `from` */
 };
 
 /* The node from which a backup takes a partition. */
@@ -54,6 +59,9 @@ struct backup_ask {
     bool is_routine;           /* such requests never end, so they must not postpone a compaction */
     int64_t from_ms, until_ms; /* the restorable period */
     int64_t current_ms;        /* the increments have all that was acknowledged by then; 0: unknown */
+    /* Since protocol 5. BACKUP_STANDBY: the sender stops, and has waited for a cut since this cluster time.
+     * BACKUP_PERIOD: the latest such request that was known before the last cut. */
+    int64_t stop_ms;
 };
 
 struct backup_entry_item {
@@ -70,7 +78,7 @@ struct backup_replica {
     int64_t behind_ms; /* as partition_behind_ms */
     int64_t voters;    /* of the partition */
     bool votes, leads;
-    bool is_fresh;         /* the linearizable read succeeded, and `applied` covers it */
+    bool is_fresh;         /* the linearizable read succeeded, and `applied` is its read index, or later */
     struct bytes metadata; /* BACKUP_SNAPSHOT: as of the snapshot (storage/partition_metadata.h) */
 };
 

@@ -100,6 +100,15 @@ bool backup_process_run(struct backup_process *process, const char *const *argv,
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
+void backup_process_signal(struct backup_process *process, int number)
+{
+    CHECK(pthread_mutex_lock(&process->mutex) == 0);
+    if (process->child > 0) {
+        (void)kill(process->child, number);
+    }
+    CHECK(pthread_mutex_unlock(&process->mutex) == 0);
+}
+
 static void backup_process_stop(struct backup_process *process)
 {
     CHECK(pthread_mutex_lock(&process->mutex) == 0);

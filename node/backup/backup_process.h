@@ -30,6 +30,8 @@ void backup_process_init(struct backup_process *process, const char *thread_name
 /* Ends the command that runs, in order (SIGTERM), or after three seconds by force. Returns false if the job does not
  * end, as on a hung file system: then nothing that it uses may be freed. */
 bool backup_process_close(struct backup_process *process) MUST_USE;
+/* Sends the signal to the command that runs, if any. It starts with SIGHUP, SIGUSR1 and SIGUSR2 blocked. */
+void backup_process_signal(struct backup_process *process, int number);
 /* argv ends with NULL, and its first word is the command. file_max: no file that the command writes becomes larger; 0:
  * no bound. out_said gets the first lines that it printed as errors, or with all_output the first lines of all that it
  * printed. Returns whether its exit status was 0. */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "actors/files/files.h"
+#include "node/backup/backup_chain.h"
 #include "node/backup/gather_inner.h"
 #include "node/base/clock.h"
 #include "node/partition/install_wire.h"
@@ -119,6 +120,7 @@ enum err gather_fetch(struct gather *gather, struct backup_ask ask, struct backu
             return fail(gather, partition, "does not respond", ERR_TIMEOUT);
         }
     }
+    gather_note_progress(gather);
     if (out->err == ERR_DISK_FULL) {
         return fail(gather, partition, "has closed the snapshot, which was filling its disk", ERR_DISK_FULL);
     }
@@ -187,11 +189,26 @@ struct gather *gather_new(const struct gather_options *options)
 void gather_free(struct gather *gather)
 {
     close_snapshots(gather);
+    if (gather->options.is_for_chain && gather->options.parent == NULL) {
+        (void)backup_client_ask(&gather->client, (struct backup_ask){.op = BACKUP_NEW_BASE});
+    }
     backup_client_close(&gather->client);
     buf_free(&gather->assignments);
     buf_free(&gather->files);
     free(gather->sources);
     free(gather);
+}
+
+/* An increment leaves a partition as its parent has it if no node holds it. So it does if a source without a quorum is
+ * behind the parent, because its rows would undo writes. */
+static void keep_parent_if_better(struct gather_source *source, const struct state_partition *parent)
+{
+    if (source->replica == 0) {
+        source->metadata = *parent;
+        source->metadata.installed_index = INCREMENT_STALE;
+    } else if (!source->is_fresh && source->metadata.applied_index < parent->applied_index) {
+        source->metadata = *parent;
+    }
 }
 
 enum err gather_begin(struct gather *gather, struct backup_manifest *manifest, struct backup_cut *out_cut,
@@ -204,9 +221,13 @@ enum err gather_begin(struct gather *gather, struct backup_manifest *manifest, s
     manifest->feed = &gather->feed;
     manifest->books = mem_alloc(gather->options.partitions * sizeof *manifest->books);
     for (unsigned p = 0; p < gather->options.partitions; p++) {
-        const struct gather_source *source = &gather->sources[p];
+        struct gather_source *source = &gather->sources[p];
+        if (gather->options.parent != NULL) {
+            keep_parent_if_better(source, &gather->options.parent[p]);
+        } else if (source->replica == 0) {
+            manifest->is_partial = true;
+        }
         manifest->books[p] = source->metadata;
-        manifest->is_partial = manifest->is_partial || source->replica == 0;
         if (*out_behind_ms >= 0 && (source->behind_ms < 0 || source->behind_ms > *out_behind_ms)) {
             *out_behind_ms = source->behind_ms;
         }
@@ -218,7 +239,7 @@ int64_t gather_cut_ms(const struct gather *gather)
 {
     int64_t cut_ms = 0;
     for (unsigned p = 0; p < gather->options.partitions; p++) {
-        if (gather->sources[p].date_ms == 0) {
+        if (gather->sources[p].replica != 0 && gather->sources[p].date_ms == 0) {
             return 0;
         }
         cut_ms = MAX(cut_ms, gather->sources[p].date_ms);

@@ -14,7 +14,7 @@ struct gather;
 bool gather_is_needed(const struct gather_options *options);
 
 struct gather *gather_new(const struct gather_options *options);
-/* Closes the snapshots on all nodes. */
+/* Closes the snapshots on all nodes. After a base, it tells their writers of increments to look for it. */
 void gather_free(struct gather *gather);
 /* Opens snapshots that together hold all partitions, and sets the manifest's `books` and `feed`. They are a consistent
  * cut unless *out_cut has a doubt. *out_behind_ms: for how long they may lack what was acknowledged before this call;

@@ -14,8 +14,9 @@ enum {
     SURVEY_TRIES = 4,
     SURVEY_REST_US = 500000,
     BARRIER_WAIT_MS = LIMIT_READ_MS + 1200,
-    CURRENT_MS = 1000, /* a replica that is no further behind is as good a source as the leader */
-    LISTED_BYTES = 300 /* of partition numbers in an error */
+    CURRENT_MS = 1000,    /* a replica that is no further behind is as good a source as the leader */
+    LEADERLESS_MS = 5000, /* an increment does not wait for a partition that has had no leader for so long */
+    LISTED_BYTES = 300    /* of partition numbers in an error */
 };
 
 /* ---- sources ---- */
@@ -72,6 +73,7 @@ static void choose_source(struct gather *gather, struct bytes answers, unsigned 
         if (preference > best_preference || (preference == best_preference && replica.applied > best_applied)) {
             best_preference = preference;
             best_applied = replica.applied;
+            best.behind_ms = replica.behind_ms;
             best.replica = (uint64_t)answer.replica;
             (void)snprintf(best.address, sizeof best.address, "%.*s", (int)answer.address.len,
                            answer.address.len > 0 ? (const char *)answer.address.ptr : "");
@@ -122,7 +124,7 @@ static bool has_enough_sources(const struct gather *gather)
 static bool survey_patiently(struct gather *gather, bool wants_leaders)
 {
     for (unsigned tries = 1; !survey(gather, wants_leaders); tries++) {
-        if (tries == SURVEY_TRIES || !gather->client.is_connected) {
+        if (tries == SURVEY_TRIES || gather->options.is_hurried || !gather->client.is_connected) {
             return has_enough_sources(gather);
         }
         (void)usleep(SURVEY_REST_US);
@@ -201,7 +203,8 @@ static enum cut_result test_until(void *ctx, int64_t deadline_ms)
     do {
         result = test_snapshots(gather);
     } while (result == CUT_BUSY && clock_boot_ms(clock_system()) < deadline_ms);
-    if (result == CUT_NO_QUORUM && !survey_patiently(gather, true)) {
+    gather_note_progress(gather);
+    if (result == CUT_NO_QUORUM && (!survey_patiently(gather, true) || gather->options.is_hurried)) {
         return CUT_NO_NODE;
     }
     return result;
@@ -258,11 +261,22 @@ static enum err fail(struct gather *gather, const char *cause, const char *parti
     return ERR_NO_QUORUM;
 }
 
-enum err gather_cut(struct gather *gather, const char **out_doubt)
+/* Whether the search for a cut would only delay the other partitions' increment. */
+static bool is_hopeless(const struct gather *gather)
+{
+    for (unsigned p = 0; p < gather->options.partitions && gather->options.parent != NULL; p++) {
+        if (gather->sources[p].behind_ms > (gather->options.is_hurried ? CURRENT_MS : LEADERLESS_MS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum err find_snapshots(struct gather *gather, const char **out_doubt)
 {
     char list[GATHER_LIST_BYTES];
     enum cut_result result = CUT_NO_NODE;
-    if (survey_patiently(gather, false)) {
+    if (survey_patiently(gather, gather->options.wants_leaders) && !is_hopeless(gather)) {
         result = backup_cut_search(gather->options.data, gather->options.post, test_until, gather);
     }
     *out_doubt = NULL;
@@ -283,6 +297,17 @@ enum err gather_cut(struct gather *gather, const char **out_doubt)
         *out_doubt = gather->doubt;
     } else {
         *out_doubt = result == CUT_BUSY ? "writes did not pause; a node is very slow" : "a quorum was lost meanwhile";
+    }
+    return OK;
+}
+
+enum err gather_cut(struct gather *gather, const char **out_doubt)
+{
+    char list[GATHER_LIST_BYTES];
+    TRY(find_snapshots(gather, out_doubt));
+    if (gather->options.parent != NULL && list_partitions(gather, lacks_source, list)) {
+        (void)snprintf(gather->doubt, sizeof gather->doubt, "no reachable node holds %s", list);
+        *out_doubt = gather->doubt;
     }
     return OK;
 }

@@ -113,6 +113,7 @@ static enum err copy_file(struct gather *gather, const struct noted_file *file, 
         memcpy(&part, parts + i * sizeof part, sizeof part);
         enum part_result result = fetch_part(gather, file, at, &part, &bytes);
         if (result == PART_FOUND) {
+            gather_note_progress(gather);
             TRY(sink->file(sink->ctx, file->id, at, bytes));
         } else if (result == PART_DELETED || file->is_unfinished) {
             *out_is_lost = false;

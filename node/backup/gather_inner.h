@@ -52,6 +52,13 @@ static inline struct backup_ask gather_ask(const struct gather *gather, enum bac
                                .sources = buf_bytes(&gather->assignments)};
 }
 
+static inline void gather_note_progress(const struct gather *gather)
+{
+    if (gather->options.on_progress != NULL) {
+        gather->options.on_progress(gather->options.progress_ctx);
+    }
+}
+
 /* A request for a partition's snapshot, from its first row on. */
 struct backup_ask gather_ask_source(const struct gather *gather, enum backup_op op, unsigned partition);
 /* Repeats it until the source answers. *out is valid until the next request. */

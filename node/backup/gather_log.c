@@ -49,7 +49,7 @@ bool gather_is_idle(struct gather *gather, const struct state_partition *earlier
         uint64_t index = earlier[p].applied_index;
         struct backup_answer answer;
         struct backup_entry_item entry;
-        if (is_same_state(cut, &earlier[p])) {
+        if (is_same_state(cut, &earlier[p]) || (!gather->sources[p].is_fresh && cut->applied_index < index)) {
             continue;
         }
         if (cut->applied_index <= index || cut->version != earlier[p].version ||

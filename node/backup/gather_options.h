@@ -13,10 +13,14 @@ struct gather_options {
     unsigned partitions;                  /* the system's included */
     bool may_be_partial;                  /* it does without data partitions that no reachable node holds */
     bool is_for_chain;                    /* a stalled output closes the snapshots */
+    bool wants_leaders;                   /* as sources, even if the own node is up to date */
+    bool is_hurried;                      /* it waits neither for a node nor for an election */
     const struct state_partition *parent; /* by partition: the cut that an increment follows; NULL: a full backup */
     cut_post *post;
     const struct backup_transport *transport;
     const atomic_bool *interrupted; /* ends all retries */
+    void (*on_progress)(void *ctx); /* may be NULL */
+    void *progress_ctx;
 };
 
 #endif

@@ -13,7 +13,8 @@ struct increment_output {
     struct gather *gather;
     char path[PATH_MAX];
     struct buf buffered;
-    FILE *target; /* of one of the next two; NULL: not opened yet */
+    uint64_t bytes; /* in all */
+    FILE *target;   /* of one of the next two; NULL: not opened yet */
     struct s3_upload *upload;
     struct backup_output file;
     char *why;
@@ -52,6 +53,7 @@ static ssize_t take_written(void *cookie, const char *from, size_t len)
 {
     struct increment_output *output = cookie;
     buf_add(&output->buffered, from, len);
+    output->bytes += len;
     return output->buffered.len < S3_PART_BYTES || flush(output) == OK ? (ssize_t)len : 0;
 }
 
@@ -70,7 +72,7 @@ static enum err commit(struct increment_output *output, const struct secrets *ke
 }
 
 enum err increment_output_write(struct backup_place *place, const struct secrets *keys, struct gather *gather,
-                                struct backup_manifest *manifest, char *out_why)
+                                struct backup_manifest *manifest, uint64_t *out_bytes, char *out_why)
 {
     struct increment_output output = {.place = place, .s3 = backup_place_s3(place), .gather = gather, .why = out_why};
     const struct increment increment = increment_of(manifest);
@@ -82,6 +84,7 @@ enum err increment_output_write(struct backup_place *place, const struct secrets
     CHECK(stream != NULL);
     enum err err = backup_send(stream, keys->list[0], NULL, manifest);
     (void)fclose(stream);
+    *out_bytes = output.bytes;
     if (err == OK) {
         err = commit(&output, keys);
     }

@@ -8,6 +8,6 @@
 
 /* The manifest is that of gather_begin, with its link. */
 enum err increment_output_write(struct backup_place *place, const struct secrets *keys, struct gather *gather,
-                                struct backup_manifest *manifest, char *out_why) MUST_USE;
+                                struct backup_manifest *manifest, uint64_t *out_bytes, char *out_why) MUST_USE;
 
 #endif

@@ -1,6 +1,6 @@
 /* The process that writes increments. Each node with --backup-increment-s runs one (increments.h). For each place one
- * of them is active: in S3 that of the system partition's leader, in a directory the holder of a lock. Two active ones
- * only fork the chain. All its state comes from the place, so after any error it exits and is started again. */
+ * of them is active (writer_election.h). All its state comes from the place (chain_end.h), so after any error it exits
+ * and is started again. */
 #ifndef BELFRY_BACKUP_INCREMENT_WRITER_H
 #define BELFRY_BACKUP_INCREMENT_WRITER_H
 

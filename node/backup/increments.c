@@ -4,16 +4,28 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
+#include "node/backup/backups.h"
+#include "node/backup/writer_orders.h"
 #include "node/base/clock.h"
 #include "node/base/log.h"
+#include "node/core/damage.h"
 #include "node/core/metrics.h"
+#include "node/membership/precedence.h"
+#include "node/membership/statuses.h"
+#include "node/partition/partition.h"
+#include "node/peers/bodies.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
 
 enum {
     RESTART_MS_MAX = 5000,
     STANDBY_MS = 10000, /* a report of BACKUP_STANDBY holds for this long */
+    LATE_MS = 5000,
+    FINISH_MS = 5000, /* a stop waits so long for its last increment */
+    FINISH_TRIES = 3,
+    FINISH_POLL_US = 2000,
     WRONG_CLOCK_MS = 2000
 };
 
@@ -25,9 +37,14 @@ struct increments {
     char said[BACKUP_SAID_BYTES]; /* the job's, while it runs */
     bool has_run;                 /* this and the next: the tick's */
     int64_t start_ms;
-    pthread_mutex_t mutex; /* protects the members below */
+    atomic_bool is_stopping;
+    atomic_uint exits;                  /* of the writer */
+    atomic_int_fast64_t served_stop_ms; /* the last cut began after this writer_orders.stop_ms */
+    pthread_mutex_t mutex;              /* protects the members below */
     int64_t from_ms, until_ms, current_ms;
-    int64_t confirmed_ms, standby_until_ms; /* by the boot clock */
+    bool is_active;
+    int64_t bases, stop_ms;                           /* as in struct writer_orders */
+    int64_t confirmed_ms, standby_until_ms, heard_ms; /* by the boot clock */
     char error[BACKUP_SAID_BYTES];
 };
 
@@ -46,30 +63,119 @@ int64_t increments_date_ms(struct node *node)
     return 1 + (is_date_current && wall_ms > date_ms + WRONG_CLOCK_MS ? date_ms : MAX(date_ms, wall_ms));
 }
 
-/* Another node's writer counts only while this one's stands by: each may have a directory of its own. */
-void increments_note(const struct node *node, uint64_t origin, const struct backup_ask *ask)
+/* ---- the writers' requests ---- */
+
+const struct field writer_orders_fields[] = {FIELD_BOOL(1, writer_orders, may_write, 0),
+                                             FIELD_BOOL(2, writer_orders, leads, 0),
+                                             FIELD_BOOL(3, writer_orders, is_sick, 0),
+                                             FIELD_BOOL(4, writer_orders, is_stopping, 0),
+                                             FIELD_BOOL(5, writer_orders, has_base_failed, 0),
+                                             FIELD_INT(6, writer_orders, silence_ms, 0, INT64_MAX, 0),
+                                             FIELD_INT(7, writer_orders, bases, 0, INT64_MAX, 0),
+                                             FIELD_INT(8, writer_orders, stop_ms, 0, INT64_MAX, 0),
+                                             FIELDS_END};
+
+/* A fenced node has a history that nobody wants back. A stopping one may be the last that has the newest writes. */
+static bool may_write(struct node *node, bool is_stopping)
+{
+    int64_t behind_ms = partition_behind_ms(&node->partitions[0]);
+    return precedence_why(node) == NULL && !damage_any(node->damage) && behind_ms >= 0 &&
+           (is_stopping || behind_ms <= LATE_MS);
+}
+
+/* increments: NULL if the writer was started by hand, as a benchmark does. */
+static void pack_orders(struct node *node, struct increments *increments, struct buf *out)
+{
+    const struct health_report health = statuses_health(node, node->replica);
+    struct backups_figures figures = {0};
+    if (backups_of(node) != NULL) {
+        backups_figures(backups_of(node), &figures);
+    }
+    struct writer_orders orders = {.leads = atomic_load(&node->partitions[0].leader),
+                                   .is_sick = health_is_slow(&health) || health_is_excluded(&health),
+                                   .has_base_failed = figures.failed,
+                                   .silence_ms = INT64_MAX};
+    if (increments != NULL) {
+        CHECK(pthread_mutex_lock(&increments->mutex) == 0);
+        orders.is_stopping = atomic_load(&increments->is_stopping);
+        orders.silence_ms = clock_boot_ms(clock_system()) - increments->heard_ms;
+        orders.bases = increments->bases;
+        orders.stop_ms = increments->stop_ms;
+        CHECK(pthread_mutex_unlock(&increments->mutex) == 0);
+    }
+    orders.may_write = may_write(node, orders.is_stopping);
+    body_pack(out, writer_orders_fields, &orders);
+}
+
+/* The caller holds the mutex. A period without an end withdraws the last one. */
+static void take_period(const struct node *node, struct increments *increments, const struct backup_ask *ask)
+{
+    increments->error[0] = 0;
+    increments->from_ms = ask->from_ms;
+    increments->until_ms = ask->until_ms;
+    if (ask->until_ms == 0) {
+        increments->current_ms = 0;
+    } else if (ask->current_ms != 0 && ask->current_ms != increments->current_ms) {
+        int64_t took_ms = stamp_now(node).wall_ms - ask->current_ms;
+        increments->current_ms = ask->current_ms;
+        increments->confirmed_ms = clock_boot_ms(clock_system()) - MAX(took_ms, 0);
+    }
+    atomic_store(&increments->served_stop_ms, ask->stop_ms);
+}
+
+/* Another node's period counts only while this one's writer stands by: each may have a directory of its own. */
+static void take_report(const struct node *node, struct increments *increments, bool is_own,
+                        const struct backup_ask *ask)
+{
+    int64_t now_ms = clock_boot_ms(clock_system());
+    bool is_period = ask->op == BACKUP_PERIOD, is_standby = ask->op == BACKUP_STANDBY;
+    CHECK(pthread_mutex_lock(&increments->mutex) == 0);
+    bool begins = is_own && is_period && !increments->is_active;
+    bool wakes = ask->op == BACKUP_NEW_BASE || (is_standby && ask->stop_ms > increments->stop_ms);
+    if (is_own && (is_period || is_standby)) {
+        increments->standby_until_ms = is_standby ? now_ms + STANDBY_MS : 0;
+        increments->is_active = is_period;
+    } else if (!is_own && (is_period || ask->op == BACKUP_HEARTBEAT)) {
+        increments->heard_ms = now_ms;
+    }
+    if (is_period && (is_own || now_ms < increments->standby_until_ms)) {
+        take_period(node, increments, ask);
+    } else if (is_standby) {
+        increments->stop_ms = MAX(increments->stop_ms, ask->stop_ms);
+    }
+    increments->bases += ask->op == BACKUP_NEW_BASE;
+    CHECK(pthread_mutex_unlock(&increments->mutex) == 0);
+    if (wakes) {
+        backup_process_signal(&increments->process, WRITER_WAKE_SIGNAL);
+    }
+    if (begins) {
+        log_text(node->log, LOG_INFO, "writing the backup increments", "%s", increments->config.backup_dir);
+    }
+}
+
+bool increments_serve(struct node *node, uint64_t origin, const struct backup_ask *ask, struct buf *out)
 {
     struct increments *increments = increments_of(node);
-    int64_t now_ms = clock_boot_ms(clock_system());
-    if (increments == NULL) {
-        return;
+    if (ask->op < BACKUP_PERIOD || ask->op > BACKUP_WARN) {
+        return false;
     }
-    CHECK(pthread_mutex_lock(&increments->mutex) == 0);
-    if (origin == node->replica) {
-        increments->standby_until_ms = ask->op == BACKUP_STANDBY ? now_ms + STANDBY_MS : 0;
+    if (ask->op == BACKUP_ORDERS) {
+        pack_orders(node, increments, out);
+    } else if (ask->op == BACKUP_NEED_BASE && backups_of(node) != NULL) {
+        backups_need_base(backups_of(node));
+    } else if (ask->op == BACKUP_WARN && ask->from.len > 0) {
+        log_text(node->log, LOG_WARN, "backup chain needs attention", "%s: %.*s", node->config.backup_dir,
+                 (int)ask->from.len, (const char *)ask->from.ptr);
+    } else if (increments != NULL) {
+        take_report(node, increments, origin == node->replica, ask);
     }
-    if (ask->op == BACKUP_PERIOD && (origin == node->replica || now_ms < increments->standby_until_ms)) {
-        increments->error[0] = 0;
-        increments->from_ms = ask->from_ms;
-        increments->until_ms = ask->until_ms;
-        if (ask->current_ms != 0 && ask->current_ms != increments->current_ms) {
-            int64_t took_ms = stamp_now(node).wall_ms - ask->current_ms;
-            increments->current_ms = ask->current_ms;
-            increments->confirmed_ms = now_ms - MAX(took_ms, 0);
-        }
+    if (ask->op == BACKUP_PERIOD && increments != NULL) {
+        backups_note_chain(backups_of(node));
     }
-    CHECK(pthread_mutex_unlock(&increments->mutex) == 0);
+    return true;
 }
+
+/* ---- the status ---- */
 
 const struct field increments_status_fields[] = {
     FIELD_INT(1, increments_status, interval_s, 1, INT64_MAX, FIELD_REQUIRED),
@@ -127,6 +233,7 @@ static void run_writer(struct job *job)
 static void note_exit(const struct node *node, struct increments *increments)
 {
     CHECK(pthread_mutex_lock(&increments->mutex) == 0);
+    increments->is_active = false;
     bool is_new = strcmp(increments->error, increments->said) != 0;
     memcpy(increments->error, increments->said, sizeof increments->error);
     CHECK(pthread_mutex_unlock(&increments->mutex) == 0);
@@ -146,10 +253,37 @@ static void tick(struct node_worker *worker)
     int64_t now_ms = clock_boot_ms(clock_system());
     if (increments->has_run) {
         note_exit(node, increments);
+        atomic_fetch_add(&increments->exits, 1);
         increments->has_run = false;
         increments->start_ms = now_ms + MIN(increments->config.backup_increment_s * 1000, RESTART_MS_MAX);
-    } else if (now_ms >= increments->start_ms && clocks_have_date(node)) {
+    } else if ((now_ms >= increments->start_ms || atomic_load(&increments->is_stopping)) && clocks_have_date(node)) {
         increments->has_run = job_submit(increments->process.queue, &increments->job);
+    }
+}
+
+void increments_finish(struct node *node)
+{
+    struct increments *increments = increments_of(node);
+    if (increments == NULL || !may_write(node, true)) {
+        return;
+    }
+    int64_t stop_ms = stamp_now(node).now_ms, until_ms = clock_boot_ms(clock_system()) + FINISH_MS;
+    unsigned exits = atomic_load(&increments->exits);
+    CHECK(pthread_mutex_lock(&increments->mutex) == 0);
+    stop_ms = MAX(stop_ms, MAX(increments->stop_ms, atomic_load(&increments->served_stop_ms)) + 1);
+    increments->stop_ms = stop_ms;
+    atomic_store(&increments->is_stopping, true);
+    CHECK(pthread_mutex_unlock(&increments->mutex) == 0);
+    backup_process_signal(&increments->process, WRITER_WAKE_SIGNAL);
+    while (atomic_load(&increments->served_stop_ms) < stop_ms) {
+        if (clock_boot_ms(clock_system()) >= until_ms || atomic_load(&increments->exits) - exits >= FINISH_TRIES) {
+            log_text(node->log, LOG_WARN, "stopping without a last backup increment",
+                     "%s may lack the newest writes. If no other node runs, keep this data directory, or make a "
+                     "backup of it with belfry backup",
+                     increments->config.backup_dir);
+            return;
+        }
+        (void)usleep(FINISH_POLL_US);
     }
 }
 

@@ -7,8 +7,11 @@
 #include "node/backup/backup_process.h"
 #include "node/core/module.h"
 
-/* Takes BACKUP_PERIOD or BACKUP_STANDBY from the writer of the node `origin`. */
-void increments_note(const struct node *node, uint64_t origin, const struct backup_ask *ask);
+/* Serves a request of the node `origin` that concerns the writers of increments. Returns false for any other. */
+bool increments_serve(struct node *node, uint64_t origin, const struct backup_ask *ask, struct buf *out);
+/* At a graceful stop, when the node serves no more clients: waits a few seconds until the active writer, on whichever
+ * node, has saved all writes, and warns if it has not. The Unix socket must still be open. On the main thread. */
+void increments_finish(struct node *node);
 /* The date that a cut gets now. */
 int64_t increments_date_ms(struct node *node);
 

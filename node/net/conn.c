@@ -469,7 +469,7 @@ void conn_send(struct conn *conn)
         conn_memory_update(conn);
     }
     read_on(conn);
-    if (conn->server->draining) {
+    if (conn->server->draining && (!conn->local || list_empty(&conn->server->listeners))) {
         conn_stop(conn);
     }
     if (conn->peer_done && !has_work(conn)) {

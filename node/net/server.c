@@ -11,6 +11,7 @@
 #include "node/base/limits.h"
 #include "node/net/conn_inner.h"
 #include "node/net/listen.h"
+#include "node/net/server_local.h"
 
 enum { LOCAL_BACKLOG = 64, SAY_FULL_MS = 60000 };
 enum { TURN_DEFERRED = 4 }; /* so many deferred connections are read again in each turn */
@@ -97,7 +98,7 @@ static void on_connection(uv_stream_t *stream, int status)
     }
     int fd = -1;
     (void)uv_fileno(&conn->uv.handle, &fd);
-    if (!accepted || full || server->draining || accept_queue_is_abandoned(&listener->queue, fd)) {
+    if (!accepted || full || (server->draining && !conn->local) || accept_queue_is_abandoned(&listener->queue, fd)) {
         atomic_fetch_add_explicit(&server->stats.refused, 1, memory_order_relaxed);
         conn_close(conn);
         return;
@@ -197,7 +198,7 @@ void server_add_to_round(struct conn *conn)
 
 bool conn_count_refusal(struct conn *conn)
 {
-    return conn->listener != NULL && !conn->local && !list_empty(&conn->server->listeners) &&
+    return conn->listener != NULL && !conn->local && !conn->server->draining && !list_empty(&conn->server->listeners) &&
            flood_count_refusal(&conn->listener->queue.flood, conn->server->worker->now_ms);
 }
 
@@ -280,6 +281,19 @@ void server_drain(struct server *server)
 {
     server->draining = true;
     stop_listening(server);
+}
+
+void server_drain_except_local(struct server *server)
+{
+    server->draining = true;
+    for (struct list *link = server->listeners.next; link != &server->listeners;) {
+        struct listener *listener = container_of(link, struct listener, link);
+        link = link->next;
+        if (!listener->local) {
+            list_remove(&listener->link);
+            uv_close(&listener->uv.handle, listener_free);
+        }
+    }
 }
 
 void server_stop_idle(struct server *server)

@@ -23,11 +23,7 @@ def s3():
 
 @pytest.fixture
 def bucket(s3, tmp_path):
-    credentials = tmp_path / "credentials"
-    credentials.touch(0o600)
-    credentials.write_text("aws_access_key_id = test\naws_secret_access_key = test\n")
-    return Place(tmp_path, "s3://bucket/prefix",
-                 ["--s3-endpoint", f"http://127.0.0.1:{s3.server_port}", "--s3-credentials-file", str(credentials)])
+    return Place.in_s3(tmp_path, s3.server_port)
 
 
 def knows_base(shown):

@@ -14,12 +14,11 @@ from types import SimpleNamespace
 import pytest
 from accounts import administrator
 from backups import make_backup
-from chains import SMALL, Place, cut_of, remind, saved, status, time_text, titles
+from chains import SMALL, Place, cut_of, remind, saved, status, time_text, titles, writer_stopped
 from harness import Node, wait
 from harness.cli import belfry, fails, operate, succeeds
 from harness.client import ok
 from harness.hooks import advance, now_ms
-from harness.processes import halt
 from releases import fixture_folders, release_binary
 
 
@@ -46,21 +45,6 @@ def history(tmp_path_factory):
 @pytest.fixture
 def copy(history, tmp_path):
     return Place(shutil.copytree(history.place.folder, tmp_path / "copy"))
-
-
-def writer_of(node):
-    pids = [pid for task in Path(f"/proc/{node.process.pid}/task").iterdir()
-            for pid in (task / "children").read_text().split()]
-    return next(int(pid) for pid in pids if "backup-increments" in Path(f"/proc/{pid}/cmdline").read_text())
-
-
-@contextlib.contextmanager
-def writer_stopped(node):
-    """Then it is killed, so that its successor finds the end of the chain in the place."""
-    writer = writer_of(node)
-    halt(writer)
-    yield
-    os.kill(writer, signal.SIGKILL)
 
 
 # ---- points in time ----

@@ -2,6 +2,8 @@
 import contextlib
 import http.client
 import json
+import os
+import signal
 import socket
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timezone
@@ -12,6 +14,7 @@ from harness import Client, Node, wait
 from harness.cli import fails, succeeds
 from harness.client import ok
 from harness.hooks import now_ms
+from harness.processes import halt
 
 SMALL = ("--partitions", "2", "--workers", "1", "--limits", "off")
 
@@ -49,6 +52,22 @@ def titles(node: Node, user: Client) -> set[str]:
     return {item["title"] for item in node.client(user.token).items("/v1/reminders?limit=200")}
 
 
+def writer_of(node: Node) -> int:
+    assert node.process
+    pids = [pid for task in Path(f"/proc/{node.process.pid}/task").iterdir()
+            for pid in (task / "children").read_text().split()]
+    return next(int(pid) for pid in pids if "backup-increments" in Path(f"/proc/{pid}/cmdline").read_text())
+
+
+@contextlib.contextmanager
+def writer_stopped(node: Node) -> Iterator[None]:
+    """Then it is killed, so that its successor finds the end of the chain in the place."""
+    writer = writer_of(node)
+    halt(writer)
+    yield
+    os.kill(writer, signal.SIGKILL)
+
+
 class Place:
     def __init__(self, folder: Path, url: str = "", s3: Sequence[str] = ()) -> None:
         self.folder, self.dir, self.key, self.s3 = folder, folder / "backups", folder / "key", s3
@@ -57,6 +76,15 @@ class Place:
             succeeds("secret", self.key)
         self.flags = ["--backup-dir", self.path, "--backup-key-file", str(self.key), "--backup-increment-s", "1", *s3]
         self.source = [self.path, "--key-file", str(self.key), *s3]
+
+    @classmethod
+    def in_s3(cls, folder: Path, port: int) -> "Place":
+        """In the bucket of a FakeS3."""
+        credentials = folder / "credentials"
+        credentials.touch(0o600)
+        credentials.write_text("aws_access_key_id = test\naws_secret_access_key = test\n")
+        return cls(folder, "s3://bucket/prefix",
+                   ["--s3-endpoint", f"http://127.0.0.1:{port}", "--s3-credentials-file", str(credentials)])
 
     def increments(self) -> list[Path]:
         return sorted(self.dir.glob("increments/*.increment"))

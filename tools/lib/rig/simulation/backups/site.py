@@ -2,8 +2,8 @@
 import contextlib
 import http.client
 import itertools
-import os
 import random
+import re
 import time
 from collections import Counter
 from dataclasses import dataclass
@@ -32,12 +32,9 @@ def report_of(machine: Machine) -> dict[str, Any]:
     return dict(layout.request(machine, "GET", "/backup")[1].get("increments", {}))
 
 
-def holds_lock(machine: Machine) -> bool:
-    """Asks the real kernel which process has locked a file among the increments."""
-    files = [path.stat() for path in PLACE.glob("increments/.*.lock")]
-    wanted = {f"{os.major(file.st_dev):02x}:{os.minor(file.st_dev):02x}:{file.st_ino}" for file in files}
-    locks = [line.split()[-4:-2] for line in Path("/proc/locks").read_text().splitlines()]
-    return any(machine.data in Path(f"/proc/{pid}/cmdline").read_text() for pid, file in locks if file in wanted)
+def elected_at(machine: Machine) -> str:
+    """When the node last began to write the increments, if ever."""
+    return str(["", *re.findall(r'"ts":"([^"]+)".*"writing the backup increments"', machine.log_text())][-1])
 
 
 def seconds_of(date: str) -> float:
@@ -109,7 +106,4 @@ class Site:
         self.lab.wait("the backup ends", lambda: not layout.request(machine, "GET", "/backup")[1].get("running"))
 
     def writer(self) -> Machine:
-        """The node whose child process holds the store's lock. The product does not say which one that is."""
-        def holder() -> Machine | None:
-            return next((machine for machine in self.lab.running() if holds_lock(machine)), None)
-        return self.lab.wait("a node writes the increments", holder)
+        return max(self.lab.running(), key=elected_at)

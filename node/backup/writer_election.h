@@ -1,0 +1,38 @@
+/* Decides whether this node's writer of increments is the active one of its place.
+ *
+ * The active writer sends a heartbeat while it makes progress. So whatever hinders it (a frozen process, a hung mount,
+ * wrong credentials), the others notice the same thing: silence. Two active writers only fork the chain.
+ *
+ *     place       active                              heartbeat           after TAKE_OVER_MS of silence
+ *     directory   the holder of a lock                the lock's mtime    another writer breaks the lock
+ *     S3          the system partition's leader       a peer message      another writes until it hears a heartbeat
+ *
+ * A sick node lets the others go first, but still writes if none does: the place may be its alone. */
+#ifndef BELFRY_BACKUP_WRITER_ELECTION_H
+#define BELFRY_BACKUP_WRITER_ELECTION_H
+
+#include "node/backup/backup_client.h"
+#include "node/backup/backup_lock.h"
+#include "node/backup/backup_place.h"
+#include "node/backup/writer_orders.h"
+
+/* The caller sets the first three members. Times are by the boot clock. */
+struct writer_election {
+    struct backup_place *place;
+    struct backup_client *client;
+    struct id cluster;
+    bool is_active;
+    struct backup_lock lock;
+    int64_t watched_ms; /* since then this writer could have written, and has seen no change of the lock; 0: not yet */
+    int64_t jitter_ms;  /* so that not all take over at the same time */
+    int64_t beat_ms, yielded_ms, stopping_ms;
+};
+
+enum writer_role { WRITER_STANDBY, WRITER_ELECTED, WRITER_ACTIVE };
+/* WRITER_ELECTED: it is active now, and another writer may have extended the chain since the last call. */
+enum writer_role writer_election_poll(struct writer_election *election, const struct writer_orders *orders);
+/* Notes progress, and sends a heartbeat if one is due. */
+void writer_election_beat(struct writer_election *election);
+void writer_election_close(struct writer_election *election);
+
+#endif
