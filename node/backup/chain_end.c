@@ -298,7 +298,7 @@ enum err chain_end_find(struct chain_end *end, bool expects_base)
         return err;
     }
     if (end->damage == NULL) {
-        end->damage = "one of its files is corrupt, or its key was removed";
+        end->damage = "it has a corrupt file, or its key was removed";
     }
     end->unusable_base_ms = end->newest_base_ms;
     end->from_ms = end->current_ms = end->current_cut_ms = 0;

@@ -1,10 +1,11 @@
 """The writer of increments on real nodes. `tools/simulate --search backups` covers clusters with a directory."""
 import contextlib
 import os
+import time
 
 import pytest
 from backups import make_backup
-from chains import SMALL, Place, remind, saved, status, writer_stopped
+from chains import SMALL, Place, remind, saved, status, time_text, writer_stopped
 from fake_s3 import FakeS3, error
 from harness import Cluster, Node, wait
 from harness.cli import operate, succeeds
@@ -68,6 +69,19 @@ def test_s3_is_listed_for_a_new_base_or_a_lost_parent_but_not_for_each_increment
         saved(node)
         assert len(keys(s3, ".backup")) == len(bases) + 1
     assert bucket.titles(user) == {"a", "b"}
+
+
+def test_idle_time_in_s3_is_restored_while_the_node_runs(bucket, s3):
+    with bucket.node() as node:
+        user = node.signup("ada")
+        remind(user, "a")
+        saved(node)
+        at = time_text(time.time())
+        saved(node)
+        record = keys(s3, "-record")[-1]
+        content = s3.objects[record]
+        wait("the record is replaced", lambda: s3.objects[keys(s3, "-record")[-1]] != content)
+        assert bucket.titles(user, "--at", at) == {"a"}
 
 
 def test_a_store_that_replaces_nothing_still_gets_increments(bucket, s3):

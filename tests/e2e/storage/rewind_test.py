@@ -101,6 +101,8 @@ def test_an_idle_time_is_restored_once_an_increment_follows(place, has_new_base)
     for increment in reversed(place.increments()):
         if cut_of(increment) > last:
             increment.unlink()
+    for record in place.dir.glob("increments/*-record"):
+        record.unlink()
     assert f"Use --at {last}: it has the same data if the cluster was idle" in place.refusal("--at", at)
 
 

@@ -74,6 +74,20 @@ def test_a_main_scenario_passes(simulate, name):
     assert simulate(f"--seed {os.environ['SEED']} --scenario {name}").returncode == 0
 
 
+@pytest.mark.parametrize("events", ["trial,survivor,date,stop,frozen-writer,sick-writer", "new-secret,idle,lost-file",
+                                    "distance", "lost-set"])
+def test_a_restore_returns_what_was_saved(simulate, events):
+    flags = "--backup-every-s 1d --backup-keep 2"
+    assert simulate(f"--search backups --seed 1 --only {events} --flags='{flags}'").returncode == 0
+
+
+@pytest.mark.soak
+@pytest.mark.needs("history")
+@pytest.mark.parametrize("event", ["trial", "survivor", "date"])
+def test_the_backups_search_finds_a_bug_of_release_0_4_0(simulate, event):
+    assert " lacks ['w" in simulate(f"--search backups --seed 1 --only {event}", release_binary("0.4.0")).stdout
+
+
 @pytest.mark.parametrize("search", ["", f"--search healing --old-binary {shlex.quote(BINARY)}"],
                          ids=["overlap", "healing"])
 def test_a_failure_keeps_its_logs_and_names_the_command_that_replays_it(simulate, search):

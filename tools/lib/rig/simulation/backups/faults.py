@@ -4,6 +4,7 @@ import signal
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from rig.machine import Machine
 from rig.result import percentile
@@ -29,7 +30,7 @@ def lost_file(site: Site) -> None:
     """The store loses or truncates a file: any, or a new one."""
     earlier = stored_files()
     site.save()
-    victim = site.chance.choice(sorted(stored_files() - site.chance.choice((earlier, set()))))
+    victim = site.chance.choice(sorted(stored_files() - site.chance.choice((earlier, set[Path]()))))
     size = site.chance.choice((None, None, 0, victim.stat().st_size // 2))
     site.log(f"  {victim} {'is deleted' if size is None else f'shrinks to {size} bytes'}")
     site.damaged.add(victim)

@@ -73,6 +73,7 @@ def set_date(site: Site, ahead_s: int) -> None:
 
 def date(site: Site) -> None:
     """The date is set ahead by mistake, and then corrected."""
+    site.before_set_back.add(site.points[-1])
     set_date(site, site.chance.choice((600, 86400)))
     time.sleep(site.interval_s + 1)
     site.save()

@@ -8,8 +8,8 @@ from rig.machine import CommandFailed
 from rig.simulation.backups.site import Point, Site, stored_files
 
 LOAD = "load"  # the title of writes that the ledger does not count
-DAMAGE = "missing|corrupt|truncated|not a belfry backup|gap|after the last|before the first"
-EXPIRY = "before the first|gap"
+DAMAGE = "missing|corrupt|truncated|not a belfry backup|gap|after the last|before the first|no increments"
+EXPIRY = "before the first|gap|no increments"
 
 
 class Violation(Exception):
@@ -36,9 +36,11 @@ def restored_writes(site: Site) -> set[str]:
     site.spare.flags = ["--read-only", "--workers", "1", "--limits", "off", "--log-segment-kib", "256"]
     site.spare.start()
     titles: set[str] = set()
-    for token in site.tokens.values():
-        with contextlib.closing(site.spare.client(token)) as client:
-            if client.get("/v1/reminders?limit=1").status == 200:  # else the account is lost too
+    for name in site.names.values():  # the restore of a lost set ends sessions
+        with contextlib.closing(site.spare.client()) as client:
+            session = client.post("/v1/auth/login", {"login": name, "password": "correct horse"})
+            if session.status == 200:  # else the account is lost too
+                client.token = session.json["access_token"]
                 titles |= {item["title"] for item in client.items("/v1/reminders?limit=200")}
     site.spare.kill()
     return titles - {LOAD}
@@ -58,6 +60,8 @@ def check_newest(site: Site) -> None:
 
 def check_point(site: Site, point: Point) -> None:
     excuse = DAMAGE if point.files & site.damaged else "" if point.files <= stored_files() else EXPIRY
+    if point in site.before_set_back:
+        excuse = f"date was set back|{excuse}".rstrip("|")
     if restore(site, "--at", point.at, excuse=excuse):
         compare(site, f"--at {point.at}", point.writes, point.writes)
 

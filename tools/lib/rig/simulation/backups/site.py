@@ -61,11 +61,14 @@ class Site:
         self.points: list[Point] = []
         self.damaged: set[Path] = set()
         self.has_rival = False  # a trial has run that nothing fenced
+        self.before_set_back: set[Point] = set()  # the last before a wrong date: their idle time is in doubt
         self.ahead_s = 0  # of the cluster's date
         self.tokens: dict[int, str | None] = {}  # of a user in each partition
+        self.names: dict[int, str] = {}
         for number in itertools.takewhile(lambda _: len(self.tokens) < PARTITIONS, itertools.count()):
             user = lab.members[0].signup(f"user{number}")
             self.tokens[partition_of(user.user["id"])] = user.token
+            self.names[partition_of(user.user["id"])] = user.user["username"]
             user.close()
 
     def log(self, text: str) -> None:
@@ -87,13 +90,15 @@ class Site:
 
     def await_saved(self, machine: Machine | None = None) -> None:
         asked, now = machine or self.chance.choice(self.lab.running()), time.time() + self.ahead_s
+        files: set[Path] = set()
 
         def complete_at() -> str | None:
+            files.update(stored_files())
             at = report_of(asked).get("complete_at")
             return at if at and now + DRIFT_S < seconds_of(at) < now + 2 * SAVE_S else None
         at = self.lab.wait(f"{asked.name} reports all writes as saved", complete_at, SAVE_S)
         self.saved = frozenset(self.written)
-        self.points.append(Point(at, self.saved, frozenset(stored_files())))
+        self.points.append(Point(at, self.saved, frozenset(files | stored_files())))
         self.log(f"  {len(self.saved)} writes are saved at {at}")
 
     def save(self, machine: Machine | None = None) -> None:
