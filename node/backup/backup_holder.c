@@ -7,6 +7,7 @@
 #include "actors/files/files.h"
 #include "node/backup/backup_files.h"
 #include "node/backup/backup_messages.h"
+#include "node/backup/backups.h"
 #include "node/backup/holder_log.h"
 #include "node/backup/increments.h"
 #include "node/core/damage.h"
@@ -403,6 +404,21 @@ static void begin_barriers(struct task *task)
     poll_barriers(&task->timer);
 }
 
+/* Serves a request about increments that needs no replica. */
+static void serve_writer(struct task *task)
+{
+    struct backups *backups = backups_of(task->worker->node);
+    struct backups_figures figures = {0};
+    if (backups != NULL && task->ask.op == BACKUP_NEED_BASE) {
+        backups_need_base(backups);
+    } else if (backups != NULL && task->ask.op == BACKUP_PERIOD) {
+        backups_note_chain(backups);
+    } else if (backups != NULL && task->ask.op == BACKUP_ORDERS) {
+        backups_figures(backups, &figures);
+    }
+    increments_serve(task->worker->node, task->origin, &task->ask, figures.failed, &task->bytes);
+}
+
 void backup_holder_serve(struct node_worker *worker, uint64_t origin, struct bytes body, backup_reply *reply)
 {
     struct task *task = mem_zalloc(sizeof *task);
@@ -418,7 +434,8 @@ void backup_holder_serve(struct node_worker *worker, uint64_t origin, struct byt
     if (!task->ask.is_routine) {
         reclaim_postpone(worker->node, 2 * (int64_t)BACKUP_RENEW_MS); /* a restart would end the backup */
     }
-    if (increments_serve(worker->node, origin, &task->ask, &task->bytes)) {
+    if (task->ask.op >= BACKUP_PERIOD && task->ask.op <= BACKUP_WARN) {
+        serve_writer(task);
         send_answer(&task->job);
     } else if (task->ask.op == BACKUP_SURVEY) {
         for (unsigned p = 0; p < worker->node->partitions_len; p++) {

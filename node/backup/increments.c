@@ -6,7 +6,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "node/backup/backups.h"
 #include "node/backup/writer_orders.h"
 #include "node/base/clock.h"
 #include "node/base/log.h"
@@ -84,16 +83,12 @@ static bool may_write(struct node *node, bool is_stopping)
 }
 
 /* increments: NULL if the writer was started by hand, as a benchmark does. */
-static void pack_orders(struct node *node, struct increments *increments, struct buf *out)
+static void pack_orders(struct node *node, struct increments *increments, bool has_base_failed, struct buf *out)
 {
     const struct health_report health = statuses_health(node, node->replica);
-    struct backups_figures figures = {0};
-    if (backups_of(node) != NULL) {
-        backups_figures(backups_of(node), &figures);
-    }
     struct writer_orders orders = {.leads = atomic_load(&node->partitions[0].leader),
                                    .is_sick = health_is_slow(&health) || health_is_excluded(&health),
-                                   .has_base_failed = figures.failed,
+                                   .has_base_failed = has_base_failed,
                                    .silence_ms = INT64_MAX};
     if (increments != NULL) {
         CHECK(pthread_mutex_lock(&increments->mutex) == 0);
@@ -153,26 +148,18 @@ static void take_report(const struct node *node, struct increments *increments, 
     }
 }
 
-bool increments_serve(struct node *node, uint64_t origin, const struct backup_ask *ask, struct buf *out)
+void increments_serve(struct node *node, uint64_t origin, const struct backup_ask *ask, bool has_base_failed,
+                      struct buf *out)
 {
     struct increments *increments = increments_of(node);
-    if (ask->op < BACKUP_PERIOD || ask->op > BACKUP_WARN) {
-        return false;
-    }
     if (ask->op == BACKUP_ORDERS) {
-        pack_orders(node, increments, out);
-    } else if (ask->op == BACKUP_NEED_BASE && backups_of(node) != NULL) {
-        backups_need_base(backups_of(node));
+        pack_orders(node, increments, has_base_failed, out);
     } else if (ask->op == BACKUP_WARN && ask->from.len > 0) {
         log_text(node->log, LOG_WARN, "backup chain needs attention", "%s: %.*s", node->config.backup_dir,
                  (int)ask->from.len, (const char *)ask->from.ptr);
     } else if (increments != NULL) {
         take_report(node, increments, origin == node->replica, ask);
     }
-    if (ask->op == BACKUP_PERIOD && increments != NULL) {
-        backups_note_chain(backups_of(node));
-    }
-    return true;
 }
 
 /* ---- the status ---- */

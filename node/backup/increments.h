@@ -7,8 +7,9 @@
 #include "node/backup/backup_process.h"
 #include "node/core/module.h"
 
-/* Serves a request of the node `origin` that concerns the writers of increments. Returns false for any other. */
-bool increments_serve(struct node *node, uint64_t origin, const struct backup_ask *ask, struct buf *out);
+/* Serves a request of the node `origin` that concerns the writers of increments. */
+void increments_serve(struct node *node, uint64_t origin, const struct backup_ask *ask, bool has_base_failed,
+                      struct buf *out);
 /* At a graceful stop, when the node serves no more clients: waits a few seconds until the active writer, on whichever
  * node, has saved all writes, and warns if it has not. The Unix socket must still be open. On the main thread. */
 void increments_finish(struct node *node);
