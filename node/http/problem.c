@@ -32,3 +32,10 @@ void problem_write(struct buf *body, enum err err, const char *detail, const cha
     }
     buf_add_char(body, '}');
 }
+
+void problem_extend(struct buf *body, struct bytes members)
+{
+    body->ptr[body->len - 1] = ',';
+    buf_add_bytes(body, members);
+    buf_add_char(body, '}');
+}

@@ -7,5 +7,7 @@
 /* Appends the document. `errors` are the errors in the fields; NULL: none. */
 void problem_write(struct buf *body, enum err err, const char *detail, const char *request_id,
                    const struct field_errors *errors);
+/* Adds extension members, such as `"a":1,"b":2`, to the document at the end of `body`. */
+void problem_extend(struct buf *body, struct bytes members);
 
 #endif

@@ -421,8 +421,32 @@ static void write_sent(struct procedure *p, struct sqs_writer w, size_t at, size
     }
 }
 
+/* If a partition is at a limit after others have stored their part of a batch, only the remaining entries fail. */
+static enum err fail_unsent(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    size_t sent = 0;
+    if (p->err != ERR_TOPIC_FULL && p->err != ERR_LIMIT_REACHED) {
+        return p->err;
+    }
+    const struct sqs_fault fault = {SQS_OVER_LIMIT, p->reply->detail != NULL ? p->reply->detail : err_detail(p->err)};
+    for (size_t i = 0, rank = 0; i < st->len && rank < st->publish.len; i++) {
+        if (st->results[i].fault.error != SQS_OK) {
+            continue;
+        }
+        const struct published message = st->publish.messages[rank++];
+        if (message.id != 0) {
+            st->publish.messages[sent++] = message;
+        } else {
+            st->results[i].fault = fault;
+        }
+    }
+    return sent > 0 ? OK : p->err;
+}
+
 static enum err send_respond(struct procedure *p)
 {
+    TRY(fail_unsent(p));
     return respond(p, "SendMessageBatchResultEntry", write_sent);
 }
 
@@ -474,7 +498,7 @@ static enum err send_publish(struct procedure *p)
 const struct step sqs_send_steps[] = {[STEP_BEGIN] = {"begin", begin_entries, false},
                                       [STEP_OPEN] = {"open", send_open, false},
                                       [STEP_CALL] = {"call", send_publish, false},
-                                      [STEP_RESPOND] = {"respond", send_respond, false},
+                                      [STEP_RESPOND] = {"respond", send_respond, true},
                                       {0}};
 
 /* ---- ReceiveMessage ---- */

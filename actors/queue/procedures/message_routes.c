@@ -91,13 +91,46 @@ static enum err publish_raw_call(struct procedure *p)
     return queue_publish(p, &st->publish);
 }
 
+static const char *const outcomes[] = {
+    [PUBLISH_STORED] = "stored", [PUBLISH_DUPLICATE] = "duplicate", [PUBLISH_REPLACED] = "replaced"};
+
+/* A shard has refused its part of a batch. The problem lists what the earlier shards have accepted. */
+static enum err publish_fail(struct procedure *p)
+{
+    const struct queue_publish *publish = &((const struct publish_state *)p->state)->publish;
+    struct buf *out = &p->reply->body;
+    size_t accepted = 0;
+    for (size_t i = 0; i < publish->len; i++) {
+        const struct published *message = &publish->messages[i];
+        if (message->id == 0) {
+            continue;
+        }
+        if (accepted++ == 0) {
+            buf_add_lit(out, "\"accepted\":[");
+        }
+        json_out_open(out, NULL, '{');
+        json_out_int(out, "index", (int64_t)i);
+        json_message_id(out, "id", message->partition, message->id);
+        json_out_str(out, "outcome", outcomes[message->outcome]);
+        buf_add_char(out, '}');
+    }
+    if (accepted == 0) {
+        return p->err;
+    }
+    buf_add_char(out, ']');
+    p->reply->type = "application/problem+json";
+    return reply_limit(p->reply, p->arena, p->err, "%zu of the %zu messages were accepted, see \"accepted\". %s",
+                       accepted, publish->len, p->reply->detail != NULL ? p->reply->detail : err_detail(p->err));
+}
+
 static enum err publish_respond(struct procedure *p)
 {
-    static const char *const outcomes[] = {
-        [PUBLISH_STORED] = "stored", [PUBLISH_DUPLICATE] = "duplicate", [PUBLISH_REPLACED] = "replaced"};
     const struct publish_state *st = p->state;
     const struct queue_publish *publish = &st->publish;
     struct buf *out = &p->reply->body;
+    if (p->err != OK) {
+        return publish_fail(p);
+    }
     p->reply->type = "application/json";
     p->reply->status = 201;
     if (publish->is_replay) {
@@ -117,7 +150,10 @@ static enum err publish_respond(struct procedure *p)
     return procedure_done(p);
 }
 
-const struct step publish_steps[] = STEPS(publish_open, publish_call, publish_respond);
+const struct step publish_steps[] = {[STEP_OPEN] = {"open", publish_open, false},
+                                     [STEP_CALL] = {"call", publish_call, false},
+                                     [STEP_RESPOND] = {"respond", publish_respond, true},
+                                     {0}};
 const struct step publish_raw_steps[] = STEPS(publish_open, publish_raw_call, publish_respond);
 
 /* ---- settling ---- */

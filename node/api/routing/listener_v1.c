@@ -201,6 +201,9 @@ static void fail(struct request *request, enum err err)
     request->status = err_status(err);
     request->body.len = 0;
     problem_write(&request->body, err, detail, request->id, err == ERR_INVALID_FIELDS ? &request->errors : NULL);
+    if (reply->type != NULL && strcmp(reply->type, request->type) == 0) { /* the operation has more to report */
+        problem_extend(&request->body, buf_bytes(&reply->body));
+    }
     answer_refusal(&request->headers, err, authenticate_bearer(request->http).len > 0, request->http->method);
 }
 

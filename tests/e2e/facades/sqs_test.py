@@ -463,3 +463,19 @@ def test_a_retry_after_a_failover_stores_no_duplicate():
         assert client.send_message(QueueUrl=ada.url, MessageBody="once")["MessageId"] != ids[0]
         counts = client.get_queue_attributes(QueueUrl=ada.url, AttributeNames=["ApproximateNumberOfMessages"])
         assert counts["Attributes"] == {"ApproximateNumberOfMessages": "2"}
+
+
+def test_a_batch_fails_only_the_entries_of_a_full_partition(cluster):
+    account = Account(cluster)
+    topic, url = account.topic + "-wide", account.url + "-wide"
+    expect(account.v1.put(topic, {"partitions": 2}), 201)
+    entries = [{"Id": f"e{n}", "MessageBody": f"e{n}", "MessageGroupId": f"t{n}"} for n in range(10)]
+    account.sqs.send_message_batch(QueueUrl=url, Entries=entries)
+    in_last_partition = account.v1.items(topic + "/messages")[-1]["tenant"]
+    expect(account.v1.post(topic + "/purge"), 200)
+    expect(account.v1.patch(topic, {"max_messages": 10}), 200)
+    expect(account.v1.post(topic + "/messages", {"messages": [{"body": "", "tenant": in_last_partition}] * 10}), 201)
+    result = account.sqs.send_message_batch(QueueUrl=url, Entries=entries)
+    stored = {message["body"] for message in account.v1.items(topic + "/messages")} - {""}
+    assert {entry["Id"] for entry in result["Successful"]} == stored != set()
+    assert [entry["Code"] for entry in result["Failed"]] == ["OverLimit"] * (10 - len(stored)) != []
