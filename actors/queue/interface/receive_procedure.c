@@ -5,6 +5,7 @@
 #include "actors/hint.h"
 #include "actors/queue/control/consumers.h"
 #include "actors/queue/control/throttle.h"
+#include "actors/queue/interface/shard_choice.h"
 #include "actors/queue/limits.h"
 #include "actors/services/known_topics.h"
 #include "actors/services/leaders.h"
@@ -21,10 +22,7 @@ enum {
     RECEIVE_ACK,
     RECEIVE_ACKED
 };
-enum {
-    TRIES_MAX = 1000,
-    BATCHES_PER_SHARD = 8 /* on average, before a consumer that acknowledges moves on */
-};
+enum { TRIES_MAX = 1000 };
 
 /* Reads remote settings. The shards that the topic had last time are fetched in the same round trip, unless the receive
  * acknowledges, which goes straight to one of them. */
@@ -235,6 +233,15 @@ static enum err may_have(struct procedure *p, bool *out)
     return should_ask(p, st->shard, out);
 }
 
+/* A round over several shards begins at the most urgent message. A repeatable receive keeps its order. */
+static enum err begin_round(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    TRY(is_repeatable(&st->request) ? OK : shard_choose(p, st->request.handle, st->request.group, &st->first));
+    st->shard = st->first;
+    return OK;
+}
+
 /* Looks at all shards in one round trip, and asks the first that may have messages. */
 static enum err check_spread(struct procedure *p)
 {
@@ -266,8 +273,11 @@ static enum err receive_check(struct procedure *p)
 {
     const struct queue_receive *st = p->state;
     bool may;
-    if (st->request.handle->shards > 1 && st->shard == st->first && topic_is_spread(p, st->request.handle)) {
-        return check_spread(p);
+    if (st->request.handle->shards > 1 && st->shard == st->first) {
+        TRY(begin_round(p));
+        if (topic_is_spread(p, st->request.handle)) {
+            return check_spread(p);
+        }
     }
     TRY(may_have(p, &may));
     if (may) {
@@ -300,6 +310,7 @@ static enum err receive_check_again(struct procedure *p)
 static enum err receive_scan(struct procedure *p)
 {
     struct queue_receive *st = p->state;
+    TRY(st->request.handle->shards > 1 && st->shard == st->first ? begin_round(p) : OK);
     do {
         bool may;
         TRY(may_have(p, &may));
@@ -412,17 +423,6 @@ static bool find_acked_shard(const struct procedure *p, unsigned *out)
     return false;
 }
 
-/* A consumer that always stayed with a busy shard would starve the others. */
-static bool moves_on(struct procedure *p)
-{
-    const struct queue_receive *st = p->state;
-    uint8_t chance = 1;
-    if (st->request.handle->shards > 1) {
-        p->services->random(p, &chance, sizeof chance);
-    }
-    return chance % BATCHES_PER_SHARD == 0;
-}
-
 /* One command does both if the receipts' shard may have more messages. Otherwise DO_SETTLE is better: it can wait for
  * the next publish and share its sync (OP_PATIENT). A look at a remote shard other than the first would cost a round
  * trip. */
@@ -431,9 +431,11 @@ static enum err receive_ack(struct procedure *p)
     struct queue_receive *st = p->state;
     unsigned shard;
     bool combines = find_acked_shard(p, &shard) && !topic_skips(p, st->request.handle, shard);
-    if (combines) {
-        combines = !moves_on(p);
-        st->shard = st->first = combines ? shard : (shard + 1) % st->request.handle->shards;
+    if (combines && st->request.handle->shards > 1) {
+        st->first = shard;
+        TRY(shard_choose_next(p, st->request.handle, st->request.group, &st->first));
+        st->shard = st->first;
+        combines = st->shard == shard;
     }
     if (combines &&
         (shard == 0 || !rows_are_remote(procedure_rows(p, topic_partition(p, st->request.handle, shard))))) {

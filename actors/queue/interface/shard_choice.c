@@ -1,0 +1,114 @@
+/* Compares what the shards of a topic offer a group. */
+#include "actors/queue/interface/shard_choice.h"
+
+#include "actors/hint.h"
+#include "actors/queue/control/throttle.h"
+#include "actors/queue/queue.h"
+#include "actors/services/leaders.h"
+
+enum { BATCHES_PER_SHARD = 8 }; /* on average, before a consumer moves on: else it would starve the other shards */
+
+/* Messages that were delayed have a lane too, with the default priority. */
+static enum err has_priorities(struct queue *queue, bool *out)
+{
+    bool has_default_lane = false;
+    TRY(queue->state.priorities == 1 ? queue_has_priority(queue, PRIORITY_DEFAULT, &has_default_lane) : OK);
+    *out = queue->state.priorities > has_default_lane || queue->state.tenants.prioritized > 0;
+    return OK;
+}
+
+static enum err read_offer(struct command_context *reader, struct bytes topic, struct bytes name,
+                           struct shard_offer *out)
+{
+    struct queue queue;
+    struct queue_group *group;
+    uint64_t number;
+    TRY(queue_open(&queue, reader, topic));
+    TRY(has_priorities(&queue, &out->has_priorities));
+    out->has_tenants = queue_has_tenants(&queue);
+    TRY(queue_group_named(&queue, name, &group));
+    out->has_messages =
+        throttle_is_open(&group->state, reader->now_ms) && queue_group_deliverable(&queue.state, &group->state) > 0;
+    return out->has_messages && out->has_priorities ? receive_peek(&queue, group, &number, &out->priority) : OK;
+}
+
+enum err shard_offer_find(struct command_context *reader, struct bytes topic, struct bytes group,
+                          struct shard_offer *out)
+{
+    *out = (struct shard_offer){.priority = PRIORITY_DEFAULT};
+    enum err err = read_offer(reader, topic, group, out);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+struct shard_comparison {
+    unsigned first;    /* it wins among equals, then those after it */
+    bool reads_remote; /* the home is read in any case, since its settings were */
+    /* The results. */
+    unsigned best;
+    struct shard_offer all;  /* with the priority of `best` */
+    struct shard_offer last; /* of the shard before `first` */
+    bool has_skipped_remote;
+};
+
+static enum err compare(struct procedure *p, const struct topic_handle *handle, struct bytes group,
+                        struct shard_comparison *result)
+{
+    result->best = result->first;
+    for (unsigned i = 0; i < handle->shards; i++) {
+        const unsigned shard = (result->first + i) % handle->shards, partition = topic_partition(p, handle, shard);
+        struct shard_offer *offer = &result->last;
+        *offer = (struct shard_offer){0};
+        if (procedure_is_unreachable(p, partition)) {
+            continue;
+        }
+        struct arena scratch = {0}; /* a long poll compares again each time it is woken */
+        struct command_context reader = {.rows = procedure_rows(p, partition), .arena = &scratch, .now_ms = p->now_ms};
+        if (shard > 0 && !result->reads_remote && rows_are_remote(reader.rows)) {
+            result->has_skipped_remote = true;
+            continue;
+        }
+        HINT(reader.rows, PROBE_GROUP, .topic = handle->name, .group = group);
+        enum err err = shard_offer_find(&reader, handle->name, group, offer);
+        arena_close(&scratch);
+        TRY(err);
+        if (offer->has_messages && (!result->all.has_messages || offer->priority < result->all.priority)) {
+            result->best = shard;
+            result->all.priority = offer->priority;
+        }
+        result->all.has_messages |= offer->has_messages;
+        result->all.has_priorities |= offer->has_priorities;
+        result->all.has_tenants |= offer->has_tenants;
+    }
+    return OK;
+}
+
+enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, unsigned *shard)
+{
+    struct shard_comparison result = {.first = *shard, .reads_remote = true};
+    TRY(compare(p, handle, group, &result));
+    if (result.all.has_priorities) {
+        *shard = result.best;
+    }
+    return OK;
+}
+
+/* Remote shards cost a round trip, so they are compared only if the others show that the topic uses priorities or
+ * tenants. Otherwise shard_choose compares them when the consumer moves on. */
+enum err shard_choose_next(struct procedure *p, const struct topic_handle *handle, struct bytes group, unsigned *shard)
+{
+    const unsigned next = (*shard + 1) % handle->shards;
+    struct shard_comparison result = {.first = next};
+    uint8_t chance;
+    TRY(compare(p, handle, group, &result));
+    if (result.has_skipped_remote && (result.all.has_priorities || result.all.has_tenants)) {
+        result = (struct shard_comparison){.first = next, .reads_remote = true};
+        TRY(compare(p, handle, group, &result));
+    }
+    p->services->random(p, &chance, sizeof chance);
+    if (result.all.has_tenants || (result.all.has_priorities && result.all.priority < result.last.priority)) {
+        *shard = result.best;
+    } else if (chance % BATCHES_PER_SHARD == 0) {
+        *shard = next;
+    }
+    return OK;
+}
