@@ -47,6 +47,7 @@ part coverage "release:simulation_shim coverage:belfry,belfry_next jmeter" cover
 part crashes "$NODE" crashes "power failures and kill -9"
 part corruption "$NODE" corruption "flipped bits and truncated files"
 part queue-model fuzz:actors_queue_queue_test queue_model "the queue against its model"
+part queue-search release:belfry,simulation_shim queue_search "every message of every group, through the API"
 part failover "$NODE" failover "accounts, event streams and chat through leader changes"
 part queue-failover "$NODE,simulation_shim" queue_failover "the queue while nodes are killed, paused and cut off"
 part mishaps "$NODE,belfry_next" "chaos --scenario mishaps" "operators' mistakes in random order, in real time"
@@ -220,6 +221,10 @@ queue_model() {
     for i in $(seq "$(scaled 4)"); do
         step "queue model $i" env SEED=$((SEED + i)) build-fuzz/actors_queue_queue_test
     done
+}
+
+queue_search() {
+    step "queue search" tools/simulate --search queue --seed "$SEED" --minutes "$(scaled 4)"
 }
 
 failover() {

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness import Client
 from rig.simulation.queue_model.audit import check_messages
 from rig.simulation.queue_model.consumers import Receiver, Stream, Webhook
-from rig.simulation.queue_model.ledger import Group, Json, require
+from rig.simulation.queue_model.ledger import Group, Json, require, some
 from rig.simulation.queue_model.topic import Topic
 
 GROUPS = ("a", "b", "c")
@@ -138,6 +138,20 @@ def fill(topic: Topic, chance: random.Random) -> None:
 
 
 @action(2)
+def urgent(topic: Topic, chance: random.Random) -> None:
+    """A message with the smallest priority passes the backlog of all partitions."""
+    receiver = Receiver(topic, polled_names(topic, chance)[0])
+    receiver.settle("ack", receiver.receive(1))
+    topic.publish([{**chance.choice(({}, {"tenant": "t0"})), "priority": 0}])
+    time.sleep(BACKGROUND_S)  # the choice of a partition may read a replica that lags
+    check_messages(topic)
+    due = {number for number in receiver.due() if topic.ledger.stored[number].fields.get("priority") == 0}
+    batch = receiver.receive(1)
+    require(not due or (batch and batch[0]["body"] in due), "priority", f"{batch} came before {some(due)}")
+    receiver.settle("ack", batch)
+
+
+@action(2)
 def rest(_topic: Topic, _chance: random.Random) -> None:
     time.sleep(IDLE_MS / 1000 + BACKGROUND_S)
 
@@ -220,11 +234,12 @@ def trim(topic: Topic, _chance: random.Random) -> None:
 
 @action(2)
 def join_and_trim(topic: Topic, chance: random.Random) -> None:
-    """A group takes one message, another takes all, and the topic is trimmed, with no audit in between."""
+    """A group takes one message, another takes all, and the topic is trimmed."""
     slow, fast = polled_names(topic, chance, 2)
     receiver = Receiver(topic, slow)
     receiver.settle("ack", receiver.receive(1))
     Receiver(topic, fast).drain()
+    check_messages(topic)
     trim(topic, chance)
 
 

@@ -53,6 +53,7 @@ class Ledger:
         self.settings = settings
         self.stored: dict[int, Message] = {}
         self.erasable: set[int] = set()  # in this step
+        self.crowded: set[int] = set()  # were in a full topic, which may erase them as soon as they are finished
         self.groups: dict[str, Group] = {}
         self.by_unique_id: dict[str, int] = {}
 
@@ -80,6 +81,7 @@ class Ledger:
             return
         working = [group for group in self.groups.values() if not self.may_be_idle(group)]
         numbers = set(self.stored)
+        self.crowded |= numbers
         if self.settings["overflow"] == "reject":
             numbers = {number for number in numbers.difference(*(group.owed for group in working))
                        if len(self.debtors(number)) < len(self.groups)}
@@ -167,6 +169,7 @@ class Ledger:
         for group in self.groups.values():
             lost = (erased & group.owed) - group.excused
             require(not lost, "lost", f"group {group.name} had not finished {some(lost)}")
+        self.erasable |= self.crowded & self.finished()
         require(erased <= self.erasable, "erased early", some(erased - self.erasable))
         self.erase(erased)
         self.erasable.clear()
