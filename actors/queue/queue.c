@@ -1,6 +1,7 @@
 #include "actors/queue/queue.h"
 
 #include "actors/features.h"
+#include "actors/queue/activity/survey.h"
 #include "actors/queue/control/cancel.h"
 #include "actors/queue/control/consumers.h"
 #include "actors/queue/control/control.h"
@@ -429,7 +430,7 @@ static const struct op ops[] = {
      .steps = divide_steps, .since = 3},
     {QUEUE_LEFT, OP_PROCEDURE, .name = "left", IN(subscribe_in_fields, subscribe_in),
      .state_size = sizeof(struct subscribe_state), .steps = left_steps},
-    {QUEUE_RUN_DUE, OP_PROCEDURE, .name = "ring", .steps = run_due_steps},
+    {QUEUE_RUN_DUE, OP_PROCEDURE, .name = "ring", .state_size = sizeof(struct bytes), .steps = run_due_steps},
     {QUEUE_RUN_DUE_DATES, OP_PROCEDURE, .name = "ring_dates", .steps = run_due_dates_steps},
     {QUEUE_DO_PUT, OP_COMMAND, .name = "do_put", IN(put_topic_fields, put_topic), .out = topic_fields,
      .etag = topic_tag, .reduce = put_topic_reduce, .has_follow_ups = true,
@@ -474,6 +475,11 @@ static const struct op ops[] = {
     {QUEUE_DO_PUBLISH_CANONICAL, OP_COMMAND, .name = "do_publish_canonical", IN(coalesced_fields, coalesced),
      .reduce = publish_canonical_reduce, .growth = {USAGE_TOPICS, growth_of_insert, publish_canonical_size},
      .brings = topic_watch_id, .since = PUBLISH_CANONICAL_SINCE},
+    {QUEUE_DO_PUBLISH_SURVEYED, OP_COMMAND, .name = "do_publish_surveyed", IN(coalesced_fields, coalesced),
+     .reduce = publish_surveyed_reduce, .growth = {USAGE_TOPICS, growth_of_insert, publish_surveyed_size},
+     .brings = topic_watch_id, .since = GROUP_ACTIVITY_SINCE},
+    {QUEUE_DO_SHRINK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_shrink", IN(surveyed_fields, surveyed),
+     .reduce = shrink_surveyed_reduce, .since = GROUP_ACTIVITY_SINCE},
     {QUEUE_DO_CANCEL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_cancel", IN(cancel_ask_fields, cancel_ask),
      .reduce = cancel_reduce, .since = 2},
     {QUEUE_DO_RECEIVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_receive", IN(coalesced_fields, coalesced),

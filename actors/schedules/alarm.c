@@ -2,6 +2,7 @@
 #include "actors/auth/delegation.h"
 #include "actors/features.h"
 #include "actors/queue/interface/backlog.h"
+#include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/rows/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
@@ -20,6 +21,8 @@ struct due_schedule {
     struct topic topic;
     bool has_backlog; /* its topic; read only if there is a storage quota */
     bool is_account_down;
+    bool needs_survey; /* an idle group must not make it skip, and a group that works elsewhere must */
+    struct bytes survey;
     enum account_state account;
     enum role role;
     struct schedule_run run;
@@ -50,13 +53,45 @@ static enum err load(struct procedure *p, struct bytes key, const struct due_sch
     return has_quota ? topic_has_backlog(rows, (uint64_t)out->topic.tid, &out->has_backlog) : OK;
 }
 
-/* One barrier serves all accounts. Waiting for a partition that is down would delay the schedules of the others. */
+static enum err mark_surveys(struct procedure *p)
+{
+    const struct schedule_alarm *alarm = p->state;
+    for (struct due_schedule *due = alarm->due; due < alarm->due + alarm->len; due++) {
+        if (due->schedule.overlap == OVERLAP_SKIP) {
+            TRY(survey_is_useful(p, procedure_rows(p, partition_of(p)), &due->topic, &due->needs_survey));
+        }
+    }
+    return OK;
+}
+
+/* Schedules of one topic share a survey. */
+static enum err take_surveys(struct procedure *p)
+{
+    const struct schedule_alarm *alarm = p->state;
+    for (struct due_schedule *due = alarm->due; due < alarm->due + alarm->len; due++) {
+        if (!due->needs_survey) {
+            continue;
+        }
+        const struct due_schedule *first = alarm->due;
+        while (!first->needs_survey || first->topic.tid != due->topic.tid) {
+            first++;
+        }
+        TRY(first == due ? survey_take(p, &due->topic, &due->survey) : OK);
+        due->survey = first->survey;
+    }
+    return OK;
+}
+
+/* One barrier serves all accounts and surveys. Waiting for a partition that is down would delay the other schedules. */
 static void read_accounts(struct procedure *p)
 {
     const struct schedule_alarm *alarm = p->state;
     unsigned wanted = 0;
     for (size_t i = 0; i < alarm->len; i++) {
         struct due_schedule *due = &alarm->due[i];
+        if (due->needs_survey) {
+            wanted = PROCEDURE_ALL_PARTITIONS;
+        }
         if (!id_is_placed(due->schedule.account, p->partitions)) {
             continue;
         }
@@ -87,6 +122,7 @@ static enum err gather(struct procedure *p)
         TRY(err == ERR_NOT_FOUND ? OK : err);
         alarm->len += err == OK;
     }
+    TRY(mark_surveys(p));
     read_accounts(p);
     return alarm->len > 0 ? OK : procedure_done(p);
 }
@@ -105,7 +141,7 @@ static enum err authorize(struct procedure *p)
                 err == OK && topic_allows(&due->topic, &caller, USE_MANAGE) ? ACCOUNT_ALLOWED : ACCOUNT_REFUSED;
         }
     }
-    return OK;
+    return take_surveys(p);
 }
 
 /* ---- planning ---- */
@@ -133,6 +169,9 @@ static enum err encode_run(struct procedure *p, struct due_schedule *due, const 
     }
     due->run = schedule_run_of(due->key, &due->schedule, i < plan->len ? plan->times[i] : plan->next_at);
     RUN_SET(&due->run, occurrences, arena_copy(p->arena, buf_bytes(&items)));
+    if (due->needs_survey) {
+        RUN_SET(&due->run, survey, due->survey);
+    }
     if (plan->dropped > 0 && p->known >= SCHEDULE_CONTROL_SINCE) {
         RUN_SET(&due->run, dropped, plan->dropped);
     }
@@ -165,7 +204,7 @@ static enum err plan_batch(struct procedure *p)
     size_t len = 0, bytes = 0, work = 0;
     for (; len < alarm->len && bytes < LIMIT_SCHEDULE_BATCH_BYTES && work < LIMIT_SCHEDULE_BATCH_WORK; len++) {
         work += plan_run(p, &alarm->due[len]);
-        bytes += alarm->due[len].run.occurrences.len;
+        bytes += alarm->due[len].run.occurrences.len + alarm->due[len].run.survey.len;
     }
     alarm->len = len;
     return OK;

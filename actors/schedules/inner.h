@@ -31,7 +31,8 @@ struct schedule_run {
     int64_t next_at;      /* after those; missing: the schedule ends */
     struct bytes failure; /* why nothing is published now */
     int64_t dropped;
-    bool restarts; /* it was ahead, and counts from now */
+    bool restarts;       /* it was ahead, and counts from now */
+    struct bytes survey; /* for struct append_request */
 };
 #define RUN_SET(run, member, value) FIELD_SET(schedule_run_fields, run, struct schedule_run, member, value)
 #define SCHEDULE_REFUSED "waiting: the topic refuses the message"

@@ -23,6 +23,7 @@ const struct field schedule_run_fields[] = {
     FIELD_STRING(5, schedule_run, failure, 0, 0, 0),
     {FIELD_AT(TYPE_INT, 6, schedule_run, dropped, 0), .max = INT64_MAX, .since = SCHEDULE_CONTROL_SINCE},
     {FIELD_AT(TYPE_BOOL, 7, schedule_run, restarts, 0), .since = SCHEDULE_CONTROL_SINCE},
+    {FIELD_AT(TYPE_BYTES, 8, schedule_run, survey, 0), .max = LIMIT_COMMAND_BYTES, .since = GROUP_ACTIVITY_SINCE},
     FIELDS_END};
 const struct field schedule_batch_fields[] = {
     FIELD_OBJECTS(1, schedule_batch, runs, schedule_run_fields, struct schedule_run, 0, LIMIT_SCHEDULE_BATCH, 0),
@@ -101,18 +102,21 @@ static const char *failure_of(enum err refusal)
 }
 
 /* A refusal ends the run at that occurrence, which stays open. */
-static enum err run_occurrences(struct command_context *ctx, struct topic_schedule *schedule, struct bytes items,
-                                int64_t *next_at, struct schedule_result *result)
+static enum err run_occurrences(struct command_context *ctx, struct topic_schedule *schedule,
+                                const struct schedule_run *run, int64_t *next_at, struct schedule_result *result)
 {
-    struct bytes packed;
+    struct bytes items = run->occurrences, packed;
     while (field_objects_next(&items, &packed)) {
         struct schedule_occurrence occurrence = {0};
         struct appended appended;
         uint64_t last_id;
         unsigned partition;
         TRY(field_unpack(schedule_occurrence_fields, packed, &occurrence));
-        const struct append_request request = {
-            .source = SOURCE_SCHEDULE, .topic = schedule->topic, .publisher = ctx->caller, .item = occurrence.item};
+        const struct append_request request = {.source = SOURCE_SCHEDULE,
+                                               .topic = schedule->topic,
+                                               .publisher = ctx->caller,
+                                               .item = occurrence.item,
+                                               .survey = run->survey};
         TRY(topic_append(ctx, &request, &appended));
         if (appended.refusal != OK) {
             bool lacks_room = appended.refusal == ERR_TOPIC_FULL || appended.refusal == ERR_LIMIT_REACHED;
@@ -158,7 +162,7 @@ static enum err apply_run(struct command_context *ctx, const struct schedule_run
     if (run->restarts) {
         schedule_restart(&schedule, ctx->wall_ms);
     }
-    TRY(run_occurrences(ctx, &schedule, run->occurrences, &next_at, result));
+    TRY(run_occurrences(ctx, &schedule, run, &next_at, result));
     if (run->dropped > 0 && next_at != stored.next_at) { /* otherwise the next attempt counts them again */
         note_drops(&schedule, run, result);
     }

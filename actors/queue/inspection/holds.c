@@ -1,9 +1,13 @@
 /* Finds what holds a group's backlog. */
 #include "actors/queue/inspection/holds.h"
 
+#include "actors/features.h"
+#include "actors/hint.h"
+#include "actors/queue/activity/activity.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/tenants/tenant.h"
 #include "actors/queue/webhooks/webhook.h"
+#include "actors/services/leaders.h"
 
 const char *const hold_names[] = {[HOLD_PAUSED] = "paused",
                                   [HOLD_WEBHOOK_DISABLED] = "webhook_disabled",
@@ -41,22 +45,28 @@ static enum hold hold_of(struct hold_subject group, uint64_t depth, const struct
     return state->parked == depth ? HOLD_KEY : HOLD_NONE;
 }
 
+/* Leaves *out as it is if there is none. */
+static enum err find_webhook(struct rows *rows, int64_t tid, struct bytes group, struct webhook *out)
+{
+    struct queue_key key = webhook_key((uint64_t)tid, group);
+    struct bytes row;
+    enum err err = rows_get(rows, TABLE_QUEUE_WEBHOOK, key_of(&key), &row);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    return field_unpack(webhook_fields, row, out);
+}
+
 enum err hold_find(struct rows *rows, struct hold_subject group, int64_t now_ms, enum hold *out)
 {
     const uint64_t depth =
         group.topic_state->available - group.state->passed + group.state->ready + group.state->parked;
-    struct queue_key key = webhook_key((uint64_t)group.topic->tid, group.name);
     struct webhook webhook = {0};
-    struct bytes row;
     *out = HOLD_NONE;
     if (depth == 0) {
         return OK;
     }
-    enum err err = rows_get(rows, TABLE_QUEUE_WEBHOOK, key_of(&key), &row);
-    if (err != ERR_NOT_FOUND) {
-        TRY(err);
-        TRY(field_unpack(webhook_fields, row, &webhook));
-    }
+    TRY(find_webhook(rows, group.topic->tid, group.name, &webhook));
     *out = hold_of(group, depth, &webhook, now_ms);
     return OK;
 }
@@ -70,5 +80,83 @@ enum err hold_of_message(struct queue *queue, struct queue_group *group, uint64_
     if (own != TENANT_NOT_HELD && *out >= HOLD_TENANT_MAX_IN_FLIGHT) {
         *out = own == TENANT_AT_RATE_LIMIT ? HOLD_TENANT_RATE_LIMIT : HOLD_TENANT_MAX_IN_FLIGHT;
     }
+    return OK;
+}
+
+/* ---- several partitions ---- */
+
+struct wide_group {
+    struct hold_scope scope;
+    int64_t now_ms;
+    struct webhook webhook;
+    struct group_activity activity;
+    struct queue_group_state state; /* of any shard, for the group's settings */
+};
+
+/* How many shards, from the home on, could change that hold. */
+static unsigned shards_to_read(const struct topic *topic, enum hold hold)
+{
+    if (topic->partitions == 1 || hold <= HOLD_WEBHOOK_DISABLED) {
+        return 0;
+    }
+    return hold == HOLD_NO_CONSUMER ? (unsigned)topic->partitions : 1;
+}
+
+static unsigned partition_of_shard(const struct topic *topic, unsigned shard, unsigned partitions)
+{
+    return (partition_of_name(topic->name, partitions) - 1 + shard) % partitions + 1;
+}
+
+/* Errors: ERR_NOT_FOUND. */
+static enum err add_shard(struct wide_group *group, struct rows *rows, unsigned shard)
+{
+    struct topic topic;
+    struct bytes name;
+    uint32_t gid;
+    HINT(rows, PROBE_GROUP, .topic = group->scope.topic->name, .group = group->scope.name);
+    TRY(topic_find(rows, group->scope.topic->name, &topic));
+    TRY(shard == 0 ? find_webhook(rows, topic.tid, group->scope.name, &group->webhook) : OK);
+    TRY(queue_group_find_gid(rows, (uint64_t)topic.tid, group->scope.name, &gid));
+    TRY(queue_group_find(rows, (uint64_t)topic.tid, gid, &group->state, &name));
+    group_activity_add(&group->activity, &group->state, group->now_ms);
+    return OK;
+}
+
+static void correct(struct wide_group *group, enum hold *hold)
+{
+    group->state.active_at = group->activity.active_at;
+    const int64_t idle_at = group_quiet_since(&group->state, SPARE_GROUPS_SINCE) + group->scope.topic->idle_group_ms;
+    if (group->webhook.disabled_at != 0) {
+        *hold = HOLD_WEBHOOK_DISABLED;
+    } else if (*hold == HOLD_NO_CONSUMER && group->activity.has_received && idle_at > group->now_ms) {
+        *hold = group->scope.is_parked ? HOLD_KEY : HOLD_NONE;
+    }
+}
+
+enum err hold_widen(struct procedure *p, struct hold_scope group, enum hold *hold)
+{
+    struct wide_group wide = {.scope = group, .now_ms = p->now_ms};
+    for (unsigned shard = 0; shard < shards_to_read(group.topic, *hold); shard++) {
+        const unsigned partition = partition_of_shard(group.topic, shard, p->partitions);
+        if (!procedure_is_unreachable(p, partition)) {
+            enum err err = add_shard(&wide, procedure_rows(p, partition), shard);
+            TRY(err == ERR_NOT_FOUND ? OK : err);
+        }
+    }
+    correct(&wide, hold);
+    return OK;
+}
+
+enum err hold_widen_locally(struct query_context *ctx, struct hold_scope group, enum hold *hold)
+{
+    struct wide_group wide = {.scope = group, .now_ms = ctx->now_ms};
+    for (unsigned shard = 0; shard < shards_to_read(group.topic, *hold); shard++) {
+        struct rows *rows = ctx->rows(ctx, partition_of_shard(group.topic, shard, ctx->partitions));
+        if (rows != NULL && !rows_are_remote(rows)) {
+            enum err err = add_shard(&wide, rows, shard);
+            TRY(err == ERR_NOT_FOUND ? OK : err);
+        }
+    }
+    correct(&wide, hold);
     return OK;
 }

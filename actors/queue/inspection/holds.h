@@ -29,4 +29,16 @@ enum err hold_find(struct rows *rows, struct hold_subject group, int64_t now_ms,
 /* The same for one ready message of an open topic. */
 enum err hold_of_message(struct queue *queue, struct queue_group *group, uint64_t tenant_hash, enum hold *out) MUST_USE;
 
+/* A group in all partitions of its topic. */
+struct hold_scope {
+    const struct topic *topic;
+    struct bytes name;
+    bool is_parked; /* the whole backlog in question */
+};
+/* Corrects *hold of a backlog by what its own partition cannot know: the webhook is in the home, and the consumers may
+ * work elsewhere. It does without the partitions that have no leader. */
+enum err hold_widen(struct procedure *p, struct hold_scope group, enum hold *hold) MUST_USE;
+/* The same from the partitions that this node holds. */
+enum err hold_widen_locally(struct query_context *ctx, struct hold_scope group, enum hold *hold) MUST_USE;
+
 #endif

@@ -198,6 +198,22 @@ static enum err queue_groups_inspect(struct procedure *p)
     return OK;
 }
 
+/* Copies a group's sums, because the step may run again, and corrects `held_by`. */
+static enum err complete(struct procedure *p, const struct queue_group_out *sums, struct queue_group_out *out)
+{
+    const struct queue_group_list *st = p->state;
+    const struct hold_scope scope = {&st->client.handle.topic, sums->group, sums->parked == sums->depth};
+    const bool is_held = FIELD_HAS(queue_group_out_fields, sums, struct queue_group_out, held_by);
+    enum hold hold = is_held ? (enum hold)sums->held_by : HOLD_NONE;
+    *out = *sums;
+    TRY(sums->depth > 0 ? hold_widen(p, scope, &hold) : OK);
+    FIELD_CLEAR(queue_group_out_fields, out, struct queue_group_out, held_by);
+    if (hold != HOLD_NONE) {
+        OUT(held_by, (int)hold);
+    }
+    return OK;
+}
+
 static int by_group(const void *a, const void *b)
 {
     return bytes_cmp(((const struct queue_group_out *)a)->group, ((const struct queue_group_out *)b)->group);
@@ -226,7 +242,9 @@ static enum err groups_answer(struct procedure *p)
     p->reply->fields = queue_group_out_fields;
     for (size_t i = first; i < end; i++) {
         struct buf packed = {0};
-        field_pack(&packed, queue_group_out_fields, &st->groups[i]);
+        struct queue_group_out group;
+        TRY(complete(p, &st->groups[i], &group));
+        field_pack(&packed, queue_group_out_fields, &group);
         reply_item(p->reply, queue_group_out_fields, buf_bytes(&packed));
         buf_free(&packed);
     }
@@ -261,8 +279,9 @@ static enum err queue_group_inspect(struct procedure *p)
 static enum err group_answer(struct procedure *p)
 {
     struct queue_group_list *st = p->state;
-    TRY(st->len > 0 ? OK : ERR_NOT_FOUND);
-    reply_struct(p->reply, queue_group_out_fields, st->groups);
+    struct queue_group_out group;
+    TRY(st->len > 0 ? complete(p, st->groups, &group) : ERR_NOT_FOUND);
+    reply_struct(p->reply, queue_group_out_fields, &group);
     return procedure_done(p);
 }
 

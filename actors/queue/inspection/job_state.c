@@ -184,11 +184,13 @@ static enum err show_place(struct procedure *p, struct reading *reading, const s
     return OK;
 }
 
-static enum err show_hold(struct reading *reading, const struct job_found *job, struct job_out *out)
+static enum err show_hold(struct procedure *p, struct reading *reading, const struct job_found *job,
+                          struct job_out *out)
 {
     enum hold hold = HOLD_NONE;
     if (out->state == SHOWN_READY && reading->group != NULL) {
         TRY(hold_of_message(&reading->queue, reading->group, job->message.tenant_hash, &hold));
+        TRY(hold_widen(p, (struct hold_scope){&reading->queue.topic, reading->group->name, false}, &hold));
     }
     if (hold != HOLD_NONE) {
         OUT(held_by, (int)hold);
@@ -282,13 +284,13 @@ static enum err job_look(struct procedure *p)
     }
     OUT(id, in->id);
     TRY(show_place(p, &reading, &job, (enum job_end)note.end, out));
-    TRY(show_hold(&reading, &job, out));
     if (FIELD_HAS(job_in_fields, in, struct job_in, wait_ms)) {
         OUT(finished, is_final((enum shown_state)out->state));
         if (!out->finished && keep_waiting(p, reading.queue.tid, job.state == JOB_DELAYED ? client->at : job.number)) {
             return OK;
         }
     }
+    TRY(show_hold(p, &reading, &job, out));
     if (error.len > 0) {
         OUT(last_error, error);
     }

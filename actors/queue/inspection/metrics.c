@@ -168,7 +168,9 @@ static void take_groups(struct survey *survey, struct rows *rows, const struct t
         }
         names->drops = (struct drop_counts){0};
         names->held = depth(&of);
+        const struct hold_scope scope = {topic, name, (double)group.parked == names->held};
         if (hold_find(rows, (struct hold_subject){topic, state, &group, name}, of.now_ms, &names->hold) != OK ||
+            (names->held > 0 && hold_widen_locally(survey->ctx, scope, &names->hold) != OK) ||
             (group.dropped > 0 && drops_add_stored(rows, tid, gid, &names->drops) != OK)) {
             return;
         }

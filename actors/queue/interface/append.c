@@ -2,6 +2,7 @@
 #include "actors/queue/interface/append.h"
 
 #include "actors/features.h"
+#include "actors/queue/activity/survey.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/reducers/capacity.h"
@@ -63,6 +64,7 @@ static enum err append_item(struct queue *queue, const struct append_request *re
     struct buf runs = {0};
     struct id_run run = {0};
     const uint64_t duplicates = queue->state.duplicates;
+    TRY(request->survey.len > 0 ? survey_apply(queue, request->survey) : OK);
     enum err err = publish_messages(queue, &publisher, request->item, &runs);
     if (runs.len >= sizeof run) {
         memcpy(&run, runs.ptr, sizeof run);

@@ -2,12 +2,14 @@
 #include "actors/queue/interface/publish_procedure.h"
 
 #include "actors/features.h"
+#include "actors/queue/activity/survey.h"
+#include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/publish_digest.h"
 #include "actors/queue/rows/ownership.h"
 #include "actors/services/storage_usage.h"
 
-enum { PUBLISH_SEND, PUBLISH_SENT };
+enum { PUBLISH_SURVEY, PUBLISH_SEND, PUBLISH_SENT };
 
 /* A request with an Idempotency-Key goes to the same shards each time, also if they are down: an earlier attempt may
  * have been stored there. */
@@ -86,6 +88,27 @@ static struct bytes with_key(struct procedure *p, struct bytes messages)
     return bytes_of(item, head_len + messages.len);
 }
 
+static struct bytes with_survey(struct procedure *p, struct bytes item)
+{
+    const struct queue_publish *st = p->state;
+    struct surveyed surveyed = {0};
+    struct buf packed = {0};
+    SURVEYED_SET(&surveyed, survey, st->survey);
+    SURVEYED_SET(&surveyed, item, item);
+    SURVEYED_SET(&surveyed, op, st->op);
+    field_pack(&packed, surveyed_fields, &surveyed);
+    const struct bytes copy = arena_copy(p->arena, buf_bytes(&packed));
+    buf_free(&packed);
+    return copy;
+}
+
+/* One survey serves the shard that has asked for it, and all later ones. */
+static enum err publish_survey(struct procedure *p)
+{
+    struct queue_publish *st = p->state;
+    return survey_take(p, &st->request.handle->topic, &st->survey);
+}
+
 /* Sends the next shard its messages. */
 static enum err publish_send(struct procedure *p)
 {
@@ -95,8 +118,13 @@ static enum err publish_send(struct procedure *p)
         struct bytes all = join_items(p);
         if (all.len > 0) {
             p->payer = handle->has_accepted ? &p->caller.account : topic_storage_payer(&handle->topic);
-            procedure_coalesce(p, KIND_QUEUE, (uint8_t)st->op, topic_address(p, handle, st->shard),
-                               st->op == QUEUE_DO_PUBLISH ? all : with_key(p, all));
+            const struct bytes item = st->op == QUEUE_DO_PUBLISH ? all : with_key(p, all);
+            const struct address address = topic_address(p, handle, st->shard);
+            if (st->survey.len > 0) {
+                procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_PUBLISH_SURVEYED, address, with_survey(p, item));
+            } else {
+                procedure_coalesce(p, KIND_QUEUE, (uint8_t)st->op, address, item);
+            }
             return OK;
         }
     }
@@ -166,6 +194,11 @@ static enum err publish_sent(struct procedure *p)
         procedure_goto(p, PUBLISH_SEND);
         return OK;
     }
+    if (p->err == SURVEY_NEEDED && st->survey.len == 0) {
+        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+        procedure_goto(p, PUBLISH_SURVEY);
+        return OK;
+    }
     TRY(p->err == OK ? OK : publish_refuse(p));
     if (st->op != QUEUE_DO_PUBLISH) {
         TRY(runs.len > 0 ? OK : ERR_INTERNAL);
@@ -195,8 +228,10 @@ static enum err publish_sent(struct procedure *p)
     return OK;
 }
 
-static const struct step steps[] = {
-    [PUBLISH_SEND] = {"send", publish_send, false}, [PUBLISH_SENT] = {"sent", publish_sent, true}, {0}};
+static const struct step steps[] = {[PUBLISH_SURVEY] = {"survey", publish_survey, false},
+                                    [PUBLISH_SEND] = {"send", publish_send, false},
+                                    [PUBLISH_SENT] = {"sent", publish_sent, true},
+                                    {0}};
 
 enum err queue_publish(struct procedure *p, struct queue_publish *publish)
 {

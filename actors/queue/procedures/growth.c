@@ -1,6 +1,7 @@
 /* Estimates what commands add to the bytes that topic_usage.c measures. */
 #include "actors/queue/procedures/growth.h"
 
+#include "actors/queue/activity/survey.h"
 #include "actors/queue/rows/ownership.h"
 #include "actors/queue/rows/topic_usage.h"
 
@@ -17,6 +18,18 @@ size_t publish_once_size(struct bytes item)
 size_t publish_canonical_size(struct bytes item)
 {
     return size_with_head(item, sizeof(struct publish_canonical));
+}
+
+size_t publish_surveyed_size(struct bytes item)
+{
+    struct surveyed in = {0};
+    if (field_unpack(surveyed_fields, item, &in) != OK) {
+        return item.len;
+    }
+    if (in.op == QUEUE_DO_PUBLISH) {
+        return publish_long_bytes(in.item);
+    }
+    return in.op == QUEUE_DO_PUBLISH_ONCE ? publish_once_size(in.item) : publish_canonical_size(in.item);
 }
 
 int64_t settle_growth(const void *in, size_t size)

@@ -2,6 +2,8 @@
 #include "actors/queue/procedures/probes.h"
 
 #include "actors/queue/inspection/holds.h"
+#include "actors/queue/interface/shard_choice.h"
+#include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/rows/job_note.h"
@@ -35,7 +37,12 @@ enum err probe_group(const struct probe *probe, const struct hint *hint)
     uint32_t gid;
     TRY(open_shard(probe->rows, hint, &shard));
     if (hint->group.len == 0) {
-        return OK;
+        return hint->table == TABLE_QUEUE_GROUP ? survey_read_shard(shard.rows, hint->topic) : OK;
+    }
+    if (shard.topic.partitions > 1) {
+        struct command_context reader = {.rows = shard.rows, .arena = probe->arena, .now_ms = probe->now_ms};
+        struct shard_offer offer;
+        TRY(shard_offer_find(&reader, hint->topic, hint->group, &offer));
     }
     TRY(queue_group_find_gid(shard.rows, shard.tid, hint->group, &gid));
     TRY(queue_group_find(shard.rows, shard.tid, gid, &group, &name));

@@ -3,6 +3,8 @@
 
 #include <sys/param.h>
 
+#include "actors/queue/activity/survey.h"
+
 static uint64_t above(uint64_t value, uint64_t max)
 {
     return value > max ? value - max : 0;
@@ -72,6 +74,9 @@ static enum err erase_for(struct queue *queue, uint64_t count, uint64_t bytes, s
     missing = excess_count(topic, state, count);
     if (missing == 0 && excess_bytes(topic, state, bytes) == 0) {
         return OK;
+    }
+    if (queue->needs_survey && queue->survey == SURVEY_NONE) {
+        return SURVEY_NEEDED;
     }
     if (state->retained >= missing && is_out_of_budget(queue, &goal)) {
         return COALESCED_DEFERRED;
@@ -144,15 +149,36 @@ static enum err stop_waiting(struct queue *queue, struct room_need need)
     return erase_for(queue, need.count, need.bytes, (struct reclaim_goal){.ignores_budget = true});
 }
 
-/* For a message from a schedule or another topic, which cannot wait. With drop_oldest the alarm erases the rest, unless
- * it is a whole publish behind already. */
+/* Groups that have taken everything must not look quiet to the alarm only because of the message above the limit. */
+static void touch_groups_without_backlog(struct queue *queue)
+{
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        if (group->state.ready == 0 && group->state.passed == queue->state.available && group->state.idle == 0) {
+            queue_group_is_active(queue, group);
+        }
+    }
+}
+
+/* For a message from a schedule or another topic, which cannot wait. With drop_oldest, or if only a survey can tell
+ * whether there is room, the alarm erases the rest, unless it is a whole publish behind already. */
 static enum err make_room_now(struct queue *queue, struct room_need need)
 {
-    bool may_exceed = queue->topic.overflow == OVERFLOW_DROP_OLDEST &&
-                      excess_count(&queue->topic, &queue->state, 0) <= LIMIT_BATCH &&
-                      excess_bytes(&queue->topic, &queue->state, 0) <= LIMIT_PUBLISH_BYTES;
-    enum err err = erase_for(queue, need.count, need.bytes, (struct reclaim_goal){.ignores_budget = !may_exceed});
-    return err == COALESCED_DEFERRED ? queue_room_at(queue, queue->ctx->now_ms) : err;
+    const bool is_behind = excess_count(&queue->topic, &queue->state, 0) > LIMIT_BATCH ||
+                           excess_bytes(&queue->topic, &queue->state, 0) > LIMIT_PUBLISH_BYTES;
+    const struct reclaim_goal goal = {.ignores_budget = is_behind || queue->topic.overflow != OVERFLOW_DROP_OLDEST};
+    enum err err = erase_for(queue, need.count, need.bytes, goal);
+    if (err != COALESCED_DEFERRED && err != SURVEY_NEEDED) {
+        return err;
+    }
+    TRY(queue_room_at(queue, queue->ctx->now_ms));
+    if (err == SURVEY_NEEDED) {
+        touch_groups_without_backlog(queue);
+    }
+    if (!is_behind) {
+        return OK;
+    }
+    queue->survey = SURVEY_FAILED;
+    return erase_for(queue, need.count, need.bytes, goal);
 }
 
 enum err queue_make_room(struct queue *queue, struct room_need need, struct buf *continuation)
@@ -170,8 +196,8 @@ enum err queue_make_room(struct queue *queue, struct room_need need, struct buf 
     if (err != COALESCED_DEFERRED) {
         return err;
     }
-    return has_erased_enough(queue, &progress) ? stop_waiting(queue, need)
-                                               : defer(&progress, RESUME_WITHOUT_ITEM, continuation);
+    const enum coalesced_resume resume = queue->survey == SURVEY_NONE ? RESUME_WITHOUT_ITEM : RESUME_WITH_ITEM;
+    return has_erased_enough(queue, &progress) ? stop_waiting(queue, need) : defer(&progress, resume, continuation);
 }
 
 enum err queue_resume_room(struct queue *queue, struct buf *continuation)
@@ -193,6 +219,10 @@ enum err queue_shrink(struct queue *queue, bool *out_more)
 {
     const uint64_t retained = queue->state.retained;
     TRY(queue_reclaim(queue, (struct reclaim_goal){.count_max = 1, .budget_start = queue->ctx->spent}));
+    if (queue->needs_survey) {
+        *out_more = false;
+        return OK;
+    }
     bool may_reclaim = queue_may_reclaim(queue);
     if (queue->state.retained == retained && !may_reclaim && queue->topic.overflow == OVERFLOW_DROP_OLDEST) {
         TRY(drop_oldest(queue, 1, UINT64_MAX, &(struct reclaim_goal){.ignores_budget = true}));

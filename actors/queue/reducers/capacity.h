@@ -11,7 +11,7 @@ struct room_need {
 };
 
 /* Makes room for new messages. In a coalesced command it may return COALESCED_DEFERRED, and then replaces the content
- * of `continuation`. Errors: ERR_TOPIC_FULL. After both, the topic must still be saved. */
+ * of `continuation`. Errors: ERR_TOPIC_FULL, and there also SURVEY_NEEDED. The topic must still be saved. */
 enum err queue_make_room(struct queue *queue, struct room_need need, struct buf *continuation) MUST_USE;
 /* Goes on with queue->continuation, in a command that came without its item. Returns COALESCED_DEFERRED. */
 enum err queue_resume_room(struct queue *queue, struct buf *continuation) MUST_USE;

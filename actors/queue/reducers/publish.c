@@ -1,5 +1,6 @@
 /* DO_PUBLISH: messages of many publishers, each request all or nothing. */
 #include "actors/features.h"
+#include "actors/queue/activity/survey.h"
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
@@ -328,7 +329,11 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
     if (!publish_check(all, queue->ctx->known)) {
         return ERR_BAD_REQUEST;
     }
+    queue->needs_survey = false;
     TRY(count_need(queue, all, &need));
+    if (queue->needs_survey && queue->may_defer && queue->survey == SURVEY_NONE) {
+        return SURVEY_NEEDED;
+    }
     TRY(queue_make_room(queue, need.room, out));
     while (publish_next(&rest, &head, &message)) {
         struct id_run one = {.count = 1};
@@ -497,4 +502,30 @@ enum err publish_canonical_reduce(struct command_context *ctx, const void *in, s
 enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
     return queue_reduce_joined(ctx, in, publish_once, reply);
+}
+
+/* ---- with a survey ---- */
+
+static enum err publish_as(struct queue *queue, const struct caller *caller, const struct surveyed *in, struct buf *out)
+{
+    switch (in->op) {
+    case QUEUE_DO_PUBLISH: return publish_messages(queue, caller, in->item, out);
+    case QUEUE_DO_PUBLISH_ONCE: return publish_once(queue, caller, in->item, out);
+    case QUEUE_DO_PUBLISH_CANONICAL: return publish_canonical(queue, caller, in->item, out);
+    default: return ERR_BAD_REQUEST;
+    }
+}
+
+static enum err publish_surveyed(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct surveyed in = {0};
+    TRY(queue != NULL ? OK : ERR_NOT_FOUND);
+    TRY(field_unpack(surveyed_fields, item, &in) == OK ? OK : ERR_BAD_REQUEST);
+    TRY(survey_apply(queue, in.survey));
+    return publish_as(queue, caller, &in, out);
+}
+
+enum err publish_surveyed_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, publish_surveyed, reply);
 }

@@ -2,6 +2,7 @@
  * message has expired or retention is over, it goes as soon as nobody has anything to do with it, whatever stands
  * before it. */
 #include "actors/features.h"
+#include "actors/queue/activity/survey.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/delivery.h"
@@ -49,16 +50,6 @@ static enum err claim_of(struct queue *queue, struct queue_group *group, uint64_
     return taken ? claim_of_taken(queue, group, number, out) : OK;
 }
 
-/* Since when it could have got messages. A rate limit keeps it waiting for up to a window. */
-static int64_t quiet_since(const struct queue_group_state *state, unsigned known)
-{
-    int64_t since = state->active_at + (state->control.rate_limit > 0 ? state->control.rate_window_ms : 0);
-    if (state->tenants.limits.rate_limit > 0) {
-        since += state->tenants.limits.rate_window_ms;
-    }
-    return known >= JOB_CONTROL_SINCE && state->paused_until > since ? state->paused_until : since;
-}
-
 static bool is_paused(const struct queue_group_state *state, int64_t now_ms)
 {
     return state->control.is_paused || state->paused_until > now_ms;
@@ -80,7 +71,7 @@ static bool is_quiet(const struct queue *queue, const struct queue_group *group)
         backlog += state->parked + state->waiting;
     }
     return state->idle != 0 || (backlog > 0 && state->in_flight == 0 && !is_paused(state, now) &&
-                                quiet_since(state, queue->ctx->known) + queue->topic.idle_group_ms <= now);
+                                group_quiet_since(state, queue->ctx->known) + queue->topic.idle_group_ms <= now);
 }
 
 bool queue_group_lacks_consumers(const struct topic *topic, const struct topic_state *topic_state,
@@ -89,19 +80,29 @@ bool queue_group_lacks_consumers(const struct topic *topic, const struct topic_s
     if (is_paused(state, now_ms) || state->in_flight > 0) {
         return false;
     }
-    bool has_received = state->delivered > 0 || state->receipts_from != 0; /* the second outlasts a seek */
-    return !has_received || (backlog_of(topic_state, state) > 0 &&
-                             quiet_since(state, SPARE_GROUPS_SINCE) + topic->idle_group_ms <= now_ms);
+    return !group_has_received(state) ||
+           (backlog_of(topic_state, state) > 0 &&
+            group_quiet_since(state, SPARE_GROUPS_SINCE) + topic->idle_group_ms <= now_ms);
 }
 
-/* A group that nobody reads gives way to those that are read. */
+/* Whether a group that was found idle has been paused since, or idle_group_ms was raised. */
+static bool is_reprieved(const struct queue *queue, const struct queue_group_state *state)
+{
+    const struct command_context *ctx = queue->ctx;
+    return ctx->known >= GROUP_ACTIVITY_SINCE &&
+           (is_paused(state, ctx->now_ms) ||
+            group_quiet_since(state, ctx->known) + queue->topic.idle_group_ms > ctx->now_ms);
+}
+
+/* A group that nobody reads gives way to those that are read. Without a survey, any other one may be read. */
 static bool gives_way(const struct queue *queue, const struct queue_group *group)
 {
     const struct queue_group *other = queue->groups;
     while (other != NULL && is_quiet(queue, other)) {
         other = other->next;
     }
-    return group->state.idle != 0 && other != NULL;
+    return group->state.idle != 0 && !is_reprieved(queue, &group->state) &&
+           (other != NULL || (queue->state.groups > 1 && survey_is_missing(queue)));
 }
 
 /* Nobody reads a quiet group when even a message that was there for so long did not interest it. */
@@ -178,6 +179,28 @@ static enum err judge(struct queue *queue, uint64_t number, const struct queue_m
     return OK;
 }
 
+static bool is_lost_by_idle_group(const struct reason *reason, const struct verdict *verdict)
+{
+    return verdict->lost && verdict->free && !reason->old;
+}
+
+/* Keeps a message that the sweep has passed, and lets the sweep judge it again. */
+static void sweep_again(struct queue *queue, uint64_t number, struct verdict *verdict)
+{
+    verdict->free = false;
+    queue->state.swept = number;
+    queue->changed = true;
+}
+
+/* A message may be finished long after the sweep has passed it, when the topic is no longer full. */
+static bool has_room_again(const struct queue *queue)
+{
+    const struct topic_state *state = &queue->state;
+    return queue->ctx->known >= GROUP_ACTIVITY_SINCE &&
+           state->retained + state->delayed < (uint64_t)queue->topic.max_messages &&
+           (queue->topic.max_bytes <= 0 || state->bytes + state->delayed_bytes < (uint64_t)queue->topic.max_bytes);
+}
+
 /* It is about to go: is it the oldest, or does it leave a hole? */
 static enum err leave_place(struct queue *queue, uint64_t number)
 {
@@ -217,6 +240,9 @@ enum err queue_let_go(struct queue *queue, uint64_t number)
     }
     TRY(queue_all_groups(queue));
     TRY(judge(queue, number, &message, &reason, &verdict));
+    if (is_lost_by_idle_group(&reason, &verdict) && (survey_is_missing(queue) || has_room_again(queue))) {
+        sweep_again(queue, number, &verdict);
+    }
     TRY(verdict.free ? leave_place(queue, number) : OK);
     return verdict.free ? erase(queue, number, &message, &reason, &verdict) : OK;
 }
@@ -264,6 +290,10 @@ enum err queue_find_blocker(struct queue *queue, uint64_t number, const struct q
         }
     }
     *out = has_finisher ? NULL : spare;
+    if (spare != NULL && has_finisher && survey_is_missing(queue)) {
+        *out = spare;
+        queue->needs_survey = true;
+    }
     return OK;
 }
 
@@ -398,7 +428,7 @@ bool queue_may_reclaim(const struct queue *queue)
             return false;
         }
     }
-    return queue->groups != NULL && queue->state.swept < queue->state.next;
+    return queue->groups != NULL && queue->state.swept < queue->state.next && !queue->needs_survey;
 }
 
 /* What was passed over for the sake of a group that is quiet since is looked at now and then, when the sweep has come
@@ -406,7 +436,8 @@ bool queue_may_reclaim(const struct queue *queue)
 static void begin_anew(struct queue *queue)
 {
     const struct queue_group *group = queue->groups;
-    while (group != NULL && (group->state.idle != 0 || !is_quiet(queue, group))) {
+    const bool skips_idle = queue->ctx->known < GROUP_ACTIVITY_SINCE; /* since then, a reprieve can end */
+    while (group != NULL && ((skips_idle && group->state.idle != 0) || !is_quiet(queue, group))) {
         group = group->next;
     }
     if (group != NULL && queue->state.swept >= queue->state.next &&
@@ -437,6 +468,10 @@ static enum err sweep_one(struct queue *queue, bool spares_idle, unsigned *looks
         reason = (struct reason){0};
     }
     TRY(judge(queue, number, &message, &reason, &verdict));
+    if (is_lost_by_idle_group(&reason, &verdict) && survey_is_missing(queue)) {
+        sweep_again(queue, number, &verdict);
+        queue->needs_survey = true;
+    }
     *out_free = verdict.free;
     *looks += !verdict.free;
     queue->moves += verdict.free ? 0 : queue_extra_work(queue->ctx, queue_message_bytes(&message));
@@ -469,6 +504,7 @@ enum err queue_reclaim(struct queue *queue, struct reclaim_goal goal)
     const unsigned earlier_looks = goal.looks != NULL ? *goal.looks : 0;
     unsigned looks = earlier_looks;
     TRY(queue_all_groups(queue));
+    queue->needs_survey = false;
     begin_anew(queue);
     resume_marking(queue);
     for (uint64_t n = 0; !has_met(queue, &goal, n, bytes - queue->state.bytes) && looks < LIMIT_RECLAIM_LOOKS &&

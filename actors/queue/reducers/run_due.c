@@ -7,6 +7,7 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
 #include "actors/queue/control/throttle.h"
+#include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/reducers/capacity.h"
@@ -18,7 +19,8 @@
 
 const struct field run_due_ask_fields[] = {FIELD_INT(1, run_due_ask, max, 1, LIMIT_QUEUE_DUE_ALONE, FIELD_REQUIRED),
                                            FIELD_BOOL(2, run_due_ask, dates, 0), FIELDS_END};
-const struct field run_due_done_fields[] = {FIELD_BOOL(1, run_due_done, more, 0), FIELDS_END};
+const struct field run_due_done_fields[] = {FIELD_BOOL(1, run_due_done, more, 0),
+                                            FIELD_BLOB(2, run_due_done, unsurveyed, LIMIT_TOPIC_BYTES), FIELDS_END};
 
 static int64_t first_of(struct rows *rows, uint8_t table)
 {
@@ -53,6 +55,7 @@ struct due_run {
         uint64_t who;
         unsigned moves, share;
     } budgets[BUDGETS], *at_work; /* who has moved most; whose rows are at hand */
+    struct bytes unsurveyed;      /* as in struct run_due_done */
 };
 
 static uint64_t budget_owner(uint8_t type, uint64_t tid)
@@ -233,12 +236,27 @@ static enum err tenant_rate_allows_more(struct due_run *run, struct bytes rest)
     return must(tenant_refresh(&run->queue, group, key_read_u64(rest.ptr + 4)));
 }
 
+/* The procedure surveys one topic after each command. If that fails, the topic asks again. */
+static enum err request_survey(struct due_run *run)
+{
+    enum { SURVEY_RETRY_MS = 10000 };
+    const bool is_first = run->unsurveyed.len == 0;
+    if (is_first) {
+        run->unsurveyed = run->queue.name;
+    }
+    run->queue.moves++;
+    return must(queue_room_at(&run->queue, run->ctx->now_ms + (is_first ? SURVEY_RETRY_MS : 1)));
+}
+
 /* Its time stays due until the topic is within its limits, or nothing more can go. */
 static enum err shrink(struct due_run *run)
 {
     bool more = true;
     while (more && !is_over(run)) {
         TRY(must(queue_shrink(&run->queue, &more)));
+    }
+    if (run->queue.needs_survey) {
+        return request_survey(run);
     }
     return more ? OK : must(queue_room_at(&run->queue, 0));
 }
@@ -477,6 +495,9 @@ static enum err end(struct due_run *run, struct reply *reply)
     struct run_due_done done = {0};
     TRY(close_topic(run));
     FIELD_SET(run_due_done_fields, &done, struct run_due_done, more, first_of(run->ctx->rows, run->table) <= run->now);
+    if (run->unsurveyed.len > 0) {
+        FIELD_SET(run_due_done_fields, &done, struct run_due_done, unsurveyed, run->unsurveyed);
+    }
     field_pack(&reply->body, run_due_done_fields, &done);
     return OK;
 }
@@ -532,6 +553,9 @@ static enum err run_due_answer(struct procedure *p)
     struct run_due_done done = {0};
     TRY(field_unpack(run_due_done_fields, buf_bytes(&p->answer.body), &done));
     *in->more = done.more;
+    if (done.unsurveyed.len > 0) {
+        survey_and_shrink(p, done.unsurveyed);
+    }
     return OK;
 }
 

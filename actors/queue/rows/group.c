@@ -1,6 +1,7 @@
 /* A topic opened in a reducer (message_store.c: its messages; message_state.c: where they are in a group). */
 #include "actors/queue/rows/group.h"
 
+#include "actors/queue/activity/survey.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/returned.h"
@@ -255,7 +256,7 @@ enum err queue_group_end(struct queue *queue, struct queue_group *group)
 bool queue_is_refusal(enum err err)
 {
     return err == ERR_FORBIDDEN || err == ERR_LIMIT_REACHED || err == ERR_TOPIC_FULL || err == ERR_BAD_REQUEST ||
-           err == ERR_IDEMPOTENCY_KEY_REUSE || err == ERR_OVERLOADED;
+           err == ERR_IDEMPOTENCY_KEY_REUSE || err == ERR_OVERLOADED || err == SURVEY_NEEDED;
 }
 
 enum err queue_reduce_joined(struct command_context *ctx, const struct coalesced *in,

@@ -39,3 +39,19 @@ def test_a_group_that_is_held_back_is_not_idle(node, ada, hold):
     advance(node, minutes=61)  # now it has ignored its messages
     settle(node)
     assert (topic.send(4, 5, 6).status, topic.get("/groups/g")["dropped"]) == (201, 2)
+
+
+def test_an_idle_group_loses_nothing_once_the_topic_has_room_again(node, ada):
+    topic = Topic(ada, max_messages=3, idle_group_ms=HOUR_MS)
+    expect(ada.put(topic.path + "/groups/g", {}), 201)
+    topic.publish(1, 2, 3)
+    advance(node, minutes=61)
+    first, second, third = topic.receive("other", max=3)
+    topic.settle("ack", third, "other")
+    topic.publish(4)
+    expect(ada.patch(topic.path, {"max_messages": 4}), 200)
+    for message in (first, second):
+        topic.settle("ack", message, "other")
+    assert topic.get("/groups/g")["dropped"] == 1
+    topic.publish(5, 6)
+    assert topic.get("/groups/g")["dropped"] == 3

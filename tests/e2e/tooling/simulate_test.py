@@ -69,7 +69,7 @@ def test_a_thread_can_wait_for_another_in_pthread_once(tmp_path):
                                   "failover-at-100-ms", "catch-up-from-log", "dead-set-queue",
                                   "slow-write-outlasts-its-leader", "slow-transfers-are-not-repeated",
                                   "lost-responses-are-repeated", "catch-up-waits-for-direct-link",
-                                  "catch-up-on-a-flapping-detour"])
+                                  "catch-up-on-a-flapping-detour", "dead-set-idle-group"])
 def test_a_main_scenario_passes(simulate, name):
     assert simulate(f"--seed {os.environ['SEED']} --scenario {name}").returncode == 0
 

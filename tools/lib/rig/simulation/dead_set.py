@@ -164,6 +164,36 @@ def dead_set_queue(stage: Stage) -> None:
 
 
 @scenario(SHAPE)
+def dead_set_idle_group(stage: Stage) -> None:
+    """a set is down; a group that may be working there keeps its messages and unique ids on the others"""
+    outage = Outage(stage)
+    topic, first = WideTopic(outage), outage.nodes[0]
+    keys = {topic.publish(first, "probe", key): key for key in map(str, range(24))}
+    topic.request(first, 200, "POST", "/purge")
+    topic.request(first, 200, "PATCH", "", {"max_messages": 1, "idle_group_ms": 1000})
+    topic.request(first, 201, "PUT", "/groups/slow", {})
+    topic.publish(first, "long job", keys[min(outage.dead)])
+    held, = topic.receive(first, "slow")
+    unique, plain = ({"messages": [{"body": "job", "key": keys[min(outage.live)], **fields}]}
+                     for fields in ({"unique_id": "u"}, {}))
+    ids = topic.request(first, 201, "POST", "/messages", unique)["ids"]
+    topic.drain()
+
+    def check_nothing_is_lost() -> None:
+        for node in outage.nodes:
+            topic.request(node, 409, "POST", "/messages", plain)
+            check(topic.request(node, 201, "POST", "/messages", unique)["ids"] == ids, "the unique id was released")
+    with outage.during():
+        check_nothing_is_lost()
+    check_nothing_is_lost()
+    topic.request(first, 200, "POST", "/groups/slow/ack", {"receipts": [held["receipt"]]})
+    time.sleep(1.5)
+    topic.request(first, 201, "POST", "/messages", plain)
+    dropped = topic.request(first, 200, "GET", "/groups/slow").get("dropped_by")
+    check(dropped == {"idle_group": 1}, f"the group that is idle everywhere has lost {dropped}")
+
+
+@scenario(SHAPE)
 def dead_set_keys(stage: Stage) -> None:
     """a set is down; what must go there is refused whole, and neither a key nor a retry moves to another partition"""
     outage = Outage(stage)
