@@ -88,6 +88,12 @@ def test_the_backups_search_finds_a_bug_of_release_0_4_0(simulate, event):
     assert " lacks ['w" in simulate(f"--search backups --seed 1 --only {event}", release_binary("0.4.0")).stdout
 
 
+@pytest.mark.parametrize("seed, nodes", [(17, 1), (30, 3)])
+def test_the_queue_model_accounts_for_every_message(simulate, seed, nodes):
+    done = simulate(f"--search queue --seed {seed} --nodes {nodes}")
+    assert (done.returncode, "120 steps" in done.stdout) == (0, True)
+
+
 @pytest.mark.parametrize("search", ["", f"--search healing --old-binary {shlex.quote(BINARY)}"],
                          ids=["overlap", "healing"])
 def test_a_failure_keeps_its_logs_and_names_the_command_that_replays_it(simulate, search):
