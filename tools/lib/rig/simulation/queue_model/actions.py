@@ -142,7 +142,7 @@ def urgent(topic: Topic, chance: random.Random) -> None:
     """A message with the smallest priority passes the backlog of all partitions."""
     receiver = Receiver(topic, polled_names(topic, chance)[0])
     receiver.settle("ack", receiver.receive(1))
-    topic.publish([{**chance.choice(({}, {"tenant": "t0"})), "priority": 0}])
+    topic.publish([{"priority": 0} if chance.random() < 0.5 else {"priority": 0, "tenant": "t0"}])
     time.sleep(BACKGROUND_S)  # the choice of a partition may read a replica that lags
     check_messages(topic)
     due = {number for number in receiver.due() if topic.ledger.stored[number].fields.get("priority") == 0}

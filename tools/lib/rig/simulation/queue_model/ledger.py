@@ -127,14 +127,12 @@ class Ledger:
                         for group in debtors)
             require(nobody_finished or any(may_hold), "unique id held", f"no working group owes {unique_id}")
 
-    def check_refusal(self, count: int, began: float) -> None:
+    def explains_refusal(self, count: int, began: float, ignoring_idle: bool) -> bool:
         """A topic that refuses `count` messages must be full of messages that it may not erase."""
-        require(self.settings["overflow"] == "reject", "refused", "the topic drops its oldest messages")
-        working = [group for group in self.groups.values() if not self.must_be_idle(group, began)]
+        holders = [group for group in self.groups.values() if not (ignoring_idle and self.must_be_idle(group, began))]
         held = [number for number in self.stored
-                if any(number in group.owed for group in working) or len(self.debtors(number)) == len(self.groups)]
-        require(len(held) + count > self.settings["max_messages"], "refused",
-                f"{count} messages, although working groups owe only {len(held)}")
+                if any(number in group.owed for group in holders) or len(self.debtors(number)) == len(self.groups)]
+        return bool(self.settings["overflow"] == "reject" and len(held) + count > self.settings["max_messages"])
 
     # ---- consuming ----
 

@@ -59,7 +59,7 @@ def run_history(topic: Topic, seed: int, names: Sequence[str]) -> None:
 
 
 def run(job: Job) -> Verdict:
-    lab, figures = start_cluster(job), Counter[str]()
+    lab, figures, failures = start_cluster(job), Counter[str](), []
     serve_webhooks()
     for partitions in (1, PARTITIONS):
         print(f"partitions: {partitions}")
@@ -70,5 +70,5 @@ def run(job: Job) -> Verdict:
             alarms = [alarm for node in lab.members for alarm in node.take_alarms()]
             require(not alarms, "node", "; ".join(alarms))
         except Violation as violation:
-            return Verdict(world.digest(), f"partitions: {partitions}; {violation}", dict(figures))
-    return Verdict(world.digest(), None, dict(figures))
+            failures.append(f"partitions: {partitions}; {violation}")
+    return Verdict(world.digest(), "\n".join(failures) or None, dict(figures))

@@ -8,7 +8,7 @@ from typing import Any, Protocol
 
 from harness import Client, Response
 from rig.lab import Lab
-from rig.simulation.queue_model.ledger import Json, Ledger, Message, require
+from rig.simulation.queue_model.ledger import CLOCK_SLACK_S, Json, Ledger, Message, require
 
 TIMEOUT_S = 30
 
@@ -53,16 +53,18 @@ class Topic:
         self.ledger = Ledger(self.call("PUT", "", {"partitions": self.partitions, "max_attempts": 0, **settings}))
         self.background.clear()
 
-    def publish(self, batch: Sequence[Json]) -> list[Message]:
-        """Takes each message's fields, and returns the messages that were stored."""
+    def publish(self, batch: Sequence[Json], attempt: int = 0) -> None:
+        """Takes each message's fields. Each partition may refuse once before it notices that a group is idle."""
         messages, began = [Message(next(self._numbers), fields) for fields in batch], time.monotonic()
         response = self.request("POST", "/messages?outcomes=true",
                                 {"messages": [{"body": message.number, **message.fields} for message in messages]})
         self.ledger.excuse_if_full(len(messages))
-        body = response.json
+        body, must_retry = response.json, False
         if response.status == 409 and body["code"] == "topic_full":
             self.figures["refused publishes"] += 1
-            self.ledger.check_refusal(len(messages), began)
+            require(self.ledger.explains_refusal(len(messages), began, ignoring_idle=attempt >= self.partitions),
+                    "refused", f"{len(messages)} messages, although working groups do not fill the topic")
+            must_retry = not self.ledger.explains_refusal(len(messages), began, ignoring_idle=True)
             results = [(messages[item["index"]], item["id"], item["outcome"]) for item in body.get("accepted", [])]
         else:
             require(response.status == 201, "failed", f"a publish: {response.status} {response.text}")
@@ -73,7 +75,9 @@ class Topic:
             self.figures[f"{outcome} messages"] += 1
         self.ledger.excuse_if_full()
         self.catch_up()
-        return [message for message, _, outcome in results if outcome == "stored"]
+        if must_retry:
+            time.sleep(self.ledger.settings["idle_group_ms"] / 1000 / 8 + CLOCK_SLACK_S)
+            self.publish([message.fields for message in messages if not message.id], attempt + 1)
 
     def catch_up(self) -> None:
         for consumer in self.background.values():
