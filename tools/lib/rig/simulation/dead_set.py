@@ -174,8 +174,8 @@ def dead_set_idle_group(stage: Stage) -> None:
     topic.request(first, 201, "PUT", "/groups/slow", {})
     topic.publish(first, "long job", keys[min(outage.dead)])
     held, = topic.receive(first, "slow")
-    unique, plain = ({"messages": [{"body": "job", "key": keys[min(outage.live)], **fields}]}
-                     for fields in ({"unique_id": "u"}, {}))
+    job = {"body": "job", "key": keys[min(outage.live)]}
+    plain, unique = {"messages": [job]}, {"messages": [job | {"unique_id": "u"}]}
     ids = topic.request(first, 201, "POST", "/messages", unique)["ids"]
     topic.drain()
 

@@ -92,7 +92,8 @@ class Stream(Consumer):
         self.wait_until_nothing_is_in_flight()
 
     def _next(self, response: http.client.HTTPResponse) -> Json:
-        event, delivery = b"", Json()
+        event = b""
+        delivery: Json = {}
         with contextlib.suppress(TimeoutError):
             while not delivery and (line := response.readline()):
                 if line.startswith(b"event:"):
