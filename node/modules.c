@@ -9,3 +9,4 @@ struct module *const node_modules[] = {
 #define MODULE(name) &name##_module,
 #include "node/modules.def"
     NULL};
+_Static_assert(ARRAY_LEN(node_modules) <= NODE_MODULES_MAX, "raise NODE_MODULES_MAX");
