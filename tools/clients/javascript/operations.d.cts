@@ -154,6 +154,7 @@ export type OperationName =
   | "deleteAnySpace"
   | "exportSpace"
   | "exportTopic"
+  | "getTopicGrants"
   | "importTopic"
   | "getFile"
   | "uploadFilePart"

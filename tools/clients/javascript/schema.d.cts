@@ -259,6 +259,7 @@ export interface components {
       settled: boolean;
       moves: components["schemas"]["Move"][];
       zones_set: boolean;
+      restore_warning?: string;
     };
     Node: {
       id: string;
@@ -559,6 +560,8 @@ export interface components {
         /** @enum {string} */
         state: "ready" | "silent" | "other_secret" | "old_signing_key";
         secret_ids: string[];
+        old_backup_key?: boolean;
+        old_data_secret?: boolean;
       }[];
       stored: {
         name: string;
@@ -2042,6 +2045,15 @@ export interface components {
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
     };
+    TopicGrants: {
+      publish: components["schemas"]["TopicGrant"][];
+      consume: components["schemas"]["TopicGrant"][];
+    };
+    TopicGrant: {
+      username: string;
+      /** Format: uuid */
+      id: string;
+    };
     ImportedMessage: {
       id?: string;
       partition?: number;
@@ -2126,6 +2138,8 @@ export interface components {
     ImportedMessages: {
       /** Format: int64 */
       imported: number;
+      /** Format: int64 */
+      already_imported?: number;
     };
     FileLink: {
       url: string;
@@ -9176,6 +9190,40 @@ export interface operations {
            *   }
            */
           "application/json": components["schemas"]["ExportedMessagePage"];
+        };
+      };
+    };
+  };
+  getTopicGrants: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "publish": [],
+           *     "consume": [
+           *     {
+           *       "username": "ada",
+           *       "id": "0194b705-46f8-8005-8000-00087c12e93f"
+           *     }
+           *     ]
+           *   }
+           */
+          "application/json": components["schemas"]["TopicGrants"];
         };
       };
     };

@@ -190,6 +190,7 @@ Cluster = TypedDict('Cluster', {
     'settled': 'bool',
     'moves': 'list[Move]',
     'zones_set': 'bool',
+    'restore_warning': NotRequired['str'],
 })
 Node = TypedDict('Node', {
     'id': 'str',
@@ -1138,6 +1139,14 @@ ExportedMessagePage = TypedDict('ExportedMessagePage', {
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
 })
+TopicGrants = TypedDict('TopicGrants', {
+    'publish': 'list[TopicGrant]',
+    'consume': 'list[TopicGrant]',
+})
+TopicGrant = TypedDict('TopicGrant', {
+    'username': 'str',
+    'id': 'str',
+})
 ImportedMessage = TypedDict('ImportedMessage', {
     'id': NotRequired['str'],
     'partition': NotRequired['int'],
@@ -1161,6 +1170,7 @@ ImportedMessage = TypedDict('ImportedMessage', {
 })
 ImportedMessages = TypedDict('ImportedMessages', {
     'imported': 'int',
+    'already_imported': NotRequired['int'],
 })
 FileLink = TypedDict('FileLink', {
     'url': 'str',
@@ -1968,6 +1978,8 @@ SecretRotationNodesItem = TypedDict('SecretRotationNodesItem', {
     'address': 'str',
     'state': "Literal['ready', 'silent', 'other_secret', 'old_signing_key']",
     'secret_ids': 'list[str]',
+    'old_backup_key': NotRequired['bool'],
+    'old_data_secret': NotRequired['bool'],
 })
 SecretRotationStoredItem = TypedDict('SecretRotationStoredItem', {
     'name': 'str',
@@ -3000,6 +3012,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'delete_any_space': ('DELETE', '/v1/cluster/spaces/{id}', 'delete', None, False),
     'export_space': ('GET', '/v1/cluster/spaces/{id}/export', 'safe', None, True),
     'export_topic': ('GET', '/v1/cluster/topics/{topic}/export', 'safe', None, True),
+    'get_topic_grants': ('GET', '/v1/cluster/topics/{topic}/grants', 'safe', None, True),
     'import_topic': ('POST', '/v1/cluster/topics/{topic}/import', 'once', 'application/json', True),
     'get_file': ('GET', '/v1/files/{id}', 'safe', None, False),
     'upload_file_part': ('PUT', '/v1/files/{id}', 'safe', 'application/octet-stream', True),
@@ -3054,7 +3067,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'publish_raw_message': ('POST', '/v1/topics/{topic}/messages/raw', 'key', 'application/octet-stream', True),
     'get_moves': ('GET', '/v1/topics/{topic}/moves', 'safe', None, True),
     'start_move': ('POST', '/v1/topics/{topic}/moves', 'once', 'application/json', True),
-    'purge_topic': ('POST', '/v1/topics/{topic}/purge', 'once', None, True),
+    'purge_topic': ('POST', '/v1/topics/{topic}/purge', 'key', None, True),
     'list_schedules': ('GET', '/v1/topics/{topic}/schedules', 'safe', None, True),
     'trim_topic': ('POST', '/v1/topics/{topic}/trim', 'once', None, True),
     'end_app_password': ('DELETE', '/v1/users/me/app-passwords/{id}', 'delete', None, False),
@@ -3124,7 +3137,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'receive_messages': ('POST', '/v1/topics/{topic}/groups/{group}/receive', 'safe', 'application/json', True),
     'release_messages': ('POST', '/v1/topics/{topic}/groups/{group}/release', 'safe', 'application/json', True),
     'resume_group': ('POST', '/v1/topics/{topic}/groups/{group}/resume', 'once', None, False),
-    'seek_group': ('POST', '/v1/topics/{topic}/groups/{group}/seek', 'once', 'application/json', False),
+    'seek_group': ('POST', '/v1/topics/{topic}/groups/{group}/seek', 'key', 'application/json', False),
     'list_tenants': ('GET', '/v1/topics/{topic}/groups/{group}/tenants', 'safe', None, True),
     'get_webhook': ('GET', '/v1/topics/{topic}/groups/{group}/webhook', 'safe', None, True),
     'put_webhook': ('PUT', '/v1/topics/{topic}/groups/{group}/webhook', 'safe', 'application/json', True),
@@ -3771,6 +3784,10 @@ class Api:
     def export_topic(self, topic: str, *, cursor: str | None = None, limit: int | None = None, groups: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ExportedMessagePage:
         "Export a topic's unfinished messages (GET /v1/cluster/topics/{topic}/export)"
         return cast('ExportedMessagePage', self._call('export_topic', {'topic': topic, 'cursor': cursor, 'limit': limit, 'groups': groups, 'consistency': consistency}, None, headers))
+
+    def get_topic_grants(self, topic: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TopicGrants:
+        'Get the ids of the accounts that may use a topic (GET /v1/cluster/topics/{topic}/grants)'
+        return cast('TopicGrants', self._call('get_topic_grants', {'topic': topic, 'consistency': consistency}, None, headers))
 
     def import_topic(self, topic: str, body: ImportTopicBody, *, headers: Mapping[str, str] | None = None) -> ImportedMessages:
         'Import exported messages into a topic (POST /v1/cluster/topics/{topic}/import)'
@@ -5229,6 +5246,10 @@ class AsyncApi:
     async def export_topic(self, topic: str, *, cursor: str | None = None, limit: int | None = None, groups: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ExportedMessagePage:
         "Export a topic's unfinished messages (GET /v1/cluster/topics/{topic}/export)"
         return cast('ExportedMessagePage', await self._call('export_topic', {'topic': topic, 'cursor': cursor, 'limit': limit, 'groups': groups, 'consistency': consistency}, None, headers))
+
+    async def get_topic_grants(self, topic: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TopicGrants:
+        'Get the ids of the accounts that may use a topic (GET /v1/cluster/topics/{topic}/grants)'
+        return cast('TopicGrants', await self._call('get_topic_grants', {'topic': topic, 'consistency': consistency}, None, headers))
 
     async def import_topic(self, topic: str, body: ImportTopicBody, *, headers: Mapping[str, str] | None = None) -> ImportedMessages:
         'Import exported messages into a topic (POST /v1/cluster/topics/{topic}/import)'
