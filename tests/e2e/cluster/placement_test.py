@@ -288,14 +288,14 @@ def test_a_node_that_avoids_leadership_leads_only_as_a_last_resort():
 @pytest.mark.needs("root")
 def test_small_disks_warn_before_a_restore_fits_on_none():
     flags = "--log-keep-mib", "0", "--durable-interval-ms", "200", "--disk-reserve-mib", "12"
-    with Placed(6, 2, *flags) as cluster, small_disks(cluster.nodes, 64):
+    with Placed(6, 2, *flags) as cluster, small_disks(cluster.nodes, 80):
         cluster.begin()
-        cluster.fill(cluster.topics, 2)
+        cluster.fill(cluster.topics, 7)
         assert "restore_warning" not in cluster.view()
         assert 0 < cluster.nodes[0].metric("belfry_restore_fill_ratio") < 0.8
         for node in cluster.nodes:
             with open(node.data + "/ballast", "wb") as ballast:
-                os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(node.data).free - 12 * MIB)
+                os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(node.data).free - 14 * MIB)
         cluster.until("it warns", lambda view: "restore_warning" in view)
         assert "A restore puts all data" in operate(cluster.nodes[0], "nodes")
         assert cluster.nodes[0].metric("belfry_restore_fill_ratio") >= 0.8
