@@ -44,7 +44,7 @@ enum err follow_up_apply(struct command_context *ctx, const struct follow_up *fo
     enum err err = op->reduce(ctx, in, &reply);
     ctx->key = outer.key;
     ctx->caller = outer.caller;
-    ctx->spent += outer.spent;
+    ctx->spent = outer.spent;
     reply_close(&reply);
     /* A refused follow-up is dropped, because it would hold up all later ones for ever. */
     return err == ERR_IO || err == ERR_CORRUPT || err == ERR_DISK_FULL ? err : OK;

@@ -552,6 +552,9 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
         command.idem_key = call->idem_key;
         command.idem_body = call->idem_body;
     }
+    if (as != AS_CHECK) {
+        completion_check(call, definition, address.partition);
+    }
     call->sequel = NULL;
     if (UNLIKELY(definition->has_follow_ups || audit_lines.len > 0) && as != AS_CHECK) {
         call->sequel = completion_prepare(call, definition, address.partition, audit_lines, &command);

@@ -11,6 +11,9 @@ endforeach()
 target_sources(test_hooks PRIVATE hooks/failing_work.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=call_start)
 
+target_sources(test_hooks PRIVATE hooks/undeclared.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=completion_check)
+
 target_sources(test_hooks PRIVATE hooks/divergence.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=halt_guard_apply)
 

@@ -429,7 +429,8 @@ static const struct facade_route routes[] = {
     FACADE_ENTRY("/login", "login", login_steps_, struct chat_login),
     FACADE_LIST("/users", "users", users_query, 0),
     FACADE_OPEN(METHOD_GET, "/ws", OPEN_WITH_SECRET, "socket", socket_steps, 0, 0),
-    FACADE_PROCEDURE(METHOD_POST, "/messages", ROLE_USER, "send", send_steps, sizeof(struct chat_send), 0),
+    FACADE_ROUTE(METHOD_POST, "/messages", "send", 0, .type = OP_PROCEDURE, .role = ROLE_USER, .steps = send_steps,
+                 .state_size = sizeof(struct chat_send), .completion = COMPLETION_PARTIAL),
     {.op = {.path = NULL}}};
 
 /* Every body is JSON, whatever type the client says. */

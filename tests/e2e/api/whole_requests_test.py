@@ -15,7 +15,9 @@ from harness.client import expect, ok
 from harness.cuts import Cutter, reset
 from harness.hooks import advance, now_ms, settle
 from harness.node import Node
+from harness.runs import faults_in_log
 from http2 import Connection
+from releases import release_binary
 
 NO_ALARM = ("--disable-operations", "events.resume_follow_ups")
 numbers = itertools.count()
@@ -236,3 +238,48 @@ def test_access_ends_on_a_full_disk(site):
     assert (disabled.ended(), signed_out.ended()) == (SESSIONS | {"key"}, SESSIONS)
     site.node.stop()
     site.node.start()
+
+
+def test_a_response_waits_for_a_backlog_of_several_batches(site):
+    user = User(site)
+    site.node.stop()
+    site.node.start(NO_ALARM[0], NO_ALARM[1] + ",events.deliver_follow_ups")
+    own = site.node.client(user.own.token)
+    for _ in range(40):
+        assert expect(own.post("/v1/auth/logout"), 504)["detail"].startswith("The change is stored")
+    site.node.stop()
+    site.node.start(*NO_ALARM)
+    ok(site.node.client(site.admin).patch(user.path, {"disabled": True}))
+    assert user.ended() == SESSIONS | {"key"}
+    site.node.stop()
+    site.node.start()
+
+
+def test_an_undeclared_procedure_succeeds_but_fails_its_test(monkeypatch):
+    monkeypatch.setenv("UNDECLARED_COMMANDS", "1")
+    with contextlib.closing(Node("--partitions", "4").start()) as node:
+        node.expect_crash(b"declares no completion")
+        for name in "ada", "bob", "cyd", "dan":
+            ok(node.client().post("/v1/auth/signup",
+                                  {"username": name, "password": PASSWORD, "email": name + "@example.org"}))
+        settle(node)
+        fault, = faults_in_log(node.log_text().encode())
+        assert "sign_up writes to partitions" in fault
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+def test_a_disconnect_interrupts_nothing_while_an_upgrade_is_held():
+    with contextlib.closing(Node("--partitions", "2", binary=release_binary("0.4.0"))) as node:
+        cutter = Cutter(node)
+        token = administrator(node.start()).token
+        key = ok(node.signup("ada").post("/v1/api-keys", {"name": "key"}))["key"]
+        ok(node.client(token).post("/v1/cluster/upgrade/hold"))
+        node.stop()
+        node.binary = None
+        settle(node.start())
+        assert cutter.cut(node.client(token), "PATCH", "/v1/users/ada", {"disabled": True}, after=2)
+        assert audit_lines(node)[-1]["action"] == "account_disabled"
+        node.stop()
+        node.binary = release_binary("0.4.0")
+        expect(node.start().client(key).get("/v1/reminders"), 401)
