@@ -21,9 +21,13 @@ const struct field revoke_fields[] = {
     {FIELD_AT(TYPE_BOOL, 5, revoke, deletes_api_keys, 0), .since = DELETES_API_KEYS_SINCE},
     FIELDS_END};
 
-const struct field revocation_fields[] = {
-    FIELD_ID(1, revocation, account, 0),     FIELD_ID(2, revocation, session, 0),    FIELD_ID(3, revocation, except, 0),
-    FIELD_TIME(4, revocation, cutoff_ms, 0), FIELD_TIME(5, revocation, until_ms, 0), FIELDS_END};
+const struct field revocation_fields[] = {FIELD_ID(1, revocation, account, 0),
+                                          FIELD_ID(2, revocation, session, 0),
+                                          FIELD_ID(3, revocation, except, 0),
+                                          FIELD_TIME(4, revocation, cutoff_ms, 0),
+                                          FIELD_TIME(5, revocation, until_ms, 0),
+                                          FIELD_TIME(6, revocation, except_cutoff_ms, 0),
+                                          FIELDS_END};
 
 const struct field signing_key_fields[] = {
     FIELD_STRING(1, signing_key, kid, 1, 64, 0),
@@ -88,6 +92,10 @@ static enum err replace(struct command_context *ctx, struct bytes key, struct re
     }
     TRY(err);
     TRY(field_unpack(revocation_fields, value, &old));
+    if (ctx->known >= FOLLOW_UPS_SINCE && !id_is_none(row->except)) {
+        FIELD_SET(revocation_fields, row, struct revocation, except_cutoff_ms,
+                  id_eq(old.except, row->except) ? old.except_cutoff_ms : old.cutoff_ms);
+    }
     row->cutoff_ms = row->cutoff_ms > old.cutoff_ms ? row->cutoff_ms : old.cutoff_ms + 1;
     row->until_ms = row->until_ms > old.until_ms ? row->until_ms : old.until_ms;
     time_key(&old_time, old.until_ms, key);

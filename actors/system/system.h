@@ -49,6 +49,8 @@ struct revocation {
     struct id account, session, except;
     int64_t cutoff_ms; /* tokens whose jti is from then or before; of an account */
     int64_t until_ms;  /* forgotten then */
+    /* The cutoff for the session `except`: what earlier revocations have ended stays ended. */
+    int64_t except_cutoff_ms;
 };
 extern const struct field revocation_fields[];
 

@@ -107,9 +107,10 @@ bool revocations_allow(struct revocations *revocations, const struct claims *cla
     CHECK(pthread_rwlock_rdlock(&revocations->lock) == 0);
     const struct revocation *account = claims->is_key ? NULL : find(revocations, claims->account);
     bool in_session = !id_is_none(claims->session); /* else none can except it */
-    bool allowed = (!in_session || find(revocations, claims->session) == NULL) &&
-                   (account == NULL || id_ms(claims->jti) > account->cutoff_ms ||
-                    (in_session && id_eq(account->except, claims->session)));
+    bool allowed =
+        (!in_session || find(revocations, claims->session) == NULL) &&
+        (account == NULL || id_ms(claims->jti) > account->cutoff_ms ||
+         (in_session && id_eq(account->except, claims->session) && id_ms(claims->jti) > account->except_cutoff_ms));
     int64_t cutoff = claims->is_key ? 0 : partition_cutoff_ms(revocations, claims->account);
     allowed = allowed && (cutoff == 0 || id_ms(claims->jti) > cutoff);
     CHECK(pthread_rwlock_unlock(&revocations->lock) == 0);
