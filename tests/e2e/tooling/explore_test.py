@@ -89,3 +89,14 @@ def test_a_change_since_a_release_is_found_without_its_consequences(explore):
                                        ["--against", BINARY, "--nodes=3"]], ids=range(4))
 def test_an_impossible_comparison_is_refused(explore, arguments):
     assert explore("--binary", BINARY, *arguments, status=2) == ""
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("search, only, requests, operations", [
+    ("interrupts", r"^POST /v1/auth/(logout|email)$|^PATCH /v1/users/\{|/groups/.*/pause", 5000, 4),
+    ("races", "^PATCH /v1/topics", 600, 1)], ids=["interrupts", "races"])
+def test_disturbed_requests_end_whole(explore, search, only, requests, operations):
+    """docs/internals/interrupts.md explains a finding."""
+    output = explore("--binary", Path(BINARY).with_name("belfry_hooks"), "--seed=1", f"--search={search}",
+                     f"--only={only}", f"--requests={requests}", status=0)
+    assert f" trials of {operations} operations" in output

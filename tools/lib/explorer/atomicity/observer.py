@@ -33,9 +33,10 @@ def _json(response: Response) -> Any:
 
 
 class Observer:
-    def __init__(self, scene: Scene, subject: str, checks_access: bool) -> None:
+    def __init__(self, scene: Scene, subject: str, checks_access: bool, checks_audit: bool) -> None:
         """Create it just before the requests under test."""
         self.scene, self.subject, self.checks_access = scene, subject, checks_access
+        self.checks_audit = checks_audit
         self.aliases = {scene.tag: "~", scene.owner.id: "owner", scene.guest.id: "guest"}
         self.log_offsets = [os.path.getsize(node.log_path) for node in scene.lab.nodes]
         self.view: views.View = {}
@@ -45,10 +46,12 @@ class Observer:
         return sorted(set(re.findall(r'"msg":"audit","action":"(\w+)"', text)))
 
     def observe(self) -> views.View:
-        scene, actions = self.scene, self.audit_actions()
+        scene = self.scene
         if self.checks_access:
             self._use_credentials()
             self._sign_in()
+            scene.lab.settle()
+        actions = self.audit_actions() if self.checks_audit else []  # with those of what a sign-in completes
         self._read()
         for path in sorted(scene.settings):
             self._note(f"GET {path} ", _json(scene.send("GET", path, scene.admin)))

@@ -7,6 +7,7 @@ from explorer.atomicity.scene import Variant
 AFTER_A_KILL = {
     r"^POST /v1/topics/\{topic\}/messages( |$)|^sqs POST \w+Batch": "each partition takes its part of a batch",
     r"^beep .* \[(profilePicture|icon)\]": "a picture is uploaded after the change, as with two requests to /v1",
+    r"^beep .* \[attachments": "the files are uploaded first, and count towards the quota until they expire",
     r"^sqs POST CreateQueue": "the group with the redrive policy follows the topic; the client's retry adds it",
     r"^chat SOCKET": "the conversation is opened first, and stays without the message",
     r"^minitwit-api .* \[latest\]": "`latest` counts the requests that have arrived, not those that have succeeded",

@@ -78,7 +78,9 @@ class Trials:
             scene.run(scene.build(experiment.prelude))
         calls = [scene.build(variant) for variant in experiment.variants]
         self.lab.settle()
-        return Observer(scene, self.subject(experiment.variants[0].operation), checks_access), calls
+        # In a race both are authenticated first, so both may have their lines although one ends the other's token.
+        subject = self.subject(experiment.variants[0].operation)
+        return Observer(scene, subject, checks_access, checks_audit=len(calls) == 1), calls
 
     def stage(self, experiment: Experiment) -> tuple[Observer, list[Call]]:
         kinds = {kind for variant in experiment.variants for kind, _ in self.profile(variant).commands}
@@ -138,9 +140,8 @@ class Trials:
 
     def fault(self, experiment: Experiment, view: views.View, allowed: Mapping[str, Order]) -> str | None:
         """Explains a view that is none of the allowed outcomes."""
-        counts = self.monitor.outcome.trials
-        for name in {variant.operation.name for variant in experiment.variants}:
-            counts[name] = counts.get(name, 0) + 1
+        counts, first = self.monitor.outcome.trials, experiment.variants[0].operation.name
+        counts[first] = counts.get(first, 0) + 1
         for count in range(1, TWINS_MAX + 1):
             if not all(views.differences(view, self.twins(experiment, order, count)) for order in allowed.values()):
                 return None
