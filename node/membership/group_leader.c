@@ -124,11 +124,16 @@ static bool can_lead(void *ctx, uint64_t replica)
 }
 
 /* A node whose first worker is stalled sends no status. */
-static bool can_lead_well(void *ctx, uint64_t replica)
+static bool is_fit(void *ctx, uint64_t replica)
 {
     struct node *node = ((const struct look_at *)ctx)->worker->node;
-    return can_lead(ctx, replica) && is_willing(ctx, replica) && statuses_hears(node, replica) &&
+    return can_lead(ctx, replica) && statuses_hears(node, replica) &&
            statuses_health(node, replica).state == HEALTH_HEALTHY;
+}
+
+static bool can_lead_well(void *ctx, uint64_t replica)
+{
+    return is_fit(ctx, replica) && is_willing(ctx, replica);
 }
 
 /* to 0: no node can take over now. */
@@ -171,6 +176,8 @@ static uint64_t find_transferee(struct look_at *at, const struct raft_group_memb
     (void)list_leaders(node, leaders);
     struct placement_leaders choice = {members, leaders, node->partitions_len, node->replica, can_lead_well, at};
     uint64_t to = placement_transferee(&choice);
+    choice.can_lead = is_fit;
+    to = to != 0 ? to : placement_transferee(&choice);
     choice.can_lead = can_lead;
     to = to != 0 ? to : placement_transferee(&choice);
     choice.can_lead = can_stand_in;
@@ -207,14 +214,14 @@ static void spread_leaders(struct look_at *at, const struct raft_group_members *
     }
 }
 
-/* A node that is slow, or has --avoid-leadership, yields only to one that can lead well, and keeps tending its groups
- * until there is one. Returns whether it wants to yield. */
+/* A slow node yields to any healthy one; one with --avoid-leadership only to a healthy one without it. It keeps tending
+ * its groups until there is one. Returns whether it wants to yield. */
 static bool yield_if_unfit(struct look_at *at, const struct raft_group_members *members)
 {
     const struct health_report health = statuses_health(at->worker->node, at->worker->node->replica);
-    const bool is_unfit = health_is_slow(&health) || at->worker->node->config.avoid_leadership;
+    const bool is_slow = health_is_slow(&health), is_unfit = is_slow || at->worker->node->config.avoid_leadership;
     uint64_t to = is_unfit ? find_transferee(at, members) : 0;
-    if (to != 0 && can_lead_well(at, to) && !catch_up_is_behind(at->worker, to)) {
+    if (to != 0 && (is_slow ? is_fit(at, to) : can_lead_well(at, to)) && !catch_up_is_behind(at->worker, to)) {
         hand_over(at->partition, to);
     }
     return is_unfit;

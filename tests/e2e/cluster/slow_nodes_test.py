@@ -131,6 +131,14 @@ def test_a_node_with_a_slow_disk_hands_over_stays_ready_and_comes_back(three, sy
     assert [victim.metric(f"belfry_health_{name}_total") for name in ("slowdowns", "exclusions")] == [1, 0]
 
 
+def test_a_slow_node_hands_over_to_one_that_avoids_leadership():
+    with started(3, "--avoid-leadership") as lab:
+        victim = next(member for member in lab.members if 1 in member.leads())
+        topic = Topic(victim, 1)
+        victim.disk.impair(sync_extra_s=0.1)
+        lab.wait("it hands over", lambda: topic.publish() and not victim.leads(), 15)
+
+
 def test_leaders_stay_if_all_or_most_disks_are_slow(three):
     topic, before = Topic(three.members[0], 1), terms(three.members[0])
     for first_s in 0.1, 0:
