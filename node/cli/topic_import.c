@@ -345,12 +345,28 @@ static int put_schedule(struct importer *importer, const struct topic_line *line
 
 /* ---- the file ---- */
 
+/* A dead letter stays beyond its time to live, and is delivered once it is redriven. */
+static bool has_expired(const struct exported_message *message)
+{
+    if (message->expires_at == 0 || message->expires_at > clock_wall_ms(clock_system())) {
+        return false;
+    }
+    for (struct bytes jobs = message->jobs, packed; field_objects_next(&jobs, &packed);) {
+        struct exported_job job = {0};
+        CHECK(field_unpack(exported_job_fields, packed, &job) == OK);
+        if (job.state == EXPORTED_DEAD || job.redriven) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static int send_message(struct importer *importer, struct exported_message message)
 {
     if (importer->source_partitions > 0) {
         exported_message_repartition(&message, importer->source_partitions, importer->partitions, &importer->arena);
     }
-    importer->expired += message.expires_at != 0 && message.expires_at <= clock_wall_ms(clock_system());
+    importer->expired += has_expired(&message);
     return topic_batches_add(&importer->batches, &message, importer->reader.number);
 }
 

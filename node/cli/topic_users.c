@@ -23,16 +23,8 @@ static int find(const struct topic_users *users, const char *path, struct bytes 
 static int find_by_id(const struct topic_users *users, struct id id, struct bytes *out)
 {
     char text[ID_TEXT_BYTES + 1] = "";
-    struct bytes page;
     id_format(id, text);
-    int end = find(users, "/v1/users?q=[]", bytes_str(text), &page);
-    for (struct bytes items = json_member(page, "items"); json_next_object(&items, out);) {
-        if (bytes_is(topic_json_word(*out, "id"), text)) {
-            return end;
-        }
-    }
-    *out = BYTES_LIT("{}");
-    return end;
+    return find(users, "/v1/accounts/[]", bytes_str(text), out);
 }
 
 int topic_users_find(const struct topic_users *users, struct bytes account, struct bytes *out)

@@ -12,7 +12,7 @@ from types import SimpleNamespace
 import pytest
 
 from accounts import PASSWORD
-from harness import Node, settings, wait
+from harness import Cluster, Node, settings, wait
 from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 from harness.cuts import Cutter
@@ -407,6 +407,18 @@ def test_a_name_that_has_passed_to_a_stranger_grants_nothing(site):
     assert [user.post(target.path + "/groups/g/receive", {}).status for user in (stranger, renamed)] == [403, 200]
 
 
+@pytest.mark.release
+def test_users_are_found_behind_more_accounts_than_a_search_scans():
+    with contextlib.closing(Node("--partitions", "1", "--limits", "off")) as node:
+        site = SimpleNamespace(node=node.start(), ada=node.signup("ada"))
+        root = administrator(node)
+        for first in range(0, 5000, 100):
+            ok(root.post("/v1/cluster/products/minitwit/records", {"records": [
+                {"type": "account", "id": str(n), "username": f"user{n}"} for n in range(first, first + 100)]}))
+        assert ok(root.get("/v1/users?q=root"))["items"] == []
+        assert Topic(site).put(consume=["root"]).copy().get()["consume"] == ["root"]
+
+
 def test_another_cluster_and_a_file_without_ids_go_by_name(site, other):
     bob = ok(other.node.signup("bob").get("/v1/users/me"))
     for path in Topic(site).put(publish=["bob"]).export(), FIXTURE:
@@ -458,6 +470,38 @@ def test_a_read_only_copy_keeps_the_time_left_and_the_ids(other, tmp_path):
 def test_messages_that_expired_in_the_file_are_counted(site, tmp_path):
     (tmp_path / "old").write_bytes(FIXTURE.read_bytes().replace(b"2099-01-02", b"2021-01-02"))
     assert "will not be delivered: 1" in Topic(site).load(tmp_path / "old")
+
+
+def test_dead_and_redriven_jobs_outlive_their_time_to_live(site):
+    topic, target = Topic(site).put(), Topic(site)
+    for body in "redriven", "dead":
+        topic.post("/messages", messages=[{"body": body, "ttl_ms": DAY}])
+    redriven, dead = topic.receive("g")
+    topic.end("g", "fail", [redriven])
+    topic.post("/groups/g/dead-letters/redrive")
+    topic.end("g", "fail", [dead])
+    path = topic.export()
+    path.write_text(re.sub(r'"expires_at":"[^"]*', '"expires_at":"2021-01-01T00:00:00Z', path.read_text()))
+    output = target.load(path)
+    assert bodies(target.drain("g")) == ["redriven"]
+    assert bodies(target.get("/groups/g/dead-letters")["items"]) == ["dead"]
+    assert "will not be delivered" not in output
+
+
+@pytest.mark.release
+def test_a_gateway_confirms_a_repeated_import_while_the_upgrade_is_held():
+    with Cluster(2, "--partitions", "1", "--limits", "off", start=False) as cluster:
+        for node in cluster.nodes:
+            node.prefix = ["env", "HELD_VERSION=4"]
+        gateway = cluster.nodes[1]
+        gateway.flags.append("--gateway")
+        cluster.start()
+        site = SimpleNamespace(node=gateway, ada=gateway.signup("ada"))
+        topic, target = Topic(site).put(), Topic(site)
+        topic.publish([f"{n:2000}" for n in range(400)])
+        path = topic.export()
+        assert counts(400, 0) in target.load(path)
+        assert counts(0, 400) in target.load(path)
 
 
 @pytest.mark.needs("history")
