@@ -129,6 +129,7 @@ class Ledger:
 
     def explains_refusal(self, count: int, began: float, ignoring_idle: bool) -> bool:
         """A topic that refuses `count` messages must be full of messages that it may not erase."""
+        ignoring_idle &= not all(group.owed and self.may_be_idle(group) for group in self.groups.values())
         holders = [group for group in self.groups.values() if not (ignoring_idle and self.must_be_idle(group, began))]
         held = [number for number in self.stored
                 if any(number in group.owed for group in holders) or len(self.debtors(number)) == len(self.groups)]
