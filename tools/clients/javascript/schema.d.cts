@@ -9,6 +9,12 @@ export interface components {
       code: components["schemas"]["ErrorCode"];
       request_id: string;
       retryable: boolean;
+      /** @description Of a publish that failed in one of several partitions: the messages that the others have accepted */
+      accepted?: {
+        index: number;
+        id: string;
+        outcome: string;
+      }[];
       /** @description With 422: the invalid fields */
       errors?: {
         pointer: string;

@@ -13,6 +13,7 @@ Problem = TypedDict('Problem', {
     'code': 'ErrorCode',
     'request_id': 'str',
     'retryable': 'bool',
+    'accepted': NotRequired['list[ProblemAcceptedItem]'],
     'errors': NotRequired['list[ProblemErrorsItem]'],
 })
 ErrorCode: TypeAlias = "Literal['bad_request', 'invalid_json', 'invalid_cursor', 'unauthorized', 'invalid_credentials', 'invalid_refresh_token', 'forbidden', 'not_found', 'method_not_allowed', 'request_timeout', 'conflict', 'username_taken', 'email_taken', 'stale_request', 'precondition_failed', 'too_large', 'uri_too_long', 'unsupported_media_type', 'expectation_failed', 'invalid_fields', 'idempotency_key_reuse', 'limit_reached', 'headers_too_large', 'internal', 'not_implemented', 'overloaded', 'not_leader', 'no_quorum', 'read_only', 'shutting_down', 'timeout', 'http_version', 'disk_full', 'io', 'corrupt', 'quarantined', 'too_many_streams', 'topic_full', 'cross_site', 'unsupported_coding', 'other_cluster', 'upgrading', 'outdated', 'rate_limited', 'websocket_required', 'too_many_calls', 'account_disabled', 'signup_closed', 'invalid_link', 'no_such_range', 'misdirected', 'second_factor_required', 'invalid_code', 'provider_failed', 'invitation_required', 'invalid_invitation', 'space_full', 'file_unavailable', 'file_lost', 'partition_halted', 'operation_disabled']"
@@ -1969,6 +1970,11 @@ AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEvent
 ReminderEvent: TypeAlias = 'ReminderEventValue | ReminderEventValue_'
 PresenceEvent: TypeAlias = 'PresenceEventValue | PresenceEventValue_ | PresenceEventValue__'
 QueueEvent: TypeAlias = 'QueueEventValue | QueueEventValue_'
+ProblemAcceptedItem = TypedDict('ProblemAcceptedItem', {
+    'index': 'int',
+    'id': 'str',
+    'outcome': 'str',
+})
 ProblemErrorsItem = TypedDict('ProblemErrorsItem', {
     'pointer': 'str',
     'code': 'str',
@@ -3067,7 +3073,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'publish_raw_message': ('POST', '/v1/topics/{topic}/messages/raw', 'key', 'application/octet-stream', True),
     'get_moves': ('GET', '/v1/topics/{topic}/moves', 'safe', None, True),
     'start_move': ('POST', '/v1/topics/{topic}/moves', 'once', 'application/json', True),
-    'purge_topic': ('POST', '/v1/topics/{topic}/purge', 'key', None, True),
+    'purge_topic': ('POST', '/v1/topics/{topic}/purge', 'once', None, True),
     'list_schedules': ('GET', '/v1/topics/{topic}/schedules', 'safe', None, True),
     'trim_topic': ('POST', '/v1/topics/{topic}/trim', 'once', None, True),
     'end_app_password': ('DELETE', '/v1/users/me/app-passwords/{id}', 'delete', None, False),
@@ -3137,7 +3143,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'receive_messages': ('POST', '/v1/topics/{topic}/groups/{group}/receive', 'safe', 'application/json', True),
     'release_messages': ('POST', '/v1/topics/{topic}/groups/{group}/release', 'safe', 'application/json', True),
     'resume_group': ('POST', '/v1/topics/{topic}/groups/{group}/resume', 'once', None, False),
-    'seek_group': ('POST', '/v1/topics/{topic}/groups/{group}/seek', 'key', 'application/json', False),
+    'seek_group': ('POST', '/v1/topics/{topic}/groups/{group}/seek', 'once', 'application/json', False),
     'list_tenants': ('GET', '/v1/topics/{topic}/groups/{group}/tenants', 'safe', None, True),
     'get_webhook': ('GET', '/v1/topics/{topic}/groups/{group}/webhook', 'safe', None, True),
     'put_webhook': ('PUT', '/v1/topics/{topic}/groups/{group}/webhook', 'safe', 'application/json', True),
