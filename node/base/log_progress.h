@@ -2,7 +2,9 @@
 #ifndef BELFRY_BASE_LOG_PROGRESS_H
 #define BELFRY_BASE_LOG_PROGRESS_H
 
-#include "node/base/log.h"
+#include "node/base/bytes.h"
+
+struct log;
 
 /* Has the lines so far written without delay. Returns the position after them. */
 uint64_t log_begin_flush(struct log *log);

@@ -2,7 +2,9 @@
 #ifndef BELFRY_NET_CONN_INPUT_H
 #define BELFRY_NET_CONN_INPUT_H
 
-#include "node/net/conn.h"
+#include "node/base/bytes.h"
+
+struct conn;
 
 /* In protocol.closed: the buffer with the held message. The caller frees it. */
 struct buf conn_take_input(struct conn *conn);
