@@ -255,6 +255,19 @@ static enum err plan_new_account(struct planner *to, struct auth_create *create)
     return OK;
 }
 
+/* As when an administrator disables an account: its tokens end before, and again with its API keys afterwards. */
+static void plan_legacy_revocations(struct planner *to, struct id account)
+{
+    struct revoke *before = arena_zalloc(to->p->arena, sizeof *before);
+    struct revoke *after = arena_alloc(to->p->arena, sizeof *after);
+    FIELD_SET(revoke_fields, before, struct revoke, account, account);
+    FIELD_SET(revoke_fields, before, struct revoke, keep_ms, LIMIT_FACADE_TOKEN_S * 1000LL);
+    *after = *before;
+    revoke_include_api_keys(after, to->p->known);
+    to->plan->before[0] = (struct side_command){KIND_SYSTEM, SYSTEM_REVOKE, system_address, before};
+    to->plan->after[1] = (struct side_command){KIND_SYSTEM, SYSTEM_REVOKE, system_address, after};
+}
+
 /* With another name it may be another person, of another installation. */
 static enum err plan_known_account(struct planner *to)
 {
@@ -276,12 +289,8 @@ static enum err plan_known_account(struct planner *to)
     if (needs_legacy_claim(to) && id_eq(holder, id)) {
         to->plan->after[0] = for_email(to, AUTH_CLAIM_EMAIL, email);
     }
-    if (thing->disabled && !account.disabled) { /* before and after, as when an administrator does it */
-        struct revoke *revoke = arena_zalloc(to->p->arena, sizeof *revoke);
-        FIELD_SET(revoke_fields, revoke, struct revoke, account, id);
-        FIELD_SET(revoke_fields, revoke, struct revoke, keep_ms, LIMIT_FACADE_TOKEN_S * 1000LL);
-        to->plan->before[0] = (struct side_command){KIND_SYSTEM, SYSTEM_REVOKE, system_address, revoke};
-        to->plan->after[1] = to->plan->before[0];
+    if (thing->disabled && !account.disabled && to->p->known < FOLLOW_UPS_SINCE) {
+        plan_legacy_revocations(to, id);
     }
     return OK;
 }

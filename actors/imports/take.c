@@ -1,5 +1,6 @@
 /* The command: each thing is handed to the reducers of its kind, in the name of the person who did it, and at the date
  * on which he did. Its origin is written with it. */
+#include "actors/auth/access.h"
 #include "actors/auth/email.h"
 #include "actors/auth/old_password.h"
 #include "actors/features.h"
@@ -130,8 +131,12 @@ static enum err take_account(struct taker *t)
         TRY(run(t, t->origin->id, account_create, &create));
     }
     TRY(t->thing.verified ? email_note_verified(ctx, t->origin->id, t->thing.email) : OK);
+    if (!t->thing.disabled) {
+        return OK;
+    }
     FIELD_SET(account_change_fields, &disable, struct account_change, disabled, true);
-    return t->thing.disabled ? run(t, t->origin->id, account_change, &disable) : OK;
+    TRY(run(t, t->origin->id, account_change, &disable));
+    return t->came ? access_revoke_all(ctx, t->origin->id) : OK;
 }
 
 /* ---- reminders ---- */
