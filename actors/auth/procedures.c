@@ -249,10 +249,12 @@ enum { /* rows of delete_now_steps */
        DELETE_ALIASES = 12
 };
 
+/* The audit line goes with the next step's command. It says who asked, which the alarm's `account_deleted` cannot. */
 static enum err delete_revoke(struct procedure *p)
 {
     const struct change_state *st = p->state;
     legacy_revoke_tokens(p, st->account, (struct id){{0}});
+    procedure_audit_command(p, "account_deletion_started", st->username, BYTES_NONE);
     return OK;
 }
 

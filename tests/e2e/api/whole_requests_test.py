@@ -19,7 +19,7 @@ from harness.runs import faults_in_log
 from http2 import Connection
 from releases import release_binary
 
-NO_ALARM = ("--disable-operations", "events.resume_follow_ups")
+NO_ALARM = ("--disable-operations", "events.resume_follow_ups,consistency.repair")  # both deliver follow-ups
 numbers = itertools.count()
 
 
@@ -85,6 +85,10 @@ def end_app_password(user):
     return user.own, "DELETE", "/v1/users/me/app-passwords/" + made["id"]
 
 
+def change_password(user):
+    return user.own, "PUT", "/v1/users/me/password", {"old": PASSWORD, "new": "another horse"}
+
+
 TOKENS = {"own_token", "other_token", "facade"}
 SESSIONS = TOKENS | {"own_session", "other_session"}
 # The request, what it ends, and its audit line.
@@ -94,8 +98,7 @@ CHANGES = {
     "end_sessions": (lambda u: (u.admin, "DELETE", u.path + "/sessions"), SESSIONS, "sessions_ended"),
     "delete": (lambda u: (u.admin, "DELETE", u.path), SESSIONS | {"key"}, "account_deleted"),
     "reset_password": (reset_password, SESSIONS, "password_changed"),
-    "change_password": (lambda u: (u.own, "PUT", "/v1/users/me/password", {"old": PASSWORD, "new": "another horse"}),
-                        {"other_token", "other_session", "facade"}, "password_changed"),
+    "change_password": (change_password, {"other_token", "other_session", "facade"}, "password_changed"),
     "sign_out": (lambda u: (u.own, "POST", "/v1/auth/logout"), {"own_token", "own_session"}, None),
     "everywhere": (lambda u: (u.own, "POST", "/v1/auth/logout?everywhere=true"), SESSIONS, None),
     "end_other_session": (end_other_session, {"other_token", "other_session"}, None),
@@ -127,16 +130,18 @@ def test_a_change_ends_whole(site, change, by, after):
     if by == "kill" or change == "disable":
         advance(site.node, seconds=10)
     actions = [line["action"] for line in audit_lines(site.node)[earlier:]]
+    if change == "delete":
+        actions.remove("account_deletion_started")
     assert actions == [action] * bool(action) or (by == "kill" and after > 1 and actions == [action] * 2)
 
 
-def test_a_late_audit_line_names_the_request(site):
+@pytest.mark.parametrize("change", ["disable", "delete"])
+def test_a_late_audit_line_names_the_request(site, change):
     user = User(site)
     settle(site.node)
-    site.cutter.cut(user.admin, "PATCH", user.path, {"disabled": True}, after=1, by="kill",
-                    headers={"X-Request-Id": "late"})
+    site.cutter.cut(*CHANGES[change][0](user), after=1, by="kill", headers={"X-Request-Id": change})
     advance(site.node, seconds=10)
-    line, = (line for line in audit_lines(site.node) if line["request_id"] == "late")
+    line, = (line for line in audit_lines(site.node) if line["request_id"] == change)
     assert (line["user"], line["remote"]) == (user.name, "127.0.0.1")
     assert line["by"] == ok(user.admin.get("/v1/users/me"))["id"] and line["changed_at_ms"] < now_ms(site.node)
 
@@ -182,6 +187,34 @@ def test_a_token_whose_revocation_is_late_creates_no_key(site):
     with revocation_delayed(site, *reset_password(user)):
         expect(site.node.client(user.own.token).post("/v1/api-keys", {"name": "kept"}), 409)
         assert user.ended() == SESSIONS
+
+
+def test_a_password_change_beside_disabling_spares_no_token(site):
+    user = User(site)
+    with revocation_delayed(site, user.admin, "PATCH", user.path, {"disabled": True}):
+        _, *request = change_password(user)
+        ok(site.node.client(user.own.token).request(*request))
+    assert user.ended() == SESSIONS | {"key"}
+
+
+@pytest.mark.parametrize("by", ["response", "kill"])
+def test_an_import_that_disables_an_account_ends_its_access(site, by):
+    admin, path = site.node.client(site.admin), "/v1/cluster/products/remindme/records"
+    record = {"type": "account", "id": str(1 + next(numbers)), "username": "imported-" + by}
+    ok(admin.post(path, {"records": [record]}))
+    link = ok(admin.post(f"/v1/users/imported-{by}/password-link"))["token"]
+    ok(site.node.client().post("/v1/auth/password", {"token": link, "new": PASSWORD}))
+    own = site.node.login(record["username"])
+    key = ok(own.post("/v1/api-keys", {"name": "key"}))["key"]
+    request = "POST", path, {"records": [record | {"disabled": True}]}
+    settle(site.node)
+    if by == "response":
+        ok(admin.request(*request))
+    else:
+        assert site.cutter.cut(admin, *request, after=1, by=by)
+        advance(site.node, seconds=10)
+        settle(site.node)
+    assert (status_of(site, own.token), status_of(site, key)) == (401, 401)
 
 
 @pytest.mark.parametrize("protocol", ["length", "chunked", "http2"])
