@@ -72,7 +72,9 @@ static enum writer_role role_in_s3(struct writer_election *election, const struc
     } else if (!takes_over && !is_left_alone) {
         return WRITER_STANDBY;
     }
-    return election->is_active && orders->silence_ms > BEAT_MS ? WRITER_ACTIVE : WRITER_ELECTED;
+    int64_t own_silence_ms = now_ms() - election->beat_ms;
+    bool was_replaced = own_silence_ms >= TAKE_OVER_MS && orders->silence_ms < own_silence_ms;
+    return election->is_active && !was_replaced ? WRITER_ACTIVE : WRITER_ELECTED;
 }
 
 enum writer_role writer_election_poll(struct writer_election *election, const struct writer_orders *orders)
