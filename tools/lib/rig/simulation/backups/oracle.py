@@ -58,12 +58,19 @@ def check_newest(site: Site) -> None:
     compare(site, "the newest point", site.saved, site.written)
 
 
+def still_stored(site: Site, point: Point) -> Set[str]:
+    """The point's writes, without those that may have been only in a file that the store has lost."""
+    lost = (point.files & site.damaged) - stored_files()
+    intact = [other for other in site.points if other.at <= point.at and not other.files & lost]
+    return intact[-1].writes if intact else frozenset()
+
+
 def check_point(site: Site, point: Point) -> None:
     excuse = DAMAGE if point.files & site.damaged else "" if point.files <= stored_files() else EXPIRY
     if point in site.before_set_back:
         excuse = f"date was set back|{excuse}".rstrip("|")
     if restore(site, "--at", point.at, excuse=excuse):
-        compare(site, f"--at {point.at}", point.writes, point.writes)
+        compare(site, f"--at {point.at}", still_stored(site, point), point.writes)
 
 
 def check_list(site: Site) -> None:
