@@ -1,6 +1,8 @@
 /* The reducer and the procedure that erase a topic's finished messages, in bounded commands. */
 #include "actors/queue/control/trim.h"
 
+#include "actors/shared/follow_up.h"
+
 #define TOTALS                                                    \
     FIELD_INT(1, trim_step, count, 0, INT64_MAX, FIELD_REQUIRED), \
         FIELD_INT(2, trim_step, bytes, 0, INT64_MAX, FIELD_REQUIRED)
@@ -32,7 +34,18 @@ enum err trim_reduce(struct command_context *ctx, const void *raw, struct reply 
     return queue_save(&queue);
 }
 
-enum { TRIM_SEND = 1 };
+enum { TRIM_FIND, TRIM_SYNC, TRIM_SEND, TRIM_SENT };
+
+/* A shard that has not heard of a new group or a seek yet would take that group's messages for finished. */
+static enum err trim_sync(struct procedure *p)
+{
+    const struct client *client = p->state;
+    const unsigned home = client->handle.home, partition = client_partition(p, client->shard);
+    if (client->shard > 0 && follow_ups_are_pending(procedure_rows(p, home), partition)) {
+        procedure_deliver_follow_ups(p, home, partition);
+    }
+    return OK;
+}
 
 static enum err trim_send(struct procedure *p)
 {
@@ -47,8 +60,13 @@ static enum err trim_sent(struct procedure *p)
     struct trim_step step = {0};
     TRY(field_unpack(trim_step_fields, buf_bytes(&p->answer.body), &step));
     st->step = step;
-    if (step.end != 0 || ++st->client.shard < st->client.handle.shards) {
+    if (step.end != 0) {
         procedure_goto(p, TRIM_SEND);
+        return OK;
+    }
+    if (++st->client.shard < st->client.handle.shards) {
+        procedure_read(p, st->client.handle.home);
+        procedure_goto(p, TRIM_SYNC);
         return OK;
     }
     FIELD_CLEAR(trim_step_fields, &step, struct trim_step, end);
@@ -56,5 +74,8 @@ static enum err trim_sent(struct procedure *p)
     return procedure_done(p);
 }
 
-const struct step trim_steps[] = {
-    {"find", client_find_to_manage, false}, {"send", trim_send, false}, {"sent", trim_sent, false}, {0}};
+const struct step trim_steps[] = {[TRIM_FIND] = {"find", client_find_to_manage, false},
+                                  [TRIM_SYNC] = {"sync", trim_sync, false},
+                                  [TRIM_SEND] = {"send", trim_send, false},
+                                  [TRIM_SENT] = {"sent", trim_sent, false},
+                                  {0}};

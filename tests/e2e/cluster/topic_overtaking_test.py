@@ -1,0 +1,74 @@
+"""A request to a topic with several partitions stalls after its first command, and one at another node overtakes it."""
+import contextlib
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from harness import wait
+from harness.client import expect, ok
+from harness.cuts import Cutter
+from harness.gateway import GatewayNode
+from harness.hooks import advance, settle
+from topics import HOUR_MS
+from wide_topics import COUNT, WideTopic
+
+QUEUE, DO_RUN_DUE = 5, 39
+
+
+@pytest.fixture(scope="module")
+def gateway():
+    """It leads no partition, so it can stall without an election."""
+    with contextlib.closing(GatewayNode("--partitions", "4", "--workers", "1", "--limits", "off")) as gateway:
+        gateway.cutter = Cutter(gateway)
+        gateway.cutter.ignore(QUEUE, DO_RUN_DUE)
+        yield gateway.start()
+
+
+@pytest.fixture(scope="module")
+def ada(gateway):
+    """A client of the other node."""
+    return gateway.storage.signup("ada")
+
+
+@contextlib.contextmanager
+def stalled(gateway, user, *request):
+    """Within the block, the request has sent only its first command. Yields the future of its response."""
+    settle(gateway)
+    with contextlib.closing(gateway.client(user.token)) as client, ThreadPoolExecutor(1) as pool:
+        try:
+            with gateway.cutter.holding(1):
+                response = pool.submit(client.request, *request)
+                wait("the first command", gateway.cutter.commands)
+                gateway.halt()
+            yield response
+        finally:
+            gateway.go_on()
+
+
+def test_two_changes_at_two_nodes_lose_no_message(gateway, ada):
+    topic = WideTopic(ada, retention_ms=2000)
+    with stalled(gateway, ada, "PATCH", topic.path, {"visibility_ms": 60_000}) as first:
+        ok(ada.patch(topic.path, {"retention_ms": HOUR_MS}))
+    ok(first.result())
+    topic.fill()
+    advance(gateway, seconds=8)
+    settle(gateway)
+    shown = topic.get()
+    assert (shown["visibility_ms"], shown["retention_ms"], shown["messages"]) == (60_000, HOUR_MS, COUNT)
+
+
+def test_a_late_change_spares_a_new_topic_of_that_name(gateway, ada):
+    topic = WideTopic(ada)
+    with stalled(gateway, ada, "PATCH", topic.path, {"max_attempts": 3}):
+        ok(ada.delete(topic.path))
+        expect(ada.put(topic.path, {"partitions": 4}), 201)
+        topic.fill()
+    assert topic.drain() == COUNT
+
+
+def test_a_trim_spares_a_group_that_only_the_home_has_yet(gateway, ada):
+    topic = WideTopic(ada).fill()
+    assert topic.drain("fast") == COUNT
+    with stalled(gateway, ada, "PUT", topic.group, {}):
+        assert ok(ada.post(topic.path + "/trim"))["count"] == 0
+    assert topic.drain() == COUNT
