@@ -21,7 +21,7 @@ from harness import Response
 
 NEW_PASSWORD = "another horse battery"
 PUT_TOPIC = "PUT /v1/topics/{topic}"
-KEYS = [f"k{number}" for number in range(8)]  # some for each partition
+KEYS = [f"k{number}" for number in range(6, 14)]  # they reach each partition, also with the observer's suffixes
 MESSAGES = [{"body": "old", "key": key} for key in KEYS]
 # With these values, a request changes something in as many partitions as it can.
 FIELDS = {"new": NEW_PASSWORD, "newPassword": NEW_PASSWORD, "partitions": PARTITIONS, "own_password": PASSWORD,
