@@ -217,10 +217,25 @@ static void test_a_damaged_chain_is_not_passed_over_for_a_lagging_backup(void **
     assert_int_equal(truncate(last_path, 0), 0);
     BASE(5000, {4, 4}, .lags = true);
     assert_refused(0, "is truncated");
+    assert_int_equal(restored_ms(3500, 0), 3000);
     assert_kept(keep_one, 5000, "2 5");
     BASE(6000, {7, 7});
     assert_int_equal(restored_ms(0, 0), 6000);
     assert_kept(keep_one, 6000, "6");
+}
+
+static void test_a_time_in_the_lost_end_of_a_chain_is_refused(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {2, 2});
+    INCREMENT(4000, {3, 3});
+    add_record(4000);
+    assert_int_equal(unlink(last_path), 0);
+    BASE(5000, {3, 3});
+    INCREMENT(6000, {3, 3});
+    assert_refused(4000, "is missing");
+    assert_int_equal(restored_ms(3000, 0), 3000);
 }
 
 static void test_a_second_writer_may_have_extended_the_previous_chain(void **state)
@@ -317,6 +332,7 @@ int main(void)
         TEST(test_a_directory_that_was_set_back_competes_until_it_has_an_increment),
         TEST(test_a_wrong_clock_neither_hides_nor_promotes_a_manual_backup),
         TEST(test_a_damaged_chain_is_not_passed_over_for_a_lagging_backup),
+        TEST(test_a_time_in_the_lost_end_of_a_chain_is_refused),
         TEST(test_a_second_writer_may_have_extended_the_previous_chain),
         TEST(test_an_origin_that_lives_on_competes_with_its_successor),
         TEST(test_after_the_date_was_set_back_the_order_of_chains_decides),

@@ -206,6 +206,18 @@ static enum err check_no_gap(struct restore_plan *plan, int64_t complete_ms, con
     return ERR_NOT_FOUND;
 }
 
+/* However soon the next chain begins, one of the lost increments may be the right one. */
+static enum err check_end(struct restore_plan *plan, char *why)
+{
+    if (backup_history_check(&plan->history, plan->chain) != CHAIN_LACKS_END) {
+        return OK;
+    }
+    (void)snprintf(why, BACKUP_WHY_BYTES, "the end of the chain of %s is missing", plan->chain->base->name);
+    restore_plan_add_period(plan, plan->where.at_ms, why);
+    (void)add_range(&plan->history, ", and", plan->where.at_ms, INT64_MAX, why);
+    return ERR_CORRUPT;
+}
+
 /* It names the last point, because the newest one may hold the mistake by the time of a second try. */
 static enum err refuse_outside(struct restore_plan *plan, char *why)
 {
@@ -239,10 +251,13 @@ static enum err check_target(struct restore_plan *plan, struct plan_sequel *sequ
     if (sequel->next == NULL) {
         return refuse_outside(plan, why);
     }
-    if (!sequel->next->is_linked) {
+    bool is_adjacent = sequel->next->parent == plan->target || sequel->next->parent_id == 0;
+    bool needs_next = !is_adjacent || plan->where.at_ms - complete_ms > RESTORE_LATE_CUT_MS;
+    if (!sequel->next->is_linked && needs_next) {
         return restore_plan_check(plan, sequel->chain, sequel->next, why); /* the missing one may be the right one */
     }
-    return check_no_gap(plan, complete_ms, sequel->next, why);
+    TRY(check_no_gap(plan, complete_ms, sequel->next, why));
+    return sequel->chain != plan->chain ? check_end(plan, why) : OK;
 }
 
 /* Takes the point of an earlier chain if that is ahead of the target. */
