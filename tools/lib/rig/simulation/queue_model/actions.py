@@ -238,6 +238,7 @@ def join_and_trim(topic: Topic, chance: random.Random) -> None:
     slow, fast = polled_names(topic, chance, 2)
     receiver = Receiver(topic, slow)
     receiver.settle("ack", receiver.receive(1))
+    check_messages(topic)  # a full topic may have erased that one, so a new group does not owe it
     Receiver(topic, fast).drain()
     check_messages(topic)
     trim(topic, chance)
