@@ -16,7 +16,6 @@
 #include "node/base/json_out.h"
 #include "node/base/last_words.h"
 #include "node/base/log_mask.h"
-#include "node/base/log_progress.h"
 #include "node/base/url_secrets.h"
 #include "node/base/when.h"
 

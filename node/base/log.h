@@ -30,6 +30,9 @@ bool log_reopen(struct log *log, const char *path, enum log_level level) MUST_US
 void log_set_node(struct log *log, const char *node);
 /* Waits until all lines so far are written, but not for long. Never call this on a worker. */
 void log_flush(struct log *log);
+/* The same for workers, which must not block. Returns the position after the lines so far. */
+uint64_t log_begin_flush(struct log *log);
+bool log_is_flushed(struct log *log, uint64_t position);
 /* How people stand in the lines from now on. The log copies it. Call this before other threads write about people. */
 void log_set_mask(struct log *log, const struct log_mask *mask);
 const struct log_mask *log_mask_of(const struct log *log);

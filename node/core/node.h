@@ -36,7 +36,7 @@ struct statuses;
 struct streams;
 struct watches;
 
-enum { SPARE_REQUESTS = 64, NODE_MODULES_MAX = 128 };
+enum { SPARE_REQUESTS = 64, NODE_MODULES_MAX = 160 };
 
 /* How a listener handles its requests (node/api/routing/hosts.h). */
 struct http_listener {

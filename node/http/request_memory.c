@@ -2,7 +2,7 @@
 #include "node/http/request_memory.h"
 
 #include "node/http/http2_inner.h"
-#include "node/net/conn_input.h"
+#include "node/net/conn.h"
 
 struct http_request_memory http_request_memory_take(struct http_conn *http)
 {

@@ -7,7 +7,6 @@
 
 #include "node/base/limits.h"
 #include "node/net/conn_inner.h"
-#include "node/net/conn_input.h"
 #include "node/net/proxy_header.h"
 
 enum { KEEP_IN_BYTES = 2048, KEEP_OUT_BYTES = 16384, LINGER_MS = 2000 };

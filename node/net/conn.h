@@ -145,4 +145,8 @@ struct bytes conn_remote(const struct conn *conn);
  * Otherwise NULL. */
 const struct networks *conn_proxies(const struct conn *conn);
 
+/* In protocol.closed: takes the buffer with the held message, so that it outlives the connection. The caller frees it.
+ */
+struct buf conn_take_input(struct conn *conn);
+
 #endif

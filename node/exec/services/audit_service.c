@@ -1,6 +1,6 @@
 /* Lets procedures write audit records, and wait for the log (actors/shared/audit_lines.h). */
 #include "actors/shared/audit_lines.h"
-#include "node/base/log_progress.h"
+#include "node/base/log.h"
 #include "node/core/module.h"
 #include "node/exec/call.h"
 #include "node/exec/services/audit.h"
