@@ -44,6 +44,7 @@ struct procedure {
     enum err err;        /* OK, unless this step catches */
     struct reply answer; /* of a command; answer.index is the log entry that carried it out */
     bool conditional;    /* the client sent preconditions: its main command is needed even if nothing would change */
+    bool names_version;  /* If-Match has a tag, not "*": the main command acts only on what the client has seen */
     bool woken;          /* procedure_wait: a watched id was touched; else the time was over */
     unsigned foretold;   /* procedure_wait: the partition that is about to touch the id of its line; 0: none */
     bool draining;       /* the node stops, or the client is gone: nothing is to be waited for any more */

@@ -86,7 +86,7 @@ static enum err schedule_as_entered(struct procedure *p, const struct reminder *
 {
     struct reminder seen = *before;
     struct reminder_body sent = *in;
-    sent.is_current = p->conditional;
+    sent.is_current = p->names_version;
     int64_t wall_ms = p->wall_ms;
     if (HAS(in, entered_at) && in->entered_at < wall_ms) {
         wall_ms = in->entered_at;

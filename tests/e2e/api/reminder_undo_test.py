@@ -119,6 +119,7 @@ def test_only_an_edit_of_the_current_version_reopens_an_occurrence(node, fields)
     second = ada.call(200, "PATCH", path, DONE)["due_at"]
     assert patch_current(ada, path, back, old_tag).status == 412
     assert ada.call(200, "PATCH", path, back)["due_at"] == second
+    assert patch_current(ada, path, back, "*").json["due_at"] == second
     assert patch_current(ada, path, {**back, **DONE}).json["due_at"] == second
     assert patch_current(ada, path, back).json["due_at"] == fields["due_at"]
     assert finish_all(ada, path) == finish_all(ada, twin)
