@@ -21,13 +21,14 @@ const struct field revoke_fields[] = {
     {FIELD_AT(TYPE_BOOL, 5, revoke, deletes_api_keys, 0), .since = DELETES_API_KEYS_SINCE},
     FIELDS_END};
 
-const struct field revocation_fields[] = {FIELD_ID(1, revocation, account, 0),
-                                          FIELD_ID(2, revocation, session, 0),
-                                          FIELD_ID(3, revocation, except, 0),
-                                          FIELD_TIME(4, revocation, cutoff_ms, 0),
-                                          FIELD_TIME(5, revocation, until_ms, 0),
-                                          FIELD_TIME(6, revocation, except_cutoff_ms, 0),
-                                          FIELDS_END};
+const struct field revocation_fields[] = {
+    FIELD_ID(1, revocation, account, 0),
+    FIELD_ID(2, revocation, session, 0),
+    FIELD_ID(3, revocation, except, 0),
+    FIELD_TIME(4, revocation, cutoff_ms, 0),
+    FIELD_TIME(5, revocation, until_ms, 0),
+    {FIELD_AT(TYPE_TIME, 6, revocation, except_cutoff_ms, 0), .since = FOLLOW_UPS_SINCE},
+    FIELDS_END};
 
 const struct field signing_key_fields[] = {
     FIELD_STRING(1, signing_key, kid, 1, 64, 0),
