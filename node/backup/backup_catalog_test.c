@@ -238,6 +238,59 @@ static void test_a_time_in_the_lost_end_of_a_chain_is_refused(void **state)
     assert_int_equal(restored_ms(3000, 0), 3000);
 }
 
+static void test_a_time_in_a_chain_that_has_lost_all_increments_is_refused(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {2, 2});
+    BASE(4000, {2, 2});
+    INCREMENT(5000, {3, 3});
+    add_record(5000);
+    assert_int_equal(unlink(last_path), 0);
+    BASE(6000, {3, 3});
+    INCREMENT(7000, {3, 3});
+    assert_refused(5000, "is missing");
+    assert_int_equal(restored_ms(3500, 0), 3000);
+}
+
+static void test_a_lost_first_base_is_not_passed_over_for_a_backup_that_is_behind(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1}, .is_manual = true);
+    BASE(3000, {2, 2});
+    assert_int_equal(unlink(last_path), 0);
+    INCREMENT(4000, {5, 5});
+    assert_refused(0, "is missing, and its increments need it");
+    BASE(5000, {4, 4}, .lags = true);
+    assert_refused(0, "is missing, and its increments need it");
+    assert_int_equal(restored_ms(0, 5000), 5000);
+    BASE(6000, {5, 5}, .is_manual = true);
+    assert_int_equal(restored_ms(0, 0), 6000);
+}
+
+static void test_a_base_that_has_become_unreadable_displaces_nothing(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    BASE(3000, {2, 2});
+    assert_int_equal(truncate(last_path, 0), 0);
+    assert_kept((struct backup_retention){.keep = 1, .is_current = true}, 3000, "2 3");
+}
+
+static void test_a_period_needs_the_chain_that_grew_while_a_base_was_made(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {2, 2});
+    INCREMENT(30000, {3, 3});
+    BASE(10000, {3, 3});
+    assert_kept((struct backup_retention){.keep = 1, .keep_ms = 5000, .now_ms = 31000}, 10000, "2 10");
+    INCREMENT(32000, {4, 4});
+    assert_kept((struct backup_retention){.keep = 1, .keep_ms = 5000, .now_ms = 36000}, 10000, "2 10");
+    assert_int_equal(restored_ms(31000, 0), 30000);
+    assert_kept((struct backup_retention){.keep = 1, .keep_ms = 5000, .now_ms = 37000}, 10000, "10");
+}
+
 static void test_a_second_writer_may_have_extended_the_previous_chain(void **state)
 {
     (void)state;
@@ -333,6 +386,10 @@ int main(void)
         TEST(test_a_wrong_clock_neither_hides_nor_promotes_a_manual_backup),
         TEST(test_a_damaged_chain_is_not_passed_over_for_a_lagging_backup),
         TEST(test_a_time_in_the_lost_end_of_a_chain_is_refused),
+        TEST(test_a_time_in_a_chain_that_has_lost_all_increments_is_refused),
+        TEST(test_a_lost_first_base_is_not_passed_over_for_a_backup_that_is_behind),
+        TEST(test_a_base_that_has_become_unreadable_displaces_nothing),
+        TEST(test_a_period_needs_the_chain_that_grew_while_a_base_was_made),
         TEST(test_a_second_writer_may_have_extended_the_previous_chain),
         TEST(test_an_origin_that_lives_on_competes_with_its_successor),
         TEST(test_after_the_date_was_set_back_the_order_of_chains_decides),

@@ -33,7 +33,7 @@ static enum err check_covered(struct retention_pass *pass, struct history_chain 
     TRY(read_confirmed(pass, why));
     TRY(backup_point_read_end(&pass->history, chain, &end, why));
     *out = pass->retention->is_current || backup_point_is_complete(&pass->confirmed);
-    if (end.manifest.books != NULL && pass->confirmed.manifest.books != NULL) {
+    if (end.manifest.books != NULL) {
         *out = backup_point_covers(&pass->confirmed, &end) && (end.is_exact || *out);
     }
     backup_manifest_close(&end.manifest);
@@ -55,18 +55,36 @@ static enum err expire(struct retention_pass *pass, struct history_chain *chain,
     return OK;
 }
 
-/* Whether the chain began after the start of the period, which then needs the chain before it too. */
-static bool begins_in_period(const struct retention_pass *pass, struct backup_entry *base)
+/* Whether the chain's first cut from a time on is in the period. If the store fails, it may be. */
+static bool has_cut_in_period(struct retention_pass *pass, const struct history_chain *chain, int64_t from_ms)
 {
     const struct backup_retention *retention = pass->retention;
-    return retention->keep_ms > 0 && backup_entry_date_ms(base, pass->history.place, pass->history.keys,
-                                                          retention->now_ms) > retention->now_ms - retention->keep_ms;
+    char why[BACKUP_WHY_BYTES];
+    int64_t cut_ms;
+    enum err err = backup_history_find_cut(&pass->history, chain, from_ms, &cut_ms, why);
+    if (err != OK) {
+        return err != ERR_FORBIDDEN;
+    }
+    return cut_ms != 0 && cut_ms > retention->now_ms - retention->keep_ms &&
+           cut_ms <= retention->now_ms + BACKUP_SKEW_MS;
+}
+
+/* A chain serves the times up to the first increment of the next one. That is long after the next base's date if the
+ * base is large. */
+static bool period_needs(struct retention_pass *pass, const struct history_chain *chain,
+                         const struct history_chain *next)
+{
+    int64_t now_ms = pass->retention->now_ms, start_ms = now_ms - pass->retention->keep_ms;
+    return next == NULL ||
+           backup_entry_date_ms(next->base, pass->history.place, pass->history.keys, now_ms) > start_ms ||
+           has_cut_in_period(pass, next, 0) || has_cut_in_period(pass, chain, start_ms + 1);
 }
 
 static enum err expire_bases(struct retention_pass *pass, char *out_why)
 {
     const struct backup_retention *retention = pass->retention;
     bool is_in_period = retention->keep_ms > 0;
+    const struct history_chain *next = NULL;
     enum err err = OK;
     /* Object Lock protects the newer backups, which come first, and must not keep the older ones too. */
     for (size_t i = pass->history.len, seen = 0; i > 0 && (err == OK || err == ERR_FORBIDDEN); i--) {
@@ -75,9 +93,10 @@ static enum err expire_bases(struct retention_pass *pass, char *out_why)
         if (!backup_is_managed_by(chain->base, retention->cluster)) {
             continue;
         }
+        is_in_period = is_in_period && period_needs(pass, chain, next);
+        next = chain;
         bool is_expired =
             ++seen > retention->keep && !is_in_period && (retention->keep == 0 || pass->confirmed.chain != NULL);
-        is_in_period = is_in_period && begins_in_period(pass, chain->base);
         if (strcmp(chain->base->name, retention->confirmed) == 0) {
             pass->confirmed.chain = chain;
         }

@@ -170,10 +170,18 @@ static enum err check_unrecorded(struct chain_end *end, const struct increment *
     return OK;
 }
 
+/* In S3 the record may not name the lost head yet, and nothing else would tell a restore of it. */
+static void record_lost_head(struct chain_end *end)
+{
+    const struct chain_record record = {.increment_id = (int64_t)end->head.link.id, .bytes = (int64_t)end->bytes};
+    (void)(chain_record_write(end->place, &end->keys, end->cluster, end->head.link.base_ms, record, end->why) == OK);
+}
+
 static enum err audit(struct chain_end *end, const struct backup_chain *chain)
 {
     const struct increment *head = find_increment(chain, end->head.link.id);
     if (head == NULL && end->head.link.id != 0) {
+        record_lost_head(end);
         return damaged(end, "one of its increments is missing");
     }
     return check_size(end, head, end->bytes);
@@ -213,14 +221,19 @@ static enum err read_head(struct chain_end *end, const char *name)
     return fits ? OK : ERR_CORRUPT;
 }
 
-/* A chain that has only lost its end is still sound, so it goes on from the last increment that is left. */
-static enum err load_last_increment(struct chain_end *end, const struct backup_chain *chain)
+/* A chain that has lost its end is not continued either: the next record would erase the only trace of the loss. */
+static enum err load_last_increment(struct chain_end *end, const struct backup_chain *chain,
+                                    const struct chain_record *record)
 {
-    struct chain_record record;
     char name[INCREMENT_NAME_BYTES];
-    bool has_record = chain_record_read(end->place, &end->keys, end->cluster, end->newest_base_ms, &record);
-    const struct increment *recorded = has_record ? find_increment(chain, (uint64_t)record.increment_id) : NULL;
-    TRY(recorded != NULL ? check_size(end, recorded, (uint64_t)record.bytes) : OK);
+    const struct increment *recorded = find_increment(chain, (uint64_t)record->increment_id);
+    if (recorded == NULL && record->increment_id != 0) {
+        return damaged(end, "one of its increments is missing");
+    }
+    if (chain->last == NULL) {
+        return OK;
+    }
+    TRY(recorded != NULL ? check_size(end, recorded, (uint64_t)record->bytes) : OK);
     TRY(check_unrecorded(end, chain->last, recorded));
     increment_name_format(chain->last, name);
     TRY(read_head(end, name));
@@ -229,12 +242,13 @@ static enum err load_last_increment(struct chain_end *end, const struct backup_c
         end->current_ms = end->head.complete_ms;
     }
     if (recorded == chain->last) {
-        end->current_ms = MAX(end->current_ms, record.idle_until_ms);
+        end->current_ms = MAX(end->current_ms, record->idle_until_ms);
     }
     return end->head.link.id == chain->last->id ? OK : ERR_CORRUPT;
 }
 
-static enum err load_head(struct chain_end *end, const struct backup_label *base, const struct backup_chain *chain)
+static enum err load_head(struct chain_end *end, const struct backup_label *base, const struct backup_chain *chain,
+                          const struct chain_record *record)
 {
     struct backup_link *link = &end->head.link;
     char name[BACKUP_NAME_BYTES];
@@ -243,18 +257,22 @@ static enum err load_head(struct chain_end *end, const struct backup_label *base
     *link = (struct backup_link){.base_ms = base->made_ms, .version = end->head.books[0].version};
     (void)snprintf(link->release, sizeof link->release, "%s", version_release());
     end->bytes = bytes_up_to(end, chain->last);
-    return chain->last != NULL ? load_last_increment(end, chain) : OK;
+    return load_last_increment(end, chain, record);
 }
 
 static enum err load_or_audit(struct chain_end *end)
 {
     const struct backup_label base = {.made_ms = end->newest_base_ms, .cluster = end->cluster};
     struct increment_list list;
+    struct chain_record record; /* read before the list, since another writer may be adding to both */
+    if (end->head.books != NULL || !chain_record_read(end->place, &end->keys, base.cluster, base.made_ms, &record)) {
+        record = (struct chain_record){0};
+    }
     TRY(increment_list_read(end->place, base.cluster, base.made_ms, &list, end->why));
     const struct backup_chain chain = backup_chain_of(&list, &base);
     enum err err = chain.is_broken ? damaged(end, "one of its increments is missing") : OK;
     if (err == OK) {
-        err = end->head.books != NULL ? audit(end, &chain) : load_head(end, &base, &chain);
+        err = end->head.books != NULL ? audit(end, &chain) : load_head(end, &base, &chain, &record);
     }
     free(list.items);
     end->audited_ms = now_ms();

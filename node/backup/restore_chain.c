@@ -30,7 +30,7 @@ enum err restore_chain_read_base(struct restore_chain *chain, const struct backu
     struct backup_source source;
     if (plan->place != NULL) {
         enum err err = backup_place_receive(plan->place, plan->chain->base->name, plan->keys, sink, out_manifest, why);
-        if (err == ERR_CORRUPT && plan->target != NULL) {
+        if (err == ERR_CORRUPT && plan->target != NULL && plan->chain->list.len > 0) {
             restore_plan_add_period(plan, plan->chain->list.items[0].cut_ms, why);
         }
         return err;
@@ -215,6 +215,9 @@ enum err restore_chain_verify(struct restore_plan *plan, struct buf *report)
 {
     char line[BACKUP_WHY_BYTES];
     enum err first_err = backup_history_list_all(&plan->history, line);
+    if (first_err == OK && plan->orphans.len > 0) {
+        first_err = restore_plan_check(plan, plan->chain, plan->target, line);
+    }
     if (first_err != OK) {
         buf_printf(report, "%s\n", line);
         return first_err;

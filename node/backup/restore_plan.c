@@ -1,6 +1,7 @@
 /* Plans a restore: to the best point of a history, or to a point in time. */
 #include "node/backup/restore_plan.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "node/backup/chain_record.h"
@@ -206,16 +207,22 @@ static enum err check_no_gap(struct restore_plan *plan, int64_t complete_ms, con
     return ERR_NOT_FOUND;
 }
 
-/* However soon the next chain begins, one of the lost increments may be the right one. */
-static enum err check_end(struct restore_plan *plan, char *why)
+/* However soon the next chain begins, one of the lost increments may be the right one. A chain in between may have
+ * lost all of them. */
+static enum err check_ends(struct restore_plan *plan, const struct history_chain *next, char *why)
 {
-    if (backup_history_check(&plan->history, plan->chain) != CHAIN_LACKS_END) {
-        return OK;
+    int64_t at_ms = plan->where.at_ms;
+    for (const struct history_chain *chain = plan->chain; chain < next; chain++) {
+        bool had_begun =
+            chain == plan->chain || backup_entry_date_ms(chain->base, plan->place, plan->keys, at_ms) <= at_ms;
+        if (had_begun && backup_history_check(&plan->history, chain) == CHAIN_LACKS_END) {
+            (void)snprintf(why, BACKUP_WHY_BYTES, "the end of the chain of %s is missing", chain->base->name);
+            restore_plan_add_period(plan, at_ms, why);
+            (void)add_range(&plan->history, ", and", at_ms, INT64_MAX, why);
+            return ERR_CORRUPT;
+        }
     }
-    (void)snprintf(why, BACKUP_WHY_BYTES, "the end of the chain of %s is missing", plan->chain->base->name);
-    restore_plan_add_period(plan, plan->where.at_ms, why);
-    (void)add_range(&plan->history, ", and", plan->where.at_ms, INT64_MAX, why);
-    return ERR_CORRUPT;
+    return OK;
 }
 
 /* It names the last point, because the newest one may hold the mistake by the time of a second try. */
@@ -257,7 +264,7 @@ static enum err check_target(struct restore_plan *plan, struct plan_sequel *sequ
         return restore_plan_check(plan, sequel->chain, sequel->next, why); /* the missing one may be the right one */
     }
     TRY(check_no_gap(plan, complete_ms, sequel->next, why));
-    return sequel->chain != plan->chain ? check_end(plan, why) : OK;
+    return check_ends(plan, sequel->chain, why);
 }
 
 /* Takes the point of an earlier chain if that is ahead of the target. */
@@ -383,6 +390,52 @@ static void print_skipped(const struct backup_choice *choice)
     }
 }
 
+/* A chain with a lost end may have been further than the point that now looks best. */
+static void print_lost_ends(const struct restore_plan *plan, const struct backup_choice *choice)
+{
+    for (size_t i = 0; i < choice->len; i++) {
+        const struct history_chain *chain = choice->points[i].chain;
+        if (chain != plan->chain && backup_history_check(&plan->history, chain) == CHAIN_LACKS_END) {
+            (void)fprintf(stderr, "belfry: the newest increments of %s are missing, and may have had later writes\n",
+                          chain->base->name);
+        }
+    }
+}
+
+/* No chain lists the increments from before the first scheduled backup. If they are ahead of the best point, the store
+ * has lost their base. The last one then becomes the target, which restore_plan_check refuses. */
+static enum err compare_orphans(struct restore_plan *plan, const struct backup_point *best, char *why)
+{
+    struct increment_range range = {.cluster = plan->history.cluster};
+    for (size_t i = 0; i < plan->history.len && range.end_base_ms == 0; i++) {
+        const struct backup_entry *base = plan->history.chains[i].base;
+        range.end_base_ms = backup_is_managed_by(base, range.cluster) ? base->label.made_ms : 0;
+    }
+    enum err err = increment_list_read_range(plan->place, range, &plan->orphans, why);
+    if (plan->orphans.len == 0) {
+        return err == ERR_FORBIDDEN ? OK : err;
+    }
+    struct backup_point last = {.chain = best->chain, .increment = &plan->orphans.items[plan->orphans.len - 1]};
+    err = backup_point_read(&plan->history, &last, why);
+    if (last.is_exact ? !backup_point_covers(best, &last) : last.increment->cut_ms > best->manifest.created_ms) {
+        plan->target = last.increment;
+    }
+    backup_manifest_close(&last.manifest);
+    return err;
+}
+
+/* A scheduled point of the last chain that had every write supersedes the others, whatever they have lost. */
+static enum err look_for_losses(struct restore_plan *plan, const struct backup_choice *choice, char *why)
+{
+    const struct backup_point *best = choice->best;
+    if (plan->where.chain != NULL || !best->is_exact ||
+        (!best->chain->base->label.is_manual && backup_point_is_complete(best) && best == choice->points)) {
+        return OK;
+    }
+    print_lost_ends(plan, choice);
+    return best->increment == NULL ? compare_orphans(plan, best, why) : OK;
+}
+
 static enum err choose_best(struct restore_plan *plan, char *why)
 {
     struct backup_choice choice;
@@ -395,6 +448,7 @@ static enum err choose_best(struct restore_plan *plan, char *why)
         print_skipped(&choice);
         plan->chain = choice.best->chain;
         plan->target = choice.best->increment;
+        err = look_for_losses(plan, &choice, why);
     }
     backup_choice_close(&choice);
     return err;
@@ -425,6 +479,7 @@ enum err restore_plan_make(struct restore_plan *plan, const struct backup_where 
 
 void restore_plan_close(struct restore_plan *plan)
 {
+    free(plan->orphans.items);
     backup_history_close(&plan->history);
     backup_catalog_close(&plan->catalog);
     backup_place_free(plan->place);

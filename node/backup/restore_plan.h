@@ -14,6 +14,7 @@ struct restore_plan {
     struct backup_place *place; /* NULL: the command names one backup, and the members below are unused */
     struct backup_catalog catalog;
     struct backup_history history; /* of the chosen cluster */
+    struct increment_list orphans; /* from before its first scheduled backup; listed only if they may matter */
     struct history_chain *chain;
     const struct increment *target; /* the last increment to apply; NULL: none */
 };

@@ -102,6 +102,31 @@ def test_a_lost_end_and_a_truncated_file_are_reported(history, copy):
     assert "BROKEN" in line and "restorable" not in line
 
 
+def test_a_manual_backup_hides_no_loss_in_a_chain_that_was_further(history, copy):
+    *older, newest = (copy.dir / base for base in history.bases)
+    shutil.copy(newest, str(newest).replace(".backup", "-manual.backup").replace("/belfry-2", "/belfry-3"))
+    hidden = [each.rename(each.with_suffix(".hidden")) for each in increments_of(copy, newest.name)]
+    assert f"the newest increments of {newest.name} are missing" in restore(copy).stderr
+    for each in hidden:
+        each.rename(each.with_suffix(".increment"))
+    for base in *older, newest:
+        base.unlink()
+    for output in copy.refusal(), belfry("verify", *copy.source, status=1).stdout:
+        assert f"{newest.name} is missing" in output
+
+
+def test_a_restarted_writer_does_not_cover_up_a_lost_end(tmp_path):
+    place = Place(tmp_path)
+    with place.node() as node:
+        node.signup("ada")
+        node.stop()
+        lost = place.increments()[-1]
+        lost.unlink()
+        saved(node.start())
+        assert "Restorable with --at" in place.refusal("--at", cut_of(lost))
+        assert "one of its increments is missing" in node.log_text()
+
+
 def test_a_trial_that_waits_for_its_peers_makes_no_backup(copy):
     before = set(copy.dir.rglob("*"))
     with contextlib.closing(Node("--workers", "1", *copy.flags)) as node:

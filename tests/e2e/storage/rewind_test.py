@@ -221,6 +221,7 @@ def test_a_fork_is_followed_by_ids_and_a_broken_chain_is_replaced(place):
         branch_end = saved(node)
         node.stop()
         branch = [each.rename(each.with_suffix(".hidden")) for each in place.increments() if each not in trunk]
+        max(place.dir.glob("increments/*-record")).unlink()  # it would tell of the branch
         remind(node.start().client(user.token), "b")
         saved(node)
         node.stop()
