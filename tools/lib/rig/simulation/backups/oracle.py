@@ -60,13 +60,19 @@ def check_newest(site: Site) -> None:
 
 def still_stored(site: Site, point: Point) -> Set[str]:
     """The point's writes, without those that may have been only in a file that the store has lost."""
+    if [path.suffix for path in site.damaged] == [".increment"]:
+        return point.writes  # the other files show this loss, so a restore without its writes must refuse
     lost = (point.files & site.damaged) - stored_files()
     intact = [other for other in site.points if other.at <= point.at and not other.files & lost]
     return intact[-1].writes if intact else frozenset()
 
 
 def check_point(site: Site, point: Point) -> None:
-    excuse = DAMAGE if point.files & site.damaged else "" if point.files <= stored_files() else EXPIRY
+    may_have_expired = not site.keeps_all and not point.files <= stored_files()
+    excuse = DAMAGE if point.files & site.damaged else EXPIRY if may_have_expired else ""
+    following = next((other for other in site.points if other.writes > point.writes), point)
+    if following.files & site.damaged:  # only the next increment tells how long the cluster was idle
+        excuse = f"is missing|truncated|{excuse}".rstrip("|")
     if point in site.before_set_back:
         excuse = f"date was set back|{excuse}".rstrip("|")
     if restore(site, "--at", point.at, excuse=excuse):

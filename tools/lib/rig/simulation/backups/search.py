@@ -56,6 +56,8 @@ def run(job: Job) -> Verdict:
     interval_s = faults.DISTANT_INTERVAL_S if "distance" in names else chance.choice((1, 1, 2))
     schedule = ["--backup-increment-s", str(interval_s), "--backup-every-s", chance.choice(("12", "25", "1d", "1d")),
                 "--backup-keep", chance.choice(("1", "2", "2", "100"))]
+    if job.seed % 3 == 0:
+        schedule += ["--backup-keep-s", "30d"]
     print(f"seed {job.seed}: {nodes} nodes, {' '.join(schedule)}")
     lab = SimulatedLab(BINARY, Shape(partitions=PARTITIONS).flags(), None, False, job.seed)
     lab.flags += ["--limits", "off", "--log-segment-kib", "256", "--backup-dir", str(PLACE), "--backup-key-file",

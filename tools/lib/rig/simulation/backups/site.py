@@ -60,6 +60,7 @@ class Site:
         self.saved: frozenset[str] = frozenset()
         self.points: list[Point] = []
         self.damaged: set[Path] = set()
+        self.keeps_all = "--backup-keep-s" in lab.flags  # the period is longer than a run
         self.has_rival = False  # a trial has run that nothing fenced
         self.before_set_back: set[Point] = set()  # the last before a wrong date: their idle time is in doubt
         self.ahead_s = 0  # of the cluster's date
