@@ -77,8 +77,10 @@ struct control_state {
     struct queue_group_in in;     /* of the background job */
     const struct errand_in *errand;
     struct control_ask ask;
-    unsigned sent_to;   /* the partition of the last command */
-    unsigned divisions; /* of this run */
+    struct procedure_frame frame;
+    struct queue_group_out fallback; /* the response to a PUT whose group is deleted before it can be read */
+    unsigned sent_to;                /* the partition of the last command */
+    unsigned divisions;              /* of this run */
     bool is_put, exists;
 };
 extern const struct step put_group_steps[], pause_steps[], resume_steps[], divide_steps[];

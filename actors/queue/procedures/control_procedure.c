@@ -38,6 +38,7 @@ const struct field pause_in_fields[] = {FIELD_STRING(1, pause_in, topic, 1, LIMI
                                         FIELD_INT(3, pause_in, duration_ms, 1, LIMIT_RETENTION_MS, 0), FIELDS_END};
 
 #define ASK(member, value) FIELD_SET(control_ask_fields, &st->ask, struct control_ask, member, value)
+#define OUT(member, value) FIELD_SET(queue_group_out_fields, out, struct queue_group_out, member, value)
 
 /* The group in one partition. */
 struct shard_view {
@@ -87,16 +88,21 @@ static void send_ask(struct procedure *p, enum control_verb verb, unsigned shard
 
 enum { SPREAD_SENT, SPREAD_COPY, SPREAD_DIVIDE, SPREAD_END };
 
-static enum err spread_sent(struct procedure *p)
+static enum err check_sent(struct procedure *p)
 {
-    const struct control_state *st = p->state;
     if (p->err == ERR_FORBIDDEN) {
         return topic_refuse(p, client_may(p, USE_CONSUME) == OK ? USE_MANAGE : USE_CONSUME);
     }
     if (p->err == ERR_LIMIT_REACHED) {
         return client_refuse_group(p);
     }
-    TRY(p->err == ERR_CONFLICT ? OK : p->err); /* somebody else has divided the limits */
+    return p->err == ERR_CONFLICT ? OK : p->err; /* somebody else has divided the limits */
+}
+
+static enum err spread_sent(struct procedure *p)
+{
+    const struct control_state *st = p->state;
+    TRY(check_sent(p));
     procedure_read(p, st->sent_to);
     return OK;
 }
@@ -253,7 +259,6 @@ static enum err spread_end(struct procedure *p)
         return procedure_done(p);
     }
     st->list.client.shard = 0;
-    p->reply->status = st->exists ? 200 : 201;
     procedure_chain(p, queue_group_steps);
     return OK;
 }
@@ -396,6 +401,42 @@ static enum err change_read(struct procedure *p)
     return OK;
 }
 
+#define PUT_OR(member, before) (PUT_HAS(member) ? in->member : (before))
+
+static int64_t window_or_default(int64_t window_ms)
+{
+    return window_ms > 0 ? window_ms : LIMIT_RATE_WINDOW_DEFAULT_MS;
+}
+
+/* An empty group with the settings that the PUT will leave. */
+static enum err prepare_fallback(struct procedure *p, const struct shard_view *view)
+{
+    const struct put_group_in *in = p->in;
+    struct control_state *st = p->state;
+    struct queue_group_out *out = &st->fallback;
+    struct queue_group_state group = st->exists ? view->group : (struct queue_group_state){.created_at = p->now_ms};
+    struct group_control *control = &group.control;
+    struct tenant_limits *limits = &group.tenants.limits;
+    control->is_paused = PUT_OR(paused, control->is_paused != 0);
+    control->max_in_flight = (uint32_t)PUT_OR(max_in_flight, control->max_in_flight);
+    control->rate_limit = (uint32_t)PUT_OR(rate_limit, control->rate_limit);
+    control->rate_window_ms = (uint32_t)PUT_OR(rate_window_ms, window_or_default(control->rate_window_ms));
+    control->moves_dead = control->moves_dead && !PUT_HAS(dead_letter_topic);
+    limits->max_in_flight = PUT_OR(tenant_max_in_flight, limits->max_in_flight);
+    limits->rate_limit = PUT_OR(tenant_rate_limit, limits->rate_limit);
+    limits->rate_window_ms = PUT_OR(tenant_rate_window_ms, window_or_default(limits->rate_window_ms));
+    for (size_t i = 0; queue_group_out_fields[i].name != NULL; i++) { /* the counters show as 0 */
+        out->set.has |= (queue_group_out_fields[i].flags & FIELD_REQUIRED) != 0 ? field_bit(i) : 0;
+    }
+    OUT(group, in->group);
+    OUT(created_at, procedure_date(p, group.created_at));
+    OUT(active_at, procedure_date(p, MAX(group.created_at, group.active_at)));
+    if (in->dead_letter_topic.len > 0) {
+        OUT(dead_letter_topic, in->dead_letter_topic);
+    }
+    return control_show(p, view->rows, view->gid, &group, out);
+}
+
 /* A group that a receive has created before TOPIC_VERSIONS_SINCE has no version, and may be in any one partition. It
  * began at the oldest message, and so it does in the others. If the home lacks one with a version, it was deleted. */
 static enum err change_send(struct procedure *p)
@@ -416,24 +457,47 @@ static enum err change_send(struct procedure *p)
     if (is_versioned && !st->is_put && client->shard == 0) {
         ASK(must_exist, true);
     }
+    TRY(st->is_put ? prepare_fallback(p, &view) : OK);
     client->shard = 0;
     send_ask(p, CONTROL_CHANGE, 0);
-    procedure_chain(p, spread_steps);
+    return OK;
+}
+
+static enum err change_sent(struct procedure *p)
+{
+    struct control_state *st = p->state;
+    TRY(check_sent(p));
+    return procedure_call(p, &st->frame, spread_steps, SPREAD_SENT, st);
+}
+
+/* The home's command has decided, so a PUT has succeeded even if its group or topic has been deleted since. Without
+ * copies, ERR_NOT_FOUND may also mean that a shard has not got the change. */
+static enum err change_end(struct procedure *p)
+{
+    const struct control_state *st = p->state;
+    if (!st->is_put) {
+        return p->err;
+    }
+    if (p->err == ERR_NOT_FOUND && (p->known >= TOPIC_VERSIONS_SINCE || st->list.client.handle.shards == 1)) {
+        reply_struct(p->reply, queue_group_out_fields, &st->fallback);
+    } else {
+        TRY(p->err);
+    }
+    p->reply->status = st->exists ? 200 : 201;
     return OK;
 }
 
 #define CHANGE_STEPS(begin)                                                                         \
     {"find", client_find_to_consume, false}, {"begin", begin, false}, {"read", change_read, false}, \
+        {"send", change_send, false}, {"sent", change_sent, true},                                  \
     {                                                                                               \
-        "send", change_send, false                                                                  \
+        "end", change_end, true                                                                     \
     }
 const struct step put_group_steps[] = {CHANGE_STEPS(put_begin), {0}};
 const struct step pause_steps[] = {CHANGE_STEPS(pause_begin), {0}};
 const struct step resume_steps[] = {CHANGE_STEPS(resume_begin), {0}};
 
 /* ---- showing ---- */
-
-#define OUT(member, value) FIELD_SET(queue_group_out_fields, out, struct queue_group_out, member, value)
 
 enum err control_show(struct procedure *p, struct rows *rows, uint32_t gid, const struct queue_group_state *state,
                       struct queue_group_out *out)

@@ -17,7 +17,7 @@
 
 /* ---- settings ---- */
 
-enum { PUT_FENCE = 3, PUT_SEND, PUT_READ = 6 };
+enum { PUT_FENCE = 3, PUT_SEND, PUT_ANSWER = 7 };
 enum { FENCE_TRIES_MAX = 8 };
 
 static enum err begin(struct procedure *p, enum put_how how)
@@ -285,7 +285,7 @@ static enum err find_if_lowers(struct procedure *p)
 /* The same again changes nothing; but whoever sent preconditions is to hear whether they hold. */
 static enum err put_same(struct procedure *p)
 {
-    const struct client *st = p->state;
+    struct client *st = p->state;
     struct topic wish = st->handle.topic, before = {.partitions = 1};
     TRY(p->known >= TOPIC_LOWERING_SINCE ? find_if_lowers(p) : OK);
     for (unsigned shard = 0; shard < (unsigned)before.partitions; shard++) {
@@ -303,8 +303,9 @@ static enum err put_same(struct procedure *p)
             return OK;
         }
     }
-    procedure_goto(p, PUT_READ);
-    return OK;
+    st->handle.topic = (struct topic){0};
+    procedure_goto(p, PUT_ANSWER);
+    return topic_load(p, &st->handle);
 }
 
 /* A new topic must not meet the partitions of a deleted one (fence.h). */
@@ -352,26 +353,23 @@ static enum err put_sent(struct procedure *p)
         return OK;
     }
     TRY(p->err);
-    if (p->known >= TOPIC_VERSIONS_SINCE) {
-        st->count = p->answer.status;
-        return OK;
-    }
-    if (st->shard == 0) { /* the others get what the home has */
-        struct topic topic = {0};
+    if (st->shard == 0) { /* the response, and without copies the other shards, get what the home has stored */
+        st->handle.topic = (struct topic){0};
         st->put = (struct put_topic){0}; /* the quota was for the home */
         st->count = p->answer.status;
         FIELD_SET(put_topic_fields, &st->put, struct put_topic, topic,
                   arena_copy(p->arena, buf_bytes(&p->answer.body)));
         FIELD_SET(put_topic_fields, &st->put, struct put_topic, how, PUT_ANY);
-        TRY(field_unpack(topic_fields, st->put.topic, &topic));
-        st->handle.shards = (unsigned)topic.partitions;
+        TRY(field_unpack(topic_fields, st->put.topic, &st->handle.topic));
+        st->handle.shards = (unsigned)st->handle.topic.partitions;
     }
-    if (++st->shard < st->handle.shards) {
+    if (p->known < TOPIC_VERSIONS_SINCE && ++st->shard < st->handle.shards) {
         procedure_goto(p, PUT_SEND);
     }
     return OK;
 }
 
+/* The client's next publish at this node reads the settings without a barrier. */
 static enum err put_read(struct procedure *p)
 {
     const struct client *st = p->state;
@@ -382,7 +380,6 @@ static enum err put_read(struct procedure *p)
 static enum err put_answer(struct procedure *p)
 {
     struct client *st = p->state;
-    TRY(topic_find(procedure_rows(p, st->handle.home), st->handle.topic.name, &st->handle.topic));
     client_answer(p, &st->out, &st->handle.topic);
     p->reply->status = (uint16_t)st->count;
     return procedure_done(p);

@@ -72,3 +72,43 @@ def test_a_trim_spares_a_group_that_only_the_home_has_yet(gateway, ada):
     with stalled(gateway, ada, "PUT", topic.group, {}):
         assert ok(ada.post(topic.path + "/trim"))["count"] == 0
     assert topic.drain() == COUNT
+
+
+@pytest.mark.parametrize("partitions", [1, 4])
+def test_a_put_that_a_deletion_overtakes_shows_its_topic(gateway, ada, partitions):
+    topic = WideTopic(ada, partitions=partitions, visibility_ms=5000)
+    with stalled(gateway, ada, "PUT", topic.path, {"max_attempts": 3}) as put:
+        ok(ada.delete(topic.path))
+    assert ok(put.result()).items() >= {"visibility_ms": 5000, "max_attempts": 3}.items()
+    expect(ada.get(topic.path), 404)
+
+
+def test_a_late_put_does_not_show_a_strangers_topic_of_that_name(gateway, ada):
+    topic, bob = WideTopic(ada), gateway.storage.signup("bob")
+    owner = topic.get()["owner"]
+    with stalled(gateway, ada, "PUT", topic.path, {"max_attempts": 3}) as put:
+        ok(ada.delete(topic.path))
+        expect(bob.put(topic.path, {}), 201)
+    assert ok(put.result())["owner"] == owner
+
+
+@pytest.mark.parametrize("partitions", [1, 4])
+@pytest.mark.parametrize("deleted", ["", "/groups/g"])
+def test_a_put_that_a_deletion_overtakes_shows_its_group(gateway, ada, partitions, deleted):
+    topic = WideTopic(ada, partitions=partitions).with_group(paused=True, tenant_max_in_flight=2)
+    change = {"paused": False, "rate_limit": 8}
+    usual = ok(ada.put(topic.path + "/groups/h", change | {"tenant_max_in_flight": 2}))
+    with stalled(gateway, ada, "PUT", topic.group, change) as put:
+        ok(ada.delete(topic.path + deleted))
+    expect(put.result(), 200)
+    shown = put.result().json
+    assert shown == usual | {"group": "g", "created_at": shown["created_at"], "active_at": shown["active_at"]}
+    expect(ada.get(topic.group), 404)
+
+
+def test_a_new_group_that_is_deleted_at_once_was_created(gateway, ada):
+    topic = WideTopic(ada)
+    with stalled(gateway, ada, "PUT", topic.group, {}) as put:
+        ok(ada.delete(topic.group))
+    expect(put.result(), 201)
+    expect(ada.get(topic.group), 404)
