@@ -1,11 +1,12 @@
-"""What the manual says that each group of a topic must get. It sends no request, and knows nothing of partitions.
+"""What the manual says that each group of a topic must get. It sends no request.
 
 A group owes a message from its publication until the group acknowledges it. The topic may erase an owed message only
 with an excuse: a documented cause that applied at some moment of the current step. Excuses end with the step's audit,
 so a group that was idle once cannot lose messages later.
 """
 import time
-from collections.abc import Collection
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -24,6 +25,10 @@ def require(holds: object, rule: str, detail: str) -> None:
 
 def some(numbers: Collection[int]) -> str:
     return f"{len(numbers)} messages, such as {sorted(numbers)[:5]}"
+
+
+def partition_of(message_id: str) -> str:
+    return message_id.split("-")[0]
 
 
 @dataclass
@@ -53,7 +58,7 @@ class Ledger:
         self.settings = settings
         self.stored: dict[int, Message] = {}
         self.erasable: set[int] = set()  # in this step
-        self.crowded: set[int] = set()  # were in a full topic, which may erase them as soon as they are finished
+        self.crowded: set[int] = set()  # were in a full partition, which may erase them as soon as they are finished
         self.groups: dict[str, Group] = {}
         self.by_unique_id: dict[str, int] = {}
 
@@ -63,6 +68,12 @@ class Ledger:
     def finished(self) -> set[int]:
         """A topic without groups keeps everything."""
         return set(self.stored).difference(*(group.owed for group in self.groups.values())) if self.groups else set()
+
+    def by_partition(self, numbers: Iterable[int]) -> dict[str, list[int]]:
+        partitions = defaultdict(list)
+        for number in sorted(numbers):
+            partitions[partition_of(self.stored[number].id)].append(number)
+        return partitions
 
     # ---- idle groups ----
 
@@ -75,17 +86,22 @@ class Ledger:
         since = max([group.touched_at, *(self.stored[number].available_at for number in group.owed)])
         return not group.is_paused and at - since > idle_s + CLOCK_SLACK_S
 
-    def excuse_if_full(self, incoming: int = 0) -> None:
-        """Call it before anything that could end an excuse, such as a group's work or a change of the settings."""
-        if len(self.stored) + incoming < self.settings["max_messages"]:
-            return
+    def excuse_if_full(self, new_ids: Sequence[str] = (), refused: int = 0) -> None:
+        """Call it before anything that could end an excuse, such as a group's work or a change of the settings.
+
+        The arguments describe a publish that is not recorded yet. Its refused messages may be for any partition.
+        """
         working = [group for group in self.groups.values() if not self.may_be_idle(group)]
-        numbers = set(self.stored)
-        self.crowded |= numbers
-        if self.settings["overflow"] == "reject":
-            numbers = {number for number in numbers.difference(*(group.owed for group in working))
-                       if len(self.debtors(number)) < len(self.groups)}
-        self.excuse(numbers)
+        for partition, numbers in self.by_partition(self.stored).items():
+            incoming = refused + sum(partition_of(message_id) == partition for message_id in new_ids)
+            excess = len(numbers) + incoming - self.settings["max_messages"]
+            if excess < 0:
+                continue
+            self.crowded.update(numbers)
+            self.excuse({number for number in set(numbers).difference(*(group.owed for group in working))
+                         if len(self.debtors(number)) < len(self.groups)})
+            if self.settings["overflow"] == "drop_oldest":
+                self.excuse(set(numbers[:excess]))
 
     def excuse(self, numbers: set[int]) -> None:
         self.erasable |= numbers
@@ -128,12 +144,13 @@ class Ledger:
             require(nobody_finished or any(may_hold), "unique id held", f"no working group owes {unique_id}")
 
     def explains_refusal(self, count: int, began: float, ignoring_idle: bool) -> bool:
-        """A topic that refuses `count` messages must be full of messages that it may not erase."""
+        """A topic that refuses `count` messages must have a partition full of messages that it may not erase."""
         ignoring_idle &= not all(group.owed and self.may_be_idle(group) for group in self.groups.values())
         holders = [group for group in self.groups.values() if not (ignoring_idle and self.must_be_idle(group, began))]
         held = [number for number in self.stored
                 if any(number in group.owed for group in holders) or len(self.debtors(number)) == len(self.groups)]
-        return bool(self.settings["overflow"] == "reject" and len(held) + count > self.settings["max_messages"])
+        fullest = max(map(len, self.by_partition(held).values()), default=0)
+        return bool(self.settings["overflow"] == "reject" and fullest + count > self.settings["max_messages"])
 
     # ---- consuming ----
 

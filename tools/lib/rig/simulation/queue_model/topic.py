@@ -58,17 +58,18 @@ class Topic:
         messages, began = [Message(next(self._numbers), fields) for fields in batch], time.monotonic()
         response = self.request("POST", "/messages?outcomes=true",
                                 {"messages": [{"body": message.number, **message.fields} for message in messages]})
-        self.ledger.excuse_if_full(len(messages))
         body, must_retry = response.json, False
         if response.status == 409 and body["code"] == "topic_full":
             self.figures["refused publishes"] += 1
             require(self.ledger.explains_refusal(len(messages), began, ignoring_idle=attempt >= self.partitions),
-                    "refused", f"{len(messages)} messages, although working groups do not fill the topic")
+                    "refused", f"{len(messages)} messages, although working groups fill no partition")
             must_retry = not self.ledger.explains_refusal(len(messages), began, ignoring_idle=True)
             results = [(messages[item["index"]], item["id"], item["outcome"]) for item in body.get("accepted", [])]
         else:
             require(response.status == 201, "failed", f"a publish: {response.status} {response.text}")
             results = list(zip(messages, body["ids"], body["outcomes"], strict=True))
+        self.ledger.excuse_if_full([message_id for _, message_id, outcome in results if outcome == "stored"],
+                                   refused=len(messages) - len(results))
         for message, message_id, outcome in results:
             message.id = message_id
             self.ledger.record_publish(message, outcome, began)
