@@ -147,6 +147,8 @@ struct finding {
     int folder_len; /* of its prefix, with its slash */
     void (*each)(void *ctx, const char *name, uint64_t bytes);
     void *ctx;
+    char *why; /* of BACKUP_WHY_BYTES */
+    bool is_incomplete;
 };
 
 static void add(void *out, const char *name, uint64_t bytes)
@@ -168,14 +170,23 @@ static void on_object(void *ctx, const char *key, uint64_t bytes)
     }
 }
 
+/* A file that cannot be examined fails the listing: retention would take it for deleted, and delete its increments. */
 static void on_file(void *ctx, const char *file)
 {
-    const struct finding *finding = ctx;
+    struct finding *finding = ctx;
     char name[PATH_MAX], path[PATH_MAX];
     struct stat st;
     (void)snprintf(name, sizeof name, "%.*s%s", finding->folder_len, finding->range->prefix, file);
     disk_path(finding->place->dir, name, path);
-    if (s3_range_contains(finding->range, name) && stat(path, &st) == 0 && S_ISREG(st.st_mode)) {
+    if (!s3_range_contains(finding->range, name)) {
+        return;
+    }
+    if (stat(path, &st) != 0) {
+        if (errno != ENOENT) {
+            (void)snprintf(finding->why, BACKUP_WHY_BYTES, "%.300s cannot be read: %s", path, strerror(errno));
+            finding->is_incomplete = true;
+        }
+    } else if (S_ISREG(st.st_mode)) {
         finding->each(finding->ctx, name, (uint64_t)st.st_size);
     }
 }
@@ -193,7 +204,7 @@ enum err backup_place_each(struct backup_place *place, const struct s3_range *ra
                            void (*each)(void *ctx, const char *name, uint64_t bytes), void *ctx, char *out_why)
 {
     const char *start = range->prefix, *slash = strchr(start, '/');
-    struct finding finding = {place, range, slash != NULL ? (int)(slash + 1 - start) : 0, each, ctx};
+    struct finding finding = {place, range, slash != NULL ? (int)(slash + 1 - start) : 0, each, ctx, out_why};
     char path[PATH_MAX];
     backup_place_path(place, start, path);
     if (place->s3 != NULL) {
@@ -203,7 +214,8 @@ enum err backup_place_each(struct backup_place *place, const struct s3_range *ra
         return explain(place, s3_list(place->s3, &keys, on_object, &finding), out_why);
     }
     strrchr(path, '/')[1] = 0;
-    return explain(place, disk_posix()->list(disk_posix(), path, on_file, &finding), out_why);
+    TRY(explain(place, disk_posix()->list(disk_posix(), path, on_file, &finding), out_why));
+    return finding.is_incomplete ? ERR_IO : OK;
 }
 
 enum err backup_place_list(struct backup_place *place, struct buf *out, char *out_why)

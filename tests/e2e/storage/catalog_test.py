@@ -187,6 +187,15 @@ def test_prune_deletes_the_last_good_chain_only_on_request(history, copy):
     assert [each for each in copy.dir.rglob("[!.]*") if each.is_file()] == [manual]
 
 
+def test_a_file_that_cannot_be_examined_does_not_count_as_deleted(history, copy):
+    newest = copy.dir / history.bases[-1]
+    newest.unlink()
+    newest.symlink_to(newest)
+    before = set(os.listdir(copy.dir / "increments"))
+    assert newest.name + " cannot be read" in prune(copy, 1, status=1).stderr
+    assert set(os.listdir(copy.dir / "increments")) == before
+
+
 def test_a_full_place_names_the_command_that_makes_room(bucket, s3):
     s3.faults["create_upload"] = [lambda *_: error(403, "QuotaExceeded")]
     with contextlib.closing(Node(*SMALL, *bucket.flags, "--backup-increment-s", "0")) as node:
