@@ -19,7 +19,7 @@ static void add_remedy(struct restore_plan *plan, enum err err, int64_t cut_ms, 
     if (err == ERR_CORRUPT || err == ERR_NOT_FOUND || err == ERR_CONFLICT) {
         restore_plan_add_period(plan, cut_ms, why);
     } else {
-        (void)snprintf(why + len, BACKUP_WHY_BYTES - len, ". No damage was found: remove the cause, and try again");
+        (void)snprintf(why + len, BACKUP_WHY_BYTES - len, ". No corruption was found: remove the cause, and try again");
     }
 }
 

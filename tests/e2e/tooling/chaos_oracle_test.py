@@ -25,6 +25,7 @@ NOT_WRITTEN = {
     "delegations": "stores nothing",
     "rotation": "stores nothing",
     "expiry": "stores nothing",
+    "consistency": "stores nothing",
     "backfill": "indexes the data of other kinds, once in each partition",
     "routing": "needs an administrator; event_route_failover_test.py covers it while nodes die",
     "mail": "needs a mail server",
