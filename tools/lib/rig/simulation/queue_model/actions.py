@@ -181,7 +181,7 @@ def seek(topic: Topic, chance: random.Random) -> None:
     if group := existing_group(topic, chance):
         to = chance.choice(("start", "end"))
         topic.call("POST", f"/groups/{group.name}/seek", {"to": to})
-        group.owed = set(topic.ledger.stored) if to == "start" else set()
+        topic.ledger.position(group, at_end=to == "end")
         group.dropped, group.has_received, group.touched_at = 0, False, time.monotonic()
 
 

@@ -47,6 +47,7 @@ class Group:
     touched_at: float  # nothing that could count as work came after this
     owed: set[int] = field(default_factory=set)
     excused: set[int] = field(default_factory=set)
+    skipped: set[int] = field(default_factory=set)  # by a start at the end, or a seek: neither owed nor finished
     dropped: int = 0
     is_paused: bool = False
     has_asked: bool = False
@@ -141,7 +142,10 @@ class Ledger:
         else:
             may_hold = (group.is_paused or (group.has_asked and not self.must_be_idle(group, began))
                         for group in debtors)
-            require(nobody_finished or any(may_hold), "unique id held", f"no working group owes {unique_id}")
+            skippers = sum(earlier.number in group.skipped for group in self.groups.values())
+            others_skipped = debtors and len(debtors) + skippers == len(self.groups)
+            require(nobody_finished or others_skipped or any(may_hold),
+                    "unique id held", f"no working group owes {unique_id}")
 
     def explains_refusal(self, count: int, began: float, ignoring_idle: bool) -> bool:
         """A topic that refuses `count` messages must have a partition full of messages that it may not erase."""
@@ -157,8 +161,13 @@ class Ledger:
     def begin_group(self, name: str, at_end: bool = False) -> Group:
         if name not in self.groups:
             now = time.monotonic()
-            self.groups[name] = Group(name, now, now, set() if at_end else set(self.stored))
+            self.groups[name] = Group(name, now, now)
+            self.position(self.groups[name], at_end)
         return self.groups[name]
+
+    def position(self, group: Group, at_end: bool) -> None:
+        group.skipped = set(self.stored) if at_end else set()
+        group.owed = set(self.stored) - group.skipped
 
     def record_work(self, group: Group, began: float) -> None:
         if self.may_be_idle(group):
