@@ -136,14 +136,13 @@ def write_chain(trial: Trial, folder: Path, count: int) -> None:
     """Runs the real writer without its pauses, beside a load."""
     flags = ("--backup-dir", str(folder), "--backup-key-file", f"{folder}/key", *NO_QUOTAS)
     with trial.started(trial.belfry(1, *flags)) as servers:
-        writes = servers.writes()
         with subprocess.Popen([trial.options.binary, "backup-increments", folder, "1ms",
                                "--data", servers.nodes[0].data, "--key-file", folder / "key"]) as writer:
             try:
                 wait("the chain begins", lambda: increments(folder), 60)
                 while len(increments(folder)) < count:
                     assert writer.poll() is None, "the writer has failed"
-                    loads.paced(servers.ports, writes, CHAIN_WRITE_RATE, 2)
+                    loads.paced(servers.ports, servers.writes(), CHAIN_WRITE_RATE, 2)
             finally:
                 writer.kill()
 
