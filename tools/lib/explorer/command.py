@@ -38,7 +38,8 @@ def parse() -> argparse.Namespace:
     add("--search", choices=("interrupts", "races"), help="interrupt each operation after each of its commands, or "
         "race pairs of operations; default: send unusual requests, without faults")
     add("--nodes", type=int, choices=(1, 3, 6), default=1, help="6 needs --search")
-    add("--requests", type=int, help=f"for each seed; default: {REQUESTS}, or all that --search interrupts needs")
+    add("--requests", type=int,
+        help=f"for each seed; default: {REQUESTS}, or without --minutes all that --search interrupts needs")
     add("--minutes", type=float, default=0, help="start the following seeds too, until this time has passed")
     add("--only", metavar="REGEX", help="explore only these operations, such as 'POST /v1/topics' or '^beep'")
     add("--keep-going", action="store_true", help="continue after a finding, and restart crashed nodes")
@@ -51,7 +52,8 @@ def parse() -> argparse.Namespace:
     if options.nodes == 6 and not options.search:
         parser.error("--nodes 6 needs --search")
     if options.requests is None:
-        options.requests = INTERRUPTS_REQUESTS_MAX if options.search == "interrupts" else REQUESTS
+        is_whole_pass = options.search == "interrupts" and not options.minutes  # which ends a run only between seeds
+        options.requests = INTERRUPTS_REQUESTS_MAX if is_whole_pass else REQUESTS
     shims, beside = [LIBRARY, CUT_LIBRARY] if options.search else [LIBRARY], Path(options.binary).parent
     usual = beside if all((beside / name).exists() for name in shims) else ROOT / "build"
     options.shims = os.path.abspath(options.shims or usual)
