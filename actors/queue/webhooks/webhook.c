@@ -136,6 +136,12 @@ static enum err find_to_change(struct procedure *p)
 {
     struct webhook_state *st = p->state;
     TRY(topic_locate(p, &st->handle, ((const struct topic_in *)p->in)->topic));
+    if (!st->handle.is_fresh) { /* the command has the topic's id: a lagging replica may have a deleted topic's */
+        st->handle.is_fresh = true;
+        procedure_read(p, st->handle.home);
+        procedure_goto(p, p->next - 1);
+        return OK;
+    }
     return topic_open(p, &st->handle, USE_MANAGE, p->steps == put_webhook_steps ? TOPIC_ACCEPT : TOPIC_AS_IT_IS);
 }
 

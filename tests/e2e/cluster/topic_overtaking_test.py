@@ -1,10 +1,12 @@
 """A request to a topic with several partitions stalls after its first command, and one at another node overtakes it."""
 import contextlib
+import http.client
+import json
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from harness import wait
+from harness import Cluster, wait
 from harness.client import expect, ok
 from harness.cuts import Cutter
 from harness.gateway import GatewayNode
@@ -112,3 +114,26 @@ def test_a_new_group_that_is_deleted_at_once_was_created(gateway, ada):
         ok(ada.delete(topic.group))
     expect(put.result(), 201)
     expect(ada.get(topic.group), 404)
+
+
+def test_a_lagging_replica_puts_a_webhook_on_a_topic_that_was_created_again():
+    with Cluster(3, "--partitions", "1", "--webhook-allow", "127.0.0.1", start=False) as cluster:
+        lagging = cluster.nodes[2]
+        lagging.flags.append("--avoid-leadership")
+        cluster.start()
+        cluster.wait("it leads nothing", lambda: cluster.wait_led(2)[2] == 0)
+        user = cluster.nodes[0].signup("ada")
+        headers = {"Authorization": "Bearer " + user.token, "Content-Type": "application/json"}
+        ok(user.put("/v1/topics/t", {}))
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", lagging.port, timeout=60)) as connection:
+            connection.request("GET", "/v1/topics/t", headers=headers)
+            connection.getresponse().read()
+            lagging.halt()
+            try:
+                ok(user.delete("/v1/topics/t"))
+                ok(user.put("/v1/topics/t", {}))
+                body = json.dumps({"url": f"http://127.0.0.1:{lagging.port}/"})
+                connection.request("PUT", "/v1/topics/t/groups/g/webhook", body, headers)
+            finally:
+                lagging.go_on()
+            assert connection.getresponse().status == 201
