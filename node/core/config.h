@@ -59,7 +59,7 @@ struct config {
     int64_t refresh_grace_s;
     char copies[CONFIG_TEXT], zone[CONFIG_TEXT]; /* copies: 3, 5 or all */
     int64_t move_rate_mib, rebalance_after_s;
-    bool gateway; /* this node holds no data partition */
+    bool gateway;          /* this node holds no data partition */
     bool avoid_leadership; /* this node leads only what no other can */
     bool remove_on_exit;
     int64_t shutdown_delay_ms;

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from accounts import PASSWORD, login
 from harness import Client, Node
 from harness.client import ok
 from harness.cuts import Cutter
@@ -14,6 +13,7 @@ from mail_server import MailServer
 from mock_issuer import CLIENT, REDIRECT, SECRET, Issuer
 
 IDENTITIES = "/v1/users/me/identities"
+PASSWORD = "correct horse"
 BACKGROUND_KINDS = 4, 20, 40  # events, mail, usage
 Request = tuple[Client, str, str, dict[str, Any]]
 
@@ -51,7 +51,8 @@ class Site:
 
     def owner(self, name: str) -> Any:
         """The id of the account that this username or address signs in to, or None."""
-        return login(self.node, name).json.get("user", {}).get("id")
+        with contextlib.closing(self.node.client()) as client:
+            return client.post("/v1/auth/login", {"login": name, "password": PASSWORD}).json.get("user", {}).get("id")
 
     def takes(self, name: str) -> bool:
         """Whether a sign-up gets this username or address."""
