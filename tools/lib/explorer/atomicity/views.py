@@ -11,7 +11,8 @@ SHOWN_PLACES = 4
 _TAG = re.compile(r"zq\d{5}")
 _OPAQUE = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|[\w-]{20,}|^\d+-\d+$")
 # These depend on the time, on a random partition, or on how many commands it took.
-_VOLATILE = re.compile(r"cursor|(^|_)(age|idle|oldest|lag)_|^(partition|version|(busy_)?key|seq|prefix|receipt|nonce)$")
+_VOLATILE = re.compile(r"cursor|(^|_)(age|idle|oldest|lag|busy)_|"
+                       r"^(partition|version|key|parked|seq|prefix|receipt|nonce)$")
 
 
 def _is_loose_upload(item: Any) -> bool:
