@@ -85,13 +85,20 @@ def test_a_skip_brings_the_partition_back_and_blocks_the_source(fault):
 @pytest.mark.parametrize("count", [in_soak(1), 3])
 def test_a_skip_repairs_partition_0(count):
     with outage_of(count, operation="revoke", text="") as outage:
-        attempt(outage.user_in(1), "POST", "/v1/auth/logout")
+        leaver = outage.user_in(1)
+        attempt(leaver, "POST", "/v1/auth/logout")
         entry = outage.halted(0)
         assert outage.create(outage.bystander).code == "partition_halted"
         assert "partition 0 is halted" in outage.nodes[0].probe("/readyz")[1]
         skip(outage, entry, partition=0)
         outage.write(outage.bystander)
         assert outage.crashes() == [2] * count
+        outage.fix(*outage.nodes)
+        node = outage.nodes[0]
+        outage.wait("the block is lifted",
+                    lambda: belfry("partitions", "unblock", 0, entry, "--data", node.data).returncode == 0)
+        outage.wait("the sign-out ends without a retry",
+                    lambda: outage.send(node, leaver, "GET", "/v1/reminders").status == 401)
         outage.verify(0)
 
 
