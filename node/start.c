@@ -525,6 +525,11 @@ bool node_is_up(struct node *node)
         halt_index(&node->partitions[0]) != 0) {
         return true;
     }
+    /* No token is accepted until partition 0 has replayed its last entries. On a full disk it may never do so. */
+    enum { REPLAY_WAIT_MS = 3000 };
+    if (!partition_is_in_contact(node) && clock_boot_ms(node->clock) - node->boot_ms < REPLAY_WAIT_MS) {
+        return false;
+    }
     /* Not all checks of /readyz: reads can be served even if, for example, the disk is full. */
     return !precedence_looks_around(node) && readiness_is_led(node) && readiness_has_applied(node) &&
            keyring_can_sign(node->keyring) && !upgrade_is_unknown(node) && clocks_have_date(node) &&
