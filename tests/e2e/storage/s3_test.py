@@ -91,6 +91,7 @@ class Proxy:
         passed = 0
         with contextlib.suppress(OSError):
             while data := far.recv(65536):
+                passed = 0 if data.startswith(b"HTTP/1.1 ") else passed
                 if self.spoil and passed > 100000:
                     data = data[:-1] + bytes([data[-1] ^ 1])
                 passed += len(data)
