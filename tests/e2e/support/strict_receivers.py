@@ -62,6 +62,7 @@ class Server:
                 self.wfile.write(response or b"")
 
         self.http = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.http.socket.listen(256)  # beyond the default of 5, a burst waits for TCP's retransmissions
         self.url = f"http://127.0.0.1:{self.http.server_port}{self.path}"
         threading.Thread(target=self.http.serve_forever, args=(0.02,), daemon=True).start()
 
