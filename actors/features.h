@@ -116,12 +116,24 @@ enum {
     WEBHOOK_TAKE_OVER_SINCE = 4,
 
     /* Release 0.5.0 */
-    CLAIM_CHECKS_SINCE = 5,   /* an unfinished claim of an address or an identity is completed or freed */
-    DEDUP_USAGE_SINCE = 5,    /* a topic shows the bytes of its deduplication ids, and a shorter window frees them */
-    EXACT_IMPORT_SINCE = 5,   /* a topic stores which messages of an export it has imported */
-    FOLLOW_UPS_SINCE = 5,     /* a command records what must follow in other partitions, and the outbox delivers it */
-    GROUP_ACTIVITY_SINCE = 5, /* a group's work in one partition counts in all partitions of its topic */
-    TOPIC_VERSIONS_SINCE = 5, /* a topic's home versions its settings, its groups and its deletion */
+    ADDRESS_RULES_SINCE = 5,   /* an unchanged address stays verified, and an unusable one is reported */
+    CLAIM_CHECKS_SINCE = 5,    /* an unfinished claim of an address or an identity is completed or freed */
+    COMMUNITY_USAGE_SINCE = 5, /* the bytes of an account's communities are counted */
+    CREDENTIALS_SINCE = 5,     /* one declaration says what ends each kind of credential, and what announces it */
+    DEDUP_USAGE_SINCE = 5,     /* a topic shows the bytes of its deduplication ids, and a shorter window frees them */
+    EMAIL_SIGN_IN_SINCE = 5,   /* sign-in with a code by email */
+    EXACT_IMPORT_SINCE = 5,    /* a topic stores which messages of an export it has imported */
+    FOLLOW_UPS_SINCE = 5,      /* a command records what must follow in other partitions, and the outbox delivers it */
+    GROUP_ACTIVITY_SINCE = 5,  /* a group's work in one partition counts in all partitions of its topic */
+    JOB_ENDS_SINCE = 5,        /* a job's end is recorded, and outlasts its message */
+    JOB_OPTIONS_SINCE = 5,     /* running a job now, a bound on a debounce, and a job's own max_attempts */
+    JOB_PROGRESS_SINCE = 5,    /* a job that keeps failing goes behind the others */
+    MAIL_LIMITS_SINCE = 5,     /* requested emails are limited for each recipient */
+    SESSION_LIFETIMES_SINCE = 5,    /* sessions have an idle and a total lifetime, and may end with their identity */
+    TENANT_CONTROL_SINCE = 5,       /* a tenant has its own limits, backlog bound and pause */
+    TOKEN_CLAIMS_SINCE = 5,         /* an application's own claims in access tokens */
+    TOPIC_VERSIONS_SINCE = 5,       /* a topic's home versions its settings, its groups and its deletion */
+    USER_IMPORT_SINCE = 5,          /* accounts with an application's own id and password hash */
     WEBHOOK_AWAITS_GROUP_SINCE = 5, /* a webhook whose group cannot exist yet is stored, with that as its failure */
 };
 
