@@ -36,7 +36,12 @@ enum op_flags {
     OP_DEPRECATED = 1024, /* marked so in OpenAPI: another route does the same */
     OP_SETTLES = 2048,    /* ends or extends a lease: it does not queue behind new work (node/admission) */
     OP_DELIVERS = 4096,   /* responds with queue messages, so its steps wait for memory (node/exec/call_memory.h) */
-    OP_SIGN_IN = 8192 /* gives or ends access, so a node with --read-only allows it (node/exec/writes/read_only.h) */
+    OP_SIGN_IN = 8192, /* gives or ends access, so a node with --read-only allows it (node/exec/writes/read_only.h) */
+    /* --require-verified-email allows it: it serves to verify, secure or delete the account. */
+    OP_BEFORE_VERIFICATION = 1 << 16,
+    /* The routes of sign-up and of sign-in. If some are disabled, the log names the others. */
+    OP_CREATES_ACCOUNT = 1 << 17,
+    OP_STARTS_SESSION = 1 << 18
 };
 
 /* How a procedure that sends commands to several partitions is finished if its node dies between two of them
@@ -74,7 +79,7 @@ int64_t growth_between(size_t before, size_t after);
 struct op {
     uint8_t tag; /* never reused; 0 ends the table */
     uint8_t type;
-    uint16_t flags;
+    uint32_t flags;
     uint8_t role;
     uint16_t success; /* HTTP status */
     const char *name;

@@ -83,7 +83,7 @@ struct oidc_address_out {
 struct oidc_login_in {
     struct fieldset set;
     struct bytes code, nonce, verifier;
-    struct bytes second_factor_code;
+    struct bytes second_factor_code, invitation;
     struct bytes password; /* to join: the account's own */
 };
 struct ldap_login_in {

@@ -32,9 +32,9 @@ struct facade_route {
 #define FACADE_OPEN(method_, path_, scope_, name_, steps_, state_, variant_)                                  \
     FACADE_ROUTE(method_, path_, name_, variant_, .type = OP_PROCEDURE, .scope = (scope_), .steps = (steps_), \
                  .state_size = (state_))
-/* Signing up and in: what is sent is secret. */
-#define FACADE_ENTRY(path_, name_, steps_, state_)                                                   \
-    FACADE_ROUTE(METHOD_POST, path_, name_, 0, .type = OP_PROCEDURE, .flags = OP_SECRET | OP_HASHES, \
+/* Signing up and in: what is sent is secret. does_: OP_CREATES_ACCOUNT or OP_STARTS_SESSION. */
+#define FACADE_ENTRY(path_, name_, steps_, state_, does_)                                                      \
+    FACADE_ROUTE(METHOD_POST, path_, name_, 0, .type = OP_PROCEDURE, .flags = OP_SECRET | OP_HASHES | (does_), \
                  .steps = (steps_), .state_size = sizeof(state_), .scope = OPEN_WITH_SECRET)
 /* Of all partitions, for who is signed in. */
 #define FACADE_LIST(path_, name_, query_, variant_)                                                                   \

@@ -8,7 +8,7 @@
 /* A password that a user has just chosen, which --password-policy may refuse. */
 struct password_choice {
     const char *pointer; /* of the request's field; NULL: the password is not new */
-    struct bytes username, email;
+    struct bytes username, email, first_name, last_name;
 };
 
 /* Runs on the compute pool (Argon2id, PHC string). */

@@ -23,6 +23,7 @@ struct webhook_post {
 /* What this node's mails have in common. */
 struct mail_sender {
     struct bytes from; /* the address */
+    struct bytes name; /* its display name, or empty */
 };
 
 /* A mail to one address. */

@@ -13,6 +13,7 @@ enum usage_category {
     USAGE_MESSAGES,
     USAGE_FILES,
     USAGE_TOPIC_EXTRAS, /* what topics hold without a byte counter, such as tags and schedules */
+    USAGE_COMMUNITIES,  /* their channels, roles and other settings; the owner pays */
     USAGE_CATEGORIES
 };
 

@@ -238,6 +238,7 @@ static enum flow_next encode_page(struct request *request)
                            .errors = &request->errors,
                            .is_local = conn_is_local(request->base),
                            .is_anonymous = request->caller.role == ROLE_NONE,
+                           .claims = &request->claims,
                            .type = "application/json",
                            .headers = &request->headers,
                            .body = request->body};

@@ -66,6 +66,7 @@ static const char *const details[ERR_COUNT] = {
                              "write may still take effect",
     [ERR_OPERATION_DISABLED] = "The operation is disabled on this node, by the operator or because it has crashed the "
                                "node: try again later",
+    [ERR_EMAIL_UNVERIFIED] = "The account needs a verified email address: open the link in the verification email",
     [ERR_RATE_LIMITED] = "Too many requests: retry after the delay in Retry-After",
     [ERR_TOO_MANY_CALLS] = "A WebSocket may have at most 32 requests in flight: wait for a response",
 };

@@ -73,7 +73,8 @@
     X(ERR_FILE_UNAVAILABLE, 503, "file_unavailable", "No reachable node has a copy of the file", true)                 \
     X(ERR_FILE_LOST, 410, "file_lost", "No node has a copy of the file any more", false)                               \
     X(ERR_PARTITION_HALTED, 503, "partition_halted", "The partition is halted by an internal error", true)             \
-    X(ERR_OPERATION_DISABLED, 503, "operation_disabled", "The operation is disabled on this node", true)
+    X(ERR_OPERATION_DISABLED, 503, "operation_disabled", "The operation is disabled on this node", true)               \
+    X(ERR_EMAIL_UNVERIFIED, 403, "email_unverified", "The account needs a verified email address", false)
 
 #define ERR_ENUM(name, status, code, title, retryable) name,
 enum err { OK = 0, ERR_LIST(ERR_ENUM) ERR_COUNT };

@@ -13,7 +13,7 @@ enum {
     CONFIG_TEXT = 256,
     CONFIG_PATH = 3072, /* below PATH_MAX, because file names are added */
     CONFIG_JOIN = 1000,
-    CONFIG_SETTINGS = 128
+    CONFIG_SETTINGS = 160
 };
 
 struct config {
@@ -67,6 +67,8 @@ struct config {
     bool is_private; /* actors/op_scope.h */
     bool link_previews;
     bool sqs_exact;
+    bool require_verified_email, scoped_metrics, count_communities;
+    char app_name[CONFIG_TEXT];
     char link_preview_allow[CONFIG_JOIN];
     bool read_only; /* node/exec/writes/read_only.h */
     bool print_config, example_config, check_config, found;

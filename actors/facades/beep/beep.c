@@ -256,8 +256,8 @@ static const struct step nothing_steps[] = {{"answer", nothing, false}, {0}};
 #define HOLDERS "/v1/servers/{server}/roles/{role}"
 #define MESSAGES "/channels/{channel}/messages"
 static const struct facade_route routes[] = {
-    FACADE_ENTRY("/authentication/signup", "signup", beep_signup_steps, struct login_state),
-    FACADE_ENTRY("/authentication/signin", "signin", beep_signin_steps, struct beep_state),
+    FACADE_ENTRY("/authentication/signup", "signup", beep_signup_steps, struct login_state, OP_CREATES_ACCOUNT),
+    FACADE_ENTRY("/authentication/signin", "signin", beep_signin_steps, struct beep_state, OP_STARTS_SESSION),
     EITHER(METHOD_POST, "/authentication/refresh", "refresh", beep_refresh_steps, OPEN_WITH_SECRET),
     EITHER(METHOD_POST, "/authentication/logout", "logout", beep_logout_steps, OPEN_NO_USER_DATA),
     BEEP_OPEN_CALL("/authentication/verify", "verify", &auth_kind, AUTH_VERIFY_EMAIL, .members = "token",

@@ -299,7 +299,7 @@ static void fail(const struct facade_failure *why, struct reply *reply)
     FACADE_OPEN(method, path, scope, name, steps, sizeof(struct minitwit_state), 0)
 static const struct facade_route routes[] = {
     ROUTE(METHOD_GET, "/latest", "latest", latest_steps, OPEN_NO_USER_DATA),
-    FACADE_ENTRY("/register", "register", register_steps, struct minitwit_state),
+    FACADE_ENTRY("/register", "register", register_steps, struct minitwit_state, OP_CREATES_ACCOUNT),
     ROUTE(METHOD_GET, "/msgs", "list_messages", public_steps, OPEN_WITH_SECRET),
     ROUTE(METHOD_GET, "/msgs/{username}", "list_messages_of", wall_steps, OPEN_WITH_SECRET),
     ROUTE(METHOD_POST, "/msgs/{username}", "post", post_steps, OPEN_WITH_SECRET),

@@ -369,7 +369,7 @@ static void fail(const struct facade_failure *why, struct reply *reply)
 /* ---- routes ---- */
 
 #define PAGE(path, name, steps) FACADE_OPEN(METHOD_GET, path, OPEN_NO_USER_DATA, name, steps, 0, FIRST)
-#define ENTRY(path, name, steps) FACADE_ENTRY(path, name, steps, struct remindme_login)
+#define ENTRY(path, name, steps, does) FACADE_ENTRY(path, name, steps, struct remindme_login, does)
 #define ME(path)                                                                                                \
     FACADE_ROUTE(METHOD_GET, path, "me", FIRST, .type = OP_QUERY, .role = ROLE_USER, .address = caller_address, \
                  .query = remindme_me_query)
@@ -403,8 +403,8 @@ static const struct facade_route routes[] = {
     PAGE("/login/", "login_page", remindme_login_page_steps),
     PAGE("/register/", "register_page", remindme_register_page_steps),
     PAGE("/api/", "routes", remindme_routes_steps),
-    ENTRY("/api/user-register/", "register", remindme_register_steps),
-    ENTRY("/api/user-login/", "login", remindme_login_steps),
+    ENTRY("/api/user-register/", "register", remindme_register_steps, OP_CREATES_ACCOUNT),
+    ENTRY("/api/user-login/", "login", remindme_login_steps, OP_STARTS_SESSION),
     LOGOUT("/api/user-logout/", FIRST),
     ME("/api/current-user/"),
     LIST("/api/task-list/", FIRST),
@@ -413,8 +413,8 @@ static const struct facade_route routes[] = {
     WRITE(METHOD_POST, "/api/task-update/{id}/", "update", update_steps, FIRST),
     WRITE(METHOD_DELETE, "/api/task-delete/{id}/", "delete", delete_steps_, FIRST),
     PAGE("/api/overview/", "routes", remindme_routes_steps),
-    ENTRY("/api/signup/", "register", remindme_register_steps),
-    ENTRY("/api/login/", "login", remindme_login_steps),
+    ENTRY("/api/signup/", "register", remindme_register_steps, OP_CREATES_ACCOUNT),
+    ENTRY("/api/login/", "login", remindme_login_steps, OP_STARTS_SESSION),
     LOGOUT("/api/logout/", SECOND),
     ME("/api/profile/"),
     LIST("/api/reminder/", SECOND),

@@ -574,7 +574,7 @@ static void fail(const struct facade_failure *why, struct reply *reply)
 
 /* ---- routes ---- */
 
-#define ENTRY(path, name, steps) FACADE_ENTRY(path, name, steps, struct tasks_login)
+#define ENTRY(path, name, steps, does) FACADE_ENTRY(path, name, steps, struct tasks_login, does)
 #define QUERY(path, name, query) FACADE_LIST(path, name, query, 0)
 #define LIST(path_, name_, op_)      \
     {                                \
@@ -589,8 +589,8 @@ static void fail(const struct facade_failure *why, struct reply *reply)
 #define WRITE(method, path, name, steps) \
     FACADE_PROCEDURE(method, path, ROLE_USER, name, steps, sizeof(struct task_write), 0)
 
-static const struct facade_route routes[] = {ENTRY("/users/signup", "signup", tasks_signup_steps),
-                                             ENTRY("/users/login", "login", tasks_login_steps),
+static const struct facade_route routes[] = {ENTRY("/users/signup", "signup", tasks_signup_steps, OP_CREATES_ACCOUNT),
+                                             ENTRY("/users/login", "login", tasks_login_steps, OP_STARTS_SESSION),
                                              LIST("/users", "users", users_op),
                                              QUERY("/users/{id}", "user", tasks_user_query),
                                              LIST("/tasks", "tasks", tasks_op),

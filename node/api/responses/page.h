@@ -7,6 +7,8 @@
 #include "node/core/node.h"
 #include "node/http/http.h"
 
+struct claims;
+
 /* A page that takes longer than a moment. Its function sets `give_up` and `work`, and returns 0; later, on the same
  * worker, the work calls `done` once, unless it was given up because the client has gone. The body is borrowed. */
 struct page_wait {
@@ -27,6 +29,7 @@ struct page_out {
     struct field_errors *errors; /* for ERR_INVALID_FIELDS */
     bool is_local;               /* the request came over the node's Unix socket */
     bool is_anonymous;
+    const struct claims *claims; /* of the caller's token or API key; zeroed without one */
     const char *type;
     struct buf *headers; /* for further header lines */
     struct buf body;

@@ -22,6 +22,9 @@ enum {
     WAIT_TICKS = 40
 };
 
+static const unsigned category_since[USAGE_CATEGORIES] = {
+    [USAGE_TOPIC_EXTRAS] = USAGE_TOPIC_EXTRAS_SINCE, [USAGE_COMMUNITIES] = COMMUNITY_USAGE_SINCE};
+
 struct meter {
     struct node_worker *worker;
     enum usage_category category;
@@ -139,7 +142,7 @@ static void begin_pass(struct meter *meter, struct storage_admission *admission)
     meter->accounts = meter->ticks = 0;
     meter->partition = 1;
     meter->next.fire = start_slice;
-    if (meter->category != USAGE_TOPIC_EXTRAS || upgrade_version(meter->worker->node) >= USAGE_TOPIC_EXTRAS_SINCE) {
+    if (upgrade_version(meter->worker->node) >= category_since[meter->category]) {
         start_slice(&meter->next);
         return;
     }
