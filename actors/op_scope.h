@@ -26,9 +26,10 @@ enum op_scope {
     NEEDS_REMINDERS_READ,
     NEEDS_REMINDERS_WRITE,
     NEEDS_REMINDERS_BOTH,
-    NEEDS_ACCOUNTS_READ, /* these three are for ROLE_ADMIN */
+    NEEDS_ACCOUNTS_READ, /* these four are for ROLE_ADMIN */
     NEEDS_ACCOUNTS_WRITE,
     NEEDS_ACCOUNTS_BOTH,
+    NEEDS_CLAIMS_WRITE,
 
     /* A scope for one topic or channel is enough. The path's first parameter names it; in SQS, the request's queue. */
     NEEDS_THIS_TOPIC_ANY,

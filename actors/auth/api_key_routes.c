@@ -3,6 +3,7 @@
 
 #include "actors/auth/access.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/services/secrets.h"
 #include "actors/services/tokens.h"
 #include "actors/shared/audit_lines.h"
@@ -81,12 +82,15 @@ static enum err check_scopes(struct procedure *p, struct bytes packed)
             return reply_invalid(
                 p->reply, "/scopes", "not_a_scope",
                 "A scope is topics, channels, reminders or accounts, then :read or :write (or topics:observe), "
-                "and optionally a colon and one topic's name or channel's id");
+                "and optionally a colon and one topic's name or channel's id; or it is claims:write");
         }
         if (scope.access == SCOPE_OBSERVE) {
             API_KEY_COMMAND_SET(&((struct api_key_state *)p->state)->command, observes, true);
         }
-        if (scope.area == SCOPE_ACCOUNTS) {
+        if (scope.area == SCOPE_CLAIMS && p->known < TOKEN_CLAIMS_SINCE) {
+            return ERR_UPGRADING;
+        }
+        if (scope.area == SCOPE_ACCOUNTS || scope.area == SCOPE_CLAIMS) {
             API_KEY_COMMAND_SET(&((struct api_key_state *)p->state)->command, administers, true);
         }
     }

@@ -48,6 +48,11 @@ struct account {
     bool second_factor;    /* a password alone is not enough (second_factor.h) */
     struct bytes status, biography;
     bool bot; /* a program's: it has API keys, and never a password */
+
+    struct bytes claims;      /* the application's own, as a FIELD_ANY (token_claims.h) */
+    struct bytes external_id; /* the application's id of an imported user */
+    struct bytes import_base; /* digests of the values that were last imported (actors/imports/user_merge.h) */
+    bool email_verified;      /* not in the row: only in the copy from which a token is made */
 };
 extern const struct field account_fields[]; /* as stored and as the owner sees it */
 extern const struct field profile_fields[]; /* as everybody sees it */

@@ -45,6 +45,7 @@ struct login_state {
     struct auth_create create;
     struct new_session session;
     struct set_password renewal;
+    bool has_verified_again; /* after another sign-in has replaced the hash */
     struct name_in name_in;
     struct auth_rotate rotate;
     uint8_t salt[DERIVED_BYTES];

@@ -400,7 +400,7 @@ enum err session_answer(struct procedure *p, const struct refresh_token *token, 
     struct buf access = {0}, refresh = {0};
     TRY(field_unpack(account_fields, account, &out.user));
     enum role role = out.user.role == 1 ? ROLE_ADMIN : ROLE_USER;
-    enum err err = procedure_sign(p, token->account, token->session, role, stamp_ms, &access);
+    enum err err = procedure_sign(p, token->account, token->session, role, stamp_ms, BYTES_NONE, &access);
     if (err == OK) {
         text_base64url_add(&refresh, bytes_of(token, sizeof *token));
         FIELD_SET(session_out_fields, &out, struct session_out, access_token, buf_bytes(&access));

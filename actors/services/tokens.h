@@ -45,11 +45,12 @@ static inline int64_t procedure_refresh_grace_ms(struct procedure *p)
     procedure_ask(p, SERVICE_REFRESH_GRACE, &grace_ms);
     return grace_ms;
 }
-/* Appends an access token, which lasts LIMIT_ACCESS_TOKEN_S. */
+/* Appends an access token, which lasts LIMIT_ACCESS_TOKEN_S. `more` is further JSON members, or nothing. */
 static inline enum err procedure_sign(struct procedure *p, struct id account, struct id session, enum role role,
-                                      int64_t stamp_ms, struct buf *out)
+                                      int64_t stamp_ms, struct bytes more, struct buf *out)
 {
-    struct token_request request = {.caller = {account, session, role}, .claims.stamp_ms = stamp_ms, .out = out};
+    struct token_request request = {
+        .caller = {account, session, role}, .claims = {.stamp_ms = stamp_ms, .more = more}, .out = out};
     procedure_ask(p, SERVICE_SIGN, &request);
     return request.err;
 }

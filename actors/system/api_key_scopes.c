@@ -3,7 +3,7 @@
 
 #include "actors/system/api_keys.h"
 
-const char *const scope_area_names[SCOPE_AREAS] = {"topics", "channels", "reminders", "accounts"};
+const char *const scope_area_names[SCOPE_AREAS] = {"topics", "channels", "reminders", "accounts", "claims"};
 
 static bool take(struct bytes *text, const char *word)
 {
@@ -27,7 +27,7 @@ bool scope_parse(struct bytes text, struct scope *out)
     } else if (!take(&text, ":read")) {
         return false;
     }
-    if (area == SCOPE_AREAS) {
+    if (area == SCOPE_AREAS || (area == SCOPE_CLAIMS && access != SCOPE_WRITE)) {
         return false;
     }
     bool has_name = take(&text, ":");
@@ -73,6 +73,7 @@ const struct scope_need scope_needs[OP_SCOPES] = {
     [NEEDS_ACCOUNTS_READ] = {.access[SCOPE_ACCOUNTS] = SCOPE_READ},
     [NEEDS_ACCOUNTS_WRITE] = {.access[SCOPE_ACCOUNTS] = SCOPE_WRITE},
     [NEEDS_ACCOUNTS_BOTH] = {.access[SCOPE_ACCOUNTS] = SCOPE_BOTH},
+    [NEEDS_CLAIMS_WRITE] = {.access[SCOPE_CLAIMS] = SCOPE_WRITE},
     [NEEDS_THIS_CHANNEL_READ] = {.access[SCOPE_CHANNELS] = SCOPE_READ, .has_name = true},
     [NEEDS_THIS_CHANNEL_WRITE] = {.access[SCOPE_CHANNELS] = SCOPE_WRITE, .has_name = true},
     [NEEDS_THIS_CHANNEL_BOTH] = {.access[SCOPE_CHANNELS] = SCOPE_BOTH, .has_name = true},
@@ -88,7 +89,7 @@ const struct scope_need scope_needs[OP_SCOPES] = {
 bool scopes_are_administrative(const struct scopes *scopes)
 {
     for (size_t i = 0; i < scopes->len; i++) {
-        if (scopes->list[i].area == SCOPE_ACCOUNTS) {
+        if (scopes->list[i].area == SCOPE_ACCOUNTS || scopes->list[i].area == SCOPE_CLAIMS) {
             return true;
         }
     }

@@ -6,7 +6,7 @@
 #include "actors/kind.h"
 
 enum { LIMIT_SCOPES = 32, LIMIT_SCOPE_BYTES = 160 };
-enum scope_area { SCOPE_TOPICS, SCOPE_CHANNELS, SCOPE_REMINDERS, SCOPE_ACCOUNTS, SCOPE_AREAS };
+enum scope_area { SCOPE_TOPICS, SCOPE_CHANNELS, SCOPE_REMINDERS, SCOPE_ACCOUNTS, SCOPE_CLAIMS, SCOPE_AREAS };
 enum scope_access { SCOPE_READ = 1, SCOPE_WRITE = 2, SCOPE_BOTH = SCOPE_READ | SCOPE_WRITE, SCOPE_OBSERVE = 4 };
 extern const char *const scope_area_names[SCOPE_AREAS];
 
@@ -36,11 +36,11 @@ struct scope_need {
     uint8_t access[SCOPE_AREAS];
 };
 extern const struct scope_need scope_needs[OP_SCOPES];
-/* Whether a key can call this route for administrators. It then needs scopes of SCOPE_ACCOUNTS, which a key without
- * scopes lacks, and an owner who is an administrator at that moment. */
+/* Whether a key can call this route for administrators. It then needs scopes of SCOPE_ACCOUNTS or SCOPE_CLAIMS, which
+ * a key without scopes lacks, and an owner who is an administrator at that moment. */
 static inline bool scope_need_is_administrative(const struct scope_need *need)
 {
-    return need->access[SCOPE_ACCOUNTS] != 0;
+    return need->access[SCOPE_ACCOUNTS] != 0 || need->access[SCOPE_CLAIMS] != 0;
 }
 bool scopes_are_administrative(const struct scopes *scopes);
 bool scopes_allow(const struct scopes *scopes, const struct scope_need *need, struct bytes name);

@@ -45,6 +45,8 @@ static const struct {
                         "also create an access key id and a secret access key, for SQS clients"},
     [OPTION_PRUNE] = {"--prune", NULL, NULL, "delete previously imported records that are no longer in the file"},
     [OPTION_PRUNE_MISSING] = {"--prune-missing", NULL, NULL, "as --prune, but also where the file lacks a whole table"},
+    [OPTION_DRY_RUN] = {"--dry-run", NULL, NULL, "report what would happen, and change nothing"},
+    [OPTION_ENCODING] = {"--encoding", "NAME", NULL, "of the file, such as windows-1252; default: UTF-8 or UTF-16"},
     [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the backup's encryption key, created by belfry secret"},
     [OPTION_INVARIANTS] = {"--invariants", NULL, NULL,
                            "also check that the rows of a data directory agree with each other"},

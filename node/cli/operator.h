@@ -10,7 +10,7 @@
 
 /* ---- the way to a node (operator_client.c) ---- */
 
-enum { CLIENT_URL_BYTES = 512, CLIENT_TOKEN_BYTES = 2048 };
+enum { CLIENT_URL_BYTES = 512, CLIENT_TOKEN_BYTES = 4096 };
 struct client_request {
     const char *method, *path;
     struct bytes body; /* JSON, or none */

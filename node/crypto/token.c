@@ -10,7 +10,7 @@
 #include "node/base/map.h"
 #include "node/base/text.h"
 
-enum { KEYS_MAX = 128, KID_MAX = 64, TOKEN_MAX = 2048, ISSUER_LEEWAY_MS = 1000, KEY_REST_MS = 10000 };
+enum { KEYS_MAX = 128, KID_MAX = 64, TOKEN_MAX = 4096, ISSUER_LEEWAY_MS = 1000, KEY_REST_MS = 10000 };
 
 static const char *const role_names[] = {"", "user", "admin"};
 
@@ -174,7 +174,7 @@ static enum err signing_key(struct keyring *keyring, int64_t now_ms, struct key 
 }
 
 enum err token_sign(struct keyring *keyring, const struct claims *claims, const struct token_parties *parties,
-                    int64_t issued_s, struct buf *out)
+                    struct bytes more, int64_t issued_s, struct buf *out)
 {
     struct buf json = {0};
     uint8_t signature[crypto_sign_BYTES];
@@ -191,6 +191,10 @@ enum err token_sign(struct keyring *keyring, const struct claims *claims, const 
     json_out_id(&json, "sid", claims->session);
     json_out_id(&json, "jti", claims->jti);
     json_out_str(&json, "role", role_names[claims->role]);
+    if (more.len > 0) {
+        buf_add_char(&json, ',');
+        buf_add_bytes(&json, more);
+    }
     add_claims(out, &json, issued_s, claims->lifetime_s);
     CHECK(crypto_sign_detached(signature, NULL, out->ptr + start, out->len - start, key.secret) == 0);
     sodium_memzero(&key, sizeof key);
@@ -389,8 +393,11 @@ struct cached {
     uint8_t token[];
 };
 
+enum { CACHE_BYTES_MAX = LIMIT_TOKEN_CACHE * 640 }; /* tokens with an application's claims are longer than that */
+
 struct token_cache {
     struct map map;
+    size_t bytes; /* of its tokens */
 };
 
 static bool same_token(const void *item, const void *raw)
@@ -421,6 +428,7 @@ static void clear(struct token_cache *cache)
         free(item);
     }
     map_close(&cache->map);
+    cache->bytes = 0;
 }
 
 void token_cache_free(struct token_cache *cache)
@@ -439,13 +447,14 @@ struct token_entry *token_cache_find(struct token_cache *cache, struct bytes tok
 
 struct token_entry *token_cache_add(struct token_cache *cache, struct bytes token, const struct claims *claims)
 {
-    if (cache->map.len >= LIMIT_TOKEN_CACHE) {
+    if (cache->map.len >= LIMIT_TOKEN_CACHE || cache->bytes >= CACHE_BYTES_MAX) {
         clear(cache);
         map_init(&cache->map, same_token);
     }
     struct cached *cached = mem_zalloc(sizeof *cached + token.len);
     cached->entry.claims = *claims;
     cached->len = token.len;
+    cache->bytes += token.len;
     memcpy(cached->token, token.ptr, token.len);
     map_add(&cache->map, hash_of(token), cached);
     return &cached->entry;

@@ -51,9 +51,10 @@ struct token_parties {
 };
 static const struct token_parties token_parties_default = {TOKEN_ISSUER_DEFAULT, ""};
 
-/* Appends the token. issued_s is the date for iat. Errors: ERR_NOT_LEADER: there is no key yet. */
+/* Appends the token. issued_s is the date for iat. `more` is further JSON members, or nothing.
+ * Errors: ERR_NOT_LEADER: there is no key yet. */
 enum err token_sign(struct keyring *keyring, const struct claims *claims, const struct token_parties *parties,
-                    int64_t issued_s, struct buf *out) MUST_USE;
+                    struct bytes more, int64_t issued_s, struct buf *out) MUST_USE;
 /* Checks form, key and signature, and whether the token still lives at now_ms, in the cluster's time. Errors:
  * ERR_UNAUTHORIZED. */
 enum err token_verify(struct keyring *keyring, struct bytes token, int64_t now_ms, struct claims *out) MUST_USE;

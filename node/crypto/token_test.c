@@ -70,7 +70,7 @@ static void test_v1_token_is_no_facade_token(void **state)
     struct claims claims = claims_of(NULL);
     struct buf token = {0};
     claims.session = claims.jti;
-    assert_int_equal(token_sign(keyring, &claims, &token_parties_default, DATE_S, &token), OK);
+    assert_int_equal(token_sign(keyring, &claims, &token_parties_default, BYTES_NONE, DATE_S, &token), OK);
     assert_int_equal(token_verify(keyring, buf_bytes(&token), now_ms, &claims), OK);
     assert_null(claims.facade);
     assert_int_equal(token_verify_facade(keyring, "tasks", buf_bytes(&token), now_ms, &claims), ERR_UNAUTHORIZED);
@@ -85,7 +85,7 @@ static bool is_signed_with(struct keyring *keyring, const char *kid, int64_t at_
     uint8_t head[256];
     size_t len;
     claims.jti = id_make(at_ms, 3, 43);
-    assert_int_equal(token_sign(keyring, &claims, &token_parties_default, DATE_S, &token), OK);
+    assert_int_equal(token_sign(keyring, &claims, &token_parties_default, BYTES_NONE, DATE_S, &token), OK);
     size_t end = (size_t)((uint8_t *)memchr(token.ptr, '.', token.len) - token.ptr);
     assert_true(text_base64url_decode(bytes_of(token.ptr, end), head, sizeof head, &len));
     bool is = memmem(head, len, kid, strlen(kid)) != NULL;
@@ -115,7 +115,7 @@ static enum err try_stolen(struct keyring *keyring, int64_t at_ms)
     struct claims claims = claims_of(NULL), read;
     claims.jti = id_make(at_ms, 3, 43);
     claims.session = claims.jti;
-    assert_int_equal(token_sign(thief, &claims, &token_parties_default, DATE_S, &token), OK);
+    assert_int_equal(token_sign(thief, &claims, &token_parties_default, BYTES_NONE, DATE_S, &token), OK);
     enum err err = token_verify(keyring, buf_bytes(&token), at_ms, &read);
     buf_free(&token);
     keyring_free(thief);

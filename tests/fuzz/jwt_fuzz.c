@@ -5,7 +5,7 @@
 #include "node/crypto/token.h"
 #include "tests/fuzz/fuzz.h"
 
-enum { NOW_S = 1700000000, TOKEN_MAX = 2048 };
+enum { NOW_S = 1700000000, TOKEN_MAX = 4096 };
 static const int64_t now_ms = NOW_S * 1000LL;
 
 static struct keyring *keyring;
@@ -50,7 +50,7 @@ static void check_token(struct bytes token)
     CHECK(token.len <= TOKEN_MAX && claims_end_ms(&claims) > now_ms);
     CHECK(claims.role == ROLE_USER || claims.role == ROLE_ADMIN);
     check_signed_by_us(token);
-    CHECK(token_sign(keyring, &claims, &token_parties_default, NOW_S, &text) == OK);
+    CHECK(token_sign(keyring, &claims, &token_parties_default, BYTES_NONE, NOW_S, &text) == OK);
     CHECK(token_verify(keyring, buf_bytes(&text), now_ms, &again) == OK);
     CHECK(id_eq(claims.account, again.account) && id_eq(claims.session, again.session));
     CHECK(id_eq(claims.jti, again.jti) && claims.role == again.role && claims.lifetime_s == again.lifetime_s);
@@ -106,7 +106,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
         struct claims claims = {.account = id, .session = id, .jti = id, .role = ROLE_ADMIN, .lifetime_s = 900};
         struct buf token = {0};
         buf_add_char(&token, 0);
-        CHECK(token_sign(keyring, &claims, &token_parties_default, NOW_S, &token) == OK);
+        CHECK(token_sign(keyring, &claims, &token_parties_default, BYTES_NONE, NOW_S, &token) == OK);
         fuzz_seed("token", buf_bytes(&token));
         buf_free(&token);
         fuzz_seeds_end();

@@ -25,13 +25,14 @@ const char *signing_issuer(const struct node *node)
     return is_accepted ? node->config.token_issuer : TOKEN_ISSUER_DEFAULT;
 }
 
-static enum err signing_sign(struct node_worker *worker, const struct caller *whose, int64_t stamp_ms, struct buf *out)
+static enum err signing_sign(struct node_worker *worker, const struct caller *whose, int64_t stamp_ms,
+                             struct bytes more, struct buf *out)
 {
     struct claims claims = {whose->account, whose->session,
                             id_make(stamp_ms, id_partition(whose->account), random_u64(&worker->worker.random)),
                             whose->role, LIMIT_ACCESS_TOKEN_S};
     const struct token_parties parties = {signing_issuer(worker->node), worker->node->config.token_audience};
-    return token_sign(worker->node->keyring, &claims, &parties, issued_s(worker->node, stamp_ms), out);
+    return token_sign(worker->node->keyring, &claims, &parties, more, issued_s(worker->node, stamp_ms), out);
 }
 
 static enum err signing_sign_facade(struct node_worker *worker, const struct facade_claims *claims, struct buf *out)
@@ -86,7 +87,7 @@ static void serve_refresh_grace(struct call *call, void *request)
 static void serve_sign(struct call *call, void *request)
 {
     struct token_request *asked = request;
-    asked->err = signing_sign(call->worker, &asked->caller, asked->claims.stamp_ms, asked->out);
+    asked->err = signing_sign(call->worker, &asked->caller, asked->claims.stamp_ms, asked->claims.more, asked->out);
 }
 
 static void serve_sign_facade(struct call *call, void *request)
