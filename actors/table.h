@@ -75,12 +75,15 @@ struct delegation_row {
     struct bytes name;
 };
 
+struct command_context;
 struct table_delegation {
     enum delegation_type type;
     const char *path, *label; /* their beginnings */
     /* Completes the result, whose account is already set if the key begins with one. May be NULL.
      * Errors: ERR_NOT_FOUND, the row's parent is deleted. */
     enum err (*describe)(struct delegation_row *row);
+    /* Deletes the row and its indexes, when its account revokes all credentials. NULL: deleting the row is enough. */
+    enum err (*revoke)(struct command_context *ctx, struct bytes key, struct bytes value);
 };
 
 /* ---- the table ---- */

@@ -74,7 +74,8 @@
     X(ERR_FILE_LOST, 410, "file_lost", "No node has a copy of the file any more", false)                               \
     X(ERR_PARTITION_HALTED, 503, "partition_halted", "The partition is halted by an internal error", true)             \
     X(ERR_OPERATION_DISABLED, 503, "operation_disabled", "The operation is disabled on this node", true)               \
-    X(ERR_EMAIL_UNVERIFIED, 403, "email_unverified", "The account needs a verified email address", false)
+    X(ERR_EMAIL_UNVERIFIED, 403, "email_unverified", "The account needs a verified email address", false)              \
+    X(ERR_RECENT_SIGN_IN_REQUIRED, 403, "recent_sign_in_required", "Sign in again, then repeat this change", false)
 
 #define ERR_ENUM(name, status, code, title, retryable) name,
 enum err { OK = 0, ERR_LIST(ERR_ENUM) ERR_COUNT };

@@ -57,6 +57,8 @@ struct config {
     int64_t log_segment_kib, scrub_interval_s, scrub_rate_mib, backup_keep_s;
     char token_issuer[CONFIG_TEXT], token_audience[CONFIG_TEXT];
     int64_t refresh_grace_s;
+    int64_t session_idle_s, session_max_s, sso_session_max_s; /* actors/services/sign_in_policy.h */
+    bool end_sessions_with_identity, email_sign_in, reauthenticate_email_change;
     char copies[CONFIG_TEXT], zone[CONFIG_TEXT]; /* copies: 3, 5 or all */
     int64_t move_rate_mib, rebalance_after_s;
     bool gateway;          /* this node holds no data partition */
