@@ -3,7 +3,7 @@
 #include "actors/features.h"
 #include "actors/queue/interface/backlog.h"
 #include "actors/queue/interface/survey_procedure.h"
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/services/leaders.h"

@@ -1,5 +1,5 @@
 /* Chooses the due schedules for one run of the alarm: round robin over the accounts that pay for their topics. */
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/queue/rows/topic_usage.h"
 #include "actors/schedules/inner.h"
 

@@ -2,9 +2,9 @@
 #include <sys/param.h>
 
 #include "actors/features.h"
-#include "actors/queue/interface/append.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
+#include "actors/queue/reducers/append.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/shared/budget.h"

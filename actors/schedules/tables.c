@@ -1,5 +1,5 @@
 /* Declares the tables of schedules. */
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/queue/rows/topic_usage.h"
 #include "actors/schedules/record.h"
 #include "actors/schedules/schedules.h"

@@ -1,7 +1,7 @@
 /* Moves the counters of a restored state forward. */
 #include "node/backup/restore_epoch.h"
 
-#include "actors/queue/recovery/renumber.h"
+#include "actors/queue/reducers/renumber.h"
 #include "actors/restored.h"
 #include "actors/system/past_dates.h"
 #include "actors/versions.h"

@@ -2,7 +2,7 @@
  * row's parents and not by the table's payer, which is what the list is compared with. */
 #include "actors/auth/auth.h"
 #include "actors/files/files.h"
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/queue/rows/topic_usage.h"
 #include "actors/spaces/spaces.h"
 #include "node/core/snapshot.h"

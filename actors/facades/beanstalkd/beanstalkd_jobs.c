@@ -3,7 +3,7 @@
 #include "actors/facades/limits.h"
 #include "actors/hint.h"
 #include "actors/queue/control/throttle.h"
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/services/leaders.h"
 
 enum { DUE_MS = 500, DUE_LOOK_MS = 10, DUE_LOOKS = 1000 };

@@ -7,8 +7,8 @@
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/inspection/inspect.h"
-#include "actors/queue/interface/append.h"
 #include "actors/queue/procedures/client.h"
+#include "actors/queue/reducers/append.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/system/api_key_scopes.h"
 

@@ -1,7 +1,7 @@
 /* Seals and unseals a partition of a topic that is being withdrawn. */
 #include "actors/queue/control/withdrawal.h"
 
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 
 const struct field withdrawal_seal_fields[] = {FIELD_BOOL(1, withdrawal_seal, is_sealed, 0), FIELDS_END};
 

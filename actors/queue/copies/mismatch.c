@@ -6,7 +6,7 @@
 #include "actors/hint.h"
 #include "actors/queue/copies/copy.h"
 #include "actors/queue/reducers/capacity.h"
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 
 /* ---- what a repair must spare ---- */
 

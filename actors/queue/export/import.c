@@ -8,9 +8,9 @@
 #include "actors/queue/export/import_progress.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job.h"
+#include "actors/queue/reducers/unique.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
-#include "actors/queue/rows/unique.h"
 #include "node/codec/field_any.h"
 
 const struct field import_item_fields[] = {

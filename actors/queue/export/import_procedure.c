@@ -5,9 +5,9 @@
 #include "actors/queue/export/import.h"
 #include "actors/queue/export/import_confirm.h"
 #include "actors/queue/interface/message_encode.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/routing_slip.h"
-#include "actors/queue/rows/ownership.h"
-#include "actors/queue/rows/unique.h"
+#include "actors/queue/reducers/unique.h"
 #include "node/base/text.h"
 
 const struct field topic_import_fields[] = {

@@ -3,7 +3,7 @@
 #include "actors/queue/export/repartition.h"
 
 #include "actors/queue/interface/identity_scope.h"
-#include "actors/queue/rows/unique.h"
+#include "actors/queue/reducers/unique.h"
 #include "node/base/text.h"
 
 /* The first 8 bytes of a digest; 0 without one. */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "actors/queue/procedures/client.h"
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/shared/blocks.h"
 #include "node/base/limits.h"
 

@@ -2,8 +2,8 @@
 #ifndef BELFRY_ACTORS_QUEUE_MESSAGE_ENCODE_H
 #define BELFRY_ACTORS_QUEUE_MESSAGE_ENCODE_H
 
-#include "actors/queue/interface/message_source.h"
 #include "actors/queue/interface/operations.h"
+#include "actors/queue/reducers/message_source.h"
 
 struct message_encoder {
     enum message_source source;

@@ -6,7 +6,7 @@
 #include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/publish_digest.h"
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/services/storage_usage.h"
 
 enum { PUBLISH_SURVEY, PUBLISH_SEND, PUBLISH_SENT };

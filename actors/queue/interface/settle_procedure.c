@@ -3,9 +3,9 @@
 #include "actors/queue/interface/settle_procedure.h"
 
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/metadata.h"
-#include "actors/queue/rows/ownership.h"
 #include "actors/services/leaders.h"
 #include "node/codec/field_map.h"
 

@@ -2,7 +2,7 @@
 #include "actors/queue/procedures/growth.h"
 
 #include "actors/queue/activity/survey.h"
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/queue/rows/topic_usage.h"
 
 static size_t size_with_head(struct bytes item, size_t head)

@@ -12,7 +12,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/procedures/growth.h"
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 #include "actors/shared/quota.h"
 
 /* ---- settings ---- */

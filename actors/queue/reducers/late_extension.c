@@ -1,9 +1,9 @@
 /* Applies an outdated receipt's extension to its message, wherever that is now. */
 #include "actors/queue/reducers/late_extension.h"
 
+#include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/delivery_search.h"
-#include "actors/queue/rows/receipts.h"
 
 /* Errors: ERR_NOT_FOUND. */
 static enum err find_current(struct queue *queue, const struct queue_group *group, struct settle_one *receipt)

@@ -1,13 +1,13 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
 #include "actors/features.h"
 #include "actors/queue/control/move_back.h"
+#include "actors/queue/reducers/parked_runs.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/delivery.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/last_error.h"
-#include "actors/queue/rows/parked_runs.h"
 #include "actors/queue/tenants/subqueue.h"
 
 bool queue_message_is_out_of_order(const struct queue_message *message)

@@ -1,12 +1,12 @@
 /* The messages of a topic: becoming available, and being erased. */
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/parked_runs.h"
+#include "actors/queue/reducers/unique.h"
 #include "actors/queue/rows/group.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/message_rows.h"
-#include "actors/queue/rows/parked_runs.h"
-#include "actors/queue/rows/unique.h"
 #include "actors/queue/tenants/subqueue.h"
 
 void queue_count_delayed(struct topic_state *state, uint64_t id, size_t size, int by)

@@ -7,7 +7,7 @@
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/reducers/successor.h"
-#include "actors/queue/rows/unique.h"
+#include "actors/queue/reducers/unique.h"
 
 /* ---- deduplication ---- */
 

@@ -8,11 +8,11 @@
 #include "actors/queue/copies/copy.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/parked_runs.h"
+#include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/receive_options.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/key_hold.h"
-#include "actors/queue/rows/parked_runs.h"
-#include "actors/queue/rows/receipts.h"
 #include "actors/queue/tenants/turns.h"
 
 enum {

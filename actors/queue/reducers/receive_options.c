@@ -3,7 +3,7 @@
 
 #include <sys/param.h>
 
-#include "actors/queue/rows/parked_runs.h"
+#include "actors/queue/reducers/parked_runs.h"
 
 struct delivery_terms receive_terms(const struct queue *queue, const struct queue_group *group, unsigned options)
 {

@@ -3,8 +3,8 @@
 #include "actors/events/relay.h"
 #include "actors/features.h"
 #include "actors/queue/control/message_move.h"
-#include "actors/queue/interface/append.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/append.h"
 #include "actors/queue/rows/returned.h"
 #include "node/base/limits.h"
 

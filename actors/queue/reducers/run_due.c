@@ -11,10 +11,10 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/message_rows.h"
-#include "actors/queue/rows/receipts.h"
 #include "actors/queue/tenants/turns.h"
 
 const struct field run_due_ask_fields[] = {FIELD_INT(1, run_due_ask, max, 1, LIMIT_QUEUE_DUE_ALONE, FIELD_REQUIRED),

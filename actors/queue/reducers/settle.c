@@ -4,11 +4,11 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/late_extension.h"
+#include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
-#include "actors/queue/rows/receipts.h"
 #include "actors/versions.h"
 
 bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_image)

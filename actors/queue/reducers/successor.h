@@ -4,7 +4,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_SUCCESSOR_H
 #define BELFRY_ACTORS_QUEUE_SUCCESSOR_H
 
-#include "actors/queue/rows/unique.h"
+#include "actors/queue/reducers/unique.h"
 
 struct replaceable {
     uint64_t id; /* 0: none */

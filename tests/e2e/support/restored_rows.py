@@ -23,7 +23,7 @@ def group_row_type(key: bytes) -> bytes:
 
 
 def without_receipts(row: bytes) -> bytes:
-    """A group's state after it has forgotten which receipts were acknowledged (actors/queue/rows/receipts.h)."""
+    """A group's state after it has forgotten which receipts were acknowledged (actors/queue/reducers/receipts.h)."""
     size, = struct.unpack_from("<I", row)
     state, last_errors, name = row[4:4 + GROUP_STATE_BYTES], row[20 + GROUP_STATE_BYTES:4 + size], row[4 + size:]
     state += bytes(16) + last_errors if any(last_errors) else b""

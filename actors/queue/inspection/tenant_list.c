@@ -1,6 +1,6 @@
 /* GET …/groups/{group}/tenants. Each partition contributes the first rows of its index by size, and the tenants with
  * messages that the group has not seen yet. */
-#include "actors/queue/tenants/tenant_list.h"
+#include "actors/queue/inspection/tenant_list.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -1,5 +1,5 @@
 /* Stores the messages that reducers bring to a topic. */
-#include "actors/queue/interface/append.h"
+#include "actors/queue/reducers/append.h"
 
 #include "actors/features.h"
 #include "actors/queue/activity/survey.h"

@@ -1,5 +1,5 @@
 /* Records spans of messages with few keys, and parks them as runs. */
-#include "actors/queue/rows/parked_runs.h"
+#include "actors/queue/reducers/parked_runs.h"
 
 #include "actors/features.h"
 

@@ -1,5 +1,5 @@
 /* Numbers deliveries, and keeps a group's revoked receipts (ROW_REVOKED). */
-#include "actors/queue/rows/receipts.h"
+#include "actors/queue/reducers/receipts.h"
 
 #include "actors/features.h"
 #include "actors/queue/limits.h"

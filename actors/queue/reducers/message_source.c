@@ -1,5 +1,5 @@
 /* Declares which topic settings apply to which source. */
-#include "actors/queue/interface/message_source.h"
+#include "actors/queue/reducers/message_source.h"
 
 /* A size is checked only where a client is there to be refused: elsewhere accepted work would stall or be lost. */
 const struct source_rules source_rules[MESSAGE_SOURCES] = {

@@ -1,7 +1,7 @@
 /* Moves message numbers beyond those of a lost history. */
-#include "actors/queue/recovery/renumber.h"
+#include "actors/queue/reducers/renumber.h"
 
-#include "actors/queue/rows/receipts.h"
+#include "actors/queue/reducers/receipts.h"
 #include "actors/restored.h"
 
 /* A receipt of the lost history must not pass for one that was acknowledged. */

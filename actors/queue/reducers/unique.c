@@ -1,5 +1,5 @@
 /* Keeps the rows that lead from a unique_id to its message, and back. */
-#include "actors/queue/rows/unique.h"
+#include "actors/queue/reducers/unique.h"
 
 #include "actors/queue/reducers/job.h"
 

@@ -1,5 +1,5 @@
 /* Decides who may create or receive a topic, and keeps the count of each account's topics. */
-#include "actors/queue/rows/ownership.h"
+#include "actors/queue/reducers/ownership.h"
 
 #include "actors/auth/auth.h"
 #include "actors/features.h"

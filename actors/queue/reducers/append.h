@@ -2,8 +2,8 @@
 #ifndef BELFRY_ACTORS_QUEUE_APPEND_H
 #define BELFRY_ACTORS_QUEUE_APPEND_H
 
-#include "actors/queue/interface/message_source.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/message_source.h"
 
 struct append_request {
     enum message_source source;
