@@ -2,7 +2,11 @@
 #ifndef BELFRY_ACTORS_QUEUE_QUEUE_H
 #define BELFRY_ACTORS_QUEUE_QUEUE_H
 
+#include "actors/queue/reducers/group_lifecycle.h"
+#include "actors/queue/reducers/message_state.h"
+#include "actors/queue/reducers/message_store.h"
 #include "actors/queue/reducers/publish_item.h"
+#include "actors/queue/reducers/retention.h"
 #include "actors/queue/rows/delivery.h"
 
 extern const struct kind queue_kind;

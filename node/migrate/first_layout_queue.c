@@ -5,6 +5,7 @@
 
 #include "actors/events/events.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/message_state.h"
 #include "actors/queue/rows/delivery.h"
 #include "actors/queue/rows/group.h"
 #include "actors/shared/quota.h"

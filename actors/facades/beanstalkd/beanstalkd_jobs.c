@@ -3,6 +3,7 @@
 #include "actors/facades/limits.h"
 #include "actors/hint.h"
 #include "actors/queue/control/throttle.h"
+#include "actors/queue/interface/topic_creators.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/services/leaders.h"
 

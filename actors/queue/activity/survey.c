@@ -3,6 +3,8 @@
 
 #include "actors/features.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/message_store.h"
+#include "actors/queue/reducers/retention.h"
 #include "node/base/limits.h"
 
 enum { SURVEY_AGE_MAX_MS = 5000 }; /* a command that an outage has delayed for longer proves nothing */

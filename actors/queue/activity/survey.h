@@ -16,7 +16,6 @@
 
 #include "actors/queue/activity/activity.h"
 
-#define SURVEY_NEEDED ERR_EXPECTATION_FAILED /* between a reducer and its procedure; no client sees it */
 enum { SURVEY_BYTES_MAX = 32 * LIMIT_QUEUE_GROUPS + 64 };
 
 struct group_survey {

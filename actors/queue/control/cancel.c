@@ -1,10 +1,9 @@
-/* The reducer and the procedure that cancel a delayed message. */
+/* The reducer that cancels a delayed message. */
 #include "actors/queue/control/cancel.h"
 
 #include "actors/features.h"
 #include "actors/queue/control/interrupt.h"
 #include "actors/queue/reducers/routing_slip.h"
-#include "actors/system/api_key_scopes.h"
 
 const struct field cancel_ask_fields[] = {
     FIELD_INT(1, cancel_ask, message, 0, INT64_MAX, 0),
@@ -83,35 +82,3 @@ enum err cancel_reduce(struct command_context *ctx, const void *raw, struct repl
     TRY(queue_release_dedup_id(&queue, id));
     return queue_save(&queue);
 }
-
-static enum err cancel_send(struct procedure *p)
-{
-    const struct cancel_in *in = p->in;
-    struct cancel_state *st = p->state;
-    unsigned partition;
-    uint64_t id;
-    if (!queue_message_id_parse(in->id, &partition, &id) || id > INT64_MAX) {
-        return ERR_NOT_FOUND;
-    }
-    FIELD_SET(cancel_ask_fields, &st->ask, struct cancel_ask, message, (int64_t)id);
-    if (in->interrupt) {
-        FIELD_SET(cancel_ask_fields, &st->ask, struct cancel_ask, interrupt, true);
-    }
-    if (in->force || in->interrupt) {
-        if (!caller_has_scope(procedure_rows(p, 0), &p->caller, in->topic, NEEDS_THIS_TOPIC_BOTH)) {
-            return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
-                               "The API key lacks a scope: force needs topics:read and topics:write");
-        }
-        FIELD_SET(cancel_ask_fields, &st->ask, struct cancel_ask, force, true);
-    }
-    for (unsigned shard = 0; shard < st->client.handle.shards; shard++) {
-        if (client_partition(p, shard) == partition) {
-            procedure_command(p, KIND_QUEUE, QUEUE_DO_CANCEL, client_address(p, shard), &st->ask, true);
-            return OK;
-        }
-    }
-    return ERR_NOT_FOUND;
-}
-
-const struct step cancel_steps[] = {
-    {"find", client_find_to_publish, false}, {"send", cancel_send, false}, {"answer", procedure_answer, false}, {0}};

@@ -2,7 +2,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_CANCEL_H
 #define BELFRY_ACTORS_QUEUE_CANCEL_H
 
-#include "actors/queue/procedures/client.h"
+#include "actors/queue/queue.h"
 
 struct cancel_ask {
     struct fieldset set;
@@ -11,16 +11,5 @@ struct cancel_ask {
 };
 extern const struct field cancel_ask_fields[];
 enum err cancel_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
-
-struct cancel_in {
-    struct fieldset set;
-    struct bytes topic, id;
-    bool force, interrupt;
-};
-struct cancel_state {
-    struct client client;
-    struct cancel_ask ask;
-};
-extern const struct step cancel_steps[];
 
 #endif

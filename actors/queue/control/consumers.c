@@ -1,18 +1,7 @@
-/* Records named consumers, and lists all consumers of a group. */
+/* Records named consumers. */
 #include "actors/queue/control/consumers.h"
 
-#include <stdlib.h>
-#include <sys/param.h>
-
-#include "actors/hint.h"
-#include "actors/queue/inspection/inspect.h"
-#include "actors/queue/webhooks/webhook.h"
-#include "actors/system/past_dates.h"
-#include "node/base/text.h"
-
 enum {
-    REFRESH_MS = 20000,
-    LISTED_MS = LIMIT_WAIT_MS + 2 * REFRESH_MS, /* without a receive or a message in flight */
     KEPT_MS = 600000,
     EVICTIONS = 2 /* rows that each new name looks at */
 };
@@ -32,7 +21,7 @@ static struct queue_key name_key(uint64_t tid, uint32_t gid, uint64_t label)
     return key;
 }
 
-static int64_t seen_at(struct bytes row)
+int64_t consumer_seen_at(struct bytes row)
 {
     return row.len < sizeof(int64_t) ? 0 : (int64_t)key_read_u64(row.ptr);
 }
@@ -42,7 +31,7 @@ enum err consumer_is_stale(struct rows *rows, uint64_t tid, uint32_t gid, uint64
     struct queue_key key = name_key(tid, gid, label);
     struct bytes row;
     enum err err = rows_get(rows, TABLE_QUEUE_GROUP, key_of(&key), &row);
-    *out = err != OK || seen_at(row) + REFRESH_MS <= now_ms;
+    *out = err != OK || consumer_seen_at(row) + CONSUMER_REFRESH_MS <= now_ms;
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
@@ -60,7 +49,8 @@ static enum err evict(struct queue *queue, struct queue_group *group, uint64_t l
         }
         TRY(err);
         label = key_read_u64(found.ptr + prefix);
-        if (seen_at(row) + KEPT_MS <= queue->ctx->now_ms || group->state.consumer_names >= LIMIT_CONSUMER_NAMES) {
+        if (consumer_seen_at(row) + KEPT_MS <= queue->ctx->now_ms ||
+            group->state.consumer_names >= LIMIT_CONSUMER_NAMES) {
             key = name_key(queue->tid, group->gid, label);
             TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
             group->state.consumer_names--;
@@ -74,7 +64,7 @@ enum err consumer_note(struct queue *queue, struct queue_group *group, struct by
     struct queue_key key = name_key(queue->tid, group->gid, label), value = {.len = 0};
     struct bytes row;
     enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &row);
-    if (err == OK && seen_at(row) + REFRESH_MS / 2 > queue->ctx->now_ms) {
+    if (err == OK && consumer_seen_at(row) + CONSUMER_REFRESH_MS / 2 > queue->ctx->now_ms) {
         return OK;
     }
     if (err == ERR_NOT_FOUND) {
@@ -87,173 +77,3 @@ enum err consumer_note(struct queue *queue, struct queue_group *group, struct by
     key_bytes_add(&value, name);
     return rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), key_of(&value));
 }
-
-/* ---- the list ---- */
-
-enum consumer_type { CONSUMER_RECEIVES, CONSUMER_STREAMS, CONSUMER_POSTS };
-static const char *const types[] = {"receive", "stream", "webhook", NULL};
-struct consumer_out {
-    struct fieldset set;
-    int type;
-    struct bytes name;
-    int64_t in_flight, seen_at;
-};
-#define NAME_QUERY (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)
-const struct field consumers_in_fields[] = {FIELD_STRING(1, consumers_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                            FIELD_STRING(2, consumers_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                            FIELD_CURSOR(3, consumers_in),
-                                            FIELD_INT(4, consumers_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
-const struct field consumer_out_fields[] = {FIELD_ENUM(1, consumer_out, type, types, FIELD_REQUIRED),
-                                            FIELD_STRING(2, consumer_out, name, 0, 0, 0),
-                                            FIELD_INT(3, consumer_out, in_flight, 0, INT64_MAX, FIELD_REQUIRED),
-                                            FIELD_TIME(4, consumer_out, seen_at, 0), FIELDS_NAMED("Consumer")};
-
-/* What one row says of a consumer. The name points into the row. */
-struct sighting {
-    uint64_t consumer, in_flight;
-    int64_t seen_at;
-    struct bytes name;
-};
-
-/* Adds the names, or the deliveries, up to so many. */
-static enum err add_sightings(struct walk walk, bool of_names, size_t max, struct buf *out)
-{
-    struct bytes rest, row;
-    enum err err = OK;
-    for (size_t n = 0; n < max && (err = walk_next(&walk, &rest, &row)) == OK; n++) {
-        struct sighting one = {0};
-        if (of_names && row.len > sizeof one.seen_at) {
-            one = (struct sighting){key_read_u64(rest.ptr), 0, seen_at(row),
-                                    bytes_of(row.ptr + sizeof one.seen_at, row.len - sizeof one.seen_at)};
-        } else if (!of_names) {
-            struct delivery delivery;
-            struct bytes entries;
-            TRY(delivery_read(row, &delivery, &entries));
-            one = (struct sighting){.consumer = consumer_is_attempt(delivery.consumer) ? 0 : delivery.consumer,
-                                    .in_flight = delivery.len};
-        }
-        buf_add(out, &one, sizeof one);
-    }
-    return err == ERR_NOT_FOUND ? OK : err;
-}
-
-/* Errors: ERR_NOT_FOUND, the partition does not have the group. */
-static enum err add_shard(struct procedure *p, unsigned shard, struct buf *out)
-{
-    const struct consumers_in *in = p->in;
-    const struct client *client = p->state;
-    const size_t max = MAX(LIMIT_SCAN_ROWS / client->handle.shards, LIMIT_CONSUMER_NAMES);
-    struct rows *rows = procedure_rows(p, client_partition(p, shard));
-    struct topic topic;
-    uint32_t gid;
-    HINT(rows, PROBE_GROUP, .topic = in->topic, .group = in->group);
-    TRY(topic_find(rows, in->topic, &topic));
-    const uint64_t tid = (uint64_t)topic.tid;
-    TRY(queue_group_find_gid(rows, tid, in->group, &gid));
-    TRY(add_sightings(queue_rows(rows, TABLE_QUEUE_GROUP, queue_group_key(tid, gid, ROW_CONSUMER_NAME)), true, max,
-                      out));
-    return add_sightings(queue_rows(rows, TABLE_QUEUE_GROUP, queue_group_key(tid, gid, ROW_DELIVERY)), false, max, out);
-}
-
-static int by_consumer(const void *a, const void *b)
-{
-    const struct sighting *x = a, *y = b;
-    return (x->consumer > y->consumer) - (x->consumer < y->consumer);
-}
-
-static int by_name(const void *a, const void *b)
-{
-    int order = bytes_cmp(((const struct sighting *)a)->name, ((const struct sighting *)b)->name);
-    return order != 0 ? order : by_consumer(a, b);
-}
-
-/* Leaves one sighting for each consumer that is listed, sorted by name. Returns their number. */
-static size_t merge(struct sighting *all, size_t len, int64_t now_ms)
-{
-    size_t merged = 0;
-    qsort(all, len, sizeof *all, by_consumer);
-    for (size_t i = 0; i < len;) {
-        struct sighting sum = {.consumer = all[i].consumer};
-        for (; i < len && all[i].consumer == sum.consumer; i++) {
-            sum.in_flight += all[i].in_flight;
-            sum.seen_at = MAX(sum.seen_at, all[i].seen_at);
-            if (all[i].name.len > 0) {
-                sum.name = all[i].name;
-            }
-        }
-        if (sum.in_flight > 0 || sum.seen_at + LISTED_MS > now_ms) {
-            all[merged++] = sum;
-        }
-    }
-    qsort(all, merged, sizeof *all, by_name);
-    return merged;
-}
-
-#define OUT(member, value) FIELD_SET(consumer_out_fields, &out, struct consumer_out, member, value)
-
-static void add_item(struct procedure *p, const struct sighting *one)
-{
-    struct consumer_out out = {0};
-    struct buf packed = {0};
-    OUT(type, one->consumer == WEBHOOK_CONSUMER ? CONSUMER_POSTS : CONSUMER_STREAMS);
-    if (!consumer_is_counted(one->consumer)) {
-        OUT(type, CONSUMER_RECEIVES);
-    }
-    OUT(in_flight, (int64_t)one->in_flight);
-    if (one->name.len > 0) {
-        OUT(name, one->name);
-        OUT(seen_at, past_date(p, one->seen_at));
-    }
-    field_pack(&packed, consumer_out_fields, &out);
-    reply_item(p->reply, consumer_out_fields, buf_bytes(&packed));
-    buf_free(&packed);
-}
-
-/* A cursor is a position in the list. */
-static enum err add_page(struct procedure *p, struct sighting *all, size_t len)
-{
-    const struct consumers_in *in = p->in;
-    uint64_t at = 0;
-    TRY(in->cursor.len == 0 || (text_parse_u64(in->cursor, &at) && at <= UINT32_MAX) ? OK : ERR_INVALID_CURSOR);
-    len = len > 0 ? merge(all, len, p->now_ms) : 0;
-    const size_t end = MIN(at + (in->limit > 0 ? (size_t)in->limit : LIMIT_PAGE_DEFAULT), len);
-    p->reply->fields = consumer_out_fields;
-    for (; at < end; at++) {
-        add_item(p, &all[at]);
-    }
-    if (end < len) {
-        buf_add_u64(&p->reply->cursor, end);
-    }
-    return procedure_done(p);
-}
-
-static enum err consumers_read(struct procedure *p)
-{
-    const struct client *client = p->state;
-    TRY(inspect_found(p));
-    if (client->handle.shards > 1) {
-        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
-    }
-    return OK;
-}
-
-static enum err consumers_list(struct procedure *p)
-{
-    const struct client *client = p->state;
-    struct buf all = {0};
-    enum err result = ERR_NOT_FOUND;
-    for (unsigned shard = 0; shard < client->handle.shards && (result == OK || result == ERR_NOT_FOUND); shard++) {
-        enum err err = add_shard(p, shard, &all);
-        if (err != ERR_NOT_FOUND) {
-            result = err;
-        }
-    }
-    if (result == OK) {
-        result = add_page(p, (struct sighting *)(void *)all.ptr, all.len / sizeof(struct sighting));
-    }
-    buf_free(&all);
-    return result;
-}
-
-const struct step consumers_steps[] = {
-    {"find", client_find_fresh, false}, {"read", consumers_read, false}, {"list", consumers_list, false}, {0}};

@@ -3,7 +3,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_CONSUMERS_H
 #define BELFRY_ACTORS_QUEUE_CONSUMERS_H
 
-#include "actors/queue/procedures/client.h"
+#include "actors/queue/queue.h"
 
 /* For struct delivery.consumer: it has CONSUMER_LABEL. */
 uint64_t consumer_label(struct bytes name);
@@ -13,12 +13,8 @@ enum err consumer_is_stale(struct rows *rows, uint64_t tid, uint32_t gid, uint64
 /* Records a receive of this consumer. */
 enum err consumer_note(struct queue *queue, struct queue_group *group, struct bytes name, uint64_t label) MUST_USE;
 
-struct consumers_in {
-    struct fieldset set;
-    struct bytes topic, group, cursor;
-    int64_t limit;
-};
-extern const struct field consumers_in_fields[], consumer_out_fields[];
-extern const struct step consumers_steps[];
+enum { CONSUMER_REFRESH_MS = 20000 };
+/* The time of the last recorded receive, from a ROW_CONSUMER_NAME. */
+int64_t consumer_seen_at(struct bytes row);
 
 #endif

@@ -3,7 +3,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_CONTROL_H
 #define BELFRY_ACTORS_QUEUE_CONTROL_H
 
-#include "actors/queue/procedures/client.h"
+#include "actors/queue/queue.h"
 
 /* TABLE_QUEUE_SHARES, in the home partition: tid, the group's name -> one of these for each of the topic's partitions.
  * Only a group with a limit and several partitions has the row. */
@@ -62,33 +62,5 @@ enum err control_check(struct queue *queue, const struct queue_group *group) MUS
 enum err control_repair(struct queue *queue, struct queue_group *group) MUST_USE;
 /* Each row of shares has its group; a repair erases the others. Errors: ERR_CORRUPT. */
 enum err group_shares_check(struct rows *rows, bool repairs) MUST_USE;
-
-/* ---- the procedures ---- */
-
-struct pause_in {
-    struct fieldset set;
-    struct bytes topic, group;
-    int64_t duration_ms;
-};
-extern const struct field pause_in_fields[];
-
-struct control_state {
-    struct queue_group_list list; /* a PUT ends with the steps of a GET */
-    struct queue_group_in in;     /* of the background job */
-    const struct errand_in *errand;
-    struct control_ask ask;
-    struct procedure_frame frame;
-    struct queue_group_out fallback; /* the response to a PUT whose group is deleted before it can be read */
-    unsigned sent_to;                /* the partition of the last command */
-    unsigned divisions;              /* of this run */
-    bool is_put, exists;
-};
-extern const struct step put_group_steps[], pause_steps[], resume_steps[], divide_steps[];
-/* Refuses a dead-letter topic that the caller may not give a topic of this owner. Its partition must be fresh. */
-enum err control_check_target(struct procedure *p, struct bytes name, struct id owner) MUST_USE;
-
-/* Adds a group's settings, as one partition has them, to its statistics. */
-enum err control_show(struct procedure *p, struct rows *rows, uint32_t gid, const struct queue_group_state *state,
-                      struct queue_group_out *out) MUST_USE;
 
 #endif

@@ -2,7 +2,7 @@
 #include "actors/queue/control/dead_letter_topic.h"
 
 #include "actors/features.h"
-#include "actors/queue/procedures/client.h"
+#include "actors/queue/queue.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"

@@ -6,8 +6,6 @@
 #include "actors/queue/rows/group.h"
 #include "actors/queue/rows/returned.h"
 
-#define DEAD_LETTER_HEADER "dead-letter-" /* begins the headers that say where and why a message died */
-
 /* ROW_DEAD_LETTER_TOPIC. */
 struct dead_letter_topic {
     struct id sender; /* who owned the source topic when it was set */

@@ -1,6 +1,7 @@
 /* Finds the deliveries of a cancelled message, and marks it there. */
 #include "actors/queue/control/interrupt.h"
 
+#include "actors/queue/reducers/message_state.h"
 #include "actors/queue/rows/delivery_search.h"
 
 enum { INTERRUPTED_MARK_BYTES = 2 };

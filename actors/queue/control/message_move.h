@@ -49,6 +49,7 @@ enum err message_move_check_time(struct queue *queue, int64_t at) MUST_USE;
 /* Gives a running move its time again. */
 enum err message_move_repair(struct queue *queue) MUST_USE;
 
-extern const struct step start_move_steps[], get_moves_steps[], cancel_move_steps[];
+/* The packed moves of a topic, newest first; empty if it has had none. */
+enum err message_moves_find(struct rows *rows, uint64_t tid, struct bytes *out) MUST_USE;
 
 #endif

@@ -5,7 +5,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_PURGE_H
 #define BELFRY_ACTORS_QUEUE_PURGE_H
 
-#include "actors/queue/procedures/client.h"
+#include "actors/queue/queue.h"
 
 /* How far a partition has come. Before TOPIC_VERSIONS_SINCE the request carries it from one DO_PURGE to the next. */
 struct purge_step {
@@ -42,17 +42,5 @@ enum err purge_run_due(struct queue *queue, uint64_t id) MUST_USE;
 /* Checks a TIME_PURGE, and writes all of them again after damage. */
 enum err purge_check_time(struct queue *queue, uint64_t id, int64_t at) MUST_USE;
 enum err purge_repair(struct queue *queue) MUST_USE;
-
-/* ---- purge_procedure.c ---- */
-
-struct purge_state {
-    struct client client;
-    struct purge_step step;
-    struct purge_request request;
-    bool is_repeat;
-};
-extern const struct step purge_topic_steps[];
-/* For op.take_idempotency_key. */
-void purge_take_key(void *in, const struct idempotency_key *key);
 
 #endif

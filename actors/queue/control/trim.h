@@ -2,7 +2,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_TRIM_H
 #define BELFRY_ACTORS_QUEUE_TRIM_H
 
-#include "actors/queue/procedures/client.h"
+#include "actors/queue/queue.h"
 
 /* The input and the result of DO_TRIM: each result is the next command's input. */
 struct trim_step {
@@ -12,11 +12,5 @@ struct trim_step {
 };
 extern const struct field trim_step_fields[], trimmed_fields[];
 enum err trim_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
-
-struct trim_state {
-    struct client client;
-    struct trim_step step;
-};
-extern const struct step trim_steps[];
 
 #endif

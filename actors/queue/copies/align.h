@@ -7,7 +7,7 @@
 #define BELFRY_ACTORS_QUEUE_ALIGN_H
 
 #include "actors/queue/copies/mismatch.h"
-#include "actors/queue/interface/topic_sync.h"
+#include "actors/queue/queue.h"
 
 /* DO_ALIGN, at the home. Without a group or a topic, it sends the shard the settings, or deletes it as an orphan. */
 struct align_request {
@@ -18,18 +18,5 @@ struct align_request {
 };
 extern const struct field align_request_fields[];
 enum err align_reduce(struct command_context *ctx, const void *in, struct reply *reply);
-
-/* ---- align_procedure.c ---- */
-
-struct align_state {
-    struct topic_handle handle;
-    struct topic_sync sync;
-    struct cross_row row; /* the one that is compared */
-    struct align_request request;
-    int64_t fence;
-    struct mismatch first, last; /* that were found */
-    unsigned repairs, syncs;
-};
-extern const struct step align_steps[];
 
 #endif

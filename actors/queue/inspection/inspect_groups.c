@@ -8,6 +8,7 @@
 #include "actors/queue/inspection/holds.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
+#include "actors/queue/procedures/control_procedure.h"
 #include "actors/queue/rows/key_hold.h"
 #include "actors/system/past_dates.h"
 

@@ -1,4 +1,5 @@
 /* Compares a topic's partitions and repairs the first mismatch, until none is left that a repair may touch. */
+#include "actors/queue/procedures/align_procedure.h"
 #include "actors/queue/copies/align.h"
 #include "actors/queue/copies/copy.h"
 #include "actors/queue/copies/fence.h"

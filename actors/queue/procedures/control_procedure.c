@@ -9,6 +9,7 @@
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/shares.h"
 #include "actors/queue/control/throttle.h"
+#include "actors/queue/procedures/control_procedure.h"
 #include "actors/system/api_key_scopes.h"
 
 enum {

@@ -13,10 +13,7 @@ void json_message(struct procedure *p, unsigned partition, const struct queue_me
                   const struct dead *dead);
 /* Adds a member to the dead letter that was just written, unless the text is empty. */
 void json_last_error(struct procedure *p, struct bytes text);
-/* A message's id: "partition-number", the number that it was published with. */
-void queue_message_id_add(struct buf *out, unsigned partition, uint64_t id);
-/* The same as a member, or with the name NULL as an element. */
+/* A message's id as a member, or with the name NULL as an element. */
 void json_message_id(struct buf *out, const char *name, unsigned partition, uint64_t id);
-bool queue_message_id_parse(struct bytes text, unsigned *out_partition, uint64_t *out_id);
 
 #endif

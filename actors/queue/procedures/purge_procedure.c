@@ -1,4 +1,5 @@
 /* Begins a purge, drives it to its end in each partition, and adds up their counts. */
+#include "actors/queue/procedures/purge_procedure.h"
 #include "actors/features.h"
 #include "actors/queue/control/purge.h"
 

@@ -4,6 +4,8 @@
 #include <sys/param.h>
 
 #include "actors/queue/activity/survey.h"
+#include "actors/queue/reducers/message_store.h"
+#include "actors/queue/reducers/retention.h"
 
 static uint64_t above(uint64_t value, uint64_t max)
 {

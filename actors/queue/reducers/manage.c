@@ -17,7 +17,6 @@
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/tenants/subqueue.h"
-#include "actors/queue/webhooks/webhook.h"
 #include "actors/shared/chat_pipeline.h"
 #include "actors/shared/quota.h"
 #include "node/base/limits.h"

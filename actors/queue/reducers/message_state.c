@@ -1,4 +1,5 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
+#include "actors/queue/reducers/message_state.h"
 #include "actors/features.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/reducers/parked_runs.h"
@@ -9,6 +10,9 @@
 #include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/tenants/subqueue.h"
+
+#include "actors/queue/reducers/message_store.h"
+#include "actors/queue/reducers/retention.h"
 
 bool queue_message_is_out_of_order(const struct queue_message *message)
 {

@@ -1,6 +1,8 @@
 /* The messages of a topic: becoming available, and being erased. */
+#include "actors/queue/reducers/message_store.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/message_state.h"
 #include "actors/queue/reducers/parked_runs.h"
 #include "actors/queue/reducers/unique.h"
 #include "actors/queue/rows/group.h"

@@ -1,22 +1,10 @@
-/* Who may create a topic, and whose quotas it counts against: its payer. That is the owner, except for a topic that
+/* Whose quotas a topic counts against: its payer. That is the owner, except for a topic that
  * another user gave them. The giver pays until the owner accepts it, by changing or using it. */
 #ifndef BELFRY_ACTORS_QUEUE_OWNERSHIP_H
 #define BELFRY_ACTORS_QUEUE_OWNERSHIP_H
 
 #include "actors/queue/queue.h"
 #include "actors/queue/rows/group.h"
-
-/* The id is none if nobody pays. */
-static inline const struct id *topic_payer(const struct topic *topic)
-{
-    return topic->is_given ? &topic->giver : &topic->owner;
-}
-
-/* Storage always has a payer: once the giver is deleted it is the owner, who can read the messages or delete them. */
-static inline const struct id *topic_storage_payer(const struct topic *topic)
-{
-    return topic->is_given && !id_is_none(topic->giver) ? &topic->giver : &topic->owner;
-}
 
 /* Whoever manages the topic may delete it, and so may its giver until it is accepted. */
 bool topic_allows_deletion(const struct topic *topic, const struct caller *caller);
@@ -31,14 +19,6 @@ enum err topic_check_deletion(const struct queue *queue) MUST_USE;
 void topic_note_gift(const struct queue *queue, struct topic *topic);
 /* The key in the index of unaccepted topics, in TABLE_QUEUE. */
 struct queue_key topic_given_key(struct id giver, struct bytes name);
-
-/* Applies --topic-creators to the caller. Errors: ERR_FORBIDDEN. */
-enum err topic_check_creator(struct procedure *p) MUST_USE;
-/* For a transfer: sets put->owner_pays if the caller is one of --topic-provisioners. */
-enum err topic_apply_provisioners(struct procedure *p, struct put_topic *put) MUST_USE;
-/* Checks that the new owner could accept the topic, and does not block the caller. Needs a read of all partitions.
- * Errors: ERR_LIMIT_REACHED, ERR_FORBIDDEN. */
-enum err topic_check_receiver(struct procedure *p, struct id receiver, int64_t partitions) MUST_USE;
 
 void topic_set_payer(struct topic *topic, struct id payer);
 /* Sets the payer of the settings that the command's caller is about to store. `before` is NULL for a new topic. */

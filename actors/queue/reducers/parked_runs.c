@@ -2,6 +2,7 @@
 #include "actors/queue/reducers/parked_runs.h"
 
 #include "actors/features.h"
+#include "actors/queue/reducers/message_state.h"
 
 enum { STORED_SPAN_MIN = 64 }; /* a shorter one is cheap to park message by message */
 

@@ -485,30 +485,6 @@ static enum err deliver(struct pick *pick, uint64_t consumer, struct received *o
     return delivery_put_new(queue, pick->group, &delivery);
 }
 
-bool queue_may_add_group(const struct topic *topic, const struct topic_state *state)
-{
-    return state->groups < (topic->retain_acked ? LIMIT_QUEUE_GROUPS : 1U);
-}
-
-const char *queue_group_limit_text(const struct topic *topic)
-{
-    _Static_assert(LIMIT_QUEUE_GROUPS == 100, "the text names it");
-    return topic->retain_acked ? "A topic can have at most 100 groups"
-                               : "A topic without retain_acked can have at most 1 group";
-}
-
-enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_group **out)
-{
-    enum err err = queue_group_named(queue, name, out);
-    if (err != ERR_NOT_FOUND) {
-        return err;
-    }
-    if (!queue_may_add_group(&queue->topic, &queue->state)) {
-        return ERR_LIMIT_REACHED;
-    }
-    return topic_has_copies(&queue->topic, queue->ctx->known) ? ERR_NOT_FOUND : queue_group_new(queue, name, out);
-}
-
 static enum err receive(struct queue *queue, const struct caller *caller, struct receive_ask ask, struct bytes consumer,
                         struct bytes group, struct received *out)
 {

@@ -2,6 +2,8 @@
 #include "actors/queue/reducers/renewal.h"
 
 #include "actors/features.h"
+#include "actors/queue/reducers/message_state.h"
+#include "actors/queue/reducers/retention.h"
 #include "actors/queue/rows/job_note.h"
 
 bool renewal_is_needed(const struct queue *queue, uint64_t number)

@@ -1,9 +1,12 @@
 /* Which messages may go. What a group is through with is kept for others and for replays; when there is no room, when a
  * message has expired or retention is over, it goes as soon as nobody has anything to do with it, whatever stands
  * before it. */
+#include "actors/queue/reducers/retention.h"
 #include "actors/features.h"
 #include "actors/queue/activity/survey.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/message_state.h"
+#include "actors/queue/reducers/message_store.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/delivery.h"
 

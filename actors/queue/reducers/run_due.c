@@ -3,13 +3,12 @@
 #include <sys/param.h>
 
 #include "actors/features.h"
+#include "actors/queue/activity/survey.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
 #include "actors/queue/control/throttle.h"
-#include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/limits.h"
-#include "actors/queue/procedures/client.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/renewal.h"
@@ -520,44 +519,3 @@ enum err run_due_reduce(struct command_context *ctx, const void *in, struct repl
         TRY(due(&run, key_of(&at)));
     }
 }
-
-/* ---- the alarms' procedures ---- */
-
-static enum err run_due_table(struct procedure *p, bool dates)
-{
-    const struct alarm_in *in = p->in;
-    struct run_due_ask ask = {0};
-    FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, max, LIMIT_QUEUE_DUE_ALONE);
-    if (in->others > 0) {
-        ask.max = in->others < LIMIT_QUEUE_DUE_BESIDE ? LIMIT_QUEUE_DUE_BESIDE / in->others : 1;
-    }
-    FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, dates, dates);
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_RUN_DUE, (struct address){in->partition, BYTES_LIT("times")}, &ask,
-                      false);
-    return OK;
-}
-
-static enum err run_due(struct procedure *p)
-{
-    return run_due_table(p, false);
-}
-
-static enum err run_due_dates(struct procedure *p)
-{
-    return run_due_table(p, true);
-}
-
-static enum err run_due_answer(struct procedure *p)
-{
-    const struct alarm_in *in = p->in;
-    struct run_due_done done = {0};
-    TRY(field_unpack(run_due_done_fields, buf_bytes(&p->answer.body), &done));
-    *in->more = done.more;
-    if (done.unsurveyed.len > 0) {
-        survey_and_shrink(p, done.unsurveyed);
-    }
-    return OK;
-}
-
-const struct step run_due_steps[] = {{"run_due", run_due, false}, {"answer", run_due_answer, false}, {0}};
-const struct step run_due_dates_steps[] = {{"run_due", run_due_dates, false}, {"answer", run_due_answer, false}, {0}};

@@ -1,11 +1,8 @@
 /* A topic opened in a reducer (message_store.c: its messages; message_state.c: where they are in a group). */
 #include "actors/queue/rows/group.h"
 
-#include "actors/queue/activity/survey.h"
-#include "actors/queue/control/throttle.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/returned.h"
-#include "actors/queue/tenants/subqueue.h"
 
 const char *const death_names[] = {"", "attempts", "buried", "undeliverable", "failed", NULL};
 
@@ -163,7 +160,7 @@ enum err queue_group_named(struct queue *queue, struct bytes name, struct queue_
     return queue_group_load(queue, gid, out);
 }
 
-enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_group **out)
+enum err queue_group_insert(struct queue *queue, struct bytes name, struct queue_group **out)
 {
     struct queue_key key = queue_key(queue->tid, ROW_GROUP_NAME);
     uint32_t gid = ++queue->state.next_gid;
@@ -179,7 +176,7 @@ enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_gr
     queue->state.groups++;
     queue->changed = true;
     *out = group;
-    return queue_has_tenants(queue) ? subqueues_catch_up_soon(queue) : OK;
+    return OK;
 }
 
 enum err queue_all_groups(struct queue *queue)
@@ -224,31 +221,6 @@ enum err queue_resume_at(struct queue *queue, struct queue_group *group, int64_t
     group->changed = true;
     key = resume_key(queue, group);
     return at == 0 ? OK : rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&key), BYTES_NONE);
-}
-
-enum err queue_group_end(struct queue *queue, struct queue_group *group)
-{
-    struct queue_key sweep = time_key(queue->ctx->now_ms, TIME_SWEEP, queue->tid),
-                     name = queue_key(queue->tid, ROW_GROUP_NAME);
-    struct queue_key row = queue_group_key(queue->tid, group->gid, ROW_GROUP);
-    key_u32(&sweep, group->gid);
-    key_bytes_add(&name, group->name);
-    TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&name)));
-    enum err err = rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&row));
-    TRY(err == ERR_NOT_FOUND ? OK : err); /* made in this command */
-    TRY(queue_resume_at(queue, group, 0));
-    TRY(throttle_erase_time(queue->rows, queue->tid, group->gid, group->state.rate.wake_at));
-    for (struct queue_group **link = &queue->groups; *link != NULL; link = &(*link)->next) {
-        if (*link == group) {
-            *link = group->next;
-            break;
-        }
-    }
-    TRY(returned_end_group(queue, group));
-    queue->state.groups--;
-    job_changes_add(&queue->job_changes, JOB_WATCH_ALL);
-    TRY(queue_look_anew(queue, false)); /* some was kept for it alone */
-    return rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&sweep), BYTES_NONE);
 }
 
 /* ---- coalesced commands ---- */

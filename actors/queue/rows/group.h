@@ -1,5 +1,4 @@
-/* A topic that a reducer has opened, and its consumer groups: what a group has taken, which messages are pending in
- * it, and how a message changes its state there. Each such change is one function here. */
+/* A topic that a reducer has opened, and its consumer groups. */
 #ifndef BELFRY_ACTORS_QUEUE_GROUP_H
 #define BELFRY_ACTORS_QUEUE_GROUP_H
 
@@ -118,6 +117,7 @@ struct dead { /* ROW_DEAD */
 
 /* What a command knows of the groups' work in the topic's other partitions (activity/survey.h). */
 enum survey_status { SURVEY_NONE, SURVEY_COMPLETE, SURVEY_FAILED };
+#define SURVEY_NEEDED ERR_EXPECTATION_FAILED /* between a reducer and its procedure; no client sees it */
 
 /* An open topic. */
 struct queue {
@@ -174,16 +174,9 @@ bool queue_is_refusal(enum err err);
 /* Errors: ERR_NOT_FOUND. */
 enum err queue_group_load(struct queue *queue, uint32_t gid, struct queue_group **out) MUST_USE;
 enum err queue_group_named(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
-enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
-/* The one of that name; made if it is not there yet. Errors: ERR_LIMIT_REACHED; ERR_NOT_FOUND if the topic has copies,
- * whose groups begin at its home (topic_sync.h). */
-enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
-bool queue_may_add_group(const struct topic *topic, const struct topic_state *state);
-/* Names the limit that a further group would exceed. */
-const char *queue_group_limit_text(const struct topic *topic);
+/* Writes the rows of a new group. Reducers call queue_group_new. */
+enum err queue_group_insert(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
 enum err queue_all_groups(struct queue *queue) MUST_USE;
-/* All that the group remembers ends; its rows are swept. */
-enum err queue_group_end(struct queue *queue, struct queue_group *group) MUST_USE;
 enum err queue_group_find(struct rows *rows, uint64_t tid, uint32_t gid, struct queue_group_state *out,
                           struct bytes *out_name) MUST_USE;
 void queue_group_row_add(struct buf *row, const struct queue_group_state *state, struct bytes name);
@@ -205,96 +198,14 @@ static inline void queue_spend_on_group(struct queue *queue, const struct queue_
                   (state->note_bytes > 0);
     budget_spend(queue->ctx, (uint64_t)lookups);
 }
-/* Counts a delayed message that is added (by = 1) or removed (-1). */
-void queue_count_delayed(struct topic_state *state, uint64_t id, size_t size, int by);
 
 /* The message's parts are good until the next message is read, or any row is written. Errors: ERR_NOT_FOUND. */
 enum err queue_message_load(struct queue *queue, uint64_t number, struct queue_message *out) MUST_USE;
 /* The same for the first message with the number `from` or a greater one. */
 enum err queue_message_seek(struct queue *queue, uint64_t from, uint64_t *out_number,
                             struct queue_message *out) MUST_USE;
-/* The number of the message with that id; it need not be there. */
-enum err queue_number_of(struct rows *rows, uint64_t tid, uint64_t id, uint64_t *out) MUST_USE;
-/* Becomes available, with the next number, which is its id if it has none. Its parts must not be rows'. */
-enum err queue_append(struct queue *queue, struct queue_message message) MUST_USE;
-/* The same for a message whose parts last until queue_save: it may share a row with its neighbours. */
-enum err queue_append_to_run(struct queue *queue, struct queue_message message) MUST_USE;
-/* Stores `message` in the place of `old`. Both have the same id, priority, tenant and key hash, which is not 0. */
-enum err queue_overwrite(struct queue *queue, uint64_t number, const struct queue_message *old,
-                         struct queue_message message) MUST_USE;
-/* The times of a delayed one with a date, as they will be by now_ms if no clock is set until then. */
-void queue_undate(const struct queue *queue, struct queue_message *message);
-/* The delayed one with that id becomes available. Errors: ERR_NOT_FOUND. */
-enum err queue_undelay(struct queue *queue, uint64_t id) MUST_USE;
-/* Erases the delayed one with that id. Errors: ERR_NOT_FOUND. */
-enum err queue_delete_delayed(struct queue *queue, uint64_t id) MUST_USE;
 /* A group is paused until then; 0: it is not. */
 enum err queue_resume_at(struct queue *queue, struct queue_group *group, int64_t at) MUST_USE;
-/* Moves the topic's only time of that type, which *at records; 0: none. */
-enum err queue_move_time(struct queue *queue, enum queue_time type, int64_t *at, int64_t to) MUST_USE;
-/* When the oldest message is looked at. */
-enum err queue_retain_at(struct queue *queue, int64_t at) MUST_USE;
-/* When the oldest dedup_id is looked at. */
-enum err queue_dedup_at(struct queue *queue, int64_t at) MUST_USE;
-/* Erases it, whatever groups still had to do with it: that is counted as dropped, or as expired. */
-enum err queue_drop(struct queue *queue, uint64_t number, enum drop_reason reason) MUST_USE;
-enum err queue_lose(struct queue *queue, uint64_t number, enum drop_reason reason) MUST_USE;
-/* Erases one that no group has anything to do with. */
-enum err queue_remove(struct queue *queue, uint64_t number, const struct queue_message *message) MUST_USE;
-/* Erases one that the only group is through with. Errors: ERR_NOT_FOUND. */
-enum err queue_erase(struct queue *queue, uint64_t number) MUST_USE;
-/* The row of a message that is kept: the indexes that lead to it. */
-enum err queue_index(struct queue *queue, uint64_t number, const struct queue_message *message) MUST_USE;
-/* The kept message with that key before that one; 0: there is none. */
-enum err queue_before_in_key(struct queue *queue, uint64_t key_hash, uint64_t number, uint64_t *out) MUST_USE;
-/* Is any message apart kept with that priority? */
-enum err queue_has_priority(struct queue *queue, uint32_t priority, bool *out) MUST_USE;
-
-/* ---- which messages may go: retention.c ---- */
-
-bool queue_message_has_expired(const struct queue *queue, const struct queue_message *message);
-struct reclaim_goal {
-    uint64_t count, bytes;         /* needed */
-    uint64_t count_max, bytes_max; /* wanted, if the command has time left */
-    uint64_t budget_start;         /* for budget_is_spent_since */
-    bool ignores_budget;
-    unsigned *looks; /* optional: counts toward LIMIT_RECLAIM_LOOKS over several commands */
-};
-/* Erases, from the oldest on, what all groups are through with, up to the goal. Of the others each is looked at once;
- * it goes when it is through with. */
-enum err queue_reclaim(struct queue *queue, struct reclaim_goal goal) MUST_USE;
-/* One bounded step of a sweep up to that number, in which idle groups keep their messages too. */
-enum err queue_erase_finished(struct queue *queue, uint64_t end, bool *out_more) MUST_USE;
-/* The sweep goes on later by itself. */
-enum err queue_room_at(struct queue *queue, int64_t at) MUST_USE;
-/* Is there anything left that it could find? */
-bool queue_may_reclaim(const struct queue *queue);
-/* A group is through with it, or that time has come: it is erased, if it is not to be kept and nobody has anything to
- * do with it any more. It need not be there. */
-enum err queue_let_go(struct queue *queue, uint64_t number) MUST_USE;
-/* Erases it for all groups, whatever its state in them. Errors: ERR_NOT_FOUND. */
-enum err queue_erase_now(struct queue *queue, uint64_t number) MUST_USE;
-/* Whether a group has it in flight or has yet to get it; without groups, whether a first one would. It must be one
- * that is marked in flight (delivery.h). */
-enum err queue_is_unfinished(struct queue *queue, uint64_t number, const struct queue_message *message,
-                             bool *out) MUST_USE;
-/* The group that makes it unfinished, preferably one that has consumers; NULL: none. */
-enum err queue_find_blocker(struct queue *queue, uint64_t number, const struct queue_message *message,
-                            struct queue_group **out) MUST_USE;
-/* Whether an unpaused group has never received a message, or has ignored its backlog for idle_group_ms. */
-bool queue_group_lacks_consumers(const struct topic *topic, const struct topic_state *topic_state,
-                                 const struct queue_group_state *state, int64_t now_ms);
-/* Its time to live is over. Errors: ERR_NOT_FOUND. */
-enum err queue_expire(struct queue *queue, uint64_t number) MUST_USE;
-/* Retention is over: it is erased, unless it waits for a person. *out_kept: it does. */
-enum err queue_age(struct queue *queue, uint64_t number, bool *out_kept) MUST_USE;
-/* A group ends, or retention is another one: what was kept for somebody alone is looked at anew. */
-enum err queue_look_anew(struct queue *queue, bool retention) MUST_USE;
-
-/* It got or settled something. */
-void queue_group_is_active(struct queue *queue, struct queue_group *group);
-
-/* ---- a message's place in a group ---- */
 
 /* An in-flight message, or one that is about to be. */
 struct taken {
@@ -303,72 +214,5 @@ struct taken {
     bool redriven, marked;  /* marked: ROW_FLIGHT has it */
     bool outlives_attempts; /* as in struct delivery_terms */
 };
-bool queue_message_is_out_of_order(const struct queue_message *message);
-/* Is it taken, or finished, by this group? */
-enum err queue_group_has_taken(struct queue *queue, struct queue_group *group, uint64_t number,
-                               const struct queue_message *message, bool *out) MUST_USE;
-/* Nothing behind that number was taken from the lane; what is before is taken. */
-enum err queue_group_advance_priority(struct queue *queue, struct queue_group *group, uint32_t priority,
-                                      uint64_t number) MUST_USE;
-/* Must it wait for an earlier one of its key? */
-enum err queue_group_must_wait(struct queue *queue, struct queue_group *group, uint64_t number,
-                               const struct queue_message *message, bool *out) MUST_USE;
-/* It expired there: it is out of every place, and its key is free. */
-enum err queue_group_expire(struct queue *queue, struct queue_group *group, uint64_t number,
-                            uint64_t key_hash) MUST_USE;
-struct queue_key parked_key(const struct queue *queue, const struct queue_group *group, uint64_t key_hash,
-                            uint64_t number);
-/* Fresh, and its key is busy. */
-enum err queue_group_park(struct queue *queue, struct queue_group *group, uint64_t number,
-                          const struct queue_message *message) MUST_USE;
-/* It goes into flight: its key is busy. */
-enum err queue_group_hold(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash) MUST_USE;
-/* The parked message that would be ready if its key were free; 0: none. */
-enum err queue_group_next_parked(struct queue *queue, struct queue_group *group, uint64_t key_hash,
-                                 uint64_t *out) MUST_USE;
-/* Its key is free: the next one of it is ready. */
-enum err queue_group_release(struct queue *queue, struct queue_group *group, uint64_t number,
-                             uint64_t key_hash) MUST_USE;
-/* From flight to ready or waiting, or to the dead letters when its attempts are used up. */
-enum err queue_group_retry(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,
-                           enum job_event why) MUST_USE;
-/* From flight to ready or waiting, as if it had not been delivered. */
-enum err queue_group_give_back(struct queue *queue, struct queue_group *group, struct taken taken,
-                               int64_t delay_ms) MUST_USE;
-/* Writes and counts a dead letter as it is given; its key stays busy. */
-enum err queue_group_put_dead(struct queue *queue, struct queue_group *group, uint64_t number,
-                              const struct dead *dead) MUST_USE;
-/* From flight to the dead letters. */
-enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct taken taken,
-                          enum death reason) MUST_USE;
-/* The same for one that has just left another place. */
-enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, struct taken taken,
-                              enum death reason) MUST_USE;
-/* From flight to its end. */
-enum err queue_group_finish(struct queue *queue, struct queue_group *group, struct taken taken) MUST_USE;
-/* From ready or waiting to its end. */
-enum err queue_group_finish_pending(struct queue *queue, struct queue_group *group, uint64_t number,
-                                    const struct pending *pending) MUST_USE;
-/* A dead letter's time: TABLE_QUEUE_TIME. */
-struct queue_key dead_time_key(uint64_t tid, uint32_t gid, uint64_t number, const struct dead *dead);
-/* A dead letter. Errors: ERR_NOT_FOUND. */
-enum err queue_group_dead(struct queue *queue, struct queue_group *group, uint64_t number, struct dead *out) MUST_USE;
-/* Order and number of a buried one. */
-struct queue_key buried_key(const struct queue *queue, const struct queue_group *group, uint64_t order,
-                            uint64_t number);
-/* Is none any more. Errors: ERR_NOT_FOUND: it was none. */
-enum err queue_group_undead(struct queue *queue, struct queue_group *group, uint64_t number, struct dead *out) MUST_USE;
-/* From the dead letters to ready, its attempts forgotten. */
-enum err queue_group_revive(struct queue *queue, struct queue_group *group, uint64_t number) MUST_USE;
-enum err queue_group_pending(struct queue *queue, struct queue_group *group, uint64_t number,
-                             struct pending *out) MUST_USE;
-/* Puts it where it says; of its key nothing is said. */
-enum err queue_group_pend(struct queue *queue, struct queue_group *group, uint64_t number,
-                          const struct pending *pending) MUST_USE;
-/* Takes it out of wherever it is pending; its key stays busy. */
-enum err queue_group_unpend(struct queue *queue, struct queue_group *group, uint64_t number,
-                            const struct pending *pending) MUST_USE;
-/* From waiting to ready. */
-enum err queue_group_wake(struct queue *queue, struct queue_group *group, uint64_t number) MUST_USE;
 
 #endif

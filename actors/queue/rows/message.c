@@ -1,6 +1,8 @@
 #include "actors/queue/rows/message.h"
 
 #include "node/base/digest.h"
+#include "node/base/id.h"
+#include "node/base/text.h"
 
 enum { FORMAT = 2, FORMAT_WITH_TENANT = 4 }; /* format 3 is a run */
 
@@ -93,4 +95,24 @@ uint64_t queue_message_key_hash(struct bytes key)
     struct digest digest = digest_of(BYTES_LIT("key"), key);
     memcpy(&hash, digest.b, sizeof hash);
     return hash == 0 ? 1 : hash;
+}
+
+void queue_message_id_add(struct buf *out, unsigned partition, uint64_t id)
+{
+    buf_add_u64(out, partition);
+    buf_add_char(out, '-');
+    buf_add_u64(out, id);
+}
+
+bool queue_message_id_parse(struct bytes text, unsigned *out_partition, uint64_t *out_id)
+{
+    uint64_t partition;
+    const uint8_t *dash = text.len == 0 ? NULL : memchr(text.ptr, '-', text.len);
+    size_t len = dash == NULL ? 0 : (size_t)(dash - text.ptr);
+    if (dash == NULL || !text_parse_u64(bytes_of(text.ptr, len), &partition) || partition > ID_PARTITION_MAX ||
+        !text_parse_u64(bytes_of(dash + 1, text.len - len - 1), out_id)) {
+        return false;
+    }
+    *out_partition = (unsigned)partition;
+    return true;
 }

@@ -52,4 +52,8 @@ static inline uint64_t queue_message_placement(const struct queue_message *messa
     return message->tenant_hash != 0 ? message->tenant_hash : message->key_hash;
 }
 
+/* A message's id: "partition-number", the number that it was published with. */
+void queue_message_id_add(struct buf *out, unsigned partition, uint64_t id);
+bool queue_message_id_parse(struct bytes text, unsigned *out_partition, uint64_t *out_id);
+
 #endif

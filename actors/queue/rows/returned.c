@@ -2,7 +2,6 @@
 #include "actors/queue/rows/returned.h"
 
 #include "actors/features.h"
-#include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/shared/packed_row.h"
 

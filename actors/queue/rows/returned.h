@@ -37,4 +37,6 @@ enum err returned_check(struct queue *queue) MUST_USE;
 /* Counts a group's rows again, and adds them to the topic's counter. */
 enum err returned_repair(struct queue *queue, struct queue_group *group) MUST_USE;
 
+#define DEAD_LETTER_HEADER "dead-letter-" /* begins the headers that say where and why a message died */
+
 #endif

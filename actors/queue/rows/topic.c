@@ -124,6 +124,14 @@ void key_bytes_add(struct queue_key *key, struct bytes bytes)
     key->len += bytes.len;
 }
 
+struct queue_key webhook_key(uint64_t tid, struct bytes group)
+{
+    struct queue_key key = {.len = 0};
+    key_u64_add(&key, tid);
+    key_bytes_add(&key, group);
+    return key;
+}
+
 struct queue_key topic_key(uint64_t tid)
 {
     struct queue_key key;

@@ -46,6 +46,18 @@ static inline struct bytes topic_tags(const struct topic *topic)
 {
     return topic->tags.len > 1 ? topic->tags : BYTES_NONE;
 }
+/* The id is none if nobody pays. */
+static inline const struct id *topic_payer(const struct topic *topic)
+{
+    return topic->is_given ? &topic->giver : &topic->owner;
+}
+
+/* Storage always has a payer: once the giver is deleted it is the owner, who can read the messages or delete them. */
+static inline const struct id *topic_storage_payer(const struct topic *topic)
+{
+    return topic->is_given && !id_is_none(topic->giver) ? &topic->giver : &topic->owner;
+}
+
 /* The most bytes of a message's body and attributes. */
 size_t topic_message_bytes_max(const struct topic *topic);
 enum overflow { OVERFLOW_REJECT, OVERFLOW_DROP_OLDEST };
@@ -179,6 +191,8 @@ struct queue_key topic_key(uint64_t tid);
 struct queue_key queue_key(uint64_t tid, enum queue_row row);
 struct queue_key queue_group_key(uint64_t tid, uint32_t gid, enum queue_group_row row);
 struct queue_key queue_message_key(uint64_t tid, uint64_t number);
+/* TABLE_QUEUE_WEBHOOK, in the topic's home partition: tid, the group's name -> struct webhook. */
+struct queue_key webhook_key(uint64_t tid, struct bytes group);
 void key_u32(struct queue_key *key, uint32_t value);
 void key_u64_add(struct queue_key *key, uint64_t value);
 void key_bytes_add(struct queue_key *key, struct bytes bytes);

@@ -2,7 +2,6 @@
  * by that. The switches have no default, so a row type that is missing from them fails the build. */
 #include "actors/queue/rows/topic_usage.h"
 
-#include "actors/queue/reducers/ownership.h"
 #include "actors/queue/rows/returned.h"
 
 #pragma GCC diagnostic error "-Wswitch"

@@ -1,6 +1,7 @@
 /* Indexes the messages of tenants, and keeps the groups' positions among them. */
 #include "actors/queue/tenants/subqueue.h"
 
+#include "actors/queue/reducers/message_store.h"
 #include "actors/shared/packed_row.h"
 
 enum { INDEX_UNITS = 5, SYNC_UNITS = 6 };

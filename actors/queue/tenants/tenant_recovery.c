@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "actors/queue/reducers/message_state.h"
 #include "actors/queue/rows/delivery.h"
 
 #define MUST(condition) TRY((condition) ? OK : ERR_CORRUPT)

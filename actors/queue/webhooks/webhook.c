@@ -17,14 +17,6 @@ const struct field webhook_in_fields[] = {
 
 /* ---- rows ---- */
 
-struct queue_key webhook_key(uint64_t tid, struct bytes group)
-{
-    struct queue_key key = {.len = 0};
-    key_u64_add(&key, tid);
-    key_bytes_add(&key, group);
-    return key;
-}
-
 enum err webhooks_erase(struct rows *rows, uint64_t tid)
 {
     return queue_rows_erase(rows, TABLE_QUEUE_WEBHOOK, webhook_key(tid, BYTES_NONE));

@@ -11,8 +11,6 @@
 
 enum { WEBHOOK_CONSUMER = 2 }; /* streams have odd numbers (node/api/streams/streams.c) */
 
-/* TABLE_QUEUE_WEBHOOK, in the topic's home partition: tid, the group's name -> struct webhook. */
-struct queue_key webhook_key(uint64_t tid, struct bytes group);
 /* Erases all webhooks of a topic: there are LIMIT_QUEUE_GROUPS at most. */
 enum err webhooks_erase(struct rows *rows, uint64_t tid) MUST_USE;
 /* In the step after delegation_read of the webhook's account: why the webhook is paused, or NULL. */

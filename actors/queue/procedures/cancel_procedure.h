@@ -1,0 +1,19 @@
+/* DELETE /v1/topics/{topic}/messages/{id}. */
+#ifndef BELFRY_ACTORS_QUEUE_CANCEL_PROCEDURE_H
+#define BELFRY_ACTORS_QUEUE_CANCEL_PROCEDURE_H
+
+#include "actors/queue/control/cancel.h"
+#include "actors/queue/procedures/client.h"
+
+struct cancel_in {
+    struct fieldset set;
+    struct bytes topic, id;
+    bool force, interrupt;
+};
+struct cancel_state {
+    struct client client;
+    struct cancel_ask ask;
+};
+extern const struct step cancel_steps[];
+
+#endif

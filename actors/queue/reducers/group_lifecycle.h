@@ -1,0 +1,17 @@
+/* Creates and ends the consumer groups of an open topic. */
+#ifndef BELFRY_ACTORS_QUEUE_GROUP_LIFECYCLE_H
+#define BELFRY_ACTORS_QUEUE_GROUP_LIFECYCLE_H
+
+#include "actors/queue/rows/group.h"
+
+enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
+/* The one of that name; made if it is not there yet. Errors: ERR_LIMIT_REACHED; ERR_NOT_FOUND if the topic has copies,
+ * whose groups begin at its home (topic_sync.h). */
+enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
+bool queue_may_add_group(const struct topic *topic, const struct topic_state *state);
+/* Names the limit that a further group would exceed. */
+const char *queue_group_limit_text(const struct topic *topic);
+/* All that the group remembers ends; its rows are swept. */
+enum err queue_group_end(struct queue *queue, struct queue_group *group) MUST_USE;
+
+#endif
