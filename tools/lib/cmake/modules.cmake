@@ -4,10 +4,11 @@
 string(REPLACE "<LINK_LIBRARIES>" "-Wl,--start-group <LINK_LIBRARIES> -Wl,--end-group"
        CMAKE_C_LINK_EXECUTABLE "${CMAKE_C_LINK_EXECUTABLE}")
 
-# belfry_module([USES folder...] [LIBRARIES library...]): the library and the unit tests of this folder.
+# belfry_module([USES folder...] [LIBRARIES library...] [LAYERS layer...]): the library and the unit tests of this folder.
 # USES: the modules that it may include and call, besides those that they use.
+# LAYERS: its inner layers, lowest first, each a string of subfolders and files. All other files form the top layer.
 function(belfry_module)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "" "" "USES;LIBRARIES")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "" "USES;LIBRARIES;LAYERS")
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "${folder}: write USES or LIBRARIES before ${arg_UNPARSED_ARGUMENTS}")
@@ -31,6 +32,7 @@ function(belfry_module)
   endforeach()
   target_link_libraries(${target} PUBLIC ${arg_LIBRARIES})
   set_property(GLOBAL PROPERTY BELFRY_USES_${folder} ${arg_USES})
+  set_property(GLOBAL PROPERTY BELFRY_LAYERS_${folder} ${arg_LAYERS})
   belfry_tests(${tests})
 endfunction()
 
@@ -123,7 +125,8 @@ function(belfry_add_modules)
     get_property(reach GLOBAL PROPERTY BELFRY_REACH_${folder})
     string(MAKE_C_IDENTIFIER belfry/${folder} target)
     list(APPEND targets ${target})
-    string(APPEND table "${folder}\t$<TARGET_FILE:${target}>\t${reach}\n")
+    get_property(layers GLOBAL PROPERTY BELFRY_LAYERS_${folder})
+    string(APPEND table "${folder}\t$<TARGET_FILE:${target}>\t${reach}\t${layers}\n")
   endforeach()
   file(GENERATE OUTPUT layers.tsv CONTENT "${table}")
   list(FILTER files INCLUDE REGEX "\\.h$")
