@@ -15,6 +15,7 @@ void require(struct ledger *ledger, bool holds, enum fault fault, const struct j
                                         [FAULT_OVER_LIMIT] = "workers hold more than max_in_flight",
                                         [FAULT_MOVE_ENDED] = "a move has ended before its messages have moved",
                                         [FAULT_SIGNAL] = "an extension is wrong about a cancellation",
+                                        [FAULT_VIEW] = "a view shows a wrong state",
                                         [FAULT_STUCK] = "a working consumer does not get a job"};
     ledger->faults |= holds ? 0 : BIT(fault);
     if (!holds && !ledger->expects_faults) {
@@ -124,6 +125,7 @@ static void close_entry(struct ledger *ledger, struct view *view, struct job *jo
     view->closed++;
     view->must_count += (causes & BIT(DROP_UNCOUNTED)) == 0;
     entry->is_finished = true;
+    entry->is_acked = (causes & BIT(DROP_AS_ACKED)) != 0;
 }
 
 static void audit_entry(struct ledger *ledger, struct queue *queue, struct view *view, struct job *job, int g,
@@ -138,6 +140,7 @@ static void audit_entry(struct ledger *ledger, struct queue *queue, struct view 
     if (view->is_new) {
         *entry = (struct entry){.is_finished =
                                     place == CLOSED && view->group != NULL && job->number >= view->group->state.start};
+        entry->is_acked = entry->is_finished;
     } else if (entry->place == CLOSED) {
         require(ledger, place == CLOSED, FAULT_REPEATED, job);
     } else if (place == CLOSED) {
@@ -155,6 +158,9 @@ static void audit_entry(struct ledger *ledger, struct queue *queue, struct view 
     entry->is_redriven = entry->is_redriven || entry->place == DEAD;
     entry->place = place;
     entry->requested = 0;
+    if (view->group != NULL && !ledger->expects_faults) {
+        audit_view(ledger, queue, view->group, job, entry);
+    }
 }
 
 static void audit_job(struct ledger *ledger, struct queue *queue, struct view views[GROUPS], struct job *job)
@@ -256,5 +262,6 @@ void audit(struct ledger *ledger)
     if (ledger->is_moving) {
         audit_move(ledger);
     }
+    ledger->op = 0;
     arena_reset(&ledger->arena);
 }

@@ -34,6 +34,7 @@ enum err run_command(struct ledger *ledger, uint8_t op, int topic, const void *i
 {
     ledger->index++;
     struct command_context ctx = ledger_context(ledger, topic);
+    ledger->op = op;
     reply_close(&ledger->reply);
     ledger->reply = (struct reply){0};
     enum err err = kind_op(&queue_kind, op)->reduce(&ctx, in, &ledger->reply);

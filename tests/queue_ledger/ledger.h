@@ -10,7 +10,7 @@
 
 #include <sys/param.h>
 
-#include "actors/queue/reducers/job.h"
+#include "actors/queue/reducers/job_view.h"
 #include "tests/support/model_rows.h"
 #include "tests/support/test.h"
 
@@ -40,6 +40,7 @@ enum fault {
     FAULT_OVER_LIMIT,
     FAULT_MOVE_ENDED,
     FAULT_SIGNAL,
+    FAULT_VIEW,
     FAULT_STUCK
 };
 
@@ -58,6 +59,9 @@ struct entry {
     int64_t promised_until; /* a snooze keeps it from retention */
     int64_t dead_until;
     bool is_finished, is_redriven, is_sent_dead;
+    bool is_acked;
+    enum job_status status; /* what the views showed at viewed_at */
+    int64_t viewed_at;
 };
 struct job {
     int topic;
@@ -90,6 +94,7 @@ struct ledger {
     struct arena arena;
     struct random random;
     struct reply reply; /* of the last command */
+    uint8_t op;         /* of the last command, until it is audited */
     uint64_t seed, index;
     unsigned known;
     int64_t now_ms;
@@ -147,6 +152,14 @@ void require(struct ledger *ledger, bool holds, enum fault fault, const struct j
 struct job *add_job(struct ledger *ledger, int topic, uint64_t id);
 struct job *job_at(struct ledger *ledger, int topic, uint64_t number);
 void audit(struct ledger *ledger);
+
+/* ---- views.c ---- */
+
+/* For an entry that has its new place. */
+void audit_view(struct ledger *ledger, struct queue *queue, struct queue_group *group, const struct job *job,
+                struct entry *entry);
+/* For a group of WORK, after audit(). */
+void audit_lists(struct ledger *ledger, int group);
 
 /* ---- producer.c, worker.c, owner.c ---- */
 

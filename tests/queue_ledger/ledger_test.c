@@ -94,6 +94,11 @@ static void drain(struct ledger *ledger)
 static void check_rows(struct ledger *ledger)
 {
     assert_int_equal(queue_check(&ledger->rows.rows, &ledger->arena), OK);
+    if (!ledger->expects_faults) {
+        audit(ledger);
+        audit_lists(ledger, MAIN);
+        audit_lists(ledger, SECOND);
+    }
 }
 
 /* Returns the features that took effect. */

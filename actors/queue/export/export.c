@@ -1,13 +1,9 @@
 /* GET /v1/cluster/topics/{topic}/export. */
 #include "actors/queue/export/export.h"
 
-#include "actors/queue/control/move_back.h"
 #include "actors/queue/inspection/inspect.h"
-#include "actors/queue/reducers/job.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/reducers/unique.h"
-#include "actors/queue/rows/job_note.h"
-#include "actors/queue/rows/last_error.h"
 #include "actors/services/read_only_node.h"
 #include "actors/system/past_dates.h"
 #include "node/base/json_out.h"
@@ -82,26 +78,31 @@ static void describe_attempts(const struct job_found *job, struct taken taken, s
     }
 }
 
-/* Leaves *out empty if the job is as good as new. A job in flight is exported as if it were released. */
-static void describe_place(const struct export_page *page, const struct job_found *job,
-                           const struct delivery_entry *flight, struct exported_job *out)
+enum exported_state exported_state_of(const struct job_view *view)
 {
+    if (view->status == STATUS_DEAD && !view->is_returned) {
+        return EXPORTED_DEAD;
+    }
+    if (job_status_is_final(view->status)) {
+        return EXPORTED_FINISHED;
+    }
+    return view->status == STATUS_WAITING ? EXPORTED_WAITING : EXPORTED_READY;
+}
+
+/* Leaves *out empty if the job is as good as new. A job in flight is exported as if it were released. */
+static void describe_place(const struct export_page *page, const struct job_view *view, struct exported_job *out)
+{
+    const struct job_found *job = &view->job;
     struct taken taken = {.attempts = job->pending.attempts,
                           .priority = job->pending.priority,
                           .crashes = job->pending.crashes,
                           .redriven = job->pending.redriven != 0};
-    if (job->state == JOB_AWAY && flight->number == 0) {
-        JOB(state, EXPORTED_FINISHED);
-        return;
-    }
-    if (job->state == JOB_AWAY) {
-        taken = delivery_taken(flight);
+    if (view->status == STATUS_IN_FLIGHT) {
+        taken = delivery_taken(&view->flight);
         taken.attempts--;
-    } else if (job->state == JOB_WAITING) {
-        JOB(state, EXPORTED_WAITING);
-        JOB(deliver_at, deadline_date(page, job->pending.until));
-    } else if (job->state == JOB_DEAD) {
-        JOB(state, EXPORTED_DEAD);
+    } else if (view->status == STATUS_WAITING) {
+        JOB(deliver_at, deadline_date(page, view->until_ms));
+    } else if (view->status == STATUS_DEAD) {
         JOB(reason, (int)job->dead.reason - 1);
         JOB(died_at, past_date(page->p, job->dead.at));
         taken = (struct taken){
@@ -110,28 +111,23 @@ static void describe_place(const struct export_page *page, const struct job_foun
     describe_attempts(job, taken, out);
 }
 
-static enum err describe_notes(struct queue *queue, const struct queue_group *group, uint64_t number,
-                               struct exported_job *out)
+static void describe_notes(const struct job_view *view, struct exported_job *out)
 {
-    struct job_note note = {0};
-    struct bytes error = BYTES_NONE;
-    TRY(group->state.note_bytes > 0 ? job_note_find(queue->rows, queue->tid, group->gid, number, &note) : OK);
-    TRY(group->state.last_errors > 0 ? last_error_find(queue->rows, queue->tid, group->gid, number, &error) : OK);
-    if (error.len > 0) {
-        JOB(last_error, error);
+    const struct job_note *note = &view->note;
+    if (view->last_error.len > 0) {
+        JOB(last_error, view->last_error);
     }
-    if (note.progress.len > 0) {
-        const size_t mark = note.progress.ptr[0] == JOB_NOTE_STRING_MARK;
-        JOB(progress, bytes_of(note.progress.ptr + mark, note.progress.len - mark));
+    if (note->progress.len > 0) {
+        const size_t mark = note->progress.ptr[0] == JOB_NOTE_STRING_MARK;
+        JOB(progress, bytes_of(note->progress.ptr + mark, note->progress.len - mark));
     }
-    if (note.first_date != 0) {
-        JOB(first_delivered_at, note.first_date);
+    if (note->first_date != 0) {
+        JOB(first_delivered_at, note->first_date);
     }
-    return OK;
 }
 
 /* Fills page->jobs. A topic without groups has finished nothing, nor has a group that is not in this shard yet. */
-static enum err describe_jobs(struct export_page *page, uint64_t id, bool *out_is_unfinished)
+static enum err describe_jobs(struct export_page *page, uint64_t id, uint64_t number, bool *out_is_unfinished)
 {
     const struct delivery_entry *flights = page->flights;
     const struct topic_export_in *in = page->p->in;
@@ -139,16 +135,15 @@ static enum err describe_jobs(struct export_page *page, uint64_t id, bool *out_i
     *out_is_unfinished = page->queue.groups == NULL || page->queue.state.groups < in->groups;
     for (struct queue_group *group = page->queue.groups; group != NULL; group = group->next, flights += page->window) {
         struct exported_job described = {0}, *out = &described;
-        struct job_found job;
-        TRY(job_find(&page->queue, group, id, &job));
-        if (move_back_excludes(&job.message, group->name)) {
-            JOB(state, EXPORTED_FINISHED);
-        } else if (job.state != JOB_UNTAKEN) {
-            describe_place(page, &job, &flights[job.number - page->first], out);
-            TRY(out->state != EXPORTED_FINISHED ? describe_notes(&page->queue, group, job.number, out) : OK);
+        struct job_view view;
+        TRY(job_view_find(&page->queue, group, id, &flights[number - page->first], &view));
+        out->state = (int)exported_state_of(&view);
+        if (out->state != EXPORTED_FINISHED && view.job.state != JOB_UNTAKEN) {
+            describe_place(page, &view, out);
+            describe_notes(&view, out);
         }
         *out_is_unfinished |= out->state != EXPORTED_FINISHED;
-        if (out->set.has != 0) {
+        if (out->set.has != 0 || out->state != EXPORTED_READY) {
             JOB(group, group->name);
             JOB(state, out->state);
             field_objects_add(&page->jobs, exported_job_fields, out);
@@ -288,7 +283,7 @@ static enum err add_available(struct export_page *page, uint64_t number)
             return OK;
         }
         bytes += queue_message_bytes(&message) * (page->queue.state.groups + 1);
-        TRY(describe_jobs(page, message.id, &is_unfinished));
+        TRY(describe_jobs(page, message.id, number, &is_unfinished));
         if (page->jobs.len > 0) {
             OUT(jobs, buf_bytes(&page->jobs));
         }
@@ -352,10 +347,13 @@ static enum err export_list(struct procedure *p)
 {
     /* The time runs on in a read-only copy, for its sessions, but must not use up its jobs' time to live. */
     const int64_t now_ms = procedure_is_read_only(p) ? past_dates_restored_ms(p) : p->now_ms;
-    struct export_page page = {
-        .p = p,
-        .ctx = {.rows = inspect_shard_rows(p), .arena = p->arena, .now_ms = now_ms, .wall_ms = p->wall_ms},
-        .limit = inspect_limit_of(((const struct topic_export_in *)p->in)->limit)};
+    struct export_page page = {.p = p,
+                               .ctx = {.rows = inspect_shard_rows(p),
+                                       .arena = p->arena,
+                                       .now_ms = now_ms,
+                                       .wall_ms = p->wall_ms,
+                                       .known = p->known},
+                               .limit = inspect_limit_of(((const struct topic_export_in *)p->in)->limit)};
     enum err err = fill_page(&page);
     buf_free(&page.jobs);
     buf_free(&page.scratch);

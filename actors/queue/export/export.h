@@ -4,6 +4,8 @@
 
 #include "actors/queue/export/exported.h"
 
+#include "actors/queue/reducers/job_view.h"
+
 struct topic_export_in {
     struct fieldset set;
     struct bytes topic, cursor;
@@ -12,5 +14,7 @@ struct topic_export_in {
 };
 extern const struct field topic_export_in_fields[];
 extern const struct step topic_export_steps[];
+/* A dead letter that came back from its next topic counts as finished, because the export lacks its copy. */
+enum exported_state exported_state_of(const struct job_view *view);
 
 #endif

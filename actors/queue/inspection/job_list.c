@@ -5,9 +5,9 @@
 #include <sys/param.h>
 
 #include "actors/queue/inspection/inspect.h"
-#include "actors/queue/reducers/job.h"
-#include "actors/queue/rows/job_note.h"
-#include "actors/queue/rows/last_error.h"
+#include "actors/queue/reducers/job_view.h"
+#include "actors/queue/reducers/parked_runs.h"
+#include "actors/queue/rows/row.h"
 #include "node/base/json_out.h"
 
 enum { SHARD_PAGE_BYTES = 256 * 1024, FLIGHTS_MAX = 200000 };
@@ -43,7 +43,7 @@ struct job_scan {
     enum listed_state state;
     struct buf flights; /* of struct delivery_entry, by number */
     struct buf items;
-    bool has_matched; /* the previous candidate */
+    uint64_t runs_end; /* of the parked runs that the scan has met; a later page does not know it */
 };
 
 static int by_number(const void *a, const void *b)
@@ -114,13 +114,14 @@ static bool is_in_order(const struct job_scan *scan)
     return scan->shard.queue.state.out_of_order == 0;
 }
 
-/* The messages of a parked run have no rows of their own, so the scan jumps only after a mismatch. */
+/* The messages of a parked run have no rows of their own, so the scan jumps only beyond such runs. */
 static enum err seek_ready(struct job_scan *scan, uint64_t *number)
 {
     struct queue *queue = &scan->shard.queue;
     const struct queue_group *group = scan->shard.group;
     struct queue_message message;
-    if (group != NULL && !scan->has_matched && *number < group->state.cursor && is_in_order(scan)) {
+    if (group != NULL && (group->state.parked == 0 || *number >= scan->runs_end) && *number < group->state.cursor &&
+        is_in_order(scan)) {
         enum err err = seek_pending(scan, number);
         TRY(err == ERR_NOT_FOUND ? OK : err);
         *number = err == OK ? MIN(*number, group->state.cursor) : group->state.cursor;
@@ -155,30 +156,16 @@ static enum err seek_candidate(struct job_scan *scan, uint64_t *number)
     return is_kept && group->acked > 0 ? OK : ERR_NOT_FOUND;
 }
 
-static enum err classify(struct job_scan *scan, const struct job_found *job, struct listed_job *out,
-                         enum listed_state *out_state)
+static enum listed_state list_of(enum job_status status)
 {
-    struct queue *queue = &scan->shard.queue;
-    const struct delivery_entry *flight = seek_flight(scan, job->number);
-    *out_state = LISTED_NOWHERE;
-    JOB_SET(out, attempts, job->pending.attempts);
-    JOB_SET(out, is_parked, job->state == JOB_PARKED);
-    if (job->state == JOB_READY || job->state == JOB_PARKED ||
-        (job->state == JOB_UNTAKEN && !queue_message_has_expired(queue, &job->message))) {
-        *out_state = LISTED_READY;
-    } else if (job->state == JOB_WAITING) {
-        *out_state = LISTED_WAITING;
-        JOB_SET(out, until, job->pending.until);
-    } else if (flight != NULL && flight->number == job->number) {
-        *out_state = LISTED_IN_FLIGHT;
-        JOB_SET(out, attempts, flight->attempts);
-        JOB_SET(out, until, flight->deadline);
-    } else if (job->state == JOB_AWAY && scan->state == LISTED_DONE) {
-        struct job_note note = {0};
-        TRY(job_note_find(queue->rows, queue->tid, scan->shard.group->gid, job->number, &note));
-        *out_state = note.end == JOB_END_NONE ? LISTED_DONE : LISTED_NOWHERE;
+    switch (status) {
+    case STATUS_READY:
+    case STATUS_PARKED: return LISTED_READY;
+    case STATUS_IN_FLIGHT: return LISTED_IN_FLIGHT;
+    case STATUS_WAITING: return LISTED_WAITING;
+    case STATUS_DONE: return LISTED_DONE;
+    default: return LISTED_NOWHERE;
     }
-    return OK;
 }
 
 /* Errors: ERR_NOT_FOUND, it is erased or in another state. */
@@ -186,29 +173,55 @@ static enum err add_candidate(struct job_scan *scan, uint64_t number)
 {
     struct queue *queue = &scan->shard.queue;
     struct queue_message message;
-    struct job_found job;
+    struct job_view view;
     struct listed_job listed = {0};
-    struct bytes error = BYTES_NONE;
     struct buf image = {0};
-    enum listed_state state;
+    const struct delivery_entry none = {0}, *flight = seek_flight(scan, number);
     TRY(queue_message_load(queue, number, &message));
-    TRY(job_find(queue, scan->shard.group, message.id, &job));
-    TRY(classify(scan, &job, &listed, &state));
-    if (state != scan->state) {
+    TRY(job_view_find(queue, scan->shard.group, message.id, flight != NULL ? flight : &none, &view));
+    scan->runs_end = MAX(scan->runs_end, parked_run_end(&view.job.pending));
+    if (list_of(view.status) != scan->state) {
         return ERR_NOT_FOUND;
     }
-    if (scan->shard.group != NULL) {
-        TRY(last_error_find(queue->rows, queue->tid, scan->shard.group->gid, number, &error));
-    }
-    queue_message_add(&image, &job.message);
+    queue_message_add(&image, &view.job.message);
     JOB_SET(&listed, image, buf_bytes(&image));
-    JOB_SET(&listed, last_error, error);
+    JOB_SET(&listed, last_error, view.last_error);
+    JOB_SET(&listed, attempts, view.attempts);
+    JOB_SET(&listed, until, view.until_ms);
+    JOB_SET(&listed, is_parked, view.status == STATUS_PARKED);
     field_objects_add(&scan->items, listed_job_fields, &listed);
     buf_free(&image);
     return OK;
 }
 
-/* Errors: ERR_NOT_FOUND, the list is empty. */
+/* The group's cursor passes messages that are out of order. Lowers *number to the first that is not taken yet. */
+static enum err include_lanes(struct queue *queue, const struct queue_group *group, uint64_t *number)
+{
+    static const struct row_type lanes = {TABLE_QUEUE, ROW_PRIORITY, .widths = {4, 8}};
+    static const struct row_type cursors = {TABLE_QUEUE_GROUP, ROW_PRIORITY_CURSOR, .widths = {4}};
+    const size_t prefix = row_key(TOPIC_ROW(queue, &lanes)).len;
+    for (uint64_t at[ROW_KEY_PARTS] = {0}; at[0] <= UINT32_MAX;) {
+        const struct queue_key from = row_key(TOPIC_ROW(queue, &lanes, at[0], at[1]));
+        uint64_t taken = group->state.start - 1;
+        struct bytes key, value;
+        enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE, &from, prefix, &key, &value);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        TRY(row_key_read(&lanes, key, at));
+        err = row_get(GROUP_ROW(queue, group, &cursors, at[0]), &taken, sizeof taken);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (at[1] <= taken) {
+            at[1] = taken + 1;
+        } else {
+            *number = MIN(*number, at[1]);
+            at[0]++;
+            at[1] = 0;
+        }
+    }
+    return OK;
+}
+
 static enum err find_start(struct job_scan *scan, uint64_t *out)
 {
     const struct queue *queue = &scan->shard.queue;
@@ -219,7 +232,12 @@ static enum err find_start(struct job_scan *scan, uint64_t *out)
         return OK;
     }
     TRY(queue_group_oldest(queue->rows, queue->tid, group->gid, &group->state, &queue->state, &oldest));
-    return oldest.at != 0 ? queue_number_of(queue->rows, queue->tid, oldest.id, out) : ERR_NOT_FOUND;
+    *out = queue->state.next;
+    TRY(oldest.at != 0 ? queue_number_of(queue->rows, queue->tid, oldest.id, out) : OK);
+    if (queue_has_tenants(queue) && group->state.tenants.seen <= queue->state.tenants.newest) {
+        *out = MIN(*out, MAX(group->state.tenants.seen, group->state.start));
+    }
+    return include_lanes(&scan->shard.queue, group, out);
 }
 
 /* Leaves *number at the next page. Errors: ERR_NOT_FOUND, there is none. */
@@ -237,8 +255,7 @@ static enum err scan_page(struct job_scan *scan, int64_t limit, uint64_t *number
         }
         enum err err = add_candidate(scan, *number);
         TRY(err == ERR_NOT_FOUND ? OK : err);
-        scan->has_matched = err == OK;
-        limit -= scan->has_matched;
+        limit -= err == OK;
         *number = scan->state == LISTED_DONE ? *number - 1 : *number + 1;
     }
 }
@@ -246,7 +263,7 @@ static enum err scan_page(struct job_scan *scan, int64_t limit, uint64_t *number
 enum err job_list_query(struct query_context *ctx, const void *in, struct reply *reply)
 {
     const struct shard_query *query = in;
-    struct job_scan scan = {.state = (enum listed_state)query->state, .has_matched = true};
+    struct job_scan scan = {.state = (enum listed_state)query->state, .runs_end = query->from != 0 ? UINT64_MAX : 0};
     uint64_t number = (uint64_t)query->from;
     TRY(shard_query_open(ctx, query, &scan.shard));
     enum err err = scan_page(&scan, query->limit, &number, reply);

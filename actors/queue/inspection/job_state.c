@@ -3,13 +3,9 @@
 
 #include "actors/features.h"
 #include "actors/hint.h"
-#include "actors/queue/control/move_back.h"
 #include "actors/queue/inspection/holds.h"
 #include "actors/queue/inspection/inspect.h"
-#include "actors/queue/reducers/job.h"
-#include "actors/queue/rows/job_note.h"
-#include "actors/queue/rows/last_error.h"
-#include "actors/queue/rows/returned.h"
+#include "actors/queue/reducers/job_view.h"
 #include "actors/system/past_dates.h"
 #include "node/base/json_out.h"
 #include "node/codec/field_any.h"
@@ -26,19 +22,6 @@ const struct field delayed_in_fields[] = {
     FIELD_STRING(2, delayed_in, group, 1, LIMIT_TOPIC_BYTES, FIELD_QUERY | FIELD_IN_BYTES), FIELD_CURSOR(3, delayed_in),
     FIELD_INT(4, delayed_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
 
-enum shown_state {
-    SHOWN_DELAYED,
-    SHOWN_READY,
-    SHOWN_PARKED,
-    SHOWN_WAITING,
-    SHOWN_IN_FLIGHT,
-    SHOWN_DONE,
-    SHOWN_DEAD,
-    SHOWN_MOVED,
-    SHOWN_SKIPPED
-};
-static const char *const states[] = {"delayed", "ready", "parked", "waiting", "in_flight",
-                                     "done",    "dead",  "moved",  "skipped", NULL};
 struct job_out {
     struct fieldset set;
     struct bytes id, last_error, progress, result;
@@ -47,7 +30,7 @@ struct job_out {
     bool finished;
 };
 const struct field job_out_fields[] = {FIELD_STRING(1, job_out, id, 0, 0, FIELD_REQUIRED),
-                                       FIELD_ENUM(2, job_out, state, states, FIELD_REQUIRED),
+                                       FIELD_ENUM(2, job_out, state, job_status_names, FIELD_REQUIRED),
                                        FIELD_INT(3, job_out, attempts, 0, INT64_MAX, 0),
                                        FIELD_TIME(4, job_out, deliver_at, 0),
                                        FIELD_TIME(5, job_out, lease_until, 0),
@@ -75,7 +58,8 @@ static enum err open_reading(struct procedure *p, struct bytes group, struct rea
     out->ctx = (struct command_context){.rows = procedure_rows(p, client_partition(p, client->shard)),
                                         .arena = p->arena,
                                         .now_ms = p->now_ms,
-                                        .wall_ms = p->wall_ms};
+                                        .wall_ms = p->wall_ms,
+                                        .known = p->known};
     out->group = NULL;
     HINT(out->ctx.rows, PROBE_GROUP, .topic = in->topic, .group = group);
     TRY(queue_open(&out->queue, &out->ctx, in->topic));
@@ -85,110 +69,11 @@ static enum err open_reading(struct procedure *p, struct bytes group, struct rea
 
 /* ---- one job ---- */
 
-/* Only its delivery knows that a message is in flight. Errors: ERR_NOT_FOUND. */
-static enum err find_in_flight(struct procedure *p, struct reading *reading, uint64_t number,
-                               struct delivery_entry *out)
-{
-    struct queue *queue = &reading->queue;
-    struct walk walk =
-        queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, reading->group->gid, ROW_DELIVERY));
-    for (unsigned looks = 0; looks < LIMIT_JOB_STATE_LOOKS; looks++) {
-        struct bytes rest, row, entries;
-        struct delivery delivery;
-        TRY(walk_next(&walk, &rest, &row));
-        TRY(key_read_u64(rest.ptr) <= number ? delivery_read(row, &delivery, &entries) : ERR_NOT_FOUND);
-        for (size_t i = 0; i < delivery.len; i++) {
-            memcpy(out, entries.ptr + i * sizeof *out, sizeof *out);
-            if (out->number == number) {
-                return OK;
-            }
-        }
-    }
-    return reply_limit(p->reply, p->arena, ERR_OVERLOADED,
-                       "The group has over %d receives of older messages in flight: retry when it has fewer",
-                       LIMIT_JOB_STATE_LOOKS);
-}
-
-static void show_dead(struct procedure *p, const struct dead *dead, struct job_out *out)
-{
-    OUT(state, SHOWN_DEAD);
-    OUT(attempts, dead->attempts);
-    OUT(reason, (int)dead->reason - 1);
-    OUT(died_at, past_date(p, dead->at));
-}
-
-/* Of a message that the group has taken, and that is neither pending nor an ordinary dead letter. */
-static enum err show_away(struct procedure *p, struct reading *reading, uint64_t number, enum job_end end,
-                          struct job_out *out)
-{
-    static const enum shown_state ends[] = {
-        [JOB_END_NONE] = SHOWN_DONE, [JOB_END_SKIPPED] = SHOWN_SKIPPED, [JOB_END_MOVED] = SHOWN_MOVED};
-    CHECK(reading->group != NULL); /* else nothing is taken */
-    const struct queue_group_state *state = &reading->group->state;
-    struct queue_key key = queue_group_key(reading->queue.tid, reading->group->gid, ROW_RETURNED);
-    struct delivery_entry entry = {0};
-    struct bytes row;
-    struct dead dead;
-    key_u64_add(&key, number);
-    OUT(state, (int)(number < state->start ? SHOWN_SKIPPED : ends[end]));
-    enum err err =
-        state->returned > 0 ? rows_get(reading->ctx.rows, TABLE_QUEUE_GROUP, key_of(&key), &row) : ERR_NOT_FOUND;
-    if (err == OK) {
-        TRY(row.len >= sizeof dead ? OK : ERR_CORRUPT);
-        memcpy(&dead, row.ptr, sizeof dead);
-        show_dead(p, &dead, out);
-        struct bytes error = returned_last_error(row);
-        if (error.len > 0) {
-            OUT(last_error, error);
-        }
-        return OK;
-    }
-    if (err == ERR_NOT_FOUND && state->in_flight > 0) {
-        err = find_in_flight(p, reading, number, &entry);
-    }
-    if (err == OK) {
-        OUT(state, SHOWN_IN_FLIGHT);
-        OUT(attempts, entry.attempts);
-        OUT(lease_until, procedure_date(p, entry.deadline));
-    }
-    return err == ERR_NOT_FOUND ? OK : err;
-}
-
-static enum err show_place(struct procedure *p, struct reading *reading, const struct job_found *job, enum job_end end,
-                           struct job_out *out)
-{
-    OUT(attempts, job->pending.attempts);
-    if (reading->group != NULL && move_back_excludes(&job->message, reading->group->name)) {
-        OUT(state, SHOWN_SKIPPED);
-        return OK;
-    }
-    switch (job->state) {
-    case JOB_DELAYED:
-        OUT(state, SHOWN_DELAYED);
-        OUT(deliver_at, procedure_date(p, job->message.available_at));
-        break;
-    case JOB_UNTAKEN:
-        OUT(state, queue_message_has_expired(&reading->queue, &job->message) ? SHOWN_SKIPPED : SHOWN_READY);
-        break;
-    case JOB_READY: OUT(state, SHOWN_READY); break;
-    case JOB_PARKED: OUT(state, SHOWN_PARKED); break;
-    case JOB_WAITING:
-        OUT(state, SHOWN_WAITING);
-        OUT(deliver_at, procedure_date(p, job->pending.until));
-        break;
-    case JOB_DEAD: show_dead(p, &job->dead, out); break;
-    case JOB_AWAY:
-        FIELD_CLEAR(job_out_fields, out, struct job_out, attempts);
-        return show_away(p, reading, job->number, end, out);
-    }
-    return OK;
-}
-
 static enum err show_hold(struct procedure *p, struct reading *reading, const struct job_found *job,
                           struct job_out *out)
 {
     enum hold hold = HOLD_NONE;
-    if (out->state == SHOWN_READY && reading->group != NULL) {
+    if (out->state == STATUS_READY && reading->group != NULL) {
         TRY(hold_of_message(&reading->queue, reading->group, job->message.tenant_hash, &hold));
         TRY(hold_widen(p, (struct hold_scope){&reading->queue.topic, reading->group->name, false}, &hold));
     }
@@ -204,13 +89,34 @@ static struct bytes any_of(struct bytes value)
     return value.ptr[0] == JOB_NOTE_STRING_MARK ? bytes_of(value.ptr + 1, value.len - 1) : value;
 }
 
+static void show_view(struct procedure *p, const struct job_view *view, struct job_out *out)
+{
+    OUT(state, (int)view->status);
+    if (view->job.state != JOB_AWAY || view->attempts > 0 || view->status == STATUS_DEAD) {
+        OUT(attempts, view->attempts);
+    }
+    if (view->status == STATUS_IN_FLIGHT) {
+        OUT(lease_until, procedure_date(p, view->until_ms));
+    } else if (view->until_ms != 0) {
+        OUT(deliver_at, procedure_date(p, view->until_ms));
+    }
+    if (view->job.dead.reason != 0) {
+        OUT(reason, (int)view->job.dead.reason - 1);
+        OUT(died_at, past_date(p, view->job.dead.at));
+    }
+    if (view->last_error.len > 0) {
+        OUT(last_error, view->last_error);
+    }
+    if (view->note.progress.len > 0) {
+        OUT(progress, any_of(view->note.progress));
+    }
+    if (view->note.result.len > 0) {
+        OUT(result, any_of(view->note.result));
+    }
+}
+
 enum { JOB_STEP_FIND, JOB_STEP_BEGIN, JOB_STEP_READ, JOB_STEP_LOOK };
 enum { JOB_WATCHES_MAX = 100 }; /* a job that is replaced so often ends the wait early */
-
-static bool is_final(enum shown_state state)
-{
-    return state == SHOWN_DONE || state == SHOWN_DEAD || state == SHOWN_MOVED || state == SHOWN_SKIPPED;
-}
 
 static enum err job_begin(struct procedure *p)
 {
@@ -266,40 +172,38 @@ static bool keep_waiting(struct procedure *p, uint64_t tid, uint64_t number)
     return true;
 }
 
+static enum err find_view(struct procedure *p, struct reading *reading, struct job_view *out)
+{
+    const struct job_wait *st = p->state;
+    enum err err = job_view_find(&reading->queue, reading->group, st->client.at, NULL, out);
+    if (err == ERR_OVERLOADED) {
+        return reply_limit(p->reply, p->arena, err,
+                           "The group has over %d receives of older messages in flight: retry when it has fewer",
+                           LIMIT_JOB_STATE_LOOKS);
+    }
+    return err;
+}
+
 static enum err job_look(struct procedure *p)
 {
     const struct job_in *in = p->in;
     const struct client *client = p->state;
     struct job_out shown = {0}, *out = &shown;
     struct reading reading;
-    struct job_found job;
-    struct job_note note = {0};
-    struct bytes error = BYTES_NONE;
+    struct job_view view;
     TRY(topic_name_is_good(in->group) ? open_reading(p, in->group, &reading) : ERR_NOT_FOUND);
     TRY(check_still_allowed(p, &reading.queue));
-    TRY(job_find(&reading.queue, reading.group, client->at, &job));
-    if (reading.group != NULL && job.state != JOB_DELAYED) {
-        TRY(job_note_find(reading.ctx.rows, reading.queue.tid, reading.group->gid, job.number, &note));
-        TRY(last_error_find(reading.ctx.rows, reading.queue.tid, reading.group->gid, job.number, &error));
-    }
-    OUT(id, in->id);
-    TRY(show_place(p, &reading, &job, (enum job_end)note.end, out));
+    TRY(find_view(p, &reading, &view));
     if (FIELD_HAS(job_in_fields, in, struct job_in, wait_ms)) {
-        OUT(finished, is_final((enum shown_state)out->state));
-        if (!out->finished && keep_waiting(p, reading.queue.tid, job.state == JOB_DELAYED ? client->at : job.number)) {
+        const uint64_t number = view.status == STATUS_DELAYED ? client->at : view.job.number;
+        OUT(finished, job_status_is_final(view.status));
+        if (!out->finished && keep_waiting(p, reading.queue.tid, number)) {
             return OK;
         }
     }
-    TRY(show_hold(p, &reading, &job, out));
-    if (error.len > 0) {
-        OUT(last_error, error);
-    }
-    if (note.progress.len > 0) {
-        OUT(progress, any_of(note.progress));
-    }
-    if (note.result.len > 0) {
-        OUT(result, any_of(note.result));
-    }
+    OUT(id, in->id);
+    show_view(p, &view, out);
+    TRY(show_hold(p, &reading, &view.job, out));
     reply_struct(p->reply, job_out_fields, out);
     return procedure_done(p);
 }

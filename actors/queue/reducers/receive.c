@@ -8,6 +8,7 @@
 #include "actors/queue/copies/copy.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/job_view.h"
 #include "actors/queue/reducers/parked_runs.h"
 #include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/receive_options.h"
@@ -57,13 +58,10 @@ static void prefer(struct candidate *best, struct candidate other)
     }
 }
 
-/* A message that has outlived the retention stays only for the groups that have started it. */
 static bool is_skipped(const struct pick *pick, uint64_t number, const struct queue_message *message,
                        const struct pending *pending)
 {
-    bool is_started = pending != NULL && (pending->attempts > 0 || pending->until > 0);
-    return queue_message_has_expired(pick->queue, message) || move_back_excludes(message, pick->group->name) ||
-           (!is_started && renewal_is_needed(pick->queue, number));
+    return job_is_skipped(pick->queue, pick->group, number, message, pending);
 }
 
 /* One more message is looked at; false: it is enough. */

@@ -1,0 +1,155 @@
+/* Derives a job's public state from the rows of its group. */
+#include "actors/queue/reducers/job_view.h"
+
+#include "actors/queue/control/move_back.h"
+#include "actors/queue/reducers/renewal.h"
+#include "actors/queue/rows/last_error.h"
+#include "actors/queue/rows/returned.h"
+
+const char *const job_status_names[] = {"delayed", "ready", "parked", "waiting", "in_flight",
+                                        "done",    "dead",  "moved",  "skipped", NULL};
+
+/* A message that has outlived the retention stays only for the groups that have started it. */
+bool job_is_skipped(const struct queue *queue, const struct queue_group *group, uint64_t number,
+                    const struct queue_message *message, const struct pending *pending)
+{
+    if (pending != NULL && pending->redriven != 0) {
+        return false;
+    }
+    const bool is_started = pending != NULL && (pending->attempts > 0 || pending->until > 0);
+    return queue_message_has_expired(queue, message) || (group != NULL && move_back_excludes(message, group->name)) ||
+           (!is_started && renewal_is_needed(queue, number));
+}
+
+/* Errors: ERR_NOT_FOUND, ERR_OVERLOADED. */
+static enum err search_deliveries(struct queue *queue, const struct queue_group *group, uint64_t number,
+                                  struct delivery_entry *out)
+{
+    struct walk walk =
+        queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, group->gid, ROW_DELIVERY));
+    for (unsigned looks = 0; looks < LIMIT_JOB_STATE_LOOKS; looks++) {
+        struct bytes smallest, row, entries;
+        struct delivery delivery;
+        TRY(walk_next(&walk, &smallest, &row));
+        if (key_read_u64(smallest.ptr) > number) {
+            return ERR_NOT_FOUND;
+        }
+        TRY(delivery_read(row, &delivery, &entries));
+        for (size_t i = 0; i < delivery.len; i++) {
+            memcpy(out, entries.ptr + i * sizeof *out, sizeof *out);
+            if (out->number == number) {
+                return OK;
+            }
+        }
+    }
+    return ERR_OVERLOADED;
+}
+
+/* Errors: ERR_NOT_FOUND, ERR_OVERLOADED. */
+static enum err view_flight(struct queue *queue, const struct queue_group *group, const struct delivery_entry *flight,
+                            struct job_view *view)
+{
+    if (group->state.in_flight == 0 || (flight != NULL && flight->number != view->job.number)) {
+        return ERR_NOT_FOUND;
+    }
+    if (flight != NULL) {
+        view->flight = *flight;
+    } else {
+        TRY(search_deliveries(queue, group, view->job.number, &view->flight));
+    }
+    view->status = STATUS_IN_FLIGHT;
+    view->attempts = view->flight.attempts;
+    view->until_ms = view->flight.deadline;
+    return OK;
+}
+
+/* Errors: ERR_NOT_FOUND. */
+static enum err view_returned(struct queue *queue, const struct queue_group *group, struct job_view *view)
+{
+    const struct queue_key key = returned_key(queue, group, view->job.number);
+    struct bytes row;
+    if (group->state.returned == 0) {
+        return ERR_NOT_FOUND;
+    }
+    TRY(rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &row));
+    if (row.len < sizeof view->job.dead) {
+        return ERR_CORRUPT;
+    }
+    memcpy(&view->job.dead, row.ptr, sizeof view->job.dead);
+    view->status = STATUS_DEAD;
+    view->is_returned = true;
+    view->attempts = view->job.dead.attempts;
+    view->last_error = returned_last_error(row);
+    return OK;
+}
+
+static void view_end(const struct queue_group *group, struct job_view *view)
+{
+    if (view->job.number < group->state.start || view->note.end == JOB_END_SKIPPED ||
+        move_back_excludes(&view->job.message, group->name)) {
+        view->status = STATUS_SKIPPED;
+    } else {
+        view->status = view->note.end == JOB_END_MOVED ? STATUS_MOVED : STATUS_DONE;
+    }
+}
+
+/* For a job that the group has taken, and that has neither a pending nor a dead row. */
+static enum err view_away(struct queue *queue, const struct queue_group *group, const struct delivery_entry *flight,
+                          struct job_view *view)
+{
+    enum err err = view_returned(queue, group, view);
+    if (err == ERR_NOT_FOUND) {
+        err = view_flight(queue, group, flight, view);
+    }
+    if (err != ERR_NOT_FOUND) {
+        return err;
+    }
+    view_end(group, view);
+    return OK;
+}
+
+static void view_backlog(const struct queue *queue, const struct queue_group *group, struct job_view *view)
+{
+    const struct job_found *job = &view->job;
+    view->attempts = job->pending.attempts;
+    if (job_is_skipped(queue, group, job->number, &job->message, job->state == JOB_UNTAKEN ? NULL : &job->pending)) {
+        view->status = STATUS_SKIPPED;
+    } else if (job->state == JOB_WAITING) {
+        view->status = STATUS_WAITING;
+        view->until_ms = job->pending.until;
+    } else {
+        view->status = job->state == JOB_PARKED ? STATUS_PARKED : STATUS_READY;
+    }
+}
+
+enum err job_view_find(struct queue *queue, struct queue_group *group, uint64_t id, const struct delivery_entry *flight,
+                       struct job_view *out)
+{
+    const struct job_found *job = &out->job;
+    *out = (struct job_view){.status = STATUS_DELAYED};
+    TRY(job_find(queue, group, id, &out->job));
+    if (job->state == JOB_DELAYED) {
+        out->until_ms = job->message.available_at;
+        return OK;
+    }
+    if (group == NULL || job->state == JOB_UNTAKEN) {
+        view_backlog(queue, group, out);
+        return OK;
+    }
+    if (group->state.note_bytes > 0) {
+        TRY(job_note_find(queue->rows, queue->tid, group->gid, job->number, &out->note));
+    }
+    if (group->state.last_errors > 0) {
+        TRY(last_error_find(queue->rows, queue->tid, group->gid, job->number, &out->last_error));
+    }
+    if (job->state == JOB_AWAY) {
+        return view_away(queue, group, flight, out);
+    }
+    if (job->state == JOB_DEAD) {
+        out->status = STATUS_DEAD;
+        out->attempts = job->dead.attempts;
+    } else {
+        view_backlog(queue, group, out);
+    }
+    return OK;
+}

@@ -1,0 +1,38 @@
+/* Says where a job is in a group.
+ *
+ * No row stores that: it follows from the group's cursors, its pending and dead rows, its deliveries and the job's
+ * note. The job's route, the lists and the export all call job_view_find, so they cannot disagree. It shares
+ * job_is_skipped with the receive, so a job is `ready` only if a receive would deliver it. Nothing here writes a row.
+ */
+#ifndef BELFRY_ACTORS_QUEUE_JOB_VIEW_H
+#define BELFRY_ACTORS_QUEUE_JOB_VIEW_H
+
+#include "actors/queue/reducers/job.h"
+#include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/job_status.h"
+
+extern const char *const job_status_names[];
+
+/* All bytes borrow from rows. */
+struct job_view {
+    enum job_status status;
+    struct job_found job;
+    bool is_returned;             /* dead, because its next topic refused it (returned.h) */
+    struct delivery_entry flight; /* if it is in flight */
+    uint32_t attempts;
+    int64_t until_ms; /* the end of its delay or lease; else 0 */
+    struct job_note note;
+    struct bytes last_error;
+};
+
+/* `group` is NULL if it does not exist yet. A caller that has read the group's deliveries passes the job's entry as
+ * `flight`, or any other entry if there is none. With NULL, the deliveries are searched.
+ * Errors: ERR_NOT_FOUND; ERR_OVERLOADED if that search exceeds LIMIT_JOB_STATE_LOOKS. */
+enum err job_view_find(struct queue *queue, struct queue_group *group, uint64_t id, const struct delivery_entry *flight,
+                       struct job_view *out) MUST_USE;
+
+/* Whether a receive passes over the message instead of delivering it. `pending` is NULL for an untaken message. */
+bool job_is_skipped(const struct queue *queue, const struct queue_group *group, uint64_t number,
+                    const struct queue_message *message, const struct pending *pending);
+
+#endif
