@@ -41,6 +41,7 @@ static const char topic_settings[] =
     "  Retention:   retention_ms, retain_acked, idle_group_ms\n"
     "  Size:        max_messages, max_bytes, max_message_bytes, overflow (reject or drop_oldest)\n"
     "  Duplicates:  dedup_window_ms, dedup_by_body, dedup_per_key\n"
+    "  Tenants:     tenant_max_backlog, scope_by_tenant, max_schedules\n"
     "  Access:      owner (a username), publish and consume (usernames separated by commas, or *)\n"
     "  Other:       tags (a JSON object), partitions (fixed at creation)";
 static const char no_group[] = "there is no such topic or group; belfry topics and belfry topics groups list them";
@@ -95,6 +96,17 @@ static const struct column messages[] = {
 static const struct column delayed[] = {{"ID", "id"}, {"DUE", "deliver_at"}, {"KEY", "key"}, {"BODY", "body"}, {0}};
 static const struct column tenants[] = {{"TENANT", "tenant"},   {"DEPTH", "depth"},     {"IN-FLIGHT", "in_flight"},
                                         {"WAITING", "waiting"}, {"HELD-BY", "held_by"}, {0}};
+static const struct column tenant_settings[] = {{"TENANT", "tenant"},
+                                                {"PAUSED", "paused"},
+                                                {"PAUSED-UNTIL", "paused_until"},
+                                                {"MAX-IN-FLIGHT", "max_in_flight"},
+                                                {"RATE-LIMIT", "rate_limit"},
+                                                {"WINDOW-MS", "rate_window_ms"},
+                                                {"MAX-BACKLOG", "max_backlog"},
+                                                {0}};
+static const char tenant_path[] = "/v1/topics/{}/groups/{}/tenant-settings?tenant={}";
+static const struct column listed_jobs[] = {{"ID", "id"},   {"TENANT", "tenant"}, {"ATTEMPTS", "attempts"},
+                                            {"KEY", "key"}, {"BODY", "body"},     {0}};
 static const struct column consumers[] = {
     {"TYPE", "type"}, {"NAME", "name"}, {"IN-FLIGHT", "in_flight"}, {"LAST-SEEN", "seen_at"}, {0}};
 static const struct column dead_letters[] = {
@@ -338,7 +350,8 @@ static const struct command commands[] = {
      "topics group orders billing start=end max_in_flight=4",
      "The settings are max_in_flight, rate_limit (0: no limit), rate_window_ms, dead_letter_topic (empty: none) and\n"
      "  paused. A new group begins at the oldest message, or with start=end after the newest.\n"
-     "  tenant_max_in_flight, tenant_rate_limit and tenant_rate_window_ms limit each tenant.",
+     "  tenant_max_in_flight, tenant_rate_limit and tenant_rate_window_ms limit each tenant.\n"
+     "  tenant_order is round_robin or fewest_in_flight.",
      SHOWN, operator_set, .method = "PUT", .path = "/v1/topics/{}/groups/{}", .missing = no_group},
     {"topics pause", "TOPIC GROUP", "stop delivering messages to a group", "topics pause orders billing",
      "Messages in flight can still be acknowledged.", SHOWN, operator_call, .method = "POST",
@@ -346,8 +359,30 @@ static const struct command commands[] = {
     {"topics resume", "TOPIC GROUP", "end a group's pause", "topics resume orders billing", NULL, SHOWN, operator_call,
      .method = "POST", .path = "/v1/topics/{}/groups/{}/resume", .done = "{}: group {} is resumed",
      .missing = no_group},
-    {"topics tenants", "TOPIC GROUP", "list a group's largest tenants", "topics tenants orders billing", NULL, LISTED,
-     operator_call, .path = "/v1/topics/{}/groups/{}/tenants", .columns = tenants, .missing = no_group},
+    {"topics tenants", "TOPIC GROUP", "list a group's largest tenants", "topics tenants orders billing", NULL,
+     LISTED | WITH(TENANT), operator_call, .path = "/v1/topics/{}/groups/{}/tenants", .columns = tenants,
+     .missing = no_group},
+    {"topics tenant-settings", "TOPIC GROUP", "list the tenants with their own settings",
+     "topics tenant-settings orders billing", NULL, LISTED | WITH(TENANT), operator_call,
+     .path = "/v1/topics/{}/groups/{}/tenant-settings", .columns = tenant_settings, .missing = no_group},
+    {"topics set-tenant", "TOPIC GROUP TENANT NAME=VALUE...", "give one tenant its own limits",
+     "topics set-tenant orders billing acme max_in_flight=20",
+     "The settings are max_in_flight, rate_limit, max_backlog (0: no limit), rate_window_ms and paused.", SHOWN,
+     operator_set, .method = "PUT", .path = tenant_path, .missing = no_group},
+    {"topics reset-tenant", "TOPIC GROUP TENANT", "delete a tenant's own limits and pause",
+     "topics reset-tenant orders billing acme", NULL, SHOWN, operator_call, .method = "DELETE", .path = tenant_path,
+     .done = "{}: group {} treats tenant {} like the others", .missing = no_group},
+    {"topics pause-tenant", "TOPIC GROUP TENANT", "stop delivering one tenant's messages to a group",
+     "topics pause-tenant orders billing acme", NULL, SHOWN, operator_call, .method = "PUT", .path = tenant_path,
+     .body = "{\"paused\":true}", .done = "{}: in group {}, tenant {} is paused", .missing = no_group},
+    {"topics resume-tenant", "TOPIC GROUP TENANT", "end a tenant's pause", "topics resume-tenant orders billing acme",
+     NULL, SHOWN, operator_call, .method = "PUT", .path = tenant_path, .body = "{\"paused\":false}",
+     .done = "{}: in group {}, tenant {} is resumed", .missing = no_group},
+    {"topics purge-tenant", "TOPIC TENANT", "erase all messages of one tenant", "topics purge-tenant orders acme", NULL,
+     ASKED, operator_purge_tenant, .path = "/v1/topics/{}/purge-tenant", .missing = no_topic},
+    {"topics jobs", "TOPIC GROUP [STATE]", "list a group's jobs in one state",
+     "topics jobs orders billing --tenant acme", "STATE is ready (the default), in_flight, waiting or done.",
+     LISTED | WITH(TENANT), operator_list_jobs, .columns = listed_jobs, .missing = no_group},
     {"topics consumers", "TOPIC GROUP", "list a group's consumers", "topics consumers orders billing", NULL, SHOWN,
      operator_call, .path = "/v1/topics/{}/groups/{}/consumers", .columns = consumers, .missing = no_group},
     {"topics job", "TOPIC GROUP ID", "show a message's state in a group, with progress and result",
@@ -355,7 +390,7 @@ static const struct command commands[] = {
      SHOWN | WITH(WAIT), operator_job, .method = "GET", .path = "/v1/topics/{}/groups/{}/jobs/{}",
      .missing = no_message},
     {"topics delayed", "TOPIC [GROUP]", "list delayed messages, or those that wait for a retry in a group",
-     "topics delayed orders", NULL, LISTED, operator_delayed, .columns = delayed, .missing = no_group},
+     "topics delayed orders", NULL, LISTED | WITH(TENANT), operator_delayed, .columns = delayed, .missing = no_group},
     {"topics schedules", "TOPIC", "list a topic's schedules", "topics schedules reports", NULL, LISTED, operator_call,
      .path = "/v1/topics/{}/schedules", .columns = schedules, .missing = no_topic},
     {"topics schedule", "TOPIC SCHEDULE [NAME=VALUE]...", "show a schedule, or create or replace it",
@@ -383,8 +418,9 @@ static const struct command commands[] = {
      "A new GROUP is created. Without messages it prints nothing; --wait waits for the first.",
      SHOWN | WITH(WAIT) | WITH(MAX) | WITH(FAIL) | WITH(RELEASE), operator_receive, .columns = messages,
      .missing = no_topic},
-    {"topics dead", "TOPIC GROUP", "list a group's dead letters", "topics dead orders billing", NULL, LISTED,
-     operator_call, .path = "/v1/topics/{}/groups/{}/dead-letters", .columns = dead_letters, .missing = no_group},
+    {"topics dead", "TOPIC GROUP", "list a group's dead letters", "topics dead orders billing", NULL,
+     LISTED | WITH(TENANT), operator_call, .path = "/v1/topics/{}/groups/{}/dead-letters", .columns = dead_letters,
+     .missing = no_group},
     {"topics redrive", "TOPIC GROUP", "redeliver a group's dead letters", "topics redrive orders billing --max 100",
      NULL, SHOWN | WITH(MAX), operator_redrive, .path = "/v1/topics/{}/groups/{}/dead-letters/redrive",
      .missing = no_group},

@@ -9,9 +9,11 @@
 #define LIMIT_BATCH 1000                        /* messages or receipts in a request: 422 */
 #define LIMIT_QUEUE_MESSAGE_KEY_BYTES 256       /* what order is kept by */
 #define LIMIT_QUEUE_MESSAGE_HEADERS 50
-#define LIMIT_TENANT_BYTES 128   /* 422 */
-#define LIMIT_TENANTS_LISTED 200 /* the largest of a group */
-#define LIMIT_TENANT_LAG_MS 1000 /* then a group without receives counts new messages for their tenants */
+#define LIMIT_TENANT_BYTES 128      /* 422 */
+#define LIMIT_TENANTS_LISTED 200    /* the largest of a group */
+#define LIMIT_TENANT_LAG_MS 1000    /* then a group without receives counts new messages for their tenants */
+#define LIMIT_TENANT_SETTINGS 10000 /* tenants with their own, in all groups of a topic's partition: 422 */
+#define LIMIT_MAX_SCHEDULES 10000   /* the largest max_schedules: 422. One command erases them with their topic */
 #define LIMIT_DEDUP_ID_BYTES 256
 #define LIMIT_DEDUP_MS (24LL * 3600 * 1000)
 #define LIMIT_DEDUP_DEFAULT_MS (120LL * 1000)

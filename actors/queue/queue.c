@@ -32,6 +32,7 @@
 #include "actors/queue/procedures/move_procedure.h"
 #include "actors/queue/procedures/purge_procedure.h"
 #include "actors/queue/procedures/subscribe.h"
+#include "actors/queue/procedures/tenant_procedure.h"
 #include "actors/queue/procedures/trim_procedure.h"
 #include "actors/queue/reducers/job.h"
 #include "actors/queue/reducers/routing_slip.h"
@@ -80,6 +81,7 @@ const struct field queue_group_out_fields[] = {
     FIELD_INT(30, queue_group_out, tenant_max_in_flight, 0, INT64_MAX, 0),
     FIELD_INT(31, queue_group_out, tenant_rate_limit, 0, INT64_MAX, 0),
     FIELD_INT(32, queue_group_out, tenant_rate_window_ms, 0, INT64_MAX, 0),
+    FIELD_ENUM(50, queue_group_out, tenant_order, tenant_orders, 0),
     FIELD_INT(33, queue_group_out, tenants, 0, INT64_MAX, 0),
     FIELD_INT(34, queue_group_out, held_tenants, 0, INT64_MAX, 0),
     FIELDS_NAMED("Group")};
@@ -246,7 +248,11 @@ static const struct field dead_letter_in_fields[] = {
 const struct field dead_in_fields[] = {FIELD_STRING(1, dead_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                        FIELD_STRING(2, dead_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                        FIELD_CURSOR(3, dead_in),
-                                       FIELD_INT(4, dead_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
+                                       FIELD_INT(4, dead_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
+                                       FIELD_TENANT(5, dead_in, FIELD_QUERY),
+                                       FIELDS_END};
+static const struct field purge_tenant_fields[] = {FIELD_STRING(1, purge_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                                   FIELD_TENANT(2, purge_in, FIELD_REQUIRED), FIELDS_END};
 const struct field redrive_in_fields[] = {FIELD_STRING(1, redrive_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_STRING(2, redrive_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_LIST(3, redrive_in, ids, 1, LIMIT_BATCH, 0),
@@ -354,11 +360,27 @@ static const struct op ops[] = {
      IN(pause_in_fields, pause_in), .state_size = sizeof(struct control_state), .steps = pause_steps, .since = 3,
      .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_RESUME, OP_PROCEDURE, 0, ROLE_USER, 204, "resume_group", METHOD_POST, GROUP "/resume",
-     "Resume a consumer group", IN(queue_group_in_fields, queue_group_in), .state_size = sizeof(struct control_state),
+     "Resume a consumer group", IN(resume_in_fields, pause_in), .state_size = sizeof(struct control_state),
      .steps = resume_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_TENANTS, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_tenants", METHOD_GET, GROUP "/tenants",
      "List a group's largest tenants", IN(tenants_in_fields, tenants_in), .state_size = sizeof(struct tenant_list),
      .out = tenant_out_fields, .steps = tenants_steps, .since = TENANTS_SINCE, .scope = NEEDS_THIS_TOPIC_READ},
+    {QUEUE_TENANT_SETTINGS_PUT, OP_PROCEDURE, 0, ROLE_USER, 200, "put_tenant_settings", METHOD_PUT,
+     GROUP "/tenant-settings", "Give one tenant its own limits", IN(put_tenant_settings_fields, tenant_settings), STATE,
+     .out = tenant_settings_fields, .steps = put_tenant_settings_steps, .since = TENANT_CONTROL_SINCE,
+     .scope = NEEDS_THIS_TOPIC_BOTH},
+    {QUEUE_TENANT_SETTINGS_LIST, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_tenant_settings", METHOD_GET,
+     GROUP "/tenant-settings", "List the tenants with their own settings", IN(tenants_in_fields, tenants_in), STATE,
+     .out = tenant_settings_fields, .steps = list_tenant_settings_steps, .scope = NEEDS_THIS_TOPIC_READ},
+    {QUEUE_TENANT_SETTINGS_DELETE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_tenant_settings", METHOD_DELETE,
+     GROUP "/tenant-settings", "Delete a tenant's own settings", IN(delete_tenant_settings_fields, tenant_settings),
+     STATE, .steps = delete_tenant_settings_steps, .since = TENANT_CONTROL_SINCE, .scope = NEEDS_THIS_TOPIC_BOTH},
+    {QUEUE_TENANT_PURGE, OP_PROCEDURE, 0, ROLE_USER, 200, "purge_tenant", METHOD_POST, TOPIC "/purge-tenant",
+     "Erase all messages of one tenant", IN(purge_tenant_fields, purge_in), .state_size = sizeof(struct purge_state),
+     .out = topic_purged_fields, .steps = purge_topic_steps, .take_idempotency_key = purge_take_key,
+     .since = TENANT_CONTROL_SINCE, .scope = NEEDS_THIS_TOPIC_BOTH},
+    {QUEUE_DO_TENANT, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_tenant", IN(tenant_change_fields, tenant_change),
+     .out = tenant_settings_fields, .reduce = tenant_change_reduce, .since = TENANT_CONTROL_SINCE},
     {QUEUE_CONSUMERS, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_consumers", METHOD_GET, GROUP "/consumers",
      "List a group's consumers", IN(consumers_in_fields, consumers_in), STATE, .out = consumer_out_fields,
      .steps = consumers_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_OBSERVE},

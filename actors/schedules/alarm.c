@@ -59,6 +59,9 @@ static enum err mark_surveys(struct procedure *p)
     for (struct due_schedule *due = alarm->due; due < alarm->due + alarm->len; due++) {
         if (due->schedule.overlap == OVERLAP_SKIP) {
             TRY(survey_is_useful(p, procedure_rows(p, partition_of(p)), &due->topic, &due->needs_survey));
+            /* The group may look idle only in the tenant's partition. */
+            due->needs_survey |=
+                due->schedule.skips_in_a_row > 0 && due->schedule.message.tenant.len > 0 && due->topic.partitions > 1;
         }
     }
     return OK;

@@ -39,8 +39,12 @@ static enum err require_room(struct command_context *ctx, uint64_t tid)
 {
     uint64_t count;
     TRY(queue_rows_count(ctx->rows, TABLE_SCHEDULE, schedule_key(tid, BYTES_NONE), &count));
-    if (count >= LIMIT_SCHEDULES) {
-        return context_limit(ctx, ERR_LIMIT_REACHED, "A topic can have at most %d schedules", LIMIT_SCHEDULES);
+    struct topic topic;
+    TRY(topic_find(ctx->rows, ctx->key, &topic));
+    const long long max = topic.max_schedules > 0 ? topic.max_schedules : LIMIT_SCHEDULES;
+    if (count >= (uint64_t)max) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A topic can have at most %lld schedules (its max_schedules)",
+                             max);
     }
     return OK;
 }
@@ -76,6 +80,12 @@ static void keep_progress(struct topic_schedule *schedule, const struct topic_sc
     SCHEDULE_SET(schedule, skipped, stored->skipped);
     if (SCHEDULE_HAS(stored, last_at)) {
         SCHEDULE_SET(schedule, last_at, stored->last_at);
+    }
+    if (SCHEDULE_HAS(stored, sent_at)) {
+        SCHEDULE_SET(schedule, sent_at, stored->sent_at);
+    }
+    if (SCHEDULE_HAS(stored, uncounted)) {
+        SCHEDULE_SET(schedule, uncounted, stored->uncounted);
     }
     if (SCHEDULE_HAS(stored, last_id)) {
         SCHEDULE_SET(schedule, last_id, stored->last_id);

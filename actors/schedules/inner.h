@@ -51,6 +51,8 @@ struct schedule_result {
 };
 extern const struct field schedule_change_fields[], schedule_occurrence_fields[], schedule_run_fields[],
     schedule_batch_fields[], schedule_result_fields[];
+#define RESULT_SET(result, member, value) \
+    FIELD_SET(schedule_result_fields, result, struct schedule_result, member, value)
 
 /* commands.c */
 enum err schedule_put_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
@@ -63,6 +65,9 @@ enum err schedule_tag(const struct command_context *ctx, const void *in, uint64_
 /* runs.c */
 struct schedule_run schedule_run_of(struct bytes key, const struct topic_schedule *schedule, int64_t next_at);
 void schedule_batch_send(struct procedure *p, enum schedule_op op, unsigned partition, struct bytes runs);
+/* Publishes in the command's partition, and notes the outcomes in the schedule. A refusal sets *next_at back. */
+enum err schedule_publish(struct command_context *ctx, struct topic_schedule *schedule, const struct schedule_run *run,
+                          int64_t *next_at, struct schedule_result *result) MUST_USE;
 enum err schedule_batch_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 enum err schedule_run_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 

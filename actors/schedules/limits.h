@@ -2,7 +2,7 @@
 #ifndef BELFRY_ACTORS_SCHEDULES_LIMITS_H
 #define BELFRY_ACTORS_SCHEDULES_LIMITS_H
 
-#define LIMIT_SCHEDULES 1000                  /* of a topic: 422 */
+#define LIMIT_SCHEDULES 1000                  /* of a topic without max_schedules: 422 */
 #define LIMIT_SCHEDULE_BODY_BYTES (16 * 1024) /* 422. Each run rewrites the row that holds it */
 #define LIMIT_CRON_BYTES 256                  /* 422 */
 #define LIMIT_EVERY_MS_MIN 1000

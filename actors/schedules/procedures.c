@@ -1,4 +1,5 @@
 /* The requests of clients. All need the permission to manage the topic. */
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/schedules/inner.h"
@@ -51,13 +52,15 @@ static enum err check_message(struct procedure *p, const struct topic_schedule *
     if (!FIELD_HAS(schedule_message_fields, &schedule->message, struct schedule_message, body)) {
         return reply_invalid(p->reply, "/message/body", "required", "This field is required");
     }
-    if (schedule->message.key.len > 0 && request->handle.shards > 1) {
-        return reply_invalid(p->reply, "/message/key", "conflict",
-                             "A scheduled message can have a key only if the topic has one partition");
+    if (schedule->message.key.len > 0 && schedule->message.tenant.len == 0 && request->handle.shards > 1) {
+        return reply_invalid(
+            p->reply, "/message/key", "conflict",
+            "A scheduled message can have a key only if the topic has one partition, or with a tenant");
     }
-    if (schedule->message.tenant.len > 0 && request->handle.shards > 1) {
-        return reply_invalid(p->reply, "/message/tenant", "conflict",
-                             "A scheduled message can have a tenant only if the topic has one partition");
+    if (schedule->message.tenant.len > 0 && request->handle.shards > 1 && p->known < TENANT_CONTROL_SINCE) {
+        return reply_invalid(
+            p->reply, "/message/tenant", "conflict",
+            "A scheduled message can have a tenant only if the topic has one partition, until the upgrade is finished");
     }
     /* A stored body stays valid under any limit: applications repeat their PUT at every start, and pause with it. */
     struct topic_schedule stored;

@@ -59,6 +59,8 @@ const struct field topic_schedule_fields[] = {
     {CONTROL_FIELD(TYPE_STRING, 26, blocked_by, 0)},
     {CONTROL_FIELD(TYPE_INT, 27, skips_in_a_row, FIELD_HIDDEN), .max = INT64_MAX},
     {CONTROL_FIELD(TYPE_TIME, 28, planned_at, FIELD_HIDDEN)},
+    {FIELD_AT(TYPE_TIME, 50, topic_schedule, sent_at, FIELD_HIDDEN), .since = TENANT_CONTROL_SINCE},
+    {FIELD_AT(TYPE_BYTES, 51, topic_schedule, uncounted, FIELD_HIDDEN), .since = TENANT_CONTROL_SINCE},
     FIELDS_NAMED("Schedule")};
 
 void schedule_set_next(struct topic_schedule *schedule, int64_t next_at, int64_t not_before)

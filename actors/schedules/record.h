@@ -39,6 +39,9 @@ struct topic_schedule {
     int64_t dropped, skips_in_a_row;
     struct bytes blocked_by;
     int64_t planned_at; /* when next_at was computed */
+    /* remote_run.h */
+    int64_t sent_at;        /* of the run that is under way, by now_ms */
+    struct bytes uncounted; /* the packed struct schedule_result of the last one, until the metrics have it */
 };
 extern const struct field schedule_message_fields[], schedule_put_fields[], topic_schedule_fields[];
 /* The first table is the beginning of the second, so these serve both. */

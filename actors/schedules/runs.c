@@ -6,6 +6,7 @@
 #include "actors/queue/procedures/json.h"
 #include "actors/queue/reducers/append.h"
 #include "actors/schedules/inner.h"
+#include "actors/schedules/remote_run.h"
 #include "actors/schedules/timing.h"
 #include "actors/shared/budget.h"
 
@@ -36,8 +37,6 @@ const struct field schedule_result_fields[] = {FIELD_BOOL(1, schedule_result, is
                                                FIELD_INT(6, schedule_result, dropped, 0, INT64_MAX, 0),
                                                FIELD_STRING(7, schedule_result, reason, 0, 0, 0),
                                                FIELDS_END};
-#define RESULT_SET(result, member, value) \
-    FIELD_SET(schedule_result_fields, result, struct schedule_result, member, value)
 
 /* ---- for procedures ---- */
 
@@ -102,8 +101,8 @@ static const char *failure_of(enum err refusal)
 }
 
 /* A refusal ends the run at that occurrence, which stays open. */
-static enum err run_occurrences(struct command_context *ctx, struct topic_schedule *schedule,
-                                const struct schedule_run *run, int64_t *next_at, struct schedule_result *result)
+enum err schedule_publish(struct command_context *ctx, struct topic_schedule *schedule, const struct schedule_run *run,
+                          int64_t *next_at, struct schedule_result *result)
 {
     struct bytes items = run->occurrences, packed;
     while (field_objects_next(&items, &packed)) {
@@ -120,13 +119,16 @@ static enum err run_occurrences(struct command_context *ctx, struct topic_schedu
         TRY(topic_append(ctx, &request, &appended));
         if (appended.refusal != OK) {
             bool lacks_room = appended.refusal == ERR_TOPIC_FULL || appended.refusal == ERR_LIMIT_REACHED;
-            SCHEDULE_SET(schedule, failure, bytes_str(failure_of(appended.refusal)));
+            SCHEDULE_SET(schedule, failure,
+                         bytes_str(appended.is_tenant_full ? "waiting: the tenant's backlog is full"
+                                                           : failure_of(appended.refusal)));
             RESULT_SET(result, has_failed, true);
             *next_at = occurrence.at;
             return lacks_room || ctx->known >= SCHEDULE_CONTROL_SINCE ? OK : appended.refusal;
         }
         SCHEDULE_SET(schedule, last_at, occurrence.at);
-        if (queue_message_id_parse(schedule->last_id, &partition, &last_id) && appended.id <= last_id) {
+        if (queue_message_id_parse(schedule->last_id, &partition, &last_id) && appended.id <= last_id &&
+            (partition == ctx->partition || ctx->known < TENANT_CONTROL_SINCE)) {
             note_skip(ctx, schedule, appended.blocking_group, result);
         } else {
             note_publish(ctx, schedule, appended.id);
@@ -162,12 +164,15 @@ static enum err apply_run(struct command_context *ctx, const struct schedule_run
     if (run->restarts) {
         schedule_restart(&schedule, ctx->wall_ms);
     }
-    TRY(run_occurrences(ctx, &schedule, run, &next_at, result));
+    bool is_remote;
+    TRY(remote_run_send(ctx, &schedule, run, &next_at, result, &is_remote));
+    TRY(is_remote ? OK : schedule_publish(ctx, &schedule, run, &next_at, result));
     if (run->dropped > 0 && next_at != stored.next_at) { /* otherwise the next attempt counts them again */
         note_drops(&schedule, run, result);
     }
     /* A schedule that catches up goes behind the others that are due. */
-    schedule_set_next(&schedule, next_at, ctx->wall_ms + (result->has_failed ? LIMIT_SCHEDULE_RETRY_MS : 0));
+    schedule_set_next(&schedule, next_at,
+                      ctx->wall_ms + (result->has_failed || is_remote ? LIMIT_SCHEDULE_RETRY_MS : 0));
     if (ctx->known >= SCHEDULE_CONTROL_SINCE) {
         SCHEDULE_SET(&schedule, planned_at, ctx->wall_ms);
     }
@@ -179,6 +184,7 @@ static enum err apply_run(struct command_context *ctx, const struct schedule_run
     }
     budget_spend(ctx, RUN_UNITS + OCCURRENCE_UNITS * (uint64_t)(result->published + result->skipped));
     budget_spend_bytes(ctx, run->occurrences.len + schedule.message.body.len + schedule.message.headers.len);
+    TRY(remote_run_count(&schedule, result));
     return schedule_replace(ctx, run->key, &stored, &schedule);
 }
 

@@ -2,6 +2,7 @@
 #include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/schedules/inner.h"
+#include "actors/schedules/remote_run.h"
 
 #define PATH_PARAMETER (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)
 static const struct field name_fields[] = {FIELD_STRING(1, topic_schedule, topic, 1, LIMIT_TOPIC_BYTES, PATH_PARAMETER),
@@ -61,6 +62,10 @@ static const struct op ops[] = {
      .reduce = schedule_pause_reduce},
     {SCHEDULE_DO_RESUME, OP_COMMAND, .name = "do_resume", CONTROL_IN(schedule_change_fields, schedule_change),
      .out = topic_schedule_fields, .reduce = schedule_resume_reduce},
+    {SCHEDULE_DO_REMOTE_RUN, OP_COMMAND, OP_WHEN_FULL, .name = "do_remote_run", .in = remote_run_fields,
+     .in_size = sizeof(struct remote_run), .reduce = remote_run_reduce, .since = TENANT_CONTROL_SINCE},
+    {SCHEDULE_DO_REMOTE_RESULT, OP_COMMAND, OP_WHEN_FULL, .name = "do_remote_result", .in = remote_run_fields,
+     .in_size = sizeof(struct remote_run), .reduce = remote_result_reduce, .since = TENANT_CONTROL_SINCE},
     /* The alarm charges each of its runs as a DO_RUN. */
     {SCHEDULE_DO_RUN_BATCH, OP_COMMAND, .name = "do_run_batch", CONTROL_IN(schedule_batch_fields, schedule_batch),
      .reduce = schedule_batch_reduce, .is_idempotent = true},

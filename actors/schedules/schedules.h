@@ -24,7 +24,9 @@ enum schedule_op {
     SCHEDULE_DO_PAUSE,
     SCHEDULE_DO_RESUME,
     SCHEDULE_DO_RUN_BATCH,
-    SCHEDULE_DO_POSTPONE_BATCH
+    SCHEDULE_DO_POSTPONE_BATCH,
+    SCHEDULE_DO_REMOTE_RUN = 50,
+    SCHEDULE_DO_REMOTE_RESULT
 };
 
 /* Counts a partition's schedules that would wait at that date, because they were planned at a later one. */

@@ -31,7 +31,7 @@ static const struct {
     [OPTION_FOLLOW] = {"--follow", NULL, NULL, "keep printing new lines, newest last"},
     [OPTION_FROM] = {"--from", "ID", NULL, "start at this message"},
     [OPTION_MAX] = {"--max", "N", NULL, "maximum number of messages"},
-    [OPTION_TENANT] = {"--tenant", "NAME", NULL, "the message's tenant; groups serve tenants in turn"},
+    [OPTION_TENANT] = {"--tenant", "NAME", NULL, "the tenant that the messages belong to"},
     [OPTION_UNIQUE_ID] = {"--unique-id", "ID", NULL, "store nothing while a message with this id is unfinished"},
     [OPTION_LATEST] = {"--latest", NULL, NULL,
                        "with --unique-id: replace that message, or follow it if it has started"},

@@ -155,8 +155,12 @@ int operator_list(struct line *line, const char *path, const struct column *colu
     for (bool more = true; more && end == END_GOOD;) {
         struct buf target = {0}, body = {0};
         buf_add_str(&target, path);
+        if (line->options[OPTION_TENANT] != NULL) {
+            buf_printf(&target, "%ctenant=", strchr(path, '?') == NULL ? '?' : '&');
+            operator_escape(&target, line->options[OPTION_TENANT]);
+        }
         if (paged) {
-            buf_printf(&target, "%climit=%zu%.*s", strchr(path, '?') == NULL ? '?' : '&',
+            buf_printf(&target, "%climit=%zu%.*s", memchr(target.ptr, '?', target.len) == NULL ? '?' : '&',
                        most - count < PAGE ? most - count : PAGE, (int)cursor.len, (const char *)cursor.ptr);
         }
         buf_add_char(&target, 0);

@@ -89,6 +89,8 @@ int operator_logs(struct line *line);
 int operator_peek(struct line *line);
 int operator_redrive(struct line *line);
 int operator_purge(struct line *line);
+int operator_purge_tenant(struct line *line);
+int operator_list_jobs(struct line *line);
 int operator_publish(struct line *line);
 int operator_job(struct line *line);
 int operator_receive(struct line *line);

@@ -29,6 +29,16 @@ int operator_peek(struct line *line)
     return end;
 }
 
+int operator_list_jobs(struct line *line)
+{
+    struct buf path = {0};
+    operator_fill(&path, line->words_len > 2 ? "/v1/topics/{}/groups/{}/jobs?state={}" : "/v1/topics/{}/groups/{}/jobs",
+                  line, true);
+    int end = operator_list(line, (const char *)path.ptr, line->command->columns, line->command->missing);
+    buf_free(&path);
+    return end;
+}
+
 int operator_redrive(struct line *line)
 {
     struct buf path = {0}, body = {0}, answer = {0};
@@ -211,6 +221,22 @@ static int erase_messages(struct line *line)
     int status = operator_ask(line, "POST", (const char *)path.ptr, BYTES_NONE, &body);
     buf_free(&path);
     return operator_answer(line, status, &body, line->command->missing);
+}
+
+int operator_purge_tenant(struct line *line)
+{
+    struct buf path = {0}, body = {0}, response = {0};
+    if (!operator_is_sure(line, "This erases all messages of the tenant, delayed ones and dead letters too.")) {
+        return END_FAILED;
+    }
+    operator_fill(&path, line->command->path, line, true);
+    json_out_open(&body, NULL, '{');
+    json_out_str(&body, "tenant", line->words[1]);
+    buf_add_char(&body, '}');
+    int status = operator_ask(line, "POST", (const char *)path.ptr, buf_bytes(&body), &response);
+    buf_free(&path);
+    buf_free(&body);
+    return operator_answer(line, status, &response, line->command->missing);
 }
 
 int operator_purge(struct line *line)

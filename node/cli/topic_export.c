@@ -2,6 +2,7 @@
 #include <sodium.h>
 
 #include "actors/queue/interface/operations.h"
+#include "actors/queue/tenants/tenant_settings.h"
 #include "actors/schedules/record.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
@@ -13,7 +14,8 @@
 struct exporter {
     struct topic_requests requests;
     FILE *out;
-    struct buf text; /* the line being written */
+    struct buf text;    /* the line being written */
+    struct bytes group; /* whose tenants are being written */
     int64_t groups, schedules, messages;
     int64_t missing_dead_letters;
 };
@@ -51,6 +53,33 @@ static void leave_out(struct exporter *exporter, const char *what, struct bytes 
     (void)fprintf(stderr, "not carried: %s%.*s\n", what, (int)name.len, (const char *)name.ptr);
 }
 
+static int write_list(struct exporter *exporter, const char *list, int (*write_item)(struct exporter *, struct bytes));
+
+static int write_tenant(struct exporter *exporter, struct bytes settings)
+{
+    json_out_text(begin_line(exporter), "group", exporter->group);
+    json_out_raw(&exporter->text, "tenant", json_member(settings, "tenant"));
+    add_settings(exporter, settings, put_tenant_settings_fields);
+    end_line(exporter);
+    if (json_member(settings, "paused_until").len > 0) {
+        leave_out(exporter, "the timed pause of a tenant in group ", exporter->group);
+    }
+    return END_GOOD;
+}
+
+static int write_tenants(struct exporter *exporter, struct bytes group)
+{
+    if (!topic_request(&exporter->requests, "GET", "/v1/topics/{}/groups/[]/tenant-settings?limit=1", group,
+                       BYTES_NONE)) { /* a node of an earlier release lacks the route */
+        return exporter->requests.status == 404 ? END_GOOD : topic_request_failure(&exporter->requests);
+    }
+    struct buf list = topic_tenants_path(group, "");
+    exporter->group = group;
+    int end = write_list(exporter, (const char *)list.ptr, write_tenant);
+    buf_free(&list);
+    return end;
+}
+
 static int write_group(struct exporter *exporter, struct bytes group)
 {
     const struct bytes name = topic_json_word(group, "group");
@@ -67,7 +96,7 @@ static int write_group(struct exporter *exporter, struct bytes group)
     } else if (exporter->requests.status != 404) {
         return topic_request_failure(&exporter->requests);
     }
-    return END_GOOD;
+    return write_tenants(exporter, name);
 }
 
 static int write_schedule(struct exporter *exporter, struct bytes schedule)
@@ -99,7 +128,7 @@ static int write_list(struct exporter *exporter, const char *list, int (*write_i
 {
     struct buf page = {0};
     struct bytes cursor = BYTES_NONE, item;
-    char path[128];
+    char path[128 + 3 * LIMIT_TOPIC_BYTES];
     int end = END_GOOD;
     do {
         (void)snprintf(path, sizeof path, "%slimit=%d%s", list, LIMIT_PAGE, cursor.len > 0 ? "&cursor=[]" : "");

@@ -47,6 +47,16 @@ bool topic_request(struct topic_requests *requests, const char *method, const ch
     return operator_end(requests->status) == END_GOOD && is_object(buf_bytes(&requests->response));
 }
 
+struct buf topic_tenants_path(struct bytes group, const char *query)
+{
+    struct buf path = {0};
+    buf_add_lit(&path, "/v1/topics/{}/groups/");
+    text_percent_encode(&path, group);
+    buf_printf(&path, "/tenant-settings?%s", query);
+    buf_add_char(&path, 0);
+    return path;
+}
+
 int topic_request_failure(struct topic_requests *requests)
 {
     if (operator_end(requests->status) == END_GOOD) {

@@ -2,6 +2,7 @@
  *
  *   {"belfry_topic":1,"export_id":N,"topic":NAME,"settings":{...},"source":{...}}
  *   {"group":NAME,"settings":{...}}       settings are the body of a PUT
+ *   {"group":NAME,"tenant":NAME,"settings":{...}}    after that group's line
  *   {"message":{...}}                     actors/queue/export/exported.h
  *   {"schedule":NAME,"settings":{...}}    with "paused_at" if an operator has paused it
  *   {"end":true}
@@ -29,6 +30,8 @@ struct topic_requests {
 /* In the path, {} stands for the topic and [] for `name`. Returns whether the request has succeeded. */
 bool topic_request(struct topic_requests *requests, const char *method, const char *path, struct bytes name,
                    struct bytes body);
+/* The path of a group's tenant settings for topic_request, which ends with `query`. The caller frees it. */
+struct buf topic_tenants_path(struct bytes group, const char *query);
 /* Prints why the last request failed, and returns the exit status. */
 int topic_request_failure(struct topic_requests *requests);
 /* A GET that may find nothing: *out is then {}, and otherwise arena memory. Returns the exit status. */

@@ -4,6 +4,7 @@
 
 #include "actors/queue/export/repartition.h"
 #include "actors/queue/interface/operations.h"
+#include "actors/queue/tenants/tenant_settings.h"
 #include "actors/schedules/record.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
@@ -19,7 +20,7 @@ enum { LINE_BYTES = 8 << 20 };
 struct topic_line {
     struct fieldset set;
     int64_t belfry_topic, export_id, paused_at;
-    struct bytes topic, group, schedule, settings, not_carried;
+    struct bytes topic, group, tenant, schedule, settings, not_carried;
     struct exported_message message;
     struct topic_source source;
     bool end;
@@ -35,6 +36,7 @@ static const struct field line_fields[] = {FIELD_INT(1, topic_line, belfry_topic
                                            FIELD_BOOL(9, topic_line, end, 0),
                                            FIELD_OBJECT(10, topic_line, source, topic_source_fields, 0),
                                            FIELD_TIME(11, topic_line, paused_at, 0),
+                                           FIELD_STRING(12, topic_line, tenant, 1, LIMIT_TENANT_BYTES, FIELD_IN_BYTES),
                                            FIELDS_END};
 #define HAS(member) FIELD_HAS(line_fields, line, struct topic_line, member)
 
@@ -47,7 +49,7 @@ struct importer {
     int64_t export_id, sequence, messages;
     int64_t partitions, source_partitions; /* the second is 0 if the file does not say */
     json_t *groups;                        /* its keys are their names */
-    bool has_ended;
+    bool has_ended, scope_by_tenant;
     /* From the second. */
     struct bytes owner, publish, consume; /* present usernames, as JSON; they last as long as the first line */
     struct topic_batches batches;
@@ -85,7 +87,12 @@ static enum err check_fields(struct importer *importer, const struct topic_line 
         TRY(field_decode_json(put_in_fields, NULL, line->settings, arena, &settings, errors));
         importer->partitions = MAX(settings.partitions, 1);
         importer->source_partitions = line->source.partitions;
+        importer->scope_by_tenant = settings.scope_by_tenant;
         return OK;
+    }
+    if (HAS(tenant)) {
+        return field_decode_json(put_tenant_settings_fields, NULL, line->settings, arena, &(struct tenant_settings){0},
+                                 errors);
     }
     if (HAS(group)) {
         return field_decode_json(put_group_in_fields, NULL, line->settings, arena, &(struct put_group_in){0}, errors);
@@ -117,9 +124,9 @@ static const char *partitions_fault(const struct importer *importer, const struc
                "first line, beside \"settings\": \"source\":{\"partitions\":N}";
     }
     const struct bytes scheduled = HAS(schedule) ? json_member(line->settings, "message") : BYTES_NONE;
-    if (importer->partitions > 1 &&
-        topic_json_word(scheduled, "key").len + topic_json_word(scheduled, "tenant").len > 0) {
-        return "a scheduled message can have a key or a tenant only if the topic has one partition";
+    if (importer->partitions > 1 && topic_json_word(scheduled, "key").len > 0 &&
+        json_member(scheduled, "tenant").len == 0) {
+        return "a scheduled message can have a key only if the topic has one partition, or with a tenant";
     }
     return NULL;
 }
@@ -137,6 +144,10 @@ static int check_line(struct importer *importer, const struct topic_line *line)
     if (with_settings + HAS(message) + HAS(not_carried) + line->end != 1 ||
         (with_settings == 1) != bytes_start_with(line->settings, BYTES_LIT("{"))) {
         return refuse_line(importer, "a line has one message, or the settings of one topic, group or schedule");
+    }
+    if (HAS(tenant) &&
+        (!HAS(group) || json_object_getn(importer->groups, (const char *)line->group.ptr, line->group.len) == NULL)) {
+        return refuse_line(importer, "a tenant's settings must name a group of an earlier line");
     }
     if (check_fields(importer, line, &errors) != OK) {
         return refuse_fields(importer, &errors);
@@ -321,6 +332,24 @@ static int put_group(struct importer *importer, struct bytes name, struct bytes 
                         missing_settings(importer, put_group_in_fields, name, settings, existing));
 }
 
+static int put_tenant(struct importer *importer, const struct topic_line *line)
+{
+    struct buf path = topic_tenants_path(line->group, "tenant=[]");
+    struct bytes page, existing;
+    int end = get_existing(importer, (const char *)path.ptr, line->tenant, &page);
+    if (end == END_GOOD) {
+        struct bytes items = json_member(page, "items");
+        if (!json_next_object(&items, &existing)) {
+            existing = BYTES_LIT("{}");
+        }
+        end = send_request(
+            importer, "PUT", (const char *)path.ptr, line->tenant,
+            missing_settings(importer, put_tenant_settings_fields, line->tenant, line->settings, existing));
+    }
+    buf_free(&path);
+    return end;
+}
+
 /* An operator's pause outlasts a PUT, and has a request of its own. An interruption may have come between the two. */
 static int put_schedule(struct importer *importer, const struct topic_line *line)
 {
@@ -364,7 +393,8 @@ static bool has_expired(const struct exported_message *message)
 static int send_message(struct importer *importer, struct exported_message message)
 {
     if (importer->source_partitions > 0) {
-        exported_message_repartition(&message, importer->source_partitions, importer->partitions, &importer->arena);
+        exported_message_repartition(&message, importer->source_partitions, importer->partitions,
+                                     importer->scope_by_tenant, &importer->arena);
     }
     importer->expired += has_expired(&message);
     return topic_batches_add(&importer->batches, &message, importer->reader.number);
@@ -381,6 +411,8 @@ static int send_line(struct importer *importer, const struct topic_line *line)
     }
     if (HAS(topic)) {
         end = put_topic(importer, line);
+    } else if (HAS(tenant)) {
+        end = put_tenant(importer, line);
     } else if (HAS(group)) {
         end = put_group(importer, line->group, line->settings);
     } else if (HAS(schedule)) {

@@ -11,6 +11,7 @@ int64_t group_quiet_since(const struct queue_group_state *state, unsigned known)
     if (state->tenants.limits.rate_limit > 0) {
         since += state->tenants.limits.rate_window_ms;
     }
+    since = MAX(since, state->tenant_control.held_until);
     return known >= JOB_CONTROL_SINCE && state->paused_until > since ? state->paused_until : since;
 }
 

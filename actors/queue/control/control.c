@@ -31,6 +31,7 @@ const struct field control_ask_fields[] = {
     {FIELD_AT(TYPE_INT, 22, control_ask, tenant_rate_window_ms, 0), .max = LIMIT_RATE_WINDOW_MS,
      .since = TENANTS_SINCE},
     {FIELD_AT(TYPE_BOOL, 23, control_ask, must_exist, 0), .since = TOPIC_VERSIONS_SINCE},
+    {FIELD_AT(TYPE_ENUM, 50, control_ask, tenant_order, 0), .choices = tenant_orders, .since = TENANT_CONTROL_SINCE},
     FIELDS_END};
 #define GIVEN(member) FIELD_HAS(control_ask_fields, in, struct control_ask, member)
 
@@ -134,7 +135,8 @@ static enum err take_tenant_limits(struct queue *queue, struct queue_group *grou
     if (limits.rate_window_ms == 0 && limits.max_in_flight + limits.rate_limit > 0) {
         limits.rate_window_ms = LIMIT_RATE_WINDOW_DEFAULT_MS;
     }
-    return turns_set_limits(queue, group, limits);
+    const int64_t order = GIVEN(tenant_order) ? in->tenant_order : group->state.tenant_control.order;
+    return turns_set_limits(queue, group, limits, (enum tenant_order)order);
 }
 
 static enum err take_settings(struct queue *queue, struct queue_group *group, const struct control_ask *in)
@@ -248,6 +250,9 @@ enum err control_make_copy(struct queue *queue, const struct queue_group *group,
         COPY_SET(tenant_rate_limit, tenant_limits->rate_limit);
         COPY_SET(tenant_rate_window_ms, tenant_limits->rate_window_ms);
     }
+    if (queue->ctx->known >= TENANT_CONTROL_SINCE) {
+        COPY_SET(tenant_order, (int)group->state.tenant_control.order);
+    }
     err = group_shares_find(queue->rows, queue->ctx->arena, queue->tid, group->name, (size_t)queue->topic.partitions,
                             &shares);
     const struct group_share share = err == OK ? shares[shard] : (struct group_share){.version = control->version};
@@ -302,7 +307,8 @@ static enum err change(struct queue *queue, const struct control_ask *in)
         TRY(spread_change(queue, group, &before));
         return send_copies(queue, group, in->at_end && queue->state.groups > groups_before);
     }
-    bool is_same = has_same_settings(&before, &group->state.control) && paused_until == group->state.paused_until &&
+    bool is_same = !GIVEN(tenant_order) && has_same_settings(&before, &group->state.control) &&
+                   paused_until == group->state.paused_until &&
                    tenant_limits_eq(&tenant_limits, &group->state.tenants.limits);
     return is_same && !redirects && !lacks_shares(queue, group) ? OK : spread_change(queue, group, &before);
 }
@@ -383,6 +389,7 @@ enum err control_inherit(struct queue *queue, struct queue_group *group, const s
     group->state.control = old->state.control;
     group->state.control.moves_dead = false;
     group->state.tenants.limits = old->state.tenants.limits;
+    group->state.tenant_control.order = old->state.tenant_control.order;
     group->state.rate = old->state.rate;
     group->state.rate.wake_at = 0;
     TRY(dead_letter_topic_put(queue, group, &target));

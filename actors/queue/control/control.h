@@ -34,6 +34,7 @@ struct control_ask {
     bool paused;
     int64_t paused_until, max_in_flight, rate_limit, rate_window_ms;
     int64_t tenant_max_in_flight, tenant_rate_limit, tenant_rate_window_ms;
+    int tenant_order;
     int64_t version, flight_share, rate_share;
     struct id sender;    /* COPY: as in struct dead_letter_topic */
     struct bytes shares; /* DIVIDE: struct group_share, one behind another */

@@ -15,6 +15,7 @@ const struct field purge_step_fields[] = {
     {FIELD_AT(TYPE_STRING, 5, purge_step, group, 0), .since = SQS_DELIVERY_SINCE},
     {FIELD_AT(TYPE_INT, 6, purge_step, smallest, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
     {FIELD_AT(TYPE_INT, 7, purge_step, delivery, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
+    {FIELD_AT(TYPE_OBJECT, 50, purge_step, only, 0), .sub = tenant_purge_fields, .since = TENANT_CONTROL_SINCE},
     FIELDS_END};
 const struct field topic_purged_fields[] = {COUNT, FIELDS_NAMED("TopicPurged")};
 #define STEP_SET(member, value) FIELD_SET(purge_step_fields, step, struct purge_step, member, (int64_t)(value))
@@ -151,9 +152,23 @@ static enum err purge_some(struct queue *queue, struct purge_step *step)
     return OK;
 }
 
+static enum err purge_tenant(struct queue *queue, struct purge_step *step)
+{
+    const uint64_t end = step->end != 0 ? (uint64_t)step->end : queue->state.next;
+    int64_t count = step->count;
+    bool is_done;
+    TRY(tenant_purge_step(queue, &step->only, end, &count, &is_done));
+    STEP_SET(count, count);
+    STEP_SET(end, is_done ? 0 : end);
+    if (is_done) { /* the record does not keep the tenant's name */
+        FIELD_CLEAR(purge_step_fields, step, struct purge_step, only);
+    }
+    return OK;
+}
+
 static enum err run_step(struct queue *queue, struct purge_step *step)
 {
-    enum err err = purge_some(queue, step);
+    enum err err = step->only.tenant.len > 0 ? purge_tenant(queue, step) : purge_some(queue, step);
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* half of it may be written */
 }
 
@@ -170,9 +185,10 @@ enum err purge_reduce(struct command_context *ctx, const void *raw, struct reply
 
 /* ---- purges with a record ---- */
 
-const struct field purge_request_fields[] = {
-    FIELD_INT(1, purge_request, id, 0, INT64_MAX, 0), FIELD_BLOB(2, purge_request, key, DIGEST_BYTES),
-    FIELD_STRING(3, purge_request, group, 0, LIMIT_TOPIC_BYTES, 0), FIELDS_END};
+const struct field purge_request_fields[] = {FIELD_INT(1, purge_request, id, 0, INT64_MAX, 0),
+                                             FIELD_BLOB(2, purge_request, key, DIGEST_BYTES),
+                                             FIELD_STRING(3, purge_request, group, 0, LIMIT_TOPIC_BYTES, 0),
+                                             FIELD_BLOB(4, purge_request, tenant, LIMIT_TENANT_BYTES), FIELDS_END};
 const struct field purge_progress_fields[] = {
     FIELD_INT(1, purge_progress, id, 0, INT64_MAX, 0), FIELD_INT(2, purge_progress, count, 0, INT64_MAX, 0),
     FIELD_BOOL(3, purge_progress, is_running, 0), FIELD_BOOL(4, purge_progress, is_repeat, 0), FIELDS_END};
@@ -220,9 +236,12 @@ enum err purge_begin(struct queue *queue, const struct purge_request *request, s
     if (request->group.len > 0) {
         FIELD_SET(purge_step_fields, &step, struct purge_step, group, request->group);
     }
+    if (request->tenant.len > 0) {
+        FIELD_SET(purge_step_fields, &step, struct purge_step, only, (struct tenant_purge){.tenant = request->tenant});
+    }
     TRY(run_step(queue, &step));
     report(request->id, &step, out);
-    if (step.end == 0 && request->key.len == 0 && queue->topic.partitions == 1) {
+    if (step.end == 0 && request->key.len == 0 && (queue->topic.partitions == 1 || request->tenant.len > 0)) {
         return OK; /* nobody will ask again */
     }
     TRY(request_record_begin(queue, ROW_PURGE, request->id, request->key, &record));
@@ -247,6 +266,9 @@ static enum err resume(struct queue *queue, int64_t id, int64_t pause_ms, struct
     return OK;
 }
 
+/* The id of a tenant's purge is a log index of its own partition. This bit keeps it apart from those of the home. */
+#define TENANT_PURGE_BIT (1LL << 62)
+
 static enum err begin_once(struct queue *queue, struct purge_request request, struct purge_progress *out)
 {
     TRY(topic_allows(&queue->topic, &queue->ctx->caller, USE_MANAGE) ? OK : ERR_FORBIDDEN);
@@ -255,6 +277,11 @@ static enum err begin_once(struct queue *queue, struct purge_request request, st
         TRY(err);
         PROGRESS_SET(out, is_repeat, true);
         return resume(queue, request.id, TAKE_OVER_MS, out);
+    }
+    if (request.tenant.len > 0) {
+        TRY(request_record_check_room(queue, ROW_PURGE));
+        request.id = TENANT_PURGE_BIT | (int64_t)queue->ctx->version;
+        return purge_begin(queue, &request, out);
     }
     FIELD_SET(purge_request_fields, &request, struct purge_request, id, (int64_t)queue->ctx->version);
     TRY(purge_begin(queue, &request, out));

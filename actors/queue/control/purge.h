@@ -6,6 +6,7 @@
 #define BELFRY_ACTORS_QUEUE_PURGE_H
 
 #include "actors/queue/queue.h"
+#include "actors/queue/tenants/tenant_purge.h"
 
 /* How far a partition has come. Before TOPIC_VERSIONS_SINCE the request carries it from one DO_PURGE to the next. */
 struct purge_step {
@@ -15,6 +16,7 @@ struct purge_step {
     int64_t from, last;         /* the numbers that are left to look at, once no delayed message is left; else 0 */
     struct bytes group;         /* as in struct purge_in */
     int64_t smallest, delivery; /* the first of its deliveries that is left to look at */
+    struct tenant_purge only;   /* if it names a tenant: in place of all but `count` and `end` */
 };
 extern const struct field purge_step_fields[], topic_purged_fields[];
 enum err purge_reduce(struct command_context *ctx, const void *in, struct reply *reply);
@@ -23,8 +25,9 @@ enum err purge_reduce(struct command_context *ctx, const void *in, struct reply 
 struct purge_request {
     struct fieldset set;
     int64_t id;
-    struct bytes key;   /* the digest of an Idempotency-Key */
-    struct bytes group; /* as in struct purge_in */
+    struct bytes key;    /* the digest of an Idempotency-Key */
+    struct bytes group;  /* as in struct purge_in */
+    struct bytes tenant; /* only its messages. The command goes to its partition, and to no other */
 };
 /* Of one partition. */
 struct purge_progress {

@@ -182,7 +182,7 @@ static void describe_content(struct export_page *page, const struct queue_messag
     if (message->key.len > 0) {
         OUT(key, message->key);
     }
-    if (message->key_hash != queue_message_key_hash(message->key)) {
+    if (message->key_hash != 0 && message->key.len == 0) {
         OUT(order_digest, base64_of(page, bytes_of(&message->key_hash, sizeof message->key_hash)));
     }
     if (field_map_of(message->headers).entries > 0) {

@@ -48,9 +48,10 @@ bool exported_message_is_placed(const struct exported_message *message, int64_t 
                           : (uint64_t)message->partition == placement % (uint64_t)partitions;
 }
 
-void exported_message_repartition(struct exported_message *message, int64_t from, int64_t to, struct arena *arena)
+void exported_message_repartition(struct exported_message *message, int64_t from, int64_t to, bool scope_by_tenant,
+                                  struct arena *arena)
 {
-    if ((from > 1) != (to > 1)) {
+    if ((from > 1) != (to > 1) && !(scope_by_tenant && message->metadata.tenant.len > 0)) {
         toggle_scope(message, &message->unique_digest, arena);
         toggle_scope(message, &message->order_digest, arena);
     }

@@ -9,6 +9,7 @@
 /* Whether a topic with so many partitions can have the message where it says. */
 bool exported_message_is_placed(const struct exported_message *message, int64_t partitions);
 /* New digests are arena memory. */
-void exported_message_repartition(struct exported_message *message, int64_t from, int64_t to, struct arena *arena);
+void exported_message_repartition(struct exported_message *message, int64_t from, int64_t to, bool scope_by_tenant,
+                                  struct arena *arena);
 
 #endif

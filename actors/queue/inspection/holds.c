@@ -15,6 +15,7 @@ const char *const hold_names[] = {[HOLD_PAUSED] = "paused",
                                   [HOLD_RATE_LIMIT] = "rate_limit",
                                   [HOLD_TENANT_MAX_IN_FLIGHT] = "tenant_max_in_flight",
                                   [HOLD_TENANT_RATE_LIMIT] = "tenant_rate_limit",
+                                  [HOLD_TENANT_PAUSED] = "tenant_paused",
                                   [HOLD_NO_CONSUMER] = "no_consumer",
                                   [HOLD_KEY] = "key",
                                   [HOLD_NONE] = NULL};
@@ -37,7 +38,11 @@ static enum hold hold_of(struct hold_subject group, uint64_t depth, const struct
     }
     const struct tenant_counts *tenants = &state->tenants.counts;
     if (tenants->held > 0 && queue_group_deliverable(group.topic_state, state) == 0) {
-        return tenants->held > tenants->held_by_rate ? HOLD_TENANT_MAX_IN_FLIGHT : HOLD_TENANT_RATE_LIMIT;
+        const int64_t limited = tenants->held - state->tenant_control.paused;
+        if (limited == 0) {
+            return HOLD_TENANT_PAUSED;
+        }
+        return limited > tenants->held_by_rate ? HOLD_TENANT_MAX_IN_FLIGHT : HOLD_TENANT_RATE_LIMIT;
     }
     if (queue_group_lacks_consumers(group.topic, group.topic_state, state, now_ms)) {
         return HOLD_NO_CONSUMER;
@@ -77,7 +82,9 @@ enum err hold_of_message(struct queue *queue, struct queue_group *group, uint64_
     enum tenant_hold own;
     TRY(hold_find(queue->rows, subject, queue->ctx->now_ms, out));
     TRY(tenant_find_hold(queue, group, tenant_hash, &own));
-    if (own != TENANT_NOT_HELD && *out >= HOLD_TENANT_MAX_IN_FLIGHT) {
+    if (own == TENANT_PAUSED && *out > HOLD_WEBHOOK_DISABLED) {
+        *out = HOLD_TENANT_PAUSED;
+    } else if (own != TENANT_NOT_HELD && *out >= HOLD_TENANT_MAX_IN_FLIGHT) {
         *out = own == TENANT_AT_RATE_LIMIT ? HOLD_TENANT_RATE_LIMIT : HOLD_TENANT_MAX_IN_FLIGHT;
     }
     return OK;

@@ -57,17 +57,22 @@ void inspect_hint_stats(struct procedure *p, enum probe_id probe, struct bytes g
     hint_shards(p, probe, (struct hint){.group = group}, ID_PARTITION_MAX);
 }
 
+static int64_t rows_wanted(const struct client *st, size_t limit)
+{
+    return st->tenant != 0 ? LIMIT_SCAN_ROWS : (int64_t)limit - st->count;
+}
+
 void inspect_hint_page(struct procedure *p, struct bytes group, size_t limit)
 {
     const struct client *st = p->state;
-    struct hint hint = {.group = group, .number = (int64_t)st->at, .limit = (int64_t)limit - st->count};
+    struct hint hint = {.group = group, .number = (int64_t)st->at, .limit = rows_wanted(st, limit)};
     hint_shards(p, PROBE_BROWSE, hint, 1 + 3 * st->fetched);
 }
 
 void inspect_hint_delayed(struct procedure *p, size_t limit)
 {
     const struct client *st = p->state;
-    struct hint hint = {.table = TABLE_QUEUE, .number = (int64_t)st->at, .limit = (int64_t)limit - st->count};
+    struct hint hint = {.table = TABLE_QUEUE, .number = (int64_t)st->at, .limit = rows_wanted(st, limit)};
     hint_shards(p, PROBE_BROWSE, hint, 1 + 3 * st->fetched);
 }
 
@@ -80,7 +85,7 @@ struct rows *inspect_shard_rows(struct procedure *p)
 bool inspect_next_shard(struct procedure *p)
 {
     struct client *st = p->state;
-    if (++st->shard == st->handle.shards) {
+    if (st->tenant != 0 || ++st->shard == st->handle.shards) {
         return false;
     }
     procedure_goto(p, INSPECT_READ);
@@ -148,6 +153,29 @@ enum err inspect_begin_list(struct procedure *p, struct bytes cursor)
         st->shard++;
     }
     return st->shard < st->handle.shards ? OK : ERR_INVALID_CURSOR;
+}
+
+enum err inspect_begin_tenant_list(struct procedure *p, struct bytes cursor, struct bytes tenant)
+{
+    struct client *st = p->state;
+    TRY(inspect_begin_list(p, cursor));
+    if (tenant.len > 0) {
+        const unsigned shard = topic_shard_of_tenant(&st->handle.topic, tenant);
+        TRY(cursor.len == 0 || st->shard == shard ? OK : ERR_INVALID_CURSOR);
+        st->shard = shard;
+        st->tenant = queue_message_key_hash(tenant);
+    }
+    return OK;
+}
+
+bool inspect_omits(struct procedure *p, const struct queue_message *message)
+{
+    struct client *st = p->state;
+    if (st->tenant == 0 || message->tenant_hash == st->tenant) {
+        return false;
+    }
+    st->tries += 1 + (unsigned)(queue_message_bytes(message) * LIMIT_SCAN_ROWS / LIMIT_PAGE_BYTES);
+    return true;
 }
 
 enum err inspect_end_list(struct procedure *p)

@@ -17,6 +17,10 @@ bool inspect_next_shard(struct procedure *p);
 
 /* Opens a page of messages at the cursor's partition, with its number in `at`. */
 enum err inspect_begin_list(struct procedure *p, struct bytes cursor) MUST_USE;
+/* The same for a list that may be restricted to one tenant. It then reads only that tenant's partition. */
+enum err inspect_begin_tenant_list(struct procedure *p, struct bytes cursor, struct bytes tenant) MUST_USE;
+/* Whether such a list leaves the message out. That counts toward LIMIT_SCAN_ROWS in `tries`, by the message's size. */
+bool inspect_omits(struct procedure *p, const struct queue_message *message);
 /* With remote rows: fetches a page of delayed messages in few round trips. */
 void inspect_hint_delayed(struct procedure *p, size_t limit);
 /* Ends the page and the procedure if the page is full. The next one then begins with that number. */

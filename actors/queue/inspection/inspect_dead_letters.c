@@ -7,7 +7,8 @@
 
 static enum err dead_begin(struct procedure *p)
 {
-    return inspect_begin_list(p, ((const struct dead_in *)p->in)->cursor);
+    const struct dead_in *in = p->in;
+    return inspect_begin_tenant_list(p, in->cursor, in->tenant);
 }
 
 /* One that came back from its next topic is whole; of the others the message is kept. */
@@ -22,6 +23,9 @@ static enum err add_dead(struct procedure *p, struct message_reader *reader, uin
     memcpy(&dead, value.ptr, sizeof dead);
     row = bytes_of(value.ptr + sizeof dead, value.len - sizeof dead);
     TRY(row.len > 0 ? queue_message_read(row, &message) : message_reader_get(reader, number, &message));
+    if (inspect_omits(p, &message)) {
+        return OK;
+    }
     st->count++;
     json_message(p, client_partition(p, st->shard), &message, &dead);
     if (value.len == sizeof dead) {
@@ -48,7 +52,7 @@ static enum err dead_rows(struct procedure *p, uint64_t tid, uint32_t gid, size_
             return err == ERR_NOT_FOUND ? OK : err;
         }
         st->at = key_read_u64(found.ptr + prefix) | (returned ? DEAD_CURSOR_RETURNED : 0);
-        *out_ended = inspect_page_ends(p, limit, st->at);
+        *out_ended = inspect_page_ends(p, st->tries < LIMIT_SCAN_ROWS ? limit : 0, st->at);
         if (*out_ended) {
             return OK;
         }

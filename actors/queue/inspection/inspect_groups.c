@@ -97,6 +97,7 @@ static enum err add_reasons(struct procedure *p, uint32_t gid, const struct topi
         (FIELD_HAS(queue_group_out_fields, out, struct queue_group_out, held_by) ? out->held_by : HOLD_NONE)) {
         OUT(held_by, (int)hold);
     }
+    out->has_deliverable |= queue_group_deliverable(topic_state, state) > 0;
     TRY(state->dropped > 0 ? drops_add_stored(rows, (uint64_t)topic.tid, gid, &drops) : OK);
     if (drops.set.has != 0) {
         OUT(dropped_by, drops);
@@ -207,6 +208,9 @@ static enum err complete(struct procedure *p, const struct queue_group_out *sums
     const bool is_held = FIELD_HAS(queue_group_out_fields, sums, struct queue_group_out, held_by);
     enum hold hold = is_held ? (enum hold)sums->held_by : HOLD_NONE;
     *out = *sums;
+    if (hold == HOLD_TENANT_PAUSED && sums->has_deliverable) {
+        hold = HOLD_NO_CONSUMER; /* the pause holds only one partition; hold_widen checks this next reason */
+    }
     TRY(sums->depth > 0 ? hold_widen(p, scope, &hold) : OK);
     FIELD_CLEAR(queue_group_out_fields, out, struct queue_group_out, held_by);
     if (hold != HOLD_NONE) {

@@ -4,10 +4,12 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/inspection/inspect.h"
 #include "actors/queue/reducers/job_view.h"
 #include "actors/queue/reducers/parked_runs.h"
 #include "actors/queue/rows/row.h"
+#include "actors/queue/tenants/subqueue.h"
 #include "node/base/json_out.h"
 
 enum { SHARD_PAGE_BYTES = 256 * 1024, FLIGHTS_MAX = 200000 };
@@ -20,6 +22,7 @@ const struct field job_list_in_fields[] = {FIELD_STRING(1, job_list_in, topic, 1
                                            FIELD_ENUM(3, job_list_in, state, states, FIELD_QUERY),
                                            FIELD_CURSOR(4, job_list_in),
                                            FIELD_INT(5, job_list_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
+                                           FIELD_TENANT(6, job_list_in, FIELD_QUERY),
                                            FIELDS_END};
 
 struct listed_job {
@@ -43,6 +46,7 @@ struct job_scan {
     enum listed_state state;
     struct buf flights; /* of struct delivery_entry, by number */
     struct buf items;
+    uint64_t tenant;   /* 0: all */
     uint64_t runs_end; /* of the parked runs that the scan has met; a later page does not know it */
 };
 
@@ -129,6 +133,14 @@ static enum err seek_ready(struct job_scan *scan, uint64_t *number)
     return queue_message_seek(queue, *number, number, &message);
 }
 
+/* Skips the messages of other tenants, so that their backlogs do not fill a small tenant's pages. */
+static enum err seek_tenant(struct job_scan *scan, uint64_t *number)
+{
+    return scan->tenant == 0
+               ? OK
+               : subqueues_skip_others(&scan->shard.queue, scan->tenant, scan->state == LISTED_DONE, number);
+}
+
 /* Moves *number to the next candidate, unless it is one. Errors: ERR_NOT_FOUND. */
 static enum err seek_candidate(struct job_scan *scan, uint64_t *number)
 {
@@ -178,6 +190,7 @@ static enum err add_candidate(struct job_scan *scan, uint64_t number)
     struct buf image = {0};
     const struct delivery_entry none = {0}, *flight = seek_flight(scan, number);
     TRY(queue_message_load(queue, number, &message));
+    TRY(scan->tenant == 0 || message.tenant_hash == scan->tenant ? OK : ERR_NOT_FOUND);
     TRY(job_view_find(queue, scan->shard.group, message.id, flight != NULL ? flight : &none, &view));
     scan->runs_end = MAX(scan->runs_end, parked_run_end(&view.job.pending));
     if (list_of(view.status) != scan->state) {
@@ -248,6 +261,7 @@ static enum err scan_page(struct job_scan *scan, int64_t limit, uint64_t *number
     }
     TRY(*number == 0 ? find_start(scan, number) : OK);
     for (unsigned looks = 0;; looks++) {
+        TRY(seek_tenant(scan, number));
         TRY(seek_candidate(scan, number));
         if (limit <= 0 || looks == LIMIT_SCAN_ROWS || scan->items.len >= SHARD_PAGE_BYTES ||
             budget_is_spent(&scan->shard.ctx)) {
@@ -263,7 +277,9 @@ static enum err scan_page(struct job_scan *scan, int64_t limit, uint64_t *number
 enum err job_list_query(struct query_context *ctx, const void *in, struct reply *reply)
 {
     const struct shard_query *query = in;
-    struct job_scan scan = {.state = (enum listed_state)query->state, .runs_end = query->from != 0 ? UINT64_MAX : 0};
+    struct job_scan scan = {.state = (enum listed_state)query->state,
+                            .tenant = queue_message_key_hash(query->tenant),
+                            .runs_end = query->from != 0 ? UINT64_MAX : 0};
     uint64_t number = (uint64_t)query->from;
     TRY(shard_query_open(ctx, query, &scan.shard));
     enum err err = scan_page(&scan, query->limit, &number, reply);
@@ -283,9 +299,10 @@ enum { STEP_FIND, STEP_BEGIN, STEP_SURVEY, STEP_ASK, STEP_ADD };
 static enum err begin(struct procedure *p)
 {
     const struct client *client = p->state;
-    TRY(inspect_begin_list(p, ((const struct job_list_in *)p->in)->cursor));
+    const struct job_list_in *in = p->in;
+    TRY(inspect_begin_tenant_list(p, in->cursor, in->tenant));
     TRY(client->at <= INT64_MAX ? OK : ERR_INVALID_CURSOR);
-    if (client_is_spread(p)) {
+    if (client->tenant == 0 && client_is_spread(p)) {
         return inspect_read(p);
     }
     procedure_goto(p, STEP_ASK);
@@ -332,7 +349,7 @@ static enum err next_shard(struct procedure *p)
 {
     struct client *client = p->state;
     client->at = 0;
-    if (++client->shard == client->handle.shards) {
+    if (client->tenant != 0 || ++client->shard == client->handle.shards) {
         return inspect_end_list(p);
     }
     procedure_goto(p, STEP_ASK);
@@ -352,6 +369,9 @@ static enum err ask(struct procedure *p)
         SHARD_QUERY_SET(&query, state, in->state);
         SHARD_QUERY_SET(&query, from, (int64_t)client->at);
         SHARD_QUERY_SET(&query, limit, (int64_t)inspect_limit_of(in->limit) - client->count);
+        if (in->tenant.len > 0) {
+            SHARD_QUERY_SET(&query, tenant, in->tenant);
+        }
         shard_query_send(p, QUEUE_SHARD_JOBS, query);
     }
     return OK;

@@ -6,7 +6,7 @@
 
 struct job_list_in {
     struct fieldset set;
-    struct bytes topic, group, cursor;
+    struct bytes topic, group, cursor, tenant;
     int state;
     int64_t limit;
 };

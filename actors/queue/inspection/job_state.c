@@ -19,8 +19,11 @@ const struct field job_in_fields[] = {
     FIELDS_END};
 const struct field delayed_in_fields[] = {
     FIELD_STRING(1, delayed_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-    FIELD_STRING(2, delayed_in, group, 1, LIMIT_TOPIC_BYTES, FIELD_QUERY | FIELD_IN_BYTES), FIELD_CURSOR(3, delayed_in),
-    FIELD_INT(4, delayed_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
+    FIELD_STRING(2, delayed_in, group, 1, LIMIT_TOPIC_BYTES, FIELD_QUERY | FIELD_IN_BYTES),
+    FIELD_CURSOR(3, delayed_in),
+    FIELD_INT(4, delayed_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
+    FIELD_TENANT(5, delayed_in, FIELD_QUERY),
+    FIELDS_END};
 
 struct job_out {
     struct fieldset set;
@@ -218,13 +221,17 @@ const struct step job_steps[] = {[JOB_STEP_FIND] = {"find", client_find_fresh, f
 
 static enum err delayed_begin(struct procedure *p)
 {
-    return inspect_begin_list(p, ((const struct delayed_in *)p->in)->cursor);
+    const struct delayed_in *in = p->in;
+    return inspect_begin_tenant_list(p, in->cursor, in->tenant);
 }
 
 static void add_delayed(struct procedure *p, const struct queue_message *message, int64_t date)
 {
     struct client *client = p->state;
     struct buf *out = &p->reply->body;
+    if (inspect_omits(p, message)) {
+        return;
+    }
     client->count++;
     json_message(p, client_partition(p, client->shard), message, NULL);
     out->len--; /* reopen the object */

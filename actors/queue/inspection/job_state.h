@@ -17,7 +17,7 @@ struct job_wait {
 };
 struct delayed_in {
     struct fieldset set;
-    struct bytes topic, group, cursor;
+    struct bytes topic, group, cursor, tenant;
     int64_t limit;
 };
 extern const struct field job_in_fields[], job_out_fields[], delayed_in_fields[];

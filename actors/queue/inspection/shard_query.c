@@ -1,5 +1,6 @@
 /* Sends a query about a group to one shard of its topic, and opens the group there. */
 #include "actors/queue/inspection/shard_query.h"
+#include "actors/features.h"
 
 const struct field shard_query_fields[] = {FIELD_STRING(1, shard_query, topic, 1, LIMIT_TOPIC_BYTES, 0),
                                            FIELD_STRING(2, shard_query, group, 1, LIMIT_TOPIC_BYTES, 0),
@@ -7,6 +8,7 @@ const struct field shard_query_fields[] = {FIELD_STRING(1, shard_query, topic, 1
                                            FIELD_INT(4, shard_query, state, 0, INT64_MAX, 0),
                                            FIELD_INT(5, shard_query, from, 0, INT64_MAX, 0),
                                            FIELD_INT(6, shard_query, limit, 1, LIMIT_PAGE, 0),
+                                           FIELD_TENANT(7, shard_query, 0),
                                            FIELDS_END};
 const struct field shard_page_fields[] = {FIELD_BLOB(1, shard_page, items, LIMIT_COMMAND_BYTES),
                                           FIELD_INT(2, shard_page, next, 0, INT64_MAX, 0),

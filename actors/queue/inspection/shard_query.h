@@ -9,6 +9,7 @@ struct shard_query {
     struct bytes topic, group;
     int64_t partition;
     int64_t state, from, limit; /* of a list of jobs */
+    struct bytes tenant;        /* the same */
 };
 extern const struct field shard_query_fields[];
 #define SHARD_QUERY_SET(query, member, value) FIELD_SET(shard_query_fields, query, struct shard_query, member, value)

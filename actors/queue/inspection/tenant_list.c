@@ -33,7 +33,8 @@ struct tenant_out {
     uint64_t hash;
     enum tenant_hold hold;
 };
-static const char *const limit_names[] = {"tenant_max_in_flight", "tenant_rate_limit", NULL};
+static const char *const limit_names[] = {"tenant_max_in_flight", "tenant_rate_limit", "tenant_paused", NULL};
+enum { NAME_OF_PAUSE = ARRAY_LEN(limit_names) - 2 };
 #define COUNT(tag, member) FIELD_INT(tag, tenant_out, member, 0, INT64_MAX, FIELD_REQUIRED)
 const struct field tenant_out_fields[] = {FIELD_STRING(1, tenant_out, tenant, 0, 0, FIELD_REQUIRED),
                                           COUNT(2, depth),
@@ -122,12 +123,10 @@ static enum err survey_largest(struct tenant_survey *survey)
 static enum err survey_named(struct tenant_survey *survey, struct bytes name)
 {
     const uint64_t hash = queue_message_key_hash(name);
-    struct queue_key subqueues = queue_key(survey->queue.tid, ROW_SUBQUEUE);
     struct tenant_out *out = survey->found;
-    key_u64_add(&subqueues, hash);
     TRY(add_tenant(survey, hash, 0));
     OUT(tenant, name);
-    TRY(add_subqueues(survey, queue_rows(survey->queue.rows, TABLE_QUEUE, subqueues)));
+    TRY(add_subqueues(survey, subqueues_of_tenant(&survey->queue, ROW_SUBQUEUE, hash)));
     survey->len = out->depth + out->in_flight + out->waiting > 0;
     return OK;
 }
@@ -209,7 +208,7 @@ static enum err tenants_respond(struct procedure *p)
         struct tenant_out *out = &list->largest[i];
         struct buf packed = {0};
         if (out->hold != TENANT_NOT_HELD && out->depth > out->parked) {
-            OUT(held_by, (int)out->hold - 1);
+            OUT(held_by, out->hold == TENANT_PAUSED ? NAME_OF_PAUSE : (int)out->hold - 1);
         }
         field_pack(&packed, tenant_out_fields, out);
         reply_item(p->reply, tenant_out_fields, buf_bytes(&packed));

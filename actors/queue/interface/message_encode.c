@@ -120,7 +120,10 @@ static enum err encode_identity(struct procedure *p, const struct message_encode
     struct digest digest = is_unique ? digest_of(scope, in->unique_id) : digest_of(BYTES_LIT("dedup"), dedup_id);
     head->has_dedup = 1;
     memcpy(head->dedup, digest.b, sizeof head->dedup);
-    if (encoder->topic->partitions > 1) {
+    if (encoder->topic->scope_by_tenant && in->tenant.len > 0) {
+        identity_scope_toggle(head->dedup, encoder->topic->dedup_per_key && !is_unique ? in->key : BYTES_NONE,
+                              in->tenant);
+    } else if (encoder->topic->partitions > 1) {
         identity_scope_toggle(head->dedup, in->key, in->tenant);
     } else if (encoder->topic->dedup_per_key && !is_unique) {
         identity_scope_toggle(head->dedup, in->key, BYTES_NONE);
@@ -266,6 +269,9 @@ enum err message_encode(struct procedure *p, const struct message_encoder *encod
     if (in->tenant.len > 0) { /* it has no `since`, for the same reason as unique_id */
         TRY(p->known < TENANTS_SINCE ? ERR_UPGRADING : OK);
         message.tenant_hash = queue_message_key_hash(in->tenant);
+        if (encoder->topic->scope_by_tenant && in->key.len > 0) {
+            message.key_hash = topic_tenant_key_hash(encoder->topic, &message);
+        }
     }
     TRY(decode_body(p, encoder, in, &message));
     TRY(check_content(p, encoder, in->attributes, message.body.len));

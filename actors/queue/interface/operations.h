@@ -14,9 +14,15 @@ struct queue_group_in {
     struct fieldset set;
     struct bytes topic, group;
 };
+/* Restricts a request to one tenant. */
+#define FIELD_TENANT(tag, type, flags)                                                                           \
+    {                                                                                                            \
+        FIELD_AT(TYPE_STRING, tag, type, tenant, FIELD_IN_BYTES | (flags)), .min = 1, .max = LIMIT_TENANT_BYTES, \
+                                                                            .since = TENANT_CONTROL_SINCE        \
+    }
 struct purge_in {
     struct fieldset set;
-    struct bytes topic;
+    struct bytes topic, tenant;
     struct bytes group; /* not in requests: this group also loses its leases of the erased messages */
     struct publish_key idempotency;
 };
@@ -27,6 +33,7 @@ struct put_group_in {
     bool paused;
     int64_t max_in_flight, rate_limit, rate_window_ms;
     int64_t tenant_max_in_flight, tenant_rate_limit, tenant_rate_window_ms;
+    int tenant_order;
 };
 struct queue_group_out {
     struct fieldset set;
@@ -40,7 +47,9 @@ struct queue_group_out {
     int64_t max_in_flight, rate_limit, rate_window_ms;
     struct bytes dead_letter_topic;
     int64_t tenant_max_in_flight, tenant_rate_limit, tenant_rate_window_ms;
+    int tenant_order;
     int64_t tenants, held_tenants;
+    bool has_deliverable; /* not shown: in some partition */
 };
 enum body_form {
     BODY_AS_SENT, /* a FIELD_ANY, which `encoding` may declare as base64 */
@@ -133,7 +142,7 @@ struct dead_letter_in {
 };
 struct dead_in {
     struct fieldset set;
-    struct bytes topic, group, cursor;
+    struct bytes topic, group, cursor, tenant;
     int64_t limit;
 };
 struct redrive_in {

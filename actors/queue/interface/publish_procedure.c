@@ -164,6 +164,10 @@ static enum err refuse_bytes(struct procedure *p)
 static enum err publish_refuse(struct procedure *p)
 {
     const struct queue_publish *st = p->state;
+    if (p->err == ERR_TOPIC_FULL && p->answer.body.len > 0) {
+        return reply_limit(p->reply, p->arena, p->err, "%.*s", (int)p->answer.body.len,
+                           (const char *)p->answer.body.ptr);
+    }
     if (p->err == ERR_TOPIC_FULL && st->request.handle->topic.max_bytes > 0) {
         return refuse_bytes(p);
     }

@@ -75,7 +75,7 @@ static struct bytes make_item(struct procedure *p, bool with_acks)
     const struct queue_receive *st = p->state;
     const struct receive_request *request = &st->request;
     struct buf item = {0};
-    struct receive_ask ask = {.max = (uint16_t)request->max,
+    struct receive_ask ask = {.max = (uint16_t)(st->max > 0 ? st->max : request->max),
                               .options = (uint16_t)request->options,
                               .name_len = (uint32_t)request->consumer_name.len,
                               .visibility_ms = request->visibility_ms,
@@ -237,7 +237,9 @@ static enum err may_have(struct procedure *p, bool *out)
 static enum err begin_round(struct procedure *p)
 {
     struct queue_receive *st = p->state;
-    TRY(is_repeatable(&st->request) ? OK : shard_choose(p, st->request.handle, st->request.group, &st->first));
+    st->max = st->request.max;
+    TRY(is_repeatable(&st->request) ? OK
+                                    : shard_choose(p, st->request.handle, st->request.group, &st->first, &st->max));
     st->shard = st->first;
     return OK;
 }

@@ -43,6 +43,7 @@ struct queue_receive {
     struct bytes item;     /* of DO_RECEIVE, once one was sent */
     unsigned shard, first; /* the one at hand, and the one at which this round began */
     unsigned tries;
+    uint32_t max; /* from shard_choose; 0: the request's */
     int64_t until_ms;
     bool woken;    /* it has waited */
     bool read_all; /* all partitions were read behind one barrier, because some shards are remote */

@@ -4,6 +4,7 @@
 #include "actors/hint.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/tenants/turns.h"
 #include "actors/services/leaders.h"
 
 enum { BATCHES_PER_SHARD = 8 }; /* on average, before a consumer moves on: else it would starve the other shards */
@@ -29,7 +30,12 @@ static enum err read_offer(struct command_context *reader, struct bytes topic, s
     TRY(queue_group_named(&queue, name, &group));
     out->has_messages =
         throttle_is_open(&group->state, reader->now_ms) && queue_group_deliverable(&queue.state, &group->state) > 0;
-    return out->has_messages && out->has_priorities ? receive_peek(&queue, group, &number, &out->priority) : OK;
+    out->orders_by_load = group->state.tenant_control.order == TENANT_ORDER_FEWEST_IN_FLIGHT;
+    if (!out->has_messages || !(out->has_priorities || out->orders_by_load)) {
+        return OK;
+    }
+    TRY(receive_peek(&queue, group, &number, &out->priority));
+    return out->orders_by_load ? turn_load_of(&queue, group, number, &out->load) : OK;
 }
 
 enum err shard_offer_find(struct command_context *reader, struct bytes topic, struct bytes group,
@@ -45,10 +51,16 @@ struct shard_comparison {
     bool reads_remote; /* the home is read in any case, since its settings were */
     /* The results. */
     unsigned best;
+    unsigned rivals;         /* shards that offer a message */
     struct shard_offer all;  /* with the priority of `best` */
     struct shard_offer last; /* of the shard before `first` */
     bool has_skipped_remote;
 };
+
+static bool precedes(const struct shard_offer *a, const struct shard_offer *b)
+{
+    return a->priority != b->priority ? a->priority < b->priority : a->load < b->load;
+}
 
 static enum err compare(struct procedure *p, const struct topic_handle *handle, struct bytes group,
                         struct shard_comparison *result)
@@ -71,10 +83,13 @@ static enum err compare(struct procedure *p, const struct topic_handle *handle, 
         enum err err = shard_offer_find(&reader, handle->name, group, offer);
         arena_close(&scratch);
         TRY(err);
-        if (offer->has_messages && (!result->all.has_messages || offer->priority < result->all.priority)) {
+        if (offer->has_messages && (!result->all.has_messages || precedes(offer, &result->all))) {
             result->best = shard;
             result->all.priority = offer->priority;
+            result->all.load = offer->load;
         }
+        result->rivals += offer->has_messages;
+        result->all.orders_by_load |= offer->orders_by_load;
         result->all.has_messages |= offer->has_messages;
         result->all.has_priorities |= offer->has_priorities;
         result->all.has_tenants |= offer->has_tenants;
@@ -82,11 +97,15 @@ static enum err compare(struct procedure *p, const struct topic_handle *handle, 
     return OK;
 }
 
-enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, unsigned *shard)
+enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, unsigned *shard,
+                      uint32_t *max)
 {
     struct shard_comparison result = {.first = *shard, .reads_remote = true};
     TRY(compare(p, handle, group, &result));
-    if (result.all.has_priorities) {
+    if (result.all.orders_by_load && result.rivals > 1) {
+        *max = (*max + result.rivals - 1) / result.rivals;
+    }
+    if (result.all.has_priorities || result.all.orders_by_load) {
         *shard = result.best;
     }
     return OK;
@@ -100,6 +119,10 @@ enum err shard_choose_next(struct procedure *p, const struct topic_handle *handl
     struct shard_comparison result = {.first = next};
     uint8_t chance;
     TRY(compare(p, handle, group, &result));
+    if (result.all.orders_by_load) { /* the acknowledgements change the loads, so shard_choose must follow them */
+        *shard = next;
+        return OK;
+    }
     if (result.has_skipped_remote && (result.all.has_priorities || result.all.has_tenants)) {
         result = (struct shard_comparison){.first = next, .reads_remote = true};
         TRY(compare(p, handle, group, &result));

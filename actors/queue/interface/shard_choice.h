@@ -11,13 +11,16 @@ struct shard_offer {
     bool has_messages;
     uint32_t priority;                /* of the most urgent one */
     bool has_priorities, has_tenants; /* among all that the shard retains */
+    bool orders_by_load;              /* the group has TENANT_ORDER_FEWEST_IN_FLIGHT */
+    int64_t load;                     /* of the tenant whose turn it is */
 };
 enum err shard_offer_find(struct command_context *reader, struct bytes topic, struct bytes group,
                           struct shard_offer *out) MUST_USE;
 
-/* Moves *shard on to the first one with the most urgent message. */
-enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group,
-                      unsigned *shard) MUST_USE;
+/* Moves *shard on to the first one with the most urgent message, and among those the least load. A batch comes from one
+ * shard, so with an order by load *max is cut to that shard's part. */
+enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, unsigned *shard,
+                      uint32_t *max) MUST_USE;
 /* The same for a consumer whose last batch came from *shard. To stay there saves it a command. */
 enum err shard_choose_next(struct procedure *p, const struct topic_handle *handle, struct bytes group,
                            unsigned *shard) MUST_USE;

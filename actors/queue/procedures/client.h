@@ -26,7 +26,8 @@ struct client {
     struct no_input none;
     int64_t count, left;
     struct topic_out out;
-    uint64_t at; /* where a list goes on */
+    uint64_t at;     /* where a list goes on */
+    uint64_t tenant; /* unless 0, a list has only the messages with this tenant_hash */
 };
 
 /* Those of some procedures begin with it. */

@@ -10,6 +10,7 @@
 #include "actors/queue/control/shares.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/procedures/control_procedure.h"
+#include "actors/queue/procedures/tenant_procedure.h"
 #include "actors/system/api_key_scopes.h"
 
 enum {
@@ -33,10 +34,15 @@ const struct field put_group_in_fields[] = {
     {FIELD_AT(TYPE_INT, 11, put_group_in, tenant_rate_limit, 0), .max = LIMIT_GROUP_LIMIT, .since = TENANTS_SINCE},
     {FIELD_AT(TYPE_INT, 12, put_group_in, tenant_rate_window_ms, 0), .min = LIMIT_RATE_WINDOW_MIN_MS,
      .max = LIMIT_RATE_WINDOW_MS, .since = TENANTS_SINCE},
+    {FIELD_AT(TYPE_ENUM, 50, put_group_in, tenant_order, 0), .choices = tenant_orders, .since = TENANT_CONTROL_SINCE},
     FIELDS_NAMED("GroupSettings")};
 const struct field pause_in_fields[] = {FIELD_STRING(1, pause_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                         FIELD_STRING(2, pause_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                        FIELD_INT(3, pause_in, duration_ms, 1, LIMIT_RETENTION_MS, 0), FIELDS_END};
+                                        FIELD_INT(3, pause_in, duration_ms, 1, LIMIT_RETENTION_MS, 0),
+                                        FIELD_TENANT(4, pause_in, 0), FIELDS_END};
+const struct field resume_in_fields[] = {FIELD_STRING(1, pause_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                         FIELD_STRING(2, pause_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                         FIELD_TENANT(4, pause_in, 0), FIELDS_END};
 
 #define ASK(member, value) FIELD_SET(control_ask_fields, &st->ask, struct control_ask, member, value)
 #define OUT(member, value) FIELD_SET(queue_group_out_fields, out, struct queue_group_out, member, value)
@@ -340,6 +346,7 @@ static enum err put_begin(struct procedure *p)
     PUT_TAKE(tenant_max_in_flight);
     PUT_TAKE(tenant_rate_limit);
     PUT_TAKE(tenant_rate_window_ms);
+    PUT_TAKE(tenant_order);
     PUT_TAKE(dead_letter_topic);
     if (PUT_HAS(paused) && !in->paused) {
         ASK(paused_until, 0);
@@ -354,6 +361,9 @@ static enum err pause_begin(struct procedure *p)
 {
     const struct pause_in *in = p->in;
     struct control_state *st = p->state;
+    if (in->tenant.len > 0) {
+        return tenant_pause(p, in->tenant, in->duration_ms);
+    }
     if (in->duration_ms > 0) {
         ASK(paused_until, p->now_ms + in->duration_ms);
     } else {
@@ -364,7 +374,11 @@ static enum err pause_begin(struct procedure *p)
 
 static enum err resume_begin(struct procedure *p)
 {
+    const struct pause_in *in = p->in;
     struct control_state *st = p->state;
+    if (in->tenant.len > 0) {
+        return tenant_resume(p, in->tenant);
+    }
     ASK(paused, false);
     ASK(paused_until, 0);
     return OK;
@@ -423,6 +437,7 @@ static enum err prepare_fallback(struct procedure *p, const struct shard_view *v
     control->rate_limit = (uint32_t)PUT_OR(rate_limit, control->rate_limit);
     control->rate_window_ms = (uint32_t)PUT_OR(rate_window_ms, window_or_default(control->rate_window_ms));
     control->moves_dead = control->moves_dead && !PUT_HAS(dead_letter_topic);
+    group.tenant_control.order = PUT_OR(tenant_order, group.tenant_control.order);
     limits->max_in_flight = PUT_OR(tenant_max_in_flight, limits->max_in_flight);
     limits->rate_limit = PUT_OR(tenant_rate_limit, limits->rate_limit);
     limits->rate_window_ms = PUT_OR(tenant_rate_window_ms, window_or_default(limits->rate_window_ms));
@@ -516,6 +531,9 @@ enum err control_show(struct procedure *p, struct rows *rows, uint32_t gid, cons
     if (control->rate_limit > 0) {
         OUT(rate_limit, control->rate_limit);
         OUT(rate_window_ms, control->rate_window_ms);
+    }
+    if (state->tenant_control.order != TENANT_ORDER_ROUND_ROBIN) {
+        OUT(tenant_order, (int)state->tenant_control.order);
     }
     if (state->tenants.limits.max_in_flight > 0) {
         OUT(tenant_max_in_flight, state->tenants.limits.max_in_flight);

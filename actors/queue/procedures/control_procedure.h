@@ -7,10 +7,10 @@
 
 struct pause_in {
     struct fieldset set;
-    struct bytes topic, group;
+    struct bytes topic, group, tenant;
     int64_t duration_ms;
 };
-extern const struct field pause_in_fields[];
+extern const struct field pause_in_fields[], resume_in_fields[];
 
 struct control_state {
     struct queue_group_list list; /* a PUT ends with the steps of a GET */

@@ -65,10 +65,28 @@ static enum err send_request(struct procedure *p)
     return OK;
 }
 
+/* The tenant is part of the key, so that a reused key cannot leave another tenant's messages in place. */
+static enum err begin_for_tenant(struct procedure *p)
+{
+    const struct purge_in *in = p->in;
+    struct purge_state *st = p->state;
+    st->client.shard = topic_shard_of_tenant(&st->client.handle.topic, in->tenant);
+    TRY(topic_require(p, &st->client.handle, st->client.shard));
+    REQUEST_SET(tenant, in->tenant);
+    if (in->idempotency.use != PUBLISH_KEY_NONE) {
+        const struct digest key = digest_of(digest_bytes(&in->idempotency.key), in->tenant);
+        REQUEST_SET(key, arena_copy(p->arena, digest_bytes(&key)));
+    }
+    return send_request(p);
+}
+
 static enum err begin(struct procedure *p)
 {
     const struct purge_in *in = p->in;
     struct purge_state *st = p->state;
+    if (in->tenant.len > 0) {
+        return begin_for_tenant(p);
+    }
     TRY(client_require_all(p, st->client.handle.shards));
     if (p->known < TOPIC_VERSIONS_SINCE) {
         procedure_chain(p, legacy_steps);
@@ -91,7 +109,7 @@ static enum err take_progress(struct procedure *p, const struct purge_progress *
         return send_request(p);
     }
     client->count += progress->count;
-    if (++client->shard == client->handle.shards) {
+    if (st->request.tenant.len > 0 || ++client->shard == client->handle.shards) {
         return respond(p, client->count);
     }
     procedure_goto(p, PURGE_READ);

@@ -16,6 +16,7 @@
 #include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/returned.h"
+#include "actors/queue/tenants/tenant_backlog.h"
 #include "actors/queue/tenants/tenant_recovery.h"
 
 /* Deliveries that were lost: what they held is at or behind these numbers. */
@@ -243,6 +244,7 @@ static enum err repair_delays(struct repair *repair)
         struct queue_key time = delayed_time(queue->tid, &message, &table);
         next_is_behind(queue, message.id);
         queue_count_delayed(&queue->state, message.id, value.len, 1);
+        TRY(tenant_delayed_add(queue, &message));
         TRY(rows_put(repair->rows, table, key_of(&time), BYTES_NONE));
     }
     return end_of(err);

@@ -7,6 +7,7 @@
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job.h"
+#include "actors/queue/tenants/tenant_backlog.h"
 
 /* Where messages with that queue_message_placement are. */
 static unsigned partition_of(const struct command_context *ctx, const struct topic *topic, uint64_t placement)
@@ -19,6 +20,9 @@ enum err queue_store_forwarded(struct queue *queue, struct queue_message message
 {
     message.id = 0;
     message.flags &= (uint8_t) ~(QUEUE_MESSAGE_UNIQUE | QUEUE_MESSAGE_TO_OWNER);
+    if (message.tenant_hash != 0 && message.key.len > 0 && queue->ctx->known >= TENANT_CONTROL_SINCE) {
+        message.key_hash = topic_tenant_key_hash(&queue->topic, &message);
+    }
     queue->state.published++;
     return queue_append(queue, message);
 }
@@ -37,6 +41,9 @@ static enum err append_forwarded(struct queue *queue, const struct append_reques
         return OK;
     }
     TRY((message.flags & QUEUE_MESSAGE_MOVED) != 0 ? move_back_admit(queue, &message) : OK);
+    if (tenant_backlog_may_be_bounded(queue, &message)) {
+        TRY(tenant_backlog_admit(queue, &(struct tenant_allowances){0}, &message));
+    }
     TRY(queue_make_room(queue, (struct room_need){.count = 1, .bytes = request->bytes}, NULL));
     if (message.expires_at > 0) { /* its time to live begins anew */
         message.expires_at = queue->ctx->now_ms + message.expires_at - message.available_at;
@@ -90,6 +97,7 @@ enum err topic_append(struct command_context *ctx, const struct append_request *
                                                   : append_item(&queue, request, out);
         if (err == OK || queue_is_refusal(err)) {
             out->refusal = err;
+            out->is_tenant_full = queue.refusal.len > 0;
             return queue_save(&queue);
         }
     }

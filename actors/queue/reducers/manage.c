@@ -17,6 +17,7 @@
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/tenants/subqueue.h"
+#include "actors/queue/tenants/tenant_settings.h"
 #include "actors/shared/chat_pipeline.h"
 #include "actors/shared/quota.h"
 #include "node/base/limits.h"
@@ -503,6 +504,7 @@ enum err queue_group_act(struct queue *queue, struct queue_group *group, const s
 {
     if (in->verb == QUEUE_GROUP_END) {
         TRY(group_shares_erase(queue->rows, queue->tid, group->name));
+        TRY(tenant_settings_erase_group(queue, group));
         return queue_group_end(queue, group);
     }
     return in->verb == QUEUE_GROUP_PAUSE ? pause_until(queue, group, in->at) : group_seek(queue, group, in);

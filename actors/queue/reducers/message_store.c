@@ -10,6 +10,7 @@
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/tenants/subqueue.h"
+#include "actors/queue/tenants/tenant_backlog.h"
 
 void queue_count_delayed(struct topic_state *state, uint64_t id, size_t size, int by)
 {
@@ -258,6 +259,7 @@ enum err queue_undelay(struct queue *queue, uint64_t id)
     buf_add_bytes(&copy, row);
     enum err err = queue_message_read(buf_bytes(&copy), &message);
     err = err == OK ? rows_del(queue->rows, TABLE_QUEUE, key_of(&key)) : err;
+    err = err == OK ? tenant_delayed_remove(queue, message.tenant_hash, id) : err;
     err = err == OK ? begin_to_live(queue, &message) : err;
     queue_count_delayed(&queue->state, id, copy.len, -1);
     job_changes_add(&queue->job_changes, id);
@@ -280,6 +282,7 @@ enum err queue_delete_delayed(struct queue *queue, uint64_t id)
     queue_count_delayed(&queue->state, id, row.len, -1);
     job_changes_add(&queue->job_changes, id);
     queue->changed = true;
+    TRY(tenant_delayed_remove(queue, message.tenant_hash, id));
     TRY((message.flags & QUEUE_MESSAGE_UNIQUE) != 0 ? unique_forget(queue, id) : OK);
     TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&key)));
     return rows_del(queue->rows, table, key_of(&time));

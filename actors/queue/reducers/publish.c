@@ -8,6 +8,7 @@
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/reducers/successor.h"
 #include "actors/queue/reducers/unique.h"
+#include "actors/queue/tenants/tenant_backlog.h"
 
 /* ---- deduplication ---- */
 
@@ -143,6 +144,7 @@ struct need {
     struct room_need room; /* a message whose dedup_id comes twice in the request counts twice */
     struct unique_cache uniques;
     struct successor_cache successors;
+    struct tenant_allowances tenants;
     size_t priorities_len;
     uint32_t priorities[LIMIT_PRIORITIES]; /* priorities that the topic has no lane for */
 };
@@ -171,19 +173,22 @@ static enum err count_priority(struct queue *queue, struct need *need, uint32_t 
     return OK;
 }
 
-/* Errors: ERR_LIMIT_REACHED. */
+/* Errors: ERR_LIMIT_REACHED, ERR_TOPIC_FULL. */
 static enum err count_need(struct queue *queue, struct bytes rest, struct need *need)
 {
     struct publish_head head;
     struct queue_message message;
     need->room = (struct room_need){0};
-    need->uniques.len = need->successors.len = need->priorities_len = 0;
+    need->uniques.len = need->successors.len = need->tenants.len = need->priorities_len = 0;
     while (publish_next(&rest, &head, &message)) {
         uint64_t duplicate;
         TRY(find_duplicate(queue, &need->uniques, &head, &message, &duplicate));
         if (duplicate == 0) { /* what was published already needs no room */
             struct replaceable old = {0};
             TRY(is_latest(queue, &head, &message) ? successor_find(queue, &need->successors, head.dedup, &old) : OK);
+            if (UNLIKELY(tenant_backlog_may_be_bounded(queue, &message)) && old.id == 0) {
+                TRY(tenant_backlog_admit(queue, &need->tenants, &message));
+            }
             need->room.count += old.id == 0;
             need->room.bytes += head.len > old.bytes ? head.len - old.bytes : 0;
             need->room.has_unique_ids |= is_unique(&message);
@@ -211,6 +216,7 @@ enum err queue_put_delayed(struct queue *queue, const struct caller *caller, con
     buf_free(&image);
     queue->changed = true;
     TRY(err);
+    TRY(tenant_delayed_add(queue, message));
     return rows_put(queue->rows, table, key_of(&time),
                     queue->ctx->known >= DELAYED_SENDER_SINCE ? id_bytes(&caller->account) : BYTES_NONE);
 }

@@ -58,6 +58,12 @@ static bool is_paused(const struct queue_group_state *state, int64_t now_ms)
     return state->control.is_paused || state->paused_until > now_ms;
 }
 
+/* A group whose consumers get nothing because a tenant is paused must not lose that tenant's messages as idle. */
+static bool has_pause(const struct queue_group_state *state, int64_t now_ms)
+{
+    return is_paused(state, now_ms) || state->tenant_control.paused > 0;
+}
+
 /* The messages that a consumer would have asked for. */
 static uint64_t backlog_of(const struct topic_state *topic, const struct queue_group_state *state)
 {
@@ -73,14 +79,15 @@ static bool is_quiet(const struct queue *queue, const struct queue_group *group)
     if (queue->ctx->known < RETENTION_RENEWAL_SINCE) {
         backlog += state->parked + state->waiting;
     }
-    return state->idle != 0 || (backlog > 0 && state->in_flight == 0 && !is_paused(state, now) &&
+    return state->idle != 0 || (backlog > 0 && state->in_flight == 0 && !has_pause(state, now) &&
                                 group_quiet_since(state, queue->ctx->known) + queue->topic.idle_group_ms <= now);
 }
 
 bool queue_group_lacks_consumers(const struct topic *topic, const struct topic_state *topic_state,
                                  const struct queue_group_state *state, int64_t now_ms)
 {
-    if (is_paused(state, now_ms) || state->in_flight > 0) {
+    if (is_paused(state, now_ms) || state->in_flight > 0 ||
+        (state->tenant_control.paused > 0 && queue_group_deliverable(topic_state, state) == 0)) {
         return false;
     }
     return !group_has_received(state) ||
@@ -93,7 +100,7 @@ static bool is_reprieved(const struct queue *queue, const struct queue_group_sta
 {
     const struct command_context *ctx = queue->ctx;
     return ctx->known >= GROUP_ACTIVITY_SINCE &&
-           (is_paused(state, ctx->now_ms) ||
+           (has_pause(state, ctx->now_ms) ||
             group_quiet_since(state, ctx->known) + queue->topic.idle_group_ms > ctx->now_ms);
 }
 

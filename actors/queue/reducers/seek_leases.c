@@ -3,6 +3,7 @@
 
 #include "actors/features.h"
 #include "actors/queue/tenants/tenant.h"
+#include "actors/queue/tenants/tenant_settings.h"
 
 /* The lease also counts for its tenant, if it has one. */
 static enum err copy_tenant(struct queue *queue, struct queue_group *group, struct queue_group *old, uint64_t number)
@@ -42,6 +43,12 @@ enum err seek_leases_inherit(struct queue *queue, struct queue_group *group, str
     struct bytes key, row;
     enum err err = OK;
     bool is_limited = old->state.control.max_in_flight > 0 || old->state.tenants.limits.max_in_flight > 0;
+    if (!is_limited && queue->state.tenant_settings > 0) {
+        struct walk settings = tenant_settings_walk(queue->rows, queue->tid, old->name);
+        const enum err found = walk_next(&settings, &key, &row);
+        TRY(found == ERR_NOT_FOUND ? OK : found);
+        is_limited = found == OK;
+    }
     if (queue->ctx->known < SEEK_LEASES_SINCE || !is_limited) {
         return OK;
     }

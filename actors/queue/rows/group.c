@@ -5,6 +5,7 @@
 #include "actors/queue/rows/returned.h"
 
 const char *const death_names[] = {"", "attempts", "buried", "undeliverable", "failed", NULL};
+const char *const tenant_orders[] = {"round_robin", "fewest_in_flight", NULL};
 
 /* ---- opening and saving ---- */
 
@@ -40,8 +41,12 @@ enum err queue_open_tid(struct queue *queue, struct command_context *ctx, uint64
 
 static size_t stored_size(const struct queue_group_state *state)
 {
-    if (state->tenants.seen != 0 || state->tenants.counts.rows != 0 || state->tenants.limits.rate_window_ms != 0) {
+    const struct tenant_control *own = &state->tenant_control;
+    if ((own->order | own->load | own->paused | own->held_until) != 0) {
         return sizeof *state;
+    }
+    if (state->tenants.seen != 0 || state->tenants.counts.rows != 0 || state->tenants.limits.rate_window_ms != 0) {
+        return offsetof(struct queue_group_state, tenant_control);
     }
     if (state->control.version != 0) {
         return offsetof(struct queue_group_state, rate.slots) + state->rate.len * sizeof *state->rate.slots;
@@ -255,7 +260,8 @@ enum err queue_reduce_joined(struct command_context *ctx, const struct coalesced
         if (err == OK || err == COALESCED_DEFERRED) {
             coalesced_answer(reply, err, buf_bytes(&part));
         } else if (opened != OK || queue_is_refusal(err)) {
-            coalesced_answer(reply, err, BYTES_NONE);
+            coalesced_answer(reply, err, queue.refusal);
+            queue.refusal = BYTES_NONE;
         } else {
             failed = err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* all rows of a topic that is there must be there */
         }

@@ -54,6 +54,15 @@ struct group_tenants {
     int64_t plain_tickets; /* ROW_TICKET rows of the messages without a tenant */
 };
 
+enum tenant_order { TENANT_ORDER_ROUND_ROBIN, TENANT_ORDER_FEWEST_IN_FLIGHT };
+extern const char *const tenant_orders[];
+struct tenant_control {
+    int64_t order;      /* enum tenant_order */
+    int64_t load;       /* the sum of tenant_row.load */
+    int64_t paused;     /* the part of tenant_counts.held that a pause holds */
+    int64_t held_until; /* a tenant's own settings may explain until then why the group gets nothing */
+};
+
 /* TABLE_QUEUE_GROUP, key = tid | gid | 'a', the name behind it. */
 struct queue_group_state {
     uint64_t start;  /* it began with this number */
@@ -77,7 +86,8 @@ struct queue_group_state {
     uint64_t consumer_names; /* consumers.h: rows */
     struct group_control control;
     struct rate_log rate;
-    struct group_tenants tenants; /* since TENANTS_SINCE; a row has it only if it is in use */
+    struct group_tenants tenants;         /* since TENANTS_SINCE; a row has it only if it is in use */
+    struct tenant_control tenant_control; /* the same since TENANT_CONTROL_SINCE */
 };
 /* The untaken and ready messages that no tenant's limit is known to hold. */
 static inline uint64_t queue_group_deliverable(const struct topic_state *topic, const struct queue_group_state *group)
@@ -141,6 +151,7 @@ struct queue {
     /* Of a coalesced command. */
     bool may_defer;
     struct bytes continuation; /* of its only item, without the first byte */
+    struct bytes refusal;      /* if not empty: the detail of the error of the item at hand */
     /* Of message_rows.c. */
     struct message_reader reader;
     struct message_run_draft *draft; /* the newest messages, which have no row yet */

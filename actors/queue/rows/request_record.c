@@ -43,25 +43,49 @@ enum err request_record_find_key(struct queue *queue, enum queue_row type, struc
     }
 }
 
-/* The oldest purge may still be running, but the later ones erase its messages too. */
+/* The record that a new one replaces: the oldest, preferably of those that are over. Its id is 0 if there is room. */
+static enum err find_replaced(struct queue *queue, enum queue_row type, struct request_record *out)
+{
+    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, type));
+    struct bytes id, value;
+    size_t count = 0;
+    enum err err;
+    *out = (struct request_record){.began_at = INT64_MAX, .due_at = INT64_MAX};
+    for (; (err = walk_next(&walk, &id, &value)) == OK; count++) {
+        struct request_record record = {0};
+        TRY(field_unpack(request_record_fields, value, &record));
+        const bool is_over = record.due_at == 0;
+        if (is_over == (out->due_at == 0) ? record.began_at < out->began_at : is_over) {
+            *out = record;
+        }
+    }
+    if (count < LIMIT_REQUEST_RECORDS) {
+        *out = (struct request_record){0};
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err request_record_check_room(struct queue *queue, enum queue_row type)
+{
+    struct request_record replaced;
+    TRY(find_replaced(queue, type, &replaced));
+    return replaced.due_at == 0 ? OK : ERR_OVERLOADED;
+}
+
+/* A purge of the whole topic may replace a running one, because it erases those messages too. */
 enum err request_record_begin(struct queue *queue, enum queue_row type, int64_t id, struct bytes key,
                               struct request_record *out)
 {
-    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, type));
-    struct bytes oldest, value;
-    uint64_t count;
+    struct request_record replaced;
     *out = (struct request_record){0};
     REQUEST_RECORD_SET(out, id, id);
     REQUEST_RECORD_SET(out, began_at, queue->ctx->now_ms);
     if (key.len > 0) {
         REQUEST_RECORD_SET(out, key, key);
     }
-    TRY(queue_rows_count(queue->rows, TABLE_QUEUE, queue_key(queue->tid, type), &count));
-    if (count < LIMIT_REQUEST_RECORDS) {
-        return OK;
-    }
-    TRY(walk_next(&walk, &oldest, &value));
-    return rows_del(queue->rows, TABLE_QUEUE, walk_key(&walk));
+    TRY(find_replaced(queue, type, &replaced));
+    const struct queue_key row = record_key(queue->tid, type, replaced.id);
+    return replaced.id == 0 ? OK : rows_del(queue->rows, TABLE_QUEUE, key_of(&row));
 }
 
 enum err request_record_put(struct queue *queue, enum queue_row type, const struct request_record *record)

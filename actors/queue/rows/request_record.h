@@ -26,6 +26,8 @@ enum err request_record_find_key(struct queue *queue, enum queue_row type, struc
 /* Fills in a record that the caller then stores, and erases the oldest one if the topic has too many. */
 enum err request_record_begin(struct queue *queue, enum queue_row type, int64_t id, struct bytes key,
                               struct request_record *out) MUST_USE;
+/* Errors: ERR_OVERLOADED, a new record would replace that of a running request. */
+enum err request_record_check_room(struct queue *queue, enum queue_row type) MUST_USE;
 enum err request_record_put(struct queue *queue, enum queue_row type, const struct request_record *record) MUST_USE;
 
 #endif

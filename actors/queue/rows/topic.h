@@ -58,6 +58,16 @@ static inline const struct id *topic_storage_payer(const struct topic *topic)
     return topic->is_given && !id_is_none(topic->giver) ? &topic->giver : &topic->owner;
 }
 
+static inline unsigned topic_shard_of_tenant(const struct topic *topic, struct bytes tenant)
+{
+    return (unsigned)(queue_message_key_hash(tenant) % (uint64_t)topic->partitions);
+}
+/* The key_hash of a message with a key and a tenant. The tenant's hash is doubled, so that an equal key does not cancel
+ * it. */
+static inline uint64_t topic_tenant_key_hash(const struct topic *topic, const struct queue_message *message)
+{
+    return queue_message_key_hash(message->key) ^ (topic->scope_by_tenant ? 2 * message->tenant_hash : 0);
+}
 /* The most bytes of a message's body and attributes. */
 size_t topic_message_bytes_max(const struct topic *topic);
 enum overflow { OVERFLOW_REJECT, OVERFLOW_DROP_OLDEST };
@@ -118,6 +128,8 @@ struct topic_state {
     uint64_t returned_bytes; /* of all groups (returned.h) */
     struct topic_tenants tenants;
     int64_t sealed_until; /* withdrawal.h */
+    /* Since command version 5. */
+    uint64_t tenant_settings; /* ROW_TENANT_SETTINGS rows */
 };
 
 /* ---- keys ---- */
@@ -147,6 +159,8 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_SUBQUEUE = 'Q',        /* tenant, priority -> struct subqueue */
                  ROW_SUBQUEUE_ENTRY = 'E',  /* tenant, priority, number -> ordinal in the subqueue */
                  ROW_SUBQUEUE_NEWEST = 'N', /* number, tenant, priority */
+                 ROW_TENANT_SETTINGS = 'T', /* tenants/tenant_settings.h */
+                 ROW_TENANT_DELAYED = 'W',  /* tenants/tenant_backlog.h */
                  /* Of no topic: behind tid 0. */
                  ROW_FENCE = 'X',   /* a hash of topics' names (copies/fence.h) */
                  ROW_GIVEN = 'v',   /* giver, name */

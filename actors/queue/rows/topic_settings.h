@@ -42,7 +42,10 @@
     X(dedup_per_key, BOOL, IF_SET, 0, TOPIC_OPTIONS_SINCE, 34, 34, 34, )                                    \
     X(batch_retries, BOOL, IF_SET, 0, TOPIC_OPTIONS_SINCE, 35, 35, 35, )                                    \
     X(keep_metadata, BOOL, IF_SET, 0, TOPIC_OPTIONS_SINCE, 36, 36, 36, )                                    \
-    X(tags, MAP, IF_SET, {0}, TOPIC_OPTIONS_SINCE, 37, 37, 37, .max = LIMIT_TOPIC_TAGS)
+    X(tags, MAP, IF_SET, {0}, TOPIC_OPTIONS_SINCE, 37, 37, 37, .max = LIMIT_TOPIC_TAGS)                     \
+    X(tenant_max_backlog, INT, IF_SET, 0, TENANT_CONTROL_SINCE, 50, 50, 50, .max = LIMIT_TOPIC_MESSAGES)    \
+    X(scope_by_tenant, BOOL, IF_SET, 0, TENANT_CONTROL_SINCE, 51, 51, 51, )                                 \
+    X(max_schedules, INT, IF_SET, 0, TENANT_CONTROL_SINCE, 52, 52, 52, .max = LIMIT_MAX_SCHEDULES)
 
 #define TOPIC_SETTINGS(X)        \
     TOPIC_SETTINGS_FIRST(X)      \

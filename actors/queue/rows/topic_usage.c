@@ -42,6 +42,8 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
         return (struct row_charge){.unsized = state->tenants.subqueues,
                                    .category = USAGE_TOPIC_EXTRAS,
                                    .overhead = SUBQUEUE_BYTES + (uint64_t)state->groups * POSITION_BYTES};
+    case ROW_TENANT_SETTINGS: return BOUND("LIMIT_TENANT_SETTINGS of a topic");
+    case ROW_TENANT_DELAYED: return BOUND("two for each ROW_DELAYED");
     case ROW_SUBQUEUE_NEWEST: return BOUND("one for each ROW_SUBQUEUE");
     case ROW_DEDUP_TIME: return BOUND("one for each ROW_DEDUP");
     case ROW_GROUP_NAME: return BOUND("LIMIT_QUEUE_GROUPS of a topic");

@@ -33,6 +33,13 @@ struct queue_key subqueue_key(const struct queue *queue, enum queue_row row, str
     return with_id(queue_key(queue->tid, row), id);
 }
 
+struct walk subqueues_of_tenant(const struct queue *queue, enum queue_row row, uint64_t tenant)
+{
+    struct queue_key key = queue_key(queue->tid, row);
+    key_u64_add(&key, tenant);
+    return queue_rows(queue->rows, TABLE_QUEUE, key);
+}
+
 struct queue_key subqueue_newest_key(const struct queue *queue, uint64_t number, struct subqueue_id id)
 {
     struct queue_key key = queue_key(queue->tid, ROW_SUBQUEUE_NEWEST);
@@ -81,6 +88,34 @@ enum err subqueue_seek(struct queue *queue, struct subqueue_id id, uint64_t from
     *out_number = key_read_u64(found.ptr + prefix);
     *out_ordinal = (int64_t)key_read_u64(value.ptr);
     return OK;
+}
+
+enum err subqueues_skip_others(struct queue *queue, uint64_t tenant, bool goes_back, uint64_t *number)
+{
+    enum { PRIORITIES_MAX = 16 };
+    struct walk walk = subqueues_of_tenant(queue, ROW_SUBQUEUE, tenant);
+    struct bytes rest, found, value;
+    uint64_t nearest = 0;
+    enum err err;
+    for (unsigned i = 0; (err = walk_next(&walk, &rest, &value)) == OK; i++) {
+        if (i == PRIORITIES_MAX) {
+            return OK;
+        }
+        const struct queue_key key =
+            entry_key(queue, (struct subqueue_id){tenant, key_read_u32(rest.ptr)}, *number + goes_back);
+        const struct bytes prefix = bytes_of(key.b, key.len - sizeof *number);
+        err = goes_back ? rows_seek_lt(queue->rows, TABLE_QUEUE, key_of(&key), &found, &value)
+                        : rows_seek_ge(queue->rows, TABLE_QUEUE, key_of(&key), &found, &value);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (err == OK && bytes_start_with(found, prefix)) {
+            const uint64_t candidate = key_read_u64(found.ptr + prefix.len);
+            if (nearest == 0 || (candidate > nearest) == goes_back) {
+                nearest = candidate;
+            }
+        }
+    }
+    *number = nearest;
+    return err == ERR_NOT_FOUND && nearest != 0 ? OK : err;
 }
 
 static void count_subqueue(struct queue *queue, struct subqueue_id id, int by)

@@ -16,6 +16,8 @@ static inline struct subqueue_id subqueue_of(const struct queue_message *message
 /* Reads an id that is part of a key. */
 struct subqueue_id subqueue_id_read(const uint8_t *at);
 struct queue_key subqueue_key(const struct queue *queue, enum queue_row row, struct subqueue_id id);
+/* Walks the ROW_SUBQUEUE or ROW_SUBQUEUE_ENTRY rows of a tenant. Their keys go on with the priority. */
+struct walk subqueues_of_tenant(const struct queue *queue, enum queue_row row, uint64_t tenant);
 struct queue_key subqueue_newest_key(const struct queue *queue, uint64_t number, struct subqueue_id id);
 
 /* ROW_SUBQUEUE. It exists while the topic retains one of its messages. */
@@ -34,6 +36,10 @@ enum err subqueue_remove(struct queue *queue, struct subqueue_id id, uint64_t nu
  * ERR_NOT_FOUND. */
 enum err subqueue_seek(struct queue *queue, struct subqueue_id id, uint64_t from, uint64_t *out_number,
                        int64_t *out_ordinal) MUST_USE;
+
+/* Moves *number on, or back, to the nearest message of the tenant. It stays if the tenant has so many priorities that a
+ * scan is cheaper. Errors: ERR_NOT_FOUND. */
+enum err subqueues_skip_others(struct queue *queue, uint64_t tenant, bool goes_back, uint64_t *number) MUST_USE;
 
 /* ROW_POSITION. A group without the row has taken nothing since its start. */
 struct subqueue_position {

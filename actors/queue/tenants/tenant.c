@@ -3,28 +3,32 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/rows/metadata.h"
+#include "actors/queue/tenants/tenant_settings.h"
 #include "actors/shared/packed_row.h"
 #include "node/base/endian.h"
 
 enum { SLOT_BYTES = 16, SAVE_UNITS = 5, SIZE_CLASS_BITS = 5 };
 
 #define NUMBER(tag, member) FIELD_INT(tag, tenant_row, member, 0, INT64_MAX, 0)
-static const struct field row_fields[] = {FIELD_BLOB(1, tenant_row, name, LIMIT_TENANT_BYTES),
-                                          NUMBER(2, untaken),
-                                          NUMBER(3, ready),
-                                          NUMBER(4, parked),
-                                          NUMBER(5, waiting),
-                                          NUMBER(6, in_flight),
-                                          NUMBER(7, priority),
-                                          NUMBER(8, ticket.number),
-                                          NUMBER(9, ticket.sequence),
-                                          NUMBER(10, saved_tickets),
-                                          NUMBER(11, hold),
-                                          NUMBER(12, wake_at),
-                                          NUMBER(13, rate_window_ms),
-                                          FIELD_BLOB(14, tenant_row, rate_slots, 0),
-                                          FIELDS_END};
+static const struct field row_fields[] = {
+    FIELD_BLOB(1, tenant_row, name, LIMIT_TENANT_BYTES),
+    NUMBER(2, untaken),
+    NUMBER(3, ready),
+    NUMBER(4, parked),
+    NUMBER(5, waiting),
+    NUMBER(6, in_flight),
+    NUMBER(7, priority),
+    NUMBER(8, ticket.number),
+    NUMBER(9, ticket.sequence),
+    NUMBER(10, saved_tickets),
+    NUMBER(11, hold),
+    NUMBER(12, wake_at),
+    NUMBER(13, rate_window_ms),
+    FIELD_BLOB(14, tenant_row, rate_slots, 0),
+    {FIELD_AT(TYPE_INT, 15, tenant_row, load, 0), .max = INT64_MAX, .since = TENANT_CONTROL_SINCE},
+    FIELDS_END};
 
 /* ---- keys ---- */
 
@@ -78,6 +82,9 @@ struct queue_key tenant_index_key(const struct tenant *tenant, const struct tena
     if (index == TENANT_INDEX_TURN && tenant_deliverable(row) > 0) {
         key = turns_key(tenant->queue, tenant->group, row->hold != TENANT_NOT_HELD);
         key_u32(&key, (uint32_t)row->priority);
+        if (row->load > 0) {
+            key_u64_add(&key, TURN_LOAD_BIT | (uint64_t)row->load);
+        }
         key_u64_add(&key, (uint64_t)row->ticket.number);
         key_u64_add(&key, (uint64_t)row->ticket.sequence);
     } else if (index == TENANT_INDEX_SIZE && has_messages(row)) {
@@ -159,7 +166,7 @@ static void set_name(struct tenant *tenant, struct bytes name)
 /* If the window has changed, past deliveries count for the length of the new one. */
 static enum err read_rate(struct tenant *tenant)
 {
-    const struct tenant_limits *limits = &tenant->group->state.tenants.limits;
+    const struct tenant_limits *limits = &tenant->limits;
     const struct bytes slots = tenant->row.rate_slots;
     struct rate_log *rate = &tenant->rate;
     TRY(slots.len / SLOT_BYTES <= RATE_SLOTS ? OK : ERR_CORRUPT);
@@ -174,11 +181,27 @@ static enum err read_rate(struct tenant *tenant)
     return OK;
 }
 
+static enum err read_own_settings(struct tenant *tenant)
+{
+    struct tenant_limits *limits = &tenant->limits;
+    struct tenant_settings own;
+    TRY(tenant_settings_find(tenant->queue, tenant->group, tenant->hash, &own));
+    limits->max_in_flight = TENANT_SETTING_OR(&own, max_in_flight, limits->max_in_flight);
+    limits->rate_limit = TENANT_SETTING_OR(&own, rate_limit, limits->rate_limit);
+    limits->rate_window_ms = TENANT_SETTING_OR(&own, rate_window_ms, limits->rate_window_ms);
+    if (limits->rate_limit > 0 && limits->rate_window_ms == 0) {
+        limits->rate_window_ms = LIMIT_RATE_WINDOW_DEFAULT_MS;
+    }
+    tenant->paused_until = own.paused ? INT64_MAX : own.paused_until;
+    return OK;
+}
+
 enum err tenant_open(struct queue *queue, struct queue_group *group, uint64_t hash, struct tenant *out)
 {
     struct queue_key key = tenant_key(queue, group, ROW_TENANT, hash);
     struct bytes value;
-    *out = (struct tenant){.queue = queue, .group = group, .hash = hash};
+    *out = (struct tenant){.queue = queue, .group = group, .hash = hash, .limits = group->state.tenants.limits};
+    TRY(queue->state.tenant_settings > 0 ? read_own_settings(out) : OK);
     enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
@@ -216,7 +239,10 @@ enum err tenant_take_name(struct tenant *tenant, uint64_t number)
 
 enum tenant_hold tenant_hold(const struct tenant *tenant)
 {
-    const struct tenant_limits *limits = &tenant->group->state.tenants.limits;
+    const struct tenant_limits *limits = &tenant->limits;
+    if (tenant->paused_until > tenant->queue->ctx->now_ms) {
+        return TENANT_PAUSED;
+    }
     if (limits->max_in_flight > 0 && tenant->row.in_flight >= limits->max_in_flight) {
         return TENANT_AT_MAX_IN_FLIGHT;
     }
@@ -293,10 +319,13 @@ static enum err place_turn(struct tenant *tenant)
 
 /* ---- saving ---- */
 
-/* When the rate limit allows more, or when the row is no longer needed. */
+/* When a pause ends or the rate limit allows more, or when the row is no longer needed. */
 static int64_t wake_time(const struct tenant *tenant)
 {
     const struct rate_log *rate = &tenant->rate;
+    if (tenant->row.hold == TENANT_PAUSED) {
+        return tenant->paused_until == INT64_MAX ? 0 : tenant->paused_until;
+    }
     if (tenant->row.hold == TENANT_AT_RATE_LIMIT) {
         return rate->slots[0].until;
     }
@@ -315,13 +344,16 @@ static enum err update_index(const struct tenant *tenant, enum tenant_index inde
     return after.len > 0 ? rows_put(tenant->queue->rows, table, key_of(&after), BYTES_NONE) : OK;
 }
 
-void tenant_count(struct tenant_counts *counts, const struct tenant_row *row, int64_t by)
+void tenant_count(struct tenant_counts *counts, struct tenant_control *control, const struct tenant_row *row,
+                  int64_t by)
 {
     counts->rows += by;
     counts->active += by * has_messages(row);
     counts->ready += by * row->ready;
+    control->load += by * row->load;
     if (row->hold != TENANT_NOT_HELD) {
         counts->held += by;
+        control->paused += by * (row->hold == TENANT_PAUSED);
         counts->held_by_rate += by * (row->hold == TENANT_AT_RATE_LIMIT);
         counts->held_messages += by * tenant_deliverable(row);
     }
@@ -334,20 +366,36 @@ static enum err write_row(struct tenant *tenant)
     struct tenant_row row = tenant->row;
     uint8_t slots[RATE_SLOTS * SLOT_BYTES];
     if (tenant->is_stored) {
-        tenant_count(&all->counts, &tenant->stored, -1);
+        tenant_count(&all->counts, &tenant->group->state.tenant_control, &tenant->stored, -1);
     }
     if (!has_messages(&row) && tenant->rate.len == 0) {
         return tenant->is_stored ? rows_del(tenant->queue->rows, TABLE_QUEUE_GROUP, key_of(&key)) : OK;
     }
-    tenant_count(&all->counts, &row, 1);
+    tenant_count(&all->counts, &tenant->group->state.tenant_control, &row, 1);
     for (size_t i = 0; i < tenant->rate.len; i++) {
         put_le(slots + i * SLOT_BYTES, 8, (uint64_t)tenant->rate.slots[i].until);
         put_le(slots + i * SLOT_BYTES + 8, 8, tenant->rate.slots[i].count);
     }
     row.rate_slots = bytes_of(slots, tenant->rate.len * SLOT_BYTES);
-    row.rate_window_ms = all->limits.rate_window_ms;
+    row.rate_window_ms = tenant->limits.rate_window_ms;
     row.set.has = ALL_FIELDS(row_fields);
+    if (row.load == 0) {
+        FIELD_CLEAR(row_fields, &row, struct tenant_row, load);
+    }
     return packed_row_put(tenant->queue->rows, TABLE_QUEUE_GROUP, key_of(&key), row_fields, &row);
+}
+
+/* The time in which a tenant's own settings hold its messages does not count toward the group's idle_group_ms. */
+static void excuse_group(const struct tenant *tenant)
+{
+    struct queue_group_state *group = &tenant->group->state;
+    int64_t *until = &group->tenant_control.held_until;
+    if (tenant->stored.hold == TENANT_PAUSED) {
+        *until = MAX(*until, tenant->queue->ctx->now_ms);
+    }
+    if (tenant->row.hold == TENANT_AT_RATE_LIMIT && !tenant_limits_eq(&tenant->limits, &group->tenants.limits)) {
+        *until = MAX(*until, tenant->row.wake_at);
+    }
 }
 
 enum err tenant_save(struct tenant *tenant)
@@ -362,6 +410,8 @@ enum err tenant_save(struct tenant *tenant)
         tenant->queue->touched |= tenant->stored.hold != TENANT_NOT_HELD && row->hold == TENANT_NOT_HELD;
     }
     row->wake_at = wake_time(tenant);
+    row->load = tenant_load(tenant);
+    excuse_group(tenant);
     for (unsigned index = 0; index < TENANT_INDEXES; index++) {
         TRY(update_index(tenant, index));
     }
@@ -384,7 +434,7 @@ enum err tenant_refresh(struct queue *queue, struct queue_group *group, uint64_t
 
 static enum err count_place(struct tenant *tenant, uint64_t number, uint32_t priority, enum tenant_place place, int by)
 {
-    const struct tenant_limits *limits = &tenant->group->state.tenants.limits;
+    const struct tenant_limits *limits = &tenant->limits;
     switch (place) {
     case TENANT_READY:
         tenant->row.ready += by;

@@ -15,7 +15,7 @@ struct ticket {
 /* The place after all others. */
 struct ticket ticket_new(const struct queue *queue, struct queue_group *group);
 
-enum tenant_hold { TENANT_NOT_HELD, TENANT_AT_MAX_IN_FLIGHT, TENANT_AT_RATE_LIMIT };
+enum tenant_hold { TENANT_NOT_HELD, TENANT_AT_MAX_IN_FLIGHT, TENANT_AT_RATE_LIMIT, TENANT_PAUSED = 8 };
 
 /* ROW_TENANT. It exists while the tenant has unfinished messages, or deliveries in its rate window. */
 struct tenant_row {
@@ -29,6 +29,7 @@ struct tenant_row {
     int64_t wake_at;       /* its TIME_TENANT; 0: none */
     int64_t rate_window_ms;
     struct bytes rate_slots;
+    int64_t load; /* sorts its turn before the ticket does: in_flight with TENANT_ORDER_FEWEST_IN_FLIGHT, or else 0 */
 };
 /* The messages that wait only for the tenant's turn. It has a turn if there are any. */
 static inline int64_t tenant_deliverable(const struct tenant_row *row)
@@ -40,7 +41,8 @@ static inline int64_t tenant_backlog(const struct tenant_row *row)
     return tenant_deliverable(row) + row->parked + row->waiting;
 }
 /* Adds a row to the group's sums (by = 1), or subtracts it (-1). */
-void tenant_count(struct tenant_counts *counts, const struct tenant_row *row, int64_t by);
+void tenant_count(struct tenant_counts *counts, struct tenant_control *control, const struct tenant_row *row,
+                  int64_t by);
 
 /* An open tenant. It borrows nothing from the rows, and must not be copied. */
 struct tenant {
@@ -50,13 +52,19 @@ struct tenant {
     bool is_stored;
     struct tenant_row row, stored;
     struct rate_log rate;
-    uint64_t arrival; /* the message that was just indexed; 0: none */
+    struct tenant_limits limits; /* its own, or else the group's */
+    int64_t paused_until;        /* INT64_MAX: until it is resumed */
+    uint64_t arrival;            /* the message that was just indexed; 0: none */
     uint8_t name[LIMIT_TENANT_BYTES];
 };
 /* A tenant without a row is opened empty. */
 enum err tenant_open(struct queue *queue, struct queue_group *group, uint64_t hash, struct tenant *out) MUST_USE;
 /* Gives a tenant without a row the name that this message has. */
 enum err tenant_take_name(struct tenant *tenant, uint64_t number) MUST_USE;
+static inline int64_t tenant_load(const struct tenant *tenant)
+{
+    return tenant->group->state.tenant_control.order == TENANT_ORDER_FEWEST_IN_FLIGHT ? tenant->row.in_flight : 0;
+}
 /* The limit that the tenant has reached, if any. */
 enum tenant_hold tenant_hold(const struct tenant *tenant);
 /* The same for a tenant that is not open. Hash 0, no tenant, is never held. */
@@ -108,6 +116,8 @@ struct queue_key tenant_key(const struct queue *queue, const struct queue_group 
                             uint64_t value);
 struct queue_key offer_key(const struct queue *queue, const struct queue_group *group, uint64_t hash,
                            struct offer offer);
+/* In the key of a turn, a load above 0 stands before the ticket, with this bit. No ticket has it. */
+#define TURN_LOAD_BIT (1ULL << 63)
 struct queue_key turns_key(const struct queue *queue, const struct queue_group *group, bool is_held);
 
 /* The rows without a value that follow from a ROW_TENANT. */

@@ -5,6 +5,7 @@
 
 #include "actors/queue/reducers/message_state.h"
 #include "actors/queue/rows/delivery.h"
+#include "actors/queue/tenants/tenant_backlog.h"
 
 #define MUST(condition) TRY((condition) ? OK : ERR_CORRUPT)
 
@@ -14,6 +15,7 @@ struct tenant_audit {
     struct queue_group *group;
     struct topic_tenants topic;
     struct tenant_counts counts;
+    struct tenant_control control;
     int64_t entries, heads, taken, tickets, indexes[TENANT_INDEXES];
     /* For each place, the sum of the hashes of its messages' tenants, less what the tenants' counters make of it. */
     uint64_t balances[TENANT_IN_FLIGHT + 1], untaken_balance;
@@ -93,6 +95,9 @@ enum err tenants_check_topic(struct queue *queue)
     MUST(audit.topic.subqueues == tenants->subqueues && audit.topic.prioritized == tenants->prioritized);
     TRY(must_count(queue, TABLE_QUEUE, queue_key(queue->tid, ROW_SUBQUEUE_ENTRY), audit.entries));
     TRY(must_count(queue, TABLE_QUEUE, queue_key(queue->tid, ROW_SUBQUEUE_NEWEST), (int64_t)tenants->subqueues));
+    TRY(must_count(queue, TABLE_QUEUE, queue_key(queue->tid, ROW_TENANT_SETTINGS),
+                   (int64_t)queue->state.tenant_settings));
+    TRY(tenant_delayed_check(queue));
     if (tenants->catch_up_at != 0) {
         TRY(must_exist(queue, TABLE_QUEUE_TIME, time_key(tenants->catch_up_at, TIME_CATCH_UP, queue->tid)));
     }
@@ -178,7 +183,11 @@ static enum err check_turn(const struct tenant *tenant)
     }
     TRY(tenant_first_offer(tenant->queue, tenant->group, tenant->hash, &first));
     MUST(first.priority == tenant->row.priority);
-    MUST(tenant->group->state.tenants.review_from != 0 || tenant->row.hold == tenant_hold(tenant));
+    if (tenant->row.hold == TENANT_PAUSED && tenant->row.wake_at != 0) {
+        return OK; /* the settings of a pause that has just ended may be erased already */
+    }
+    MUST(tenant->group->state.tenants.review_from != 0 ||
+         (tenant->row.hold == tenant_hold(tenant) && tenant->row.load == tenant_load(tenant)));
     return OK;
 }
 
@@ -188,7 +197,7 @@ static enum err check_tenant(struct tenant_audit *audit, struct bytes rest, stru
     const struct tenant_row *row = &tenant.row;
     (void)value;
     TRY(tenant_open(audit->queue, audit->group, key_read_u64(rest.ptr), &tenant));
-    tenant_count(&audit->counts, row, 1);
+    tenant_count(&audit->counts, &audit->control, row, 1);
     audit->tickets += row->saved_tickets;
     audit->untaken_balance -= tenant.hash * (uint64_t)row->untaken;
     audit->balances[TENANT_READY] -= tenant.hash * (uint64_t)row->ready;
@@ -200,6 +209,9 @@ static enum err check_tenant(struct tenant_audit *audit, struct bytes rest, stru
         const struct queue_key key = tenant_index_key(&tenant, row, index, &table);
         audit->indexes[index] += key.len > 0;
         TRY(key.len > 0 ? must_exist(audit->queue, table, key) : OK);
+    }
+    if (tenant.paused_until != INT64_MAX && row->hold != TENANT_PAUSED) {
+        tenant.paused_until = 0; /* it has ended */
     }
     return check_turn(&tenant);
 }
@@ -223,6 +235,8 @@ static enum err check_sums(const struct tenant_audit *audit)
         MUST(audit->balances[i] == 0);
     }
     MUST(audit->untaken_balance == 0 && tenants->plain_tickets <= audit->indexes[TENANT_INDEX_TURN]);
+    const struct tenant_control *control = &audit->group->state.tenant_control;
+    MUST(audit->control.load == control->load && audit->control.paused == control->paused);
     MUST(memcmp(&audit->counts, &tenants->counts, sizeof audit->counts) == 0);
     return OK;
 }
@@ -252,12 +266,13 @@ enum err tenants_check_time(struct queue *queue, struct queue_group *group, uint
 
 enum err tenants_reset_topic(struct queue *queue)
 {
-    static const enum queue_row derived[] = {ROW_SUBQUEUE, ROW_SUBQUEUE_ENTRY, ROW_SUBQUEUE_NEWEST};
+    static const enum queue_row derived[] = {ROW_SUBQUEUE, ROW_SUBQUEUE_ENTRY, ROW_SUBQUEUE_NEWEST, ROW_TENANT_DELAYED};
     for (size_t i = 0; i < ARRAY_LEN(derived); i++) {
         TRY(queue_rows_erase(queue->rows, TABLE_QUEUE, queue_key(queue->tid, derived[i])));
     }
     queue->state.tenants = (struct topic_tenants){0};
-    return OK;
+    return queue_rows_count(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_TENANT_SETTINGS),
+                            &queue->state.tenant_settings);
 }
 
 static enum err reset_position(struct tenant_audit *audit, struct bytes rest, struct bytes value)
@@ -284,6 +299,7 @@ enum err tenants_reset_group(struct queue *queue, struct queue_group *group)
     for (size_t i = 0; i < ARRAY_LEN(derived); i++) {
         TRY(queue_rows_erase(queue->rows, TABLE_QUEUE_GROUP, group_prefix(&audit, derived[i])));
     }
+    group->state.tenant_control.load = group->state.tenant_control.paused = 0;
     group->state.tenants = (struct group_tenants){.limits = group->state.tenants.limits};
     return visit_rows(&audit, TABLE_QUEUE_GROUP, group_prefix(&audit, ROW_POSITION), reset_position);
 }

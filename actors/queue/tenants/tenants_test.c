@@ -1,12 +1,15 @@
 /* Tenants in the queue's reducers: what a receive costs, and their rows under random commands and losses. */
 #include "actors/features.h"
+#include "actors/queue/control/purge.h"
+#include "actors/queue/tenants/tenant_change.h"
 #include "tests/queue_model/model.h"
 
 static uint64_t first_tenant, tenants_in_batch;
 
 static void next_tenant(struct queue_message *message, size_t n)
 {
-    message->tenant_hash = first_tenant + n % tenants_in_batch;
+    const uint64_t name = first_tenant + n % tenants_in_batch;
+    message->tenant_hash = queue_message_key_hash(bytes_of(&name, sizeof name));
 }
 
 static void publish_for(struct world *world, uint64_t first, uint64_t tenants, size_t each)
@@ -25,6 +28,9 @@ static void set_limits(struct world *world, int topic, int group, struct tenant_
     FIELD_SET(control_ask_fields, &ask, struct control_ask, tenant_max_in_flight, limits.max_in_flight);
     FIELD_SET(control_ask_fields, &ask, struct control_ask, tenant_rate_limit, limits.rate_limit);
     FIELD_SET(control_ask_fields, &ask, struct control_ask, tenant_rate_window_ms, limits.rate_window_ms);
+    if (world->known >= TENANT_CONTROL_SINCE) {
+        FIELD_SET(control_ask_fields, &ask, struct control_ask, tenant_order, chance(world, 2));
+    }
     (void)run(world, QUEUE_DO_CONTROL, topic, ADMIN, &ask, &reply);
     reply_close(&reply);
 }
@@ -191,6 +197,33 @@ static void publish_random(struct world *world, int topic)
     (void)publish_many(world, topic, 1 + below(&world->random, 5), head, message, next_tenant);
 }
 
+static void treat_differently(struct world *world, int topic)
+{
+    const uint64_t name = 1 + below(&world->random, 3);
+    struct tenant_settings own = {0};
+    struct tenant_change change = {0};
+    struct purge_request purge = {0};
+    struct reply reply = {0};
+    TENANT_SETTING_SET(&own, tenant, bytes_of(&name, sizeof name));
+    const int64_t value = (int64_t)below(&world->random, 4);
+    switch (below(&world->random, 6)) {
+    case 0: TENANT_SETTING_SET(&own, paused, value < 2); break;
+    case 1: TENANT_SETTING_SET(&own, paused_until, world->now + 100 * value); break;
+    case 2: TENANT_SETTING_SET(&own, max_in_flight, value); break;
+    case 3: TENANT_SETTING_SET(&own, rate_limit, value); break;
+    case 4: TENANT_SETTING_SET(&own, max_backlog, 3 * value); break;
+    default: FIELD_SET(purge_request_fields, &purge, struct purge_request, tenant, own.tenant);
+    }
+    FIELD_SET(tenant_change_fields, &change, struct tenant_change, group,
+              bytes_str(group_names_of[below(&world->random, GROUPS)]));
+    FIELD_SET(tenant_change_fields, &change, struct tenant_change, settings, own);
+    FIELD_SET(tenant_change_fields, &change, struct tenant_change, resets, chance(world, 4));
+    enum err err = purge.tenant.len > 0 ? run(world, QUEUE_DO_PURGE_ONCE, topic, ADMIN, &purge, &reply)
+                                        : run(world, QUEUE_DO_TENANT, topic, ADMIN, &change, &reply);
+    assert_true(err == OK || err == ERR_NOT_FOUND);
+    reply_close(&reply);
+}
+
 static void lose_a_row(struct world *world)
 {
     const struct model_rows *rows = &world->replicas[0].rows;
@@ -208,6 +241,10 @@ static void test_rows_stay_consistent_under_all_commands(void **state)
     world->known = TENANTS_SINCE;
     for (int n = 0; n < test_runs(500); n++) {
         const int topic = (int)below(&world->random, TOPICS);
+        if (n >= test_runs(150)) {
+            world->known = TENANT_CONTROL_SINCE;
+            treat_differently(world, topic);
+        }
         step_random(world);
         if (chance(world, 3)) {
             publish_random(world, topic);

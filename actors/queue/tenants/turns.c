@@ -9,10 +9,13 @@ enum {
     STEP_MOVES = 2
 };
 
-static bool precedes(const struct turn *turn, uint32_t priority, struct ticket ticket)
+static bool precedes(const struct turn *turn, uint32_t priority, int64_t load, struct ticket ticket)
 {
     if (turn->offer.priority != priority) {
         return turn->offer.priority < priority;
+    }
+    if (turn->load != load) {
+        return turn->load < load;
     }
     return turn->ticket.number != ticket.number ? turn->ticket.number < ticket.number
                                                 : turn->ticket.sequence < ticket.sequence;
@@ -28,6 +31,10 @@ enum err turns_first(struct queue *queue, const struct queue_group *group, bool 
         return err == ERR_NOT_FOUND ? OK : err;
     }
     const uint8_t *ticket = found.ptr + key.len + sizeof out->offer.priority;
+    if ((key_read_u64(ticket) & TURN_LOAD_BIT) != 0) {
+        out->load = (int64_t)(key_read_u64(ticket) & ~TURN_LOAD_BIT);
+        ticket += sizeof out->load;
+    }
     out->ticket = (struct ticket){(int64_t)key_read_u64(ticket), (int64_t)key_read_u64(ticket + 8)};
     out->tenant = key_read_u64(ticket + 16);
     return tenant_first_offer(queue, group, out->tenant, &out->offer);
@@ -44,8 +51,9 @@ static enum err peek_unseen(struct queue *queue, struct queue_group *group, stru
         return OK;
     }
     enum err err = subqueue_head(queue, group, id, &turn.offer.number);
+    turn.load = tenant_load(&tenant);
     turn.ticket.number = (int64_t)turn.offer.number;
-    if (err == OK && (first->tenant == 0 || precedes(&turn, first->offer.priority, first->ticket))) {
+    if (err == OK && (first->tenant == 0 || precedes(&turn, first->offer.priority, first->load, first->ticket))) {
         *first = turn;
     }
     return err == ERR_NOT_FOUND ? OK : err;
@@ -63,12 +71,28 @@ enum err turns_peek(struct queue *queue, struct queue_group *group, struct turn 
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static int64_t plain_load(const struct queue_group *group)
+{
+    const struct tenant_control *control = &group->state.tenant_control;
+    return control->order == TENANT_ORDER_FEWEST_IN_FLIGHT ? (int64_t)group->state.in_flight - control->load : 0;
+}
+
+enum err turn_load_of(struct queue *queue, struct queue_group *group, uint64_t number, int64_t *out)
+{
+    struct queue_message message;
+    struct tenant tenant;
+    TRY(queue_message_load(queue, number, &message));
+    TRY(tenant_open(queue, group, message.tenant_hash, &tenant));
+    *out = message.tenant_hash != 0 ? tenant_load(&tenant) : plain_load(group);
+    return OK;
+}
+
 enum err turn_precedes_plain(struct queue *queue, const struct queue_group *group, const struct turn *turn,
                              uint32_t priority, uint64_t number, bool *out)
 {
     struct ticket ticket = {(int64_t)number, 0};
     enum err err = priority == turn->offer.priority ? ticket_find(queue, group, 0, priority, &ticket) : OK;
-    *out = precedes(turn, priority, ticket);
+    *out = precedes(turn, priority, plain_load(group), ticket);
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
@@ -115,8 +139,9 @@ bool turns_are_behind(const struct queue *queue, const struct queue_group *group
 /* With priorities, any unseen message may be more urgent. */
 bool turn_is_due(const struct queue *queue, const struct queue_group *group, const struct turn *first)
 {
-    return first->tenant != 0 && group->state.tenants.review_from == 0 && queue->state.tenants.prioritized == 0 &&
-           first->offer.priority <= PRIORITY_DEFAULT && (uint64_t)first->ticket.number < unseen_from(group);
+    return first->tenant != 0 && first->load == 0 && group->state.tenants.review_from == 0 &&
+           queue->state.tenants.prioritized == 0 && first->offer.priority <= PRIORITY_DEFAULT &&
+           (uint64_t)first->ticket.number < unseen_from(group);
 }
 
 struct walk turns_unseen(const struct queue *queue, const struct queue_group *group)
@@ -179,13 +204,15 @@ enum err turns_catch_up_all(struct queue *queue)
     return is_behind ? OK : subqueues_catch_up_at(queue, 0);
 }
 
-enum err turns_set_limits(struct queue *queue, struct queue_group *group, struct tenant_limits limits)
+enum err turns_set_limits(struct queue *queue, struct queue_group *group, struct tenant_limits limits,
+                          enum tenant_order order)
 {
     struct group_tenants *tenants = &group->state.tenants;
-    if (tenant_limits_eq(&tenants->limits, &limits)) {
+    if (tenant_limits_eq(&tenants->limits, &limits) && group->state.tenant_control.order == order) {
         return OK;
     }
     tenants->limits = limits;
+    group->state.tenant_control.order = order;
     tenants->review_from = 1;
     for (unsigned i = 0; i < STEPS_WITH_LIMITS && turns_are_behind(queue, group); i++) {
         TRY(turns_catch_up(queue, group));

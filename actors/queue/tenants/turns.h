@@ -6,6 +6,7 @@
 
 struct turn {
     uint64_t tenant; /* 0: there is no turn */
+    int64_t load;    /* as in struct tenant_row */
     struct ticket ticket;
     struct offer offer;
 };
@@ -16,6 +17,8 @@ enum err turns_peek(struct queue *queue, struct queue_group *group, struct turn 
 /* Whether the turn comes before this message without a tenant. */
 enum err turn_precedes_plain(struct queue *queue, const struct queue_group *group, const struct turn *turn,
                              uint32_t priority, uint64_t number, bool *out) MUST_USE;
+/* The load of the tenant of the message `number`, or of the messages without a tenant. */
+enum err turn_load_of(struct queue *queue, struct queue_group *group, uint64_t number, int64_t *out) MUST_USE;
 /* Sends a tenant to the back. With tenant 0, the messages without one. */
 enum err turn_end(struct queue *queue, struct queue_group *group, uint64_t tenant, uint32_t priority) MUST_USE;
 
@@ -30,6 +33,7 @@ struct walk turns_unseen(const struct queue *queue, const struct queue_group *gr
 enum err turns_catch_up(struct queue *queue, struct queue_group *group) MUST_USE;
 /* TIME_CATCH_UP: one such step for each group that is behind. The time stays due until none is. */
 enum err turns_catch_up_all(struct queue *queue) MUST_USE;
-enum err turns_set_limits(struct queue *queue, struct queue_group *group, struct tenant_limits limits) MUST_USE;
+enum err turns_set_limits(struct queue *queue, struct queue_group *group, struct tenant_limits limits,
+                          enum tenant_order order) MUST_USE;
 
 #endif

@@ -315,7 +315,6 @@ def test_schedules_raw_bodies_and_the_command_line_name_tenants(node, ada):
     topic, holder = Topic(ada), getattr(node, "holder", node)
     schedule = {"every_ms": HOUR_MS, "missed": "once", "message": {"body": "x", "tenant": "scheduled"}}
     assert expect(ada.put(topic.path + "/schedules/s", schedule), 201)["message"]["tenant"] == "scheduled"
-    assert "one partition" in json.dumps(expect(ada.put(Topic(ada, partitions=2).path + "/schedules/s", schedule), 422))
     later(node, hours=1)
     expect(ada.delete(topic.path + "/schedules/s"), 204)
     expect(ada.post(topic.path + "/messages/raw", b"x", headers={"Belfry-Tenant": "raw"}, raw=True), 201)

@@ -252,6 +252,21 @@ class OneNode(Work):
         self.go(page, "me/topics/stuck/g", ".tenants")
         self.shows(page, ".tenants tbody :is(bdi, small, td)", ["<b>acme", "at its limit in flight", "2", "1"])
         self.look(page, "group-reasons")
+        self.expect(api().post(topic + "/messages", {"messages": [{"body": "stays", "tenant": "other"}]}), 201)
+        page.push("<b>acme", ".tenants button")
+        self.shows(page, ".tenant .bodies pre", ["3", "4"])
+        page.push("Pause", ".tenant .pause")
+        page.sees("their tenant is paused")
+        self.send(page, ".tenant form", max_in_flight="5")
+        page.wait("!document.querySelector('.tenant form button').disabled")
+        self.look(page, "tenant")
+        self.assertEqual(self.expect(api().get(group + "/tenant-settings"), 200)["items"],
+                         [{"tenant": "<b>acme", "paused": True, "max_in_flight": 5}])
+        page.push("", ".tenant .removal button")
+        page.push("Erase the tenant’s jobs", "dialog button")
+        self.shows(page, ".tenant .bodies pre", [])
+        page.push("All tenants", ".tenant button")
+        self.shows(page, ".bodies pre", ["stays"])
 
     def test_an_owner_takes_jobs_and_settles_them(self):
         page, api = self.enter(self.node, "inspector")

@@ -1,5 +1,5 @@
 /* The page of a consumer group. */
-import { html } from "../preact.js"
+import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { past } from "../ui/dates.js"
 import { GroupCharts } from "./operate_group_charts.js"
@@ -9,7 +9,8 @@ import { Figure, count, span, useFresh } from "./operate_parts.js"
 import { LATE_MS, Reasons } from "./operate_reasons.js"
 import { Tabs } from "./operate_tabs.js"
 import { TakeJob } from "./operate_take.js"
-import { Tenants } from "./operate_tenants.js"
+import { Tenant } from "./operate_tenant.js"
+import { TenantSettingsList, Tenants } from "./operate_tenants.js"
 import { GroupWebhook, pathOf } from "./operate_topic.js"
 import { Empty, Waiting, complain, tell } from "../ui/parts.js"
 import { explain, say } from "../words.js"
@@ -46,12 +47,18 @@ export function Group({ topic, name, gone }) {
   const path = pathOf(topic, name), [group, problem, readGroup] = useFresh(path, LOOK_MS)
   const [consumers, refusal, readConsumers] = useFresh(path + "/consumers", LOOK_MS)
   const [counts, , readTopic] = useFresh(pathOf(topic), LOOK_MS)
+  const [chosen, setChosen] = useState(null), choose = tenant => setChosen({ path, tenant })
   if (!group) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
   const again = () => Promise.all([readGroup(), readConsumers(), readTopic()])
+  if (chosen?.path === path) {
+    return html`<${Tenant} topic=${topic} group=${name} tenant=${chosen.tenant} changed=${again}
+      close=${() => setChosen(null)} />`
+  }
   const isUpgrading = refusal?.code === "upgrading", delayed = counts?.delayed ?? 0, shared = { path, group, again }
   const tabs = [...jobTabs(topic, group, delayed, again), {
     name: "setup", title: say("settings"), form: !isUpgrading && html`<${GroupSettings} ...${shared} />`,
-    show: () => html`<${GroupWebhook} topic=${topic} group=${name} /><${Removal} ...${shared} gone=${gone} />`,
+    show: () => html`${!isUpgrading && html`<${TenantSettingsList} path=${path} choose=${choose} />`}
+      <${GroupWebhook} topic=${topic} group=${name} /><${Removal} ...${shared} gone=${gone} />`,
   }]
   return html`<${Reasons} group=${group} delayed=${delayed} />
     <div class="group-head"><dl class="figures">
@@ -62,7 +69,8 @@ export function Group({ topic, name, gone }) {
       ${!isUpgrading && html`<${PauseButton} ...${shared} />`}</div>
     <${GroupCharts} path=${path} group=${group} />
     <div class="beside"><${Tabs} label=${say("jobsByState")} tabs=${tabs} first=${tabs.find(tab => tab.total)?.name} />
-      <div class="aside">${group.tenants > 0 && html`<${Tenants} path=${path} total=${group.tenants} />`}
+      <div class="aside">
+        ${group.tenants > 0 && html`<${Tenants} path=${path} total=${group.tenants} choose=${choose} />`}
         ${isUpgrading ? html`<p class="hint upgrading">${say("jobsUpgrading")}</p>`
         : html`<${FindJob} path=${path} />`}
         ${consumers && html`<${TakeJob} path=${path} changed=${again} />

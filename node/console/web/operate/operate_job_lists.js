@@ -62,7 +62,7 @@ export function Messages({ topic, group, list, again, ...rest }) {
   return html`<${List} path=${pathOf(topic, group) + list} row=${row} ...${rest} />`
 }
 
-export function DeadLetters({ path, total, again }) {
+export function DeadLetters({ path, total, filter, again }) {
   const list = path + "/dead-letters"
   const redrive = (body, n, remove) => call("POST", list + "/redrive", body).then(() => {
     remove?.()
@@ -77,6 +77,7 @@ export function DeadLetters({ path, total, again }) {
       ${say("redrive")}</button>
     <button type="button" class="quiet drop" onClick=${() => drop(message.id, remove)}>${say("eraseOne")}</button>
   </span><//>`
+  if (filter) return html`<${List} path=${`${list}?${filter}`} version=${total} row=${row} />`
   return total === 0 ? html`<p class="hint">${say("noJobsHere")}</p>` : html`<p class="buttons">
       <button type="button" onClick=${() => redrive({ max: total }, total)}>${say("redriveAll")}</button>
       <button type="button" class="second" onClick=${dropAll}>${say("dropDead")}</button></p>

@@ -24,8 +24,8 @@ export function Consumers({ page }) {
 
 export const isPaused = group => Boolean(group.paused || group.paused_until)
 
-export function PauseButton({ path, group, again }) {
-  const toggle = () => call("POST", path + (isPaused(group) ? "/resume" : "/pause")).then(again, complain)
+export function PauseButton({ path, group, body, again }) {
+  const toggle = () => call("POST", path + (isPaused(group) ? "/resume" : "/pause"), body).then(again, complain)
   return html`<button type="button" class="second pause" onClick=${toggle}>
     ${say(isPaused(group) ? "resumeGroup" : "pauseGroup")}</button>`
 }
@@ -42,6 +42,7 @@ const LIMITS = [
 const settingsOf = group => ({
   ...Object.fromEntries(LIMITS.map(([name, , usual]) => [name, group[name] ?? usual])),
   dead_letter_topic: group.dead_letter_topic ?? "",
+  tenant_order: group.tenant_order ?? "round_robin",
 })
 
 /** Sends only what the user has changed. */
@@ -51,6 +52,7 @@ export function GroupSettings({ path, group, again }) {
     const wanted = {
       ...Object.fromEntries(LIMITS.map(([name, , , unit]) => [name, Math.round(Number(fields[name]) * unit)])),
       dead_letter_topic: fields.dead_letter_topic.trim(),
+      tenant_order: fields.tenant_order,
     }
     await call("PUT", path, Object.fromEntries(Object.entries(wanted).filter(([name, value]) => value !== shown[name])))
     setShown(wanted)
@@ -63,7 +65,10 @@ export function GroupSettings({ path, group, again }) {
   return html`<section class="group-settings"><h2>${say("groupSettings")}</h2><form onSubmit=${submit}>
     <div class="settings">${LIMITS.map(number)}
       <${Name} name="dead_letter_topic" label=${say("deadLetterTopic")} defaultValue=${shown.dead_letter_topic}
-        error=${explainField(problem, "dead_letter_topic")} /></div>
+        error=${explainField(problem, "dead_letter_topic")} />
+      <${Field} as="select" name="tenant_order" label=${say("tenantOrder")}>
+        ${["round_robin", "fewest_in_flight"].map(order => html`<option value=${order}
+          selected=${order === shown.tenant_order}>${say("order_" + order)}</option>`)}<//></div>
     <${Refusal} problem=${problem} fields=${Object.keys(shown)} />
     <button disabled=${busy}>${say("save")}</button></form></section>`
 }

@@ -1,16 +1,22 @@
-/* The tenants with the largest backlogs in a group. */
+/* The tenants with the largest backlogs in a group, and those with their own settings. */
 import { html, useState } from "../preact.js"
-import { LOOK_MS } from "./operate_jobs.js"
-import { Table, count, useFresh } from "./operate_parts.js"
+import { LOOK_MS, isPaused } from "./operate_jobs.js"
+import { Table, count, useFresh, usePages } from "./operate_parts.js"
+import { Name } from "./operate_topic.js"
+import { useSubmit } from "../ui/parts.js"
 import { explain, say } from "../words.js"
 
 const SHOWN = 8
 
-const row = ({ tenant, depth, waiting, in_flight, held_by }) => html`<tr key=${tenant}>
-  <th scope="row"><bdi>${tenant}</bdi>${held_by && html`<small class="late">${say("at_" + held_by)}</small>`}</th>
+const Opener = ({ tenant, choose }) =>
+  html`<button type="button" class="quiet" onClick=${() => choose(tenant)}><bdi>${tenant}</bdi></button>`
+
+const row = ({ tenant, depth, waiting, in_flight, held_by }, choose) => html`<tr key=${tenant}>
+  <th scope="row"><${Opener} tenant=${tenant} choose=${choose} />
+    ${held_by && html`<small class="late">${say("at_" + held_by)}</small>`}</th>
   <td class="number">${count(depth + waiting)}</td><td class="number">${count(in_flight)}</td></tr>`
 
-export function Tenants({ path, total }) {
+export function Tenants({ path, total, choose }) {
   const [name, setName] = useState(""), filter = name && "&tenant=" + encodeURIComponent(name)
   const [page, problem] = useFresh(`${path}/tenants?limit=${SHOWN}${filter}`, LOOK_MS)
   const heads = [[say("tenant")], [say("depth"), "number"], [say("inFlight"), "number"]]
@@ -21,5 +27,16 @@ export function Tenants({ path, total }) {
     ${problem && html`<p class="error">${explain(problem)}</p>`}
     ${page?.items.length === 0 && html`<p class="hint">${say("nothingWaits")}</p>`}
     ${page?.items.length > 0 && html`<${Table} label=${say("largestTenants")} heads=${heads}>
-      ${page.items.map(row)}<//>`}</section>`
+      ${page.items.map(one => row(one, choose))}<//>`}</section>`
+}
+
+/** Opens any tenant, also one without jobs. */
+export function TenantSettingsList({ path, choose }) {
+  const { items, footer } = usePages(path + "/tenant-settings")
+  const [, , submit] = useSubmit(async ({ tenant }) => choose(tenant))
+  return html`<section class="tenants tenant-settings"><h2>${say("tenantsWithSettings")}</h2>
+    ${items?.map(one => html`<p key=${one.tenant}><${Opener} tenant=${one.tenant} choose=${choose} />
+      ${isPaused(one) && html` <small class="late">${say("at_tenant_paused")}</small>`}</p>`)}${footer}
+    <form onSubmit=${submit}><${Name} name="tenant" label=${say("tenant")} required maxlength="128" />
+      <button class="second">${say("openTenant")}</button></form></section>`
 }
