@@ -16,6 +16,7 @@
 #include "node/cli/operator_table.h"
 #include "node/cli/topic_file.h"
 #include "node/import/operator_import.h"
+#include "node/import/user_import.h"
 #include "node/local/local.h"
 
 #define NODE (WITH(DATA) | WITH(URL) | WITH(TOKEN_FILE) | WITH(CA_FILE))
@@ -30,7 +31,8 @@ static const char scopes[] =
     "SCOPES are separated by commas: topics, channels or reminders, then :read or :write, and optionally a colon and\n"
     "  one topic's name or channel's id. Without them the key may do all that its account may. It is shown only once.\n"
     "  The scope topics:observe shows the settings and statistics of topics, but no messages.\n"
-    "  With accounts:read and accounts:write, an administrator's key looks up, lists, creates and disables accounts.";
+    "  With accounts:read and accounts:write, an administrator's key looks up, lists, creates and disables accounts.\n"
+    "  With claims:write, it sets the claims of their access tokens.";
 static const char no_topic[] = "there is no such topic; belfry topics lists them";
 static const char no_topic_yet[] =
     "there is no such topic; belfry topics lists them, and belfry topics create adds one";
@@ -332,6 +334,12 @@ static const struct command commands[] = {
      "mongoexport\n"
      "  or sqlite3 -json; - is standard input. A later run imports what is new or changed.",
      SHOWN | WITH(PRUNE) | WITH(PRUNE_MISSING), operator_import},
+    {"import users", "FILE", "import an application's users with their password hashes",
+     "import users users.csv --dry-run",
+     "FILE is CSV or JSON lines; - is standard input. It needs the columns id, and username or email. It may have\n"
+     "  email_verified, password_hash, first_name, last_name, disabled and claims, also as Django, Supabase and\n"
+     "  Keycloak name them. A later run imports what is new or changed.",
+     SHOWN | WITH(DRY_RUN) | WITH(ENCODING), operator_import_users},
 
     {"topics", "", "list the queue's topics", "topics -o json", NULL, LISTED, operator_call, .path = "/v1/topics",
      .columns = topics, .heading = "Queue",

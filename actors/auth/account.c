@@ -14,6 +14,7 @@
 #include "actors/system/api_key_scopes.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
+#include "node/codec/field_any.h"
 
 const char *const account_roles[] = {"user", "admin", NULL};
 
@@ -24,28 +25,33 @@ enum { STATUS_CHARS_MAX = 100, BIOGRAPHY_CHARS_MAX = 500 };
         FIELD_AT(TYPE_STRING, 27, account, biography, FIELD_TEXT), .since = 3 \
     }
 
-const struct field account_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
-                                       FIELD_STRING(2, account, username, 0, 0, FIELD_REQUIRED),
-                                       FIELD_STRING(3, account, email, 0, 0, 0),
-                                       FIELD_STRING(4, account, first_name, 0, 0, 0),
-                                       FIELD_STRING(5, account, last_name, 0, 0, 0),
-                                       FIELD_ENUM(6, account, role, account_roles, FIELD_REQUIRED),
-                                       FIELD_TIME(7, account, created_at, FIELD_REQUIRED),
-                                       FIELD_TIME(8, account, updated_at, FIELD_REQUIRED),
-                                       FIELD_STRING(9, account, password, 0, 0, FIELD_HIDDEN),
-                                       FIELD_BOOL(10, account, deleted, FIELD_HIDDEN),
-                                       FIELD_STRING(12, account, alias_name, 0, 0, FIELD_HIDDEN),
-                                       FIELD_STRING(13, account, alias_username, 0, 0, FIELD_HIDDEN),
-                                       FIELD_STRING(14, account, alias_email, 0, 0, FIELD_HIDDEN),
-                                       FIELD_BOOL(15, account, minitwit, 0),
-                                       FIELD_BOOL(16, account, disabled, 0),
-                                       FIELD_BLOB(17, account, link, 0),
-                                       FIELD_INT(18, account, link_until_ms, 0, INT64_MAX, FIELD_HIDDEN),
-                                       FIELD_BOOL(19, account, keep_messages, FIELD_HIDDEN),
-                                       FIELD_BOOL(24, account, second_factor, 0),
-                                       {FIELD_AT(TYPE_BOOL, 25, account, bot, 0), .since = 2},
-                                       ABOUT_FIELDS,
-                                       FIELDS_NAMED("Account")};
+const struct field account_fields[] = {
+    FIELD_ID(1, account, id, FIELD_REQUIRED),
+    FIELD_STRING(2, account, username, 0, 0, FIELD_REQUIRED),
+    FIELD_STRING(3, account, email, 0, 0, 0),
+    FIELD_STRING(4, account, first_name, 0, 0, 0),
+    FIELD_STRING(5, account, last_name, 0, 0, 0),
+    FIELD_ENUM(6, account, role, account_roles, FIELD_REQUIRED),
+    FIELD_TIME(7, account, created_at, FIELD_REQUIRED),
+    FIELD_TIME(8, account, updated_at, FIELD_REQUIRED),
+    FIELD_STRING(9, account, password, 0, 0, FIELD_HIDDEN),
+    FIELD_BOOL(10, account, deleted, FIELD_HIDDEN),
+    FIELD_STRING(12, account, alias_name, 0, 0, FIELD_HIDDEN),
+    FIELD_STRING(13, account, alias_username, 0, 0, FIELD_HIDDEN),
+    FIELD_STRING(14, account, alias_email, 0, 0, FIELD_HIDDEN),
+    FIELD_BOOL(15, account, minitwit, 0),
+    FIELD_BOOL(16, account, disabled, 0),
+    FIELD_BLOB(17, account, link, 0),
+    FIELD_INT(18, account, link_until_ms, 0, INT64_MAX, FIELD_HIDDEN),
+    FIELD_BOOL(19, account, keep_messages, FIELD_HIDDEN),
+    FIELD_BOOL(24, account, second_factor, 0),
+    {FIELD_AT(TYPE_BOOL, 25, account, bot, 0), .since = 2},
+    ABOUT_FIELDS,
+    {FIELD_AT(TYPE_STRING, 40, account, claims, FIELD_TEXT), .sub = field_any, .since = TOKEN_CLAIMS_SINCE},
+    {FIELD_AT(TYPE_STRING, 41, account, external_id, 0), .since = USER_IMPORT_SINCE},
+    {FIELD_AT(TYPE_BYTES, 42, account, import_base, FIELD_HIDDEN), .since = USER_IMPORT_SINCE},
+    {FIELD_AT(TYPE_BOOL, 43, account, email_verified, FIELD_HIDDEN), .since = TOKEN_CLAIMS_SINCE},
+    FIELDS_NAMED("Account")};
 
 const struct field profile_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
                                        FIELD_STRING(2, account, username, 0, 0, FIELD_REQUIRED),
@@ -118,6 +124,8 @@ enum err account_reply_own(struct reply *reply, const struct caller *caller, str
     if (caller_has_key(caller)) {
         TRY(field_unpack(account_fields, packed, &account));
         FIELD_CLEAR(account_fields, &account, struct account, email);
+        FIELD_CLEAR(account_fields, &account, struct account, claims);
+        FIELD_CLEAR(account_fields, &account, struct account, external_id);
         reply_struct(reply, account_fields, &account);
     }
     return OK;

@@ -14,6 +14,7 @@
 #include "actors/auth/old_password.h"
 #include "actors/auth/options.h"
 #include "actors/auth/second_factor_steps.h"
+#include "actors/auth/token_claims.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
 #include "actors/shared/sealed_field.h"
@@ -132,6 +133,13 @@ static const struct op ops[] = {
     {AUTH_GET_ACCOUNT, OP_QUERY, 0, ROLE_ADMIN, 200, "get_account", METHOD_GET, "/v1/accounts/{id}",
      "Get an account by its id", IN(session_id_fields, session_id_in), .out = account_details_fields,
      .address = account_details_address, .query = account_details_query, .scope = NEEDS_ACCOUNTS_READ},
+    {AUTH_PUT_TOKEN_CLAIMS, OP_PROCEDURE, 0, ROLE_ADMIN, 204, "put_account_claims", METHOD_PUT,
+     "/v1/accounts/{id}/claims", "Set the application's claims in an account's access tokens",
+     IN(token_claims_in_fields, token_claims_in), .state_size = sizeof(struct token_claims_in),
+     .steps = token_claims_put_steps, .scope = NEEDS_CLAIMS_WRITE, .since = TOKEN_CLAIMS_SINCE},
+    {AUTH_SET_TOKEN_CLAIMS, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "set_token_claims",
+     IN(token_claims_in_fields, token_claims_in), .reduce = token_claims_set_reduce, .ends_access = true,
+     .since = TOKEN_CLAIMS_SINCE},
     {AUTH_MAKE_USER, OP_PROCEDURE, OP_SECRET | OP_HASHES, ROLE_ADMIN, 201, "make_user", METHOD_POST, "/v1/users",
      "Create an account for a user", IN(signup_fields, signup_in), .out = account_fields,
      .state_size = sizeof(struct login_state), .steps = make_user_steps, .scope = NEEDS_ACCOUNTS_WRITE},

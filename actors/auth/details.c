@@ -3,27 +3,32 @@
 
 #include "actors/auth/ask.h"
 #include "actors/auth/email.h"
+#include "actors/features.h"
+#include "node/codec/field_any.h"
 
 struct account_details {
     struct fieldset set;
     struct id id;
-    struct bytes username, email, first_name, last_name;
+    struct bytes username, email, first_name, last_name, claims, external_id;
     int role;
     bool email_verified, disabled, bot;
     int64_t created_at, updated_at;
 };
-const struct field account_details_fields[] = {FIELD_ID(1, account_details, id, FIELD_REQUIRED),
-                                               FIELD_STRING(2, account_details, username, 0, 0, FIELD_REQUIRED),
-                                               FIELD_STRING(3, account_details, email, 0, 0, 0),
-                                               FIELD_BOOL(4, account_details, email_verified, FIELD_REQUIRED),
-                                               FIELD_STRING(5, account_details, first_name, 0, 0, 0),
-                                               FIELD_STRING(6, account_details, last_name, 0, 0, 0),
-                                               FIELD_ENUM(7, account_details, role, account_roles, FIELD_REQUIRED),
-                                               FIELD_BOOL(8, account_details, disabled, FIELD_REQUIRED),
-                                               FIELD_BOOL(9, account_details, bot, FIELD_REQUIRED),
-                                               FIELD_TIME(10, account_details, created_at, FIELD_REQUIRED),
-                                               FIELD_TIME(11, account_details, updated_at, FIELD_REQUIRED),
-                                               FIELDS_NAMED("AccountDetails")};
+const struct field account_details_fields[] = {
+    FIELD_ID(1, account_details, id, FIELD_REQUIRED),
+    FIELD_STRING(2, account_details, username, 0, 0, FIELD_REQUIRED),
+    FIELD_STRING(3, account_details, email, 0, 0, 0),
+    FIELD_BOOL(4, account_details, email_verified, FIELD_REQUIRED),
+    FIELD_STRING(5, account_details, first_name, 0, 0, 0),
+    FIELD_STRING(6, account_details, last_name, 0, 0, 0),
+    FIELD_ENUM(7, account_details, role, account_roles, FIELD_REQUIRED),
+    FIELD_BOOL(8, account_details, disabled, FIELD_REQUIRED),
+    FIELD_BOOL(9, account_details, bot, FIELD_REQUIRED),
+    FIELD_TIME(10, account_details, created_at, FIELD_REQUIRED),
+    FIELD_TIME(11, account_details, updated_at, FIELD_REQUIRED),
+    {FIELD_AT(TYPE_STRING, 12, account_details, claims, FIELD_TEXT), .sub = field_any, .since = TOKEN_CLAIMS_SINCE},
+    {FIELD_AT(TYPE_STRING, 13, account_details, external_id, 0), .since = USER_IMPORT_SINCE},
+    FIELDS_NAMED("AccountDetails")};
 #define COPY(member) FIELD_SET(account_details_fields, &details, struct account_details, member, account.member)
 
 enum err account_details_pack(struct rows *rows, struct id id, struct arena *arena, struct buf *out)
@@ -51,6 +56,12 @@ enum err account_details_pack(struct rows *rows, struct id id, struct arena *are
     }
     if (account.last_name.len > 0) {
         COPY(last_name);
+    }
+    if (account.claims.len > 0) {
+        COPY(claims);
+    }
+    if (account.external_id.len > 0) {
+        COPY(external_id);
     }
     field_pack(out, account_details_fields, &details);
     return OK;

@@ -510,7 +510,7 @@ static enum err login_rehash(struct procedure *p)
     FIELD_SET(new_session_fields, &st->session, struct new_session, password,
               arena_copy(p->arena, bytes_str(st->job.phc)));
     st->session.set.has |= field_bit(field_index(new_session_fields, offsetof(struct new_session, code)));
-    if (st->job.rehash) {
+    if (st->job.rehash && !st->has_verified_again) {
         procedure_password(p, &st->job, false);
     }
     return OK;
@@ -526,7 +526,7 @@ static enum err login_session(struct procedure *p)
     }
     make_token(p, &st->token);
     fill_new_session(p, &st->token, &st->session);
-    if (st->job.rehash) {
+    if (st->session.password.len > 0 && !bytes_is(st->session.password, st->job.phc)) { /* login_rehash has hashed */
         FIELD_SET(new_session_fields, &st->session, struct new_session, rehashed, bytes_str(st->job.phc));
     }
     /* From before the session is made: whoever ends it meanwhile revokes what is signed with the answer. */
@@ -538,11 +538,19 @@ static enum err login_session(struct procedure *p)
 static enum err login_answer(struct procedure *p)
 {
     struct login_state *st = p->state;
+    /* Two first sign-ins both replace an imported hash. The slower one compares its password with the new hash. */
+    if (p->err == ERR_INVALID_CREDENTIALS && st->session.password.len > 0 && !st->has_verified_again) {
+        st->has_verified_again = true;
+        st->session = (struct new_session){0};
+        procedure_chain(p, login_find_steps);
+        return OK;
+    }
+    TRY(p->err);
     TRY(answer_with_session(p));
     return session_answer(p, &st->token, st->account, st->stamp_ms);
 }
 
-const struct step login_session_steps[] = {{"session", login_session, false}, {"answer", login_answer, false}, {0}};
+const struct step login_session_steps[] = {{"session", login_session, false}, {"answer", login_answer, true}, {0}};
 
 void login_by_approval(struct procedure *p, const struct caller *approver, struct id approval)
 {

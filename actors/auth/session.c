@@ -4,6 +4,7 @@
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/token_claims.h"
 #include "actors/features.h"
 #include "actors/services/tokens.h"
 #include "actors/shared/push_outbox.h"
@@ -277,6 +278,7 @@ enum err session_new(struct command_context *ctx, const void *raw, struct reply 
         TRY(err);
     }
     FIELD_SET(auth_created_fields, &out, struct auth_created, session, session);
+    TRY(token_claims_complete(ctx, id, &value));
     FIELD_SET(auth_created_fields, &out, struct auth_created, account, value);
     reply_struct(reply, auth_created_fields, &out);
     return OK;
@@ -345,6 +347,7 @@ enum err session_rotate(struct command_context *ctx, const void *raw, struct rep
         return ERR_INVALID_REFRESH_TOKEN;
     }
     TRY(rotate_row(ctx, in, id, &session, &out));
+    TRY(token_claims_complete(ctx, id, &account_row));
     FIELD_SET(auth_rotated_fields, &out, struct auth_rotated, account, account_row);
     reply_struct(reply, auth_rotated_fields, &out);
     return OK;
@@ -400,7 +403,8 @@ enum err session_answer(struct procedure *p, const struct refresh_token *token, 
     struct buf access = {0}, refresh = {0};
     TRY(field_unpack(account_fields, account, &out.user));
     enum role role = out.user.role == 1 ? ROLE_ADMIN : ROLE_USER;
-    enum err err = procedure_sign(p, token->account, token->session, role, stamp_ms, BYTES_NONE, &access);
+    enum err err =
+        procedure_sign(p, token->account, token->session, role, stamp_ms, token_claims_members(p, &out.user), &access);
     if (err == OK) {
         text_base64url_add(&refresh, bytes_of(token, sizeof *token));
         FIELD_SET(session_out_fields, &out, struct session_out, access_token, buf_bytes(&access));

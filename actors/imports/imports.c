@@ -1,6 +1,9 @@
 /* The kind's table, and what a thing is. */
+#include "actors/auth/details.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/imports/inner.h"
+#include "actors/imports/user_procedure.h"
 #include "actors/messages/limits.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/record.h"
@@ -50,6 +53,8 @@ static const struct table tables[] = {
     {TABLE_ORIGIN, "imported_things", true, .bound = "administrators import them",
      .stays = "a repeated import must not bring back what was deleted"},
     {TABLE_OLD_ID, "old_ids", false, .follows = TABLE_ORIGIN, .stays = "as its origin does"},
+    {TABLE_IMPORTED_USER, "imported_users", false, .bound = "administrators import them",
+     .stays = "a repeated import must not bring back a deleted account"},
     {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
@@ -70,6 +75,21 @@ static const struct op ops[] = {
      IN(origins_in_fields, origins_in), .out = origin_out_fields, .query = origins_query, .scope = NEEDS_SESSION},
     {IMPORTS_TAKE, OP_COMMAND, .name = "take", IN(take_fields, take_in), .out = import_out_fields,
      .reduce = imports_take, .has_follow_ups = true},
+    {IMPORTS_USERS, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "import_users", METHOD_POST, "/v1/imported-users",
+     "Import an application's users with their password hashes", IN(user_import_in_fields, user_import_in),
+     .out = user_import_out_fields, .state_size = sizeof(struct user_import_state), .steps = user_import_steps,
+     .completion = COMPLETION_PARTIAL, .scope = NEEDS_SESSION, .since = USER_IMPORT_SINCE},
+    {IMPORTS_GET_USER, OP_QUERY, 0, ROLE_ADMIN, 200, "get_imported_user", METHOD_GET,
+     "/v1/imported-users/{external_id}", "Get an imported account by the application's id",
+     IN(imported_user_id_fields, imported_user), .out = account_details_fields, .address = imported_user_address,
+     .query = imported_user_query, .scope = NEEDS_ACCOUNTS_READ, .since = USER_IMPORT_SINCE},
+    {IMPORTS_RESERVE_NAMES, OP_COMMAND, .name = "reserve_user_names", IN(user_names_fields, user_batch),
+     .reduce = user_names_reserve, .completion = COMPLETION_BY_ALARM, .since = USER_IMPORT_SINCE},
+    {IMPORTS_STORE_USERS, OP_COMMAND, .name = "store_users", IN(user_writes_fields, user_batch),
+     .reduce = user_writes_store, .has_follow_ups = true, .since = USER_IMPORT_SINCE},
+    {IMPORTS_CLOSE_NAMES, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "close_user_names",
+     IN(user_names_fields, user_batch), .reduce = user_names_close, .completion = COMPLETION_BY_ALARM,
+     .since = USER_IMPORT_SINCE},
     {0}};
 
 const struct kind imports_kind = {

@@ -47,6 +47,8 @@ TARGETS = [
     Target("CPU per write, with increments every 5 s over without", floor=1.1),
     Target("restore with 100 ms for each request, s", floor=180),
     Target("restore with 100 ms for each request: more memory, MiB", floor=256),
+    Target("CPU per imported user, larger file over smaller", floor=1.5),
+    Target("import of * users: memory of command and node, MiB", floor=256),
 
     *no_worse("*/s", "write latency at 500/s: p??, ms", "delivery latency at 500/s: p??, ms", "failover pause *, ms"),
     *(Target(f"{work}, * @ 3x: goodput, %", floor=50, goal=90, more_is_better=True)

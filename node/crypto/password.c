@@ -41,12 +41,26 @@ static bool bcrypt_matches(const struct old_hash *hash, struct bytes password)
     return matches;
 }
 
+/* Django gives bcrypt the SHA-256 of the password in hexadecimal, so that all of a long password counts. */
+static bool bcrypt_sha256_matches(const struct old_hash *hash, struct bytes password)
+{
+    uint8_t digest[crypto_hash_sha256_BYTES];
+    char hex[2 * sizeof digest + 1];
+    CHECK(crypto_hash_sha256(digest, password.ptr, password.len) == 0);
+    bool matches = bcrypt_matches(hash, bytes_str(sodium_bin2hex(hex, sizeof hex, digest, sizeof digest)));
+    sodium_memzero(digest, sizeof digest);
+    sodium_memzero(hex, sizeof hex);
+    return matches;
+}
+
 static bool old_hash_matches(const struct old_hash *hash, struct bytes password)
 {
     uint8_t key[OLD_HASH_KEY_BYTES];
     bool made = false;
     switch (hash->type) {
     case OLD_HASH_BCRYPT: return bcrypt_matches(hash, password);
+    case OLD_HASH_BCRYPT_SHA256: return bcrypt_sha256_matches(hash, password);
+    case OLD_HASH_ARGON2: return crypto_pwhash_str_verify(hash->argon2, (const char *)password.ptr, password.len) == 0;
     case OLD_HASH_PBKDF2:
         made = PKCS5_PBKDF2_HMAC((const char *)password.ptr, (int)password.len, hash->salt, (int)hash->salt_len,
                                  (int)hash->cost, EVP_get_digestbyname(hash->digest), (int)hash->key_len, key) == 1;
@@ -61,11 +75,16 @@ static bool old_hash_matches(const struct old_hash *hash, struct bytes password)
 
 /* ---- any hash ---- */
 
+static bool is_foreign(const char *phc, struct old_hash *out)
+{
+    return !bytes_start_with(bytes_str(phc), BYTES_LIT("$argon2")) && old_hash_read(bytes_str(phc), out) == NULL;
+}
+
 bool password_verify(const char *phc, struct bytes password)
 {
     struct buf text = {0};
     struct old_hash old;
-    if (old_hash_parse(bytes_str(phc), &old)) {
+    if (is_foreign(phc, &old)) {
         return password.len > 0 && old_hash_matches(&old, password);
     }
     text_normalise(password, &text);
@@ -80,6 +99,5 @@ bool password_verify(const char *phc, struct bytes password)
 bool password_needs_rehash(const struct password_cost *cost, const char *phc)
 {
     struct old_hash old;
-    return old_hash_parse(bytes_str(phc), &old) ||
-           crypto_pwhash_str_needs_rehash(phc, cost->passes, cost->memory_bytes) == 1;
+    return is_foreign(phc, &old) || crypto_pwhash_str_needs_rehash(phc, cost->passes, cost->memory_bytes) == 1;
 }

@@ -13,7 +13,9 @@ from shared_fixtures import node_fixture
 SOME_ID = "01900000-0000-8001-8000-000000000001"
 BOTH = "accounts:read", "accounts:write"
 ADMINISTRATIVE = {("GET", "/v1/accounts/{id}"): ["accounts:read"], ("GET", "/v1/users"): ["accounts:read"],
-                  ("POST", "/v1/users"): ["accounts:write"], ("PATCH", "/v1/users/{username}"): list(BOTH)}
+                  ("POST", "/v1/users"): ["accounts:write"], ("PATCH", "/v1/users/{username}"): list(BOTH),
+                  ("GET", "/v1/imported-users/{external_id}"): ["accounts:read"],
+                  ("PUT", "/v1/accounts/{id}/claims"): ["claims:write"]}
 
 node = node_fixture("--partitions", "3", "--workers", "1", "--limits", "off")
 

@@ -70,7 +70,7 @@ class Accounts(NodeTest):
         def forged(header):
             return base64.urlsafe_b64encode(json.dumps(header).encode()).rstrip(b"=").decode()
         claims = json.loads(base64.urlsafe_b64decode(payload + "=="))
-        self.assertEqual(sorted(claims), ["exp", "iat", "iss", "jti", "role", "sid", "sub"])
+        self.assertEqual(sorted(claims), ["email_verified", "exp", "iat", "iss", "jti", "role", "sid", "sub"])
         kid = json.loads(base64.urlsafe_b64decode(head + "=="))["kid"]
         admin = base64.urlsafe_b64encode(json.dumps({**claims, "role": "admin"}).encode()).rstrip(b"=").decode()
         for token in ["x", "a.b.c", head + "." + payload, head + "." + payload + ".", head + "." + admin + "." + signature,

@@ -246,12 +246,14 @@ class OneAfterTheOther(FullBrowserTest):
         keys = {"p256dh": "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4",
                 "auth": "BTBZMqHH6r4Tts7J_aSIgg"}  # RFC 8291's example; nothing is pushed
         subscription = client.post("/v1/push/subscriptions", {"endpoint": "https://push.invalid/" + name, "keys": keys})
+        client.post("/v1/imported-users", {"users": [{"external_id": "1", "username": "imported"}]})  # if an administrator
         client.things = {"/v1/push/subscriptions/{id}": self.expect(subscription, 201).json["id"],
                          "/v1/reminders/{id}": reminder, "/v1/topics/{topic}": "topic-of-" + name,
                          "/v1/topics/{topic}/groups/{group}": "group", "/v1/topics/{topic}/messages/{id}": message,
                          "/v1/topics/{topic}/groups/{group}/jobs/{id}": message,
                          "/v1/cluster/topics/{topic}": "topic-of-" + name,
                          "/v1/topics/{topic}/schedules/{name}": "schedule", "/v1/accounts/{id}": me,
+                         "/v1/imported-users/{external_id}": "1",
                          "/v1/spaces/{id}": space, "/v1/cluster/spaces/{id}": space, "/v1/channels/{id}": channel, "/v1/channels/{id}/messages/{message}": said,
                          "/v1/invitations/{code}": invitation, "/v1/users/{username}": name, "/v1/files/{id}": file,
                          "/v1/cluster/spaces/{id}/files/{file}": shared, "/v1/cluster/products/{product}": "minitwit",

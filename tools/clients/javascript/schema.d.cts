@@ -26,7 +26,7 @@ export interface components {
      * @description A stable, machine-readable error code. Later releases may add codes
      * @enum {string}
      */
-    ErrorCode: "bad_request" | "invalid_json" | "invalid_cursor" | "unauthorized" | "invalid_credentials" | "invalid_refresh_token" | "forbidden" | "not_found" | "method_not_allowed" | "request_timeout" | "conflict" | "username_taken" | "email_taken" | "stale_request" | "precondition_failed" | "too_large" | "uri_too_long" | "unsupported_media_type" | "expectation_failed" | "invalid_fields" | "idempotency_key_reuse" | "limit_reached" | "headers_too_large" | "internal" | "not_implemented" | "overloaded" | "not_leader" | "no_quorum" | "read_only" | "shutting_down" | "timeout" | "http_version" | "disk_full" | "io" | "corrupt" | "quarantined" | "too_many_streams" | "topic_full" | "cross_site" | "unsupported_coding" | "other_cluster" | "upgrading" | "outdated" | "rate_limited" | "websocket_required" | "too_many_calls" | "account_disabled" | "signup_closed" | "invalid_link" | "no_such_range" | "misdirected" | "second_factor_required" | "invalid_code" | "provider_failed" | "invitation_required" | "invalid_invitation" | "space_full" | "file_unavailable" | "file_lost" | "partition_halted" | "operation_disabled";
+    ErrorCode: "bad_request" | "invalid_json" | "invalid_cursor" | "unauthorized" | "invalid_credentials" | "invalid_refresh_token" | "forbidden" | "not_found" | "method_not_allowed" | "request_timeout" | "conflict" | "username_taken" | "email_taken" | "stale_request" | "precondition_failed" | "too_large" | "uri_too_long" | "unsupported_media_type" | "expectation_failed" | "invalid_fields" | "idempotency_key_reuse" | "limit_reached" | "headers_too_large" | "internal" | "not_implemented" | "overloaded" | "not_leader" | "no_quorum" | "read_only" | "shutting_down" | "timeout" | "http_version" | "disk_full" | "io" | "corrupt" | "quarantined" | "too_many_streams" | "topic_full" | "cross_site" | "unsupported_coding" | "other_cluster" | "upgrading" | "outdated" | "rate_limited" | "websocket_required" | "too_many_calls" | "account_disabled" | "signup_closed" | "invalid_link" | "no_such_range" | "misdirected" | "second_factor_required" | "invalid_code" | "provider_failed" | "invitation_required" | "invalid_invitation" | "space_full" | "file_unavailable" | "file_lost" | "partition_halted" | "operation_disabled" | "email_unverified" | "recent_sign_in_required";
     NewApiKey: {
       name: string;
       scopes?: string[];
@@ -99,6 +99,8 @@ export interface components {
       bot?: boolean;
       status?: string;
       biography?: string;
+      claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      external_id?: string;
     };
     AccountPage: {
       items: components["schemas"]["Account"][];
@@ -242,6 +244,8 @@ export interface components {
       readonly bot?: unknown;
       readonly status?: unknown;
       readonly biography?: unknown;
+      readonly claims?: unknown;
+      readonly external_id?: unknown;
     };
     Cluster: {
       /** Format: uuid */
@@ -774,6 +778,39 @@ export interface components {
       next_cursor: string | null;
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
+    };
+    UserImport: {
+      users: components["schemas"]["ImportedUser"][];
+      dry_run?: boolean;
+    };
+    ImportedUser: {
+      /** @description At most 255 bytes in UTF-8 */
+      external_id: string;
+      username?: string;
+      /** @description At most 254 bytes in UTF-8 */
+      email?: string;
+      email_verified?: boolean;
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      password_hash?: string;
+      first_name?: string;
+      last_name?: string;
+      disabled?: boolean;
+      /** @description At most 1024 bytes in UTF-8 */
+      claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+    };
+    UserImportResults: {
+      results: components["schemas"]["UserImportResult"][];
+    };
+    UserImportResult: {
+      external_id: string;
+      /** @enum {string} */
+      outcome: "created" | "updated" | "unchanged" | "deleted" | "conflict" | "refused";
+      /** Format: uuid */
+      id?: string;
+      detail?: string;
     };
     ChannelMessage: {
       /** Format: uuid */
@@ -1315,6 +1352,8 @@ export interface components {
       readonly bot?: unknown;
       readonly status?: unknown;
       readonly biography?: unknown;
+      readonly claims?: unknown;
+      readonly external_id?: unknown;
     };
     EventWebhook: {
       /** @description At most 2048 bytes in UTF-8 */
@@ -1359,6 +1398,12 @@ export interface components {
       created_at: string;
       /** Format: date-time */
       updated_at: string;
+      claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      external_id?: string;
+    };
+    AccountClaims: {
+      /** @description At most 1024 bytes in UTF-8 */
+      claims: ((string & Record<string, unknown>) | Record<string, unknown> | (unknown[] & Record<string, unknown>) | (number & Record<string, unknown>) | (boolean & Record<string, unknown>) | null) & Record<string, unknown>;
     };
     Channel: {
       /** Format: uuid */
@@ -5648,6 +5693,53 @@ export interface operations {
       };
     };
   };
+  importUsers: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "users": [
+         *     {
+         *       "external_id": "1042",
+         *       "username": "grace",
+         *       "email": "grace@example.org",
+         *       "email_verified": true,
+         *       "claims": {
+         *       "role": "editor"
+         *       }
+         *     }
+         *     ]
+         *   }
+         */
+        "application/json": components["schemas"]["UserImport"];
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "results": [
+           *     {
+           *       "external_id": "1042",
+           *       "outcome": "created",
+           *       "id": "0194b6f3-77a0-800b-8000-00022e8d41b7"
+           *     }
+           *     ]
+           *   }
+           */
+          "application/json": components["schemas"]["UserImportResults"];
+        };
+      };
+    };
+  };
   listInbox: {
     parameters: {
       query?: {
@@ -8035,6 +8127,35 @@ export interface operations {
       };
     };
   };
+  putAccountClaims: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example 0194b6f3-77a0-800b-8000-00022e8d41b7 */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "claims": {
+         *     "role": "editor"
+         *     }
+         *   }
+         */
+        "application/json": components["schemas"]["AccountClaims"];
+      };
+    };
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
+      };
+    };
+  };
   revokeApiKey: {
     parameters: {
       query?: never;
@@ -9458,6 +9579,42 @@ export interface operations {
       /** @description No Content */
       204: {
         content?: never;
+      };
+    };
+  };
+  getImportedUser: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example 1042 */
+        external_id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b6f3-77a0-800b-8000-00022e8d41b7",
+           *     "username": "bob",
+           *     "email": "bob@example.org",
+           *     "email_verified": true,
+           *     "role": "user",
+           *     "disabled": false,
+           *     "bot": false,
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["AccountDetails"];
+        };
       };
     };
   };
@@ -12258,6 +12415,8 @@ export interface operations {
           readonly bot?: unknown;
           readonly status?: unknown;
           readonly biography?: unknown;
+          readonly claims?: unknown;
+          readonly external_id?: unknown;
         };
       };
     };

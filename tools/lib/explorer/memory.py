@@ -41,6 +41,8 @@ def facts_in(operation: Operation, body: Any) -> dict[str, list[Any]]:
              for item in value if isinstance(item, dict)]
     if items and isinstance(items[0].get("space"), dict):
         return {"export": [items]}
+    if operation.path == "/v1/imported-users":
+        return {"external_id": [result["external_id"] for result in body["results"]]}
     names = FACTS | dict.fromkeys(("id", "_id", "ids"), operation.result_type)
     if body.get("bot"):
         names["username"] = "username"

@@ -1,5 +1,6 @@
 """Meaningful values, by the name of a field or of a `{placeholder}` in a template."""
 import base64
+import hashlib
 import hmac
 import itertools
 import random
@@ -11,6 +12,7 @@ from explorer import mocks
 from explorer.memory import Context, Memory
 
 PASSWORD = "correct horse battery"
+PASSWORD_HASH = "pbkdf2:sha256:1$salt$" + hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), b"salt", 1).hex()
 EXTREME_DATES = ["0000-01-01T00:00:00Z", "1969-12-31T23:59:59Z", "1970-01-01T00:00:00Z", "1970-01-01T00:00:00+14:00",
                  "2016-12-31T23:59:60Z", "2038-01-19T03:14:08Z", "2100-02-28T23:59:59Z", "9999-12-31T23:59:59.999Z",
                  "9999-12-31T23:59:59-12:00"]
@@ -39,6 +41,7 @@ CHOICES: dict[str, list[Any]] = {
     "events": ["account.created", "account.changed", "account.deleted", "reminder.fired", "reminder.changed"],
     "text": ["a", "{word}", "{word}", "@{username} {word}", "@{login} @everyone", "<@{member}> <#{channel}>",
              "{origin}/page", 'from:me has:file "a b"', "in:a before:9999-12-31"],
+    "claims": [{"role": "editor"}, {}, {"sub": [1.5, None]}, {"a": "é" * 100}, {"a": "x" * 1016}, {"a": "\0"}, []],
     "emoji": ["👍", "❤️", "❤", "{word}"], "secret": ["whsec_" + "A" * 32], "auth": ["A" * 22],
     # The generator of P-256 is a valid public key.
     "p256dh": ["BGsX0fLhLEJH-Lzm5WOkQPJ3A32BLeszoPShOUXYmMKWT-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfU"],
@@ -60,6 +63,11 @@ def _exported(context: Context) -> Any:
     return context.facts.get("export", [[{"space": {"id": context.owner.id}}]])[0]
 
 
+def imported_user(name: str, **changes: Any) -> dict[str, Any]:
+    return {"external_id": name, "username": name, "email": name + "@example.org", "email_verified": True,
+            "password_hash": PASSWORD_HASH, **changes}
+
+
 class Vocabulary:
     def __init__(self, rng: random.Random, memory: Memory, now: Callable[[], float]) -> None:
         self.rng, self.memory, self.now = rng, memory, now
@@ -76,6 +84,7 @@ class Vocabulary:
             "totp": self._totp,
             "other_topic": lambda context: memory.related("topic", context),
             "people": lambda context: [{"id": user.id, "account": user.id} for user in (context.owner, context.guest)],
+            "imported_users": self._imported_users,
             "exported_space": lambda context: _exported(context)[0]["space"],
             "exported_id": lambda context: _exported(context)[0]["space"]["id"],
             "exported_items": lambda context: _exported(context)[context.facts.get("done", [0])[0]:][:30],
@@ -87,6 +96,15 @@ class Vocabulary:
     def _totp(self, context: Context) -> str:
         secret = context.facts.get("secret", [""])[0]
         return totp(secret if secret.isupper() else "", self.now())
+
+    def _imported_users(self, context: Context) -> list[dict[str, Any]]:
+        """Takes few ids, so that users come again with changes. Some want the names of other accounts."""
+        changes: list[dict[str, Any]] = [
+            {}, {"disabled": True}, {"disabled": False}, {"email_verified": False}, {"password_hash": ""},
+            {"username": ""}, {"email": ""}, {"username": context.guest.name}, {"email": context.guest.email},
+            {"first_name": "語" * 100}, {"claims": self.rng.choice(CHOICES["claims"])}]
+        return [imported_user(f"moved{self.rng.randrange(200)}", **self.rng.choice(changes))
+                for _ in range(self.rng.choice([1, 3, 30]))]
 
     def known(self, name: str, context: Context) -> Any:
         """The context's own value, or None."""

@@ -10,7 +10,7 @@ import "./api_keys_words.js"
 
 const SCOPES = ["topics:observe",
   ...["topics", "channels", "reminders"].flatMap(area => [area + ":read", area + ":write"])]
-const ADMIN_SCOPES = ["accounts:read", "accounts:write"], ALL_SCOPES = [...SCOPES, ...ADMIN_SCOPES]
+const ADMIN_SCOPES = ["accounts:read", "accounts:write", "claims:write"], ALL_SCOPES = [...SCOPES, ...ADMIN_SCOPES]
 const LIFETIMES_DAYS = [7, 30, 90, 365], DAY_MS = 24 * 3600 * 1000
 const VERBATIM = { autocomplete: "off", autocapitalize: "none", spellcheck: false }
 const nameOf = scope => scope.replace(":", "_")

@@ -22,6 +22,7 @@ learn({
   scope_reminders_write: ["Create reminders", "Créer des rappels"],
   scope_accounts_read: ["Look up and list accounts", "Consulter et lister les comptes"],
   scope_accounts_write: ["Create and disable accounts", "Créer et désactiver des comptes"],
+  scope_claims_write: ["Set the claims of access tokens", "Définir les attributs des jetons d’accès"],
   scopesHint: ["Changing or deleting something needs both read and write.",
     "Modifier ou supprimer demande à la fois la lecture et l’écriture."],
   onlyTopic: ["Only this topic (optional)", "Seulement ce topic (facultatif)"],

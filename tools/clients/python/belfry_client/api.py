@@ -16,7 +16,7 @@ Problem = TypedDict('Problem', {
     'accepted': NotRequired['list[ProblemAcceptedItem]'],
     'errors': NotRequired['list[ProblemErrorsItem]'],
 })
-ErrorCode: TypeAlias = "Literal['bad_request', 'invalid_json', 'invalid_cursor', 'unauthorized', 'invalid_credentials', 'invalid_refresh_token', 'forbidden', 'not_found', 'method_not_allowed', 'request_timeout', 'conflict', 'username_taken', 'email_taken', 'stale_request', 'precondition_failed', 'too_large', 'uri_too_long', 'unsupported_media_type', 'expectation_failed', 'invalid_fields', 'idempotency_key_reuse', 'limit_reached', 'headers_too_large', 'internal', 'not_implemented', 'overloaded', 'not_leader', 'no_quorum', 'read_only', 'shutting_down', 'timeout', 'http_version', 'disk_full', 'io', 'corrupt', 'quarantined', 'too_many_streams', 'topic_full', 'cross_site', 'unsupported_coding', 'other_cluster', 'upgrading', 'outdated', 'rate_limited', 'websocket_required', 'too_many_calls', 'account_disabled', 'signup_closed', 'invalid_link', 'no_such_range', 'misdirected', 'second_factor_required', 'invalid_code', 'provider_failed', 'invitation_required', 'invalid_invitation', 'space_full', 'file_unavailable', 'file_lost', 'partition_halted', 'operation_disabled']"
+ErrorCode: TypeAlias = "Literal['bad_request', 'invalid_json', 'invalid_cursor', 'unauthorized', 'invalid_credentials', 'invalid_refresh_token', 'forbidden', 'not_found', 'method_not_allowed', 'request_timeout', 'conflict', 'username_taken', 'email_taken', 'stale_request', 'precondition_failed', 'too_large', 'uri_too_long', 'unsupported_media_type', 'expectation_failed', 'invalid_fields', 'idempotency_key_reuse', 'limit_reached', 'headers_too_large', 'internal', 'not_implemented', 'overloaded', 'not_leader', 'no_quorum', 'read_only', 'shutting_down', 'timeout', 'http_version', 'disk_full', 'io', 'corrupt', 'quarantined', 'too_many_streams', 'topic_full', 'cross_site', 'unsupported_coding', 'other_cluster', 'upgrading', 'outdated', 'rate_limited', 'websocket_required', 'too_many_calls', 'account_disabled', 'signup_closed', 'invalid_link', 'no_such_range', 'misdirected', 'second_factor_required', 'invalid_code', 'provider_failed', 'invitation_required', 'invalid_invitation', 'space_full', 'file_unavailable', 'file_lost', 'partition_halted', 'operation_disabled', 'email_unverified', 'recent_sign_in_required']"
 NewApiKey = TypedDict('NewApiKey', {
     'name': 'str',
     'scopes': NotRequired['list[str]'],
@@ -71,6 +71,8 @@ Account = TypedDict('Account', {
     'bot': NotRequired['bool'],
     'status': NotRequired['str'],
     'biography': NotRequired['str'],
+    'claims': NotRequired['Any'],
+    'external_id': NotRequired['str'],
 })
 AccountPage = TypedDict('AccountPage', {
     'items': 'list[Account]',
@@ -174,6 +176,8 @@ NewBot = TypedDict('NewBot', {
     'bot': NotRequired['Any'],
     'status': NotRequired['Any'],
     'biography': NotRequired['Any'],
+    'claims': NotRequired['Any'],
+    'external_id': NotRequired['Any'],
 })
 Cluster = TypedDict('Cluster', {
     'cluster': 'str',
@@ -523,6 +527,30 @@ ContactPage = TypedDict('ContactPage', {
     'items': 'list[Contact]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
+})
+UserImport = TypedDict('UserImport', {
+    'users': 'list[ImportedUser]',
+    'dry_run': NotRequired['bool'],
+})
+ImportedUser = TypedDict('ImportedUser', {
+    'external_id': 'str',
+    'username': NotRequired['str'],
+    'email': NotRequired['str'],
+    'email_verified': NotRequired['bool'],
+    'password_hash': NotRequired['str'],
+    'first_name': NotRequired['str'],
+    'last_name': NotRequired['str'],
+    'disabled': NotRequired['bool'],
+    'claims': NotRequired['Any'],
+})
+UserImportResults = TypedDict('UserImportResults', {
+    'results': 'list[UserImportResult]',
+})
+UserImportResult = TypedDict('UserImportResult', {
+    'external_id': 'str',
+    'outcome': "Literal['created', 'updated', 'unchanged', 'deleted', 'conflict', 'refused']",
+    'id': NotRequired['str'],
+    'detail': NotRequired['str'],
 })
 ChannelMessage = TypedDict('ChannelMessage', {
     'id': 'str',
@@ -903,6 +931,8 @@ NewUsername = TypedDict('NewUsername', {
     'bot': NotRequired['Any'],
     'status': NotRequired['Any'],
     'biography': NotRequired['Any'],
+    'claims': NotRequired['Any'],
+    'external_id': NotRequired['Any'],
 })
 EventWebhook = TypedDict('EventWebhook', {
     'url': 'str',
@@ -932,6 +962,11 @@ AccountDetails = TypedDict('AccountDetails', {
     'bot': 'bool',
     'created_at': 'str',
     'updated_at': 'str',
+    'claims': NotRequired['Any'],
+    'external_id': NotRequired['str'],
+})
+AccountClaims = TypedDict('AccountClaims', {
+    'claims': 'Any',
 })
 Channel = TypedDict('Channel', {
     'id': 'str',
@@ -2807,6 +2842,8 @@ PutUserUsernameBody = TypedDict('PutUserUsernameBody', {
     'bot': NotRequired['Any'],
     'status': NotRequired['Any'],
     'biography': NotRequired['Any'],
+    'claims': NotRequired['Any'],
+    'external_id': NotRequired['Any'],
 })
 AckMessagesBody = TypedDict('AckMessagesBody', {
     'receipts': NotRequired['list[str]'],
@@ -2922,6 +2959,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'begin_direct': ('POST', '/v1/direct', 'key', 'application/json', True),
     'upload_file': ('POST', '/v1/files', 'key', 'application/octet-stream', True),
     'list_friends': ('GET', '/v1/friends', 'safe', None, True),
+    'import_users': ('POST', '/v1/imported-users', 'once', 'application/json', True),
     'list_inbox': ('GET', '/v1/inbox', 'safe', None, True),
     'list_received_invitations': ('GET', '/v1/invitations', 'safe', None, True),
     'search_logs': ('GET', '/v1/logs', 'safe', None, False),
@@ -2985,6 +3023,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'put_event_webhook': ('PUT', '/v1/users/me/webhook', 'edit', 'application/json', True),
     'delete_event_webhook': ('DELETE', '/v1/users/me/webhook', 'delete', None, False),
     'get_account': ('GET', '/v1/accounts/{id}', 'safe', None, True),
+    'put_account_claims': ('PUT', '/v1/accounts/{id}/claims', 'safe', 'application/json', False),
     'revoke_api_key': ('DELETE', '/v1/api-keys/{id}', 'delete', None, False),
     'end_signup_invitation': ('DELETE', '/v1/auth/invitations/{id}', 'delete', None, False),
     'end_session': ('DELETE', '/v1/auth/sessions/{id}', 'delete', None, False),
@@ -3027,6 +3066,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'put_thumbnail': ('PUT', '/v1/files/{id}/thumbnail', 'safe', 'application/octet-stream', False),
     'ask_friend': ('PUT', '/v1/friends/{username}', 'safe', None, False),
     'drop_friend': ('DELETE', '/v1/friends/{username}', 'delete', None, False),
+    'get_imported_user': ('GET', '/v1/imported-users/{external_id}', 'safe', None, True),
     'get_invitation': ('GET', '/v1/invitations/{code}', 'safe', None, True),
     'accept_invitation': ('POST', '/v1/invitations/{code}', 'key', None, True),
     'get_pictures': ('GET', '/v1/pictures/{id}', 'safe', None, True),
@@ -3407,6 +3447,10 @@ class Api:
         'List friends, friend requests and blocked users (GET /v1/friends)'
         return cast('ContactPage', self._call('list_friends', {'limit': limit, 'cursor': cursor, 'state': state, 'consistency': consistency}, None, headers))
 
+    def import_users(self, body: UserImport, *, headers: Mapping[str, str] | None = None) -> UserImportResults:
+        "Import an application's users with their password hashes (POST /v1/imported-users)"
+        return cast('UserImportResults', self._call('import_users', {}, body, headers))
+
     def list_inbox(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         'List your mentions and replies, newest first (GET /v1/inbox)'
         return cast('ChannelMessagePage', self._call('list_inbox', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -3659,6 +3703,10 @@ class Api:
         'Get an account by its id (GET /v1/accounts/{id})'
         return cast('AccountDetails', self._call('get_account', {'id': id, 'consistency': consistency}, None, headers))
 
+    def put_account_claims(self, id: str, body: AccountClaims, *, headers: Mapping[str, str] | None = None) -> None:
+        "Set the application's claims in an account's access tokens (PUT /v1/accounts/{id}/claims)"
+        self._call('put_account_claims', {'id': id}, body, headers)
+
     def revoke_api_key(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Revoke an API key (DELETE /v1/api-keys/{id})'
         self._call('revoke_api_key', {'id': id}, None, headers)
@@ -3826,6 +3874,10 @@ class Api:
     def drop_friend(self, username: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Remove a friend, or cancel or decline a friend request (DELETE /v1/friends/{username})'
         self._call('drop_friend', {'username': username}, None, headers)
+
+    def get_imported_user(self, external_id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AccountDetails:
+        "Get an imported account by the application's id (GET /v1/imported-users/{external_id})"
+        return cast('AccountDetails', self._call('get_imported_user', {'external_id': external_id, 'consistency': consistency}, None, headers))
 
     def get_invitation(self, code: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Space:
         'Get the community of an invitation (GET /v1/invitations/{code})'
@@ -4869,6 +4921,10 @@ class AsyncApi:
         'List friends, friend requests and blocked users (GET /v1/friends)'
         return cast('ContactPage', await self._call('list_friends', {'limit': limit, 'cursor': cursor, 'state': state, 'consistency': consistency}, None, headers))
 
+    async def import_users(self, body: UserImport, *, headers: Mapping[str, str] | None = None) -> UserImportResults:
+        "Import an application's users with their password hashes (POST /v1/imported-users)"
+        return cast('UserImportResults', await self._call('import_users', {}, body, headers))
+
     async def list_inbox(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         'List your mentions and replies, newest first (GET /v1/inbox)'
         return cast('ChannelMessagePage', await self._call('list_inbox', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -5121,6 +5177,10 @@ class AsyncApi:
         'Get an account by its id (GET /v1/accounts/{id})'
         return cast('AccountDetails', await self._call('get_account', {'id': id, 'consistency': consistency}, None, headers))
 
+    async def put_account_claims(self, id: str, body: AccountClaims, *, headers: Mapping[str, str] | None = None) -> None:
+        "Set the application's claims in an account's access tokens (PUT /v1/accounts/{id}/claims)"
+        await self._call('put_account_claims', {'id': id}, body, headers)
+
     async def revoke_api_key(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Revoke an API key (DELETE /v1/api-keys/{id})'
         await self._call('revoke_api_key', {'id': id}, None, headers)
@@ -5288,6 +5348,10 @@ class AsyncApi:
     async def drop_friend(self, username: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Remove a friend, or cancel or decline a friend request (DELETE /v1/friends/{username})'
         await self._call('drop_friend', {'username': username}, None, headers)
+
+    async def get_imported_user(self, external_id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AccountDetails:
+        "Get an imported account by the application's id (GET /v1/imported-users/{external_id})"
+        return cast('AccountDetails', await self._call('get_imported_user', {'external_id': external_id, 'consistency': consistency}, None, headers))
 
     async def get_invitation(self, code: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Space:
         'Get the community of an invitation (GET /v1/invitations/{code})'

@@ -1,7 +1,7 @@
 """The requests that are partial by design. They are interrupted too, but any part of them may be in effect."""
 import re
 
-from explorer.atomicity.scene import Variant
+from explorer.atomicity.scene import IMPORT_USERS, Variant
 
 # A procedure declares COMPLETION_PARTIAL, which /openapi.json shows. These have no such declaration there.
 AFTER_A_KILL = {
@@ -20,5 +20,7 @@ AFTER_A_RESET = {
 
 
 def is_declared(variant: Variant, by: str = "kill") -> bool:
+    if variant.operation.name == IMPORT_USERS:  # a scene imports one user, and each user must be whole
+        return False
     patterns = AFTER_A_RESET | AFTER_A_KILL if by == "kill" else AFTER_A_RESET
     return by == "kill" and variant.operation.is_partial or any(re.search(text, str(variant)) for text in patterns)

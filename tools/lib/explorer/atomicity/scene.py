@@ -16,11 +16,12 @@ from explorer.imports import ImportGenerator
 from explorer.memory import Context, Memory, User
 from explorer.operations import NATIVE, Operation, Request, Schema
 from explorer.session import Session
-from explorer.vocabulary import PASSWORD, Vocabulary
+from explorer.vocabulary import PASSWORD, Vocabulary, imported_user
 from harness import Response
 
 NEW_PASSWORD = "another horse battery"
 PUT_TOPIC = "PUT /v1/topics/{topic}"
+IMPORT_USERS = "POST /v1/imported-users"
 KEYS = [f"k{number}" for number in range(6, 14)]  # they reach each partition, also with the observer's suffixes
 MESSAGES = [{"body": "old", "key": key} for key in KEYS]
 # With these values, a request changes something in as many partitions as it can.
@@ -48,6 +49,8 @@ class Variant:
 
 def variants_of(operation: Operation) -> list[Variant]:
     found = [Variant(operation)]
+    if operation.name == IMPORT_USERS:
+        found.append(Variant(operation, "users", "{disabled_users}"))
     for schema in (operation.query, operation.body or {}):
         for name, field in schema.get("properties", {}).items():
             choices = field.get("enum") or ([True, False] if "boolean" in field.get("type", ()) else [])
@@ -87,6 +90,7 @@ class Scene:
         self.vocabulary = Vocabulary(self.rng, session.memory, lab.now)
         self.vocabulary.computed |= {"new_name": lambda _: self.new_name(), "other_topic": self._other_topic,
                                      "narrow_topic": self._narrow_topic, "mailed": self._mailed}
+        self.vocabulary.computed |= {"imported_users": self._imported_users, "disabled_users": self._disabled_users}
         self.owner, self.guest = self._sign_up(self.new_name()), self._sign_up(self.tag + "guest")
         lab.settle()  # their emails must not overtake later ones
         self.topic_owner = self.owner
@@ -120,6 +124,21 @@ class Scene:
         name = self.new_name()
         self.send("PUT", "/v1/topics/" + name, self.admin, retain_acked=False)
         return name
+
+    def _imported_users(self, _: Context) -> list[dict[str, Any]]:
+        """Takes the name that the other request of a race wants, if it wants one."""
+        name = self.names[-1] if len(self.names) > 1 else self.new_name()
+        self.context.facts["external_id"] = [name]
+        return [imported_user(name)]
+
+    def _disabled_users(self, context: Context) -> list[dict[str, Any]]:
+        """A user who was imported before, and has signed in."""
+        user, = self._imported_users(context)
+        self.send("POST", "/v1/imported-users", self.admin, users=[user])
+        response = self.send("POST", "/v1/auth/login", login=user["username"], password=PASSWORD)
+        if response.status == 200:
+            self.credentials["imported session"] = NATIVE, bearer(response.json["access_token"])
+        return [user | {"disabled": True, "claims": {"role": "none"}}]
 
     def _mailed(self, _: Context) -> str:
         self.lab.settle()

@@ -19,7 +19,7 @@ from harness import Response
 
 TWINS_MAX = 4  # of each outcome, before a difference from it counts
 POLL_S = 0.0005
-ACCESS_KINDS = {1, 2}  # system and auth
+ACCESS_KINDS = {1, 2, 13}  # system, auth and imports
 Order = tuple[int, ...]  # which of an experiment's requests run, one after the other
 
 

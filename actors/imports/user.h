@@ -1,0 +1,50 @@
+/* A user of another application, as `belfry import users` sends them, and the row that leads to their account.
+ *
+ * Invariant: an external id has at most one account, ever. The account lives in the partition of that id's hash, so one
+ * command checks the id's row, writes it, and creates the account. An import changes only accounts that such a row
+ * names, and never takes a name from another account. */
+#ifndef BELFRY_ACTORS_IMPORTS_USER_H
+#define BELFRY_ACTORS_IMPORTS_USER_H
+
+#include "actors/kind.h"
+
+#define LIMIT_IMPORT_USERS 100      /* of one request: 422 */
+#define LIMIT_EXTERNAL_ID_BYTES 255 /* as the subject of OpenID Connect: 422 */
+
+/* Never reused. The key is a digest of the external id, which may be personal data. The value is the account's id. */
+enum { TABLE_IMPORTED_USER = 202 };
+enum imported_user_op {
+    IMPORTS_USERS = 64,
+    IMPORTS_GET_USER,
+    IMPORTS_RESERVE_NAMES,
+    IMPORTS_STORE_USERS,
+    IMPORTS_CLOSE_NAMES
+};
+
+struct imported_user {
+    struct fieldset set;
+    struct bytes external_id, username, email, password_hash, first_name, last_name;
+    struct bytes claims; /* a FIELD_ANY */
+    bool email_verified, disabled;
+};
+extern const struct field imported_user_fields[];
+#define IMPORTED_USER_HAS(user, member) FIELD_HAS(imported_user_fields, user, struct imported_user, member)
+
+enum user_outcome { USER_CREATED, USER_UPDATED, USER_UNCHANGED, USER_DELETED, USER_CONFLICT, USER_REFUSED };
+extern const char *const user_outcome_names[];
+
+/* Brings the values into the form in which an account stores them, and generates a missing username. Returns why the
+ * user cannot be imported, or NULL. */
+const char *imported_user_normalize(struct imported_user *user, struct arena *arena);
+
+struct digest imported_user_key(struct bytes external_id);
+/* `rows` are those of partition_of_name(external_id). The account may be deleted. Errors: ERR_NOT_FOUND. */
+enum err imported_user_find(struct rows *rows, struct bytes external_id, struct id *out) MUST_USE;
+
+/* GET /v1/imported-users/{external_id}. The input is a struct imported_user. */
+extern const struct field imported_user_id_fields[];
+enum err imported_user_address(const struct caller *caller, const void *in, struct arena *arena, unsigned partitions,
+                               struct address *out);
+enum err imported_user_query(struct query_context *ctx, const void *in, struct reply *reply);
+
+#endif

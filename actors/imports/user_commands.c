@@ -1,0 +1,195 @@
+/* The reducers that reserve the names of imported users, store their accounts, and close the reservations. */
+#include "actors/imports/user_commands.h"
+
+#include "actors/auth/email.h"
+#include "actors/imports/user_merge.h"
+#include "actors/shared/packed_row.h"
+#include "actors/shared/routed_event.h"
+
+const struct field user_name_fields[] = {FIELD_BLOB(1, user_name, key, LIMIT_ACTOR_KEY_BYTES),
+                                         FIELD_ID(2, user_name, account, 0), FIELD_BOOL(3, user_name, is_held, 0),
+                                         FIELD_BOOL(4, user_name, verified, 0), FIELDS_END};
+const struct field user_write_fields[] = {FIELD_ID(1, user_write, account, 0),
+                                          FIELD_INT(2, user_write, tag, 0, INT64_MAX, 0),
+                                          FIELD_OBJECT(3, user_write, user, imported_user_fields, 0), FIELDS_END};
+const struct field user_names_fields[] = {
+    FIELD_OBJECTS(1, user_batch, items, user_name_fields, struct user_name, 0, 2LL * LIMIT_IMPORT_USERS, 0),
+    FIELDS_END};
+const struct field user_writes_fields[] = {
+    FIELD_OBJECTS(1, user_batch, items, user_write_fields, struct user_write, 0, LIMIT_IMPORT_USERS, 0), FIELDS_END};
+
+static enum err expect_no_row(struct rows *rows, uint8_t table, struct bytes key)
+{
+    struct bytes value;
+    enum err err = rows_get(rows, table, key, &value);
+    if (err == OK) {
+        return ERR_CONFLICT;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* ---- names ---- */
+
+/* The name is the actor of each call. */
+static enum err each_name(struct command_context *ctx, const struct user_batch *batch,
+                          enum err (*visit)(struct command_context *ctx, const struct user_name *name))
+{
+    struct bytes rest = batch->items, item, actor = ctx->key;
+    while (field_objects_next(&rest, &item)) {
+        struct user_name name = {0};
+        if (field_unpack(user_name_fields, item, &name) != OK || id_is_none(name.account) || name.key.len == 0 ||
+            name.key.len > LIMIT_ACTOR_KEY_BYTES) {
+            return ERR_BAD_REQUEST;
+        }
+        ctx->key = name.key;
+        enum err err = visit(ctx, &name);
+        ctx->key = actor;
+        TRY(err);
+    }
+    return OK;
+}
+
+static enum err check_name(struct command_context *ctx, const struct user_name *name)
+{
+    (void)ctx;
+    return name->key.ptr[0] == NAME_USERNAME || name->key.ptr[0] == NAME_EMAIL ? OK : ERR_BAD_REQUEST;
+}
+
+static enum err check_name_is_free(struct command_context *ctx, const struct user_name *name)
+{
+    TRY(check_name(ctx, name));
+    return expect_no_row(ctx->rows, TABLE_NAME, name->key);
+}
+
+/* No request repeats a name, but a reducer that has written must not fail for any input. */
+static enum err reserve_name(struct command_context *ctx, const struct user_name *name)
+{
+    enum err err = name_reserve(ctx, &(struct name_in){.account = name->account}, NULL);
+    return err == ERR_USERNAME_TAKEN || err == ERR_EMAIL_TAKEN ? OK : err;
+}
+
+enum err user_names_reserve(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    (void)reply;
+    TRY(each_name(ctx, in, check_name_is_free));
+    return each_name(ctx, in, reserve_name);
+}
+
+/* A name that is confirmed or claimed gets its verdicts from the account, which knows better than this request. */
+static enum err close_name(struct command_context *ctx, const struct user_name *name)
+{
+    const struct claim_in verdict = {.account = name->account, .is_held = name->is_held, .verified = name->verified};
+    struct name row = {0};
+    struct bytes value;
+    enum err err = rows_get(ctx->rows, TABLE_NAME, name->key, &value);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(field_unpack(name_fields, value, &row));
+    return row.confirmed || !id_is_none(row.claimant) ? OK : name_close_claim(ctx, &verdict, NULL);
+}
+
+enum err user_names_close(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    (void)reply;
+    TRY(each_name(ctx, in, check_name));
+    return each_name(ctx, in, close_name);
+}
+
+/* ---- accounts ---- */
+
+/* The account is the actor of each call. */
+static enum err each_write(struct command_context *ctx, const struct user_batch *batch,
+                           enum err (*visit)(struct command_context *ctx, const struct user_write *write))
+{
+    struct bytes rest = batch->items, item, actor = ctx->key;
+    while (field_objects_next(&rest, &item)) {
+        struct user_write write = {0};
+        if (field_unpack(user_write_fields, item, &write) != OK || id_partition(write.account) != ctx->partition) {
+            return ERR_BAD_REQUEST;
+        }
+        ctx->key = id_bytes(&write.account);
+        enum err err = visit(ctx, &write);
+        ctx->key = actor;
+        TRY(err);
+    }
+    return OK;
+}
+
+static enum err check_write(struct command_context *ctx, const struct user_write *write)
+{
+    struct id imported;
+    uint64_t tag = 0;
+    if (write->tag == 0) {
+        struct digest key = imported_user_key(write->user.external_id);
+        TRY(expect_no_row(ctx->rows, TABLE_IMPORTED_USER, digest_bytes(&key)));
+        TRY(expect_no_row(ctx->rows, TABLE_ABORTED, ctx->key)); /* the alarm has freed its names */
+        return expect_no_row(ctx->rows, TABLE_ACCOUNT, ctx->key);
+    }
+    TRY(imported_user_find(ctx->rows, write->user.external_id, &imported));
+    enum err err = context_tag(ctx, TABLE_ACCOUNT, ctx->key, &tag);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    return id_eq(imported, write->account) && tag == (uint64_t)write->tag ? OK : ERR_CONFLICT;
+}
+
+static enum err store_account(struct command_context *ctx, struct account *account)
+{
+    FIELD_SET(account_fields, account, struct account, updated_at, ctx->wall_ms);
+    return packed_row_put(ctx->rows, TABLE_ACCOUNT, ctx->key, account_fields, account);
+}
+
+static enum err create_account(struct command_context *ctx, const struct user_write *write)
+{
+    struct digest key = imported_user_key(write->user.external_id);
+    struct account account = {0};
+    FIELD_SET(account_fields, &account, struct account, id, write->account);
+    FIELD_SET(account_fields, &account, struct account, role, 0);
+    FIELD_SET(account_fields, &account, struct account, created_at, ctx->wall_ms - (ctx->now_ms - id_ms(account.id)));
+    user_merge_into_new(&write->user, ctx->arena, &account);
+    TRY(store_account(ctx, &account));
+    TRY(rows_put(ctx->rows, TABLE_IMPORTED_USER, digest_bytes(&key), ctx->key));
+    if (write->user.email_verified) {
+        struct email email = {0};
+        FIELD_SET(email_fields, &email, struct email, verified, true);
+        TRY(packed_row_put(ctx->rows, TABLE_EMAIL, ctx->key, email_fields, &email));
+    }
+    return route_account_event(ctx, ROUTED_ACCOUNT_CREATED, account.id);
+}
+
+/* Runs an administrator's command, so that the same credentials end. */
+static enum err set_disabled(struct command_context *ctx, bool disabled)
+{
+    struct account_change change = {0};
+    struct reply reply = {0};
+    FIELD_SET(account_change_fields, &change, struct account_change, disabled, disabled);
+    enum err err = kind_op(&auth_kind, AUTH_CHANGE)->reduce(ctx, &change, &reply);
+    reply_close(&reply);
+    return err;
+}
+
+static enum err apply_write(struct command_context *ctx, const struct user_write *write)
+{
+    struct user_merge merge;
+    if (write->tag == 0) {
+        return create_account(ctx, write);
+    }
+    TRY(user_merge(ctx->rows, write->account, &write->user, ctx->arena, &merge));
+    if (!merge.has_changes) {
+        return OK;
+    }
+    TRY(store_account(ctx, &merge.account));
+    if (merge.verifies_email) {
+        TRY(email_note_verified(ctx, write->account, write->user.email));
+    }
+    if (merge.toggles_disabled) {
+        TRY(set_disabled(ctx, write->user.disabled));
+    }
+    return route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, write->account);
+}
+
+enum err user_writes_store(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    (void)reply;
+    TRY(each_write(ctx, in, check_write));
+    return each_write(ctx, in, apply_write);
+}

@@ -1,0 +1,29 @@
+/* What a repeated import does to an account that an earlier one has created.
+ *
+ * Both the old application and belfry may have changed the user since. So this is a three-way merge of each field,
+ * whose base is the value that was imported last. The account keeps digests of those values.
+ *
+ * Invariant: a value that was changed in belfry is never overwritten. For example, after a password reset here, the
+ * same file leaves the account unchanged, and a file with another hash reports a conflict. */
+#ifndef BELFRY_ACTORS_IMPORTS_USER_MERGE_H
+#define BELFRY_ACTORS_IMPORTS_USER_MERGE_H
+
+#include "actors/auth/auth.h"
+#include "actors/imports/user.h"
+
+struct user_merge {
+    enum user_outcome outcome;
+    const char *detail;     /* of a conflict or a refusal */
+    uint64_t tag;           /* of the account's row before the merge */
+    bool has_changes;       /* the following must be stored */
+    struct account account; /* with the merged texts and the new base */
+    bool toggles_disabled, verifies_email;
+};
+
+/* Fills a new account with the user's values, and with their base. Both functions take a normalized user. */
+void user_merge_into_new(const struct imported_user *user, struct arena *arena, struct account *account);
+/* Writes nothing. The result is arena memory. */
+enum err user_merge(struct rows *rows, struct id id, const struct imported_user *user, struct arena *arena,
+                    struct user_merge *out) MUST_USE;
+
+#endif

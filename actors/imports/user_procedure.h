@@ -1,0 +1,27 @@
+/* POST /v1/imported-users.
+ *
+ * The request plans each user from a read of all partitions, which is all that a dry run does. It then sends at most
+ * three commands to each partition (user_commands.h). This is optimistic concurrency control: if a command finds that
+ * its plan is out of date, the request frees its unused names, and plans the remaining users again. */
+#ifndef BELFRY_ACTORS_IMPORTS_USER_PROCEDURE_H
+#define BELFRY_ACTORS_IMPORTS_USER_PROCEDURE_H
+
+#include "actors/imports/user_commands.h"
+
+struct user_import_in {
+    struct fieldset set;
+    struct bytes users;
+    bool dry_run;
+};
+extern const struct field user_import_in_fields[], user_import_out_fields[];
+
+struct user_import_state {
+    struct user_plan *plans;
+    size_t len;
+    unsigned attempts;
+    unsigned partition; /* of the step's last command; 0 before its first */
+    bool is_stale;      /* a command of this attempt was refused */
+};
+extern const struct step user_import_steps[];
+
+#endif

@@ -1,0 +1,59 @@
+/* Turns Keycloak's password credential, which is two JSON texts inside JSON, into a PHC string. */
+#include "node/import/user_keycloak.h"
+
+#include "node/codec/json_parse.h"
+#include "node/outbound/json_members.h"
+
+static const json_t *find_credential(const json_t *credentials, const char *type)
+{
+    for (size_t i = 0; i < json_array_size(credentials); i++) {
+        if (member_has(json_array_get(credentials, i), "type", type)) {
+            return json_array_get(credentials, i);
+        }
+    }
+    return NULL;
+}
+
+bool keycloak_has_second_factor(const json_t *credentials)
+{
+    return find_credential(credentials, "otp") != NULL || find_credential(credentials, "webauthn") != NULL;
+}
+
+static const char *parameter(const json_t *data, const char *name)
+{
+    const json_t *values = json_object_get(json_object_get(data, "additionalParameters"), name);
+    const char *value = json_string_value(json_array_get(values, 0));
+    return value == NULL ? "" : value;
+}
+
+static json_t *format_hash(const json_t *data, const char *salt, const char *key)
+{
+    const char *algorithm = member_string_or_empty(data, "algorithm");
+    json_int_t iterations = json_integer_value(json_object_get(data, "hashIterations"));
+    if (strcmp(algorithm, "bcrypt") == 0) { /* of an extension, which stores the usual text */
+        return json_string(key);
+    }
+    if (strcmp(algorithm, "argon2") == 0) {
+        return json_sprintf("$argon2%s$v=%s$m=%s,t=%lld,p=%s$%.*s$%.*s", parameter(data, "type"),
+                            strcmp(parameter(data, "version"), "1.3") == 0 ? "19" : "16", parameter(data, "memory"),
+                            iterations, parameter(data, "parallelism"), (int)strcspn(salt, "="), salt,
+                            (int)strcspn(key, "="), key);
+    }
+    return json_sprintf("$%s$i=%lld$%s$%s", strcmp(algorithm, "pbkdf2") == 0 ? "pbkdf2-sha1" : algorithm, iterations,
+                        salt, key);
+}
+
+json_t *keycloak_password_hash(const json_t *credentials)
+{
+    const json_t *password = find_credential(credentials, "password");
+    if (password == NULL) {
+        return json_string("");
+    }
+    json_t *secret = json_parse(bytes_str(member_string_or_empty(password, "secretData")), 0, NULL);
+    json_t *data = json_parse(bytes_str(member_string_or_empty(password, "credentialData")), 0, NULL);
+    const char *key = member_string(secret, "value");
+    json_t *hash = key == NULL ? NULL : format_hash(data, member_string_or_empty(secret, "salt"), key);
+    json_decref(secret);
+    json_decref(data);
+    return hash;
+}

@@ -1,0 +1,308 @@
+"""`belfry import users`: hashes, file formats, repeated and interrupted imports."""
+import base64
+import concurrent.futures
+import contextlib
+import csv
+import hashlib
+import http.client
+import io
+import json
+import subprocess
+import sys
+
+import jwt
+import pytest
+
+from accounts import PASSWORD, administrator, login
+from harness import Node
+from harness.cli import belfry, operate
+from harness.client import expect
+from harness.cuts import Cutter
+from harness.hooks import advance, hashing_paused, settle
+from shared_fixtures import node_fixture
+
+FLAGS = "--partitions", "3", "--workers", "1", "--limits", "off"
+# NFKC changes the second, and bcrypt reads only a part of the third.
+PASSWORDS = ["short", "pa\u0308ß ﬁ 密码 😀", "é" * 35 + "語" * 300]
+HASH = "pbkdf2:sha256:1$salt$" + hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), b"salt", 1).hex()
+BCRYPT = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"  # of "U*U", a test vector of crypt_blowfish
+SALT = bytes(range(0, 256, 16))
+
+node = node_fixture(*FLAGS)
+
+
+@pytest.fixture(scope="module")
+def root(node):
+    return administrator(node)
+
+
+def run(node, content, *options, status=0):
+    """Returns the counts that are not zero, and standard error."""
+    if isinstance(content, list):
+        content = "".join(json.dumps(record) + "\n" for record in content)
+    done = belfry("import", "users", "-", "--data", node.data, "-o", "json", *options, status=status, text=False,
+                  input=content.encode() if isinstance(content, str) else content)
+    return {name: count for name, count in json.loads(done.stdout or "{}").items() if count}, done.stderr.decode()
+
+
+def user(name, **changes):
+    return {"external_id": name, "username": name, "email": name + "@example.org", "email_verified": True,
+            "password_hash": HASH, **changes}
+
+
+def account(root, external_id):
+    return expect(root.get(f"/v1/imported-users/{external_id}"), 200)
+
+
+def b64(raw):
+    return base64.b64encode(raw).decode()
+
+
+def keycloak_user(name, key, **data):
+    return {"id": name, "username": name, "enabled": True, "emailVerified": False, "credentials": [
+        {"type": "password", "secretData": json.dumps({"value": b64(key), "salt": b64(SALT)}),
+         "credentialData": json.dumps(data)}]}
+
+
+def check_sign_ins(node, passwords):
+    for name, password in passwords.items():
+        assert login(node, name, "x" + password).status == 401, name
+        assert login(node, name, password).status == 200, name
+        # Only belfry's own hash takes the ligature for two letters, and reads all of a long password.
+        assert login(node, name, password.replace("ﬁ", "fi")).status == 200, name
+        assert login(node, name, password + "x").status == 401, name
+
+
+def test_pbkdf2_of_keycloak_and_scrypt_of_django(node):
+    users, passwords = [], {}
+    for algorithm, digest in ("pbkdf2", "sha1"), ("pbkdf2-sha256", "sha256"), ("pbkdf2-sha512", "sha512"):
+        for number, password in enumerate(PASSWORDS):
+            key = hashlib.pbkdf2_hmac(digest, password.encode(), SALT, 27, 64)
+            users.append(keycloak_user(f"{digest}-{number}", key, algorithm=algorithm, hashIterations=27))
+            passwords[f"{digest}-{number}"] = password
+    key = hashlib.scrypt(PASSWORDS[1].encode(), salt=b"salt", n=16, r=8, p=5, dklen=64)
+    users.append(user("scrypt", password_hash="scrypt$16$salt$8$5$" + b64(key)))
+    assert run(node, users)[0] == {"created": 10}
+    check_sign_ins(node, passwords | {"scrypt": PASSWORDS[1]})
+
+
+DJANGO = """
+import json, sys, django
+from django.conf import settings
+from django.core.management import call_command
+settings.configure(INSTALLED_APPS=["django.contrib.contenttypes", "django.contrib.auth"], USE_TZ=True,
+                   DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}})
+django.setup()
+from django.contrib.auth import hashers
+from django.contrib.auth.models import User
+call_command("migrate", verbosity=0)
+passwords = json.load(sys.stdin)
+User.objects.create_superuser("Zoë", "zoe@example.org", passwords[1], first_name="Zoë")
+User.objects.create_user("mail@example.org", None, passwords[2])
+User.objects.create_user("unusable")
+User.objects.create(username="argon2", password=hashers.make_password(passwords[1], hasher="argon2"))
+for kind in "PBKDF2SHA1", "Argon2", "BCryptSHA256", "BCrypt":
+    hasher = getattr(hashers, kind + "PasswordHasher")()
+    hasher.iterations, hasher.rounds, hasher.memory_cost = 10, 4, 64
+    for number, password in enumerate(passwords):
+        User.objects.create(username=f"{kind}-{number}", password=hashers.make_password(password, hasher=hasher))
+User.objects.create(username="inactive", password=hashers.make_password("short", hasher=hasher), is_active=False)
+call_command("dumpdata", "auth.user", format="jsonl")
+"""
+
+
+@pytest.mark.needs("django-admin")
+def test_users_of_a_real_django(node, root):
+    dump = subprocess.check_output([sys.executable, "-X", "utf8", "-c", DJANGO], input=json.dumps(PASSWORDS).encode())
+    counts, report = run(node, dump)
+    assert counts == {"created": 17} and "is_superuser" in report and "without a password in the file: 1" in report
+    check_sign_ins(node, {f"{kind}-{number}": password for kind in ("PBKDF2SHA1", "Argon2", "BCryptSHA256", "BCrypt")
+                          for number, password in enumerate(PASSWORDS)})
+    check_sign_ins(node, {"Zoë": PASSWORDS[1], "mail@example.org": PASSWORDS[2], "argon2": PASSWORDS[1]})
+    assert login(node, "inactive", "short").code == "account_disabled"
+    assert login(node, "unusable", "").status == 401
+    assert account(root, 1).items() >= {"role": "user", "first_name": "Zoë", "email_verified": False}.items()
+
+
+@pytest.mark.needs("django-admin")  # these libraries are installed with it
+def test_hashes_of_independent_libraries(node):
+    import argon2
+    import bcrypt
+    users, passwords = [], {}
+    parameters = {"hashLength": ["32"], "memory": ["64"], "type": ["id"], "version": ["1.3"], "parallelism": ["1"]}
+    for number, password in enumerate(PASSWORDS):
+        key = argon2.low_level.hash_secret_raw(password.encode(), SALT, 5, 64, 1, 32, argon2.Type.ID)
+        users += [keycloak_user(f"k{number}", key, algorithm="argon2", hashIterations=5,
+                                additionalParameters=parameters),
+                  user(f"b{number}", password_hash=bcrypt.hashpw(password.encode(), bcrypt.gensalt(4, b"2a")).decode())]
+        passwords |= {f"k{number}": password, f"b{number}": password}
+    run(node, users)
+    check_sign_ins(node, passwords)
+
+
+def test_supabase(node, root):
+    run(node, "id,email,encrypted_password,email_confirmed_at,banned_until,deleted_at,role\n"
+              f"s1,s1@example.org,{BCRYPT},2024-05-01 10:00:00.123456+00,2001-01-01 00:00:00+00,null,admin\n"
+              f"s2,s2@example.org,{BCRYPT},null,2199-01-01 00:00:00+00,,authenticated\n"
+              "s3,s3@example.org,,,,2024-05-01 10:00:00+00,authenticated\n")
+    session = expect(login(node, "S1@example.org", "U*U"), 200)
+    assert session["user"]["username"].startswith("user-")
+    refreshed = expect(root.post("/v1/auth/refresh", {"refresh_token": session["refresh_token"]}), 200)
+    for token in session["access_token"], refreshed["access_token"]:
+        claims = jwt.decode(token, options={"verify_signature": False})
+        assert (claims["external_id"], claims["email_verified"], claims["role"]) == ("s1", True, "user")
+    for name in "s2", "s3":
+        assert account(root, name).items() >= {"disabled": True, "email_verified": False}.items()
+
+
+def test_a_password_alone_does_not_replace_a_second_factor(node):
+    key = hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), SALT, 1)
+    record = keycloak_user("otp", key, algorithm="pbkdf2-sha256", hashIterations=1)
+    record["credentials"].append({"type": "otp"})
+    assert "line 1: The password is left out" in run(node, [record])[1]
+    assert login(node, "otp").status == 401
+
+
+def test_concurrent_first_sign_ins_all_succeed(node):
+    run(node, [user("eager")])
+    clients = [http.client.HTTPConnection("127.0.0.1", node.port) for _ in range(4)]
+    with hashing_paused(node):
+        for client in clients:
+            client.request("POST", "/v1/auth/login", json.dumps({"login": "eager", "password": PASSWORD}),
+                           {"Content-Type": "application/json"})
+        expect(node.client().get("/v1/users/eager"), 200)
+    assert [client.getresponse().status for client in clients] == [200] * 4
+
+
+def test_a_spreadsheet_gives_the_same_accounts(node, root):
+    def saved(true="TRUE", **dialect):
+        text = io.StringIO()
+        csv.writer(text, **dialect).writerows([
+            ["ID", "User name", "E-Mail", "Email verified", "Password hash", "Last name", "claims.role", "Notes", ""],
+            ["007/a", "Renée", " renee@example.org\u00a0", true, BCRYPT, 'Null, "Jr."', "editor", "two\nlines", ""],
+            [""] * 9])
+        return text.getvalue()
+    assert run(node, saved())[0] == {"created": 1}
+    values = {"external_id": "007/a", "username": "Renée", "email": "renee@example.org", "email_verified": True,
+              "last_name": 'Null, "Jr."', "claims": {"role": "editor"}}
+    assert account(root, "007%2Fa").items() >= values.items()
+    for content in ([values], saved().encode("utf-8-sig"), saved(delimiter="\t").encode("utf-16"),
+                    "sep=;\nOur users\n\n" + saved("WAHR", delimiter=";", quoting=csv.QUOTE_ALL, lineterminator="\r")):
+        assert run(node, content)[0] == {"unchanged": 1}
+    assert "not UTF-8: line 2" in run(node, saved().encode("cp1252"), status=1)[1]
+    assert run(node, saved().encode("cp1252"), "--encoding", "windows-1252")[0] == {"unchanged": 1}
+
+
+BAD_LINES = {
+    "good,other,,,": "Line 2 has the same id",
+    "x1,GOOD,,,": "Line 2 has the same username",
+    "x2,x2,Good@example.org,,": "Line 2 has the same email address",
+    "x3,owner,,,": "Another account has this username",
+    "x4,x4,owner@example.org,,": "Another account has this email address",
+    "x,me,,,": "reserved",
+    "x,,,,": "needs a username or an email address",
+    "x,x,x@example.org.,,": "email address is not valid",
+    f"x,{'x' * 65},,,": "username: ",
+    "1.23457E+17,x,,,": "formatted number",
+    "x,x,,,maybe": 'disabled with "maybe"',
+    "x,x,,": "4 cells, but the header has 5",
+    "x,x,,!plain secret,": "no supported form",
+    f"x,x,,{BCRYPT[:-1]},": "incomplete",
+    f"x,x,,{BCRYPT.replace('$05', '$15')},": "cost 14",
+    f"x,x,,{HASH.replace(':1$', ':2000001$')},": "2,000,000 iterations",
+    f"x,x,,scrypt$16384$salt$8$9${'A' * 44},": "N*r*p up to 2^20",
+    f'x,x,,"$argon2id$v=19$m=131073,t=1,p=1${"A" * 22}${"A" * 43}",': "128 MiB",
+    f'x,x,,"$argon2id$v=19$m=65536,t=9,p=1${"A" * 22}${"A" * 43}",': "512 MiB",
+    f'x,x,,"$argon2id$v=19$m=64,t=1,p=1${"A" * 22}$",': "incomplete",
+    'x,"x,,,': "quotation mark is not closed",
+}
+
+
+def test_bad_lines_are_named_and_a_dry_run_says_the_same(node, root):
+    owner = node.signup("owner")
+    before = root.items("/v1/users")
+    content = "\n".join(["id,username,email,password,disabled", "good,good,good@example.org,,", *BAD_LINES, "z,z,,,"])
+    dry_counts, dry_report = run(node, content, "--dry-run", status=1)
+    assert root.items("/v1/users") == before
+    counts, report = run(node, content, status=1)
+    assert counts == {"created": 2, "refused": len(BAD_LINES)}
+    assert (dry_counts, dry_report) == (counts | {"dry_run": True}, report) and "plain secret" not in report
+    for number, cause in enumerate(BAD_LINES.values(), 3):
+        line, = [line for line in report.splitlines() if line.startswith(f"refused: line {number}: ")]
+        assert cause in line
+    assert expect(login(node, "owner@example.org"), 200)["user"] == owner.user
+    expect(owner.post("/v1/imported-users", {"users": [user("x")]}), 403)
+
+
+@pytest.mark.parametrize("content, cause", [
+    ("", "it is empty"), ("[\n{}]", "jq -c"), ("a,b\n1,2", "no header"), ("id,email,email\n", "two columns"),
+    ('{"password": "secret', "line 1: The line is not valid JSON"), ('{"username":"a"}', "has no id"),
+    ('{"id":1,"username":"a","credentials":[{"type":"password"}]}', "kc.sh export")])
+def test_a_file_that_cannot_be_read(node, content, cause):
+    report = run(node, content, status=1)[1]
+    assert cause in report and '"secret' not in report
+
+
+def test_a_later_import_keeps_what_was_changed_here(node, root):
+    names = "idle", "active", "leaver"
+    users = [user(name, email_verified=False, claims={"plan": "free"}) for name in names]
+    run(node, users)
+    active = node.login("active")
+    expect(root.put(f"/v1/accounts/{account(root, 'active')['id']}/claims", {"claims": {"plan": "own"}}), 204)
+    expect(root.delete("/v1/users/leaver"), 204)
+    assert run(node, users)[0] == {"unchanged": 2, "deleted": 1}
+
+    later = [user(name, password_hash=BCRYPT, claims={"plan": "paid"}, last_name="New") for name in names]
+    counts, report = run(node, later, status=1)
+    assert counts == {"updated": 1, "conflict": 1, "deleted": 1} and "password_hash, claims" in report
+    for name, plan, password in ("idle", "paid", "U*U"), ("active", "own", PASSWORD):
+        assert account(root, name).items() >= {"claims": {"plan": plan}, "last_name": "New",
+                                               "email_verified": True}.items()
+        assert login(node, name, password).status == 200
+
+    key = node.client(expect(active.post("/v1/api-keys", {"name": "key"}), 201)["key"])
+    assert run(node, [user("active", disabled=True)])[0] == {"updated": 1}
+    assert active.get("/v1/users/me").status == key.get("/v1/users/me").status == 401
+    assert account(root, "active")["last_name"] == "New"
+
+
+def test_the_same_id_of_another_application_takes_no_account(node, root):
+    run(node, [user("first")])
+    other = user("first", email="second@example.org", password_hash=BCRYPT)
+    assert "another username or email" in run(node, [other], status=1)[1]
+    assert login(node, "first", "U*U").status == 401
+    expect(root.put("/v1/users/first/email", {"email": other["email"]}), 204)
+    assert run(node, [other])[0] == {"updated": 1}
+
+
+def test_concurrent_imports_create_each_user_once(node, root):
+    users = [user(f"many{number}") for number in range(1000)]
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        for counts, report in pool.map(run, [node] * 2, [users] * 2):
+            assert sum(counts.values()) == 1000 and "progress: 1000 users, 100%" in report
+    assert sorted(item["external_id"] for item in root.items("/v1/users?q=many&limit=100")) == sorted(
+        record["external_id"] for record in users)
+
+
+def test_a_request_refuses_its_own_repetitions(root):
+    users = [user("twin"), user("twin", username="a", email=""), user("b", username="TWIN"), user("c", claims=[])]
+    results = expect(root.post("/v1/imported-users", {"users": users}), 200)["results"]
+    assert [result["outcome"] for result in results] == ["created", "refused", "refused", "refused"]
+
+
+def test_an_import_that_is_killed_and_repeated_gives_each_user_once():
+    with contextlib.closing(Node(*FLAGS)) as node:
+        cutter = Cutter(node)
+        root = administrator(node.start())
+        for after in 2, 4, 10:  # while it reserves names, stores accounts, and confirms names
+            users = [user(f"cut{after}-{number}") for number in range(12)]
+            settle(node)
+            assert cutter.cut(root, "POST", "/v1/imported-users", {"users": users}, after=after, by="kill")
+            advance(node, seconds=6)
+            counts = run(node, users)[0]
+            assert sum(counts.values()) == 12 and len(counts) == (2 if after == 4 else 1)
+            assert len(root.items(f"/v1/users?q=cut{after}-")) == 12
+            assert {login(node, record[name]).status for record in users for name in ("username", "email")} == {200}
+        settle(node)
+        node.stop()
+        operate(node, "verify", "--invariants")
