@@ -152,6 +152,22 @@ static void explain(enum outcome outcome, enum quantity_unit unit, uint64_t min,
     }
 }
 
+/* Suggests 2GiB for 2GB, if that would be accepted. */
+static void suggest_binary_unit(struct bytes text, enum quantity_unit unit, uint64_t min, uint64_t max, struct buf *why)
+{
+    struct buf binary = {0};
+    uint64_t value = 0;
+    if (text.len < 2 || toupper(text.ptr[text.len - 1]) != 'B') {
+        return;
+    }
+    buf_add(&binary, text.ptr, text.len - 2);
+    buf_printf(&binary, "%ciB", toupper(text.ptr[text.len - 2]));
+    if (convert(buf_bytes(&binary), unit, &value) == EXACT && value >= min && value <= max) {
+        buf_printf(why, "; did you mean %.*s?", (int)binary.len, (const char *)binary.ptr);
+    }
+    buf_free(&binary);
+}
+
 bool quantity_parse(struct bytes text, enum quantity_unit unit, uint64_t min, uint64_t max, uint64_t *out,
                     struct buf *why)
 {
@@ -167,6 +183,7 @@ bool quantity_parse(struct bytes text, enum quantity_unit unit, uint64_t min, ui
         buf_add_bytes(why, text);
         buf_add_lit(why, "' ");
         explain(outcome, unit, min, max, why);
+        suggest_binary_unit(text, unit, min, max, why);
     }
     return outcome == EXACT;
 }

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "node/base/cpu_limit.h"
 #include "node/base/quantity.h"
@@ -107,7 +108,7 @@ static bool is_good(const struct flag *flag, const char *value, struct buf *why)
     switch (flag->type) {
     case FLAG_SWITCH:
         buf_printf(why, "'%s' is not true or false", value);
-        return strcmp(value, "true") == 0 || strcmp(value, "false") == 0;
+        return strcasecmp(value, "true") == 0 || strcasecmp(value, "false") == 0;
     case FLAG_NUMBER: return read_number(flag, value, &number, why);
     case FLAG_TEXT:
     case FLAG_LIST: break;
@@ -125,7 +126,7 @@ static void take(struct reading *in, const struct flag *flag, const char *value)
     uint64_t number = 0;
     char *to = config_flag_member(config, flag);
     if (flag->type == FLAG_SWITCH) {
-        *(bool *)config_flag_member(config, flag) = strcmp(value, "true") == 0;
+        *(bool *)config_flag_member(config, flag) = strcasecmp(value, "true") == 0;
         return;
     }
     if (flag->type == FLAG_NUMBER) {

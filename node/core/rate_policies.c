@@ -1,5 +1,6 @@
 #include "node/core/rate_policies.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 #include "node/base/quantity.h"
@@ -21,13 +22,24 @@ static void set(struct rate_policy *policy, const char *name, uint64_t quota, ui
     policy->headers_len = (unsigned)len;
 }
 
+/* A unit without a number means one of it, as in 600/min. */
+static bool parse_window(struct bytes text, uint64_t *out, struct buf *why)
+{
+    struct buf one = {0};
+    buf_add_char(&one, '1');
+    buf_add_bytes(&one, text);
+    bool is_unit = isalpha(text.ptr[0]) && quantity_parse(buf_bytes(&one), QUANTITY_S, 1, WINDOW_S_MAX, out, NULL);
+    buf_free(&one);
+    return is_unit || quantity_parse(text, QUANTITY_S, 1, WINDOW_S_MAX, out, why);
+}
+
 static bool set_one(struct bytes word, struct rate_policies *policies, struct buf *why)
 {
     struct bytes seconds = word, name = bytes_cut(&seconds, '='), quota = bytes_cut(&seconds, '/');
     uint64_t q = 0, s = 0;
     bool off = bytes_is(quota, "off") && seconds.ptr == NULL;
     bool good = off || (text_parse_u64(quota, &q) && q > 0 && q <= QUOTA_MAX && seconds.len > 0 &&
-                        quantity_parse(seconds, QUANTITY_S, 1, WINDOW_S_MAX, &s, why));
+                        parse_window(seconds, &s, why));
     for (size_t i = 0; i < RATE_CLASSES && good; i++) {
         if (bytes_is(name, names[i])) {
             set(&policies->list[i], names[i], q, s);
