@@ -216,6 +216,10 @@ static void check_mail_templates(struct flight *flight)
     struct mail_templates templates;
     struct buf why = {0};
     if (mail_templates_load(flight->config->mail_templates, &templates, &why)) {
+        if (mail_templates_find_misnamed(flight->config->mail_templates, &templates, &why)) {
+            config_refuse(flight->config, flight->warnings, "mail-templates", "%.*s", (int)why.len,
+                          (const char *)why.ptr);
+        }
         mail_templates_close(&templates);
     } else {
         config_refuse(flight->config, flight->refused, "mail-templates", "%.*s", (int)why.len, (const char *)why.ptr);

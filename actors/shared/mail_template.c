@@ -2,6 +2,7 @@
 #include "actors/shared/mail_template.h"
 
 #include "node/base/text.h"
+#include "node/base/unicode.h"
 
 static const char *const variables[MAIL_VARIABLES] = {
     [MAIL_VAR_USERNAME] = "username", [MAIL_VAR_EMAIL] = "email", [MAIL_VAR_NEW_EMAIL] = "new_email",
@@ -65,6 +66,7 @@ struct expansion {
     struct mail_render *render;
     struct bytes link_url;
     unsigned line, used;
+    enum { IN_TEXT, IN_URL, AFTER_LINK } position;
     struct buf *why;
 };
 
@@ -86,15 +88,22 @@ static bool refuse_variable(const struct expansion *expansion, struct bytes name
     return false;
 }
 
-/* Whether the last word of the text contains "://". */
-static bool ends_in_url(struct bytes text)
+/* Follows the template's own text, so that no value decides how another is encoded. A URL begins with "://" or
+ * {{link}}. It may have letters of any script, but not directly after {{link}}: there they continue the sentence, in a
+ * language without spaces. */
+static void track_url(struct expansion *expansion, struct bytes literal)
 {
-    for (size_t end = text.len; end >= 3 && text.ptr[end - 1] > ' '; end--) {
-        if (memcmp(text.ptr + end - 3, "://", 3) == 0) {
-            return true;
+    for (size_t i = 0; i < literal.len; i++) {
+        struct bytes rest = bytes_of(literal.ptr + i, literal.len - i);
+        uint8_t c = literal.ptr[i];
+        bool ends_url = c < 0x80 ? c <= ' ' || strchr("\"<>", c) != NULL
+                                 : expansion->position == AFTER_LINK || unicode_starts_with_separator(rest);
+        if (ends_url) {
+            expansion->position = IN_TEXT;
+        } else if (expansion->position == AFTER_LINK || bytes_start_with(rest, BYTES_LIT("://"))) {
+            expansion->position = IN_URL;
         }
     }
-    return false;
 }
 
 static bool expand_variable(struct expansion *expansion, struct bytes name, struct buf *out)
@@ -112,8 +121,9 @@ static bool expand_variable(struct expansion *expansion, struct bytes name, stru
         buf_add_bytes(out, expansion->link_url);
         buf_add_str(out, render->type == MAIL_PASSWORD ? "#password=" : "#email=");
         i = MAIL_VAR_TOKEN;
+        expansion->position = AFTER_LINK;
     }
-    if (ends_in_url(buf_bytes(out))) {
+    if (expansion->position != IN_TEXT) {
         text_percent_encode(out, render->values[i]);
     } else {
         buf_add_bytes(out, render->values[i]);
@@ -140,6 +150,7 @@ static bool expand_line(struct expansion *expansion, struct bytes rest, struct b
             return refuse(expansion, "}} has no {{");
         }
         buf_add_bytes(out, literal);
+        track_url(expansion, literal);
         if (has_variable && !cut_at(&rest, "}}", &name)) {
             return refuse(expansion, "{{ has no }}");
         }
@@ -153,6 +164,7 @@ static bool expand_line(struct expansion *expansion, struct bytes rest, struct b
 static struct bytes next_line(struct expansion *expansion, struct bytes *rest)
 {
     expansion->line++;
+    expansion->position = IN_TEXT;
     return rest->len > 0 ? bytes_cut(rest, '\n') : BYTES_LIT("");
 }
 

@@ -12,11 +12,12 @@
 
 enum { TEMPLATE_BYTES_MAX = 64 << 10 };
 
-/* Not editors' backups, nor the hidden entries of a Kubernetes volume. */
+/* Not a README, editors' backups, nor the hidden entries of a Kubernetes volume. */
 static bool is_meant_as_template(const char *name)
 {
     const char *suffix = strrchr(name, '.');
-    return name[0] != '.' && suffix != NULL && (strcasecmp(suffix, ".txt") == 0 || strcasecmp(suffix, ".html") == 0);
+    return name[0] != '.' && strcasecmp(name, "README.txt") != 0 && suffix != NULL &&
+           (strcasecmp(suffix, ".txt") == 0 || strcasecmp(suffix, ".html") == 0);
 }
 
 static bool find_type(const char *name, enum mail_type *out, struct buf *why)
@@ -82,6 +83,38 @@ bool mail_templates_load(const char *directory, struct mail_templates *out, stru
         mail_templates_close(out);
     }
     return is_valid;
+}
+
+/* Returns the file name of a missing template that `name` has with another suffix or none, or NULL. */
+static const char *intended_name(const char *name, const struct mail_templates *loaded)
+{
+    size_t stem_len = strcspn(name, ".");
+    for (unsigned i = 0; i < MAIL_TYPES; i++) {
+        const char *file = mail_template_file((enum mail_type)i);
+        if (file != NULL && loaded->texts[i].len == 0 && strncasecmp(file, name, stem_len) == 0 &&
+            file[stem_len] == '.') {
+            return file;
+        }
+    }
+    return NULL;
+}
+
+bool mail_templates_find_misnamed(const char *directory, const struct mail_templates *loaded, struct buf *warning)
+{
+    DIR *entries = opendir(directory);
+    warning->len = 0;
+    if (entries == NULL) {
+        return false;
+    }
+    for (const struct dirent *entry; (entry = readdir(entries)) != NULL;) {
+        const char *intended = intended_name(entry->d_name, loaded);
+        if (intended != NULL) {
+            buf_printf(warning, "%s%s is ignored, and users get the built-in text: rename it to %s",
+                       warning->len > 0 ? "; " : "", entry->d_name, intended);
+        }
+    }
+    (void)closedir(entries);
+    return warning->len > 0;
 }
 
 void mail_templates_close(struct mail_templates *templates)

@@ -11,6 +11,8 @@ struct mail_templates {
 /* Reads and checks all templates of a directory; "" has none. After a failure `why` names the file and line, and *out
  * needs no closing. */
 bool mail_templates_load(const char *directory, struct mail_templates *out, struct buf *why) MUST_USE;
+/* Returns true, and replaces *warning, if a file such as verify-email.tmpl stands in for a template that is missing. */
+bool mail_templates_find_misnamed(const char *directory, const struct mail_templates *loaded, struct buf *warning);
 void mail_templates_close(struct mail_templates *templates);
 
 #endif

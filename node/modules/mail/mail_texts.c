@@ -67,10 +67,13 @@ static enum err start(struct node *node, char *why, size_t why_cap)
 
 static void reload(struct node *node, const struct config *config)
 {
+    const struct mail_texts *texts = module_state(node, &mail_texts_module);
     struct buf why = {0};
     if (!load(node, config, &why)) {
         log_text(node->log, LOG_ERROR, "invalid email template: keeping the previous ones", "%.*s", (int)why.len,
                  (const char *)why.ptr);
+    } else if (mail_templates_find_misnamed(config->mail_templates, &texts->templates, &why)) {
+        log_text(node->log, LOG_WARN, "misnamed email template", "%.*s", (int)why.len, (const char *)why.ptr);
     }
     buf_free(&why);
 }
