@@ -221,7 +221,9 @@ static enum err use_hash(struct procedure *p)
     FIELD_SET(set_password_fields, &st->shared.set_password, struct set_password, link,
               arena_copy(p->arena, digest_bytes(&digest)));
     st->shared.job.password = in->new_;
-    procedure_new_password(p, &st->shared.job, (struct password_choice){"/new", account.username, account.email});
+    procedure_new_password(
+        p, &st->shared.job,
+        (struct password_choice){"/new", account.username, account.email, account.first_name, account.last_name});
     return OK;
 }
 

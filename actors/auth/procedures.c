@@ -134,7 +134,9 @@ static enum err password_verify(struct procedure *p)
     struct change_state *st = p->state;
     struct account account;
     TRY(change_verify(p, ((const struct password_in *)p->in)->old, &account));
-    st->email = arena_copy(p->arena, account.email);
+    st->job.choice =
+        (struct password_choice){"/new", st->username, arena_copy(p->arena, account.email),
+                                 arena_copy(p->arena, account.first_name), arena_copy(p->arena, account.last_name)};
     FIELD_SET(set_password_fields, &st->set_password, struct set_password, old, arena_copy(p->arena, account.password));
     return OK;
 }
@@ -147,7 +149,7 @@ static enum err password_hash(struct procedure *p)
         return ERR_INVALID_CREDENTIALS;
     }
     st->job.password = in->new_;
-    procedure_new_password(p, &st->job, (struct password_choice){"/new", st->username, st->email});
+    procedure_new_password(p, &st->job, st->job.choice);
     return OK;
 }
 

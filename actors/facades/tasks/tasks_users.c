@@ -164,7 +164,9 @@ static enum err signup_begin(struct procedure *p)
     }
     /* Upstream's hash looks at 72 bytes; what is beyond this does not count either. */
     st->shared.job.password = facade_cut(password, LIMIT_PASSWORD_BYTES);
-    procedure_new_password(p, &st->shared.job, (struct password_choice){"/password", st->username, st->email});
+    struct bytes last_name = st->name, first_name = last_name.len > 0 ? bytes_cut(&last_name, ' ') : last_name;
+    procedure_new_password(p, &st->shared.job,
+                           (struct password_choice){"/password", st->username, st->email, first_name, last_name});
     return OK;
 }
 

@@ -511,8 +511,8 @@ static void password_done(void *data, const struct hash_job *result, uint64_t by
     call->by = by;
     call->hashed = true;
     if (result->err == ERR_INVALID_FIELDS) {
-        call_resume(call, reply_invalid(&call->reply, job->choice.pointer, "weak_password",
-                                        "This password is easy to guess: use several unrelated words"));
+        call_resume(call,
+                    reply_invalid(&call->reply, job->choice.pointer, "weak_password", password_advice(job->password)));
         return;
     }
     call_resume(call, judge_guess(asked, result));

@@ -1,5 +1,5 @@
 /* Applies --password-policy. zxcvbn estimates the guesses that a password takes, from common passwords, names, English
- * words, dates and keyboard patterns. */
+ * words, dates and keyboard patterns. It knows only ASCII, so it gets the password and the hints projected to that. */
 #include "node/modules/hashing/password_policy.h"
 
 #include <sodium.h>
@@ -7,8 +7,9 @@
 #include <sys/param.h>
 #include <zxcvbn.h>
 
+#include "actors/auth/limits.h"
 #include "node/base/text.h"
-#include "node/base/wipe.h"
+#include "node/base/unicode.h"
 #include "node/exec/call.h"
 
 enum { STRENGTH_BITS_MIN = 27 }; /* 10^8 guesses: zxcvbn's score 3 of 4 */
@@ -30,26 +31,28 @@ static void run(struct node *node)
     reload(node, &node->config);
 }
 
-/* Copies the start of the text in NFKC, the form in which passwords are hashed. `out` is zeroed. */
-static void copy_prefix(struct bytes text, char out[PASSWORD_JUDGED_BYTES + 1])
-{
-    struct buf normal = {0};
-    if (text.len > 0) {
-        text_normalise(text, &normal);
-        memcpy(out, normal.ptr, MIN(normal.len, (size_t)PASSWORD_JUDGED_BYTES));
-        buf_wipe(&normal);
-    }
-}
-
 struct password_hints password_hints_of(const struct password_choice *choice)
 {
     struct bytes domain = choice->email, mailbox = domain.len > 0 ? bytes_cut(&domain, '@') : domain;
-    const struct bytes known[PASSWORD_HINTS] = {BYTES_LIT("belfry"), choice->username, choice->email, mailbox};
+    const struct bytes known[PASSWORD_HINTS] = {BYTES_LIT("belfry"), choice->username, choice->email, mailbox,
+                                                choice->first_name,  choice->last_name};
     struct password_hints hints = {0};
     for (size_t i = 0; i < PASSWORD_HINTS; i++) {
-        copy_prefix(known[i], hints.words[i]);
+        unicode_project_to_ascii(known[i], hints.words[i], PASSWORD_JUDGED_BYTES);
     }
     return hints;
+}
+
+static bool is_short(struct bytes password)
+{
+    return text_chars(password) < LIMIT_PASSWORD_CHARS_MIN;
+}
+
+const char *password_advice(struct bytes password)
+{
+    _Static_assert(LIMIT_PASSWORD_CHARS_MIN == 8, "the advice names it");
+    return is_short(password) ? "This password is easy to guess: use at least 8 characters"
+                              : "This password is easy to guess: use several unrelated words";
 }
 
 bool password_is_weak(struct bytes password, const struct password_hints *hints)
@@ -61,8 +64,8 @@ bool password_is_weak(struct bytes password, const struct password_hints *hints)
             words[len++] = hints->words[i];
         }
     }
-    copy_prefix(password, judged);
-    bool is_weak = judged[0] == 0 || ZxcvbnMatch(judged, words, NULL) < STRENGTH_BITS_MIN;
+    unicode_project_to_ascii(password, judged, PASSWORD_JUDGED_BYTES);
+    bool is_weak = is_short(password) || judged[0] == 0 || ZxcvbnMatch(judged, words, NULL) < STRENGTH_BITS_MIN;
     sodium_memzero(judged, sizeof judged);
     return is_weak;
 }

@@ -1,5 +1,6 @@
 """--password-policy strict: wherever a password is chosen, and when an account is deleted."""
 import contextlib
+from urllib.parse import quote
 
 import pytest
 from accounts import administrator, login
@@ -67,3 +68,25 @@ def test_the_benchmark_still_removes_its_accounts(node):
     succeeds("bench", "read", "--url", f"http://127.0.0.1:{node.port}",
              "--seconds", "1", "--connections", "1", "--rate", "5")
     assert node.client(node.root).items("/v1/users?limit=200") == before
+
+
+@pytest.mark.parametrize("facade, path", [("tasks", "/users/signup"), ("remindme", "/api/signup/"),
+                                          ("minitwit-api", "/register")])
+def test_facades_need_eight_characters(node, facade, path):
+    form = "username=short&email=short@example.org&password=x7%23Qz&pwd=x7%23Qz"
+    response = Client(node.facades[facade]).exchange("POST", path, form,
+                                                     {"Content-Type": "application/x-www-form-urlencoded"})
+    assert response.status in (400, 422) and "at least 8 characters" in response.text
+
+
+def test_names_and_sequences_are_guessable_in_any_script(node):
+    body = {"username": "Александра", "first_name": "Xqzvíkju", "last_name": "Wrulbzkó"}
+    weak = "١٢٣٤٥٦٧٨", "абвгдежз", "СТУФХЦЧШ", "александра", "xqzvikju", "XqzvíkjuWrulbzkó", "pässwörd", "桜" * 12
+    for password in weak:
+        assert weak_field(node.client().post("/v1/auth/signup", {**body, "password": password})) == "/password"
+    strong = "гравий выдра мандолина"
+    user = node.client(ok(node.client().post("/v1/auth/signup", {**body, "password": strong}))["access_token"])
+    token = ok(node.client(node.root).post(f"/v1/users/{quote(body['username'])}/password-link"))["token"]
+    for password in weak:
+        assert weak_field(user.put("/v1/users/me/password", {"old": strong, "new": password})) == "/new"
+        assert weak_field(user.post("/v1/auth/password", {"token": token, "new": password})) == "/new"
