@@ -27,7 +27,7 @@ enum {
 
 const struct field oidc_login_fields[] = {
     OIDC_FIELDS, FIELD_STRING(5, oidc_login_in, second_factor_code, 0, LIMIT_CODE_CHARS, FIELD_SECRET),
-    FIELDS_NAMED("OidcLogin")};
+    FIELD_STRING(6, oidc_login_in, invitation, 0, LIMIT_INVITE_CODE_CHARS, FIELD_SECRET), FIELDS_NAMED("OidcLogin")};
 const struct field oidc_join_fields[] = {
     OIDC_FIELDS, FIELD_STRING(4, oidc_login_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_IN_BYTES | FIELD_SECRET),
     FIELDS_NAMED("OidcJoin")};
@@ -332,9 +332,10 @@ static const struct step role_steps[] = {{"revoke", role_revoke, false},
 
 static enum err make_admit(struct procedure *p)
 {
-    const struct identity_state *st = p->state;
+    struct identity_state *st = p->state;
     bool by_provider = st->provider == PROVIDER_LDAP || procedure_identities(p)->oidc_makes_accounts;
-    return by_provider ? OK : signup_admit(p, false);
+    st->login.is_invited = !by_provider && p->signup == SIGNUP_INVITE;
+    return by_provider ? OK : signup_admit(p, st->signup.invitation.len > 0);
 }
 
 /* The first of the provider's names that makes a username, without the domain of an address. Empty if none does. */
@@ -431,6 +432,7 @@ static enum err oidc_ask(struct procedure *p)
     TRY(procedure_identities(p) == NULL || procedure_identities(p)->oidc.len == 0 ? ERR_NOT_FOUND : OK);
     st->provider = PROVIDER_OIDC;
     st->code = in->second_factor_code;
+    st->signup.invitation = in->invitation;
     st->ask = (struct identity_ask){
         .question = IDENTITY_CODE, .code = in->code, .nonce = in->nonce, .verifier = in->verifier};
     procedure_identify(p, &st->ask);

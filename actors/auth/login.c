@@ -116,7 +116,7 @@ static enum err signup_check(struct procedure *p)
     const struct signup_in *in = st->signup;
     if (st->identity != NULL) { /* identity_login.c has looked at the names */
         st->email_key = st->identity->key;
-        return OK;
+        return st->is_invited ? invite_read(p, in->invitation, &st->invited) : OK;
     }
     TRY(st->first_admin ? OK : signup_admit(p, in->invitation.len > 0));
     st->username_key = name_key(NAME_USERNAME, in->username, p->arena);
@@ -140,12 +140,14 @@ static enum err signup_inviter(struct procedure *p)
 static enum err signup_hash(struct procedure *p)
 {
     struct login_state *st = p->state;
+    TRY(st->is_invited ? invite_authorize(p, st->inviter) : OK);
     if (st->identity != NULL || st->is_bot) {
         return OK;
     }
-    TRY(st->is_invited ? invite_authorize(p, st->inviter) : OK);
     st->job.password = st->signup->password;
-    procedure_new_password(p, &st->job, (struct password_choice){"/password", st->signup->username, st->signup->email});
+    procedure_new_password(p, &st->job,
+                           (struct password_choice){"/password", st->signup->username, st->signup->email,
+                                                    st->signup->first_name, st->signup->last_name});
     return OK;
 }
 
@@ -275,7 +277,7 @@ static enum err signup_undo_username(struct procedure *p)
 static enum err signup_undo_email(struct procedure *p)
 {
     struct login_state *st = p->state;
-    if (has_email_name(st) && st->refused != ERR_EMAIL_TAKEN) {
+    if (has_second_name(st) && st->refused == ERR_INVALID_INVITATION) {
         ask_name(p, st->email_key, AUTH_FREE_NAME);
     }
     return OK;
@@ -285,7 +287,8 @@ static enum err signup_confirm_username(struct procedure *p)
 {
     struct login_state *st = p->state;
     if (st->refused != OK) {
-        return st->identity != NULL ? ERR_CONFLICT : st->refused; /* the same person signs in twice at once */
+        return st->refused == ERR_USERNAME_TAKEN ? ERR_CONFLICT
+                                                 : st->refused; /* the same person signs in twice at once */
     }
     TRY(answer_with_session(p));
     ask_name(p, st->username_key, AUTH_CONFIRM_NAME);

@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 
+from accounts import administrator
 from harness import Node, wait
 from harness.cli import operate
 from mock_issuer import CLIENT, HANG, REDIRECT, SECRET, Issuer, Key
@@ -238,3 +239,23 @@ def test_spellings_of_the_issuer_chosen_scopes_and_a_public_client():
             node.stop()
         assert issuer.scopes == ["openid", "email", "groups"]
     assert len(ids) == 1
+
+
+def test_the_first_sign_in_takes_an_invitation(site):
+    secret = os.path.join(site.node.dir, "oidc.secret")
+    with new_node("--oidc-issuer", site.issuer.url, "--oidc-client-secret-file", secret) as node:
+        root = administrator(node.start())
+        first, second = (root.post("/v1/auth/invitations", {}).json["code"] for _ in range(2))
+        node.stop()
+        invited = Site(site.issuer, node.start("--signup", "invite"))
+
+        def attempt(subject, **more):
+            response = node.client().post("/v1/auth/oidc/session", {**invited.come_back(subject), **more})
+            return response.status == 200 or response.code
+
+        assert attempt("ada") == "invitation_required"
+        assert attempt("ada", invitation="wrong") == "invalid_invitation"
+        assert attempt("ada", invitation=first) is True
+        assert attempt("bob", invitation=first) == "invalid_invitation"
+        assert attempt("ada", invitation=second) is True  # which does not use it up
+        assert attempt("bob", invitation=second) is True
