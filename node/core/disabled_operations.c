@@ -3,6 +3,7 @@
 
 #include "node/core/metrics.h"
 #include "node/core/module.h"
+#include "node/core/sibling_routes.h"
 
 static const char *const reason_names[] = {[DISABLED_BY_SETTING] = "setting", [DISABLED_BY_CRASHES] = "crashes"};
 
@@ -64,6 +65,7 @@ static void reload(struct node *node, const struct config *config)
     for (unsigned id = 1; id <= operations_count(); id++) {
         operation_set_disabled(node->log, id, DISABLED_BY_SETTING, is_listed[id]);
     }
+    sibling_routes_warn(node->log, config, is_listed);
 }
 
 static void run(struct node *node)
