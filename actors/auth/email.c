@@ -195,6 +195,9 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
     }
     TRY(claim_check_epoch(ctx, account->id, in->epoch));
     struct bytes before = account->email;
+    if (ctx->known >= ADDRESS_RULES_SINCE && !by_link && email->verified && bytes_eq(before, in->email)) {
+        return announce_change(ctx, account->id, before, before); /* only closes the claim */
+    }
     if (!bytes_eq(before, in->email)) {
         TRY(links_end(ctx, account));
         TRY(account_notify(ctx, account, MAIL_ADDRESS_CHANGED));
@@ -273,7 +276,7 @@ enum err email_find(struct rows *rows, struct id id, enum mail_type type, struct
     bool wanted =
         type == MAIL_UNVERIFIED ? !email.verified : email.verified && (type != MAIL_REMINDER || email.reminders);
     out->address = type == MAIL_ADDRESS ? to_verify(&account, &email) : wanted ? account.email : BYTES_NONE;
-    return mail_can_reach(out->address) && !account.disabled ? OK : ERR_NOT_FOUND;
+    return out->address.len > 0 && !account.disabled ? OK : ERR_NOT_FOUND;
 }
 
 struct bytes email_make_link(struct procedure *p, struct id account, enum mail_type type, struct bytes recipient)
@@ -414,8 +417,14 @@ static enum err of_change(struct procedure *p)
 {
     struct email_state *st = p->state;
     struct account account;
-    TRY(load_account(procedure_rows(p, id_partition(st->shared.account)), st->shared.account, p->arena, &account));
+    struct email email;
+    struct rows *rows = procedure_rows(p, id_partition(st->shared.account));
+    TRY(load_account(rows, st->shared.account, p->arena, &account));
+    TRY(load(rows, st->shared.account, p->arena, &email));
     TRY(put_check(p, ((const struct email_of_in *)p->in)->email));
+    if (email.verified && bytes_eq(account.email, st->ask.email) && !p->conditional) {
+        return procedure_done(p); /* without an audit line */
+    }
     st->old = account.email;
     ASK(verifies, procedure_mail_sender(p) != NULL);
     procedure_chain(p, take_steps);

@@ -3,6 +3,7 @@
 #include "actors/auth/access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/services/account_rules.h"
 #include "actors/services/secrets.h"
 #include "actors/shared/audit_lines.h"
 #include "node/base/text.h"
@@ -123,11 +124,16 @@ static enum err begin_answer(struct procedure *p)
     const struct factor_state *st = p->state;
     struct factor_out out = {0};
     struct buf uri = {0};
-    buf_add_lit(&uri, "otpauth://totp/belfry:");
+    struct bytes issuer = procedure_account_rules(p).app_name;
+    buf_add_lit(&uri, "otpauth://totp/");
+    text_percent_encode(&uri, issuer);
+    buf_add_char(&uri, ':');
     text_percent_encode(&uri, st->shared.username);
     buf_add_lit(&uri, "?secret=");
     buf_add_bytes(&uri, st->secret);
-    buf_add_lit(&uri, "&issuer=belfry&algorithm=SHA1&digits=6&period=30");
+    buf_add_lit(&uri, "&issuer=");
+    text_percent_encode(&uri, issuer);
+    buf_add_lit(&uri, "&algorithm=SHA1&digits=6&period=30");
     FIELD_SET(factor_out_fields, &out, struct factor_out, secret, st->secret);
     FIELD_SET(factor_out_fields, &out, struct factor_out, uri, buf_bytes(&uri));
     reply_struct(p->reply, factor_out_fields, &out);

@@ -6,10 +6,12 @@
 #include "actors/events/log.h"
 #include "actors/expiry/responses.h"
 #include "actors/features.h"
+#include "actors/shared/mail_allowance.h"
 
 enum { DELAY_MS = 60000 }; /* so that one command erases many rows, and a busy partition needs none */
 
-static const struct expiring *const indexes[] = {&expiring_requests, &expiring_idempotency_keys, &expiring_events};
+static const struct expiring *const indexes[] = {&expiring_requests, &expiring_idempotency_keys, &expiring_events,
+                                                 &expiring_mail_tickets};
 
 static enum err erase_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {

@@ -1,8 +1,10 @@
 #include "actors/mail/mail.h"
 
 #include "actors/auth/auth.h"
+#include "actors/features.h"
 #include "actors/mail/inner.h"
 #include "actors/mail/trial.h"
+#include "actors/shared/mail_allowance.h"
 #include "actors/shared/page.h"
 #include "node/base/limits.h"
 
@@ -42,6 +44,8 @@ static const struct table tables[] = {
     {TABLE_MAIL_BY_ACCOUNT, "mails_by_account", false, .follows = TABLE_MAIL, .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_MAIL_DUE, "mails_due", false, .follows = TABLE_MAIL},
     {TABLE_MAIL_QUEUE, "mail_queues", false, .bound = "one row"},
+    {TABLE_MAIL_TICKET, "mail_tickets", false, .bound = "LIMIT_MAILS_RECIPIENT_MS"},
+    {TABLE_MAIL_TICKET_EXPIRY, "mail_tickets_by_expiry", false, .follows = TABLE_MAIL_TICKET},
     {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
@@ -55,6 +59,8 @@ static const struct op ops[] = {
     {MAIL_PUT, OP_COMMAND, .name = "put", IN(mail_ask_fields, mail_ask), .reduce = mail_put_reduce},
     {MAIL_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "settle", IN(mail_settle_fields, mail_settle),
      .reduce = mail_settle_reduce},
+    {MAIL_ADMIT, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "admit", IN(mail_admit_fields, mail_admit),
+     .reduce = mail_admit_reduce, .since = MAIL_LIMITS_SINCE},
     {MAIL_SEND, OP_PROCEDURE, .name = "send", .state_size = sizeof(struct mail_run), .steps = mail_send_steps},
     {0}};
 

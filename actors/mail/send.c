@@ -3,11 +3,12 @@
 #include "actors/auth/email.h"
 #include "actors/mail/inner.h"
 #include "actors/reminders/reminders.h"
+#include "actors/shared/mail_allowance.h"
 #include "actors/shared/mail_template.h"
 #include "actors/shared/mail_text.h"
 #include "node/base/backoff.h"
 
-enum { JUDGE = 5, SETTLED = 6, LOOK_MS = 1000 /* while nothing is to be sent */ };
+enum { JUDGE = 6, SETTLED = 7, LOOK_MS = 1000 /* while nothing is to be sent */ };
 
 static void settle(struct procedure *p, enum mail_verb verb, int64_t ms, struct bytes why)
 {
@@ -94,6 +95,21 @@ static enum err begin(struct procedure *p)
     }
     run->to = to.address;
     run->username = to.username;
+    mail_admit(p, &run->mail, run->to);
+    return OK;
+}
+
+/* If the count failed for another reason than the limit, the email goes out uncounted. */
+static enum err make_secret(struct procedure *p)
+{
+    struct mail_run *run = p->state;
+    if (p->err == ERR_LIMIT_REACHED) {
+        p->services->audit(p, "email_rate_limited", run->username, BYTES_NONE);
+        return end_without_sending(p, MAIL_DROP, "");
+    }
+    if (!mail_can_reach(run->to)) {
+        return end_without_sending(p, MAIL_GIVE_UP, "the account's address is not a valid email address");
+    }
     if (run->mail.type == MAIL_CODE) {
         run->token = email_code(p, run->mail.account, 0);
     } else if (run->mail.type == MAIL_PASSWORD || run->mail.type == MAIL_ADDRESS) {
@@ -129,6 +145,7 @@ static enum err linked(struct procedure *p)
     struct mail_render render = compose(p);
     mail_text_write(&text, &(struct mail_text){.id = run->mail.id,
                                                .from = procedure_mail_sender(p)->from,
+                                               .from_name = procedure_mail_sender(p)->name,
                                                .to = run->to,
                                                .subject = buf_bytes(&render.subject),
                                                .body = buf_bytes(&render.body),
@@ -206,5 +223,6 @@ static enum err settled(struct procedure *p)
 }
 
 const struct step mail_send_steps[] = {
-    {"read", read_queue, false},     {"begin", begin, false}, {"linked", linked, false},   {"mark", mark, false},
-    {"hand_over", hand_over, false}, {"judge", judge, false}, {"settled", settled, false}, {0}};
+    {"read", read_queue, false}, {"begin", begin, false},     {"secret", make_secret, true},
+    {"linked", linked, false},   {"mark", mark, false},       {"hand_over", hand_over, false},
+    {"judge", judge, false},     {"settled", settled, false}, {0}};

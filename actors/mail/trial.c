@@ -35,6 +35,7 @@ static enum err begin(struct procedure *p)
     mail_text_write(&text,
                     &(struct mail_text){.id = id_make(p->now_ms, 0, chance),
                                         .from = sender->from,
+                                        .from_name = sender->name,
                                         .to = in->to,
                                         .subject = BYTES_LIT("Test email from belfry"),
                                         .body = BYTES_LIT("An administrator sent this to test email delivery.\n"),

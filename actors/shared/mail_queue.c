@@ -31,6 +31,7 @@ const struct field mail_fields[] = {
     FIELD_INT(10, mail, due_ms, 0, INT64_MAX, FIELD_HIDDEN),
     FIELD_ID(11, mail, about, FIELD_HIDDEN),
     {FIELD_AT(TYPE_STRING, 12, mail, recipient, FIELD_HIDDEN), .since = MAIL_NOTICES_SINCE},
+    {FIELD_AT(TYPE_ID, 16, mail, ticket, FIELD_HIDDEN), .since = MAIL_LIMITS_SINCE},
     FIELDS_NAMED("Mail")};
 const struct field mail_ask_fields[] = {FIELD_ENUM(1, mail_ask, type, types, FIELD_REQUIRED), FIELDS_END};
 const struct field mail_settle_fields[] = {FIELD_INT(1, mail_settle, verb, MAIL_BEGIN, MAIL_GIVE_UP, 0),
@@ -182,6 +183,9 @@ static enum err put(struct command_context *ctx, struct id account, enum mail_ty
     SET(created_at, ctx->wall_ms);
     SET(created_ms, ctx->now_ms);
     SET(due_ms, ctx->now_ms);
+    if (old == &own.waiting && ctx->known >= MAIL_LIMITS_SINCE) {
+        SET(ticket, mail_ticket(old));
+    }
     if (!id_is_none(about)) {
         SET(about, about);
     }

@@ -33,7 +33,7 @@ void mail_ask(struct procedure *p, struct id account, enum mail_type type);
 #define LIMIT_MAIL_DOWN_MOST_MS 30000LL           /* further ones double, up to this */
 
 /* Operation tags: in logs for ever. */
-enum mail_op { MAIL_LIST = 1, MAIL_TRIAL, MAIL_PUT = 32, MAIL_SETTLE, MAIL_SEND };
+enum mail_op { MAIL_LIST = 1, MAIL_TRIAL, MAIL_PUT = 32, MAIL_SETTLE, MAIL_SEND, MAIL_ADMIT };
 
 enum mail_status { MAIL_WAITING, MAIL_SENDING, MAIL_GIVEN_UP };
 
@@ -41,6 +41,7 @@ enum mail_status { MAIL_WAITING, MAIL_SENDING, MAIL_GIVEN_UP };
 struct mail {
     struct fieldset set;
     struct id id, account, about;
+    struct id ticket; /* of the waiting email that it has replaced, or none */
     int type, status;
     int64_t created_at;
     int64_t attempts; /* those in which the server put it off */
@@ -51,6 +52,11 @@ struct mail {
 };
 extern const struct field mail_fields[];
 enum err mail_find(struct rows *rows, struct id id, struct arena *arena, struct mail *out) MUST_USE;
+/* Under which id its recipient's limit counts it (mail_allowance.h). */
+static inline struct id mail_ticket(const struct mail *mail)
+{
+    return id_is_none(mail->ticket) ? mail->id : mail->ticket;
+}
 /* The mail that is due first. ERR_NOT_FOUND. */
 enum err mail_find_due(struct rows *rows, struct id *out, int64_t *out_due_ms) MUST_USE;
 

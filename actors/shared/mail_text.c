@@ -36,6 +36,29 @@ bool mail_can_reach(struct bytes address)
            is_part(domain, "-") && text_utf8_prefix(address) == address.len && !text_has_controls(address);
 }
 
+bool mail_is_display_name(struct bytes name)
+{
+    for (size_t i = 0; i < name.len; i++) {
+        if (strchr("\"\\<>", name.ptr[i]) != NULL) {
+            return false;
+        }
+    }
+    return name.len == 0 || (text_utf8_prefix(name) == name.len && !text_has_controls(name));
+}
+
+bool mail_parse_sender(struct bytes text, struct bytes *out_name, struct bytes *out_address)
+{
+    struct bytes rest = text, name = bytes_trim(bytes_cut(&rest, '<'));
+    *out_name = BYTES_NONE;
+    *out_address = text;
+    if (rest.len > 0 && rest.ptr[rest.len - 1] == '>') {
+        bool is_quoted = name.len >= 2 && name.ptr[0] == '"' && name.ptr[name.len - 1] == '"';
+        *out_name = is_quoted ? bytes_of(name.ptr + 1, name.len - 2) : name;
+        *out_address = bytes_of(rest.ptr, rest.len - 1);
+    }
+    return mail_is_display_name(*out_name) && mail_can_reach(*out_address);
+}
+
 /* A domain that IDNA refuses stays as it is. So does one that it maps to punctuation, as it does full-width forms. */
 static void add_domain(struct buf *out, struct bytes address)
 {
@@ -79,20 +102,8 @@ static bool is_plain(struct bytes text, size_t longest)
 }
 
 /* Encoded words end between characters (RFC 2047 section 5), and each has a line of its own. */
-static void add_subject(struct buf *out, struct bytes subject)
+static void add_encoded_words(struct buf *out, struct bytes rest)
 {
-    struct buf clean = {0};
-    for (size_t i = 0; i < subject.len; i++) {
-        buf_add_char(&clean, subject.ptr[i] < ' ' || subject.ptr[i] == 0x7f ? ' ' : (char)subject.ptr[i]);
-    }
-    struct bytes rest = buf_bytes(&clean);
-    buf_add_lit(out, "Subject:");
-    bool looks_encoded = rest.len > 0 && memmem(rest.ptr, rest.len, "=?", 2) != NULL; /* RFC 2047 section 7 */
-    if (is_plain(rest, PLAIN_SUBJECT) && !looks_encoded) {
-        buf_add_char(out, ' ');
-        buf_add_bytes(out, rest);
-        rest.len = 0;
-    }
     while (rest.len > 0) {
         size_t len = rest.len < WORD_BYTES ? rest.len : text_utf8_prefix(bytes_of(rest.ptr, WORD_BYTES));
         len = len > 0 ? len : 1; /* no UTF-8, so there are no characters to keep whole */
@@ -101,6 +112,42 @@ static void add_subject(struct buf *out, struct bytes subject)
         rest = bytes_of(rest.ptr + len, rest.len - len);
         buf_add_str(out, rest.len > 0 ? "?=\r\n" : "?=");
     }
+}
+
+static bool needs_encoding(struct bytes text, size_t len_max)
+{
+    bool looks_encoded = text.len > 0 && memmem(text.ptr, text.len, "=?", 2) != NULL; /* RFC 2047 section 7 */
+    return looks_encoded || !is_plain(text, len_max);
+}
+
+static void add_from(struct buf *out, struct bytes name, struct bytes address)
+{
+    buf_add_lit(out, "From:");
+    if (needs_encoding(name, PLAIN_LINE)) {
+        add_encoded_words(out, name);
+        buf_add_lit(out, "\r\n");
+    } else if (name.len > 0) {
+        buf_printf(out, " \"%.*s\"", (int)name.len, (const char *)name.ptr);
+    }
+    buf_add_str(out, name.len > 0 ? " <" : " ");
+    mail_add_address(out, address);
+    buf_add_str(out, name.len > 0 ? ">" : "");
+}
+
+static void add_subject(struct buf *out, struct bytes subject)
+{
+    struct buf clean = {0};
+    for (size_t i = 0; i < subject.len; i++) {
+        buf_add_char(&clean, subject.ptr[i] < ' ' || subject.ptr[i] == 0x7f ? ' ' : (char)subject.ptr[i]);
+    }
+    struct bytes rest = buf_bytes(&clean);
+    buf_add_lit(out, "Subject:");
+    if (!needs_encoding(rest, PLAIN_SUBJECT)) {
+        buf_add_char(out, ' ');
+        buf_add_bytes(out, rest);
+        rest.len = 0;
+    }
+    add_encoded_words(out, rest);
     buf_add_lit(out, "\r\n");
     buf_free(&clean);
 }
@@ -140,8 +187,7 @@ void mail_text_write(struct buf *out, const struct mail_text *mail)
 {
     char id[ID_TEXT_BYTES];
     id_format(mail->id, id);
-    buf_add_lit(out, "From: ");
-    mail_add_address(out, mail->from);
+    add_from(out, mail->from_name, mail->from);
     buf_add_lit(out, "\r\nTo: ");
     mail_add_address(out, mail->to);
     buf_add_lit(out, "\r\n");

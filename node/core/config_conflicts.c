@@ -42,6 +42,11 @@ static void check_identities(const struct config *config, struct buf *refused)
         config_refuse(config, refused, config->ldap_user[0] != 0 ? "ldap-user" : "ldap-password-file",
                       "--ldap-user and --ldap-password-file must be set together");
     }
+    if (config->require_verified_email && config->smtp_url[0] == 0 && config->oidc_issuer[0] == 0 &&
+        config->ldap_url[0] == 0) {
+        config_refuse(config, refused, "require-verified-email",
+                      "needs --smtp-url or an identity provider, or nobody can verify an address");
+    }
 }
 
 void config_check_together(const struct config *config, struct buf *refused)
@@ -70,6 +75,9 @@ void config_check_together(const struct config *config, struct buf *refused)
                       "--turn-urls and --turn-secret-file must be set together");
     }
     check_identities(config, refused);
+    if (config->scoped_metrics && !config->is_private) {
+        config_refuse(config, refused, "scoped-metrics", "needs --private: without it anyone can read all metrics");
+    }
     if (config->gateway && (config->join[0] == 0 || config->found)) {
         config_refuse(config, refused, "gateway", "needs --join, and cannot bootstrap a cluster: it holds no data");
     }

@@ -218,8 +218,18 @@ bool setting_password_policy(const char *value, struct buf *why)
 
 bool setting_mail_from(const char *value, struct buf *why)
 {
-    buf_printf(why, "'%s' is not an address like belfry@example.org", value);
-    return value[0] == 0 || mail_can_reach(bytes_str(value));
+    struct bytes name, address;
+    buf_printf(why, "'%s' is not an address like belfry@example.org, or Shop <app@example.org>", value);
+    return value[0] == 0 || mail_parse_sender(bytes_str(value), &name, &address);
+}
+
+/* In an otpauth URI a colon ends the issuer, also a percent-encoded one. */
+bool setting_app_name(const char *value, struct buf *why)
+{
+    buf_printf(why,
+               "'%s' is not a name: use UTF-8 without colons, double quotes, backslashes, < > or control characters",
+               value);
+    return strchr(value, ':') == NULL && mail_is_display_name(bytes_str(value));
 }
 
 bool setting_networks(const char *value, struct buf *why)

@@ -27,6 +27,7 @@ bool setting_issuer(const char *value, struct buf *why) MUST_USE;
 bool setting_token_issuer(const char *value, struct buf *why) MUST_USE;
 bool setting_token_audience(const char *value, struct buf *why) MUST_USE;
 bool setting_quotas(const char *value, struct buf *why) MUST_USE;
+bool setting_app_name(const char *value, struct buf *why);
 bool setting_mail_from(const char *value, struct buf *why) MUST_USE;
 bool setting_networks(const char *value, struct buf *why) MUST_USE;
 bool setting_url(const char *value, struct buf *why) MUST_USE;

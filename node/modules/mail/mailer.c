@@ -37,7 +37,10 @@ static enum err mailer_open(struct node *node, char *why, size_t why_cap)
     if (config->smtp_password_file[0] != 0) {
         TRY(key_file_read_password(config->smtp_password_file, mailer->password, sizeof mailer->password));
     }
-    mailer->sender = (struct mail_sender){.from = bytes_str(config->mail_from)};
+    CHECK(mail_parse_sender(bytes_str(config->mail_from), &mailer->sender.name, &mailer->sender.from));
+    if (mailer->sender.name.len == 0) {
+        mailer->sender.name = bytes_str(config->app_name);
+    }
     mailer->client = smtp_client_new(node->jobs, &(struct smtp_server){.url = config->smtp_url,
                                                                        .user = config->smtp_user,
                                                                        .password = mailer->password,
