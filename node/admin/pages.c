@@ -21,6 +21,7 @@
 #include "node/admin/settings_page.h"
 #include "node/admin/skip_page.h"
 #include "node/admin/traffic.h"
+#include "node/admin/visible_metrics.h"
 #include "node/api/openapi/openapi.h"
 #include "node/api/responses/html.h"
 #include "node/api/responses/node_urls.h"
@@ -59,8 +60,7 @@ static int metrics_page(struct node *node, const struct http_request *request, s
     (void)request;
     out->type = "text/plain; version=0.0.4; charset=utf-8";
     metrics_write(node, &out->body);
-    kind_metrics_write(node, node->config.is_private && out->is_anonymous, &out->body);
-    return 200;
+    return visible_metrics_respond(node, out);
 }
 
 static int jwks(struct node *node, const struct http_request *request, struct page_out *out)

@@ -4,6 +4,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from accounts import administrator
 from chat_users import Community, User
 from harness import Client, Node, wait
 from harness.cli import belfry
@@ -78,3 +79,23 @@ def test_settings_that_leave_a_way_in_are_named(tmp_path, facade, status, text):
     done = belfry("serve", "--check-config", "--private", "--data", str(tmp_path / "data"),
                   "--listen", f"127.0.0.1:{port},facade={facade}", "--peer-listen", f"127.0.0.1:{peer_port}")
     assert done.returncode == status and text in done.stderr
+
+
+@pytest.mark.parametrize("flags", [[], ["--scoped-metrics"]])
+def test_metrics_show_only_the_topics_that_the_caller_may_see(flags):
+    def topics(client):
+        text = client.get("/metrics").text
+        assert "\nbelfry_ready 1" in text and "\nprocess_open_fds " in text
+        return {name for name in ("layoffs", "picnic") if name in text}
+
+    def observer(user):
+        return node.client(user.post("/v1/api-keys", {"name": "key", "scopes": ["topics:observe"]}).json["key"])
+
+    with contextlib.closing(Node("--private", "--partitions", "2", *flags)) as node:
+        root, ada, bob = administrator(node.start()), node.signup("ada"), node.signup("bob")
+        ada.put("/v1/topics/layoffs", {"partitions": 2})
+        ada.put("/v1/topics/picnic", {"consume": ["bob"]})
+        both = {"layoffs", "picnic"}
+        wait("the topics have metrics", lambda: topics(root) == both)
+        assert (topics(ada), topics(bob), topics(observer(root))) == (both, {"picnic"}, both)
+        assert topics(observer(bob)) == ({"picnic"} if flags else both)
