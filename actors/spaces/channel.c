@@ -4,6 +4,7 @@
 #include "actors/spaces/grant.h"
 #include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/space_storage.h"
 #include "node/base/walk.h"
 
 static const char *const made_types[] = {"text", "voice", "folder", NULL};
@@ -324,7 +325,9 @@ static enum err send_delete(struct procedure *p)
     return spaces_send(p, CHANNEL_DELETE);
 }
 
-const struct step channel_create_steps[] = {{"command", send_create, false}, {"answer", created, false}, {0}};
-const struct step channel_patch_steps[] = {{"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
+const struct step channel_create_steps[] = {
+    {"payer", space_charge_owner, false}, {"command", send_create, false}, {"answer", created, false}, {0}};
+const struct step channel_patch_steps[] = {
+    {"payer", space_charge_owner, false}, {"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
 const struct step channel_delete_steps[] = {
     {"read", guard_read, false}, {"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};

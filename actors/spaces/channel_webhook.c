@@ -8,6 +8,7 @@
 #include "actors/services/secrets.h"
 #include "actors/spaces/delegations.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/space_storage.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 #include "node/base/wipe.h"
@@ -386,7 +387,8 @@ static enum err list_answer(struct procedure *p)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-const struct step channel_webhook_create_steps[] = {{"command", create_send, false}, {"answer", answer, false}, {0}};
+const struct step channel_webhook_create_steps[] = {
+    {"payer", space_charge_owner, false}, {"command", create_send, false}, {"answer", answer, false}, {0}};
 const struct step channel_webhook_patch_steps[] = {{"command", send_patch, false}, {"answer", answer, false}, {0}};
 const struct step channel_webhook_delete_steps[] = {
     {"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};

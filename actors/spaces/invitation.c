@@ -7,6 +7,7 @@
 #include "actors/shared/page.h"
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/signup_link.h"
+#include "actors/spaces/space_storage.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -447,7 +448,8 @@ static enum err accept_send(struct procedure *p)
     return OK;
 }
 
-const struct step invitation_create_steps[] = {{"command", create_send, false}, {"answer", create_answer, false}, {0}};
+const struct step invitation_create_steps[] = {
+    {"payer", space_charge_owner, false}, {"command", create_send, false}, {"answer", create_answer, false}, {0}};
 const struct step invitation_delete_steps[] = {
     {"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
 const struct step invitation_get_steps[] = {{"invitation", read_invitation, false},

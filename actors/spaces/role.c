@@ -6,6 +6,7 @@
 #include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/seal.h"
+#include "actors/spaces/space_storage.h"
 #include "node/base/walk.h"
 
 #define ROLE_BODY(name_flags)                                                                                 \
@@ -407,7 +408,8 @@ static enum err send_take(struct procedure *p)
     return spaces_send(p, ROLE_TAKE);
 }
 
-const struct step role_create_steps[] = {{"command", send_create, false}, {"answer", procedure_answer, false}, {0}};
+const struct step role_create_steps[] = {
+    {"payer", space_charge_owner, false}, {"command", send_create, false}, {"answer", procedure_answer, false}, {0}};
 const struct step role_patch_steps[] = {{"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
 const struct step role_delete_steps[] = {
     {"read", guard_read, false}, {"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};

@@ -4,6 +4,7 @@
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/space_storage.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
 
@@ -361,7 +362,8 @@ static enum err send_delete_any(struct procedure *p)
     return spaces_send(p, SPACE_DELETE_ANY);
 }
 
-const struct step space_patch_steps[] = {{"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
+const struct step space_patch_steps[] = {
+    {"payer", space_charge_owner, false}, {"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
 const struct step space_delete_steps[] = {{"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
 const struct step space_delete_any_steps[] = {
     {"command", send_delete_any, false}, {"answer", procedure_answer, false}, {0}};

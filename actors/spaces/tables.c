@@ -4,6 +4,7 @@
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/notify.h"
 #include "actors/spaces/record.h"
+#include "actors/spaces/space_storage.h"
 #include "actors/spaces/spaces.h"
 
 static enum err describe_webhook(struct delegation_row *row)
@@ -44,24 +45,25 @@ static const struct table_delegation invitations = {DELEGATION_INVITATION, "/v1/
                                                     describe_invitation};
 
 const struct table spaces_tables[] = {
-    {TABLE_SPACE, "spaces", true, .bound = "its owner's QUOTA_SPACES", .parent = {KEY_PARENT(SPACE, 0)}},
+    {TABLE_SPACE, "spaces", true, .payer = {1U << USAGE_COMMUNITIES, space_measure_child},
+     .parent = {KEY_PARENT(SPACE, 0)}},
     {TABLE_SPACE_MEMBER, "space_members", true,
      .bound = "LIMIT_SPACE_MEMBERS of a community, LIMIT_DIRECT_MEMBERS of a conversation",
      .parent = {KEY_PARENT(SPACE, 0)}, .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
     {TABLE_SPACE_BY_MEMBER, "spaces_by_member", false, .follows = TABLE_SPACE_MEMBER,
      .parent = {KEY_PARENT(ACCOUNT, 0)}, .second_parent = {KEY_PARENT(SPACE, sizeof(struct id))},
      .contents = "memberships"},
-    {TABLE_SPACE_ROLE, "space_roles", true, .bound = "LIMIT_SPACE_ROLES of a community",
+    {TABLE_SPACE_ROLE, "space_roles", true, .payer = {1U << USAGE_COMMUNITIES, space_measure_child},
      .parent = {KEY_PARENT(SPACE, 0)}},
-    {TABLE_CHANNEL, "channels", true, .bound = "LIMIT_SPACE_CHANNELS of a community",
+    {TABLE_CHANNEL, "channels", true, .payer = {1U << USAGE_COMMUNITIES, space_measure_channel},
      .parent = {RECORD_PARENT(SPACE, channel, space)}},
     {TABLE_SPACE_CHANNEL, "space_channels", false, .follows = TABLE_CHANNEL, .parent = {KEY_PARENT(SPACE, 0)},
      .second_parent = {KEY_PARENT(CHANNEL, sizeof(struct id))}},
     {TABLE_INVITATION, "invitations", true, .follows = TABLE_SPACE_INVITATION},
-    {TABLE_SPACE_BAN, "space_bans", true, .bound = "LIMIT_SPACE_BANS of a community", .parent = {KEY_PARENT(SPACE, 0)},
-     .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
+    {TABLE_SPACE_BAN, "space_bans", true, .payer = {1U << USAGE_COMMUNITIES, space_measure_child},
+     .parent = {KEY_PARENT(SPACE, 0)}, .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
     {TABLE_SPACE_PUBLIC, "spaces_public", false, .follows = TABLE_SPACE, .parent = {KEY_PARENT(SPACE, 0)}},
-    {TABLE_SPACE_AUDIT, "space_audit", false, .bound = "LIMIT_SPACE_AUDIT of a community",
+    {TABLE_SPACE_AUDIT, "space_audit", false, .payer = {1U << USAGE_COMMUNITIES, space_measure_child},
      .parent = {KEY_PARENT(SPACE, 0)}},
     {TABLE_CHANNEL_ERASED, "channels_erased", false, .bound = "until an alarm has erased the channel's messages"},
     {TABLE_SPACE_STATE, "space_states", false,
@@ -69,7 +71,7 @@ const struct table spaces_tables[] = {
     {TABLE_SPACE_HOLDER, "space_role_holders", false, .follows = TABLE_SPACE_MEMBER, .parent = {KEY_PARENT(SPACE, 0)}},
     {TABLE_SPACE_ERASE, "spaces_erased", false, .bound = "until an alarm has erased the rest"},
     {TABLE_SPACE_NAME, "space_member_names", false, .follows = TABLE_SPACE_MEMBER, .parent = {KEY_PARENT(SPACE, 0)}},
-    {TABLE_SPACE_INVITATION, "space_invitations", false, .bound = "LIMIT_SPACE_INVITATIONS of a community",
+    {TABLE_SPACE_INVITATION, "space_invitations", false, .payer = {1U << USAGE_COMMUNITIES, space_measure_child},
      .parent = {KEY_PARENT(SPACE, 0)}, .acts = &invitations},
     {TABLE_SPACE_INVITEE, "invitations_by_invitee", false, .follows = TABLE_SPACE_INVITATION,
      .parent = {KEY_PARENT(ACCOUNT, 0)}, .second_parent = {VALUE_PARENT(SPACE)}},
@@ -87,7 +89,7 @@ const struct table spaces_tables[] = {
     {TABLE_DIRECT_NAME, "direct_by_name", false, .follows = TABLE_SPACE_MEMBER, .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_NOTIFY_ALL, "members_notified_of_all", false, .follows = TABLE_SPACE_MEMBER,
      .parent = {KEY_PARENT(SPACE, 0)}, .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
-    {TABLE_CHANNEL_WEBHOOK, "channel_webhooks", true, .bound = "LIMIT_CHANNEL_WEBHOOKS of a channel",
+    {TABLE_CHANNEL_WEBHOOK, "channel_webhooks", true, .payer = {1U << USAGE_COMMUNITIES, space_measure_webhook},
      .parent = {RECORD_PARENT(CHANNEL, channel_webhook, channel)}, .acts = &webhooks},
     {TABLE_CHANNEL_WEBHOOKS, "webhooks_by_channel", false, .follows = TABLE_CHANNEL_WEBHOOK,
      .parent = {KEY_PARENT(CHANNEL, 0)}},

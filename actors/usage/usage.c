@@ -23,7 +23,7 @@ struct usage_item {
     struct fieldset set;
     struct id id;
     struct bytes username;
-    int64_t bytes, topic_bytes, reminder_bytes, message_bytes, file_bytes;
+    int64_t bytes, topic_bytes, reminder_bytes, message_bytes, file_bytes, community_bytes;
     bool refused;
 };
 static const struct field item_fields[] = {FIELD_ID(1, usage_item, id, 0),
@@ -34,6 +34,7 @@ static const struct field item_fields[] = {FIELD_ID(1, usage_item, id, 0),
                                            FIELD_INT(6, usage_item, message_bytes, 0, INT64_MAX, FIELD_REQUIRED),
                                            FIELD_INT(7, usage_item, file_bytes, 0, INT64_MAX, FIELD_REQUIRED),
                                            FIELD_BOOL(8, usage_item, refused, FIELD_REQUIRED),
+                                           FIELD_INT(9, usage_item, community_bytes, 0, INT64_MAX, 0),
                                            FIELDS_END};
 
 struct usage_list {
@@ -76,6 +77,9 @@ static void add_item(struct procedure *p, const struct account_usage *usage, str
     ITEM_SET(reminder_bytes, usage->bytes[USAGE_REMINDERS]);
     ITEM_SET(message_bytes, usage->bytes[USAGE_MESSAGES]);
     ITEM_SET(file_bytes, usage->bytes[USAGE_FILES]);
+    if (p->known >= COMMUNITY_USAGE_SINCE) {
+        ITEM_SET(community_bytes, usage->bytes[USAGE_COMMUNITIES]);
+    }
     ITEM_SET(refused, usage->is_refused);
     field_objects_add(items, item_fields, &item);
 }

@@ -22,7 +22,8 @@ static void warn_if_incomplete(const json_t *usage)
 /* Adds nothing if the caller is no administrator, or the node has an older release. */
 static void add_usage(struct line *line, json_t *account)
 {
-    static const char *const parts[] = {"topic_bytes", "reminder_bytes", "message_bytes", "file_bytes"};
+    static const char *const parts[] = {"topic_bytes", "reminder_bytes", "message_bytes", "file_bytes",
+                                        "community_bytes"};
     struct buf path = {0}, body = {0};
     operator_fill(&path, "/v1/cluster/storage?user={}", line, true);
     json_t *usage = parse(operator_try(line, "GET", (const char *)path.ptr, BYTES_NONE, &body), &body);
@@ -63,10 +64,15 @@ int operator_show_account(struct line *line)
 
 int operator_largest_accounts(struct line *line)
 {
-    static const struct column columns[] = {{"USERNAME", "username"},      {"BYTES", "bytes"},
-                                            {"TOPICS", "topic_bytes"},     {"REMINDERS", "reminder_bytes"},
-                                            {"MESSAGES", "message_bytes"}, {"FILES", "file_bytes"},
-                                            {"REFUSED", "refused"},        {0}};
+    static const struct column columns[] = {{"USERNAME", "username"},
+                                            {"BYTES", "bytes"},
+                                            {"TOPICS", "topic_bytes"},
+                                            {"REMINDERS", "reminder_bytes"},
+                                            {"MESSAGES", "message_bytes"},
+                                            {"FILES", "file_bytes"},
+                                            {"REFUSED", "refused"},
+                                            {"COMMUNITIES", "community_bytes"},
+                                            {0}};
     struct buf path = {0}, body = {0};
     buf_add_lit(&path, "/v1/cluster/storage");
     if (line->options[OPTION_LIMIT] != NULL) {

@@ -4,6 +4,7 @@
 #include "actors/files/files.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/rows/topic_usage.h"
+#include "actors/spaces/record.h"
 #include "actors/spaces/spaces.h"
 #include "node/core/snapshot.h"
 #include "tests/hooks/hooks.h"
@@ -15,7 +16,7 @@ struct listed_row {
     struct bytes key, value;
     /* The result. */
     bool is_orphan;
-    struct id account;
+    struct id account, owner; /* the latter of its community */
     uint64_t bytes, items;
 };
 
@@ -41,6 +42,15 @@ static enum err find_reference(const struct listed_row *row, const struct table_
     return OK;
 }
 
+static enum err find_owner(struct listed_row *row, enum parent_type type, struct id id)
+{
+    struct space space = {0};
+    TRY(type == PARENT_CHANNEL ? space_of_channel(row->rows, id, &id) : OK);
+    enum err err = record_load(row->rows, NULL, TABLE_SPACE, id_bytes(&id), space_fields, &space);
+    row->owner = space.owner_id;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 static enum err visit_parent(struct listed_row *row, const struct table_parent *parent)
 {
     struct bytes reference;
@@ -61,6 +71,8 @@ static enum err visit_parent(struct listed_row *row, const struct table_parent *
     memcpy(id.b, reference.ptr, sizeof id.b);
     if (parent->type == PARENT_ACCOUNT) {
         row->account = id;
+    } else {
+        TRY(find_owner(row, parent->type, id));
     }
     if (id_is_placed(id, row->worker->node->data_partitions)) {
         const bool is_channel = parent->type == PARENT_CHANNEL; /* or a wall, or a conversation */
@@ -101,7 +113,6 @@ static void add_hex(struct buf *out, struct bytes bytes)
 
 static enum err list_table(struct listed_row blank, const struct table *table, struct buf *out)
 {
-    const bool is_paid = table->payer.measure != NULL || table->paid_through != 0;
     struct walk walk = walk_of(blank.rows, table->id, BYTES_NONE);
     enum err err;
     while ((err = walk_next(&walk, &blank.key, &blank.value)) == OK) {
@@ -111,6 +122,11 @@ static enum err list_table(struct listed_row blank, const struct table *table, s
         TRY(visit_parent(&row, &table->parent));
         TRY(visit_parent(&row, &table->second_parent));
         TRY(add_contents(&row, table->id));
+        bool is_paid = table->payer.measure != NULL || table->paid_through != 0;
+        if (table->payer.categories == 1U << USAGE_COMMUNITIES) {
+            row.account = row.owner;
+            is_paid = row.worker->node->config.count_communities && !id_is_none(row.owner);
+        }
         buf_printf(out, "%s %d %d %d %llu %llu", table->name, is_paid, table->stays != NULL, row.is_orphan,
                    (unsigned long long)row.bytes, (unsigned long long)row.items);
         add_hex(out, id_bytes(&row.account));

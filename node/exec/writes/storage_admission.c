@@ -70,10 +70,10 @@ static int64_t space_left(const struct storage_admission *admission, const struc
 /* Data without an owner, and the tubes of beanstalkd, have no quota. */
 static int64_t quota_bytes_left(const struct node_worker *worker, const struct account_usage *usage, unsigned exempt)
 {
-    int64_t used = 0;
+    int64_t used = usage->total;
     for (unsigned i = 0; i < USAGE_CATEGORIES; i++) {
-        if ((exempt & 1U << i) == 0) {
-            used += usage->bytes[i];
+        if ((exempt & 1U << i) != 0) {
+            used -= usage->bytes[i];
         }
     }
     bool has_quota = id_is_placed(usage->account, worker->node->data_partitions);
@@ -92,8 +92,9 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
     const struct procedure *p = &call->procedure;
     struct id payer = p->payer != NULL ? *p->payer : p->caller.account;
     struct ledger_entry *entry = ledger_entry(&admission->ledger, payer);
-    const struct account_usage usage = ledger_usage(entry);
-    const char *whose = id_eq(payer, p->caller.account) ? "Your account" : "The topic's account";
+    const struct account_usage usage = ledger_usage(&admission->ledger, entry);
+    const char *other = growth.category == USAGE_COMMUNITIES ? "The community's owner" : "The topic's account";
+    const char *whose = id_eq(payer, p->caller.account) ? "Your account" : other;
     int64_t quota = p->caller.role == ROLE_ADMIN ? INT64_MAX : quota_bytes_left(call->worker, &usage, growth.exempt);
     int64_t space = space_left(admission, &usage, partition, growth.category);
     int64_t *admitted = &entry->of[growth.category].admitted;
@@ -102,11 +103,13 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
     }
     if (growth.bytes - growth.overdraft > quota) {
         admission->refused_for_quota++;
-        return reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
-                           "%s has a storage quota of %lld MiB: delete messages, dead letters, schedules, reminders or "
-                           "files, or trim a topic%s",
-                           whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB),
-                           p->known >= DEDUP_USAGE_SINCE ? dedup_advice : "");
+        return reply_limit(
+            p->reply, p->arena, ERR_LIMIT_REACHED,
+            "%s has a storage quota of %lld MiB: delete %smessages, dead letters, schedules, reminders or "
+            "files, or trim a topic%s",
+            whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB),
+            call->worker->node->config.count_communities ? "communities, channels, " : "",
+            p->known >= DEDUP_USAGE_SINCE ? dedup_advice : "");
     }
     if (growth.bytes > space && !has_one_account(admission)) {
         admission->refused_for_space++;
@@ -149,7 +152,7 @@ static bool admit(struct call *call, const struct charge_request *request)
     if (request->kind == KIND_AUTH && request->op == AUTH_CREATE) {
         admission->accounts++;
     }
-    if (growth.bytes <= 0) {
+    if (growth.bytes <= 0 || (admission->ledger.uncounted & 1U << growth.category) != 0) {
         return true;
     }
     if (call->storage_charge != NULL) {
@@ -217,7 +220,8 @@ static void serve_report(struct call *call, void *request)
     struct usage_report *report = request;
     CHECK(pthread_mutex_lock(&admission->mutex) == 0);
     if (report->account != NULL) {
-        report->items[report->len++] = ledger_usage(ledger_entry(&admission->ledger, *report->account));
+        report->items[report->len++] =
+            ledger_usage(&admission->ledger, ledger_entry(&admission->ledger, *report->account));
     } else {
         report->len = ledger_largest(&admission->ledger, report->items, report->limit);
     }
@@ -258,7 +262,7 @@ static void metrics(struct node *node, struct buf *out)
 static void *create(struct node *node)
 {
     struct storage_admission *admission = mem_zalloc(sizeof *admission);
-    (void)node;
+    admission->ledger.uncounted = node->config.count_communities ? 0 : 1U << USAGE_COMMUNITIES;
     CHECK(pthread_mutex_init(&admission->mutex, NULL) == 0);
     ledger_init(&admission->ledger);
     return admission;
