@@ -1,11 +1,12 @@
 /* Tells clients whether this node sends email, whether it is private, and who can sign up. */
 #include "actors/auth/options.h"
 
+#include "actors/services/account_rules.h"
 #include "actors/services/posts.h"
 
 struct auth_options {
     struct fieldset set;
-    bool email_delivery, private;
+    bool email_delivery, requires_verified_email, private;
     int signup;
 };
 
@@ -14,7 +15,8 @@ static const char *const signup_modes[] = {
 
 const struct field auth_options_fields[] = {
     FIELD_BOOL(1, auth_options, email_delivery, FIELD_REQUIRED), FIELD_BOOL(2, auth_options, private, FIELD_REQUIRED),
-    FIELD_ENUM(3, auth_options, signup, signup_modes, FIELD_REQUIRED), FIELDS_NAMED("AuthOptions")};
+    FIELD_ENUM(3, auth_options, signup, signup_modes, FIELD_REQUIRED),
+    FIELD_BOOL(8, auth_options, requires_verified_email, 0), FIELDS_NAMED("AuthOptions")};
 
 static enum err answer(struct procedure *p)
 {
@@ -22,6 +24,9 @@ static enum err answer(struct procedure *p)
     FIELD_SET(auth_options_fields, &out, struct auth_options, email_delivery, procedure_mail_sender(p) != NULL);
     FIELD_SET(auth_options_fields, &out, struct auth_options, private, p->is_private);
     FIELD_SET(auth_options_fields, &out, struct auth_options, signup, (int)p->signup);
+    if (procedure_account_rules(p).requires_verified_email) {
+        FIELD_SET(auth_options_fields, &out, struct auth_options, requires_verified_email, true);
+    }
     reply_struct(p->reply, auth_options_fields, &out);
     return OK;
 }

@@ -2,6 +2,7 @@
 
 #include "node/api/access/authenticate.h"
 #include "node/api/access/request_caller.h"
+#include "node/api/access/verified_email.h"
 #include "node/api/decode.h"
 #include "node/api/detached_requests.h"
 #include "node/api/request_admission.h"
@@ -54,11 +55,17 @@ static enum flow_next request_auth(struct flow *flow)
     return request->api->authenticate(request, is_private ? role_when_private(request) : route->role);
 }
 
+static enum flow_next admit_account(struct request *request)
+{
+    return UNLIKELY(node_of(request)->config.require_verified_email) ? request_require_verified_email(request)
+                                                                     : FLOW_NEXT;
+}
+
 static enum flow_next request_admit(struct flow *flow)
 {
     struct request *request = request_of(flow);
     if (request->match.route->op == NULL) {
-        return FLOW_NEXT;
+        return admit_account(request);
     }
     if (!request_is_within_limits(request)) {
         return flow_fail(flow, ERR_RATE_LIMITED);
@@ -66,8 +73,10 @@ static enum flow_next request_admit(struct flow *flow)
     if (upgrade_is_outdated(node_of(request))) {
         return flow_fail(flow, ERR_OUTDATED);
     }
-    return atomic_load_explicit(&node_of(request)->stopping, memory_order_relaxed) ? flow_fail(flow, ERR_SHUTTING_DOWN)
-                                                                                   : FLOW_NEXT;
+    if (atomic_load_explicit(&node_of(request)->stopping, memory_order_relaxed)) {
+        return flow_fail(flow, ERR_SHUTTING_DOWN);
+    }
+    return admit_account(request);
 }
 
 /* ---- decode ---- */

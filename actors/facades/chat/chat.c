@@ -428,7 +428,8 @@ static const struct facade_route routes[] = {
     FACADE_ENTRY("/register", "register", register_steps, struct chat_login, OP_CREATES_ACCOUNT),
     FACADE_ENTRY("/login", "login", login_steps_, struct chat_login, OP_STARTS_SESSION),
     FACADE_LIST("/users", "users", users_query, 0),
-    FACADE_OPEN(METHOD_GET, "/ws", OPEN_WITH_SECRET, "socket", socket_steps, 0, 0),
+    FACADE_ROUTE(METHOD_GET, "/ws", "socket", 0, .type = OP_PROCEDURE, .success = 101, .scope = OPEN_WITH_SECRET,
+                 .steps = socket_steps),
     FACADE_ROUTE(METHOD_POST, "/messages", "send", 0, .type = OP_PROCEDURE, .role = ROLE_USER, .steps = send_steps,
                  .state_size = sizeof(struct chat_send), .completion = COMPLETION_PARTIAL),
     {.op = {.path = NULL}}};

@@ -1,5 +1,6 @@
 /* The API of MiniTwit's load generator. Each request says the number of the action that it carries out (`latest`),
  * which is stored before anything else is looked at; then the gate's password is. */
+#include "actors/auth/verification.h"
 #include "actors/facades/minitwit/minitwit.h"
 #include "actors/shared/steps.h"
 #include "node/base/json_out.h"
@@ -205,6 +206,7 @@ static enum err post(struct procedure *p)
     if (err != OK) {
         return no_user(p, err);
     }
+    TRY(verification_check(p, author.id));
     return text.len == 0 ? refuse(p, 400, "You have to enter a message") : minitwit_post(p, &author, text);
 }
 
@@ -277,6 +279,7 @@ static enum err change_follow(struct procedure *p)
     if (err != OK) {
         return no_user(p, err);
     }
+    TRY(verification_check(p, author.id));
     minitwit_follow(p, &author, &other, follows);
     return OK;
 }

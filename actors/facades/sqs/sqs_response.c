@@ -192,6 +192,7 @@ static struct sqs_fault fault_of(const struct facade_failure *why)
     case ERR_TOO_LARGE:
         return (struct sqs_fault){SQS_INVALID_PARAMETER,
                                   has_detail ? detail : "The request is too large: at most 3 MiB as it is encoded"};
+    case ERR_EMAIL_UNVERIFIED:
     case ERR_FORBIDDEN: return (struct sqs_fault){SQS_ACCESS_DENIED, detail};
     case ERR_RATE_LIMITED: return (struct sqs_fault){SQS_THROTTLED, detail};
     case ERR_LIMIT_REACHED:
