@@ -1,6 +1,6 @@
 /* What somebody with a session sees: the navigation, and the view that the address names. */
 import { html, useEffect, useErrorBoundary, useLayoutEffect } from "./preact.js"
-import { user } from "./net/api.js"
+import { needsEmail, user } from "./net/api.js"
 import { Reminders } from "./reminders/reminders.js"
 import { Talks } from "./chat/talks.js"
 import { Home } from "./chat/home.js"
@@ -90,7 +90,11 @@ function keepShellSoon() {
   return () => clearTimeout(timer)
 }
 
-export function Inside() {
+const VerifyEmail = later(() => import("./account/verify_email.js"))
+
+export const Inside = () => needsEmail.use() ? html`<main class="door"><${VerifyEmail} /><${Dialogs} /></main>` : html`<${Frame} />`
+
+function Frame() {
   const [place = "reminders", ...rest] = route.use()
   const [, , name, View] = placeOf(place)
   useEffect(() => keepTitle(name), [name])

@@ -7,10 +7,12 @@ const TEXTS = {
   en: { done: "Done", snooze: "Snooze 10 min", due: "Due now.", mention: "{name} mentioned you",
     friend_request: "{name} sent you a friend request", assignment: "{name} assigned you a reminder",
     invitation: "{name} invited you to a community",
+    stopped: "Notifications have stopped", resume: "Open belfry and sign in to get your reminders again.",
     failed: "That did not work. Try again, or open belfry." },
   fr: { done: "Terminé", snooze: "Reporter de 10 min", due: "C’est l’heure.", mention: "Mention de {name}",
     friend_request: "{name} vous a envoyé une demande d’ami", assignment: "{name} vous a attribué un rappel",
     invitation: "{name} vous invite dans une communauté",
+    stopped: "Notifications interrompues", resume: "Ouvrez belfry et connectez-vous pour recevoir vos rappels.",
     failed: "Cela a échoué. Réessayez, ou ouvrez belfry." },
 }[LANGUAGE]
 const FILES = "/console/current/" // redirects to the node's version
@@ -123,7 +125,13 @@ async function click({ action, notification }) {
 async function resubscribe({ oldSubscription, newSubscription }) {
   const subscription = newSubscription ??
     (oldSubscription && await self.registration.pushManager.subscribe(oldSubscription.options))
-  if (subscription) await call("POST", "/push/subscriptions", subscription)
+  return Boolean(subscription) && (await call("POST", "/push/subscriptions", subscription)).ok
+}
+
+/** A push service may end a subscription at any time (RFC 8030, 7.3), also after the session has expired. */
+async function renewOrWarn(event) {
+  if (await resubscribe(event).catch(() => false)) return
+  await show({ title: TEXTS.stopped, body: TEXTS.resume, tag: "subscription", address: "#/reminders" })
 }
 
 // ---- the console's page and files, which shell.js has stored ----
@@ -157,4 +165,4 @@ addEventListener("activate", event => event.waitUntil(self.clients.claim()))
 addEventListener("push", event => event.waitUntil(receive(event.data.json())))
 addEventListener("message", event => event.waitUntil(show(event.data)))
 addEventListener("notificationclick", event => event.waitUntil(click(event)))
-addEventListener("pushsubscriptionchange", event => event.waitUntil(resubscribe(event)))
+addEventListener("pushsubscriptionchange", event => event.waitUntil(renewOrWarn(event)))

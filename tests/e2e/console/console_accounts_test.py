@@ -1,13 +1,15 @@
 """Signing out offline, the account's menu, invitation links and private channels, in Chromium."""
 import contextlib
 import re
+from types import SimpleNamespace
 
 import pytest
 from accounts import administrator
 from console_users import PASSWORD, SIGN_IN, Tab, User
-from harness import Node, wait
+from harness import Node, free_ports, wait
 from harness.browser import Browser
 from harness.client import ok
+from mail_server import MailServer
 from shared_fixtures import closing_fixture, node_fixture
 
 pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
@@ -146,3 +148,29 @@ def test_one_link_leads_from_no_account_to_the_community(tab):
         assert page.texts("h2") == ["Sign in"]
         page.check(".door")
         page.open("about:blank")  # or it may still be loading modules when the node stops
+
+
+def test_a_mistyped_address_is_corrected_and_verified_and_the_only_administrator_is_warned(tab):
+    with contextlib.closing(MailServer()) as smtp, contextlib.closing(Node("--partitions", "1", *smtp.flags)) as node:
+        node.listen = f"127.0.0.1:{free_ports(1)[0]}"
+        origin = f"http://{node.listen}/"
+        node.start("--public-url", origin, "--require-verified-email")
+        administrator(node)
+        page = tab(SimpleNamespace(node=node, name="root"), "operate/accounts")
+        page.push("root", ".accounts .what")
+        page.has(".about", "only active administrator")
+
+        page.open("about:blank")
+        page.open_as_stranger(origin)
+        page.fill(username="ada", email="ada@example,org", password=PASSWORD)
+        page.push("", "form button")
+        page.has(".door .lead", "Verify your email address")
+        page.has(".card", "cannot be delivered")
+        page.push("Change")
+        page.fill(email="ada@example.org", password=PASSWORD)
+        page.push("Save")
+        token = re.search(r"#email=([\w-]+)", smtp.wait("ada@example.org").get_content())[1]
+        ok(node.client().post("/v1/auth/email", {"token": token}))
+        page.arrive(lambda: page.js("dispatchEvent(new Event('focus'))"), "the reload")
+        page.has("nav")
+        page.open("about:blank")

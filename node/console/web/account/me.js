@@ -8,7 +8,7 @@ import { signOut } from "../offline/outbox_dialogs.js"
 import { inFull, past } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
 import { later } from "../ui/later.js"
-import { Field, Name, Waiting, complain, tell, useEmailDelivery, useLoaded, useSubmit } from "../ui/parts.js"
+import { Field, Name, Waiting, complain, isDeliverable, tell, useEmailDelivery, useLoaded, useSubmit } from "../ui/parts.js"
 import { PictureField } from "../ui/picture_field.js"
 import { to } from "../ui/route.js"
 import { AppPasswords, Proof, SecondFactor } from "./second_factor.js"
@@ -40,7 +40,7 @@ function Profile() {
       <button type="button" class="second" onClick=${changeUsername}>${say("changeUsername")}</button></p></form>`
 }
 
-function Email() {
+export function Email() {
   const [state, setState] = useState(null), [changing, setChanging] = useState(false), mails = useEmailDelivery()
   const path = "/users/me/email", load = () => call("GET", path).then(setState, complain)
   useEffect(() => { load() }, [])
@@ -55,7 +55,7 @@ function Email() {
   return html`<section class="card"><h2>${say("email")}</h2>${!state ? html`<${Waiting} />` : changing
     ? html`<${Proof} optional act=${save} button=${say("save")} close=${() => setChanging(false)}>
         <${Field} name="email" type="email" label=${say("newEmail")} value=${state.wanted ?? state.email ?? ""} autocomplete="email" required /><//>`
-    : html`<p><bdi>${state.wanted ?? state.email ?? say("noEmail")}</bdi>${isOpen && mails !== undefined && html`<br /><small>${say(mails ? "notVerified" : "cannotVerify")}</small>`}</p>
+    : html`<p><bdi>${state.wanted ?? state.email ?? say("noEmail")}</bdi>${isOpen && mails !== undefined && html`<br /><small>${say(!isDeliverable(state.wanted ?? state.email) ? "undeliverable" : mails ? "notVerified" : "cannotVerify")}</small>`}</p>
       ${state.verified && mails && html`<label class="choice"><input type="checkbox" checked=${state.reminders} onChange=${remind} /> ${say("remindByMail")}</label>`}
       <p class="buttons"><button type="button" class="second" onClick=${() => setChanging(true)}>${say("change")}</button>
         ${isOpen && mails && html`<button type="button" class="second" onClick=${again}>${say("verifyAgain")}</button>`}</p>`}</section>`
@@ -119,7 +119,7 @@ async function takeAlong() {
   setTimeout(() => URL.revokeObjectURL(address), 60000)
 }
 
-function Data() {
+export function Data() {
   const [busy, setBusy] = useState(false)
   const take = () => {
     setBusy(true)

@@ -2,7 +2,7 @@
 import { html, useEffect, useState } from "../preact.js"
 import { LEFT, call, enter } from "../net/api.js"
 import { Bell } from "../ui/icons.js"
-import { Field, useOptions, useSubmit } from "../ui/parts.js"
+import { Field, isDeliverable, tell, useOptions, useSubmit } from "../ui/parts.js"
 import { Providers, useProviders } from "./providers.js"
 import { go, route } from "../ui/route.js"
 import { explain, explainField, say } from "../words.js"
@@ -22,6 +22,7 @@ const slipsOf = ({ username, email }) => [
 
 function useForm(action, slips = () => []) {
   const [busy, problem, submit] = useSubmit(({ email, ldap, ...fields }) => enter(ldap ? "ldap" : action, email ? { ...fields, email } : fields)
+    .then(() => email && !isDeliverable(email) && tell(say("undeliverable")))
     .catch(refusal => { throw Object.assign(refusal, { next: { errors: slips({ ...fields, email }) } }) }))
   const wrong = name => explainField(problem, name) ?? (problem && FIELD_OF[problem.code] === name ? explain(problem) : explainField(problem?.next, name))
   const general = problem && !problem.errors && !FIELD_OF[problem.code] && problem.code !== "second_factor_required" && explain(problem)
@@ -30,14 +31,14 @@ function useForm(action, slips = () => []) {
 }
 
 /** invitation: the code of the address that brought somebody here. Others are asked for one if they need it. */
-function SignUp({ invitation, mails }) {
+function SignUp({ invitation, mails, needsEmail }) {
   const { busy, problem, submit, wrong, alert } = useForm("signup", slipsOf)
   const [invited, setInvited] = useState(false)
   useEffect(() => { if (invitation || wrong("invitation")) setInvited(true) })
   return html`<form onSubmit=${submit} novalidate>
     <${Field} name="username" label=${say("username")} error=${wrong("username")} autocomplete="username" autocapitalize="none"
       spellcheck=${false} required />
-    <${Field} name="email" type="email" label=${say("emailIfWanted")} error=${wrong("email")} hint=${mails === undefined ? "\u00a0" : say(mails ? "emailHint" : "emailHintNoMail")} autocomplete="email" />
+    <${Field} name="email" type="email" label=${say(needsEmail ? "email" : "emailIfWanted")} error=${wrong("email")} hint=${mails === undefined ? "\u00a0" : say(mails ? "emailHint" : "emailHintNoMail")} autocomplete="email" />
     ${mails && problem?.code === "email_taken" && html`<p class="hint">${say("claimEmail")}</p>`}
     <${Field} name="password" type="password" label=${say("password")} error=${wrong("password")} hint=${say("passwordHint")}
       autocomplete="new-password" required />
@@ -79,7 +80,7 @@ function Forgot({ back, mails }) {
 }
 
 export function Door() {
-  const { email_delivery: mails, signup } = useOptions(), isClosed = signup === "closed"
+  const { email_delivery: mails, requires_verified_email: needsEmail, signup } = useOptions(), isClosed = signup === "closed"
   const [wantsNew, setNew] = useState(!localStorage.getItem(LEFT)), [forgot, setForgot] = useState(false)
   const [place, code] = route.use(), [invitation, setInvitation] = useState()
   useEffect(() => {
@@ -100,9 +101,9 @@ export function Door() {
     <p class="lead">${say(lead)}</p>
     ${forgot ? html`<${Forgot} mails=${mails} back=${() => setForgot(false)} />` : html`
       <h2>${say(isNew ? "signUp" : "signIn")}</h2>
-      ${isNew ? html`<${SignUp} key=${invitation ?? linked} invitation=${invitation ?? linked} mails=${mails} />` : html`<${SignIn} directory=${directory} />
+      ${isNew ? html`<${SignUp} key=${invitation ?? linked} invitation=${invitation ?? linked} mails=${mails} needsEmail=${needsEmail} />` : html`<${SignIn} directory=${directory} />
         <p><button type="button" class="quiet wide" onClick=${() => setForgot(true)}>${say("forgot")}</button></p>`}
-      <${Providers} all=${providers} />
+      <${Providers} all=${providers} invitation=${invitation ?? linked} />
       <p>${isClosed ? explain({ code: "signup_closed" })
         : html`${say(isNew ? "haveAccount" : "noAccount")} <a href="#" onClick=${other}>${say(isNew ? "signIn" : "signUp")}</a>`}</p>`}
     <footer><a href="/start">${say("forPrograms")}</a> <a href="/readyz?verbose">${say("status")}</a></footer>

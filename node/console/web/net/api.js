@@ -11,6 +11,8 @@ export const reached = store(true)
 export const elsewhere = store(""), failover = { look() {} }
 /** False while `user` is only remembered: no node has said yet whose the cookies are. */
 export const verified = store(false)
+/** True once a node has refused a call because the account has no verified email address. */
+export const needsEmail = store(false)
 /** read(path, reading) may return a copy in place of a GET's response (copies.js). */
 export const offline = { read: (path, reading) => reading }
 
@@ -35,7 +37,7 @@ export class Problem extends Error {
 export const random = () => [...crypto.getRandomValues(new Uint8Array(16))].map(byte => byte.toString(16).padStart(2, "0")).join("")
 
 /** Whether the same request may succeed later. A response that is not belfry's comes from a proxy or a captive portal. */
-export const isTransient = ({ retryable, status, code }) => retryable || status === 401 || code === "unreachable" && status !== 413
+export const isTransient = ({ retryable, status, code }) => retryable || status === 401 || code === "email_unverified" || code === "unreachable" && status !== 413
 
 function parse(answer, text, reviver) {
   try {
@@ -79,6 +81,7 @@ async function send(method, path, body, headers = {}, { signal, reviver, keepali
   if (answer.status === 204) return null
   const content = parse(answer, text, reviver)
   if (answer.ok && content) return content
+  if (content?.code === "email_unverified" && user.get()) needsEmail.set(true)
   const after = answer.headers.get("Retry-After"), afterMs = (/^\d+$/.test(after) ? 1000 * after : Date.parse(after) - Date.now()) || 0
   throw new Problem({ ...content ?? { status: answer.status, code: "unreachable", retryable: answer.status >= 500 }, afterMs })
 }
@@ -160,6 +163,7 @@ function endSession() {
   remember(0, 0)
   setOwner(owner() && { id: owner().id })
   verified.set(false)
+  needsEmail.set(false)
   localStorage.setItem(LEFT, Date.now()) // tells the other tabs
   user.set(null)
 }

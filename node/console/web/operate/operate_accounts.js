@@ -69,6 +69,12 @@ function NewBot({ add }) {
     <button disabled=${busy}>${say("createBot")}</button></form></details>`
 }
 
+function OnlyAdminWarning() {
+  const { items, cursor, looking } = useAccounts(FILTERS.admins)
+  const isOnly = !looking && !cursor && items.filter(admin => !admin.disabled && !admin.bot).length === 1
+  return isOnly && html`<p class="error" role="status">${say("onlyAdmin")}</p>`
+}
+
 function About({ account, change, drop }) {
   const isMe = account.id === user.get().id, name = account.username, path = pathOf(account)
   const patch = (fields, text, back) => call("PATCH", path, fields).then(changed => {
@@ -79,7 +85,7 @@ function About({ account, change, drop }) {
   const disable = disabled => patch({ disabled }, say(disabled ? "isDisabled" : "isEnabled", { name }), { disabled: !disabled })
   const noFactor = () => tell(say("factorRemoved", { name }), () => {}, () => call("DELETE", path + "/second-factor").then(() => change({ ...account, second_factor: false }), complain))
   const remove = () => tell(say("accountDeleted", { name }), () => {}, () => call("DELETE", path).then(drop, complain))
-  return html`<div class="about">
+  return html`<div class="about">${isMe && html`<${OnlyAdminWarning} />`}
     <div class="buttons">${!isMe && html`<button type="button" class="second" onClick=${() => disable(!account.disabled)}>${say(account.disabled ? "enable" : "disable")}</button>
       <button type="button" class="second" onClick=${() => role(account.role === "admin" ? "user" : "admin")}>${say(account.role === "admin" ? "makeUser" : "makeAdmin")}</button>
       ${account.second_factor && html`<button type="button" class="second" onClick=${noFactor}>${say("removeFactor")}</button>`}

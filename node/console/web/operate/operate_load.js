@@ -52,7 +52,8 @@ function NodeLoad() {
 function Usage({ page: { items, measured_at: measuredAt, quota_bytes: quota } }) {
   if (!measuredAt) return html`<p class="hint">${say("usageMeasuring")}</p>`
   const parts = [["topic_bytes", say("usageTopics")], ["reminder_bytes", say("reminders")],
-    ["message_bytes", say("usageMessages")], ["file_bytes", say("usageFiles")]]
+    ["message_bytes", say("usageMessages")], ["file_bytes", say("usageFiles")],
+    ["community_bytes", say("usageCommunities")]]
   const heads = [[say("username")], [say("usageTotal"), "number"], ...parts.map(([, text]) => [text, "number extra"])]
   return html`<p>${say("usageMeasured", { when: past(new Date(measuredAt)) })}
       ${quota > 0 && " " + say("usageQuota", { size: bytes(quota) })}</p>
@@ -60,7 +61,7 @@ function Usage({ page: { items, measured_at: measuredAt, quota_bytes: quota } })
       <tr key=${item.id}><th scope="row"><bdi>${item.username ?? item.id ?? say("usageNoOwner")}</bdi>
           ${item.refused && html` <small class="late">${say("usageRefused")}</small>`}</th>
         <td class="number">${bytes(item.bytes)}</td>
-        ${parts.map(([part]) => html`<td class="number extra">${bytes(item[part])}</td>`)}</tr>`)}<//>`}`
+        ${parts.map(([part]) => html`<td class="number extra">${bytes(item[part] ?? 0)}</td>`)}</tr>`)}<//>`}`
 }
 
 function LargestAccounts() {

@@ -29,6 +29,7 @@ const WORDS = {
   usageTotal: ["Total", "Total"],
   usageTopics: ["Topics", "Sujets"],
   usageMessages: ["Messages", "Messages"],
+  usageCommunities: ["Communities", "Communautés"],
   usageFiles: ["Files", "Fichiers"],
   usageNoOwner: ["No owner", "Sans propriétaire"],
   usageRefused: ["new data is refused", "les nouvelles données sont refusées"],
@@ -433,6 +434,8 @@ const WORDS = {
     "Donnez ce lien à l’utilisateur. Il sert une fois et reste valable un jour :"],
   signedInAt: ["Active sessions", "Sessions actives"],
   nowhere: ["None.", "Aucune."],
+  onlyAdmin: ["You are the only active administrator. If this account is disabled or deleted, only the command line on a node can restore access.",
+    "Vous êtes le seul administrateur actif. Si ce compte est désactivé ou supprimé, seule la ligne de commande d’un nœud peut rétablir l’accès."],
   whatTheyDid: ["View this account’s logs", "Voir les journaux de ce compte"],
 
   newAccount: ["New account", "Nouveau compte"],

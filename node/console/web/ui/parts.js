@@ -118,6 +118,8 @@ export function useLoaded(path) {
 
 /** What this server offers; empty until that is known. */
 export const useOptions = () => useLoaded("/auth/options")[0] ?? {}
+/** Whether email can be sent to the address, as mail_can_reach() in the server. Sign-up accepts more than that. */
+export const isDeliverable = address => /^[^\s@"(),:;<>[\]\\]{1,64}@[a-zA-Z\d.\u0080-\uffff-]+$/.test(address) && !/(^|[.@])\.|\.(@|$)/.test(address)
 export const useEmailDelivery = () => useOptions().email_delivery
 
 export function copy(text) {
