@@ -40,7 +40,7 @@ static const char topic_settings[] =
     "Durations and sizes take units, like retention_ms=14d or max_bytes=2GiB. The settings are:\n"
     "  Delivery:    visibility_ms, delay_ms, wait_ms, keep_metadata\n"
     "  Retries:     max_attempts, backoff_ms, backoff_max_ms, backoff_jitter_percent, batch_retries\n"
-    "  Retention:   retention_ms, retain_acked, idle_group_ms\n"
+    "  Retention:   retention_ms, retain_acked, result_retention_ms, idle_group_ms\n"
     "  Size:        max_messages, max_bytes, max_message_bytes, overflow (reject or drop_oldest)\n"
     "  Duplicates:  dedup_window_ms, dedup_by_body, dedup_per_key\n"
     "  Tenants:     tenant_max_backlog, scope_by_tenant, max_schedules\n"
@@ -439,6 +439,9 @@ static const struct command commands[] = {
      "topics cancel orders 3-42", NULL, ASKED, operator_call, .method = "DELETE",
      .path = "/v1/topics/{}/messages/{}?interrupt=true", .question = "{}: this cancels job {}.",
      .done = "{}: job {} is cancelled", .missing = no_message},
+    {"topics cancel-job", "TOPIC ID", "cancel a job unless it has finished, and show the state that it had",
+     "topics cancel-job orders 3-42", "Unlike topics cancel, it keeps results, and the job's state becomes cancelled.",
+     SHOWN, operator_call, .method = "POST", .path = "/v1/topics/{}/messages/{}/cancel", .missing = no_message},
     {"topics remove-dead", "TOPIC GROUP ID", "delete one dead letter", "topics remove-dead orders billing 3-42", NULL,
      ASKED, operator_call, .method = "DELETE", .path = "/v1/topics/{}/groups/{}/dead-letters/{}",
      .question = "{}: group {} loses dead letter {}.", .done = "{}: group {} no longer has dead letter {}",

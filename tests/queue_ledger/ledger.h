@@ -24,7 +24,9 @@
     X(REDRIVE) X(DELETE_DEAD) X(MOVE) X(SEEK) X(DELETE_GROUP) X(CANCEL) X(PURGE) X(TRIM) X(REPAIR) \
     /* Since command version 4. */ \
     X(TENANT) X(TENANT_MAX_IN_FLIGHT) X(TENANT_RATE_LIMIT) X(SUCCESSOR) X(INTERRUPT) \
-    X(KEY_BATCHES) X(DEATH_AT_RECEIVE) X(REPEATED_RECEIVE) X(LATE_EXTENSION) X(PURGE_LEASES)
+    X(KEY_BATCHES) X(DEATH_AT_RECEIVE) X(REPEATED_RECEIVE) X(LATE_EXTENSION) X(PURGE_LEASES) \
+    /* Since command version 5. */ \
+    X(RESULTS) X(CANCEL_JOB)
 /* clang-format on */
 #define FEATURE_CONSTANT(name) F_##name,
 enum feature { FEATURES(FEATURE_CONSTANT) FEATURE_COUNT };
@@ -68,7 +70,7 @@ struct job {
     uint64_t id, number, tenant;
     int64_t available_at, expires_at;
     bool is_erased, is_settled; /* settled: erased, and closed in all groups */
-    bool is_to_move, is_interrupted;
+    bool is_to_move, is_interrupted, is_cancelled;
     int died_in, only_for; /* a group of WORK, or ANY_GROUP */
     struct entry entries[GROUPS];
 };

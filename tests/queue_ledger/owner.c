@@ -38,6 +38,7 @@ void step_settings(struct ledger *ledger, int topic)
     SETTING(retain_acked, !applies(ledger, F_ERASE_ACKED, 2));
     SETTING(keep_metadata, applies(ledger, F_METADATA, 1));
     SETTING(batch_retries, applies(ledger, F_BATCH_RETRIES, 1));
+    SETTING(result_retention_ms, applies(ledger, F_RESULTS, 1) ? 1 + draw(ledger, 3000) : 0);
     field_pack(&packed, topic_fields, &wish);
     run_command(ledger, QUEUE_DO_PUT, topic, &(struct put_topic){.topic = buf_bytes(&packed)});
     buf_free(&packed);
@@ -97,7 +98,24 @@ static void cancel(struct ledger *ledger, struct job *job, bool interrupts)
         .message = (int64_t)job->id, .force = interrupts || draw(ledger, 4) > 0, .interrupt = interrupts};
     if (run_command(ledger, QUEUE_DO_CANCEL, job->topic, &ask) == OK) {
         note_use(ledger, interrupts ? F_INTERRUPT : F_CANCEL, true);
-        job->is_interrupted = interrupts;
+        job->is_interrupted |= interrupts && !job->is_erased; /* or only its records were erased */
+        request_deletion(job);
+    }
+}
+
+static void cancel_job(struct ledger *ledger, struct job *job)
+{
+    bool is_open = false;
+    audit(ledger);
+    for (int g = 0; g < GROUPS; g++) {
+        is_open |= ledger->groups[job->topic][g].gid != 0 && !job_status_is_final(job->entries[g].status);
+    }
+    enum err err =
+        run_command(ledger, QUEUE_DO_CANCEL_JOB, job->topic, &(struct cancel_ask){.message = (int64_t)job->id});
+    if (is_open && !job->is_erased) {
+        assert_int_equal(err, OK);
+        note_use(ledger, F_CANCEL_JOB, true);
+        job->is_interrupted = job->is_cancelled = true;
         request_deletion(job);
     }
 }
@@ -146,6 +164,8 @@ void step_owner(struct ledger *ledger, int g)
         cancel(ledger, draw_job(ledger), false);
     } else if (ledger->leases_len > 0 && uses(ledger, F_INTERRUPT, 6)) {
         cancel(ledger, ledger->leases[ledger->leases_len - 1].job, true);
+    } else if (ledger->jobs_len > 0 && uses(ledger, F_CANCEL_JOB, 6)) {
+        cancel_job(ledger, draw_job(ledger));
     } else if (uses(ledger, F_SEEK, 8)) {
         restart_group(ledger, g, F_SEEK, QUEUE_GROUP_SEEK_START + draw(ledger, 3));
     } else if (uses(ledger, F_DELETE_GROUP, 12)) {

@@ -19,6 +19,28 @@ static bool fits_place(const struct job_view *view, const struct entry *entry)
     return view->status == STATUS_DONE ? entry->is_acked : job_status_is_final(view->status);
 }
 
+/* An erased job has a record as its topic's setting says, and that agrees with the last view of its message. */
+static void audit_record(struct ledger *ledger, struct queue *queue, struct queue_group *group, const struct job *job,
+                         struct entry *entry)
+{
+    const bool is_just_erased = entry->viewed_at != 0;
+    const bool is_deletion = ledger->op == QUEUE_DO_PURGE || ledger->op == QUEUE_DO_CANCEL;
+    const bool must_have = job->is_cancelled || (queue->topic.result_retention_ms > 0 && !is_deletion);
+    struct job_view view;
+    if (job_view_find(queue, group, job->id, NULL, &view) != OK) {
+        require(ledger, !is_just_erased || !must_have, FAULT_VIEW, job);
+        if (job_view_find_awaited(queue, group, job->id, job->number, &view) == OK) {
+            require(ledger, view.status != STATUS_DONE || entry->is_acked, FAULT_VIEW, job);
+        }
+        return;
+    }
+    require(ledger, ledger->op != QUEUE_DO_PURGE || job->topic != WORK, FAULT_VIEW, job);
+    require(ledger, view.status == STATUS_CANCELLED || fits_place(&view, entry), FAULT_VIEW, job);
+    if (is_just_erased && (entry->status == STATUS_DONE || entry->status == STATUS_MOVED)) {
+        require(ledger, view.status == entry->status, FAULT_VIEW, job);
+    }
+}
+
 void audit_view(struct ledger *ledger, struct queue *queue, struct queue_group *group, const struct job *job,
                 struct entry *entry)
 {
@@ -28,8 +50,9 @@ void audit_view(struct ledger *ledger, struct queue *queue, struct queue_group *
         require(ledger, entry->status != STATUS_READY || entry->place != CLOSED || job->is_erased, FAULT_VIEW, job);
         require(ledger, entry->status != STATUS_SKIPPED || entry->place != RUNNING, FAULT_VIEW, job);
     }
-    entry->viewed_at = 0;
     if (job->is_erased) {
+        audit_record(ledger, queue, group, job, entry);
+        entry->viewed_at = 0;
         return;
     }
     assert_int_equal(job_view_find(queue, group, job->id, NULL, &view), OK);

@@ -244,6 +244,7 @@ void m_run_due(struct world *world, bool dates)
         case TIME_DEAD: m_burial_ends(event.topic, event.group, event.b, world->now); break;
         case TIME_ROOM:
         case TIME_RATE:
+        case TIME_RECORDS:
         case TIME_PURGE:
         case TIME_MOVE:
         case TIME_RENEWAL:

@@ -3,6 +3,7 @@
 
 #include "actors/features.h"
 #include "actors/queue/control/interrupt.h"
+#include "actors/queue/reducers/job_end.h"
 #include "actors/queue/reducers/routing_slip.h"
 
 const struct field cancel_ask_fields[] = {
@@ -61,24 +62,40 @@ static enum err cancel_undelayed(struct queue *queue, uint64_t id, const struct 
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* half of it may be written */
 }
 
+enum err cancel_message(struct queue *queue, const struct cancel_ask *in)
+{
+    const uint64_t id = (uint64_t)in->message;
+    struct queue_key key = queue_key(queue->tid, ROW_DELAYED);
+    struct bytes row;
+    key_u64_add(&key, id);
+    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &row);
+    if (err == OK) {
+        TRY(check_publisher(queue, row));
+        TRY(in->force ? OK : job_end_keep_delayed(queue, id));
+        TRY(queue_delete_delayed(queue, id));
+    } else {
+        TRY(err == ERR_NOT_FOUND ? cancel_undelayed(queue, id, in) : err);
+    }
+    return queue_release_dedup_id(queue, id);
+}
+
+/* A topic with only the records for waiting requests still responds with 404. */
+static enum err erase_records(struct queue *queue, uint64_t id)
+{
+    if (queue->state.ends.bytes == 0 || !topic_allows(&queue->topic, &queue->ctx->caller, USE_MANAGE)) {
+        return ERR_NOT_FOUND;
+    }
+    return job_records_erase_next(queue, id, id + 1);
+}
+
 enum err cancel_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct cancel_ask *in = raw;
-    uint64_t id = (uint64_t)in->message;
     struct queue queue;
-    struct bytes row;
     (void)reply;
     TRY(queue_open(&queue, ctx, ctx->key));
     TRY(topic_allows(&queue.topic, &ctx->caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
-    struct queue_key key = queue_key(queue.tid, ROW_DELAYED);
-    key_u64_add(&key, id);
-    enum err err = rows_get(ctx->rows, TABLE_QUEUE, key_of(&key), &row);
-    if (err == OK) {
-        TRY(check_publisher(&queue, row));
-        TRY(queue_delete_delayed(&queue, id));
-    } else {
-        TRY(err == ERR_NOT_FOUND ? cancel_undelayed(&queue, id, in) : err);
-    }
-    TRY(queue_release_dedup_id(&queue, id));
+    enum err err = cancel_message(&queue, in);
+    TRY(err == ERR_NOT_FOUND && in->force ? erase_records(&queue, (uint64_t)in->message) : err);
     return queue_save(&queue);
 }

@@ -10,6 +10,8 @@ struct cancel_ask {
     bool force, interrupt;
 };
 extern const struct field cancel_ask_fields[];
+/* Errors: ERR_NOT_FOUND, ERR_FORBIDDEN and ERR_CONFLICT, all before any write. */
+enum err cancel_message(struct queue *queue, const struct cancel_ask *in) MUST_USE;
 enum err cancel_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 
 #endif

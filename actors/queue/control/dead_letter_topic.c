@@ -160,6 +160,7 @@ enum err dead_letter_move(struct queue *queue, struct queue_group *group, uint64
         return err == ERR_NOT_FOUND ? keep_for_retention(queue, group, number, *dead) : err;
     }
     TRY(send_copy(queue, group, number, dead, &target));
+    TRY(job_note_ending(queue, group, number, JOB_END_MOVED, dead));
     TRY(queue_group_undead(queue, group, number, &gone));
     TRY(queue_let_go(queue, number));
     return job_note_end(queue, group, number, JOB_END_MOVED);

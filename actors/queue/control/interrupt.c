@@ -2,6 +2,7 @@
 #include "actors/queue/control/interrupt.h"
 
 #include "actors/queue/reducers/message_state.h"
+#include "actors/queue/reducers/unique_hold.h"
 #include "actors/queue/rows/delivery_search.h"
 
 enum { INTERRUPTED_MARK_BYTES = 2 };
@@ -19,7 +20,8 @@ static enum err mark_in_delivery(struct queue *queue, struct queue_group *group,
     return delivery_update(queue, group, &delivery);
 }
 
-static enum err interrupt_in_group(struct queue *queue, struct queue_group *group, uint64_t number)
+static enum err interrupt_in_group(struct queue *queue, struct queue_group *group, uint64_t number,
+                                   const struct queue_message *message)
 {
     bool redriven = false;
     enum err err = flight_find(queue, group, number, &redriven);
@@ -29,6 +31,7 @@ static enum err interrupt_in_group(struct queue *queue, struct queue_group *grou
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
+    TRY(unique_hold_begin(queue, group, number, message));
     const struct queue_key key = flight_key(queue, group, number);
     const uint8_t mark[INTERRUPTED_MARK_BYTES] = {redriven, 1};
     return rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(mark, sizeof mark));
@@ -40,7 +43,7 @@ enum err interrupt_request(struct queue *queue, uint64_t number, const struct qu
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         bool is_taken;
         TRY(queue_group_has_taken(queue, group, number, message, &is_taken));
-        TRY(is_taken && group->state.in_flight > 0 ? interrupt_in_group(queue, group, number) : OK);
+        TRY(is_taken && group->state.in_flight > 0 ? interrupt_in_group(queue, group, number, message) : OK);
     }
     return OK;
 }

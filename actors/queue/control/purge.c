@@ -3,6 +3,7 @@
 
 #include "actors/features.h"
 #include "actors/queue/copies/copy.h"
+#include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/request_record.h"
 
@@ -89,6 +90,15 @@ static enum err erase_returned(struct queue *queue, const struct purge_step *ste
     return OK;
 }
 
+static enum err erase_records(struct queue *queue, const struct purge_step *step)
+{
+    enum err err = OK;
+    while (err == OK && has_time(queue)) {
+        err = job_records_erase_next(queue, 0, (uint64_t)step->end);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 /* The receipts are not revoked, so a later acknowledgement succeeds. */
 static enum err end_erased_leases(struct queue *queue, struct queue_group *group, struct delivery *delivery)
 {
@@ -141,6 +151,7 @@ static enum err purge_some(struct queue *queue, struct purge_step *step)
     TRY(erase_delayed(queue, step));
     TRY(erase_available(queue, step));
     TRY(erase_returned(queue, step));
+    TRY(erase_records(queue, step));
     TRY(step->group.len > 0 ? end_leases(queue, step) : OK);
     if (has_time(queue)) {
         FIELD_CLEAR(purge_step_fields, step, struct purge_step, smallest);

@@ -80,7 +80,7 @@ static void describe_attempts(const struct job_found *job, struct taken taken, s
 
 enum exported_state exported_state_of(const struct job_view *view)
 {
-    if (view->status == STATUS_DEAD && !view->is_returned) {
+    if (view->job.state == JOB_DEAD) {
         return EXPORTED_DEAD;
     }
     if (job_status_is_final(view->status)) {
@@ -189,6 +189,7 @@ static void describe_content(struct export_page *page, const struct queue_messag
         OUT(headers, message_headers_with(message->headers, &(struct message_metadata){0}, page->p->arena));
     }
     message_metadata_read(message, &out->metadata);
+    FIELD_CLEAR(message_metadata_fields, &out->metadata, struct message_metadata, producer);
     if (out->metadata.set.has != 0) {
         OUT(metadata, out->metadata);
     }

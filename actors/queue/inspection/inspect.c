@@ -203,10 +203,15 @@ size_t inspect_limit_of(int64_t given)
 
 enum err inspect_message_begin(struct procedure *p)
 {
+    TRY(inspect_found(p));
+    return inspect_message_locate(p);
+}
+
+enum err inspect_message_locate(struct procedure *p)
+{
     const struct queue_message_id_in *in = p->in;
     struct client *st = p->state;
     unsigned partition;
-    TRY(inspect_found(p));
     if (!queue_message_id_parse(in->id, &partition, &st->at)) {
         return ERR_NOT_FOUND;
     }

@@ -11,6 +11,8 @@
 enum err inspect_found(struct procedure *p);
 /* The same, and chooses the partition of the input's message (struct queue_message_id_in), whose id is then in `at`. */
 enum err inspect_message_begin(struct procedure *p);
+/* The same for a topic that is found, without a check of the permission. */
+enum err inspect_message_locate(struct procedure *p) MUST_USE;
 enum err inspect_read(struct procedure *p);
 /* Goes back to inspect_read, unless this was the last partition. */
 bool inspect_next_shard(struct procedure *p);

@@ -31,6 +31,9 @@ void inspect_add_numbers(struct topic_out *out, const struct topic_state *state,
     if (state->dedups > 0 && known >= DEDUP_USAGE_SINCE) { /* an older node would refuse a PUT that sends it back */
         OUT(dedup_bytes, out->dedup_bytes + (int64_t)topic_dedup_bytes(state));
     }
+    if (state->ends.bytes > 0) {
+        OUT(result_bytes, out->result_bytes + (int64_t)state->ends.bytes);
+    }
 }
 
 static enum err get_found(struct procedure *p)

@@ -5,6 +5,7 @@
 #include "actors/hint.h"
 #include "actors/queue/inspection/holds.h"
 #include "actors/queue/inspection/inspect.h"
+#include "actors/queue/interface/message_encode.h"
 #include "actors/queue/reducers/job_view.h"
 #include "actors/system/past_dates.h"
 #include "node/base/json_out.h"
@@ -125,13 +126,30 @@ static enum err job_begin(struct procedure *p)
 {
     const struct job_in *in = p->in;
     struct job_wait *st = p->state;
-    TRY(inspect_message_begin(p));
-    if (in->wait_ms > 0 && !st->client.handle.topic.retain_acked) {
+    const struct topic *topic = &st->client.handle.topic;
+    TRY(st->is_own ? inspect_message_locate(p) : inspect_message_begin(p));
+    if (in->wait_ms > 0 && !topic->retain_acked && topic->result_retention_ms == 0) {
         return reply_limit(p->reply, p->arena, ERR_CONFLICT,
-                           "The topic erases finished jobs, so there is no result to wait for: set retain_acked");
+                           "The topic erases finished jobs, so there is no result to wait for: set retain_acked or "
+                           "result_retention_ms");
     }
     st->until_ms = p->now_ms + in->wait_ms;
     return OK;
+}
+
+static enum err own_job_begin(struct procedure *p)
+{
+    struct job_wait *st = p->state;
+    st->is_own = true;
+    TRY(client_found(p));
+    if (client_may(p, USE_PUBLISH) != OK) {
+        return client_may(p, USE_CONSUME) == OK ? topic_refuse(p, USE_PUBLISH) : ERR_NOT_FOUND;
+    }
+    if (st->client.handle.topic.result_retention_ms == 0) {
+        return reply_limit(p->reply, p->arena, ERR_CONFLICT,
+                           "The topic does not record who publishes a job: ask its owner to set result_retention_ms");
+    }
+    return job_begin(p);
 }
 
 static enum err job_read(struct procedure *p)
@@ -149,7 +167,8 @@ static enum err check_still_allowed(struct procedure *p, const struct queue *que
         return OK;
     }
     TRY(queue->tid == st->tid ? OK : ERR_NOT_FOUND);
-    return topic_allows(&queue->topic, &p->caller, USE_CONSUME) ? OK : topic_refuse(p, USE_CONSUME);
+    const enum topic_use use = st->is_own ? USE_PUBLISH : USE_CONSUME;
+    return topic_allows(&queue->topic, &p->caller, use) ? OK : topic_refuse(p, use);
 }
 
 /* Waits for a change, or first watches the job's number; then the job is read again. Returns false if the time is over.
@@ -179,6 +198,12 @@ static enum err find_view(struct procedure *p, struct reading *reading, struct j
 {
     const struct job_wait *st = p->state;
     enum err err = job_view_find(&reading->queue, reading->group, st->client.at, NULL, out);
+    if (err == ERR_NOT_FOUND && st->watches > 0 && reading->group != NULL) {
+        err = job_view_find_awaited(&reading->queue, reading->group, st->client.at, st->watched, out);
+    }
+    if (err == OK && st->is_own && !id_eq(job_view_producer(out), message_producer_of(&p->caller))) {
+        return ERR_NOT_FOUND;
+    }
     if (err == ERR_OVERLOADED) {
         return reply_limit(p->reply, p->arena, err,
                            "The group has over %d receives of older messages in flight: retry when it has fewer",
@@ -216,6 +241,12 @@ const struct step job_steps[] = {[JOB_STEP_FIND] = {"find", client_find_fresh, f
                                  [JOB_STEP_READ] = {"read", job_read, false},
                                  [JOB_STEP_LOOK] = {"look", job_look, false},
                                  {0}};
+
+const struct step own_job_steps[] = {[JOB_STEP_FIND] = {"find", client_find_fresh, false},
+                                     [JOB_STEP_BEGIN] = {"begin", own_job_begin, false},
+                                     [JOB_STEP_READ] = {"read", job_read, false},
+                                     [JOB_STEP_LOOK] = {"look", job_look, false},
+                                     {0}};
 
 /* ---- delayed messages ---- */
 

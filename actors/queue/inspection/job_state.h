@@ -14,6 +14,7 @@ struct job_wait {
     int64_t until_ms;
     uint64_t tid, watched; /* the job's topic and number, once they are watched */
     unsigned watches;
+    bool is_own; /* the caller is a producer, who sees only the jobs that it has published */
 };
 struct delayed_in {
     struct fieldset set;
@@ -21,6 +22,6 @@ struct delayed_in {
     int64_t limit;
 };
 extern const struct field job_in_fields[], job_out_fields[], delayed_in_fields[];
-extern const struct step job_steps[], delayed_steps[];
+extern const struct step job_steps[], own_job_steps[], delayed_steps[];
 
 #endif

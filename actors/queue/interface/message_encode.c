@@ -181,12 +181,18 @@ static enum err check_content(struct procedure *p, const struct message_encoder 
     return OK;
 }
 
+struct id message_producer_of(const struct caller *caller)
+{
+    return caller_has_key(caller) ? caller->session : caller->account;
+}
+
 static struct bytes headers_of(struct procedure *p, const struct message_encoder *encoder,
                                const struct queue_message_in *in, struct bytes dedup_id)
 {
     const bool keeps_metadata = APPLIES(keep_metadata);
+    const bool keeps_producer = encoder->topic->result_retention_ms > 0 && encoder->source == SOURCE_PUBLISH;
     const struct bytes headers = encoder->source == SOURCE_PUBLISH ? with_trace(p, in->headers) : in->headers;
-    if (LIKELY(in->attributes.len == 0 && in->tenant.len == 0 && !keeps_metadata)) {
+    if (LIKELY(in->attributes.len == 0 && in->tenant.len == 0 && !keeps_metadata && !keeps_producer)) {
         return headers;
     }
     struct message_metadata metadata = {0};
@@ -198,6 +204,9 @@ static struct bytes headers_of(struct procedure *p, const struct message_encoder
     }
     if (keeps_metadata && !id_is_none(p->caller.account)) {
         METADATA_SET(&metadata, sender, p->caller.account);
+    }
+    if (keeps_producer) {
+        METADATA_SET(&metadata, producer, message_producer_of(&p->caller));
     }
     if (keeps_metadata && dedup_id.len > 0) {
         METADATA_SET(&metadata, dedup_id, dedup_id);

@@ -19,5 +19,7 @@ struct encoded_message {
 /* Errors: ERR_INVALID_FIELDS and ERR_FORBIDDEN, with the reason in p->reply; ERR_UPGRADING. */
 enum err message_encode(struct procedure *p, const struct message_encoder *encoder, const struct queue_message_in *in,
                         struct encoded_message *out) MUST_USE;
+/* What a message of this caller stores as its `producer`. */
+struct id message_producer_of(const struct caller *caller);
 
 #endif

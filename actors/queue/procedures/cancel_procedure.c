@@ -3,7 +3,7 @@
 
 #include "actors/system/api_key_scopes.h"
 
-static enum err cancel_send(struct procedure *p)
+static enum err send_command(struct procedure *p, enum queue_op op)
 {
     const struct cancel_in *in = p->in;
     struct cancel_state *st = p->state;
@@ -25,12 +25,27 @@ static enum err cancel_send(struct procedure *p)
     }
     for (unsigned shard = 0; shard < st->client.handle.shards; shard++) {
         if (client_partition(p, shard) == partition) {
-            procedure_command(p, KIND_QUEUE, QUEUE_DO_CANCEL, client_address(p, shard), &st->ask, true);
+            procedure_command(p, KIND_QUEUE, (uint8_t)op, client_address(p, shard), &st->ask, true);
             return OK;
         }
     }
     return ERR_NOT_FOUND;
 }
 
+static enum err cancel_send(struct procedure *p)
+{
+    return send_command(p, QUEUE_DO_CANCEL);
+}
+
+static enum err cancel_job_send(struct procedure *p)
+{
+    return send_command(p, QUEUE_DO_CANCEL_JOB);
+}
+
+const struct field cancel_job_in_fields[] = {
+    FIELD_STRING(1, cancel_in, topic, 1, LIMIT_TOPIC_BYTES, FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES),
+    FIELD_STRING(2, cancel_in, id, 1, 64, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
+const struct step cancel_job_steps[] = {
+    {"find", client_find_to_manage, false}, {"send", cancel_job_send, false}, {"answer", procedure_answer, false}, {0}};
 const struct step cancel_steps[] = {
     {"find", client_find_to_publish, false}, {"send", cancel_send, false}, {"answer", procedure_answer, false}, {0}};

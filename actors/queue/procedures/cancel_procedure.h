@@ -1,8 +1,8 @@
-/* DELETE /v1/topics/{topic}/messages/{id}. */
+/* DELETE /v1/topics/{topic}/messages/{id}, and POST to its /cancel. */
 #ifndef BELFRY_ACTORS_QUEUE_CANCEL_PROCEDURE_H
 #define BELFRY_ACTORS_QUEUE_CANCEL_PROCEDURE_H
 
-#include "actors/queue/control/cancel.h"
+#include "actors/queue/control/cancel_job.h"
 #include "actors/queue/procedures/client.h"
 
 struct cancel_in {
@@ -14,6 +14,7 @@ struct cancel_state {
     struct client client;
     struct cancel_ask ask;
 };
-extern const struct step cancel_steps[];
+extern const struct field cancel_job_in_fields[];
+extern const struct step cancel_steps[], cancel_job_steps[];
 
 #endif

@@ -50,6 +50,7 @@ const struct field topic_out_fields[] = {
     FIELD_BOOL(18, topic_out, accepted, 0),
     TOPIC_SETTINGS_BYTES(UNBOUNDED) TOPIC_SETTINGS_JITTER(RESPONSE) TOPIC_SETTINGS_LATEST(RESPONSE)
     FIELD_INT(28, topic_out, dedup_bytes, 0, INT64_MAX, 0),
+    FIELD_INT(41, topic_out, result_bytes, 0, INT64_MAX, 0),
     FIELDS_NAMED("Topic")};
 /* clang-format on */
 

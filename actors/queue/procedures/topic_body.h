@@ -23,7 +23,7 @@ struct topic_out {
     struct bytes publish, consume;
     int64_t created_at, updated_at;
     struct id owner;
-    int64_t messages, delayed, bytes, dedup_bytes, published, duplicates, dropped, groups;
+    int64_t messages, delayed, bytes, dedup_bytes, result_bytes, published, duplicates, dropped, groups;
     bool accepted;
 };
 extern const struct field put_in_fields[], patch_in_fields[], topic_out_fields[];

@@ -3,6 +3,7 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/parked_runs.h"
 #include "actors/queue/reducers/unique.h"
@@ -459,6 +460,7 @@ static enum err check_topic(struct rows *rows, struct arena *arena, struct bytes
     TRY(check_messages(rows, queue.tid, &queue.state));
     TRY(check_delays(rows, queue.tid, &queue.state));
     TRY(unique_check(&queue));
+    TRY(job_records_check(&queue));
     TRY(tenants_check_topic(&queue));
     struct walk walk = queue_rows(rows, TABLE_QUEUE, queue_key(queue.tid, ROW_GROUP_NAME));
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
@@ -562,6 +564,7 @@ static enum err check_time(struct rows *rows, struct arena *arena, struct bytes 
     case TIME_RESUME: return check_group_time(&queue, at, (enum queue_time)key.ptr[8], rest);
     case TIME_RETAIN: MUST(queue.state.retain_at == at); return OK;
     case TIME_DEDUP: MUST(queue.state.dedup_at == at); return OK;
+    case TIME_RECORDS: MUST(queue.state.ends.due_at == at); return OK;
     case TIME_ROOM: MUST(queue.state.room_at == at); return OK;
     case TIME_MOVE: return message_move_check_time(&queue, at);
     case TIME_SPLIT: return message_rows_check_time(rows, queue.tid, key_read_u64(rest.ptr), at);

@@ -7,6 +7,7 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/parked_runs.h"
 #include "actors/queue/reducers/receipts.h"
@@ -732,6 +733,7 @@ static enum err repair_topic(struct repair *repair, struct bytes name)
     TRY(repair_delays(repair));
     TRY(repair_dedups(repair));
     TRY(unique_repair(&queue));
+    TRY(job_records_repair(&queue));
     TRY(repair_groups(repair));
     TRY(message_move_repair(&queue));
     TRY(purge_repair(&queue));

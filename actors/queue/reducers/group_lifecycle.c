@@ -5,6 +5,7 @@
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/copies/copy.h"
 #include "actors/queue/reducers/retention.h"
+#include "actors/queue/reducers/successor.h"
 #include "actors/queue/rows/returned.h"
 #include "actors/queue/tenants/subqueue.h"
 
@@ -57,6 +58,7 @@ enum err queue_group_end(struct queue *queue, struct queue_group *group)
         }
     }
     TRY(returned_end_group(queue, group));
+    TRY(successor_end_group(queue, group));
     queue->state.groups--;
     job_changes_add(&queue->job_changes, JOB_WATCH_ALL);
     TRY(queue_look_anew(queue, false)); /* some was kept for it alone */

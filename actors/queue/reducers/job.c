@@ -5,6 +5,7 @@
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/job_end.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/tenants/tenant.h"
 
@@ -125,7 +126,7 @@ static enum err delete_job(struct queue *queue, struct queue_group *group, uint6
     group->state.deleted += job->state == JOB_DELAYED || job->state == JOB_DEAD; /* which are not acknowledged */
     group->changed = true;
     switch (job->state) {
-    case JOB_DELAYED: return queue_delete_delayed(queue, message);
+    case JOB_DELAYED: TRY(job_end_keep_delayed(queue, message)); return queue_delete_delayed(queue, message);
     case JOB_UNTAKEN: return delete_untaken(queue, job->number);
     case JOB_READY:
     case JOB_PARKED:

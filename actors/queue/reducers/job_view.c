@@ -2,12 +2,15 @@
 #include "actors/queue/reducers/job_view.h"
 
 #include "actors/queue/control/move_back.h"
+#include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/last_error.h"
+#include "actors/queue/rows/metadata.h"
+#include "actors/queue/rows/recent_acks.h"
 #include "actors/queue/rows/returned.h"
 
-const char *const job_status_names[] = {"delayed", "ready", "parked", "waiting", "in_flight",
-                                        "done",    "dead",  "moved",  "skipped", NULL};
+const char *const job_status_names[] = {"delayed", "ready", "parked",  "waiting",   "in_flight", "done",
+                                        "dead",    "moved", "skipped", "cancelled", NULL};
 
 /* A message that has outlived the retention stays only for the groups that have started it. */
 bool job_is_skipped(const struct queue *queue, const struct queue_group *group, uint64_t number,
@@ -18,7 +21,7 @@ bool job_is_skipped(const struct queue *queue, const struct queue_group *group, 
     }
     const bool is_started = pending != NULL && (pending->attempts > 0 || pending->until > 0);
     return queue_message_has_expired(queue, message) || (group != NULL && move_back_excludes(message, group->name)) ||
-           (!is_started && renewal_is_needed(queue, number));
+           (!is_started && renewal_is_needed(queue, number) && !renewal_may_be_successor(queue, message));
 }
 
 /* Errors: ERR_NOT_FOUND, ERR_OVERLOADED. */
@@ -34,6 +37,7 @@ static enum err search_deliveries(struct queue *queue, const struct queue_group 
         if (key_read_u64(smallest.ptr) > number) {
             return ERR_NOT_FOUND;
         }
+        budget_spend(queue->ctx, 1 + row.len / BUDGET_UNIT_BYTES);
         TRY(delivery_read(row, &delivery, &entries));
         for (size_t i = 0; i < delivery.len; i++) {
             memcpy(out, entries.ptr + i * sizeof *out, sizeof *out);
@@ -83,11 +87,21 @@ static enum err view_returned(struct queue *queue, const struct queue_group *gro
     return OK;
 }
 
+static void view_noted_failure(struct job_view *view)
+{
+    view->attempts = (uint32_t)view->note.attempts;
+    view->job.dead = (struct dead){.reason = (uint32_t)view->note.death, .at = view->note.died_at};
+    view->last_error = view->note.last_error;
+}
+
 static void view_end(const struct queue_group *group, struct job_view *view)
 {
+    view_noted_failure(view);
     if (view->job.number < group->state.start || view->note.end == JOB_END_SKIPPED ||
         move_back_excludes(&view->job.message, group->name)) {
         view->status = STATUS_SKIPPED;
+    } else if (view->note.end == JOB_END_DEAD) {
+        view->status = STATUS_DEAD;
     } else {
         view->status = view->note.end == JOB_END_MOVED ? STATUS_MOVED : STATUS_DONE;
     }
@@ -122,12 +136,79 @@ static void view_backlog(const struct queue *queue, const struct queue_group *gr
     }
 }
 
+/* ---- erased jobs ---- */
+
+static enum err view_record(struct queue *queue, const struct queue_group *group, const struct job_record *record,
+                            struct job_view *out)
+{
+    *out = (struct job_view){.status = (enum job_status)record->status,
+                             .job = {.state = JOB_AWAY, .number = (uint64_t)record->number},
+                             .is_erased = true,
+                             .recorded_producer = record->producer,
+                             .note = record->note};
+    view_noted_failure(out);
+    if (group == NULL) {
+        return OK;
+    }
+    if (out->status == STATUS_IN_FLIGHT) {
+        return view_flight(queue, group, NULL, out);
+    }
+    enum err err = view_returned(queue, group, out);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err view_erased(struct queue *queue, const struct queue_group *group, uint64_t id, struct job_view *out)
+{
+    struct job_record record;
+    enum err err = group != NULL ? job_record_find(queue, id, group->gid, &record) : ERR_NOT_FOUND;
+    TRY(err == ERR_NOT_FOUND ? job_record_find(queue, id, RECORD_ALL_GROUPS, &record) : err);
+    return record.purpose == RECORD_FOR_WAITERS ? ERR_NOT_FOUND : view_record(queue, group, &record, out);
+}
+
+static enum err view_recent(struct queue *queue, const struct queue_group *group, uint64_t id, struct job_view *out)
+{
+    struct job_record record;
+    enum err err = job_record_find(queue, id, group->gid, &record);
+    if (err == ERR_NOT_FOUND) {
+        record = (struct job_record){.status = STATUS_DONE, .number = (int64_t)id};
+        err = recent_acks_find(queue, group, id);
+    }
+    return err == OK ? view_record(queue, group, &record, out) : err;
+}
+
+enum err job_view_find_awaited(struct queue *queue, struct queue_group *group, uint64_t id, uint64_t number,
+                               struct job_view *out)
+{
+    const struct job_record running = {.status = STATUS_IN_FLIGHT, .number = (int64_t)number};
+    enum err err = view_recent(queue, group, id, out);
+    if (err != ERR_NOT_FOUND || number >= queue->state.ends.dropped_before) {
+        return err;
+    }
+    err = view_recent(queue, group, number, out);
+    return err == ERR_NOT_FOUND ? view_record(queue, group, &running, out) : err;
+}
+
+/* ---- any job ---- */
+
+struct id job_view_producer(const struct job_view *view)
+{
+    struct message_metadata metadata;
+    if (view->is_erased) {
+        return view->recorded_producer;
+    }
+    message_metadata_read(&view->job.message, &metadata);
+    return metadata.producer;
+}
+
 enum err job_view_find(struct queue *queue, struct queue_group *group, uint64_t id, const struct delivery_entry *flight,
                        struct job_view *out)
 {
     const struct job_found *job = &out->job;
     *out = (struct job_view){.status = STATUS_DELAYED};
-    TRY(job_find(queue, group, id, &out->job));
+    enum err err = job_find(queue, group, id, &out->job);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? view_erased(queue, group, id, out) : err;
+    }
     if (job->state == JOB_DELAYED) {
         out->until_ms = job->message.available_at;
         return OK;

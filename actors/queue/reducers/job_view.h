@@ -13,10 +13,12 @@
 
 extern const char *const job_status_names[];
 
-/* All bytes borrow from rows. */
+/* All bytes are valid until the next write. */
 struct job_view {
     enum job_status status;
     struct job_found job;
+    bool is_erased; /* it comes from a record (job_end.h), and job.message is empty */
+    struct id recorded_producer;
     bool is_returned;             /* dead, because its next topic refused it (returned.h) */
     struct delivery_entry flight; /* if it is in flight */
     uint32_t attempts;
@@ -30,6 +32,12 @@ struct job_view {
  * Errors: ERR_NOT_FOUND; ERR_OVERLOADED if that search exceeds LIMIT_JOB_STATE_LOOKS. */
 enum err job_view_find(struct queue *queue, struct queue_group *group, uint64_t id, const struct delivery_entry *flight,
                        struct job_view *out) MUST_USE;
+
+/* For a request that saw the job unfinished under that number, and no longer finds it. Errors: as above. */
+enum err job_view_find_awaited(struct queue *queue, struct queue_group *group, uint64_t id, uint64_t number,
+                               struct job_view *out) MUST_USE;
+/* As in struct message_metadata; none if it is unknown. */
+struct id job_view_producer(const struct job_view *view);
 
 /* Whether a receive passes over the message instead of delivering it. `pending` is NULL for an untaken message. */
 bool job_is_skipped(const struct queue *queue, const struct queue_group *group, uint64_t number,

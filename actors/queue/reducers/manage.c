@@ -12,6 +12,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/renumber.h"
 #include "actors/queue/reducers/routing_slip.h"
@@ -113,6 +114,7 @@ enum err topic_erase(struct queue *queue)
     TRY(queue_retain_at(queue, 0));
     TRY(queue_dedup_at(queue, 0));
     TRY(queue_room_at(queue, 0));
+    TRY(job_records_due_at(queue, 0));
     TRY(subqueues_catch_up_at(queue, 0));
     TRY(erase_children(queue, ALL_CHILDREN));
     TRY(topic_index_users(ctx->rows, &queue->topic, false));
@@ -165,6 +167,7 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
         TRY(ctx->known >= TOPIC_TRANSFER_SINCE ? erase_children(queue, OWNERS_DELEGATIONS) : OK);
     }
     TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
+    TRY(queue->state.ends.records > 0 ? job_records_due_at(queue, ctx->now_ms) : OK); /* their time may be shorter */
     if (ctx->known >= DEDUP_USAGE_SINCE && topic->dedup_window_ms < queue->topic.dedup_window_ms &&
         queue->state.dedups > 0) {
         TRY(queue_dedup_at(queue, ctx->now_ms));
@@ -413,6 +416,8 @@ enum err queue_settle_dead(struct queue *queue, struct queue_group *group, enum 
     if (verb == DEAD_REDRIVE) {
         return queue_group_revive(queue, group, number);
     }
+    TRY(queue_group_dead(queue, group, number, &dead));
+    TRY(job_note_ending(queue, group, number, JOB_END_SKIPPED, &dead));
     TRY(queue_group_undead(queue, group, number, &dead));
     queue->moves++;
     TRY(queue->topic.retain_acked ? queue_let_go(queue, number) : queue_erase(queue, number));

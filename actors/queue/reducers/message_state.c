@@ -11,6 +11,7 @@
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/tenants/subqueue.h"
 
+#include "actors/queue/reducers/job_end.h"
 #include "actors/queue/reducers/message_store.h"
 #include "actors/queue/reducers/retention.h"
 
@@ -321,6 +322,7 @@ enum err queue_group_expire(struct queue *queue, struct queue_group *group, uint
         drops_count(group, is_old ? DROP_RETENTION : DROP_AS_EXPIRED);
     }
     group->changed = true;
+    TRY(job_note_ending(queue, group, number, JOB_END_SKIPPED, NULL));
     TRY(last_error_forget(queue, group, number));
     TRY(queue_group_release(queue, group, number, key_hash));
     TRY(queue_let_go(queue, number));
@@ -380,6 +382,7 @@ enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, st
         TRY(queue_group_put_dead(queue, group, taken.number, &dead));
     } else if (err == ERR_NOT_FOUND) {
         drops_count(group, (taken.number & SEEK_LEASE) != 0 ? DROP_UNCOUNTED : DROP_ERASED_IN_FLIGHT);
+        TRY(job_end_fail_erased(queue, group, taken.number, &dead));
         TRY(last_error_forget(queue, group, taken.number));
     } else {
         return err;

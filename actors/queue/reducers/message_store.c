@@ -2,6 +2,7 @@
 #include "actors/queue/reducers/message_store.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/job_end.h"
 #include "actors/queue/reducers/message_state.h"
 #include "actors/queue/reducers/parked_runs.h"
 #include "actors/queue/reducers/unique.h"
@@ -392,6 +393,7 @@ static enum err erase(struct queue *queue, const struct leaving *leaving)
 enum err queue_remove(struct queue *queue, uint64_t number, const struct queue_message *message)
 {
     struct leaving leaving = leaving_of(number, message);
+    TRY(job_end_keep(queue, number, message, DROP_AS_ACKED));
     return erase(queue, &leaving);
 }
 
@@ -401,6 +403,7 @@ enum err queue_erase(struct queue *queue, uint64_t number)
     TRY(queue_message_load(queue, number, &message));
     struct leaving leaving = leaving_of(number, &message);
     queue->state.holes = number + 1 > queue->state.holes ? number + 1 : queue->state.holes;
+    TRY(job_end_keep(queue, number, &message, DROP_AS_ACKED));
     return erase(queue, &leaving);
 }
 
@@ -414,6 +417,7 @@ enum err queue_lose(struct queue *queue, uint64_t number, enum drop_reason reaso
     struct leaving leaving = leaving_of(number, &message);
     const struct bytes only_group = arena_copy(queue->ctx->arena, move_back_group(&message));
     message.key = message.headers = message.destinations = message.body = BYTES_NONE; /* they are the row's */
+    TRY(job_end_keep(queue, number, &message, reason));
     TRY(erase_row(queue, &leaving));
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         bool is_owed = only_group.len == 0 || bytes_eq(only_group, group->name);

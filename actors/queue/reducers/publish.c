@@ -8,6 +8,7 @@
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/reducers/successor.h"
 #include "actors/queue/reducers/unique.h"
+#include "actors/queue/reducers/unique_hold.h"
 #include "actors/queue/tenants/tenant_backlog.h"
 
 /* ---- deduplication ---- */
@@ -270,10 +271,13 @@ static enum err publish_one(struct queue *queue, struct unique_cache *cache, con
         queue->changed = true;
         return OK;
     }
-    TRY(publish_new(queue, caller, head, *message, &out->first));
     if (is_unique(message)) {
+        struct queue_message joined = *message;
+        TRY(unique_hold_join(queue, head->dedup, &joined));
+        TRY(publish_new(queue, caller, head, joined, &out->first));
         return unique_put(queue, head->dedup, (struct unique_holder){out->first, UNIQUE_FIRST});
     }
+    TRY(publish_new(queue, caller, head, *message, &out->first));
     if (!dedups(queue, head)) {
         return OK;
     }

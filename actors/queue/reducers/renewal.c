@@ -4,7 +4,9 @@
 #include "actors/features.h"
 #include "actors/queue/reducers/message_state.h"
 #include "actors/queue/reducers/retention.h"
+#include "actors/queue/reducers/unique.h"
 #include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/key_hold.h"
 
 bool renewal_is_needed(const struct queue *queue, uint64_t number)
 {
@@ -41,6 +43,48 @@ enum err renewal_cover_wait(struct queue *queue, struct queue_group *group, uint
     budget_spend(queue->ctx, 4);
     TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
     return note.retained_until < until ? job_note_retain(queue, group, number, until) : OK;
+}
+
+bool renewal_may_be_successor(const struct queue *queue, const struct queue_message *message)
+{
+    return (message->flags & QUEUE_MESSAGE_UNIQUE) != 0 && message->key_hash != 0 &&
+           queue->ctx->known >= JOB_ENDS_SINCE;
+}
+
+/* Errors: ERR_NOT_FOUND, a later message has its unique_id. */
+static enum err is_waiting_successor(struct queue *queue, const struct queue_group *group, uint64_t number,
+                                     const struct queue_message *message, bool *out)
+{
+    uint8_t digest[UNIQUE_DIGEST_BYTES];
+    struct unique_holder holder;
+    struct key_hold hold;
+    TRY(unique_digest_find(queue, message->id, digest));
+    TRY(unique_holder_find(queue, digest, &holder));
+    TRY(key_hold_find(queue, group, message->key_hash, &hold));
+    *out = holder.mode == UNIQUE_LATEST && hold.len > 0 && !key_hold_has(&hold, number);
+    return OK;
+}
+
+enum err renewal_cover_successor(struct queue *queue, struct queue_group *group, uint64_t number,
+                                 const struct queue_message *message)
+{
+    enum { SUCCESSOR_UNITS = 6 };
+    struct job_note note;
+    bool is_waiting = false;
+    if (!renewal_may_be_successor(queue, message)) {
+        return OK;
+    }
+    budget_spend(queue->ctx, SUCCESSOR_UNITS);
+    TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
+    if (note.retained_until > queue->ctx->now_ms) {
+        return OK;
+    }
+    enum err err = is_waiting_successor(queue, group, number, message, &is_waiting);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (!is_waiting && !note.is_successor) {
+        return OK;
+    }
+    return job_note_retain_successor(queue, group, number, queue->ctx->now_ms + queue->topic.retention_ms, is_waiting);
 }
 
 enum err renewal_keeps(struct queue *queue, const struct queue_group *group, uint64_t number, bool *out)

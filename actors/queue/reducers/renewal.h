@@ -13,6 +13,11 @@ enum err renewal_start(struct queue *queue, struct queue_group *group, uint64_t 
 enum err renewal_review(struct queue *queue, uint64_t number) MUST_USE;
 /* The topic's retention has reached the message: renews it if it is waiting. */
 enum err renewal_cover_wait(struct queue *queue, struct queue_group *group, uint64_t number) MUST_USE;
+/* Whether the message may be a successor (successor.h). A receive does not skip such a message for its age. */
+bool renewal_may_be_successor(const struct queue *queue, const struct queue_message *message);
+/* Renews a successor whose retention has ended while it waits for its key, and once more after that wait. */
+enum err renewal_cover_successor(struct queue *queue, struct queue_group *group, uint64_t number,
+                                 const struct queue_message *message) MUST_USE;
 /* Whether a pending message is still retained. If so, it is reviewed when that ends. */
 enum err renewal_keeps(struct queue *queue, const struct queue_group *group, uint64_t number, bool *out) MUST_USE;
 

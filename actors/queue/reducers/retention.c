@@ -53,6 +53,15 @@ static enum err claim_of(struct queue *queue, struct queue_group *group, uint64_
     return taken ? claim_of_taken(queue, group, number, out) : OK;
 }
 
+enum err queue_group_has_finished(struct queue *queue, struct queue_group *group, uint64_t number,
+                                  const struct queue_message *message, bool *out)
+{
+    enum claim claim;
+    TRY(claim_of(queue, group, number, message, &claim));
+    *out = claim == CLAIM_NONE;
+    return OK;
+}
+
 static bool is_paused(const struct queue_group_state *state, int64_t now_ms)
 {
     return state->control.is_paused || state->paused_until > now_ms;
@@ -179,7 +188,9 @@ static enum err judge(struct queue *queue, uint64_t number, const struct queue_m
         enum claim claim;
         TRY(claim_of(queue, group, number, message, &claim));
         bool is_renewed = false;
-        if (claim == CLAIM_PENDING && reason->old && !reason->expired) {
+        if (reason->old && !reason->expired &&
+            (claim == CLAIM_PENDING || (claim == CLAIM_UNTAKEN && renewal_may_be_successor(queue, message)))) {
+            TRY(renewal_cover_successor(queue, group, number, message));
             TRY(renewal_keeps(queue, group, number, &is_renewed));
         }
         out->free = !is_renewed && !holds(queue, group, claim, reason);

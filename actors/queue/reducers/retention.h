@@ -28,6 +28,9 @@ enum err queue_erase_now(struct queue *queue, uint64_t number) MUST_USE;
  * that is marked in flight (delivery.h). */
 enum err queue_is_unfinished(struct queue *queue, uint64_t number, const struct queue_message *message,
                              bool *out) MUST_USE;
+/* Whether the group has taken it, and it is neither pending, dead nor marked in flight. */
+enum err queue_group_has_finished(struct queue *queue, struct queue_group *group, uint64_t number,
+                                  const struct queue_message *message, bool *out) MUST_USE;
 /* The group that makes it unfinished, preferably one that has consumers; NULL: none. */
 enum err queue_find_blocker(struct queue *queue, uint64_t number, const struct queue_message *message,
                             struct queue_group **out) MUST_USE;

@@ -10,6 +10,7 @@
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/job_note.h"
@@ -205,6 +206,7 @@ static enum err burial_ends(struct due_run *run, struct bytes rest)
     if (dead_letter_is_moving(&dead)) {
         return must(dead_letter_move(queue, group, number, &dead));
     }
+    TRY(job_note_ending(queue, group, number, JOB_END_DEAD, &dead));
     TRY(queue_group_undead(queue, group, number, &dead));
     drops_count(group, DROP_DEAD_LETTER_RETENTION);
     queue->moves++;
@@ -329,6 +331,14 @@ static enum err dedup_ends(struct due_run *run)
     }
 }
 
+static enum err records_end(struct due_run *run)
+{
+    for (bool more = true; more && !is_over(run);) {
+        TRY(must(job_records_expire(&run->queue, &more)));
+    }
+    return OK;
+}
+
 static enum err due_of_topic(struct due_run *run, struct bytes time)
 {
     struct bytes rest = bytes_of(time.ptr + TIME_HEAD, time.len - TIME_HEAD);
@@ -339,6 +349,7 @@ static enum err due_of_topic(struct due_run *run, struct bytes time)
     case TIME_DELAYED: return queue_undelay(&run->queue, key_read_u64(rest.ptr));
     case TIME_RETAIN: return retention_ends(run);
     case TIME_DEDUP: return dedup_ends(run);
+    case TIME_RECORDS: return records_end(run);
     case TIME_RESUME: return pause_ends(run, rest);
     case TIME_EXPIRE: return queue_expire(&run->queue, key_read_u64(rest.ptr));
     case TIME_DEAD: return burial_ends(run, rest);

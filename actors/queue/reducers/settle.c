@@ -3,6 +3,7 @@
 #include "actors/queue/control/interrupt.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/job_end.h"
 #include "actors/queue/reducers/late_extension.h"
 #include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/routing_slip.h"
@@ -221,6 +222,9 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
     *out = is_cancelled ? SETTLED_CANCELLED : SETTLED_OK;
     open->changed = true;
     queue_group_is_active(queue, group);
+    if (UNLIKELY(one->number < queue->state.first) && ask->verb == SETTLE_ACK) {
+        TRY(job_end_ack_erased(queue, group, one->number, note));
+    }
     if (note.len > 0) {
         TRY(ask->verb == SETTLE_ACK ? job_note_result(queue, group, one->number, note)
                                     : job_note_progress(queue, group, one->number, note));

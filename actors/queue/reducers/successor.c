@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/reducers/job.h"
 
 /* A released message has no attempts either, but a time. A late ack with its receipt must not finish a newer body. */
@@ -18,6 +19,22 @@ static enum err has_started(struct queue *queue, struct queue_group *group, cons
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+enum err successor_end_group(struct queue *queue, const struct queue_group *group)
+{
+    const struct queue_key uniques = queue_key(queue->tid, ROW_UNIQUE);
+    struct bytes key, value;
+    if (queue->ctx->known < JOB_ENDS_SINCE || group->state.delivered == 0) {
+        return OK;
+    }
+    enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE, &uniques, uniques.len, &key, &value);
+    if (err == OK) {
+        const uint64_t end = queue->state.out_of_order == 0 ? group->state.cursor : queue->state.next;
+        queue->state.ends.replaceable_from = MAX(queue->state.ends.replaceable_from, end);
+        queue->changed = true;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 static enum err replaceable_bytes(struct queue *queue, uint64_t id, size_t *out)
 {
     struct job_found job;
@@ -27,7 +44,8 @@ static enum err replaceable_bytes(struct queue *queue, uint64_t id, size_t *out)
         budget_spend_bytes(queue->ctx, *out);
         return OK;
     }
-    bool is_too_late = queue_message_has_expired(queue, &job.message);
+    bool is_too_late =
+        job.number < queue->state.ends.replaceable_from || queue_message_has_expired(queue, &job.message);
     TRY(queue_all_groups(queue));
     for (struct queue_group *group = queue->groups; group != NULL && !is_too_late; group = group->next) {
         TRY(has_started(queue, group, &job, &is_too_late));

@@ -24,5 +24,8 @@ enum err successor_find(struct queue *queue, struct successor_cache *cache, cons
  * only erased, and the caller stores `newer`. */
 enum err successor_replace(struct queue *queue, struct queue_message newer, bool is_delayed,
                            bool *out_is_stored) MUST_USE;
+/* The group seeks or is deleted, and so forgets what it has received. Its consumers may remember those ids, and would
+ * discard a new body as a duplicate. So no message that it may have received is replaced from now on. */
+enum err successor_end_group(struct queue *queue, const struct queue_group *group) MUST_USE;
 
 #endif

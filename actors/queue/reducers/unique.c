@@ -28,6 +28,16 @@ enum err unique_holder_find(struct queue *queue, const uint8_t digest[UNIQUE_DIG
     return OK;
 }
 
+enum err unique_digest_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES])
+{
+    const struct queue_key key = id_key(queue, id);
+    struct bytes digest;
+    TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &digest));
+    TRY(digest.len == UNIQUE_DIGEST_BYTES ? OK : ERR_CORRUPT);
+    memcpy(out, digest.ptr, digest.len);
+    return OK;
+}
+
 static enum err find_holder(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t *out_id)
 {
     struct unique_holder holder;

@@ -23,6 +23,8 @@ struct unique_holder {
 /* Errors: ERR_NOT_FOUND. */
 enum err unique_holder_find(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES],
                             struct unique_holder *out) MUST_USE;
+/* The digest of a message's unique_id. Errors: ERR_NOT_FOUND, a later message has that id. */
+enum err unique_digest_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES]) MUST_USE;
 /* The id of the unfinished message with that digest of a unique_id, or 0. */
 enum err unique_find(struct queue *queue, struct unique_cache *cache, const uint8_t digest[UNIQUE_DIGEST_BYTES],
                      uint64_t *out_id) MUST_USE;

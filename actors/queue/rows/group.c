@@ -2,6 +2,7 @@
 #include "actors/queue/rows/group.h"
 
 #include "actors/queue/rows/message_rows.h"
+#include "actors/queue/rows/recent_acks.h"
 #include "actors/queue/rows/returned.h"
 
 const char *const death_names[] = {"", "attempts", "buried", "undeliverable", "failed", NULL};
@@ -83,6 +84,7 @@ enum err queue_save(struct queue *queue)
 {
     TRY(message_rows_save(queue));
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        TRY(group->unsaved_acks != NULL ? recent_acks_save(queue, group) : OK);
         if (group->changed) {
             TRY(put_group(queue, group));
             TRY(drops_save(queue, group));

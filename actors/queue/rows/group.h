@@ -104,6 +104,7 @@ struct queue_group {
     bool changed;
     uint64_t flight_smallest, flight_id; /* of a sweep for room: deliveries before that one are marked */
     struct drop_counts unsaved_drops;
+    struct recent_acks *unsaved_acks; /* NULL: this command has added none */
 };
 
 /* Where a pending message is. */

@@ -2,15 +2,35 @@
 #include "actors/queue/rows/job_note.h"
 
 #include "actors/features.h"
+#include "actors/queue/rows/last_error.h"
 
-static const struct field note_fields[] = {
+const struct field job_note_fields[] = {
     FIELD_BLOB(1, job_note, progress, 0),
     FIELD_BLOB(2, job_note, result, 0),
-    FIELD_INT(3, job_note, end, JOB_END_NONE, JOB_END_MOVED, 0),
+    FIELD_INT(3, job_note, end, JOB_END_NONE, JOB_END_DEAD, 0),
     FIELD_TIME(4, job_note, first_date, 0),
     {FIELD_AT(TYPE_INT, 10, job_note, retained_until, 0), .max = INT64_MAX, .since = RETENTION_RENEWAL_SINCE},
+    {FIELD_AT(TYPE_INT, 20, job_note, ended_at, 0), .max = INT64_MAX, .since = JOB_ENDS_SINCE},
+    {FIELD_AT(TYPE_INT, 21, job_note, attempts, 0), .max = INT64_MAX, .since = JOB_ENDS_SINCE},
+    {FIELD_AT(TYPE_INT, 22, job_note, death, 0), .max = INT64_MAX, .since = JOB_ENDS_SINCE},
+    {FIELD_AT(TYPE_INT, 23, job_note, died_at, 0), .max = INT64_MAX, .since = JOB_ENDS_SINCE},
+    {FIELD_AT(TYPE_BYTES, 24, job_note, last_error, 0), .since = JOB_ENDS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 25, job_note, is_successor, 0), .since = JOB_ENDS_SINCE},
     FIELDS_END};
-#define NOTE_SET(note, member, value) FIELD_SET(note_fields, note, struct job_note, member, value)
+
+void job_note_set_failure(struct job_note *note, const struct dead *dead, struct bytes last_error)
+{
+    if (dead->attempts > 0) {
+        JOB_NOTE_SET(note, attempts, dead->attempts);
+    }
+    if (dead->reason != 0) {
+        JOB_NOTE_SET(note, death, dead->reason);
+        JOB_NOTE_SET(note, died_at, dead->at);
+    }
+    if (last_error.len > 0) {
+        JOB_NOTE_SET(note, last_error, last_error);
+    }
+}
 
 static struct queue_key note_key(uint64_t tid, uint32_t gid, uint64_t number)
 {
@@ -28,7 +48,7 @@ static enum err find_sized(struct rows *rows, const struct queue_key *key, struc
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    return field_unpack(note_fields, row, out);
+    return field_unpack(job_note_fields, row, out);
 }
 
 enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t number, struct job_note *out)
@@ -52,17 +72,26 @@ static enum err update(struct queue *queue, struct queue_group *group, uint64_t 
     }
     TRY(find_sized(queue->rows, &key, &note, &size));
     if (change.progress.len > 0) {
-        NOTE_SET(&note, progress, change.progress);
+        JOB_NOTE_SET(&note, progress, change.progress);
     } else if (change.result.len > 0) {
-        NOTE_SET(&note, result, change.result);
+        JOB_NOTE_SET(&note, result, change.result);
     } else if (change.retained_until != 0) {
-        NOTE_SET(&note, retained_until, change.retained_until);
+        JOB_NOTE_SET(&note, retained_until, change.retained_until);
+        if (note.is_successor != change.is_successor) {
+            JOB_NOTE_SET(&note, is_successor, change.is_successor);
+        }
     } else if (change.first_date != 0) {
-        NOTE_SET(&note, first_date, change.first_date);
+        JOB_NOTE_SET(&note, first_date, change.first_date);
     } else {
-        NOTE_SET(&note, end, change.end);
+        JOB_NOTE_SET(&note, end, change.end);
+        const struct dead dead = {
+            .attempts = (uint32_t)change.attempts, .reason = (uint32_t)change.death, .at = change.died_at};
+        job_note_set_failure(&note, &dead, change.last_error);
     }
-    field_pack(&row, note_fields, &note);
+    if (queue->ctx->known >= JOB_ENDS_SINCE && (change.result.len > 0 || change.end == JOB_END_MOVED)) {
+        JOB_NOTE_SET(&note, ended_at, queue->ctx->now_ms);
+    }
+    field_pack(&row, job_note_fields, &note);
     group->state.note_bytes += row.len - size;
     group->changed = true;
     err = rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), buf_bytes(&row));
@@ -80,9 +109,26 @@ enum err job_note_result(struct queue *queue, struct queue_group *group, uint64_
     return update(queue, group, number, (struct job_note){.result = value});
 }
 
+enum err job_note_ending(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end,
+                         const struct dead *dead)
+{
+    const bool keeps_results = queue->topic.result_retention_ms > 0;
+    struct job_note change = {.end = end == JOB_END_DEAD && !keeps_results ? JOB_END_SKIPPED : end};
+    struct bytes error;
+    if (queue->ctx->known < JOB_ENDS_SINCE || (!keeps_results && !queue->topic.retain_acked)) {
+        return OK;
+    }
+    if (keeps_results || end == JOB_END_MOVED) {
+        TRY(last_error_find(queue->rows, queue->tid, group->gid, number, &error));
+        job_note_set_failure(&change, dead != NULL ? dead : &(struct dead){0}, arena_copy(queue->ctx->arena, error));
+    }
+    return update(queue, group, number, change);
+}
+
 enum err job_note_end(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end)
 {
-    return queue->ctx->known >= JOB_CONTROL_SINCE ? update(queue, group, number, (struct job_note){.end = end}) : OK;
+    const bool applies = queue->ctx->known >= JOB_CONTROL_SINCE && queue->ctx->known < JOB_ENDS_SINCE;
+    return applies ? update(queue, group, number, (struct job_note){.end = end}) : OK;
 }
 
 enum err job_note_first_date(struct queue *queue, struct queue_group *group, uint64_t number, int64_t date)
@@ -107,10 +153,16 @@ enum err job_note_erase_time(struct rows *rows, uint64_t tid, uint32_t gid, uint
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-enum err job_note_retain(struct queue *queue, struct queue_group *group, uint64_t number, int64_t until)
+enum err job_note_retain_successor(struct queue *queue, struct queue_group *group, uint64_t number, int64_t until,
+                                   bool is_waiting)
 {
     TRY(job_note_erase_time(queue->rows, queue->tid, group->gid, number));
-    return update(queue, group, number, (struct job_note){.retained_until = until});
+    return update(queue, group, number, (struct job_note){.retained_until = until, .is_successor = is_waiting});
+}
+
+enum err job_note_retain(struct queue *queue, struct queue_group *group, uint64_t number, int64_t until)
+{
+    return job_note_retain_successor(queue, group, number, until, false);
 }
 
 static enum err forget(struct queue *queue, struct queue_group *group, uint64_t number)

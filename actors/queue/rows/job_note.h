@@ -5,7 +5,7 @@
 
 #include "actors/queue/rows/group.h"
 
-enum job_end { JOB_END_NONE, JOB_END_SKIPPED, JOB_END_MOVED };
+enum job_end { JOB_END_NONE, JOB_END_SKIPPED, JOB_END_MOVED, JOB_END_DEAD };
 /* A value is ANY_MARK and JSON text (node/codec/field_any.h), or this mark and a string. Empty: none. */
 enum { JOB_NOTE_STRING_MARK = '"' };
 struct job_note {
@@ -14,7 +14,16 @@ struct job_note {
     int64_t end;
     int64_t first_date;     /* of its first attempt, once that is over (keep_metadata) */
     int64_t retained_until; /* renewal.h */
+    /* Since JOB_ENDS_SINCE. */
+    int64_t ended_at;                 /* with a result, or if it was moved */
+    int64_t attempts, death, died_at; /* of a dead letter that has left its group */
+    struct bytes last_error;
+    bool is_successor; /* it waited for its predecessor when its retention was renewed */
 };
+extern const struct field job_note_fields[];
+#define JOB_NOTE_SET(note, member, value) FIELD_SET(job_note_fields, note, struct job_note, member, value)
+/* Sets what is not zero or empty. */
+void job_note_set_failure(struct job_note *note, const struct dead *dead, struct bytes last_error);
 
 /* The values point into the row. Without a row, all is zero. */
 enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t number, struct job_note *out) MUST_USE;
@@ -22,9 +31,16 @@ enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t n
 enum err job_note_progress(struct queue *queue, struct queue_group *group, uint64_t number,
                            struct bytes value) MUST_USE;
 enum err job_note_result(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes value) MUST_USE;
-enum err job_note_end(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end) MUST_USE;
 enum err job_note_first_date(struct queue *queue, struct queue_group *group, uint64_t number, int64_t date) MUST_USE;
 enum err job_note_retain(struct queue *queue, struct queue_group *group, uint64_t number, int64_t until) MUST_USE;
+enum err job_note_retain_successor(struct queue *queue, struct queue_group *group, uint64_t number, int64_t until,
+                                   bool is_waiting) MUST_USE;
+/* Notes an end before the message can be erased, so that its record has it. `dead` is NULL unless a dead letter ends,
+ * whose last_error must still exist. Does nothing before JOB_ENDS_SINCE. */
+enum err job_note_ending(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end,
+                         const struct dead *dead) MUST_USE;
+/* Earlier command versions note the end afterwards, if the message has stayed. */
+enum err job_note_end(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end) MUST_USE;
 /* The TIME_RENEWAL that a note has while it keeps its message beyond the retention. */
 struct queue_key job_note_time_key(uint64_t tid, uint32_t gid, uint64_t number, int64_t retained_until);
 /* Erases that time, if any. */

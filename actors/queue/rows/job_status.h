@@ -14,7 +14,8 @@ enum job_status {
     STATUS_DONE,
     STATUS_DEAD,
     STATUS_MOVED,
-    STATUS_SKIPPED
+    STATUS_SKIPPED,
+    STATUS_CANCELLED
 };
 
 static inline bool job_status_is_final(enum job_status status)

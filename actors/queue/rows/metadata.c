@@ -23,6 +23,8 @@ const struct field message_metadata_fields[] = {
     {FIELD_AT(TYPE_BYTES, 11, message_metadata, only_group, FIELD_HIDDEN), .since = MOVE_BACK_SINCE},
     {FIELD_AT(TYPE_BYTES, 12, message_metadata, claimed_via, FIELD_HIDDEN), .since = MOVE_BACK_SINCE},
     {FIELD_AT(TYPE_INT, 20, message_metadata, earlier_attempts, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
+    /* An export leaves out this last one. */
+    {FIELD_AT(TYPE_ID, 30, message_metadata, producer, FIELD_HIDDEN), .since = JOB_ENDS_SINCE},
     FIELDS_END};
 
 /* ---- attributes ---- */

@@ -36,6 +36,7 @@ struct message_metadata {
     struct id origin_uid;
     struct bytes tenant;
     struct bytes origin_group, only_group, claimed_via; /* move_back.h */
+    struct id producer; /* with result_retention_ms: the API key that published it, or else the account */
 };
 extern const struct field message_metadata_fields[];
 #define METADATA_SET(ptr, member, value) FIELD_SET(message_metadata_fields, ptr, struct message_metadata, member, value)

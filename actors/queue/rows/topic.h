@@ -98,6 +98,15 @@ struct topic_tenants {
     int64_t catch_up_at; /* its TIME_CATCH_UP; 0: no group is behind */
 };
 
+/* What a topic remembers of jobs that have ended. */
+struct topic_ends {
+    uint64_t records, bytes;   /* job_record.h */
+    int64_t due_at;            /* its TIME_RECORDS; 0: none */
+    uint64_t dropped_before;   /* drop_oldest may have erased running jobs with smaller numbers, without a record */
+    uint64_t replaceable_from; /* a former group may have received messages with smaller numbers (successor.h) */
+    uint64_t has_unique_holds; /* 0: certainly not (unique_hold.h) */
+};
+
 /* Numbers: TABLE_QUEUE, key = tid | 's', the name behind them. */
 struct topic_state {
     uint64_t next;      /* number of the next message; rises for ever */
@@ -130,6 +139,7 @@ struct topic_state {
     int64_t sealed_until; /* withdrawal.h */
     /* Since command version 5. */
     uint64_t tenant_settings; /* ROW_TENANT_SETTINGS rows */
+    struct topic_ends ends;
 };
 
 /* ---- keys ---- */
@@ -161,6 +171,10 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_SUBQUEUE_NEWEST = 'N', /* number, tenant, priority */
                  ROW_TENANT_SETTINGS = 'T', /* tenants/tenant_settings.h */
                  ROW_TENANT_DELAYED = 'W',  /* tenants/tenant_backlog.h */
+                 /* job_record.h */
+                 ROW_RECORD = 'J',
+                 ROW_RECORD_AGE = 'K',
+                 ROW_RECORD_RUNNING = 'F',
                  /* Of no topic: behind tid 0. */
                  ROW_FENCE = 'X',   /* a hash of topics' names (copies/fence.h) */
                  ROW_GIVEN = 'v',   /* giver, name */
@@ -187,6 +201,7 @@ enum queue_group_row {                        /* in TABLE_QUEUE_GROUP, behind ti
                        ROW_REVOKED = 'x',           /* delivery, number (receipts.h) */
                        ROW_RETURNED_SIZE = 's',     /* returned.h */
                        ROW_DROPS = 'D',             /* drops.h */
+                       ROW_RECENT_ACKS = 'A',       /* recent_acks.h */
                        ROW_NOTE = 'o',              /* number -> struct job_note */
                        ROW_DEAD_LETTER_TOPIC = 't', /* dead_letter_topic.h */
                        ROW_CONSUMER_NAME = 'w',     /* label (consumers.h) */
@@ -231,6 +246,7 @@ enum queue_time {
     TIME_CATCH_UP = 20, /* groups count the new messages of tenants (tenants/turns.h) */
     TIME_TENANT,        /* gid, tenant: a delivery leaves its rate window */
     TIME_PURGE = 18,    /* id: the alarm continues a purge (purge.h) */
+    TIME_RECORDS = 25,  /* the oldest record of a job expires (job_record.h) */
     TIME_SWEEP = 1,
     TIME_LEASE,
     TIME_WAIT,

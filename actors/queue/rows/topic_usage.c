@@ -45,6 +45,9 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
     case ROW_TENANT_SETTINGS: return BOUND("LIMIT_TENANT_SETTINGS of a topic");
     case ROW_TENANT_DELAYED: return BOUND("two for each ROW_DELAYED");
     case ROW_SUBQUEUE_NEWEST: return BOUND("one for each ROW_SUBQUEUE");
+    case ROW_RECORD: return (struct row_charge){.bytes = state->ends.bytes};
+    case ROW_RECORD_AGE:
+    case ROW_RECORD_RUNNING: return BOUND("one for each ROW_RECORD");
     case ROW_DEDUP_TIME: return BOUND("one for each ROW_DEDUP");
     case ROW_GROUP_NAME: return BOUND("LIMIT_QUEUE_GROUPS of a topic");
     case ROW_IMPORT: return BOUND("LIMIT_TOPIC_IMPORTS of a topic");
@@ -98,6 +101,7 @@ static struct row_charge group_rows(enum queue_group_row type, const struct queu
     case ROW_REVOKED: return BOUND("LIMIT_REVOKED of a group");
     case ROW_CONSUMER_NAME: return BOUND("LIMIT_CONSUMER_NAMES of a group");
     case ROW_GROUP:
+    case ROW_RECENT_ACKS:
     case ROW_DROPS:
     case ROW_RETURNED_SIZE:
     case ROW_DEAD_LETTER_TOPIC: return BOUND("one for each group");

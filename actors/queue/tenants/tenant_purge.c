@@ -2,6 +2,7 @@
 #include "actors/queue/tenants/tenant_purge.h"
 
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/job_record.h"
 #include "actors/queue/rows/returned.h"
 #include "actors/queue/tenants/subqueue.h"
 
@@ -60,6 +61,12 @@ static enum err erase_returned(struct tenant_sweep *sweep, struct bytes rest, st
     return is_purged(sweep, &message) ? returned_erase(sweep->queue, sweep->group, key_read_u64(rest.ptr), value) : OK;
 }
 
+static enum err erase_record(struct tenant_sweep *sweep, struct bytes rest, struct bytes value)
+{
+    (void)rest;
+    return job_record_erase_of_tenant(sweep->queue, value, sweep->tenant, sweep->end);
+}
+
 static enum err sweep_rows(struct tenant_sweep *sweep, struct walk walk, row_eraser erase)
 {
     struct queue *queue = sweep->queue;
@@ -112,7 +119,7 @@ static enum err sweep_groups(struct tenant_sweep *sweep, enum queue_group_row ro
 }
 
 /* In the order of a job's life, so that one that moves on between two steps is still found. */
-enum { PHASE_DELAYED, PHASE_AVAILABLE, PHASE_RETURNED, PHASES };
+enum { PHASE_DELAYED, PHASE_AVAILABLE, PHASE_RETURNED, PHASE_RECORDS, PHASES };
 
 static enum err run_phase(struct tenant_sweep *sweep)
 {
@@ -124,6 +131,8 @@ static enum err run_phase(struct tenant_sweep *sweep)
     case PHASE_AVAILABLE:
         return sweep_rows(sweep, subqueues_of_tenant(queue, ROW_SUBQUEUE_ENTRY, sweep->tenant), erase_available);
     case PHASE_RETURNED: return sweep_groups(sweep, ROW_RETURNED, erase_returned);
+    case PHASE_RECORDS:
+        return sweep_rows(sweep, queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_RECORD)), erase_record);
     default: return ERR_BAD_REQUEST;
     }
 }

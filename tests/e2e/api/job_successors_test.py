@@ -1,10 +1,7 @@
 """Successors of unique jobs, the outcomes of a publish, cancelling a running job, and waiting for a result."""
 import contextlib
-import functools
-import http.client
 import json
 import random
-from types import SimpleNamespace
 
 import harness
 import pytest
@@ -13,7 +10,7 @@ from harness.client import expect
 from harness.hooks import advance, settle
 
 from releases import release_binary
-from topics import HOUR_MS, Topic
+from topics import HOUR_MS, Topic, waiting
 
 LATEST = {"unique_id": "sync-7", "unique_mode": "latest"}
 
@@ -241,21 +238,6 @@ def test_a_successor_waits_until_the_cancelled_job_has_ended(node, ada):
 
 
 # ---- waiting ----
-
-@contextlib.contextmanager
-def waiting(node, client, topic, job):
-    """Yields a function that returns the response. It gives up before the wait would end by itself."""
-    connection = http.client.HTTPConnection("127.0.0.1", node.port, timeout=55)
-
-    def response():
-        received = connection.getresponse()
-        return SimpleNamespace(status=received.status, json=json.load(received))
-    with contextlib.closing(connection):
-        path = f"{topic.path}/groups/g/jobs/{job}?wait_ms="
-        connection.request("GET", path + "60000", headers={"Authorization": "Bearer " + client.token})
-        expect(client.get(path + "20"), 200)  # the first is waiting by now; if not, its response is the same
-        yield functools.cache(response)
-
 
 @pytest.mark.parametrize("count", [1, 9])
 def test_a_wait_outlasts_a_replacement_and_a_retry_and_returns_the_result(node, ada, count):

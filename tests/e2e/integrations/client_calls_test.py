@@ -268,6 +268,22 @@ def test_a_client_finds_the_leader_of_a_cluster(app, language):
         """, follower.signup("ada").token) == [[3]]
 
 
+def test_a_producers_key_waits_for_its_own_cancelled_job(app, node, language):
+    user, topic = node.signup(f"producer_{language}"), f"produced_{language}"
+    ok(user.put(f"/v1/topics/{topic}", {"result_retention_ms": 3_600_000}))
+    key = ok(user.post("/v1/api-keys", {"name": "producer", "scopes": ["topics:write"]}))["key"]
+    assert app.run(language, [url(node)], """
+        const belfry = new Belfry({ nodes, key }), topic = process.env.TOPIC, id = await belfry.publish(topic, 1);
+        show((await new Belfry({ nodes, key: process.env.OWNER }).api.cancelJob({ topic, id })).state);
+        show((await belfry.waitForJob(topic, "g", id, { own: true })).state);
+        """, """
+        belfry, topic = Belfry(nodes, key=key), os.environ["TOPIC"]
+        id = belfry.publish(topic, 1)
+        show(Belfry(nodes, key=os.environ["OWNER"]).api.cancel_job(topic, id)["state"])
+        show(belfry.wait_for_job(topic, "g", id, own=True)["state"])
+        """, key=key, TOPIC=topic, OWNER=user.token) == [["ready"], ["cancelled"]]
+
+
 def test_a_producer_gets_the_result_and_the_last_progress(app, node, language):
     user, topic = node.signup(f"waiter_{language}"), f"waited_{language}"
     ok(user.put(f"/v1/topics/{topic}", {"max_attempts": 1}))

@@ -1,5 +1,11 @@
 """A topic as the queue's suites use it."""
+import contextlib
+import functools
+import http.client
 import itertools
+import json
+from collections.abc import Iterator
+from types import SimpleNamespace
 from typing import Any
 
 from harness.client import expect
@@ -42,3 +48,18 @@ class Topic:
 
     def get(self, rest: str = "") -> Any:
         return expect(self.owner.get(self.path + rest), 200)
+
+
+@contextlib.contextmanager
+def waiting(node: Any, client: Any, topic: Topic, job: str, route: str = "jobs") -> Iterator[Any]:
+    """Yields a function that returns the response. It gives up before the wait would end by itself."""
+    connection = http.client.HTTPConnection("127.0.0.1", node.port, timeout=55)
+
+    def response() -> Any:
+        received = connection.getresponse()
+        return SimpleNamespace(status=received.status, json=json.load(received))
+    with contextlib.closing(connection):
+        path = f"{topic.path}/groups/g/{route}/{job}?wait_ms="
+        connection.request("GET", path + "60000", headers={"Authorization": "Bearer " + client.token})
+        expect(client.get(path + "20"), 200)  # the first is waiting by now; if not, its response is the same
+        yield functools.cache(response)

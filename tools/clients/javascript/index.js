@@ -190,13 +190,13 @@ export class Belfry {
     return (await this.api.publishMessages({ topic, body: { messages: [{ ...fields, body }] } }, limits)).ids[0];
   }
 
-  async waitForJob(topic, group, id, { waitMs = Infinity, ...limits } = {}) {
+  async waitForJob(topic, group, id, { waitMs = Infinity, own = false, ...limits } = {}) {
     const until = performance.now() + requireMs("waitMs", waitMs);
     const whole = { ...withEnd(limits), deadlineMs: undefined };
     if (limits.timeoutMs !== undefined) whole.timeoutMs += JOB_POLL_MS;
     for (;;) {
       const pollMs = Math.ceil(Math.min(Math.max(until - performance.now(), 0), JOB_POLL_MS));
-      const job = await this.api.getJob({ topic, group, id, wait_ms: pollMs }, whole);
+      const job = await this.api[own ? "getOwnJob" : "getJob"]({ topic, group, id, wait_ms: pollMs }, whole);
       if (job.finished !== false || performance.now() >= until) return job;
     }
   }

@@ -44,6 +44,7 @@ PLANS = {
     r"/(ack|nack|fail|release|extend)$": Plan(GROUP, [PUBLISH, RECEIVE]),
     r"/dead-letters": Plan(GROUP, [PUBLISH, RECEIVE, Step(f"POST {GROUP_PATH}/fail")]),
     r"/receive$|/stream$|/jobs/|POST .*/moves$|/topics/.*/(export|import)$": Plan(GROUP, [PUBLISH]),
+    r"/own-jobs/": Plan(GROUP, [Step("PATCH /v1/topics/{topic}", result_retention_ms=3_600_000), PUBLISH]),
     r"/moves/": Plan(GROUP, [PUBLISH] * 3 + [Step("POST /v1/topics/{topic}/moves", rate_limit=1)]),
     r"^PUT .*/members/.*/roles/": Plan([JOIN.name], [ROLE]),
     r"^PUT .*/overrides/": Plan(CHANNEL, [ROLE]),

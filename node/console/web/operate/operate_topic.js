@@ -11,6 +11,7 @@ const NUMBERS = [
   ["visibility_ms", "visibilitySeconds", 1000],
   ["max_attempts", "maxAttempts", 1],
   ["retention_ms", "retentionHours", 3600000],
+  ["result_retention_ms", "resultHours", 3600000],
   ["max_messages", "maxMessages", 1],
   ["dedup_window_ms", "dedupSeconds", 1000],
   ["backoff_ms", "backoffSeconds", 1000],

@@ -94,8 +94,10 @@ class AsyncBelfry:
         published = await self._body("publish_messages", {"topic": topic}, {"messages": [{**fields, "body": body}]})
         return str(published["ids"][0])
 
-    async def wait_for_job(self, topic: str, group: str, id: str, *, wait: float | None = None) -> JobState:
-        return await self._caller.wait_for_job(self.api.get_job, (topic, group, id), wait)
+    async def wait_for_job(self, topic: str, group: str, id: str, *, wait: float | None = None,
+                           own: bool = False) -> JobState:
+        get_job = self.api.get_own_job if own else self.api.get_job
+        return await self._caller.wait_for_job(get_job, (topic, group, id), wait)
 
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], Awaitable[object]], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,

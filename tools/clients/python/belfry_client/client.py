@@ -112,9 +112,14 @@ class Belfry:
         published = self.send("publish_messages", {"topic": topic}, {"messages": [{**fields, "body": body}]})
         return str(published.body["ids"][0])
 
-    def wait_for_job(self, topic: str, group: str, id: str, *, wait: float | None = None) -> JobState:
-        """Returns a job's state when it has ended in the group, or with `finished` false after `wait` seconds."""
-        return finish(self.__caller.wait_for_job(self.api.get_job, (topic, group, id), wait))
+    def wait_for_job(self, topic: str, group: str, id: str, *, wait: float | None = None,
+                     own: bool = False) -> JobState:
+        """Returns a job's state when it has ended in the group, or with `finished` false after `wait` seconds.
+
+        own: a key that may only publish waits for a job that it has published.
+        """
+        get_job = self.api.get_own_job if own else self.api.get_job
+        return finish(self.__caller.wait_for_job(get_job, (topic, group, id), wait))
 
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], object], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,

@@ -1,0 +1,120 @@
+/* Cancels a job in the groups that have not finished it. */
+#include "actors/queue/control/cancel_job.h"
+
+#include "actors/queue/reducers/job_end.h"
+
+struct found_job {
+    struct fieldset set;
+    struct bytes group;
+    int state;
+    struct queue_group *in; /* NULL: the topic has no group */
+    struct delivery_entry flight;
+};
+static const struct field found_job_fields[] = {FIELD_STRING(1, found_job, group, 0, 0, FIELD_REQUIRED),
+                                                FIELD_ENUM(2, found_job, state, job_status_names, FIELD_REQUIRED),
+                                                FIELDS_END};
+struct job_cancellation {
+    struct fieldset set;
+    bool cancelled;
+    int state;
+    struct bytes groups;
+};
+const struct field job_cancellation_fields[] = {
+    FIELD_BOOL(1, job_cancellation, cancelled, FIELD_REQUIRED),
+    FIELD_ENUM(2, job_cancellation, state, job_status_names, FIELD_REQUIRED),
+    FIELD_OBJECTS(3, job_cancellation, groups, found_job_fields, struct found_job, 0, LIMIT_QUEUE_GROUPS,
+                  FIELD_REQUIRED),
+    FIELDS_NAMED("JobCancellation")};
+const struct field cancel_job_fields[] = {FIELD_INT(1, cancel_ask, message, 0, INT64_MAX, 0), FIELDS_END};
+
+struct found_jobs {
+    size_t len;
+    struct found_job jobs[LIMIT_QUEUE_GROUPS];
+    bool can_cancel;
+};
+
+static enum err find_in_group(struct queue *queue, struct queue_group *group, uint64_t id, struct found_jobs *found)
+{
+    enum { SEARCH_UNITS_MAX = 8 * BUDGET_UNITS }; /* enough to read the largest message for each group */
+    struct job_view view;
+    enum err err = queue->ctx->spent < SEARCH_UNITS_MAX ? job_view_find(queue, group, id, NULL, &view) : ERR_OVERLOADED;
+    if (err == ERR_OVERLOADED) {
+        return context_limit(queue->ctx, ERR_CONFLICT,
+                             "Too many receives of older messages are in flight: retry when there are fewer");
+    }
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    if (found->len == ARRAY_LEN(found->jobs)) {
+        return ERR_CORRUPT;
+    }
+    found->jobs[found->len++] = (struct found_job){.state = (int)view.status, .in = group, .flight = view.flight};
+    found->can_cancel |= !view.is_erased && !job_status_is_final(view.status);
+    return OK;
+}
+
+static enum err cancel(struct queue *queue, uint64_t id, const struct found_jobs *found)
+{
+    const bool is_delayed = found->jobs[0].state == STATUS_DELAYED;
+    for (size_t i = 0; i < (is_delayed ? 1 : found->len); i++) {
+        struct queue_group *group = is_delayed ? NULL : found->jobs[i].in;
+        struct job_view view;
+        TRY(job_view_find(queue, group, id, &found->jobs[i].flight, &view));
+        if (!job_status_is_final(view.status)) {
+            view.status = STATUS_CANCELLED;
+        }
+        TRY(job_end_record(queue, group, &view, RECORD_FOR_CANCEL));
+    }
+    return cancel_message(queue, &(struct cancel_ask){.message = (int64_t)id, .force = true, .interrupt = true});
+}
+
+/* The response's `state` is that of the group which got furthest. */
+static void report(struct found_jobs *found, struct reply *reply)
+{
+    static const int progress[] = {
+        [STATUS_SKIPPED] = 0, [STATUS_CANCELLED] = 1, [STATUS_DELAYED] = 2, [STATUS_PARKED] = 3,    [STATUS_READY] = 4,
+        [STATUS_WAITING] = 5, [STATUS_MOVED] = 6,     [STATUS_DEAD] = 7,    [STATUS_IN_FLIGHT] = 8, [STATUS_DONE] = 9};
+    struct job_cancellation out = {.cancelled = found->can_cancel, .state = STATUS_SKIPPED};
+    struct buf groups = {0};
+    for (size_t i = found->len; i-- > 0;) { /* by name, since the open groups are in reverse order */
+        struct found_job *job = &found->jobs[i];
+        out.cancelled |= job->state == STATUS_CANCELLED;
+        if (progress[job->state] > progress[out.state]) {
+            out.state = job->state;
+        }
+        if (job->in != NULL) {
+            FIELD_SET(found_job_fields, job, struct found_job, group, job->in->name);
+            FIELD_SET(found_job_fields, job, struct found_job, state, job->state);
+            field_objects_add(&groups, found_job_fields, job);
+        }
+    }
+    out.groups = buf_bytes(&groups);
+    out.set.has = field_bit(ARRAY_LEN(job_cancellation_fields) - 1) - 1;
+    reply_struct(reply, job_cancellation_fields, &out);
+    buf_free(&groups);
+}
+
+enum err cancel_job_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const uint64_t id = (uint64_t)((const struct cancel_ask *)raw)->message;
+    struct found_jobs found = {0};
+    struct queue queue;
+    TRY(queue_open(&queue, ctx, ctx->key));
+    if (!topic_allows(&queue.topic, &ctx->caller, USE_MANAGE)) {
+        return ERR_FORBIDDEN;
+    }
+    TRY(queue_all_groups(&queue));
+    for (struct queue_group *group = queue.groups; group != NULL; group = group->next) {
+        TRY(find_in_group(&queue, group, id, &found));
+    }
+    if (queue.groups == NULL) {
+        TRY(find_in_group(&queue, NULL, id, &found));
+    }
+    if (found.len == 0) {
+        return ERR_NOT_FOUND;
+    }
+    enum err err = found.can_cancel ? cancel(&queue, id, &found) : OK;
+    TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err); /* half of it may be written */
+    report(&found, reply);
+    return queue_save(&queue);
+}

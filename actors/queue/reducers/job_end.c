@@ -1,0 +1,164 @@
+/* Decides what remains of a job when its message is erased. */
+#include "actors/queue/reducers/job_end.h"
+
+#include "actors/features.h"
+#include "actors/queue/rows/last_error.h"
+#include "actors/queue/rows/recent_acks.h"
+
+enum { VIEW_UNITS = 5 };
+
+enum err job_end_record(struct queue *queue, const struct queue_group *group, const struct job_view *view,
+                        enum record_purpose purpose)
+{
+    const uint64_t tenant_hash = view->job.message.tenant_hash;
+    struct job_record record = {.id = (int64_t)view->job.message.id,
+                                .gid = group != NULL ? group->gid : RECORD_ALL_GROUPS,
+                                .number = (int64_t)view->job.number,
+                                .purpose = purpose,
+                                .status = view->status,
+                                .tenant = bytes_of(&tenant_hash, tenant_hash != 0 ? sizeof tenant_hash : 0),
+                                .producer = job_view_producer(view),
+                                .note = view->note};
+    struct dead failure = view->job.dead;
+    failure.attempts = view->attempts;
+    job_note_set_failure(&record.note, &failure, view->last_error);
+    return job_record_put(queue, record);
+}
+
+/* Only drop_oldest erases a job that may be running. Otherwise the deliveries must not be searched: the one that is
+ * being settled still has its old row. Errors: ERR_OVERLOADED. */
+static enum err keep_record(struct queue *queue, struct queue_group *group, uint64_t id, enum drop_reason reason,
+                            enum record_purpose purpose)
+{
+    static const struct delivery_entry not_in_flight;
+    const bool may_run = reason == DROP_OVERFLOW && purpose == RECORD_FOR_SETTING;
+    struct job_view view;
+    budget_spend(queue->ctx, VIEW_UNITS);
+    TRY(job_view_find(queue, group, id, may_run ? NULL : &not_in_flight, &view));
+    if (view.is_returned) { /* that row outlasts the message, and a redrive may end it */
+        view.status = view.note.end == JOB_END_MOVED ? STATUS_MOVED : STATUS_DONE;
+        view.job.dead = (struct dead){0};
+        view.last_error = BYTES_NONE;
+    } else if (!job_status_is_final(view.status) && view.status != STATUS_IN_FLIGHT) {
+        view.status = reason == DROP_AS_ACKED && group != NULL ? STATUS_DONE : STATUS_SKIPPED;
+    }
+    return job_end_record(queue, group, &view, purpose);
+}
+
+/* ---- without the setting ---- */
+
+static enum err keep_success(struct queue *queue, struct queue_group *group, uint64_t id, struct bytes result)
+{
+    enum err err = result.len == 0 ? recent_acks_add(queue, group, id) : ERR_LIMIT_REACHED;
+    if (err != ERR_LIMIT_REACHED) {
+        return err;
+    }
+    struct job_record record = {
+        .id = (int64_t)id, .gid = group->gid, .purpose = RECORD_FOR_WAITERS, .status = STATUS_DONE};
+    JOB_NOTE_SET(&record.note, result, result);
+    return job_record_put(queue, record);
+}
+
+/* Every erasure in an ordinary topic comes here, so it builds a view only for a job with a result or a reason. */
+static enum err keep_for_waiters(struct queue *queue, struct queue_group *group, uint64_t number,
+                                 const struct queue_message *message, enum drop_reason reason)
+{
+    const int64_t since = queue->ctx->now_ms - WAITER_GRACE_MS;
+    if (UNLIKELY(group->state.note_bytes > 0)) {
+        struct job_note note;
+        TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
+        if (note.result.len > 0 || note.end != JOB_END_NONE) {
+            return note.ended_at > since ? keep_record(queue, group, message->id, reason, RECORD_FOR_WAITERS) : OK;
+        }
+    }
+    if (reason == DROP_OVERFLOW && group->state.in_flight > 0) {
+        queue->state.ends.dropped_before = number + 1;
+        return OK;
+    }
+    bool has_succeeded = group->state.active_at > since && number >= group->state.start;
+    if (has_succeeded && reason != DROP_AS_ACKED) {
+        TRY(queue_group_has_finished(queue, group, number, message, &has_succeeded));
+    }
+    return has_succeeded ? keep_success(queue, group, message->id, BYTES_NONE) : OK;
+}
+
+/* ---- erasures ---- */
+
+/* A job gets no record in a group whose deliveries are too many to search. */
+static enum err keep_records(struct queue *queue, uint64_t id, enum drop_reason reason)
+{
+    const uint64_t budget_start = queue->ctx->spent;
+    TRY(queue_all_groups(queue));
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        if (reason == DROP_OVERFLOW && group->state.in_flight > 0 && budget_is_spent_since(queue->ctx, budget_start)) {
+            continue;
+        }
+        enum err err = keep_record(queue, group, id, reason, RECORD_FOR_SETTING);
+        TRY(err == ERR_OVERLOADED ? OK : err);
+    }
+    return queue->groups == NULL ? keep_record(queue, NULL, id, reason, RECORD_FOR_SETTING) : OK;
+}
+
+enum err job_end_keep(struct queue *queue, uint64_t number, const struct queue_message *message,
+                      enum drop_reason reason)
+{
+    if (queue->ctx->known < JOB_ENDS_SINCE || reason == DROP_DELETED || reason == DROP_UNCOUNTED) {
+        return OK;
+    }
+    if (queue->topic.result_retention_ms > 0) {
+        return keep_records(queue, message->id, reason);
+    }
+    for (struct queue_group *group = queue->groups; group != NULL && queue->topic.retain_acked; group = group->next) {
+        TRY(keep_for_waiters(queue, group, number, message, reason));
+    }
+    return OK;
+}
+
+enum err job_end_keep_delayed(struct queue *queue, uint64_t id)
+{
+    struct job_view view;
+    if (queue->topic.result_retention_ms == 0) {
+        return OK;
+    }
+    TRY(job_view_find(queue, NULL, id, NULL, &view));
+    view.status = STATUS_CANCELLED;
+    return job_end_record(queue, NULL, &view, RECORD_FOR_SETTING);
+}
+
+/* ---- jobs that were erased while they ran ---- */
+
+/* Without a record the id is unknown. A waiting request knows the number too, which is no other job's id. */
+enum err job_end_ack_erased(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes result)
+{
+    struct job_record record;
+    enum err err = job_record_find_running(queue, number, group->gid, &record);
+    if (err == OK) {
+        const struct bytes progress = record.note.progress;
+        record.status = STATUS_DONE;
+        record.note = (struct job_note){0};
+        JOB_NOTE_SET(&record.note, progress, progress);
+        JOB_NOTE_SET(&record.note, result, result);
+        return job_record_put(queue, record);
+    }
+    if (err != ERR_NOT_FOUND || number >= queue->state.ends.dropped_before) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    err = job_record_find(queue, number, group->gid, &record); /* a cancellation stays */
+    return err == ERR_NOT_FOUND ? keep_success(queue, group, number, result) : err;
+}
+
+enum err job_end_fail_erased(struct queue *queue, const struct queue_group *group, uint64_t number,
+                             const struct dead *dead)
+{
+    const struct dead unfinished = {.attempts = dead->attempts};
+    struct job_record record;
+    struct bytes error;
+    enum err err = job_record_find_running(queue, number, group->gid, &record);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(last_error_find(queue->rows, queue->tid, group->gid, number, &error));
+    record.status = dead->reason == DEATH_ATTEMPTS ? STATUS_SKIPPED : STATUS_DEAD;
+    job_note_set_failure(&record.note, record.status == STATUS_DEAD ? dead : &unfinished, error);
+    return job_record_put(queue, record);
+}

@@ -1,0 +1,35 @@
+/* Keeps a job's end when its message is erased. Since JOB_ENDS_SINCE.
+ *
+ * A job's state is derived from rows that go with its message (job_view.h). So every erasure first calls job_end_keep,
+ * which stores what the view shows at that moment:
+ *
+ *   with result_retention_ms   a record for each group (job_record.h); an unfinished job becomes `skipped`
+ *   without it                 only a success or a move of the last seconds, for the requests that were waiting: a
+ *                              record if it has a result or a reason, and otherwise its id (recent_acks.h)
+ *
+ * Invariant: a job has its message or its records, never both. A purge, a forced deletion and a replacement leave none.
+ * drop_oldest can erase a running job. Its record is `in_flight` until the worker settles it. */
+#ifndef BELFRY_ACTORS_QUEUE_JOB_END_H
+#define BELFRY_ACTORS_QUEUE_JOB_END_H
+
+#include "actors/queue/reducers/job_record.h"
+#include "actors/queue/reducers/job_view.h"
+
+/* The message is about to be erased. DROP_AS_ACKED also stands for a message that all groups have finished. Only the
+ * numbers of `message` are read. All groups must be open. */
+enum err job_end_keep(struct queue *queue, uint64_t number, const struct queue_message *message,
+                      enum drop_reason reason) MUST_USE;
+/* The same for a delayed message that its publisher or a consumer deletes. */
+enum err job_end_keep_delayed(struct queue *queue, uint64_t id) MUST_USE;
+/* Stores the view as a record. `group` is NULL for RECORD_ALL_GROUPS. */
+enum err job_end_record(struct queue *queue, const struct queue_group *group, const struct job_view *view,
+                        enum record_purpose purpose) MUST_USE;
+
+/* A worker acknowledges a job whose message is erased. */
+enum err job_end_ack_erased(struct queue *queue, struct queue_group *group, uint64_t number,
+                            struct bytes result) MUST_USE;
+/* The attempt of such a job ends in another way. */
+enum err job_end_fail_erased(struct queue *queue, const struct queue_group *group, uint64_t number,
+                             const struct dead *dead) MUST_USE;
+
+#endif

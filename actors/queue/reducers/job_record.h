@@ -1,0 +1,50 @@
+/* The record of a job whose message is erased: its state in one group, with its result or reason. job_end.h decides
+ * which jobs get one. Since JOB_ENDS_SINCE.
+ *
+ * A record stores when it was written, not when it expires, so a changed setting applies to all records. Each has one
+ * row in an index by age, and the topic has one TIME_RECORDS, at most a second after the first expiry. */
+#ifndef BELFRY_ACTORS_QUEUE_JOB_RECORD_H
+#define BELFRY_ACTORS_QUEUE_JOB_RECORD_H
+
+#include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/job_status.h"
+
+/* Why a record is kept, which decides for how long. Stored. */
+enum record_purpose {
+    RECORD_FOR_SETTING, /* result_retention_ms */
+    RECORD_FOR_CANCEL,  /* the same, or retention_ms without that setting */
+    RECORD_FOR_WAITERS, /* WAITER_GRACE_MS. It is not charged, and only a request that was waiting sees it */
+    RECORD_PURPOSES
+};
+enum { RECORD_ALL_GROUPS = 0 }; /* the gid for a job that no group has met: it was delayed, or there was no group */
+
+struct job_record {
+    struct fieldset set;
+    int64_t id, gid, number, purpose, at;
+    int64_t status;       /* final, or STATUS_IN_FLIGHT until the worker settles */
+    struct bytes tenant;  /* its hash; empty: none */
+    struct id producer;   /* as in struct message_metadata */
+    struct job_note note; /* the result, or the reason */
+};
+
+/* The bytes of *out are arena memory. Errors: ERR_NOT_FOUND, also for an expired record. */
+enum err job_record_find(struct queue *queue, uint64_t id, uint32_t gid, struct job_record *out) MUST_USE;
+/* Finds a record in flight by its number. Errors: ERR_NOT_FOUND. */
+enum err job_record_find_running(struct queue *queue, uint64_t number, uint32_t gid, struct job_record *out) MUST_USE;
+/* Stores or replaces it, with the current time. Its bytes may borrow from rows. */
+enum err job_record_put(struct queue *queue, struct job_record record) MUST_USE;
+
+/* Erases the records of the first job with an id from `from` to before `end`. Errors: ERR_NOT_FOUND, there is none. */
+enum err job_records_erase_next(struct queue *queue, uint64_t from, uint64_t end) MUST_USE;
+/* Erases this ROW_RECORD if it has that tenant, and an id before `end`. */
+enum err job_record_erase_of_tenant(struct queue *queue, struct bytes row, uint64_t tenant_hash, uint64_t end) MUST_USE;
+/* For TIME_RECORDS: erases one expired record, or sets the next time and returns *out_more false. */
+enum err job_records_expire(struct queue *queue, bool *out_more) MUST_USE;
+/* Moves TIME_RECORDS; 0 erases it. */
+enum err job_records_due_at(struct queue *queue, int64_t at) MUST_USE;
+
+/* Errors: ERR_CORRUPT, ERR_NOT_FOUND. */
+enum err job_records_check(struct queue *queue) MUST_USE;
+enum err job_records_repair(struct queue *queue) MUST_USE;
+
+#endif

@@ -1,0 +1,20 @@
+/* The ids of a group's acknowledged jobs that were erased a moment ago (ROW_RECENT_ACKS). Since JOB_ENDS_SINCE.
+ *
+ * A request that waits for a job reads it again after each change. A full topic may erase the job between its
+ * acknowledgement and that read. This one small row lets the request tell a success from a loss. It stores ranges, so a
+ * sweep of a thousand messages adds one entry. */
+#ifndef BELFRY_ACTORS_QUEUE_RECENT_ACKS_H
+#define BELFRY_ACTORS_QUEUE_RECENT_ACKS_H
+
+#include "actors/queue/rows/group.h"
+
+enum { WAITER_GRACE_MS = 10000 }; /* a waiting request has so long to read an end */
+
+/* A full row forgets its oldest range. Errors: ERR_LIMIT_REACHED, all ranges are from this millisecond. */
+enum err recent_acks_add(struct queue *queue, struct queue_group *group, uint64_t id) MUST_USE;
+/* A part of queue_save. */
+enum err recent_acks_save(struct queue *queue, struct queue_group *group) MUST_USE;
+/* Errors: ERR_NOT_FOUND. */
+enum err recent_acks_find(struct queue *queue, const struct queue_group *group, uint64_t id) MUST_USE;
+
+#endif
