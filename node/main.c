@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "actors/auth/credentials.h"
 #include "actors/kind_check.h"
 #include "actors/versions.h"
 #include "node/admin/pages.h"
@@ -308,6 +309,7 @@ int main(int argc, char **argv)
 {
     struct buf faults = {0};
     kinds_check(kinds, &faults);
+    credentials_check(credentials, CREDENTIAL_TYPES, kinds, &faults);
     route_scopes_check(kinds, facades, page_routes, &faults);
     if (faults.len > 0) {
         print_refused(&faults);

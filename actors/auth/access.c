@@ -26,9 +26,9 @@ static struct revoke of_tokens(struct id account, struct id except)
     return in;
 }
 
-static struct revoke of_all(struct id account, unsigned known)
+static struct revoke of_all(struct id account, struct id except, unsigned known)
 {
-    struct revoke in = of_tokens(account, (struct id){{0}});
+    struct revoke in = of_tokens(account, except);
     revoke_include_api_keys(&in, known);
     return in;
 }
@@ -48,9 +48,9 @@ enum err access_revoke_tokens(struct command_context *ctx, struct id account, st
     return send_follow_up(ctx, of_tokens(account, except));
 }
 
-enum err access_revoke_all(struct command_context *ctx, struct id account)
+enum err access_revoke_all(struct command_context *ctx, struct id account, struct id except)
 {
-    return send_follow_up(ctx, of_all(account, ctx->known));
+    return send_follow_up(ctx, of_all(account, except, ctx->known));
 }
 
 static void send_command(struct procedure *p, struct revoke in)
@@ -74,7 +74,7 @@ void legacy_revoke_tokens(struct procedure *p, struct id account, struct id exce
 
 void legacy_revoke_all(struct procedure *p, struct id account)
 {
-    send_command(p, of_all(account, p->known));
+    send_command(p, of_all(account, (struct id){{0}}, p->known));
 }
 
 bool access_awaits_revocations(struct procedure *p, struct id account, bool *has_waited)

@@ -14,7 +14,7 @@ enum err access_revoke_session(struct command_context *ctx, struct id session) M
 /* The account's tokens, but for those of the session `except`, which may be none. */
 enum err access_revoke_tokens(struct command_context *ctx, struct id account, struct id except) MUST_USE;
 /* Its tokens and its API keys. */
-enum err access_revoke_all(struct command_context *ctx, struct id account) MUST_USE;
+enum err access_revoke_all(struct command_context *ctx, struct id account, struct id except) MUST_USE;
 
 /* ---- in procedures ---- */
 

@@ -1,6 +1,6 @@
 /* The account row and what happens to it. */
 #include "actors/auth/access.h"
-#include "actors/auth/app_password.h"
+#include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
 #include "actors/auth/first_admin.h"
 #include "actors/auth/identity.h"
@@ -8,6 +8,7 @@
 #include "actors/auth/limits.h"
 #include "actors/auth/links.h"
 #include "actors/auth/notices.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
 #include "actors/shared/routed_event.h"
@@ -63,8 +64,12 @@ const struct field profile_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
                                        FIELDS_NAMED("Profile")};
 
 const struct field set_password_fields[] = {
-    FIELD_STRING(1, set_password, old, 0, 0, 0), FIELD_STRING(2, set_password, password, 0, 0, 0),
-    FIELD_ID(3, set_password, keep, 0), FIELD_BLOB(4, set_password, link, 0), FIELDS_END};
+    FIELD_STRING(1, set_password, old, 0, 0, 0),
+    FIELD_STRING(2, set_password, password, 0, 0, 0),
+    FIELD_ID(3, set_password, keep, 0),
+    FIELD_BLOB(4, set_password, link, 0),
+    {FIELD_AT(TYPE_BOOL, 5, set_password, revokes_all, 0), .since = CREDENTIALS_SINCE},
+    FIELDS_END};
 const struct field account_change_fields[] = {FIELD_ENUM(1, account_change, role, account_roles, 0),
                                               FIELD_BOOL(2, account_change, disabled, 0), FIELDS_END};
 const struct field put_link_fields[] = {FIELD_BLOB(1, put_link, link, 0),
@@ -96,8 +101,12 @@ const struct field auth_create_fields[] = {FIELD_STRING(1, auth_create, username
                                            FIELD_BLOB(21, auth_create, identity, 0),
                                            {FIELD_AT(TYPE_BOOL, 22, auth_create, bot, 0), .since = 2},
                                            FIELDS_END};
-const struct field auth_created_fields[] = {FIELD_ID(1, auth_created, session, 0),
-                                            FIELD_BLOB(2, auth_created, account, 0), FIELDS_END};
+const struct field auth_created_fields[] = {
+    FIELD_ID(1, auth_created, session, 0),
+    FIELD_BLOB(2, auth_created, account, 0),
+    {FIELD_AT(TYPE_INT, 10, auth_created, expires_ms, 0), .max = INT64_MAX, .since = SESSION_LIFETIMES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 11, auth_created, has_revoked, 0), .since = SESSION_LIFETIMES_SINCE},
+    FIELDS_END};
 const struct field auth_settled_fields[] = {FIELD_BOOL(1, auth_settled, live, 0), FIELDS_END};
 const struct field auth_forget_fields[] = {FIELD_ID(1, auth_forget, account, 0),
                                            FIELD_BOOL(2, auth_forget, keep_messages, 0), FIELDS_END};
@@ -158,12 +167,8 @@ static enum err store(struct command_context *ctx, struct account *account, stru
     return rows_put(ctx->rows, TABLE_ACCOUNT, id_bytes(&account->id), buf_bytes(out_packed));
 }
 
-static void answer_created(struct reply *reply, struct id session, struct bytes packed)
+static void answer_created(struct reply *reply, struct auth_created out, struct bytes packed)
 {
-    struct auth_created out = {0};
-    if (!id_is_none(session)) {
-        FIELD_SET(auth_created_fields, &out, struct auth_created, session, session);
-    }
     FIELD_SET(auth_created_fields, &out, struct auth_created, account, packed);
     reply_struct(reply, auth_created_fields, &out);
 }
@@ -202,7 +207,8 @@ enum err account_create(struct command_context *ctx, const void *raw, struct rep
     const struct auth_create *in = raw;
     struct account account = {0};
     struct bytes value;
-    struct id id, session = {{0}};
+    struct id id;
+    struct auth_created session = {0};
     TRY(key_id(ctx->key, &id));
     enum err err = rows_get(ctx->rows, TABLE_ABORTED, ctx->key, &value);
     if (err != ERR_NOT_FOUND) {
@@ -337,12 +343,16 @@ enum err account_set_password(struct command_context *ctx, const void *raw, stru
     if (in->link.len == 0 && !bytes_eq(account.password, in->old)) {
         return ERR_CONFLICT; /* changed by somebody else in between */
     }
-    TRY(session_end_all(ctx, account.id, in->keep));
-    TRY(access_revoke_tokens(ctx, account.id, in->keep));
-    TRY(app_passwords_erase(ctx->rows, account.id));
-    FIELD_CLEAR(account_fields, &account, struct account, link); /* in every command version */
-    TRY(links_end(ctx, &account));
-    TRY(account_notify(ctx, &account, MAIL_PASSWORD_CHANGED));
+    struct credential_change change = {in->revokes_all ? ON_REVOKE_ALL : ON_NEW_PASSWORD, &account, in->keep};
+    if (in->revokes_all && in->link.len == 0) {
+        struct session kept;
+        enum err err = session_load(ctx->rows, account.id, in->keep, &kept);
+        TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
+        change.kept_identity = kept.identity;
+    }
+    TRY(credentials_end(ctx, &change));
+    TRY(account_notify(ctx, &account,
+                       in->revokes_all ? MAIL_ACCOUNT_RECOVERED : credentials[CREDENTIAL_PASSWORD].notice));
     FIELD_SET(account_fields, &account, struct account, password, in->password);
     enum err err = store(ctx, &account, &packed);
     buf_free(&packed);
@@ -362,7 +372,7 @@ enum err account_change(struct command_context *ctx, const void *raw, struct rep
     }
     if (FIELD_HAS(account_change_fields, in, struct account_change, disabled)) {
         FIELD_SET(account_fields, &account, struct account, disabled, in->disabled);
-        TRY(in->disabled ? session_end_all(ctx, account.id, (struct id){{0}}) : OK);
+        TRY(in->disabled ? credentials_end_local(ctx, &(struct credential_change){ON_DISABLE, &account}) : OK);
     }
     enum err err = store(ctx, &account, &packed);
     if (err == OK) {
@@ -383,7 +393,8 @@ enum err account_administer(struct command_context *ctx, const void *raw, struct
     struct id id;
     TRY(key_id(ctx->key, &id));
     TRY(account_change(ctx, in, reply));
-    return in->disabled ? access_revoke_all(ctx, id) : access_revoke_tokens(ctx, id, (struct id){{0}});
+    return in->disabled ? credentials_end_remote(ctx, ON_DISABLE, id, (struct id){{0}})
+                        : access_revoke_tokens(ctx, id, (struct id){{0}});
 }
 
 enum err account_put_link(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -413,13 +424,9 @@ enum err account_mark_deleted_silently(struct command_context *ctx, const void *
     if (!again) {
         FIELD_SET(account_fields, &account, struct account, keep_messages, in->keep_messages);
     }
-    TRY(session_end_all(ctx, account.id, (struct id){{0}}));
-    TRY(second_factor_erase(ctx->rows, account.id));
-    TRY(app_passwords_erase(ctx->rows, account.id));
-    TRY(email_erase(ctx->rows, account.id));
+    TRY(credentials_end_local(ctx, &(struct credential_change){ON_DELETE, &account}));
     FIELD_SET(account_fields, &account, struct account, deleted, true);
     TRY(admins_note(ctx->rows, &account));
-    FIELD_CLEAR(account_fields, &account, struct account, password);
     err = store(ctx, &account, &packed);
     if (err == OK) {
         reply_struct(reply, account_fields, &account);
@@ -435,8 +442,9 @@ enum err account_mark_deleted(struct command_context *ctx, const void *in, struc
     enum err err = load_own(ctx, &account);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(err == OK ? route_account_event(ctx, ROUTED_ACCOUNT_DELETED, account.id) : OK);
+    TRY(err == OK ? account_notify(ctx, &account, MAIL_ACCOUNT_DELETED) : OK);
     TRY(account_mark_deleted_silently(ctx, in, reply));
-    return access_revoke_all(ctx, account.id);
+    return credentials_end_remote(ctx, ON_DELETE, account.id, (struct id){{0}});
 }
 
 /* One bounded step of erasing, in any partition: every kind gives up what it holds there. */

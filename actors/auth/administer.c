@@ -1,6 +1,7 @@
 #include "actors/auth/administer.h"
 
 #include "actors/auth/access.h"
+#include "actors/auth/credential_routes.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
@@ -17,7 +18,8 @@ const struct field link_out_fields[] = {FIELD_STRING(1, link_out, token, 0, 0, F
                                         FIELD_INT(2, link_out, expires_in, 0, LIMIT_LINK_MS / 1000, FIELD_REQUIRED),
                                         FIELDS_NAMED("PasswordLink")};
 const struct field use_link_fields[] = {FIELD_STRING(1, use_link_in, token, 1, 200, FIELD_REQUIRED | FIELD_SECRET),
-                                        FIELD_NEW_PASSWORD(2, use_link_in), FIELDS_END};
+                                        FIELD_NEW_PASSWORD(2, use_link_in),
+                                        FIELD_BOOL(3, use_link_in, revoke_credentials, 0), FIELDS_END};
 
 static enum err name_step(struct procedure *p)
 {
@@ -127,7 +129,7 @@ const struct step delete_user_steps[] = {
 static enum err sessions_answer(struct procedure *p)
 {
     const struct change_state *st = p->state;
-    return sessions_list(procedure_rows(p, id_partition(st->account)), st->account, p->caller.session, p->reply);
+    return sessions_list(p, st->account);
 }
 
 const struct step user_sessions_steps[] = {
@@ -195,6 +197,7 @@ static enum err use_read(struct procedure *p)
     const struct use_link_in *in = p->in;
     struct administer_state *st = p->state;
     size_t len;
+    TRY(in->revoke_credentials && p->known < CREDENTIALS_SINCE ? ERR_UPGRADING : OK);
     _Static_assert(sizeof st->link == 48, "a link has no padding");
     if (!text_base64url_decode(in->token, (uint8_t *)&st->link, sizeof st->link, &len) || len != sizeof st->link ||
         !id_is_placed(st->link.account, p->partitions)) {
@@ -233,6 +236,9 @@ static enum err use_set(struct procedure *p)
     FIELD_SET(set_password_fields, &st->shared.set_password, struct set_password, password,
               bytes_str(st->shared.job.phc));
     procedure_audit_command(p, "password_changed", st->shared.username, BYTES_LIT("by a link"));
+    if (((const struct use_link_in *)p->in)->revoke_credentials) {
+        credentials_revoke_with_password(p);
+    }
     procedure_command(p, KIND_AUTH, AUTH_SET_PASSWORD, address_of_account(&st->shared.account),
                       &st->shared.set_password, true);
     return OK;
@@ -246,5 +252,9 @@ static enum err use_revoke(struct procedure *p)
     return OK;
 }
 
-const struct step use_link_steps[] = {
-    {"read", use_read, false}, {"hash", use_hash, false}, {"set", use_set, false}, {"revoke", use_revoke, false}, {0}};
+const struct step use_link_steps[] = {{"read", use_read, false},
+                                      {"hash", use_hash, false},
+                                      {"set", use_set, false},
+                                      {"revoke", use_revoke, false},
+                                      {"finish", credentials_finish_revoking, false},
+                                      {0}};

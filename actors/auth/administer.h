@@ -31,6 +31,7 @@ struct link_out {
 struct use_link_in {
     struct fieldset set;
     struct bytes token, new_;
+    bool revoke_credentials;
 };
 extern const struct field administer_fields[], link_out_fields[], use_link_fields[];
 

@@ -2,6 +2,8 @@
 #include "actors/auth/api_key_routes.h"
 
 #include "actors/auth/access.h"
+#include "actors/auth/credentials.h"
+#include "actors/auth/email.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
 #include "actors/services/secrets.h"
@@ -196,6 +198,11 @@ static enum err put_key(struct procedure *p)
     }
     TRY(st->command.administers ? check_administrators(p, &account) : OK);
     st->shared.username = arena_copy(p->arena, account.username);
+    struct email email;
+    TRY(email_read(procedure_rows(p, id_partition(account.id)), account.id, p->arena, &email));
+    if (email.verified && p->known >= CREDENTIALS_SINCE) {
+        API_KEY_COMMAND_SET(&st->command, notice, credentials[CREDENTIAL_API_KEY].notice);
+    }
     p->services->random(p, &chance, sizeof chance);
     p->services->random(p, st->text.secret, sizeof st->text.secret);
     st->text.account = account.id;

@@ -1,6 +1,7 @@
 #include "actors/auth/app_password.h"
 
 #include "actors/auth/access.h"
+#include "actors/auth/credentials.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/shared/audit_lines.h"
@@ -80,7 +81,7 @@ enum err app_password_put(struct command_context *ctx, const void *raw, struct r
     enum err err = rows_put(ctx->rows, TABLE_APP_PASSWORD, id_pair_bytes(&key), buf_bytes(&packed));
     buf_free(&packed);
     reply_struct(reply, app_password_fields, &row);
-    return err;
+    return err == OK ? credential_announce(ctx, me, CREDENTIAL_APP_PASSWORD) : err;
 }
 
 enum err app_password_drop(struct command_context *ctx, const void *raw, struct reply *reply)

@@ -64,14 +64,27 @@ struct session {
     int64_t created_at, used_at; /* dates, for people */
     int64_t exchanged_ms;        /* the last new secret, by command.now_ms */
     struct bytes remote;
-    struct bytes family, secret; /* digests */
-    struct bytes before;         /* digest of the secret that this one was derived from, at exchanged_ms; */
-    struct bytes salt;           /* by this. Both are missing before the first exchange */
-    struct bytes approvals;      /* the ids of its recently used approvals (new_session.approval) */
-    struct bytes user_agent;     /* of the sign-in */
-    bool current;                /* never stored: it is the caller's own */
+    struct bytes family, secret;      /* digests */
+    struct bytes before;              /* digest of the secret that this one was derived from, at exchanged_ms; */
+    struct bytes salt;                /* by this. Both are missing before the first exchange */
+    struct bytes approvals;           /* the ids of its recently used approvals (new_session.approval) */
+    struct bytes user_agent;          /* of the sign-in */
+    bool current;                     /* never stored: it is the caller's own */
+    int64_t signed_in_ms, expires_ms; /* session_lifetime.h; the latter only if lifetimes are set */
+    struct id identity;               /* through which it signed in, */
+    bool by_email_code;               /* or with a code */
+    bool has_facade_token;            /* which lasts for days, so it is revoked if newer sessions displace this one */
+    int64_t expires_at;               /* never stored, */
+    bool expired;                     /* nor is this */
 };
 extern const struct field session_fields[];
+
+/* The entry node's lifetimes of sessions; 0: not set. */
+struct session_limits {
+    struct fieldset set;
+    int64_t idle_ms, max_ms, sso_max_ms;
+};
+extern const struct field session_limits_fields[];
 
 /* What signup, login and refresh answer. */
 struct session_out {
@@ -92,6 +105,8 @@ struct new_session {
     struct id identity; /* by which the person signs in (identity.h); then there was no password to verify */
     struct id approver; /* a session of the account that lets this one in, in place of password and second factor */
     struct id approval; /* the id of the token by which it did */
+    struct bytes email_code; /* its digest, in place of a password (sign_in_code.h) */
+    struct session_limits limits;
 };
 extern const struct field new_session_fields[];
 struct auth_create {
@@ -112,6 +127,8 @@ struct auth_created {
     struct fieldset set;
     struct id session;
     struct bytes account; /* packed account */
+    int64_t expires_ms;   /* of the session, if lifetimes are set */
+    bool has_revoked;     /* a displaced session, as a follow-up */
 };
 extern const struct field auth_created_fields[];
 
@@ -125,6 +142,7 @@ struct set_password {
     struct bytes old, password;
     struct id keep;
     struct bytes link; /* digest; replaces `old` */
+    bool revokes_all;  /* ON_REVOKE_ALL (credentials.h) */
 };
 extern const struct field set_password_fields[];
 /* What administrators change. */
@@ -147,6 +165,7 @@ struct auth_rotate {
     struct bytes fresh, salt;    /* digest of the secret that may follow, and what it was derived with */
     bool ends;        /* a token that was exchanged long ago ends the session; else the answer only says so */
     int64_t grace_ms; /* how long the previous token works, if that is longer than LIMIT_EXCHANGE_MS */
+    struct session_limits limits;
 };
 extern const struct field auth_rotate_fields[];
 struct end_session {

@@ -2,6 +2,7 @@
 #include "actors/auth/administer.h"
 #include "actors/auth/api_key_routes.h"
 #include "actors/auth/app_password.h"
+#include "actors/auth/credential_routes.h"
 #include "actors/auth/cross_checks.h"
 #include "actors/auth/details.h"
 #include "actors/auth/email.h"
@@ -13,7 +14,10 @@
 #include "actors/auth/login.h"
 #include "actors/auth/old_password.h"
 #include "actors/auth/options.h"
+#include "actors/auth/revoke_delegations.h"
 #include "actors/auth/second_factor_steps.h"
+#include "actors/auth/session_lifetime.h"
+#include "actors/auth/sign_in_code.h"
 #include "actors/auth/token_claims.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
@@ -32,12 +36,20 @@ static enum err me_query(struct query_context *ctx, const void *in, struct reply
     return account_reply_own(reply, &ctx->caller, value);
 }
 
-static enum err sessions_query(struct query_context *ctx, const void *in, struct reply *reply)
+static enum err sessions_read(struct procedure *p)
 {
-    struct id account = ctx->caller.account;
-    (void)in;
-    return sessions_list(ctx->rows(ctx, id_partition(account)), account, ctx->caller.session, reply);
+    struct address address;
+    TRY(caller_address(&p->caller, NULL, p->arena, p->partitions, &address));
+    procedure_read(p, address.partition);
+    return OK;
 }
+
+static enum err sessions_answer(struct procedure *p)
+{
+    return sessions_list(p, p->caller.account);
+}
+
+static const struct step sessions_steps[] = {{"read", sessions_read, false}, {"answer", sessions_answer, false}, {0}};
 
 /* A deletion of an account that is lost is over. */
 static enum err auth_repair(struct rows *rows)
@@ -95,9 +107,8 @@ static const struct op ops[] = {
     {AUTH_LOGOUT, OP_PROCEDURE, OP_SIGN_IN | OP_BEFORE_VERIFICATION, ROLE_USER, 204, "log_out", METHOD_POST,
      "/v1/auth/logout", "Sign out of this session or of all sessions", IN(logout_fields, logout_in),
      .state_size = sizeof(struct change_state), .steps = logout_steps, .scope = NEEDS_SESSION},
-    {AUTH_SESSIONS, OP_QUERY, OP_PAGE | OP_BEFORE_VERIFICATION, ROLE_USER, 200, "list_sessions", METHOD_GET,
-     "/v1/auth/sessions", "List your sessions", .out = session_fields, .address = caller_address,
-     .query = sessions_query, .scope = NEEDS_SESSION},
+    {AUTH_SESSIONS, OP_PROCEDURE, OP_PAGE | OP_BEFORE_VERIFICATION, ROLE_USER, 200, "list_sessions", METHOD_GET,
+     "/v1/auth/sessions", "List your sessions", .out = session_fields, .steps = sessions_steps, .scope = NEEDS_SESSION},
     {AUTH_DROP_SESSION, OP_PROCEDURE, OP_BEFORE_VERIFICATION, ROLE_USER, 204, "end_session", METHOD_DELETE,
      "/v1/auth/sessions/{id}", "Revoke a session", IN(session_id_fields, session_id_in),
      .state_size = sizeof(struct change_state), .steps = drop_session_steps, .scope = NEEDS_SESSION},
@@ -239,10 +250,83 @@ static const struct op ops[] = {
      "/v1/users/{username}/api-keys/{id}", "Revoke an account's API key", IN(user_key_id_fields, api_key_in), KEY_STATE,
      .steps = revoke_api_key_steps, .since = API_KEYS_SINCE, .scope = NEEDS_SESSION},
 
+    {.tag = AUTH_CREDENTIAL_TYPES,
+     .type = OP_PROCEDURE,
+     .flags = OP_PAGE | OP_BEFORE_VERIFICATION,
+     .role = ROLE_USER,
+     .success = 200,
+     .name = "list_credential_types",
+     .method = METHOD_GET,
+     .path = "/v1/auth/credential-types",
+     .summary = "List the kinds of credentials, and what ends each",
+     .out = credential_type_fields,
+     .steps = credential_types_steps,
+     .scope = NEEDS_SESSION},
+    {.tag = AUTH_REVOKE_CREDENTIALS,
+     .type = OP_PROCEDURE,
+     .flags = OP_HASHES | OP_BEFORE_VERIFICATION,
+     .role = ROLE_USER,
+     .success = 204,
+     .name = "revoke_credentials",
+     .method = METHOD_POST,
+     .path = "/v1/users/me/credentials/revoke",
+     .summary = "Revoke all access to your account but this session",
+     IN(revoke_credentials_fields, revoke_credentials_in),
+     .state_size = sizeof(struct change_state),
+     .steps = revoke_credentials_steps,
+     .since = CREDENTIALS_SINCE,
+     .scope = NEEDS_SESSION},
+    {.tag = AUTH_REQUEST_CODE,
+     .type = OP_PROCEDURE,
+     .role = ROLE_NONE,
+     .success = 204,
+     .name = "request_sign_in_code",
+     .method = METHOD_POST,
+     .path = "/v1/auth/code",
+     .summary = "Request a sign-in code by email",
+     IN(forgot_fields, email_in),
+     EMAIL_STATE,
+     .steps = request_code_steps,
+     .since = EMAIL_SIGN_IN_SINCE,
+     .scope = OPEN_NO_USER_DATA},
+    {.tag = AUTH_CODE_LOGIN,
+     .type = OP_PROCEDURE,
+     .flags = OP_SECRET | OP_HASHES | OP_STARTS_SESSION,
+     .role = ROLE_NONE,
+     .success = 200,
+     .name = "log_in_by_code",
+     .method = METHOD_POST,
+     .path = "/v1/auth/code/session",
+     .summary = "Sign in with an emailed code",
+     IN(code_login_fields, code_login_in),
+     .out = session_out_fields,
+     .state_size = sizeof(struct code_login_state),
+     .steps = code_login_steps,
+     .since = EMAIL_SIGN_IN_SINCE,
+     .scope = OPEN_WITH_SECRET},
+    {AUTH_END_CREDENTIALS, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "end_credentials",
+     IN(set_password_fields, set_password), .reduce = credentials_revoke_reduce, REVOKES, .since = CREDENTIALS_SINCE},
+    {AUTH_BEGIN_SWEEP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "begin_sweep", IN(auth_forget_fields, auth_forget),
+     .reduce = delegation_sweep_begin, .since = CREDENTIALS_SINCE},
+    {AUTH_SWEEP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "sweep", IN(auth_forget_fields, auth_forget),
+     .reduce = delegation_sweep_continue, .ends_access = true, .completion = COMPLETION_BY_ALARM,
+     .since = CREDENTIALS_SINCE},
+    {AUTH_FINISH_SWEEP, OP_PROCEDURE, .name = "finish_sweep", .state_size = sizeof(struct change_state),
+     .steps = finish_sweep_steps, .since = CREDENTIALS_SINCE},
+    {AUTH_PUT_SIGN_IN_CODE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "put_sign_in_code",
+     IN(sign_in_code_command_fields, sign_in_code_command), .reduce = sign_in_code_put, .since = EMAIL_SIGN_IN_SINCE},
+    {AUTH_TRY_SIGN_IN_CODE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "try_sign_in_code",
+     IN(sign_in_code_command_fields, sign_in_code_command), .reduce = sign_in_code_try, .since = EMAIL_SIGN_IN_SINCE},
+    {AUTH_RENEW_SESSION, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "renew_session",
+     IN(auth_rotate_fields, auth_rotate), .reduce = session_renew_reduce, .since = SESSION_LIFETIMES_SINCE},
+    {AUTH_DROP_IDENTITY_AND_SESSIONS, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "drop_identity_and_sessions",
+     IN(session_id_fields, session_id_in), .reduce = identity_drop_with_sessions, REVOKES,
+     .since = SESSION_LIFETIMES_SINCE},
+
     {AUTH_PUT_APP_PASSWORD, OP_COMMAND, .name = "put_app_password", IN(app_password_put_fields, app_password_put),
      .out = app_password_fields, .reduce = app_password_put},
-    {AUTH_DROP_APP_PASSWORD, OP_COMMAND, .name = "drop_app_password", IN(session_id_fields, session_id_in),
-     .reduce = app_password_drop, REVOKES},
+    {AUTH_DROP_APP_PASSWORD, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "drop_app_password",
+     IN(session_id_fields, session_id_in), .reduce = app_password_drop, REVOKES},
     {AUTH_PUT_FACTOR, OP_COMMAND, .name = "put_factor", IN(factor_change_fields, factor_change), .reduce = factor_put},
     {AUTH_START_FACTOR, OP_COMMAND, .name = "start_factor", IN(factor_change_fields, factor_change),
      .reduce = factor_start, REVOKES},
@@ -252,7 +336,8 @@ static const struct op ops[] = {
      .reduce = factor_drop},
     {AUTH_RESEAL_FACTOR, OP_COMMAND, .name = "reseal_factor", IN(factor_reseal_fields, factor_reseal),
      .reduce = factor_reseal},
-    {AUTH_TAKE_FACTOR, OP_COMMAND, .name = "take_factor", IN(end_session_fields, end_session), .reduce = factor_take},
+    {AUTH_TAKE_FACTOR, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "take_factor", IN(end_session_fields, end_session),
+     .reduce = factor_take},
     {AUTH_GET_EMAIL, OP_QUERY, OP_BEFORE_VERIFICATION, ROLE_USER, 200, "get_email", METHOD_GET, "/v1/users/me/email",
      "Get your email address and its verification status", .out = email_out_fields, .address = caller_address,
      .query = email_query, .scope = NEEDS_SESSION},
@@ -281,7 +366,8 @@ static const struct op ops[] = {
     {AUTH_CLAIM_EMAIL, OP_COMMAND, .name = "claim_email", IN(name_in_fields, name_in), .reduce = name_claim},
     {AUTH_CHANGE_EMAIL, OP_COMMAND, .name = "change_email", IN(email_ask_fields, email_ask), .reduce = email_change,
      .has_follow_ups = true},
-    {AUTH_ASK_LINK, OP_COMMAND, .name = "ask_link", IN(auth_forget_fields, auth_forget), .reduce = email_ask_link},
+    {AUTH_ASK_LINK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "ask_link", IN(auth_forget_fields, auth_forget),
+     .reduce = email_ask_link},
     {AUTH_DROP_ASK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "drop_ask", IN(auth_forget_fields, auth_forget),
      .reduce = email_drop_ask},
     {AUTH_ANSWER_ASK, OP_PROCEDURE, .name = "answer_ask", EMAIL_STATE, .steps = answer_ask_steps},
@@ -337,18 +423,19 @@ static const struct op ops[] = {
     {AUTH_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "settle", IN(auth_forget_fields, auth_forget),
      .reduce = account_settle, .completion = COMPLETION_BY_ALARM},
     {AUTH_NEW_SESSION, OP_COMMAND, OP_SECRET | OP_WHEN_FULL, .name = "new_session", IN(new_session_fields, new_session),
-     .reduce = session_new},
+     .reduce = session_new, .ends_access = true},
     {AUTH_ROTATE, OP_COMMAND, OP_SECRET | OP_WHEN_FULL, .name = "rotate", IN(auth_rotate_fields, auth_rotate),
      .reduce = session_rotate},
     {AUTH_END_SESSIONS, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "end_sessions", IN(end_session_fields, end_session),
      .reduce = session_end, REVOKES},
-    {AUTH_SET_PASSWORD, OP_COMMAND, .name = "set_password", IN(set_password_fields, set_password),
-     .reduce = account_set_password, REVOKES},
+    {AUTH_SET_PASSWORD, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "set_password",
+     IN(set_password_fields, set_password), .reduce = account_set_password, REVOKES},
     {AUTH_REPLACE_HASH, OP_COMMAND, .name = "replace_hash", IN(set_password_fields, set_password),
      .reduce = account_replace_hash},
     {AUTH_CHANGE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "change", IN(account_change_fields, account_change),
      .etag = account_tag, .reduce = account_administer, REVOKES},
-    {AUTH_PUT_LINK, OP_COMMAND, .name = "put_link", IN(put_link_fields, put_link), .reduce = account_put_link},
+    {AUTH_PUT_LINK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "put_link", IN(put_link_fields, put_link),
+     .reduce = account_put_link},
     {AUTH_MARK_DELETED, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "mark_deleted", IN(auth_forget_fields, auth_forget),
      .etag = account_tag, .reduce = account_mark_deleted, REVOKES},
     {AUTH_FORGET, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "forget", IN(auth_forget_fields, auth_forget),
@@ -388,6 +475,7 @@ static const struct op ops[] = {
 static const struct alarm alarms[] = {{"settle names", AUTH_SETTLE_NAME, names_due},
                                       {"finish deletions", AUTH_FINISH_DELETE, deletions_due},
                                       {"mail password links", AUTH_ANSWER_ASK, email_asks_due},
+                                      {"revoke delegations", AUTH_FINISH_SWEEP, delegation_sweeps_due},
                                       {0}};
 
 static const struct export_part exports[] = {{"account", TABLE_ACCOUNT, account_fields},

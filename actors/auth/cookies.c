@@ -3,6 +3,7 @@
 #include "actors/auth/login.h"
 
 #include "actors/auth/limits.h"
+#include "actors/services/sign_in_policy.h"
 
 #define COOKIE_PATH "/v1/auth/cookie"
 
@@ -43,7 +44,9 @@ enum err session_answer_in_cookies(struct procedure *p)
     enum err err = field_unpack(session_out_fields, buf_bytes(&body), &session);
     if (err == OK) {
         set_cookie(p, COOKIE_ACCESS, session.access_token, "/", session.expires_in);
-        set_cookie(p, COOKIE_REFRESH, session.refresh_token, COOKIE_PATH, LIMIT_SESSION_MS / 1000);
+        int64_t idle_ms = procedure_sign_in_policy(p).idle_ms;
+        set_cookie(p, COOKIE_REFRESH, session.refresh_token, COOKIE_PATH,
+                   (idle_ms > 0 ? idle_ms : LIMIT_SESSION_MS) / 1000);
         FIELD_SET(cookie_out_fields, &out, struct cookie_out, expires_in, session.expires_in);
         FIELD_SET(cookie_out_fields, &out, struct cookie_out, user, session.user);
         reply_struct(p->reply, cookie_out_fields, &out);

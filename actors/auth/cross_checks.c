@@ -2,9 +2,9 @@
  * disabled accounts. The texts name accounts by id, and contain no address. */
 #include "actors/auth/cross_checks.h"
 
-#include "actors/auth/access.h"
 #include "actors/auth/ask.h"
 #include "actors/auth/claim.h"
+#include "actors/auth/credentials.h"
 #include "actors/shared/follow_up.h"
 #include "actors/system/api_keys.h"
 
@@ -154,7 +154,7 @@ enum err account_revoke_disabled(struct command_context *ctx, const void *in, st
     (void)reply;
     TRY(leading_id(ctx->key, &id));
     TRY(find_disabled(ctx->rows, id));
-    return access_revoke_all(ctx, id);
+    return credentials_end_remote(ctx, ON_DISABLE, id, (struct id){{0}});
 }
 
 static enum err access_begin(struct procedure *p)

@@ -28,3 +28,14 @@ enum err delegation_caller(struct procedure *p, struct id account, struct caller
     *out = (struct caller){.account = account, .role = row.role != 0 ? ROLE_ADMIN : ROLE_USER};
     return OK;
 }
+
+const struct table *table_of_delegation(enum delegation_type type)
+{
+    for (struct table_cursor at = {0};;) {
+        const struct table *table = table_next(&at);
+        CHECK(table != NULL);
+        if (table->acts != NULL && table->acts->type == type) {
+            return table;
+        }
+    }
+}

@@ -15,4 +15,6 @@ void delegation_read(struct procedure *p, struct id account);
  * Errors: ERR_NOT_FOUND, the account is disabled or deleted. */
 enum err delegation_caller(struct procedure *p, struct id account, struct caller *out) MUST_USE;
 
+const struct table *table_of_delegation(enum delegation_type type);
+
 #endif

@@ -1,14 +1,17 @@
 #include "actors/auth/email.h"
 
+#include "actors/auth/credentials.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/links.h"
 #include "actors/auth/notices.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/rate_limit.h"
+#include "actors/services/sign_in_policy.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/mail_text.h"
 #include "actors/shared/routed_event.h"
@@ -199,7 +202,7 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
         return announce_change(ctx, account->id, before, before); /* only closes the claim */
     }
     if (!bytes_eq(before, in->email)) {
-        TRY(links_end(ctx, account));
+        TRY(credentials_end(ctx, &(struct credential_change){ON_NEW_EMAIL, account}));
         TRY(account_notify(ctx, account, MAIL_ADDRESS_CHANGED));
     }
     if (ctx->known >= OLD_EMAIL_REPLY_SINCE) {
@@ -272,6 +275,9 @@ enum err email_find(struct rows *rows, struct id id, enum mail_type type, struct
     TRY(load_account(rows, id, arena, &account));
     TRY(load(rows, id, arena, &email));
     TRY(type == MAIL_PASSWORD || type == MAIL_UNVERIFIED ? check_may_reset(rows, &account, arena) : OK);
+    if (type == MAIL_SIGN_IN_CODE) {
+        TRY(account.bot ? ERR_NOT_FOUND : check_may_reset(rows, &account, arena));
+    }
     out->username = account.username;
     bool wanted =
         type == MAIL_UNVERIFIED ? !email.verified : email.verified && (type != MAIL_REMINDER || email.reminders);
@@ -381,6 +387,9 @@ static enum err put_verify(struct procedure *p)
     st->shared.username = account.username;
     if (p->known >= LINKS_END_SINCE) {
         ASK(password, account.password);
+    }
+    if (account.password.len == 0 && procedure_sign_in_policy(p).reauthenticates_email_change) {
+        TRY(session_require_recent(p));
     }
     bool has_password = FIELD_HAS(put_email_fields, in, struct email_in, password);
     return change_confirm(p, has_password ? &in->password : NULL, "Enter your password to change the address");
@@ -506,8 +515,20 @@ const struct step verify_email_steps[] = {{"read", verify_read, false}, {"check"
 
 enum { ASKS = 3 };
 static const struct bucket_rate asks_rate = {ASKS, 3600LL * 1000000000};
+static const struct bucket_rate codes_rate = {10, 3600LL * 1000000000};
 
-static enum err forgot_ask(struct procedure *p)
+/* The key of a request for a sign-in code has this in place of NAME_EMAIL. */
+enum { CODE_REQUEST = 'c' };
+
+static struct bytes with_type(struct arena *arena, struct bytes key, uint8_t type)
+{
+    uint8_t *copy = arena_alloc(arena, key.len);
+    memcpy(copy, key.ptr, key.len);
+    copy[0] = type;
+    return bytes_of(copy, key.len);
+}
+
+enum err email_request(struct procedure *p, enum mail_type type)
 {
     const struct email_in *in = p->in;
     struct email_state *st = p->state;
@@ -517,12 +538,20 @@ static enum err forgot_ask(struct procedure *p)
     if (!email_is_good(st->shared.key)) {
         return reply_invalid(p->reply, "/email", "not_an_email", "Use an email address such as ada@example.org");
     }
-    struct digest digest = digest_of(BYTES_LIT("forgotten"), st->shared.key);
+    bool is_code = type == MAIL_SIGN_IN_CODE;
+    st->request = with_type(p->arena, st->shared.key, is_code ? CODE_REQUEST : NAME_EMAIL);
+    struct digest digest = digest_of(BYTES_LIT("forgotten"), st->request);
     memcpy(who.b, digest.b, sizeof who.b);
-    TRY(procedure_limit(p, who, &asks_rate));
-    procedure_command(p, KIND_AUTH, AUTH_ASK_LINK, address_of_name(st->shared.key, p->partitions), &st->shared.forget,
-                      true);
+    TRY(procedure_limit(p, who, is_code ? &codes_rate : &asks_rate));
+    procedure_command(p, KIND_AUTH, AUTH_ASK_LINK,
+                      (struct address){partition_of_name(st->shared.key, p->partitions), st->request},
+                      &st->shared.forget, true);
     return OK;
+}
+
+static enum err forgot_ask(struct procedure *p)
+{
+    return email_request(p, MAIL_PASSWORD);
 }
 
 const struct step forgot_steps[] = {{"ask", forgot_ask, false}, {0}};
@@ -577,12 +606,13 @@ static enum err answer_find(struct procedure *p)
             return passed > 0 ? ERR_NO_QUORUM : procedure_done(p); /* after an error the alarm pauses */
         }
         TRY(err);
-        err = name_find(rows, key, &st->shared.account);
+        st->shared.key = with_type(p->arena, key, NAME_EMAIL);
+        err = name_find(rows, st->shared.key, &st->shared.account);
         if (err != OK || !procedure_is_down(p, id_partition(st->shared.account))) {
             break;
         }
     }
-    st->shared.key = arena_copy(p->arena, key);
+    st->request = arena_copy(p->arena, key);
     if (err == OK) {
         procedure_read(p, id_partition(st->shared.account));
         return OK;
@@ -596,9 +626,9 @@ static enum err answer_mail(struct procedure *p)
     struct email_state *st = p->state;
     struct rows *rows = procedure_rows(p, id_partition(st->shared.account));
     struct email_to to;
-    enum mail_type type = MAIL_PASSWORD;
+    enum mail_type type = st->request.ptr[0] == CODE_REQUEST ? MAIL_SIGN_IN_CODE : MAIL_PASSWORD;
     enum err err = email_find(rows, st->shared.account, type, p->arena, &to);
-    if (err == ERR_NOT_FOUND && p->known >= MAIL_NOTICES_SINCE) {
+    if (err == ERR_NOT_FOUND && type == MAIL_PASSWORD && p->known >= MAIL_NOTICES_SINCE) {
         type = MAIL_UNVERIFIED;
         err = email_find(rows, st->shared.account, type, p->arena, &to);
     }
@@ -611,7 +641,7 @@ static enum err answer_mail(struct procedure *p)
 static enum err answer_drop(struct procedure *p)
 {
     struct email_state *st = p->state;
-    procedure_command(p, KIND_AUTH, AUTH_DROP_ASK, (struct address){home_of(p), st->shared.key}, &st->shared.forget,
+    procedure_command(p, KIND_AUTH, AUTH_DROP_ASK, (struct address){home_of(p), st->request}, &st->shared.forget,
                       false);
     return OK;
 }

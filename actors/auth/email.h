@@ -57,6 +57,10 @@ enum err email_find(struct rows *rows, struct id account, enum mail_type type, s
 struct bytes email_make_link(struct procedure *p, struct id account, enum mail_type type,
                              struct bytes recipient) MUST_USE;
 
+/* A step with a struct email_in and a struct email_state: records that the address wants a MAIL_PASSWORD or a
+ * MAIL_SIGN_IN_CODE. */
+enum err email_request(struct procedure *p, enum mail_type type) MUST_USE;
+
 /* The digits of a MAIL_CODE, good for ten minutes at least; windows_ago 1: those of the ten minutes before. Arena
  * memory. */
 struct bytes email_code(struct procedure *p, struct id account, unsigned windows_ago) MUST_USE;
@@ -110,7 +114,8 @@ struct email_state {
     struct change_state shared; /* first: the steps of inner.h work on it */
     struct link_token link;
     struct email_ask ask;
-    struct bytes old; /* the address before */
+    struct bytes old;     /* the address before */
+    struct bytes request; /* a key of TABLE_FORGOTTEN */
     struct claim claim;
 };
 extern const struct field put_email_fields[], email_of_fields[], patch_email_fields[], forgot_fields[],

@@ -1,10 +1,13 @@
 /* Identities: their rows, and how they are joined to an account. identity_login.c has the sign-in. */
 #include "actors/auth/identity.h"
 
+#include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/features.h"
+#include "actors/services/sign_in_policy.h"
 #include "actors/shared/audit_lines.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
@@ -159,6 +162,17 @@ static enum err unlink_row(struct command_context *ctx, struct id account, struc
     return claim_announce(ctx, account, name);
 }
 
+enum err identities_unlink(struct command_context *ctx, struct id account, struct id keep)
+{
+    struct walk walk = walk_of(ctx->rows, TABLE_IDENTITY, id_bytes(&account));
+    struct identity row;
+    enum err err;
+    while ((err = next_row(&walk, &row)) == OK) {
+        TRY(id_eq(row.id, keep) ? OK : unlink_row(ctx, account, row.id, arena_copy(ctx->arena, row.key)));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 enum err identity_link_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct identity_link *in = raw;
@@ -171,7 +185,14 @@ enum err identity_link_reduce(struct command_context *ctx, const void *raw, stru
         !bytes_eq(account.password, in->password)) {
         return ERR_INVALID_CREDENTIALS;
     }
+    if (id_is_none(in->replaces) && !id_is_none(ctx->caller.session)) { /* it may have been revoked meanwhile */
+        struct session session;
+        enum err err = session_load(ctx->rows, me, ctx->caller.session, &session);
+        TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
+    }
     TRY(claim_check_epoch(ctx, me, in->epoch));
+    struct identity linked;
+    bool is_new = id_is_none(in->replaces) && identity_find(ctx->rows, me, row.key, &linked) == ERR_NOT_FOUND;
     if (!id_is_none(in->replaces)) { /* this makes room, so identity_add cannot refuse */
         struct bytes legacy;
         TRY(find_key(ctx->rows, me, in->replaces, ctx->arena, &legacy));
@@ -180,6 +201,7 @@ enum err identity_link_reduce(struct command_context *ctx, const void *raw, stru
     TRY(identity_add(ctx, me, &row));
     TRY(identity_find(ctx->rows, me, in->identity.key, &row));
     reply_struct(reply, identity_fields, &row);
+    TRY(is_new ? credential_announce(ctx, me, CREDENTIAL_IDENTITY) : OK);
     return claim_announce(ctx, me, in->identity.key);
 }
 
@@ -210,6 +232,14 @@ enum err identity_drop(struct command_context *ctx, const void *raw, struct repl
     struct id_pair key = id_pair(me, in->id);
     enum err err = rows_del(ctx->rows, TABLE_IDENTITY, id_pair_bytes(&key));
     return err == ERR_NOT_FOUND ? OK : err; /* a repeat */
+}
+
+enum err identity_drop_with_sessions(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    struct id me;
+    TRY(read_key(ctx, &me));
+    TRY(identity_drop(ctx, in, reply));
+    return session_end_unlinked(ctx, me);
 }
 
 enum err identities_query(struct query_context *ctx, const void *in, struct reply *reply)
@@ -382,7 +412,9 @@ static enum err end_check(struct procedure *p)
     struct id me = p->caller.account;
     TRY(find_unlinkable(procedure_rows(p, id_partition(me)), me, in->id, p->arena, &st->key));
     procedure_audit_command(p, "identity_ended", BYTES_NONE, BYTES_NONE);
-    procedure_command(p, KIND_AUTH, AUTH_DROP_IDENTITY, address_of_account(&p->caller.account), in, true);
+    bool ends_sessions = p->known >= SESSION_LIFETIMES_SINCE && procedure_sign_in_policy(p).ends_sessions_with_identity;
+    procedure_command(p, KIND_AUTH, ends_sessions ? AUTH_DROP_IDENTITY_AND_SESSIONS : AUTH_DROP_IDENTITY,
+                      address_of_account(&p->caller.account), in, true);
     return OK;
 }
 

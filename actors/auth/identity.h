@@ -19,7 +19,8 @@ enum identity_op {
     AUTH_LDAP_JOIN,
     AUTH_END_IDENTITY,
     AUTH_PUT_IDENTITY,
-    AUTH_DROP_IDENTITY
+    AUTH_DROP_IDENTITY,
+    AUTH_DROP_IDENTITY_AND_SESSIONS = 185
 };
 
 enum identity_provider { PROVIDER_OIDC, PROVIDER_LDAP };
@@ -64,6 +65,9 @@ enum err identity_link_reduce(struct command_context *ctx, const void *in, struc
 void identity_send_link(struct procedure *p, const struct claim *claim, struct identity_link *link,
                         const struct identity *identity, bool main);
 enum err identity_drop(struct command_context *ctx, const void *in, struct reply *reply);
+enum err identity_drop_with_sessions(struct command_context *ctx, const void *in, struct reply *reply);
+/* In a reducer: unlinks all but `keep`, which may be none. */
+enum err identities_unlink(struct command_context *ctx, struct id account, struct id keep) MUST_USE;
 /* The account's identity with this key; its strings point into the row. Errors: ERR_NOT_FOUND. */
 enum err identity_find(struct rows *rows, struct id account, struct bytes key, struct identity *out) MUST_USE;
 /* The account's first identity. Errors: ERR_NOT_FOUND. */

@@ -5,7 +5,6 @@
 #include "actors/auth/access.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
-#include "actors/services/rate_limit.h"
 #include "actors/shared/audit_lines.h"
 #include "node/base/text.h"
 
@@ -134,16 +133,6 @@ static enum err find_row(struct procedure *p, struct identity_state *st)
     return err == ERR_NOT_FOUND ? ERR_CONFLICT : err;
 }
 
-/* The provider has accepted the user, so the limit on wrong passwords does not see these codes. */
-static enum err limit_codes(struct procedure *p, struct id account)
-{
-    static const struct bucket_rate rate = {20, 3600LL * 1000000000};
-    struct digest digest = digest_of(BYTES_LIT("second factor"), id_bytes(&account));
-    struct id who;
-    memcpy(who.b, digest.b, sizeof who.b);
-    return procedure_limit(p, who, &rate);
-}
-
 /* The account's second factor counts, whatever the provider has asked for. */
 static enum err judge(struct procedure *p, const struct account *account)
 {
@@ -151,7 +140,7 @@ static enum err judge(struct procedure *p, const struct account *account)
     enum err barred = OK;
     TRY(account->disabled ? ERR_ACCOUNT_DISABLED : OK);
     TRY(second_factor_judge(p, account, st->code, &st->login.session.code, &barred));
-    TRY(account->second_factor && st->code.len > 0 ? limit_codes(p, account->id) : OK);
+    TRY(account->second_factor && st->code.len > 0 ? second_factor_limit(p, account->id) : OK);
     st->login.session.set.has |= field_bit(field_index(new_session_fields, offsetof(struct new_session, code)));
     return barred;
 }

@@ -7,20 +7,22 @@
 /* Replies with the caller's packed account; to an API key without the email address. */
 enum err account_reply_own(struct reply *reply, const struct caller *caller, struct bytes packed) MUST_USE;
 /* Answers with the account's sessions. */
-enum err sessions_list(struct rows *rows, struct id account, struct id current, struct reply *reply) MUST_USE;
+enum err sessions_list(struct procedure *p, struct id account) MUST_USE;
 
 /* Signs an access token and makes the operation's answer: the user comes packed. */
-enum err session_answer(struct procedure *p, const struct refresh_token *token, struct bytes account,
-                        int64_t stamp_ms) MUST_USE;
+enum err session_answer(struct procedure *p, const struct refresh_token *token, struct bytes account, int64_t stamp_ms,
+                        int64_t expires_ms) MUST_USE;
 /* Tells a browser that keeps the session in cookies to drop them. */
 void session_drop_cookies(struct procedure *p);
 
 /* Writes a new session row; ends the oldest ones beyond LIMIT_SESSIONS. */
 enum err session_put_new(struct command_context *ctx, struct id account, const struct new_session *in,
-                         struct id *out) MUST_USE;
+                         struct auth_created *out) MUST_USE;
 /* Does the account have a session that began at the client's address, or in the same /64 of IPv6? */
 enum err session_is_near(struct rows *rows, struct id account, struct bytes remote, bool *out) MUST_USE;
 enum err session_end_all(struct command_context *ctx, struct id account, struct id keep) MUST_USE;
+/* Ends the sessions whose identity the account no longer has. */
+enum err session_end_unlinked(struct command_context *ctx, struct id account) MUST_USE;
 
 /* Reducers, queries and steps by file: account.c, session.c. */
 enum err account_settle(struct command_context *ctx, const void *in, struct reply *reply);
@@ -42,7 +44,8 @@ struct auth_rotated {
     struct fieldset set;
     bool reused; /* the session is to be revoked and ended */
     struct bytes account;
-    struct bytes salt; /* of the token that follows the one sent; missing: that one stays good */
+    struct bytes salt;  /* of the token that follows the one sent; missing: that one stays good */
+    int64_t expires_ms; /* of the session, if lifetimes are set */
 };
 extern const struct field auth_rotated_fields[];
 
@@ -60,6 +63,7 @@ struct logout_in {
 struct password_in {
     struct fieldset set;
     struct bytes old, new_;
+    bool revoke_credentials;
 };
 /* The member `new` of a request that sets a password. */
 #define FIELD_NEW_PASSWORD(tag_, type_)                                                                           \
@@ -86,7 +90,7 @@ extern const struct step logout_steps[], drop_session_steps[], password_steps[],
     patch_me_steps[], delete_steps[], delete_confirmed_steps[], finish_delete_steps[];
 /* Compares a password with the caller's, whose account was just read. */
 enum err change_verify(struct procedure *p, struct bytes password, struct account *out) MUST_USE;
-/* The same, but the session is enough for an account that was made for an identity, and has no password. `password` is
+/* The same, but the session is enough for an account that has no password. `password` is
  * NULL if the request has none. */
 enum err change_confirm(struct procedure *p, const struct bytes *password, const char *if_missing) MUST_USE;
 /* Two steps that find the account of a username: then it is in st->account, and its partition was just read. */

@@ -5,9 +5,6 @@
 
 #include "actors/auth/auth.h"
 
-/* Ends both links, and cancels a pending address, for which a queued email would bring a new link. Every reducer that
- * changes the address or the password calls it, and then stores *account. */
-enum err links_end(struct command_context *ctx, struct account *account) MUST_USE;
 /* Checks, before a new link is stored, that the address has not changed since the email's sender read it. `recipient`
  * is empty if the link is not emailed. Errors: ERR_CONFLICT, after which the sender starts again. */
 enum err links_check_recipient(const struct command_context *ctx, struct bytes recipient,

@@ -10,12 +10,14 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/old_password.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/tokens.h"
 #include "actors/shared/audit_lines.h"
+#include "actors/shared/follow_up.h"
 #include "actors/shared/placement.h"
 #include "actors/system/system.h"
 #include "node/base/limits.h"
@@ -64,6 +66,10 @@ static void fill_new_session(struct procedure *p, const struct refresh_token *to
     FIELD_SET(new_session_fields, out, struct new_session, family, keep_digest(p, refresh_token_family(token)));
     FIELD_SET(new_session_fields, out, struct new_session, secret, keep_digest(p, refresh_token_secret(token)));
     FIELD_SET(new_session_fields, out, struct new_session, remote, p->remote);
+    struct session_limits limits;
+    if (session_limits_get(p, &limits)) {
+        FIELD_SET(new_session_fields, out, struct new_session, limits, limits);
+    }
     struct bytes agent = printable_prefix(p->user_agent, USER_AGENT_BYTES_MAX);
     if (agent.len > 0 && p->known >= USER_AGENT_SINCE) {
         FIELD_SET(new_session_fields, out, struct new_session, user_agent, agent);
@@ -84,6 +90,8 @@ static enum err answer_with_session(struct procedure *p)
     struct auth_created created = {0};
     TRY(field_unpack(auth_created_fields, buf_bytes(&p->answer.body), &created));
     st->token.session = created.session;
+    st->expires_ms = created.expires_ms;
+    st->has_revoked = created.has_revoked;
     st->account = arena_copy(p->arena, created.account);
     return OK;
 }
@@ -340,7 +348,7 @@ const struct step signup_saga_steps[] = {{"check", signup_check, false},
 static enum err signup_answer(struct procedure *p)
 {
     struct login_state *st = p->state;
-    return session_answer(p, &st->token, st->account, st->stamp_ms);
+    return session_answer(p, &st->token, st->account, st->stamp_ms, st->expires_ms);
 }
 
 static const struct step signup_rest[] = {{"answer", signup_answer, false}, {0}};
@@ -550,7 +558,13 @@ static enum err login_answer(struct procedure *p)
     }
     TRY(p->err);
     TRY(answer_with_session(p));
-    return session_answer(p, &st->token, st->account, st->stamp_ms);
+    if (st->has_revoked) { /* if the delivery fails, the partition's leader repeats it */
+        static const struct step rest[] = {{"respond", signup_answer, true}, {0}};
+        procedure_deliver_follow_ups(p, id_partition(st->token.account), system_address.partition);
+        procedure_chain(p, rest);
+        return OK;
+    }
+    return session_answer(p, &st->token, st->account, st->stamp_ms, st->expires_ms);
 }
 
 const struct step login_session_steps[] = {{"session", login_session, false}, {"answer", login_answer, true}, {0}};
@@ -605,6 +619,10 @@ static enum err refresh_rotate(struct procedure *p)
     refresh_token_advance(&next, st->salt);
     FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, fresh, keep_digest(p, refresh_token_secret(&next)));
     FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, salt, bytes_of(st->salt, sizeof st->salt));
+    struct session_limits limits;
+    if (session_limits_get(p, &limits)) {
+        FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, limits, limits);
+    }
     if (p->known >= REFRESH_GRACE_SINCE) {
         FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, grace_ms, procedure_refresh_grace_ms(p));
     }
@@ -624,7 +642,7 @@ static enum err refresh_answer(struct procedure *p)
         if (rotated.salt.len == DERIVED_BYTES) { /* perhaps not ours: another request was faster */
             refresh_token_advance(&st->token, rotated.salt.ptr);
         }
-        TRY(session_answer(p, &st->token, rotated.account, st->stamp_ms));
+        TRY(session_answer(p, &st->token, rotated.account, st->stamp_ms, rotated.expires_ms));
         TRY(st->in_cookies ? session_answer_in_cookies(p) : OK);
         return procedure_done(p);
     }

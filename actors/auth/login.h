@@ -40,6 +40,8 @@ struct login_state {
     struct bytes account;
     bool verified;
     int64_t stamp_ms;
+    int64_t expires_ms; /* as in struct auth_created, */
+    bool has_revoked;   /* and so is this */
     /* Their own. */
     struct bytes username_key, email_key;
     struct auth_create create;

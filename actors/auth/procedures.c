@@ -3,9 +3,11 @@
 #include <stdio.h>
 
 #include "actors/auth/access.h"
+#include "actors/auth/credential_routes.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/session.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
 #include "actors/shared/audit_lines.h"
@@ -15,7 +17,7 @@
 const struct field logout_fields[] = {FIELD_BOOL(1, logout_in, everywhere, FIELD_QUERY), FIELDS_END};
 const struct field password_fields[] = {
     FIELD_STRING(1, password_in, old, 0, LIMIT_PASSWORD_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES | FIELD_SECRET),
-    FIELD_NEW_PASSWORD(2, password_in), FIELDS_END};
+    FIELD_NEW_PASSWORD(2, password_in), FIELD_BOOL(3, password_in, revoke_credentials, 0), FIELDS_END};
 const struct field username_fields[] = {
     FIELD_STRING(1, username_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
 const struct field delete_fields[] = {FIELD_BOOL(1, delete_in, keep_messages, FIELD_QUERY), FIELDS_END};
@@ -119,8 +121,10 @@ enum err change_confirm(struct procedure *p, const struct bytes *password, const
     struct identity identity;
     TRY(account_find(rows, p->caller.account, &account));
     st->job.matches = account.password.len == 0 && !id_is_none(p->caller.session) &&
-                      identity_first(rows, account.id, p->arena, &identity) == OK;
+                      (identity_first(rows, account.id, p->arena, &identity) == OK ||
+                       session_find_unrevoked(rows, account.id, p->caller.session) == OK);
     if (st->job.matches) {
+        st->username = arena_copy(p->arena, account.username);
         return OK;
     }
     if (password == NULL) {
@@ -148,6 +152,7 @@ static enum err password_hash(struct procedure *p)
     if (!st->job.matches) {
         return ERR_INVALID_CREDENTIALS;
     }
+    TRY(in->revoke_credentials && p->known < CREDENTIALS_SINCE ? ERR_UPGRADING : OK);
     st->job.password = in->new_;
     procedure_new_password(p, &st->job, st->job.choice);
     return OK;
@@ -165,6 +170,10 @@ static enum err password_set(struct procedure *p)
     FIELD_SET(set_password_fields, &st->set_password, struct set_password, password, bytes_str(st->job.phc));
     FIELD_SET(set_password_fields, &st->set_password, struct set_password, keep, p->caller.session);
     procedure_audit_command(p, "password_changed", st->username, BYTES_NONE);
+    if (((const struct password_in *)p->in)->revoke_credentials) {
+        st->account = p->caller.account;
+        credentials_revoke_with_password(p);
+    }
     procedure_command(p, KIND_AUTH, AUTH_SET_PASSWORD, address_of_account(&p->caller.account), &st->set_password, true);
     return OK;
 }
@@ -181,6 +190,7 @@ const struct step password_steps[] = {{"read", password_read, false},
                                       {"revoke", password_revoke, false},
                                       {"set", password_set, false},
                                       {"revoke_again", password_revoke_again, false},
+                                      {"finish", credentials_finish_revoking, false},
                                       {0}};
 
 /* ---- profiles: found by username ---- */

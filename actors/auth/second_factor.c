@@ -1,8 +1,10 @@
 /* The row of a second factor: which codes are good, and what becomes of them. */
 #include "actors/auth/access.h"
+#include "actors/auth/credentials.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
+#include "actors/services/rate_limit.h"
 #include "actors/services/secrets.h"
 #include "node/base/endian.h"
 
@@ -144,6 +146,15 @@ enum err second_factor_judge(struct procedure *p, const struct account *account,
     return OK;
 }
 
+enum err second_factor_limit(struct procedure *p, struct id account)
+{
+    static const struct bucket_rate rate = {20, 3600LL * 1000000000};
+    struct digest digest = digest_of(BYTES_LIT("second factor"), id_bytes(&account));
+    struct id who;
+    memcpy(who.b, digest.b, sizeof who.b);
+    return procedure_limit(p, who, &rate);
+}
+
 static struct bytes without(struct bytes pieces, size_t at, size_t len, struct arena *arena)
 {
     uint8_t *rest = arena_alloc(arena, pieces.len);
@@ -220,7 +231,7 @@ static enum err load_verified(struct command_context *ctx, const struct factor_c
 static enum err mark_account(struct command_context *ctx, struct account *account, bool on)
 {
     struct buf packed = {0};
-    TRY(account_notify(ctx, account, on ? MAIL_FACTOR_ENABLED : MAIL_FACTOR_DISABLED));
+    TRY(account_notify(ctx, account, on ? credentials[CREDENTIAL_SECOND_FACTOR].notice : MAIL_FACTOR_DISABLED));
     FIELD_SET(account_fields, account, struct account, second_factor, on);
     FIELD_SET(account_fields, account, struct account, updated_at, ctx->wall_ms);
     field_pack(&packed, account_fields, account);

@@ -44,6 +44,9 @@ extern const struct field code_use_fields[];
  * for password_job.barred; if it is OK, *out_use is for the command. */
 enum err second_factor_judge(struct procedure *p, const struct account *account, struct bytes code,
                              struct code_use *out_use, enum err *out_barred) MUST_USE;
+/* Counts a code that comes without a password, so that the limit on wrong passwords does not see it. Errors:
+ * ERR_RATE_LIMITED. */
+enum err second_factor_limit(struct procedure *p, struct id account) MUST_USE;
 /* In the reducer of that command, before it writes anything. Does nothing if the account has no second factor. Errors:
  * ERR_SECOND_FACTOR_REQUIRED, ERR_INVALID_CODE (somebody was faster with the same code). */
 enum err second_factor_use(struct command_context *ctx, const struct account *account,

@@ -3,6 +3,7 @@
 #include "actors/auth/access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/services/account_rules.h"
 #include "actors/services/secrets.h"
 #include "actors/shared/audit_lines.h"
@@ -12,7 +13,7 @@ enum { SECRET_CHARS = 32, RECOVERY_GROUPS = 4 };
 
 #define CODE_FIELD(tag, flags) FIELD_STRING(tag, factor_in, code, 1, LIMIT_CODE_CHARS, FIELD_SECRET | (flags))
 #define PASSWORD_FIELD(tag) \
-    FIELD_STRING(tag, factor_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES | FIELD_SECRET)
+    FIELD_STRING(tag, factor_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_IN_BYTES | FIELD_SECRET)
 const struct field begin_factor_fields[] = {PASSWORD_FIELD(1), FIELDS_END};
 const struct field confirm_factor_fields[] = {CODE_FIELD(2, FIELD_REQUIRED), FIELDS_END};
 const struct field change_factor_fields[] = {PASSWORD_FIELD(1), CODE_FIELD(2, FIELD_REQUIRED), FIELDS_END};
@@ -53,6 +54,16 @@ static enum err verify(struct procedure *p)
     TRY(account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account));
     TRY(second_factor_judge(p, &account, in->code, &st->change.code, &st->shared.job.barred));
     st->change.set.has |= field_bit(field_index(factor_change_fields, offsetof(struct factor_change, code)));
+    if (account.password.len == 0) {
+        TRY(session_require_recent(p));
+        TRY(in->code.len > 0 ? second_factor_limit(p, account.id) : OK);
+        st->shared.username = arena_copy(p->arena, account.username);
+        st->shared.job.matches = true;
+        return OK;
+    }
+    if (!FIELD_HAS(begin_factor_fields, in, struct factor_in, password)) {
+        return reply_invalid(p->reply, "/password", "required", "Enter your password");
+    }
     return change_verify(p, in->password, &account);
 }
 

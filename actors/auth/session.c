@@ -1,9 +1,13 @@
 /* Sessions: one row for each device that signed in. */
 #include "actors/auth/session.h"
 #include "actors/auth/access.h"
+#include "actors/auth/credentials.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/notices.h"
+#include "actors/auth/session_lifetime.h"
+#include "actors/auth/sign_in_code.h"
 #include "actors/auth/token_claims.h"
 #include "actors/features.h"
 #include "actors/services/tokens.h"
@@ -12,19 +16,27 @@
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
-const struct field session_fields[] = {FIELD_ID(1, session, id, FIELD_REQUIRED),
-                                       FIELD_TIME(2, session, created_at, FIELD_REQUIRED),
-                                       FIELD_TIME(3, session, used_at, FIELD_REQUIRED),
-                                       FIELD_STRING(4, session, remote, 0, 0, FIELD_REQUIRED),
-                                       FIELD_BLOB(5, session, family, 0),
-                                       FIELD_BLOB(6, session, secret, 0),
-                                       FIELD_BLOB(7, session, before, 0),
-                                       FIELD_BLOB(8, session, salt, DERIVED_BYTES),
-                                       FIELD_INT(9, session, exchanged_ms, 0, INT64_MAX, FIELD_HIDDEN),
-                                       {FIELD_AT(TYPE_BYTES, 10, session, approvals, FIELD_HIDDEN), .since = 2},
-                                       {FIELD_AT(TYPE_STRING, 11, session, user_agent, 0), .since = USER_AGENT_SINCE},
-                                       {FIELD_AT(TYPE_BOOL, 12, session, current, 0), .since = USER_AGENT_SINCE},
-                                       FIELDS_NAMED("SignedIn")};
+const struct field session_fields[] = {
+    FIELD_ID(1, session, id, FIELD_REQUIRED),
+    FIELD_TIME(2, session, created_at, FIELD_REQUIRED),
+    FIELD_TIME(3, session, used_at, FIELD_REQUIRED),
+    FIELD_STRING(4, session, remote, 0, 0, FIELD_REQUIRED),
+    FIELD_BLOB(5, session, family, 0),
+    FIELD_BLOB(6, session, secret, 0),
+    FIELD_BLOB(7, session, before, 0),
+    FIELD_BLOB(8, session, salt, DERIVED_BYTES),
+    FIELD_INT(9, session, exchanged_ms, 0, INT64_MAX, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_BYTES, 10, session, approvals, FIELD_HIDDEN), .since = 2},
+    {FIELD_AT(TYPE_STRING, 11, session, user_agent, 0), .since = USER_AGENT_SINCE},
+    {FIELD_AT(TYPE_BOOL, 12, session, current, 0), .since = USER_AGENT_SINCE},
+    {FIELD_AT(TYPE_INT, 13, session, signed_in_ms, FIELD_HIDDEN), .max = INT64_MAX, .since = SESSION_LIFETIMES_SINCE},
+    {FIELD_AT(TYPE_INT, 14, session, expires_ms, FIELD_HIDDEN), .max = INT64_MAX, .since = SESSION_LIFETIMES_SINCE},
+    {FIELD_AT(TYPE_ID, 15, session, identity, 0), .since = SESSION_LIFETIMES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 16, session, by_email_code, FIELD_HIDDEN), .since = SESSION_LIFETIMES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 17, session, has_facade_token, FIELD_HIDDEN), .since = SESSION_LIFETIMES_SINCE},
+    {FIELD_AT(TYPE_TIME, 18, session, expires_at, 0), .since = SESSION_LIFETIMES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 19, session, expired, 0), .since = SESSION_LIFETIMES_SINCE},
+    FIELDS_NAMED("SignedIn")};
 
 const struct field new_session_fields[] = {
     FIELD_BLOB(1, new_session, family, 0),
@@ -37,6 +49,8 @@ const struct field new_session_fields[] = {
     {FIELD_AT(TYPE_ID, 8, new_session, approver, 0), .since = 2},
     {FIELD_AT(TYPE_ID, 9, new_session, approval, 0), .since = 2},
     {FIELD_AT(TYPE_STRING, 10, new_session, user_agent, 0), .since = USER_AGENT_SINCE},
+    {FIELD_AT(TYPE_BYTES, 13, new_session, email_code, FIELD_HIDDEN), .since = EMAIL_SIGN_IN_SINCE},
+    {FIELD_AT(TYPE_OBJECT, 14, new_session, limits, 0), .sub = session_limits_fields, .since = SESSION_LIFETIMES_SINCE},
     FIELDS_END};
 
 const struct field auth_rotate_fields[] = {
@@ -47,10 +61,14 @@ const struct field auth_rotate_fields[] = {
     FIELD_BLOB(5, auth_rotate, salt, DERIVED_BYTES),
     FIELD_BOOL(6, auth_rotate, ends, 0),
     {FIELD_AT(TYPE_INT, 7, auth_rotate, grace_ms, 0), .max = LIMIT_SESSION_MS, .since = REFRESH_GRACE_SINCE},
+    {FIELD_AT(TYPE_OBJECT, 8, auth_rotate, limits, 0), .sub = session_limits_fields, .since = SESSION_LIFETIMES_SINCE},
     FIELDS_END};
-const struct field auth_rotated_fields[] = {FIELD_BOOL(1, auth_rotated, reused, 0),
-                                            FIELD_BLOB(2, auth_rotated, account, 0),
-                                            FIELD_BLOB(3, auth_rotated, salt, DERIVED_BYTES), FIELDS_END};
+const struct field auth_rotated_fields[] = {
+    FIELD_BOOL(1, auth_rotated, reused, 0),
+    FIELD_BLOB(2, auth_rotated, account, 0),
+    FIELD_BLOB(3, auth_rotated, salt, DERIVED_BYTES),
+    {FIELD_AT(TYPE_INT, 10, auth_rotated, expires_ms, 0), .max = INT64_MAX, .since = SESSION_LIFETIMES_SINCE},
+    FIELDS_END};
 const struct field end_session_fields[] = {FIELD_ID(1, end_session, session, 0), FIELDS_END};
 
 const struct field session_out_fields[] = {
@@ -88,8 +106,9 @@ enum err session_find_live(struct rows *rows, struct id account, struct id sessi
     TRY(account_find(rows, account, &owner));
     TRY(err);
     TRY(field_unpack(session_fields, value, &found));
-    return owner.disabled || found.secret.len == 0 || found.exchanged_ms + LIMIT_SESSION_MS < now_ms ? ERR_NOT_FOUND
-                                                                                                     : OK;
+    return owner.disabled || found.secret.len == 0 || session_expires_ms(&found, &(struct session_limits){0}) < now_ms
+               ? ERR_NOT_FOUND
+               : OK;
 }
 
 enum err session_find_unrevoked(struct rows *rows, struct id account, struct id session)
@@ -117,8 +136,21 @@ static enum err put_subscribed_last(struct rows *rows, struct id account, struct
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+/* Access tokens run out within minutes, so a program that signs in again and again causes no revocations. */
+static enum err revoke_displaced(struct command_context *ctx, struct id account, struct id id, struct auth_created *out)
+{
+    struct session session;
+    TRY(session_load(ctx->rows, account, id, &session));
+    if (!session.has_facade_token) {
+        return OK;
+    }
+    FIELD_SET(auth_created_fields, out, struct auth_created, has_revoked, true);
+    return access_revoke_session(ctx, id);
+}
+
 /* Deletes the account's sessions from the oldest on: all but `keep`, or down to `most`. */
-static enum err end_sessions(struct command_context *ctx, struct id account, struct id keep, unsigned most)
+static enum err end_sessions(struct command_context *ctx, struct id account, struct id keep, unsigned most,
+                             struct auth_created *displacer)
 {
     struct id_pair list[LIMIT_SESSIONS + 2];
     unsigned count = 0;
@@ -139,14 +171,33 @@ static enum err end_sessions(struct command_context *ctx, struct id account, str
         struct id id;
         memcpy(id.b, list[i].b + sizeof account.b, sizeof id.b);
         if (!id_eq(id, keep)) {
+            TRY(displacer == NULL ? OK : revoke_displaced(ctx, account, id, displacer));
             TRY(erase(ctx->rows, account, id));
         }
     }
     return OK;
 }
 
-enum err sessions_list(struct rows *rows, struct id account, struct id current, struct reply *reply)
+/* Errors: ERR_NOT_FOUND. */
+static enum err find_subscription(struct rows *rows, struct id account, struct id session)
 {
+    struct walk walk = walk_of(rows, TABLE_PUSH_SUBSCRIPTION, id_bytes(&account));
+    struct push_subscription subscription = {0};
+    struct bytes rest, value;
+    do {
+        TRY(walk_next(&walk, &rest, &value));
+        TRY(field_unpack(push_subscription_fields, value, &subscription));
+    } while (!id_eq(subscription.session, session));
+    return OK;
+}
+
+/* An expired session is listed only while its device gets reminders, so that the user can end that. */
+enum err sessions_list(struct procedure *p, struct id account)
+{
+    struct rows *rows = procedure_rows(p, id_partition(account));
+    struct reply *reply = p->reply;
+    struct session_limits limits;
+    (void)session_limits_get(p, &limits);
     struct walk walk = walk_of(rows, TABLE_SESSION, id_bytes(&account));
     struct bytes key, value;
     enum err err;
@@ -155,7 +206,18 @@ enum err sessions_list(struct rows *rows, struct id account, struct id current, 
         struct session session = {0};
         struct buf packed = {0};
         TRY(field_unpack(session_fields, value, &session));
-        if (id_eq(session.id, current)) {
+        int64_t expires_ms = session_expires_ms(&session, &limits);
+        FIELD_SET(session_fields, &session, struct session, expires_at,
+                  session.used_at + (expires_ms - session.exchanged_ms));
+        if (expires_ms < p->now_ms) {
+            FIELD_SET(session_fields, &session, struct session, expired, true);
+            err = find_subscription(rows, account, session.id);
+            if (err == ERR_NOT_FOUND) {
+                continue;
+            }
+            TRY(err);
+        }
+        if (id_eq(session.id, p->caller.session)) {
             FIELD_SET(session_fields, &session, struct session, current, true);
         }
         field_pack(&packed, session_fields, &session);
@@ -190,24 +252,64 @@ enum err session_is_near(struct rows *rows, struct id account, struct bytes remo
 
 enum err session_end_all(struct command_context *ctx, struct id account, struct id keep)
 {
-    return end_sessions(ctx, account, keep, 0);
+    return end_sessions(ctx, account, keep, 0, NULL);
 }
 
-enum err session_put_new(struct command_context *ctx, struct id account, const struct new_session *in, struct id *out)
+enum err session_end_unlinked(struct command_context *ctx, struct id account)
+{
+    struct walk walk = walk_of(ctx->rows, TABLE_SESSION, id_bytes(&account));
+    struct bytes key, value;
+    enum err err;
+    while ((err = walk_next(&walk, &key, &value)) == OK) {
+        struct session session = {0};
+        struct identity identity = {0};
+        TRY(field_unpack(session_fields, value, &session));
+        err = id_is_none(session.identity) ? OK : identity_must_be(ctx->rows, account, session.identity, &identity);
+        if (err == ERR_INVALID_CREDENTIALS) {
+            TRY(erase(ctx->rows, account, session.id));
+            err = access_revoke_session(ctx, session.id);
+        }
+        TRY(err);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* An approved session continues the approver's sign-in, so approvals extend no lifetime. */
+static enum err note_origin(struct command_context *ctx, struct id account, const struct new_session *in,
+                            struct session *session)
+{
+    struct session origin = {
+        .signed_in_ms = ctx->now_ms, .identity = in->identity, .by_email_code = in->email_code.len > 0};
+    TRY(id_is_none(in->approver) ? OK : session_load(ctx->rows, account, in->approver, &origin));
+    FIELD_SET(session_fields, session, struct session, signed_in_ms, session_signed_in_ms(&origin));
+    if (!id_is_none(origin.identity)) {
+        FIELD_SET(session_fields, session, struct session, identity, origin.identity);
+    }
+    if (origin.by_email_code) {
+        FIELD_SET(session_fields, session, struct session, by_email_code, true);
+    }
+    return OK;
+}
+
+enum err session_put_new(struct command_context *ctx, struct id account, const struct new_session *in,
+                         struct auth_created *out)
 {
     struct session session = {0};
-    TRY(end_sessions(ctx, account, (struct id){{0}}, LIMIT_SESSIONS - 1));
+    TRY(ctx->known >= SESSION_LIFETIMES_SINCE ? note_origin(ctx, account, in, &session) : OK);
+    TRY(end_sessions(ctx, account, (struct id){{0}}, LIMIT_SESSIONS - 1, out));
     FIELD_SET(session_fields, &session, struct session, id, context_new_id(ctx));
     FIELD_SET(session_fields, &session, struct session, created_at, ctx->wall_ms);
-    FIELD_SET(session_fields, &session, struct session, used_at, ctx->wall_ms);
-    FIELD_SET(session_fields, &session, struct session, exchanged_ms, ctx->now_ms);
+    session_note_use(ctx, &session, &in->limits);
     FIELD_SET(session_fields, &session, struct session, remote, in->remote);
     FIELD_SET(session_fields, &session, struct session, family, in->family);
     FIELD_SET(session_fields, &session, struct session, secret, in->secret);
     if (FIELD_HAS(new_session_fields, in, struct new_session, user_agent)) {
         FIELD_SET(session_fields, &session, struct session, user_agent, in->user_agent);
     }
-    *out = session.id;
+    FIELD_SET(auth_created_fields, out, struct auth_created, session, session.id);
+    if (session.expires_ms > 0) {
+        FIELD_SET(auth_created_fields, out, struct auth_created, expires_ms, session.expires_ms);
+    }
     return store(ctx, account, &session);
 }
 
@@ -244,10 +346,14 @@ static enum err check_proof(struct command_context *ctx, const struct account *a
     if (!id_is_none(in->identity)) {
         struct identity identity = {0};
         TRY(identity_must_be(ctx->rows, account->id, in->identity, &identity));
+    } else if (in->email_code.len > 0) {
+        TRY(sign_in_code_check(ctx, account->id, in->email_code));
     } else if (!bytes_eq(account->password, in->password)) {
         return ERR_INVALID_CREDENTIALS; /* the password was changed while this one was verified */
     }
-    return second_factor_use(ctx, account, &in->code);
+    TRY(second_factor_use(ctx, account, &in->code));
+    TRY(in->email_code.len > 0 ? sign_in_code_erase(ctx->rows, account->id) : OK);
+    return in->code.recovery.len > 0 ? account_notify(ctx, account, MAIL_RECOVERY_CODE_USED) : OK;
 }
 
 enum err session_new(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -256,7 +362,7 @@ enum err session_new(struct command_context *ctx, const void *raw, struct reply 
     struct account account = {0};
     struct auth_created out = {0};
     struct bytes value;
-    struct id id, session;
+    struct id id;
     if (ctx->key.len != sizeof id) {
         return ERR_BAD_REQUEST;
     }
@@ -268,7 +374,7 @@ enum err session_new(struct command_context *ctx, const void *raw, struct reply 
         return ERR_ACCOUNT_DISABLED;
     }
     TRY(account.deleted ? ERR_INVALID_CREDENTIALS : check_proof(ctx, &account, in));
-    TRY(session_put_new(ctx, id, in, &session));
+    TRY(session_put_new(ctx, id, in, &out));
     if (FIELD_HAS(new_session_fields, in, struct new_session, rehashed)) {
         struct buf packed = {0};
         FIELD_SET(account_fields, &account, struct account, password, in->rehashed);
@@ -277,7 +383,6 @@ enum err session_new(struct command_context *ctx, const void *raw, struct reply 
         buf_free(&packed);
         TRY(err);
     }
-    FIELD_SET(auth_created_fields, &out, struct auth_created, session, session);
     TRY(token_claims_complete(ctx, id, &value));
     FIELD_SET(auth_created_fields, &out, struct auth_created, account, value);
     reply_struct(reply, auth_created_fields, &out);
@@ -312,8 +417,7 @@ static enum err rotate_row(struct command_context *ctx, const struct auth_rotate
     FIELD_SET(session_fields, session, struct session, before, in->secret);
     FIELD_SET(session_fields, session, struct session, salt, in->salt);
     FIELD_SET(session_fields, session, struct session, secret, in->fresh);
-    FIELD_SET(session_fields, session, struct session, used_at, ctx->wall_ms);
-    FIELD_SET(session_fields, session, struct session, exchanged_ms, ctx->now_ms);
+    session_note_use(ctx, session, &in->limits);
     return store(ctx, account, session);
 }
 
@@ -343,11 +447,15 @@ enum err session_rotate(struct command_context *ctx, const void *raw, struct rep
     }
     TRY(err);
     TRY(field_unpack(session_fields, arena_copy(ctx->arena, value), &session));
-    if (!bytes_eq(session.family, in->family) || session.exchanged_ms + LIMIT_SESSION_MS < ctx->now_ms) {
+    if (!bytes_eq(session.family, in->family) || session_expires_ms(&session, &in->limits) < ctx->now_ms) {
         return ERR_INVALID_REFRESH_TOKEN;
     }
     TRY(rotate_row(ctx, in, id, &session, &out));
     TRY(token_claims_complete(ctx, id, &account_row));
+    if (session.expires_ms > 0 || FIELD_HAS(auth_rotate_fields, in, struct auth_rotate, limits)) {
+        FIELD_SET(auth_rotated_fields, &out, struct auth_rotated, expires_ms,
+                  session_expires_ms(&session, &in->limits));
+    }
     FIELD_SET(auth_rotated_fields, &out, struct auth_rotated, account, account_row);
     reply_struct(reply, auth_rotated_fields, &out);
     return OK;
@@ -363,8 +471,7 @@ enum err session_end(struct command_context *ctx, const void *raw, struct reply 
     }
     memcpy(id.b, ctx->key.ptr, sizeof id.b);
     if (!FIELD_HAS(end_session_fields, in, struct end_session, session)) {
-        TRY(session_end_all(ctx, id, (struct id){{0}}));
-        return access_revoke_tokens(ctx, id, (struct id){{0}});
+        return credentials_end(ctx, &(struct credential_change){ON_SIGN_OUT_EVERYWHERE, &(struct account){.id = id}});
     }
     enum err err = erase(ctx->rows, id, in->session);
     /* A session that newer ones have displaced has no row, but may still have tokens. */
@@ -397,19 +504,21 @@ void refresh_token_advance(struct refresh_token *token, const uint8_t salt[DERIV
     memcpy(token->secret, secret, sizeof secret);
 }
 
-enum err session_answer(struct procedure *p, const struct refresh_token *token, struct bytes account, int64_t stamp_ms)
+enum err session_answer(struct procedure *p, const struct refresh_token *token, struct bytes account, int64_t stamp_ms,
+                        int64_t expires_ms)
 {
+    int64_t lifetime_s = session_access_token_s(p, expires_ms, stamp_ms);
     struct session_out out = {0};
     struct buf access = {0}, refresh = {0};
     TRY(field_unpack(account_fields, account, &out.user));
     enum role role = out.user.role == 1 ? ROLE_ADMIN : ROLE_USER;
-    enum err err =
-        procedure_sign(p, token->account, token->session, role, stamp_ms, token_claims_members(p, &out.user), &access);
+    enum err err = procedure_sign(p, token->account, token->session, role, stamp_ms, lifetime_s,
+                                  token_claims_members(p, &out.user), &access);
     if (err == OK) {
         text_base64url_add(&refresh, bytes_of(token, sizeof *token));
         FIELD_SET(session_out_fields, &out, struct session_out, access_token, buf_bytes(&access));
         FIELD_SET(session_out_fields, &out, struct session_out, token_type, BYTES_LIT("Bearer"));
-        FIELD_SET(session_out_fields, &out, struct session_out, expires_in, LIMIT_ACCESS_TOKEN_S);
+        FIELD_SET(session_out_fields, &out, struct session_out, expires_in, lifetime_s);
         FIELD_SET(session_out_fields, &out, struct session_out, refresh_token, buf_bytes(&refresh));
         FIELD_SET(session_out_fields, &out, struct session_out, user, out.user);
         reply_struct(p->reply, session_out_fields, &out);

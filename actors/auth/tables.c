@@ -3,6 +3,8 @@
 #include "actors/auth/claim.h"
 #include "actors/auth/invite.h"
 #include "actors/auth/names.h"
+#include "actors/auth/revoke_delegations.h"
+#include "actors/auth/sign_in_code.h"
 
 static enum err describe_app_password(struct delegation_row *row)
 {
@@ -50,6 +52,9 @@ const struct table auth_tables[] = {
      .parent = {KEY_PARENT(ACCOUNT, 0)}, .acts = &app_passwords},
     {TABLE_FACTOR_SEALS, "factor_seals", false, .bound = "one row"},
     {TABLE_EMAIL, "emails", true, .follows = TABLE_ACCOUNT, .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_SIGN_IN_CODE, "sign_in_codes", false, .follows = TABLE_ACCOUNT, .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_DELEGATION_SWEEP, "delegation_sweeps", false, .bound = "one for each account, until its sweep ends",
+     .stays = "an alarm ends the sweep within seconds"},
     {TABLE_FORGOTTEN, "forgotten", true, .bound = "an alarm erases each row immediately"},
     {TABLE_INVITE, "signup_invitations", true, .bound = "administrators create them, for LIMIT_INVITE_MS at most",
      .acts = &signup_invitations},

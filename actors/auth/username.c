@@ -2,6 +2,7 @@
 
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/notices.h"
 #include "actors/features.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/routed_event.h"
@@ -152,7 +153,9 @@ enum err username_set(struct command_context *ctx, const void *raw, struct reply
     for (size_t i = 0; kinds[i] != NULL && err == OK; i++) {
         err = kinds[i]->renamed == NULL ? OK : kinds[i]->renamed(ctx, id, in->username);
     }
-    return err == OK ? route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, id) : err;
+    TRY(err);
+    TRY(bytes_eq(old, in->username) ? OK : account_notify_by_id(ctx, id, MAIL_USERNAME_CHANGED));
+    return route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, id);
 }
 
 enum err username_rename_reduce(struct command_context *ctx, const void *raw, struct reply *reply)

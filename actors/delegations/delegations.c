@@ -3,6 +3,7 @@
 #include "actors/delegations/delegations.h"
 
 #include "actors/auth/auth.h"
+#include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
 #include "actors/delegations/paused_webhooks.h"
 #include "actors/shared/steps.h"
@@ -92,21 +93,10 @@ static enum err decode_cursor(struct procedure *p, struct bytes cursor, struct d
     return is_valid ? OK : ERR_INVALID_CURSOR;
 }
 
-static const struct table *table_of_type(unsigned type)
-{
-    for (struct table_cursor at = {0};;) {
-        const struct table *table = table_next(&at);
-        CHECK(table != NULL);
-        if (table->acts != NULL && table->acts->type == type) {
-            return table;
-        }
-    }
-}
-
 /* Scans one table in one partition. Sets the reply's cursor if the page ends there. */
 static enum err scan_table(struct procedure *p, struct delegation_scan *scan)
 {
-    const struct table *table = table_of_type(scan->type);
+    const struct table *table = table_of_delegation((enum delegation_type)scan->type);
     if (table_is_by_account(table) && scan->partition != id_partition(scan->account)) {
         return OK;
     }

@@ -1,6 +1,7 @@
 #include "actors/events/webhook.h"
 
 #include "actors/auth/auth.h"
+#include "actors/auth/credentials.h"
 #include "actors/auth/delegation.h"
 #include "actors/events/events.h"
 #include "actors/events/relay.h"
@@ -35,6 +36,10 @@ enum err event_webhook_reduce(struct command_context *ctx, const void *raw, stru
         uint64_t newest;
         TRY(events_newest(ctx->rows, account, &newest));
         in.cursor = (int64_t)newest; /* a new one begins with what happens from now on */
+        struct webhook old = {0};
+        err = webhook_find(ctx->rows, TABLE_EVENT_WEBHOOK, ctx->key, &old);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        TRY(bytes_eq(old.url, in.url) ? OK : credential_announce(ctx, account, CREDENTIAL_ACCOUNT_WEBHOOK));
     }
     if (in.verb == WEBHOOK_PUT || in.verb == WEBHOOK_DELETE) {
         context_touch(ctx, account); /* the errand is to look at it anew */

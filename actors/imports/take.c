@@ -1,6 +1,6 @@
 /* The command: each thing is handed to the reducers of its kind, in the name of the person who did it, and at the date
  * on which he did. Its origin is written with it. */
-#include "actors/auth/access.h"
+#include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
 #include "actors/auth/old_password.h"
 #include "actors/features.h"
@@ -136,7 +136,7 @@ static enum err take_account(struct taker *t)
     }
     FIELD_SET(account_change_fields, &disable, struct account_change, disabled, true);
     TRY(run(t, t->origin->id, account_change, &disable));
-    return t->came ? access_revoke_all(ctx, t->origin->id) : OK;
+    return t->came ? credentials_end_remote(ctx, ON_DISABLE, t->origin->id, (struct id){{0}}) : OK;
 }
 
 /* ---- reminders ---- */

@@ -1,6 +1,7 @@
 #include "actors/mail/mail.h"
 
 #include "actors/auth/auth.h"
+#include "actors/auth/notices.h"
 #include "actors/features.h"
 #include "actors/mail/inner.h"
 #include "actors/mail/trial.h"
@@ -35,6 +36,9 @@ static enum err mail_put_reduce(struct command_context *ctx, const void *raw, st
     TRY(ctx->key.len == sizeof account ? OK : ERR_BAD_REQUEST);
     memcpy(account.b, ctx->key.ptr, sizeof account.b);
     TRY(account_find(ctx->rows, account, &owner));
+    if (ctx->known >= CREDENTIALS_SINCE && mail_is_notice((enum mail_type)in->type)) {
+        return account_notify_by_id(ctx, account, (enum mail_type)in->type);
+    }
     return mail_put(ctx, account, (enum mail_type)in->type, (struct id){{0}});
 }
 
@@ -56,7 +60,8 @@ static const struct op ops[] = {
     {MAIL_TRIAL, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "send_test_mail", METHOD_POST, "/v1/mails/test",
      "Send a test email from this node", IN(mail_trial_in_fields, mail_trial_in), .out = mail_trial_out_fields,
      .state_size = sizeof(struct mail_post), .steps = mail_trial_steps, .scope = NEEDS_SESSION},
-    {MAIL_PUT, OP_COMMAND, .name = "put", IN(mail_ask_fields, mail_ask), .reduce = mail_put_reduce},
+    {MAIL_PUT, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "put", IN(mail_ask_fields, mail_ask),
+     .reduce = mail_put_reduce},
     {MAIL_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "settle", IN(mail_settle_fields, mail_settle),
      .reduce = mail_settle_reduce},
     {MAIL_ADMIT, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "admit", IN(mail_admit_fields, mail_admit),

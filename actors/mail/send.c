@@ -1,6 +1,8 @@
 /* The errand that sends the mails of a partition, one after the other: each run sends one, or finds out that there is
  * nothing to do at present. mail.md says why a mail is never sent twice. */
+#include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
+#include "actors/auth/sign_in_code.h"
 #include "actors/mail/inner.h"
 #include "actors/reminders/reminders.h"
 #include "actors/shared/mail_allowance.h"
@@ -47,11 +49,11 @@ static enum err end_without_sending(struct procedure *p, enum mail_verb verb, co
 static enum err find_recipient(struct procedure *p, struct rows *rows, struct email_to *out)
 {
     struct mail_run *run = p->state;
-    struct account account;
+    struct account account = {.username = run->mail.username};
     if (run->mail.recipient.len == 0) {
         return email_find(rows, run->mail.account, (enum mail_type)run->mail.type, p->arena, out);
     }
-    TRY(account_find(rows, run->mail.account, &account));
+    TRY(run->mail.type == MAIL_ACCOUNT_DELETED ? OK : account_find(rows, run->mail.account, &account));
     *out = (struct email_to){run->mail.recipient, arena_copy(p->arena, account.username)};
     run->new_address = arena_copy(p->arena, account.email);
     return procedure_mail_sender(p) != NULL ? OK : ERR_NOT_FOUND;
@@ -86,7 +88,8 @@ static enum err begin(struct procedure *p)
         return end_without_sending(
             p, MAIL_GIVE_UP, "the node stopped or lost leadership while sending: the email may have been delivered");
     }
-    if (run->mail.created_ms + LIMIT_MAIL_AGE_MS < p->now_ms) {
+    int64_t age_ms_max = run->mail.type == MAIL_SIGN_IN_CODE ? SIGN_IN_CODE_WAIT_MS : LIMIT_MAIL_AGE_MS;
+    if (run->mail.created_ms + age_ms_max < p->now_ms) {
         return end_without_sending(p, MAIL_GIVE_UP,
                                    run->mail.failure.len > 0 ? "" : "expired before any node could send it");
     }
@@ -112,6 +115,8 @@ static enum err make_secret(struct procedure *p)
     }
     if (run->mail.type == MAIL_CODE) {
         run->token = email_code(p, run->mail.account, 0);
+    } else if (run->mail.type == MAIL_SIGN_IN_CODE) {
+        run->token = sign_in_code_issue(p, run->mail.account, run->to);
     } else if (run->mail.type == MAIL_PASSWORD || run->mail.type == MAIL_ADDRESS) {
         run->token = email_make_link(p, run->mail.account, (enum mail_type)run->mail.type, run->to);
     }
@@ -132,6 +137,8 @@ static struct mail_render compose(struct procedure *p)
         buf_printf(&render.body, "Hello %.*s,\n\n", (int)run->username.len, (const char *)run->username.ptr);
         buf_add_bytes(&render.body, run->body);
     } else {
+        enum credential_event event = render.type == MAIL_PASSWORD_CHANGED ? ON_NEW_PASSWORD : ON_REVOKE_ALL;
+        render.values[MAIL_VAR_REMAINING] = credentials_remaining(event, p->arena);
         procedure_mail_render(p, &render);
     }
     return render;

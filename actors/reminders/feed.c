@@ -1,6 +1,7 @@
 #include "actors/reminders/feed.h"
 
 #include "actors/auth/auth.h"
+#include "actors/auth/credentials.h"
 #include "actors/auth/delegation.h"
 #include "actors/reminders/feed_choice.h"
 #include "node/base/text.h"
@@ -117,7 +118,7 @@ enum err feed_put_reduce(struct command_context *ctx, const void *raw, struct re
     field_pack(&packed, feed_fields, &feed);
     err = rows_put(ctx->rows, TABLE_FEED, id_bytes(&ctx->caller.account), buf_bytes(&packed));
     buf_free(&packed);
-    return err;
+    return err == OK ? credential_announce(ctx, ctx->caller.account, CREDENTIAL_CALENDAR_FEED) : err;
 }
 
 enum err feed_drop_reduce(struct command_context *ctx, const void *in, struct reply *reply)

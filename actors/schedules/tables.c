@@ -30,7 +30,15 @@ static enum err describe_schedule(struct delegation_row *row)
     return OK;
 }
 
-static const struct table_delegation schedules = {DELEGATION_SCHEDULE, "/v1/topics/", "schedule ", describe_schedule};
+static enum err revoke_schedule(struct command_context *ctx, struct bytes key, struct bytes value)
+{
+    struct topic_schedule schedule = {0};
+    TRY(field_unpack(topic_schedule_fields, value, &schedule));
+    return schedule_remove(ctx->rows, key, &schedule);
+}
+
+static const struct table_delegation schedules = {DELEGATION_SCHEDULE, "/v1/topics/", "schedule ", describe_schedule,
+                                                  revoke_schedule};
 
 const struct table schedules_tables[] = {
     {TABLE_SCHEDULE, "schedules", true, .payer = {1U << USAGE_TOPIC_EXTRAS, measure_schedule},

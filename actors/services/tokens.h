@@ -45,12 +45,13 @@ static inline int64_t procedure_refresh_grace_ms(struct procedure *p)
     procedure_ask(p, SERVICE_REFRESH_GRACE, &grace_ms);
     return grace_ms;
 }
-/* Appends an access token, which lasts LIMIT_ACCESS_TOKEN_S. `more` is further JSON members, or nothing. */
+/* Appends an access token. `more` is further JSON members, or nothing. */
 static inline enum err procedure_sign(struct procedure *p, struct id account, struct id session, enum role role,
-                                      int64_t stamp_ms, struct bytes more, struct buf *out)
+                                      int64_t stamp_ms, int64_t lifetime_s, struct bytes more, struct buf *out)
 {
-    struct token_request request = {
-        .caller = {account, session, role}, .claims = {.stamp_ms = stamp_ms, .more = more}, .out = out};
+    struct token_request request = {.caller = {account, session, role},
+                                    .claims = {.stamp_ms = stamp_ms, .lifetime_s = lifetime_s, .more = more},
+                                    .out = out};
     procedure_ask(p, SERVICE_SIGN, &request);
     return request.err;
 }

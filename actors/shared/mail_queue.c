@@ -15,6 +15,17 @@ static const char *const types[] = {"password",
                                     "second_factor_enabled",
                                     "second_factor_disabled",
                                     "recovery_codes_changed",
+                                    "api_key_created",
+                                    "app_password_created",
+                                    "identity_linked",
+                                    "calendar_feed_created",
+                                    "webhook_set",
+                                    "recovery_code_used",
+                                    "username_changed",
+                                    "credentials_revoked",
+                                    "account_recovered",
+                                    "account_deleted",
+                                    "sign_in_code",
                                     NULL};
 static const char *const statuses[] = {"waiting", "sending", "given_up", NULL};
 
@@ -32,6 +43,7 @@ const struct field mail_fields[] = {
     FIELD_ID(11, mail, about, FIELD_HIDDEN),
     {FIELD_AT(TYPE_STRING, 12, mail, recipient, FIELD_HIDDEN), .since = MAIL_NOTICES_SINCE},
     {FIELD_AT(TYPE_ID, 16, mail, ticket, FIELD_HIDDEN), .since = MAIL_LIMITS_SINCE},
+    {FIELD_AT(TYPE_STRING, 20, mail, username, FIELD_HIDDEN), .since = CREDENTIALS_SINCE},
     FIELDS_NAMED("Mail")};
 const struct field mail_ask_fields[] = {FIELD_ENUM(1, mail_ask, type, types, FIELD_REQUIRED), FIELDS_END};
 const struct field mail_settle_fields[] = {FIELD_INT(1, mail_settle, verb, MAIL_BEGIN, MAIL_GIVE_UP, 0),
@@ -156,7 +168,7 @@ static enum err look(struct command_context *ctx, struct id account, int type, s
 }
 
 static enum err put(struct command_context *ctx, struct id account, enum mail_type type, struct id about,
-                    struct bytes recipient)
+                    struct bytes recipient, struct bytes username)
 {
     struct own_mails own;
     uint64_t number;
@@ -192,6 +204,9 @@ static enum err put(struct command_context *ctx, struct id account, enum mail_ty
     if (recipient.len > 0) {
         SET(recipient, recipient);
     }
+    if (username.len > 0) {
+        SET(username, username);
+    }
     struct id_pair key = id_pair(account, mail->id);
     TRY(rows_put(ctx->rows, TABLE_MAIL_BY_ACCOUNT, id_pair_bytes(&key), BYTES_NONE));
     TRY(put_count(ctx->rows, number + 1));
@@ -200,12 +215,17 @@ static enum err put(struct command_context *ctx, struct id account, enum mail_ty
 
 enum err mail_put(struct command_context *ctx, struct id account, enum mail_type type, struct id about)
 {
-    return put(ctx, account, type, about, BYTES_NONE);
+    return put(ctx, account, type, about, BYTES_NONE, BYTES_NONE);
 }
 
 enum err mail_put_notice(struct command_context *ctx, struct id account, enum mail_type type, struct bytes recipient)
 {
-    return put(ctx, account, type, (struct id){{0}}, recipient);
+    return put(ctx, account, type, (struct id){{0}}, recipient, BYTES_NONE);
+}
+
+enum err mail_put_deletion_notice(struct command_context *ctx, struct bytes recipient, struct bytes username)
+{
+    return put(ctx, (struct id){{0}}, MAIL_ACCOUNT_DELETED, (struct id){{0}}, recipient, username);
 }
 
 void mail_ask(struct procedure *p, struct id account, enum mail_type type)

@@ -17,6 +17,8 @@ enum err mail_put(struct command_context *ctx, struct id account, enum mail_type
 /* The same for a notice, which goes to `recipient` even if the account has another address by then. */
 enum err mail_put_notice(struct command_context *ctx, struct id account, enum mail_type type,
                          struct bytes recipient) MUST_USE;
+/* It belongs to no account, so that the erasure leaves it. Together these have the bound of one account. */
+enum err mail_put_deletion_notice(struct command_context *ctx, struct bytes recipient, struct bytes username) MUST_USE;
 /* Before the next step of a procedure: as mail_put. */
 void mail_ask(struct procedure *p, struct id account, enum mail_type type);
 
@@ -49,6 +51,7 @@ struct mail {
     int64_t failed_at;
     int64_t created_ms, due_ms; /* by now_ms. It is due to be sent, or to be forgotten if it was given up */
     struct bytes recipient;     /* of a notice */
+    struct bytes username;      /* of a deleted account */
 };
 extern const struct field mail_fields[];
 enum err mail_find(struct rows *rows, struct id id, struct arena *arena, struct mail *out) MUST_USE;

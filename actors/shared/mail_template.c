@@ -5,18 +5,21 @@
 #include "node/base/unicode.h"
 
 static const char *const variables[MAIL_VARIABLES] = {
-    [MAIL_VAR_USERNAME] = "username", [MAIL_VAR_EMAIL] = "email", [MAIL_VAR_NEW_EMAIL] = "new_email",
-    [MAIL_VAR_LINK] = "link",         [MAIL_VAR_TOKEN] = "token", [MAIL_VAR_CODE] = "code"};
+    [MAIL_VAR_USERNAME] = "username",  [MAIL_VAR_EMAIL] = "email", [MAIL_VAR_NEW_EMAIL] = "new_email",
+    [MAIL_VAR_LINK] = "link",          [MAIL_VAR_TOKEN] = "token", [MAIL_VAR_CODE] = "code",
+    [MAIL_VAR_REMAINING] = "remaining"};
 
 /* Sets of variables. */
 enum {
     COMMON = 1 << MAIL_VAR_USERNAME | 1 << MAIL_VAR_EMAIL,
     LINK = 1 << MAIL_VAR_LINK | 1 << MAIL_VAR_TOKEN,
+    REMAINING = 1 << MAIL_VAR_REMAINING,
     CODE = 1 << MAIL_VAR_CODE,
     NEW_EMAIL = 1 << MAIL_VAR_NEW_EMAIL
 };
 
 #define TEMPLATE(subject, body) "Subject: " subject "\n\nHello {{username}},\n\n" body "\n"
+#define STILL_VALID "These remain valid, if the account has any:\n\n{{remaining}}"
 #define NOTICE(subject, body) TEMPLATE(subject, body "\n\nIf you did not expect this, contact an administrator now.")
 
 static const struct {
@@ -40,20 +43,56 @@ static const struct {
                          TEMPLATE("Your password cannot be reset yet",
                                   "A password reset was requested, but this address is not verified.\n\n"
                                   "Open the link in your verification email, then request the reset again.\n"
+                                  "If somebody else created the account, let the reset revoke all other access.\n"
                                   "If that link has expired, send a new one from a device that is signed in,\n"
                                   "or ask an administrator for a reset link.\n\n"
                                   "If this is not your account, you can still use the address:\n"
                                   "sign up without one, then add and verify it.")},
     [MAIL_ADDRESS_CHANGED] = {"email-changed.txt", NEW_EMAIL,
                               NOTICE("Your email address was changed", "Your account's address is now {{new_email}}.")},
-    [MAIL_PASSWORD_CHANGED] = {"password-changed.txt", 0,
-                               NOTICE("Your password was changed", "Your account has a new password.")},
+    [MAIL_PASSWORD_CHANGED] =
+        {"password-changed.txt", REMAINING,
+         NOTICE("Your password was changed",
+                "Your account has a new password.\n\n" STILL_VALID
+                "\n\nIf somebody else had access, revoke all other access in your account's settings.")},
     [MAIL_FACTOR_ENABLED] = {"second-factor-enabled.txt", 0,
                              NOTICE("Two-factor authentication was turned on", "Signing in now needs a code.")},
     [MAIL_FACTOR_DISABLED] = {"second-factor-disabled.txt", 0,
                               NOTICE("Two-factor authentication was turned off", "Signing in no longer needs a code.")},
     [MAIL_RECOVERY_CHANGED] = {"recovery-codes-changed.txt", 0,
                                NOTICE("Your recovery codes were replaced", "Your earlier codes no longer work.")},
+    [MAIL_API_KEY_CREATED] = {"api-key-created.txt", 0,
+                              NOTICE("An API key was created",
+                                     "Your account has a new API key. It works without your password.")},
+    [MAIL_APP_PASSWORD_CREATED] = {"app-password-created.txt", 0,
+                                   NOTICE("An app password was created", "Your account has a new app password.")},
+    [MAIL_IDENTITY_LINKED] = {"identity-linked.txt", 0,
+                              NOTICE("A sign-in method was added",
+                                     "An identity for single sign-on was linked to your account.")},
+    [MAIL_FEED_CREATED] = {"calendar-feed-created.txt", 0,
+                           NOTICE("A calendar feed was created", "Whoever has its address can read your reminders.")},
+    [MAIL_WEBHOOK_SET] = {"webhook-set.txt", 0,
+                          NOTICE("A webhook was set up", "Your account's events now go to a new address.")},
+    [MAIL_RECOVERY_CODE_USED] = {"recovery-code-used.txt", 0,
+                                 NOTICE("A recovery code was used",
+                                        "Somebody signed in with one of your recovery codes.")},
+    [MAIL_USERNAME_CHANGED] = {"username-changed.txt", 0,
+                               NOTICE("Your username was changed", "Your username is now {{username}}.")},
+    [MAIL_CREDENTIALS_REVOKED] = {"credentials-revoked.txt", REMAINING,
+                                  NOTICE("Other access to your account was revoked",
+                                         "One session remains, with the identity through which it signed in, if any.\n"
+                                         "Your password is unchanged.\n\n" STILL_VALID)},
+    [MAIL_ACCOUNT_RECOVERED] =
+        {"account-recovered.txt", REMAINING,
+         NOTICE("Your password was changed",
+                "Your account has a new password, and all other access was revoked.\n\n" STILL_VALID)},
+    [MAIL_ACCOUNT_DELETED] = {"account-deleted.txt", 0,
+                              NOTICE("Your account was deleted", "Your account and its data are being erased.")},
+    [MAIL_SIGN_IN_CODE] = {"sign-in-code.txt", CODE,
+                           TEMPLATE("Your sign-in code",
+                                    "Your sign-in code is {{code}}.\n\n"
+                                    "It works once, for ten minutes, and replaces any earlier code.\n"
+                                    "Do not share it. If you did not request it, you can ignore this email.")},
 };
 
 const char *mail_template_file(enum mail_type type)

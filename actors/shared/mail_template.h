@@ -13,6 +13,7 @@ enum mail_variable {
     MAIL_VAR_LINK,
     MAIL_VAR_TOKEN,
     MAIL_VAR_CODE,
+    MAIL_VAR_REMAINING,
     MAIL_VARIABLES
 };
 

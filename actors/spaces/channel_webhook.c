@@ -163,6 +163,23 @@ static enum err erase(struct command_context *ctx, struct id space, const struct
     return audit_channel(ctx, space, AUDIT_WEBHOOK_DELETED, webhook->channel, webhook->name);
 }
 
+/* The community's audit log names the creator, also if a reset link or an alarm has led here. */
+enum err channel_webhook_revoke(struct command_context *ctx, struct bytes key, struct bytes value)
+{
+    const struct caller caller = ctx->caller;
+    struct channel_webhook webhook = {0};
+    struct channel channel = {0};
+    struct id creator;
+    (void)key;
+    TRY(field_unpack(channel_webhook_fields, value, &webhook));
+    TRY(record_load(ctx->rows, NULL, TABLE_CHANNEL, id_bytes(&webhook.channel), channel_fields, &channel));
+    TRY(channel_webhook_creator(ctx->rows, &webhook, &creator));
+    ctx->caller = (struct caller){.account = creator, .role = ROLE_USER};
+    enum err err = erase(ctx, channel.space, &webhook);
+    ctx->caller = caller;
+    return err;
+}
+
 enum err channel_webhook_delete(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct channel_webhook_in *in = raw;

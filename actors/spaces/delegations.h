@@ -10,4 +10,8 @@ enum err channel_webhook_creator(struct rows *rows, const struct channel_webhook
 enum err channel_webhook_find_pause(struct procedure *p, struct id channel, struct id creator,
                                     enum channel_webhook_pause *out) MUST_USE;
 
+/* For struct table_delegation.revoke. */
+enum err channel_webhook_revoke(struct command_context *ctx, struct bytes key, struct bytes value);
+enum err invitation_revoke(struct command_context *ctx, struct bytes key, struct bytes value);
+
 #endif

@@ -5,6 +5,7 @@
 #include "actors/auth/limits.h"
 #include "actors/features.h"
 #include "actors/shared/page.h"
+#include "actors/spaces/delegations.h"
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/signup_link.h"
 #include "actors/spaces/space_storage.h"
@@ -51,6 +52,15 @@ enum err invitation_erase(struct rows *rows, struct id space, const struct invit
     TRY(signup_link_erase(rows, invitation));
     TRY(invitation_is_personal(invitation) ? rows_del(rows, TABLE_SPACE_INVITEE, id_pair_bytes(&back)) : OK);
     return rows_del(rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key));
+}
+
+enum err invitation_revoke(struct command_context *ctx, struct bytes key, struct bytes value)
+{
+    struct invitation invitation = {0};
+    struct id space;
+    memcpy(space.b, key.ptr, sizeof space.b);
+    TRY(field_unpack(invitation_fields, value, &invitation));
+    return invitation_erase(ctx->rows, space, &invitation);
 }
 
 enum err invitation_end(struct command_context *ctx, struct standing *who, const struct invitation *invitation)

@@ -40,9 +40,9 @@ static enum err describe_invitation(struct delegation_row *row)
 }
 
 static const struct table_delegation webhooks = {DELEGATION_CHANNEL_WEBHOOK, "/v1/channels", "incoming webhook",
-                                                 describe_webhook};
+                                                 describe_webhook, channel_webhook_revoke};
 static const struct table_delegation invitations = {DELEGATION_INVITATION, "/v1/spaces", "invitation",
-                                                    describe_invitation};
+                                                    describe_invitation, invitation_revoke};
 
 const struct table spaces_tables[] = {
     {TABLE_SPACE, "spaces", true, .payer = {1U << USAGE_COMMUNITIES, space_measure_child},

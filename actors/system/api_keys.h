@@ -52,6 +52,7 @@ struct api_key_command {
     bool administers; /* to put: it has a scope of accounts, which they would refuse too */
     bool signs;       /* to put: it has a signing secret, which they would not seal again */
     struct bytes old_secret, new_secret; /* to reseal */
+    int64_t notice;                      /* to put: the enum mail_type that tells its owner; 0: none */
 };
 #define API_KEY_COMMAND_SET(ptr, member, value) \
     FIELD_SET(api_key_command_fields, ptr, struct api_key_command, member, value)

@@ -2,17 +2,21 @@
 
 #include "node/api/responses/html.h"
 
-static const char content[] = "<h1><img src=/favicon.ico alt=''>belfry</h1>\n"
-                              "<form hidden>\n"
-                              "<p><label>New password: <input name=new type=password minlength=8 required "
-                              "autocomplete=new-password></label>\n"
-                              "<p><button></button>\n"
-                              "</form>\n"
-                              "<p id=said>This page needs JavaScript, and a link from an email.\n";
+static const char content[] =
+    "<h1><img src=/favicon.ico alt=''>belfry</h1>\n"
+    "<form hidden>\n"
+    "<p><label>New password: <input name=new type=password minlength=8 required "
+    "autocomplete=new-password></label>\n"
+    "<p><label><input name=revoke type=checkbox checked> Also revoke all other access: API keys, linked identities, "
+    "the calendar feed, webhooks, invitations, schedules and scripts</label>\n"
+    "<p><button></button>\n"
+    "</form>\n"
+    "<p id=said>This page needs JavaScript, and a link from an email.\n";
 
 static const char script[] =
     "const [what, token] = location.hash.slice(1).split('='), form = document.forms[0]\n"
     "const field = form.elements.new, button = form.querySelector('button'), said = document.querySelector('#said')\n"
+    "const revoke = form.elements.revoke\n"
     "const links = {\n"
     "  password: {path: '/v1/auth/password', button: 'Set password', done: 'You have a new password. Sign in with "
     "it.'},\n"
@@ -22,19 +26,24 @@ static const char script[] =
     "if (link && token) {\n"
     "  history.replaceState(null, '', location.pathname)\n"
     "  button.textContent = link.button\n"
-    "  if (what === 'email') field.closest('p').remove()\n"
+    "  if (what === 'email') for (const input of [field, revoke]) input.closest('p').remove()\n"
     "  said.textContent = ''\n"
     "  form.hidden = false\n"
     "}\n"
     "form.onsubmit = async event => {\n"
     "  event.preventDefault()\n"
-    "  const body = JSON.stringify(what === 'email' ? {token} : {token, new: field.value})\n"
+    "  const reset = {token, new: field.value, revoke_credentials: revoke.checked || undefined}\n"
+    "  const body = JSON.stringify(what === 'email' ? {token} : reset)\n"
+    "  button.disabled = true\n"
     "  const request = {method: 'POST', headers: {'Content-Type': 'application/json'}, body}\n"
     "  const answer = await fetch(link.path, request).catch(() => null)\n"
+    "  button.disabled = false\n"
     "  form.hidden = answer !== null && (answer.ok || answer.status === 401)\n"
     "  said.textContent = answer === null ? 'The server cannot be reached. Try again.' : answer.ok ? link.done :\n"
     "    answer.status === 401 ? 'This link has expired or was already used. Request a new one.' :\n"
-    "    await answer.json().then(problem => problem.errors?.[0].detail ?? problem.title)\n"
+    "    await answer.json().then(problem => problem.code === 'upgrading' ?\n"
+    "      'Other access cannot be revoked during an upgrade. Untick the box, or try again later.' :\n"
+    "      problem.errors?.[0].detail ?? problem.detail ?? problem.title)\n"
     "}\n";
 
 int link_page(struct node *node, const struct http_request *request, struct page_out *out)

@@ -49,6 +49,18 @@ static void check_identities(const struct config *config, struct buf *refused)
     }
 }
 
+static void check_sessions(const struct config *config, struct buf *refused)
+{
+    enum { IDLE_S_MIN = 300 }; /* a token lasts half of it, and clients refresh a minute before its end */
+    if (config->session_idle_s > 0 && config->session_idle_s < IDLE_S_MIN) {
+        config_refuse(config, refused, "session-idle-s", "%lld is less than %d", (long long)config->session_idle_s,
+                      IDLE_S_MIN);
+    }
+    if (config->email_sign_in && config->smtp_url[0] == 0) {
+        config_refuse(config, refused, "email-sign-in", "needs --smtp-url, to send the codes");
+    }
+}
+
 void config_check_together(const struct config *config, struct buf *refused)
 {
     for (unsigned i = 0; i < config_listens(config); i++) {
@@ -78,6 +90,7 @@ void config_check_together(const struct config *config, struct buf *refused)
     if (config->scoped_metrics && !config->is_private) {
         config_refuse(config, refused, "scoped-metrics", "needs --private: without it anyone can read all metrics");
     }
+    check_sessions(config, refused);
     if (config->gateway && (config->join[0] == 0 || config->found)) {
         config_refuse(config, refused, "gateway", "needs --join, and cannot bootstrap a cluster: it holds no data");
     }

@@ -15,6 +15,7 @@
 #include "actors/services/known_usage.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
+#include "actors/services/sign_in_policy.h"
 #include "actors/services/tokens.h"
 #include "actors/shared/coalesced.h"
 #include "actors/system/system.h"
@@ -261,6 +262,7 @@ static void service_ask(struct procedure *procedure, uint32_t service, void *req
     case SERVICE_VERIFY: service_password(procedure, request, service == SERVICE_VERIFY); return;
     case SERVICE_STAMP: token->claims.stamp_ms = procedure->now_ms; return;
     case SERVICE_SIGN_FACADE: token->err = service_sign_facade(procedure, &token->claims, token->out); return;
+    case SERVICE_SIGN_IN_POLICY:
     case SERVICE_IDEMPOTENCY:
     case SERVICE_UNREACHABLE:
     case SERVICE_KNOWN_USAGE: return;

@@ -32,6 +32,7 @@ struct beep_state {
     int64_t stamp_ms;
     struct bytes text;
     struct ask *ask;
+    bool has_renewed_session;
 };
 extern const struct step beep_call_steps[];
 /* The items of the list, for facade_next. */
@@ -123,7 +124,7 @@ enum { BEEP_KEY_NAME = 40 };
 bool beep_key_name(struct bytes code, char out[BEEP_KEY_NAME]) MUST_USE;
 /* Both tokens as members, and their cookies. */
 enum err beep_add_tokens(struct procedure *p, struct buf *out, const struct account *account, bool verified,
-                         int64_t stamp_ms) MUST_USE;
+                         int64_t stamp_ms, int life_s) MUST_USE;
 void beep_add_me(struct query_context *ctx, struct buf *out, const char *name, const struct account *account);
 
 /* beep_servers.c */

@@ -3,6 +3,7 @@
 #include "actors/auth/email.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/login.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/facades/beep/beep.h"
 #include "actors/services/posts.h"
 #include "actors/services/tokens.h"
@@ -51,17 +52,17 @@ static void set_cookies(struct procedure *p, struct bytes token, int life_s)
 
 /* Both tokens are the same one. verified: the account's address, or nobody can verify any. */
 enum err beep_add_tokens(struct procedure *p, struct buf *out, const struct account *account, bool verified,
-                         int64_t stamp_ms)
+                         int64_t stamp_ms, int life_s)
 {
     struct buf more = {0}, token = {0};
     add_escaped(&more, "username", account->username);
     json_out_bool(&more, "audited_account", verified);
-    struct facade_claims claims = {"beep", account->id, stamp_ms, TOKEN_S, buf_bytes(&more), p->caller.session};
+    struct facade_claims claims = {"beep", account->id, stamp_ms, life_s, buf_bytes(&more), p->caller.session};
     enum err err = procedure_sign_facade(p, &claims, &token);
     if (err == OK) {
         json_out_word(out, "accessToken", buf_bytes(&token));
         json_out_word(out, "refreshToken", buf_bytes(&token));
-        set_cookies(p, buf_bytes(&token), TOKEN_S);
+        set_cookies(p, buf_bytes(&token), life_s);
     }
     buf_free(&more);
     buf_free(&token);
@@ -102,16 +103,25 @@ static enum err ask_email(struct procedure *p)
 }
 
 /* The caller's account, if his session goes on. ERR_NOT_FOUND. */
-static enum err find_session(struct procedure *p, struct account *out)
+static enum err find_session(struct procedure *p, struct account *out, struct session_renewal *renewal)
 {
+    const struct beep_state *st = p->state;
     struct id me = p->caller.account;
     struct rows *rows = procedure_rows(p, id_partition(me));
-    struct id_pair key = id_pair(me, p->caller.session);
-    struct bytes value;
-    TRY(rows_get(rows, TABLE_SESSION, id_pair_bytes(&key), &value));
+    TRY(session_check_renewal(p, st->stamp_ms, renewal));
+    renewal->is_due = renewal->is_due && !st->has_renewed_session;
     *out = (struct account){0};
     TRY(account_find(rows, me, out));
     return out->disabled ? ERR_NOT_FOUND : OK;
+}
+
+/* `again` reads the session once more. If the renewal has failed, the token ends at the earlier deadline. */
+static enum err renew_session(struct procedure *p, const struct step *again)
+{
+    ((struct beep_state *)p->state)->has_renewed_session = true;
+    session_renew(p);
+    procedure_chain(p, again);
+    return OK;
 }
 
 /* Whether the account's address is verified, from the answer of AUTH_GET_EMAIL. */
@@ -231,17 +241,22 @@ static enum err signin_email(struct procedure *p)
 
 static enum err signin_answer(struct procedure *p)
 {
+    static const struct step again[] = {{"email", ask_email, true}, {"answer", signin_answer, false}, {0}};
+    struct session_renewal renewal = {.token_s = TOKEN_S};
     const struct beep_state *st = p->state;
     struct procedure_context context;
     struct account account;
     bool verified;
     TRY(take_verified(p, &verified));
-    enum err err = find_session(p, &account);
+    enum err err = find_session(p, &account, &renewal);
     TRY(err == ERR_NOT_FOUND ? ERR_INVALID_CREDENTIALS : err); /* it was ended since */
+    if (renewal.is_due) {
+        return renew_session(p, again);
+    }
     struct buf *out = facade_json(p->reply, 200);
     json_out_open(out, NULL, '{');
     json_out_open(out, "tokens", '{');
-    TRY(beep_add_tokens(p, out, &account, verified, st->stamp_ms));
+    TRY(beep_add_tokens(p, out, &account, verified, st->stamp_ms, (int)renewal.token_s));
     buf_add_char(out, '}');
     beep_add_me(procedure_context(&context, p), out, "user", &account);
     buf_add_char(out, '}');
@@ -285,19 +300,24 @@ static enum err refresh_read(struct procedure *p)
 
 static enum err refresh_answer(struct procedure *p)
 {
+    static const struct step again[] = {{"email", ask_email, true}, {"answer", refresh_answer, true}, {0}};
+    struct session_renewal renewal = {.token_s = TOKEN_S};
     const struct beep_state *st = p->state;
     struct account account;
     bool verified;
     enum err err = p->err == OK ? take_verified(p, &verified) : p->err;
-    err = err == OK ? find_session(p, &account) : err;
+    err = err == OK ? find_session(p, &account, &renewal) : err;
     if (err == ERR_NOT_FOUND || err == ERR_UNAUTHORIZED) {
         set_cookies(p, BYTES_NONE, 0);
         return beep_say(p, 200, NULL);
     }
     TRY(err);
+    if (renewal.is_due) {
+        return renew_session(p, again);
+    }
     struct buf *out = facade_json(p->reply, 200);
     json_out_open(out, NULL, '{');
-    TRY(beep_add_tokens(p, out, &account, verified, st->stamp_ms));
+    TRY(beep_add_tokens(p, out, &account, verified, st->stamp_ms, (int)renewal.token_s));
     buf_add_char(out, '}');
     return OK;
 }

@@ -6,6 +6,7 @@
 
 #include "actors/auth/limits.h"
 #include "actors/auth/login.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/facades/ask.h"
 #include "actors/facades/facade_id.h"
 #include "actors/facades/imported_login.h"
@@ -112,7 +113,8 @@ static enum err login_answer(struct procedure *p)
     struct procedure_context ctx;
     json_out_int(&more, "id", number_of(procedure_context(&ctx, p), id));
     json_out_text(&more, "username", account.username);
-    struct facade_claims claims = {"chat", id, st->shared.stamp_ms, TOKEN_S, buf_bytes(&more), {{0}}};
+    struct facade_claims claims = {"chat",           id,   st->shared.stamp_ms, session_facade_token_s(p, TOKEN_S),
+                                   buf_bytes(&more), {{0}}};
     err = procedure_sign_facade(p, &claims, &token);
     if (err == OK) {
         say(p->reply, "payload", buf_bytes(&token), "Success");

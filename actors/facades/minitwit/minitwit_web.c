@@ -3,6 +3,7 @@
  * Following is a GET in this product. So the session's cookie is never sent for other sites (SameSite=Strict), not
  * even when a link there leads here. Forms carry a token besides. A client that is no browser needs none: nobody else's
  * page can make it send anything. */
+#include "actors/auth/session_lifetime.h"
 #include "actors/facades/imported_login.h"
 #include "actors/facades/minitwit/minitwit.h"
 #include "actors/facades/sign_out.h"
@@ -376,8 +377,9 @@ static enum err login_answer(struct procedure *p)
     if (!bytes_is(account.password, st->shared.job.phc)) {
         return refuse(p, "Invalid password"); /* it was changed while the old one was verified */
     }
-    struct facade_claims claims = {"minitwit",           id,         st->shared.stamp_ms,
-                                   LIMIT_FACADE_TOKEN_S, BYTES_NONE, facade_new_session(p, id)};
+    struct facade_claims claims = {"minitwit",          id,
+                                   st->shared.stamp_ms, session_facade_token_s(p, LIMIT_FACADE_TOKEN_S),
+                                   BYTES_NONE,          facade_new_session(p, id)};
     err = procedure_sign_facade(p, &claims, &token);
     buf_add_lit(&p->reply->headers, "Set-Cookie: session=");
     buf_add_bytes(&p->reply->headers, buf_bytes(&token));

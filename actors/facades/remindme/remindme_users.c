@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "actors/auth/limits.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/facades/facade_id.h"
 #include "actors/facades/imported_login.h"
 #include "actors/facades/remindme/remindme.h"
@@ -24,8 +25,9 @@ static enum err answer_token(struct procedure *p, const struct account *account,
     if (account->email.len > 0) {
         json_out_text(&more, "email", account->email);
     }
-    struct facade_claims claims = {"remindme", account->id,      stamp_ms,
-                                   TOKEN_S,    buf_bytes(&more), facade_new_session(p, account->id)};
+    struct facade_claims claims = {"remindme",       account->id,
+                                   stamp_ms,         session_facade_token_s(p, TOKEN_S),
+                                   buf_bytes(&more), facade_new_session(p, account->id)};
     enum err err = procedure_sign_facade(p, &claims, &token);
     if (err == OK) {
         struct buf *out = facade_json(p->reply, 200);

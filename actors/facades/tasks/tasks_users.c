@@ -3,6 +3,7 @@
 
 #include "actors/auth/access.h"
 #include "actors/auth/old_password.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/facades/facade_id.h"
 #include "actors/facades/limits.h"
 #include "actors/facades/tasks/tasks.h"
@@ -124,7 +125,8 @@ static enum err add_token(struct procedure *p, struct buf *out, const struct acc
     struct procedure_context ctx;
     tasks_add_id(procedure_context(&ctx, p), &more, "_id", account->id);
     json_out_text(&more, "preferred_username", account->username);
-    struct facade_claims claims = {"tasks", account->id, stamp_ms, TOKEN_S, buf_bytes(&more)};
+    struct facade_claims claims = {"tasks", account->id, stamp_ms, session_facade_token_s(p, TOKEN_S),
+                                   buf_bytes(&more)};
     enum err err = procedure_sign_facade(p, &claims, &token);
     if (err == OK) {
         json_out_text(out, "token", buf_bytes(&token));

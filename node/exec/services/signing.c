@@ -2,6 +2,7 @@
 
 #include "actors/facades/facade.h"
 #include "actors/features.h"
+#include "actors/services/sign_in_policy.h"
 #include "actors/services/tokens.h"
 #include "node/core/revocations.h"
 #include "node/core/upgrade.h"
@@ -26,11 +27,11 @@ const char *signing_issuer(const struct node *node)
 }
 
 static enum err signing_sign(struct node_worker *worker, const struct caller *whose, int64_t stamp_ms,
-                             struct bytes more, struct buf *out)
+                             int64_t lifetime_s, struct bytes more, struct buf *out)
 {
     struct claims claims = {whose->account, whose->session,
                             id_make(stamp_ms, id_partition(whose->account), random_u64(&worker->worker.random)),
-                            whose->role, LIMIT_ACCESS_TOKEN_S};
+                            whose->role, lifetime_s};
     const struct token_parties parties = {signing_issuer(worker->node), worker->node->config.token_audience};
     return token_sign(worker->node->keyring, &claims, &parties, more, issued_s(worker->node, stamp_ms), out);
 }
@@ -79,6 +80,18 @@ static void serve_stamp(struct call *call, void *request)
     asked->claims.stamp_ms = signing_stamp(call->worker->node, asked->caller.account);
 }
 
+static void serve_sign_in_policy(struct call *call, void *request)
+{
+    const struct config *config = &call->worker->node->config;
+    *(struct sign_in_policy *)request =
+        (struct sign_in_policy){.idle_ms = config->session_idle_s * 1000,
+                                .max_ms = config->session_max_s * 1000,
+                                .sso_max_ms = config->sso_session_max_s * 1000,
+                                .ends_sessions_with_identity = config->end_sessions_with_identity,
+                                .allows_email_codes = config->email_sign_in,
+                                .reauthenticates_email_change = config->reauthenticate_email_change};
+}
+
 static void serve_refresh_grace(struct call *call, void *request)
 {
     *(int64_t *)request = call->worker->node->config.refresh_grace_s * 1000;
@@ -87,7 +100,8 @@ static void serve_refresh_grace(struct call *call, void *request)
 static void serve_sign(struct call *call, void *request)
 {
     struct token_request *asked = request;
-    asked->err = signing_sign(call->worker, &asked->caller, asked->claims.stamp_ms, asked->claims.more, asked->out);
+    asked->err = signing_sign(call->worker, &asked->caller, asked->claims.stamp_ms, asked->claims.lifetime_s,
+                              asked->claims.more, asked->out);
 }
 
 static void serve_sign_facade(struct call *call, void *request)
@@ -104,6 +118,7 @@ static void serve_verify_facade(struct call *call, void *request)
 
 static const struct module_service services[] = {{SERVICE_STAMP, serve_stamp, .pure = true},
                                                  {SERVICE_REFRESH_GRACE, serve_refresh_grace, .pure = true},
+                                                 {SERVICE_SIGN_IN_POLICY, serve_sign_in_policy, .pure = true},
                                                  {SERVICE_SIGN, serve_sign, .pure = true},
                                                  {SERVICE_SIGN_FACADE, serve_sign_facade, .pure = true},
                                                  {SERVICE_VERIFY_FACADE, serve_verify_facade, .pure = true},

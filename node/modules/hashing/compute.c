@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "actors/features.h"
 #include "actors/services/password_job.h"
 #include "node/codec/field.h"
 #include "node/codec/field_peers.h"
@@ -482,8 +483,19 @@ struct password_call {
     struct call *call;
     struct password_job *job;
     bool guesses; /* the call compares a password, and wrong ones are counted */
-    struct guess guess;
+    /* Wrong passwords are counted for the account's present hash, so a new password ends a lockout. Wrong codes of a
+     * second factor are also counted for the account, or whoever reads its email could reset the password for more
+     * guesses. */
+    struct guess guess, code_guess;
+    bool counts_by_hash; /* false while an upgrade is held: older nodes count for the account */
 };
+
+static bool may_guess(struct password_call *asked)
+{
+    struct call *call = asked->call;
+    return guesses_may(call->worker->node, &asked->guess, &call->retry_after_s) &&
+           guesses_may(call->worker->node, &asked->code_guess, &call->retry_after_s);
+}
 
 /* The password was compared: may the procedure learn what came of it? */
 static enum err judge_guess(struct password_call *asked, const struct hash_job *result)
@@ -493,8 +505,10 @@ static enum err judge_guess(struct password_call *asked, const struct hash_job *
         return result->err;
     }
     bool right = result->matches && asked->job->barred != ERR_INVALID_CODE;
-    bool may = right ? guesses_may(call->worker->node, &asked->guess, &call->retry_after_s)
-                     : guesses_wrong(call->worker, &asked->guess, &call->retry_after_s);
+    bool may = may_guess(asked) && (right || guesses_wrong(call->worker, &asked->guess, &call->retry_after_s));
+    if (may && !right && result->matches && asked->counts_by_hash) {
+        may = guesses_wrong(call->worker, &asked->code_guess, &call->retry_after_s);
+    }
     return may ? OK : ERR_RATE_LIMITED;
 }
 
@@ -531,8 +545,12 @@ static void serve_password(struct call *call, struct password_job *job, bool ver
     struct password_call *asked = arena_alloc(call->arena, sizeof *asked);
     *asked = (struct password_call){.call = call, .job = job, .guesses = verify && call->worker->bounds_guesses};
     if (asked->guesses) {
-        asked->guess = guess_of(job->whose, job->from, call->remote, job->known);
-        if (!guesses_may(call->worker->node, &asked->guess, &call->retry_after_s)) {
+        struct digest by_hash = digest_of(job->whose, bytes_str(job->phc));
+        asked->counts_by_hash = call->procedure.known >= CREDENTIALS_SINCE;
+        asked->code_guess = guess_of(job->whose, job->from, call->remote, job->known);
+        asked->guess = asked->counts_by_hash ? guess_of(digest_bytes(&by_hash), job->from, call->remote, job->known)
+                                             : asked->code_guess;
+        if (!may_guess(asked)) {
             call->refused = ERR_RATE_LIMITED;
             return;
         }

@@ -6,6 +6,7 @@ verification links, and access_grants_test.py that of grants.
 """
 import contextlib
 import datetime
+import functools
 import json
 import re
 import select
@@ -16,7 +17,9 @@ import pytest
 
 from beep import ORIGIN, Beep
 from chat_users import MANAGE_WEBHOOKS, PASSWORD, VIEW, Community, User
+from credential_site import directory_with_flags, next_mailed
 from events import Stream
+from explorer.vocabulary import totp
 from facade import Product
 from harness import Cluster, WaitTimeout, free_ports, wait
 from harness.cli import operate
@@ -36,8 +39,10 @@ LATER_S = 300
 
 # The grounds. A credential includes those that it rests on.
 ACCOUNT, CHANNEL, TOPIC, ADMIN, CONSENT = {"account"}, {"channel"}, {"topic"}, {"admin"}, {"consent"}
-KEY = ACCOUNT | {"key"}
-CURRENT_PASSWORD = ACCOUNT | {"password"}
+REVOCABLE = ACCOUNT | {"not revoked"}
+LINK = {"existence", "not revoked", "password", "address"}
+KEY = REVOCABLE | {"key"}
+CURRENT_PASSWORD = REVOCABLE | {"password"}
 SIGN_IN = CURRENT_PASSWORD | {"sign-in"}
 SESSION = SIGN_IN | {"session"}
 
@@ -59,10 +64,11 @@ def access(name, needs):
 
 @pytest.fixture(scope="module")
 def cluster():
-    with contextlib.closing(StrictSmtp()) as smtp, Cluster(
+    with contextlib.closing(StrictSmtp()) as smtp, directory_with_flags() as (directory, ldap), Cluster(
             3, "--partitions", "3", "--workers", "1", "--webhook-allow", "127.0.0.1", "--public-url", ORIGIN,
-            "--cors-origins", ORIGIN,
+            "--cors-origins", ORIGIN, "--email-sign-in", *ldap,
             "--mail-from", "bell@belfry.example", "--smtp-url", f"smtp://127.0.0.1:{smtp.port}", start=False) as made:
+        made.directory = directory
         made.smtp, made.facades = smtp, [dict(zip(FACADES, free_ports(len(FACADES)))) for _ in range(2)]
         for node, ports in zip(made.nodes, made.facades):
             for facade, port in ports.items():
@@ -91,6 +97,7 @@ class Scene(contextlib.ExitStack):
         self.bot = self.admin.call(201, "POST", "/bots", {"username": self.ada.name + "bot"})["username"]
         self.names, self.email = (self.ada.name, self.root.name, self.bot), self.ada.name + "@example.org"
         self.sign_outs, self.before_round, self.topics = [], [], []
+        self.roots_password = PASSWORD
         self.token = self.new_session()["access_token"]
         self.key = self.ada.call(201, "POST", "/api-keys", {"name": "job"})["key"]
         self.garden = Community(self.bob, self.ada, self.cy)
@@ -218,7 +225,7 @@ def api_key_in_channel(s):
     return reads(s.there.client(s.key), f"/v1/channels/{s.channel}/messages", 401, 404)
 
 
-@access("bot's key, on a topic", KEY | TOPIC)
+@access("bot's key, on a topic", ACCOUNT | {"key"} | TOPIC)  # a bot cannot revoke all its credentials
 def bot(s):
     key = s.admin.call(201, "POST", f"/users/{s.bot}/api-keys", {"name": "job"})["key"]
     return reads(s.there.client(key), "/v1" + s.topic(s.bot), 401, 404)
@@ -241,6 +248,60 @@ def file_link(s, token=None):
 @access("file link of a key", KEY | SIGN_IN | CHANNEL)  # a link is a signed token, and ends with all of them
 def file_link_of_key(s):
     return file_link(s, s.key)
+
+
+@access("password", ACCOUNT | {"password"})
+def password(s):
+    return lambda word: works(s.anybody.post("/v1/auth/login", {"login": s.ada.name, "password": PASSWORD}), 401, 403)
+
+
+@access("identity", REVOCABLE)
+def identity(s):
+    s.cluster.directory.add_user(s.ada.name)
+    login = {"login": s.ada.name, "password": "secret"}
+    s.ada.call(201, "POST", "/users/me/identities/ldap", login | {"own_password": PASSWORD})
+    return lambda word: s.anybody.post("/v1/auth/ldap", login).json.get("user", {}).get("id") == s.ada.id
+
+
+@access("recovery code", ACCOUNT)
+def recovery_code(s):
+    """Of `root`, because Ada signs in without a code."""
+    secret = s.root.call(201, "POST", "/users/me/second-factor", {"password": PASSWORD})["secret"]
+    codes = s.root.call(200, "POST", "/users/me/second-factor/confirm",
+                        {"code": totp(secret, now_ms(s.cluster) / 1000)})["recovery_codes"]
+
+    def attempt(word):
+        login = {"login": s.root.name, "password": s.roots_password}
+        return (s.anybody.post("/v1/auth/login", login).code == "second_factor_required"
+                and works(s.anybody.post("/v1/auth/login", login | {"code": codes.pop()})))
+    return attempt
+
+
+@access("sign-in code", ACCOUNT | LINK)
+def sign_in_code(s):
+    codes = []
+    s.before_round.append(lambda: codes.append(next_mailed(
+        s.cluster.smtp, s.email, r"code is (\d+)", lambda: s.anybody.post("/v1/auth/code", {"email": s.email}))))
+    return lambda word: works(s.anybody.post("/v1/auth/code/session", {"email": s.email, "code": codes.pop()}), 401)
+
+
+def used_last(s, path, body):
+    """A link changes the account, so it is used once, after all other accesses."""
+    def use():
+        return works(s.anybody.post(path, body), 401)
+    return lambda word: word == BEFORE or functools.cache(use)
+
+
+@access("verification link", LINK)
+def verification_link(s):
+    mail = wait("the verification email", lambda: s.cluster.smtp.messages(s.root.name + "@example.org"))[0]
+    return used_last(s, "/v1/auth/email", {"token": re.search(r"#email=([\w-]+)", mail.get_content())[1]})
+
+
+@access("reset link", LINK)
+def reset_link(s):
+    token = s.admin.call(201, "POST", f"/users/{s.ada.name}/password-link")["token"]
+    return used_last(s, "/v1/auth/password", {"token": token, "new": PASSWORD})
 
 
 # ---- open connections ----
@@ -326,25 +387,25 @@ def email(s):
     return delivers(lambda word: None, lambda: b"".join(s.cluster.smtp.texts(s.email)), "due")
 
 
-@access("calendar feed", ACCOUNT)
+@access("calendar feed", REVOCABLE)
 def feed(s):
     return reads(s.anybody, re.search(r'/v1/reminders\.ics[^"]+', s.ada.client.post("/v1/reminders/feed").text)[0], 404)
 
 
-@access("account's webhook", ACCOUNT)
+@access("account's webhook", REVOCABLE)
 def account_webhook(s):
     path = "/reminders/" + s.bob.call(201, "POST", "/reminders", {"title": "task", "assignee": s.ada.name})["id"]
     return delivers(lambda word: s.bob.call(200, "PATCH", path, {"title": word}), s.webhook(s.ada, "/users/me"), "task")
 
 
-@access("topic's webhook", ACCOUNT | TOPIC)
+@access("topic's webhook", REVOCABLE | TOPIC)
 def topic_webhook(s):
     topic = "/topics/" + s.ada.name
     s.ada.call(201, "PUT", topic, {"publish": [s.bob.name]})
     return delivers(s.publisher(topic), s.webhook(s.ada, topic + "/groups/g"), "job")
 
 
-@access("administrator's webhook on a topic", ACCOUNT | ADMIN)
+@access("administrator's webhook on a topic", REVOCABLE | ADMIN)
 def administrators_webhook(s):
     topic = s.topic()
     return delivers(s.publisher(topic), s.webhook(s.root, topic + "/groups/g"), "job")
@@ -359,13 +420,26 @@ def event_route(s):
                     lambda: s.admin.client.get(f"/v1/topics/{s.root.name}/messages").body, "routed")
 
 
-@access("incoming webhook", ACCOUNT | CHANNEL)
+@access("schedule", REVOCABLE)
+def topic_schedule(s):
+    topic = f"/topics/{s.ada.name}-timed"
+    s.ada.call(201, "PUT", topic, {})
+    s.ada.call(201, "PUT", topic + "/schedules/tick", {"cron": "* * * * *", "message": {"body": "tick"}})
+    s.callback(s.admin.client.delete, "/v1" + topic)
+
+    def attempt(word):
+        before = len(s.admin.items(topic + "/messages"))
+        return lambda: len(s.admin.items(topic + "/messages")) > before
+    return attempt
+
+
+@access("incoming webhook", REVOCABLE | CHANNEL)
 def incoming_webhook(s):
     address = s.ada.call(201, "POST", f"/channels/{s.channel}/webhooks", {"name": "ci"})["address"]
     return lambda word: works(s.anybody.post(address, {"text": word}), 403, 404)
 
 
-@access("invitation to a community", ACCOUNT | CHANNEL)
+@access("invitation to a community", REVOCABLE | CHANNEL)
 def invitation(s):
     path = "/v1/invitations/" + s.ada.call(201, "POST", s.garden.path + "/invitations", {})["code"]
 
@@ -377,14 +451,14 @@ def invitation(s):
     return attempt
 
 
-@access("sign-up invitation", ACCOUNT | ADMIN)
+@access("sign-up invitation", REVOCABLE | ADMIN)
 def signup_invitation(s):
     code = s.root.call(201, "POST", "/auth/invitations", {"max_uses": 2})["code"]
     return lambda word: works(s.cluster.nodes[2].client().post(
         "/v1/auth/signup", {"username": s.ada.name + word, "password": PASSWORD, "invitation": code}), 403)
 
 
-@access("script on a mention", ACCOUNT | CHANNEL)
+@access("script on a mention", REVOCABLE | CHANNEL)
 def script(s):
     channel = s.garden.channel("scripts")
     assert works(s.ada.client.put("/v1/users/me/scripts/mention", {
@@ -397,7 +471,7 @@ def script(s):
     return attempt
 
 
-@access("auto-reply", ACCOUNT)
+@access("auto-reply", REVOCABLE)
 def auto_reply(s):
     """Of `root`: a reply would mark Ada's conversation as read, and so cancel her push."""
     assert works(s.root.client.put("/v1/users/me/auto-reply", {"text": "away"}))
@@ -536,6 +610,24 @@ def new_password(s):
     s.ada.call(204, "PUT", "/users/me/password", {"old": PASSWORD, "new": "battery staple"})
     token = s.admin.call(201, "POST", f"/users/{s.root.name}/password-link")["token"]
     expect(s.here.client().post("/v1/auth/password", {"token": token, "new": "battery staple"}), 204)
+    s.roots_password = "battery staple"
+
+
+@entry(ACCOUNT_CHANGES, "new address", {"address"})
+def new_address(s):
+    s.admin.call(204, "PUT", f"/users/{s.root.name}/email", {"email": s.root.name + "@example.net"})
+    for address in "new-" + s.email, s.email:  # and back, so that her emails still arrive
+        token = next_mailed(s.cluster.smtp, address, r"#email=([\w-]+)", lambda: s.ada.call(
+            204, "PUT", "/users/me/email", {"email": address, "password": PASSWORD}))
+        s.ada.call(204, "POST", "/auth/email", {"token": token})
+
+
+@entry(ACCOUNT_CHANGES, "all revoked", {"not revoked"})
+def revoke_all(s):
+    s.ada.sign_in(s.here)
+    s.ada.call(204, "POST", "/users/me/credentials/revoke", {"password": PASSWORD})
+    token = s.admin.call(201, "POST", f"/users/{s.root.name}/password-link")["token"]
+    s.admin.call(204, "POST", "/auth/password", {"token": token, "new": PASSWORD, "revoke_credentials": True})
 
 
 @entry(ACCOUNT_CHANGES, "key revoked", {"key"})
@@ -558,7 +650,7 @@ def disable_and_enable(s):
     disable(s, False)
 
 
-@entry(ACCOUNT_CHANGES, "deleted", ACCOUNT)
+@entry(ACCOUNT_CHANGES, "deleted", ACCOUNT | {"existence"})
 def delete(s):
     for name in s.names:
         s.admin.call(204, "DELETE", "/users/" + name)
@@ -623,7 +715,8 @@ def wrong_cells(s, attempts, word, taken, change):
     settle(s.cluster)
     stops = {name: bool(needs & taken) for name, (needs, _) in ACCESSES.items()}
     return [f"{name} must {'stop' if stops[name] else 'work'}"  # first what must arrive, then what must not
-            for name in sorted(stops, key=stops.get) if not becomes(results[name], not stops[name])]
+            for name in sorted(stops, key=lambda name: (ACCESSES[name][0] == LINK, stops[name]))
+            if not becomes(results[name], not stops[name])]
 
 
 @pytest.mark.parametrize("change", CHANGES)
@@ -647,14 +740,19 @@ KINDS = {
     "a session's push notifications and file links": ["push of a direct message", "file link of a session"],
     "the account's other sessions": ["another session"],
     "tokens of the `tasks` and `chat` facades": ["`tasks` token", "`chat` socket"],
+    "the password": ["password"],
+    "a second factor and its recovery codes": ["recovery code"],
+    "a linked identity": ["identity"],
+    "a sign-in code": ["sign-in code"],
+    "a reset or verification link": ["reset link", "verification link"],
     "an app password": ["app password"],
     "an API key, with its streams and SQS credentials": ["API key", "event stream of a key with scopes",
                                                          "`sqs` signature"],
     "a file link made with an API key": ["file link of a key"],
     "webhooks and invitations": ["account's webhook", "topic's webhook", "incoming webhook", "sign-up invitation",
                                  "invitation to a community"],
-    "the calendar feed, reminder emails and assignments": ["calendar feed", "reminder email",
-                                                           "assigned reminder, at its assignee"],
+    "the calendar feed, and schedules of topics": ["calendar feed", "schedule"],
+    "reminder emails and assignments": ["reminder email", "assigned reminder, at its assignee"],
     "scripts and the auto-reply": ["script on a mention", "auto-reply"],
 }
 
@@ -665,6 +763,27 @@ def effect(change, name):
     if not stops(change):
         return ""
     return "pauses" if change == "disabled" and not stops("disabled, then enabled") else "ends"
+
+
+# An access for each kind of credential that the binary declares, and a change for each event.
+DECLARED = {"password": "password", "session": "refresh token", "token": "`tasks` token", "api_key": "API key",
+            "app_password": "app password", "identity": "identity", "second_factor": "recovery code",
+            "reset_link": "reset link", "verification_link": "verification link", "sign_in_code": "sign-in code",
+            "calendar_feed": "calendar feed", "account_webhook": "account's webhook", "schedule": "schedule",
+            "topic_webhook": "topic's webhook", "channel_webhook": "incoming webhook", "auto_reply": "auto-reply",
+            "invitation": "invitation to a community", "signup_invitation": "sign-up invitation",
+            "script": "script on a mention"}
+EVENTS = {"sign_out_everywhere": "all sessions", "new_password": "new password", "new_email": "new address",
+          "revoke_all": "all revoked", "disable": "disabled", "delete": "deleted"}
+
+
+def test_the_matrix_has_each_declared_credential_with_its_effects(cluster):
+    declared = User(cluster.nodes[0]).items("/auth/credential-types")
+    assert {kind["name"] for kind in declared} == set(DECLARED)
+    assert set(DECLARED.values()) <= {name for names in KINDS.values() for name in names}
+    for kind in declared:
+        tried = {event: found for event, change in EVENTS.items() if (found := effect(change, DECLARED[kind["name"]]))}
+        assert tried == dict.fromkeys(kind["ended_by"], "ends") | dict.fromkeys(kind["paused_by"], "pauses"), kind
 
 
 def test_the_manual_shows_the_matrix():

@@ -109,9 +109,33 @@ export interface components {
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
     };
+    CodeLogin: {
+      /** @description At most 254 bytes in UTF-8 */
+      email: string;
+      /** Format: password */
+      code: string;
+      /** Format: password */
+      second_factor_code?: string;
+    };
     BrowserSession: {
       expires_in: number;
       user: components["schemas"]["Account"];
+    };
+    CredentialType: {
+      name: string;
+      description: string;
+      created_by: string[];
+      shown_by?: string;
+      ended_by: string[];
+      paused_by: string[];
+      sends_notice: boolean;
+    };
+    CredentialTypePage: {
+      items: components["schemas"]["CredentialType"][];
+      /** @description Cursor of the next page; null on the last page */
+      next_cursor: string | null;
+      /** @description For messages: subscribe from this cursor to miss no event */
+      position?: string;
     };
     NewSignupInvitation: {
       note?: string;
@@ -184,6 +208,7 @@ export interface components {
       private: boolean;
       /** @enum {string} */
       signup: "open" | "invite" | "closed";
+      email_sign_in?: boolean;
     };
     Provider: {
       /** @enum {string} */
@@ -207,6 +232,11 @@ export interface components {
       remote: string;
       user_agent?: string;
       current?: boolean;
+      /** Format: uuid */
+      identity?: string;
+      /** Format: date-time */
+      expires_at?: string;
+      expired?: boolean;
     };
     SignedInPage: {
       items: components["schemas"]["SignedIn"][];
@@ -904,7 +934,7 @@ export interface components {
       /** Format: uuid */
       account: string;
       /** @enum {string} */
-      type: "password" | "address" | "reminder" | "code" | "unverified" | "address_changed" | "password_changed" | "second_factor_enabled" | "second_factor_disabled" | "recovery_codes_changed";
+      type: "password" | "address" | "reminder" | "code" | "unverified" | "address_changed" | "password_changed" | "second_factor_enabled" | "second_factor_disabled" | "recovery_codes_changed" | "api_key_created" | "app_password_created" | "identity_linked" | "calendar_feed_created" | "webhook_set" | "recovery_code_used" | "username_changed" | "credentials_revoked" | "account_recovered" | "account_deleted" | "sign_in_code";
       /** @enum {string} */
       status: "waiting" | "sending" | "given_up";
       /** Format: date-time */
@@ -1108,6 +1138,9 @@ export interface components {
       tags?: {
         [key: string]: string;
       };
+      tenant_max_backlog?: number;
+      scope_by_tenant?: boolean;
+      max_schedules?: number;
       /** Format: int64 */
       dedup_bytes?: number;
     };
@@ -1176,6 +1209,13 @@ export interface components {
       text: string;
       enabled?: boolean;
       readonly updated_at?: unknown;
+    };
+    CredentialRevocation: {
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      password?: string;
     };
     AccountDeletion: {
       keep_messages?: boolean;
@@ -2469,6 +2509,9 @@ export interface components {
       tags?: {
         [key: string]: string;
       };
+      tenant_max_backlog?: number;
+      scope_by_tenant?: boolean;
+      max_schedules?: number;
       readonly name?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
@@ -2514,6 +2557,9 @@ export interface components {
       tags?: {
         [key: string]: string;
       };
+      tenant_max_backlog?: number;
+      scope_by_tenant?: boolean;
+      max_schedules?: number;
     };
     DelayedMessage: {
       id: string;
@@ -2597,7 +2643,7 @@ export interface components {
       rate_window_ms?: number;
       dead_letter_topic?: string;
       /** @enum {string} */
-      held_by?: "paused" | "webhook_disabled" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "no_consumer" | "key";
+      held_by?: "paused" | "webhook_disabled" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
       dropped_by?: components["schemas"]["DropCounts"];
       /** Format: int64 */
       tenant_max_in_flight?: number;
@@ -2605,6 +2651,8 @@ export interface components {
       tenant_rate_limit?: number;
       /** Format: int64 */
       tenant_rate_window_ms?: number;
+      /** @enum {string} */
+      tenant_order?: "round_robin" | "fewest_in_flight";
       /** Format: int64 */
       tenants?: number;
       /** Format: int64 */
@@ -2984,6 +3032,8 @@ export interface components {
       tenant_max_in_flight?: number;
       tenant_rate_limit?: number;
       tenant_rate_window_ms?: number;
+      /** @enum {string} */
+      tenant_order?: "round_robin" | "fewest_in_flight";
       readonly group?: unknown;
       readonly depth?: unknown;
       readonly in_flight?: unknown;
@@ -3173,6 +3223,24 @@ export interface components {
       /** Format: date-time */
       first_delivered_at?: string;
     };
+    TenantSettings: {
+      /** @description At most 128 bytes in UTF-8 */
+      tenant: string;
+      paused?: boolean;
+      max_in_flight?: number;
+      rate_limit?: number;
+      rate_window_ms?: number;
+      max_backlog?: number;
+      /** Format: date-time */
+      paused_until?: string;
+    };
+    TenantSettingsPage: {
+      items: components["schemas"]["TenantSettings"][];
+      /** @description Cursor of the next page; null on the last page */
+      next_cursor: string | null;
+      /** @description For messages: subscribe from this cursor to miss no event */
+      position?: string;
+    };
     Tenant: {
       tenant: string;
       /** Format: int64 */
@@ -3184,7 +3252,7 @@ export interface components {
       /** Format: int64 */
       waiting: number;
       /** @enum {string} */
-      held_by?: "tenant_max_in_flight" | "tenant_rate_limit";
+      held_by?: "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused";
     };
     TenantPage: {
       items: components["schemas"]["Tenant"][];
@@ -3331,7 +3399,7 @@ export interface components {
       progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
-      held_by?: "paused" | "webhook_disabled" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "no_consumer" | "key";
+      held_by?: "paused" | "webhook_disabled" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
       finished?: boolean;
     };
     AccountEvent: {
@@ -3957,6 +4025,76 @@ export interface operations {
       };
     };
   };
+  requestSignInCode: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "email": "ada@example.org"
+         *   }
+         */
+        "application/json": {
+          /** @description At most 254 bytes in UTF-8 */
+          email: string;
+        };
+      };
+    };
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
+      };
+    };
+  };
+  logInByCode: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "email": "ada@example.org",
+         *     "code": "12345678"
+         *   }
+         */
+        "application/json": components["schemas"]["CodeLogin"];
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "access_token": "ACCESS_TOKEN",
+           *     "token_type": "Bearer",
+           *     "expires_in": 900,
+           *     "refresh_token": "REFRESH_TOKEN",
+           *     "user": {
+           *     "id": "0194b6f2-1c40-8005-8000-00015f3a9c21",
+           *     "username": "ada",
+           *     "email": "ada@example.org",
+           *     "role": "user",
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *     }
+           *   }
+           */
+          "application/json": components["schemas"]["Session"];
+        };
+      };
+    };
+  };
   keepSession: {
     parameters: {
       query?: never;
@@ -3995,6 +4133,26 @@ export interface operations {
            *   }
            */
           "application/json": components["schemas"]["BrowserSession"];
+        };
+      };
+    };
+  };
+  listCredentialTypes: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          "application/json": components["schemas"]["CredentialTypePage"];
         };
       };
     };
@@ -4363,6 +4521,7 @@ export interface operations {
            * @description At most 1024 bytes in UTF-8
            */
           new: string;
+          revoke_credentials?: boolean;
         };
       };
     };
@@ -7146,6 +7305,33 @@ export interface operations {
       };
     };
   };
+  revokeCredentials: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description A retry with the same key returns the first response and has no second effect */
+        "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+      };
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: {
+      content: {
+        /**
+         * @example {
+         *     "password": "correct horse"
+         *   }
+         */
+        "application/json": components["schemas"]["CredentialRevocation"];
+      };
+    };
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
+      };
+    };
+  };
   deleteMeWithPassword: {
     parameters: {
       query?: never;
@@ -7519,6 +7705,7 @@ export interface operations {
            * @description At most 1024 bytes in UTF-8
            */
           new: string;
+          revoke_credentials?: boolean;
         };
       };
     };
@@ -7802,7 +7989,7 @@ export interface operations {
       path?: never;
       cookie?: never;
     };
-    requestBody: {
+    requestBody?: {
       content: {
         /**
          * @example {
@@ -7814,7 +8001,7 @@ export interface operations {
            * Format: password
            * @description At most 1024 bytes in UTF-8
            */
-          password: string;
+          password?: string;
         };
       };
     };
@@ -7893,7 +8080,7 @@ export interface operations {
            * Format: password
            * @description At most 1024 bytes in UTF-8
            */
-          password: string;
+          password?: string;
           /** Format: password */
           code: string;
         };
@@ -7926,7 +8113,7 @@ export interface operations {
            * Format: password
            * @description At most 1024 bytes in UTF-8
            */
-          password: string;
+          password?: string;
           /** Format: password */
           code: string;
         };
@@ -11196,6 +11383,8 @@ export interface operations {
          * @example 20
          */
         limit?: number;
+        /** @description Lists only this tenant's. A page may be empty and still have a `next_cursor` */
+        tenant?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -11518,6 +11707,46 @@ export interface operations {
       cookie?: never;
     };
     requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "count": 38
+           *   }
+           */
+          "application/json": components["schemas"]["TopicPurged"];
+        };
+      };
+    };
+  };
+  purgeTenant: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description A retry with the same key and body gets the same response and changes nothing */
+        "Idempotency-Key"?: components["parameters"]["PublishKey"];
+      };
+      path: {
+        /** @example photos */
+        topic: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "tenant": "acme"
+         *   }
+         */
+        "application/json": {
+          /** @description At most 128 bytes in UTF-8 */
+          tenant: string;
+        };
+      };
+    };
     responses: {
       /** @description OK */
       200: {
@@ -13528,6 +13757,8 @@ export interface operations {
          * @example 20
          */
         limit?: number;
+        /** @description Lists only this tenant's. A page may be empty and still have a `next_cursor` */
+        tenant?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -13775,6 +14006,8 @@ export interface operations {
          * @example 20
          */
         limit?: number;
+        /** @description Lists only this tenant's. A page may be empty and still have a `next_cursor` */
+        tenant?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -13880,6 +14113,8 @@ export interface operations {
         "application/json": {
           /** Format: int64 */
           duration_ms?: number;
+          /** @description At most 128 bytes in UTF-8 */
+          tenant?: string;
         };
       };
     };
@@ -13999,7 +14234,14 @@ export interface operations {
       };
       cookie?: never;
     };
-    requestBody?: never;
+    requestBody?: {
+      content: {
+        "application/json": {
+          /** @description At most 128 bytes in UTF-8 */
+          tenant?: string;
+        };
+      };
+    };
     responses: {
       /** @description No Content */
       204: {
@@ -14075,6 +14317,130 @@ export interface operations {
            */
           "text/event-stream": string;
         };
+      };
+    };
+  };
+  listTenantSettings: {
+    parameters: {
+      query?: {
+        /** @description Lists only this tenant */
+        tenant?: string;
+        /** @description The `next_cursor` of the previous page */
+        cursor?: string;
+        /**
+         * @description The most items in a page
+         * @example 20
+         */
+        limit?: number;
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example workers */
+        group: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "items": [
+           *     {
+           *       "tenant": "acme",
+           *       "max_in_flight": 20
+           *     }
+           *     ],
+           *     "next_cursor": null
+           *   }
+           */
+          "application/json": components["schemas"]["TenantSettingsPage"];
+        };
+      };
+    };
+  };
+  putTenantSettings: {
+    parameters: {
+      query: {
+        /**
+         * @description The tenant, which need not have messages yet
+         * @example acme
+         */
+        tenant: string;
+        /** @description Limits that are not given return to the usual ones. A pause stays */
+        replace?: boolean;
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example workers */
+        group: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: {
+      content: {
+        /**
+         * @example {
+         *     "max_in_flight": 20
+         *   }
+         */
+        "application/json": {
+          paused?: boolean;
+          max_in_flight?: number;
+          rate_limit?: number;
+          rate_window_ms?: number;
+          max_backlog?: number;
+          readonly tenant?: unknown;
+          readonly paused_until?: unknown;
+        };
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "tenant": "acme",
+           *     "max_in_flight": 20
+           *   }
+           */
+          "application/json": components["schemas"]["TenantSettings"];
+        };
+      };
+    };
+  };
+  deleteTenantSettings: {
+    parameters: {
+      query: {
+        /**
+         * @description The tenant
+         * @example acme
+         */
+        tenant: string;
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example workers */
+        group: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
       };
     };
   };

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from explorer.operations import NATIVE, Operation
+from explorer.vocabulary import PASSWORD
 
 # These stop nodes or change the membership, which is the subject of tools/simulate.
 EXCLUDED = re.compile(r"/cluster/nodes/|POST /v1/cluster/compaction")
@@ -12,7 +13,7 @@ EXCLUDED = re.compile(r"/cluster/nodes/|POST /v1/cluster/compaction")
 EXCLUDED_FROM_COMPARISONS = re.compile(EXCLUDED.pattern + "|POST /v1/cluster/upgrade/hold")
 # These can lock a user out, so they mostly get new accounts.
 LOCKS_OUT = re.compile(r"second-factor|/totp|^(DELETE|PATCH) /v1/users/\{username\}$|^DELETE /v1/users/me$"
-                       r"|/me/deletion$")
+                       r"|/credentials/revoke|/me/deletion$")
 # The second user of a context calls these.
 BY_GUEST = re.compile(r"/join|POST .*/invitations/\{|/members/me|/decline|PATCH /invitations/")
 
@@ -37,6 +38,7 @@ PUBLISH, RECEIVE = Step("POST /v1/topics/{topic}/messages"), Step(f"POST {GROUP_
 JOIN, POST = Step("POST /v1/spaces/{id}/join"), Step("POST /v1/channels/{id}/messages")
 ROLE, EXPORT = Step("POST /v1/spaces/{id}/roles"), Step("GET /v1/cluster/spaces/{id}/export")
 UPLOAD, INVITE, REMIND = "POST /v1/files", "POST /v1/spaces/{id}/invitations", "POST /v1/reminders"
+VERIFY = [Step("PUT /v1/users/me/email", email="{own_email}"), Step("POST /v1/auth/email")]
 SQS_QUEUE, SQS_SEND = ["sqs POST CreateQueue", "PUT /v1/topics/{topic}"], Step("sqs POST SendMessage")
 
 # The first pattern that matches an operation's name counts.
@@ -69,9 +71,12 @@ PLANS = {
     r"/second-factor/|^(GET|DELETE) .*/second-factor": Plan([FACTOR + "/confirm"]),
     r"^POST .*\}/api-keys": Plan(["POST /v1/bots"]),
     r"^DELETE .*/identities/": Plan(["POST /v1/users/me/identities/oidc"], [Step("GET /v1/users/me/identities")]),
+    r"/credentials/revoke": Plan(["POST /v1/users/me/identities/oidc"], [Step("POST /v1/reminders/feed")]),
     r"/auth/sessions/": Plan(steps=[Step("POST /v1/auth/login"), Step("GET /v1/auth/sessions")]),
     r"/auth/(refresh|cookie)": Plan(steps=[Step("POST /v1/auth/login")]),
     r"/auth/password|/verify-reset-password": Plan(steps=[Step("POST /v1/users/{username}/password-link")]),
+    r"/auth/code$": Plan(steps=VERIFY),
+    r"/auth/code/session": Plan(steps=[*VERIFY, Step("POST /v1/auth/code")]),
     r"/auth/email|/authentication/verify$": Plan(steps=[Step("PUT /v1/users/me/email")]),
     r"^PATCH /v1/users/me/email": Plan(["POST /v1/auth/email"]),
     r"/delegations": Plan(["POST /v1/channels/{id}/webhooks", INVITE]),
@@ -94,10 +99,13 @@ FIELDS: dict[str, dict[str, Any]] = {
     r"^POST /v1/(auth/signup|auth/administrator|bots|users)$|/me/username": {"username": "{new_name}"},
     r"\}/username$": {"new": "{new_name}"},
     r"^POST /v1/auth/email": {"token": "{mailed}"},
-    r"/auth/forgot": {"email": "{own_email}"},
+    r"/auth/(forgot|code)$": {"email": "{own_email}"},
+    r"/auth/code/session": {"email": "{own_email}", "code": "{mailed}"},
+    r"/credentials/revoke": {"password": PASSWORD},
     r"/reminders.ics|/verify-reset-password": {"token": "{token}"},
     r"/second-factor/confirm": {"code": "{totp}"},
-    r"/second-factor/(disable|recovery-codes)": {"code": "{recovery_code}"},
+    r"/second-factor/(disable|recovery-codes)": {"code": "{recovery_code}", "password": PASSWORD},
+    r"^POST .*/second-factor$": {"password": PASSWORD},
     r"/delegations|^DELETE .*/second-factor": {"username": "{login}"},
     r"/imported-users$": {"users": "{imported_users}"},
     r"/accounts/.*/claims$": {"id": "{self}", "claims": "{claims}"},

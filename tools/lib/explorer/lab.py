@@ -14,7 +14,7 @@ FLAGS = {
     "--election-timeout-ms": "1000", "--heartbeat-ms": "250", "--token-issuer": mocks.ORIGIN,
     "--public-url": mocks.ORIGIN + "/", "--smtp-url": f"smtp://{mocks.HOST}:{mocks.SMTP_PORT}",
     "--mail-from": "belfry@example.org", "--smtp-hello-name": "example.org", "--webhook-allow": mocks.HOST,
-    "--link-previews": "", "--link-preview-allow": mocks.HOST,
+    "--email-sign-in": "", "--link-previews": "", "--link-preview-allow": mocks.HOST,
 }
 STOP_S = 60
 

@@ -36,7 +36,7 @@ class _Web(http.server.BaseHTTPRequestHandler):
 
 
 class Mailbox(socketserver.StreamRequestHandler):
-    last_token = "none"  # of the newest link in an email
+    last_token = "none"  # of the newest link or sign-in code in an email
 
     def handle(self) -> None:
         self.wfile.write(b"220 mock\r\n")
@@ -52,6 +52,8 @@ class Mailbox(socketserver.StreamRequestHandler):
             mail += line
         if link := re.search(rb"#\w+=([\w.-]+)", quopri.decodestring(mail) if b"quoted-printable" in mail else mail):
             type(self).last_token = link[1].decode()
+        elif code := re.search(rb"sign-in code is (\d+)", mail):
+            type(self).last_token = code[1].decode()
 
 
 class SecondMailbox(Mailbox):

@@ -46,6 +46,7 @@ ADVICE = {
     "partition_halted": "See [halted partitions](../operations/halted-partitions.md).",
     "quarantined": "See [corruption](../operations/corruption.md).",
     "rate_limited": "See [rate limits](limits.md#rate-limits).",
+    "recent_sign_in_required": "Sign in again, and repeat the request within ten minutes.",
     "second_factor_required": "Repeat the sign-in with `code`.",
     "signup_closed": "See [sign-up](../operations/sign-in.md).",
     "space_full": "Delete something, or ask for a higher [quota](../operations/communities.md).",

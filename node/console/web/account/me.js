@@ -12,6 +12,7 @@ import { Field, Name, Waiting, complain, isDeliverable, tell, useEmailDelivery, 
 import { PictureField } from "../ui/picture_field.js"
 import { to } from "../ui/route.js"
 import { AppPasswords, Proof, SecondFactor } from "./second_factor.js"
+import { Identities, RevokeAccess } from "./revoke_access.js"
 import { SessionName } from "./session_name.js"
 import { explain, explainField, language, say, speak } from "../words.js"
 
@@ -135,13 +136,15 @@ export function Data() {
 }
 
 export function View({ at: [part, event] }) {
+  const [revocations, setRevocations] = useState(0) // as a key, it reloads what a revocation changes
   if (part === "topics") return html`<${Topics} />`
   if (part === "scripts") return html`<${Scripts} event=${event} />`
-  return html`<div class="column"><div class="account"><h1>${say("me")}</h1><${AccountMenu} /></div>
+  return html`<div class="column" key=${revocations}><div class="account"><h1>${say("me")}</h1><${AccountMenu} /></div>
     <${Profile} /><p class="buttons"><a class="second button" href=${to("me", "scripts")}>${say("programs")}</a>
       <a class="second button" href=${to("me", "topics")}>${say("ownTopics")}</a></p>
     <${Notifications} /><${Privacy} /><${AutoReply} />
-    <${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${ApiKeys} /><${Sessions} /><${Calendar} /><${Blocked} /><${Data} />
+    <${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${ApiKeys} /><${Identities} /><${Sessions} />
+    <${RevokeAccess} onRevoked=${() => setRevocations(revocations + 1)} /><${Calendar} /><${Blocked} /><${Data} />
     <section class="card"><h2>${say("language")}</h2><p class="buttons">${Object.entries(LANGUAGES).map(([code, name]) => html`
       <button type="button" lang=${code} class=${code === language ? "" : "second"} aria-pressed=${String(code === language)} onClick=${() => speak(code)}>${name}</button>`)}</p></section>
   </div>`

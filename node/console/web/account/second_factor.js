@@ -72,11 +72,11 @@ export function SecondFactor() {
     close()
   }
   const steps = {
-    begin: () => html`<${Proof} key="begin" act=${begin} button=${say("goOn")} close=${close} />`,
+    begin: () => html`<${Proof} key="begin" optional act=${begin} button=${say("goOn")} close=${close} />`,
     confirm: () => html`<${Confirm} made=${shown} done=${showCodes} close=${close} />`,
     codes: () => html`<${Kept} text=${shown.join("\n")} hint=${say("recoveryHint")} close=${close} />`,
-    renew: () => html`<${Proof} key="renew" act=${renew} code=${true} button=${say("newCodes")} close=${close} />`,
-    end: () => html`<${Proof} key="end" act=${end} code=${true} button=${say("turnOff")} close=${close} />`,
+    renew: () => html`<${Proof} key="renew" optional act=${renew} code=${true} button=${say("newCodes")} close=${close} />`,
+    end: () => html`<${Proof} key="end" optional act=${end} code=${true} button=${say("turnOff")} close=${close} />`,
   }
   return html`<section class="card"><h2>${say("secondFactor")}</h2>
     ${step ? steps[step]() : state === undefined ? html`<${Waiting} />` : !state ? html`<p class="hint">${say("secondFactorHint")}</p>

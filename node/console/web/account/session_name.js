@@ -15,7 +15,7 @@ function clientOf(agent) {
   return browser && system ? say("browserOn", { browser, system }) : browser ?? agent.split(" ")[0].slice(0, 40)
 }
 
-export const SessionName = ({ session: { user_agent, remote, current } }) => html`<span class="session">
+export const SessionName = ({ session: { user_agent, remote, current, expired } }) => html`<span class="session">
   ${user_agent && html`<bdi title=${user_agent}>${clientOf(user_agent)}</bdi> `}
   ${current && html`<strong>(${say("thisSession")})</strong>`}${(user_agent || current) && html`<br />`}
-  <small>${remote}</small></span>`
+  <small>${remote}${expired && " · " + say("sessionExpired")}</small></span>`

@@ -3,6 +3,7 @@ import { learn } from "../words.js"
 
 const WORDS = {
   browserOn: ["{browser} on {system}", "{browser} sur {system}"],
+  sessionExpired: ["expired, but still gets reminders", "expirée, mais reçoit encore les rappels"],
   thisSession: ["this device", "cet appareil"],
 }
 

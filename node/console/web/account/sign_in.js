@@ -2,7 +2,7 @@
 import { html, useEffect, useState } from "../preact.js"
 import { LEFT, call, enter } from "../net/api.js"
 import { Bell } from "../ui/icons.js"
-import { Field, isDeliverable, tell, useOptions, useSubmit } from "../ui/parts.js"
+import { Field, complain, isDeliverable, tell, useOptions, useSubmit } from "../ui/parts.js"
 import { Providers, useProviders } from "./providers.js"
 import { go, route } from "../ui/route.js"
 import { explain, explainField, say } from "../words.js"
@@ -80,8 +80,9 @@ function Forgot({ back, mails }) {
 }
 
 export function Door() {
-  const { email_delivery: mails, requires_verified_email: needsEmail, signup } = useOptions(), isClosed = signup === "closed"
+  const { email_delivery: mails, email_sign_in: hasCodes, requires_verified_email: needsEmail, signup } = useOptions(), isClosed = signup === "closed"
   const [wantsNew, setNew] = useState(!localStorage.getItem(LEFT)), [forgot, setForgot] = useState(false)
+  const [byCode, setByCode] = useState(null) // the module, which the first view does not need
   const [place, code] = route.use(), [invitation, setInvitation] = useState()
   useEffect(() => {
     if (place !== "signup") return
@@ -99,9 +100,10 @@ export function Door() {
   return html`<main class="door">
     <h1><${Bell} />belfry</h1>
     <p class="lead">${say(lead)}</p>
-    ${forgot ? html`<${Forgot} mails=${mails} back=${() => setForgot(false)} />` : html`
+    ${byCode ? html`<${byCode.View} back=${() => setByCode(null)} />` : forgot ? html`<${Forgot} mails=${mails} back=${() => setForgot(false)} />` : html`
       <h2>${say(isNew ? "signUp" : "signIn")}</h2>
       ${isNew ? html`<${SignUp} key=${invitation ?? linked} invitation=${invitation ?? linked} mails=${mails} needsEmail=${needsEmail} />` : html`<${SignIn} directory=${directory} />
+        ${hasCodes && html`<p><button type="button" class="quiet wide" onClick=${() => import("./code_sign_in.js").then(setByCode, complain)}>${say("signInByCode")}</button></p>`}
         <p><button type="button" class="quiet wide" onClick=${() => setForgot(true)}>${say("forgot")}</button></p>`}
       <${Providers} all=${providers} invitation=${invitation ?? linked} />
       <p>${isClosed ? explain({ code: "signup_closed" })

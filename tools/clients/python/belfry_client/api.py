@@ -79,9 +79,28 @@ AccountPage = TypedDict('AccountPage', {
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
 })
+CodeLogin = TypedDict('CodeLogin', {
+    'email': 'str',
+    'code': 'str',
+    'second_factor_code': NotRequired['str'],
+})
 BrowserSession = TypedDict('BrowserSession', {
     'expires_in': 'int',
     'user': 'Account',
+})
+CredentialType = TypedDict('CredentialType', {
+    'name': 'str',
+    'description': 'str',
+    'created_by': 'list[str]',
+    'shown_by': NotRequired['str'],
+    'ended_by': 'list[str]',
+    'paused_by': 'list[str]',
+    'sends_notice': 'bool',
+})
+CredentialTypePage = TypedDict('CredentialTypePage', {
+    'items': 'list[CredentialType]',
+    'next_cursor': 'str | None',
+    'position': NotRequired['str'],
 })
 NewSignupInvitation = TypedDict('NewSignupInvitation', {
     'note': NotRequired['str'],
@@ -130,6 +149,7 @@ AuthOptions = TypedDict('AuthOptions', {
     'email_delivery': 'bool',
     'private': 'bool',
     'signup': "Literal['open', 'invite', 'closed']",
+    'email_sign_in': NotRequired['bool'],
 })
 Provider = TypedDict('Provider', {
     'provider': "Literal['oidc', 'ldap']",
@@ -147,6 +167,9 @@ SignedIn = TypedDict('SignedIn', {
     'remote': 'str',
     'user_agent': NotRequired['str'],
     'current': NotRequired['bool'],
+    'identity': NotRequired['str'],
+    'expires_at': NotRequired['str'],
+    'expired': NotRequired['bool'],
 })
 SignedInPage = TypedDict('SignedInPage', {
     'items': 'list[SignedIn]',
@@ -615,7 +638,7 @@ ReceivedInvitationPage = TypedDict('ReceivedInvitationPage', {
 Mail = TypedDict('Mail', {
     'id': 'str',
     'account': 'str',
-    'type': "Literal['password', 'address', 'reminder', 'code', 'unverified', 'address_changed', 'password_changed', 'second_factor_enabled', 'second_factor_disabled', 'recovery_codes_changed']",
+    'type': "Literal['password', 'address', 'reminder', 'code', 'unverified', 'address_changed', 'password_changed', 'second_factor_enabled', 'second_factor_disabled', 'recovery_codes_changed', 'api_key_created', 'app_password_created', 'identity_linked', 'calendar_feed_created', 'webhook_set', 'recovery_code_used', 'username_changed', 'credentials_revoked', 'account_recovered', 'account_deleted', 'sign_in_code']",
     'status': "Literal['waiting', 'sending', 'given_up']",
     'created_at': 'str',
     'attempts': NotRequired['int'],
@@ -760,6 +783,9 @@ Topic = TypedDict('Topic', {
     'batch_retries': NotRequired['bool'],
     'keep_metadata': NotRequired['bool'],
     'tags': NotRequired['dict[str, str]'],
+    'tenant_max_backlog': NotRequired['int'],
+    'scope_by_tenant': NotRequired['bool'],
+    'max_schedules': NotRequired['int'],
     'dedup_bytes': NotRequired['int'],
 })
 TopicPage = TypedDict('TopicPage', {
@@ -811,6 +837,9 @@ NewAutoReply = TypedDict('NewAutoReply', {
     'text': 'str',
     'enabled': NotRequired['bool'],
     'updated_at': NotRequired['Any'],
+})
+CredentialRevocation = TypedDict('CredentialRevocation', {
+    'password': NotRequired['str'],
 })
 AccountDeletion = TypedDict('AccountDeletion', {
     'keep_messages': NotRequired['bool'],
@@ -1420,6 +1449,9 @@ TopicSettings = TypedDict('TopicSettings', {
     'batch_retries': NotRequired['bool'],
     'keep_metadata': NotRequired['bool'],
     'tags': NotRequired['dict[str, str]'],
+    'tenant_max_backlog': NotRequired['int'],
+    'scope_by_tenant': NotRequired['bool'],
+    'max_schedules': NotRequired['int'],
     'name': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
@@ -1458,6 +1490,9 @@ TopicPatch = TypedDict('TopicPatch', {
     'batch_retries': NotRequired['bool'],
     'keep_metadata': NotRequired['bool'],
     'tags': NotRequired['dict[str, str]'],
+    'tenant_max_backlog': NotRequired['int'],
+    'scope_by_tenant': NotRequired['bool'],
+    'max_schedules': NotRequired['int'],
 })
 DelayedMessage = TypedDict('DelayedMessage', {
     'id': 'str',
@@ -1505,11 +1540,12 @@ Group = TypedDict('Group', {
     'rate_limit': NotRequired['int'],
     'rate_window_ms': NotRequired['int'],
     'dead_letter_topic': NotRequired['str'],
-    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'no_consumer', 'key']"],
+    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
     'dropped_by': NotRequired['DropCounts'],
     'tenant_max_in_flight': NotRequired['int'],
     'tenant_rate_limit': NotRequired['int'],
     'tenant_rate_window_ms': NotRequired['int'],
+    'tenant_order': NotRequired["Literal['round_robin', 'fewest_in_flight']"],
     'tenants': NotRequired['int'],
     'held_tenants': NotRequired['int'],
 })
@@ -1772,6 +1808,7 @@ GroupSettings = TypedDict('GroupSettings', {
     'tenant_max_in_flight': NotRequired['int'],
     'tenant_rate_limit': NotRequired['int'],
     'tenant_rate_window_ms': NotRequired['int'],
+    'tenant_order': NotRequired["Literal['round_robin', 'fewest_in_flight']"],
     'group': NotRequired['Any'],
     'depth': NotRequired['Any'],
     'in_flight': NotRequired['Any'],
@@ -1897,13 +1934,27 @@ Delivery = TypedDict('Delivery', {
     'last_error': NotRequired['str'],
     'first_delivered_at': NotRequired['str'],
 })
+TenantSettings = TypedDict('TenantSettings', {
+    'tenant': 'str',
+    'paused': NotRequired['bool'],
+    'max_in_flight': NotRequired['int'],
+    'rate_limit': NotRequired['int'],
+    'rate_window_ms': NotRequired['int'],
+    'max_backlog': NotRequired['int'],
+    'paused_until': NotRequired['str'],
+})
+TenantSettingsPage = TypedDict('TenantSettingsPage', {
+    'items': 'list[TenantSettings]',
+    'next_cursor': 'str | None',
+    'position': NotRequired['str'],
+})
 Tenant = TypedDict('Tenant', {
     'tenant': 'str',
     'depth': 'int',
     'parked': 'int',
     'in_flight': 'int',
     'waiting': 'int',
-    'held_by': NotRequired["Literal['tenant_max_in_flight', 'tenant_rate_limit']"],
+    'held_by': NotRequired["Literal['tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused']"],
 })
 TenantPage = TypedDict('TenantPage', {
     'items': 'list[Tenant]',
@@ -1998,7 +2049,7 @@ JobState = TypedDict('JobState', {
     'last_error': NotRequired['str'],
     'progress': NotRequired['Any'],
     'result': NotRequired['Any'],
-    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'no_consumer', 'key']"],
+    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
     'finished': NotRequired['bool'],
 })
 AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValueInvitationReceived | AccountEventValueInvitationEnded | AccountEventValueDoNotDisturbChanged'
@@ -2729,6 +2780,9 @@ QueueEventValue_ = TypedDict('QueueEventValue_', {
 QueueEventValue_Data = TypedDict('QueueEventValue_Data', {
     'reason': 'str',
 })
+RequestSignInCodeBody = TypedDict('RequestSignInCodeBody', {
+    'email': 'str',
+})
 KeepSessionBody = TypedDict('KeepSessionBody', {
     'refresh_token': NotRequired['str'],
 })
@@ -2741,6 +2795,7 @@ ForgetPasswordBody = TypedDict('ForgetPasswordBody', {
 UsePasswordLinkBody = TypedDict('UsePasswordLinkBody', {
     'token': 'str',
     'new': 'str',
+    'revoke_credentials': NotRequired['bool'],
 })
 RefreshSessionBody = TypedDict('RefreshSessionBody', {
     'refresh_token': 'str',
@@ -2764,6 +2819,7 @@ MakeAppPasswordBody = TypedDict('MakeAppPasswordBody', {
 ChangePasswordBody = TypedDict('ChangePasswordBody', {
     'old': 'str',
     'new': 'str',
+    'revoke_credentials': NotRequired['bool'],
 })
 SendPostBody = TypedDict('SendPostBody', {
     'text': NotRequired['str'],
@@ -2786,17 +2842,17 @@ SendPostBody = TypedDict('SendPostBody', {
     'channels': NotRequired['Any'],
 })
 BeginSecondFactorBody = TypedDict('BeginSecondFactorBody', {
-    'password': 'str',
+    'password': NotRequired['str'],
 })
 ConfirmSecondFactorBody = TypedDict('ConfirmSecondFactorBody', {
     'code': 'str',
 })
 DisableSecondFactorBody = TypedDict('DisableSecondFactorBody', {
-    'password': 'str',
+    'password': NotRequired['str'],
     'code': 'str',
 })
 MakeRecoveryCodesBody = TypedDict('MakeRecoveryCodesBody', {
-    'password': 'str',
+    'password': NotRequired['str'],
     'code': 'str',
 })
 DrainNodeResult = TypedDict('DrainNodeResult', {
@@ -2822,6 +2878,9 @@ PublishMessagesBody = TypedDict('PublishMessagesBody', {
     'messages': 'list[NewMessage]',
     'ids': NotRequired['Any'],
     'outcomes': NotRequired['Any'],
+})
+PurgeTenantBody = TypedDict('PurgeTenantBody', {
+    'tenant': 'str',
 })
 PutUserEmailBody = TypedDict('PutUserEmailBody', {
     'email': 'str',
@@ -2877,6 +2936,7 @@ NackMessagesBody = TypedDict('NackMessagesBody', {
 })
 PauseGroupBody = TypedDict('PauseGroupBody', {
     'duration_ms': NotRequired['int'],
+    'tenant': NotRequired['str'],
 })
 ReceiveMessagesBody = TypedDict('ReceiveMessagesBody', {
     'max': NotRequired['int'],
@@ -2889,9 +2949,21 @@ ReleaseMessagesBody = TypedDict('ReleaseMessagesBody', {
     'receipts': 'list[str]',
     'delay_ms': NotRequired['int'],
 })
+ResumeGroupBody = TypedDict('ResumeGroupBody', {
+    'tenant': NotRequired['str'],
+})
 SeekGroupBody = TypedDict('SeekGroupBody', {
     'to': "Literal['start', 'end', 'time']",
     'time': NotRequired['str'],
+})
+PutTenantSettingsBody = TypedDict('PutTenantSettingsBody', {
+    'paused': NotRequired['bool'],
+    'max_in_flight': NotRequired['int'],
+    'rate_limit': NotRequired['int'],
+    'rate_window_ms': NotRequired['int'],
+    'max_backlog': NotRequired['int'],
+    'tenant': NotRequired['Any'],
+    'paused_until': NotRequired['Any'],
 })
 PutWebhookBody = TypedDict('PutWebhookBody', {
     'url': 'str',
@@ -2911,7 +2983,10 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'list_api_keys': ('GET', '/v1/api-keys', 'safe', None, True),
     'create_api_key': ('POST', '/v1/api-keys', 'once', 'application/json', True),
     'make_first_administrator': ('POST', '/v1/auth/administrator', 'once', 'application/json', True),
+    'request_sign_in_code': ('POST', '/v1/auth/code', 'once', 'application/json', False),
+    'log_in_by_code': ('POST', '/v1/auth/code/session', 'once', 'application/json', True),
     'keep_session': ('POST', '/v1/auth/cookie', 'once', 'application/json', True),
+    'list_credential_types': ('GET', '/v1/auth/credential-types', 'safe', None, True),
     'verify_email': ('POST', '/v1/auth/email', 'once', 'application/json', False),
     'forget_password': ('POST', '/v1/auth/forgot', 'once', 'application/json', False),
     'list_signup_invitations': ('GET', '/v1/auth/invitations', 'safe', None, True),
@@ -2995,6 +3070,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_auto_reply': ('GET', '/v1/users/me/auto-reply', 'safe', None, True),
     'put_auto_reply': ('PUT', '/v1/users/me/auto-reply', 'edit', 'application/json', True),
     'delete_auto_reply': ('DELETE', '/v1/users/me/auto-reply', 'delete', None, False),
+    'revoke_credentials': ('POST', '/v1/users/me/credentials/revoke', 'key', 'application/json', False),
     'delete_me_with_password': ('POST', '/v1/users/me/deletion', 'once', 'application/json', False),
     'get_do_not_disturb': ('GET', '/v1/users/me/do-not-disturb', 'safe', None, True),
     'put_do_not_disturb': ('PUT', '/v1/users/me/do-not-disturb', 'safe', 'application/json', True),
@@ -3114,6 +3190,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_moves': ('GET', '/v1/topics/{topic}/moves', 'safe', None, True),
     'start_move': ('POST', '/v1/topics/{topic}/moves', 'once', 'application/json', True),
     'purge_topic': ('POST', '/v1/topics/{topic}/purge', 'once', None, True),
+    'purge_tenant': ('POST', '/v1/topics/{topic}/purge-tenant', 'key', 'application/json', True),
     'list_schedules': ('GET', '/v1/topics/{topic}/schedules', 'safe', None, True),
     'trim_topic': ('POST', '/v1/topics/{topic}/trim', 'once', None, True),
     'end_app_password': ('DELETE', '/v1/users/me/app-passwords/{id}', 'delete', None, False),
@@ -3182,8 +3259,11 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'pause_group': ('POST', '/v1/topics/{topic}/groups/{group}/pause', 'once', 'application/json', False),
     'receive_messages': ('POST', '/v1/topics/{topic}/groups/{group}/receive', 'safe', 'application/json', True),
     'release_messages': ('POST', '/v1/topics/{topic}/groups/{group}/release', 'safe', 'application/json', True),
-    'resume_group': ('POST', '/v1/topics/{topic}/groups/{group}/resume', 'once', None, False),
+    'resume_group': ('POST', '/v1/topics/{topic}/groups/{group}/resume', 'once', 'application/json', False),
     'seek_group': ('POST', '/v1/topics/{topic}/groups/{group}/seek', 'once', 'application/json', False),
+    'list_tenant_settings': ('GET', '/v1/topics/{topic}/groups/{group}/tenant-settings', 'safe', None, True),
+    'put_tenant_settings': ('PUT', '/v1/topics/{topic}/groups/{group}/tenant-settings', 'safe', 'application/json', True),
+    'delete_tenant_settings': ('DELETE', '/v1/topics/{topic}/groups/{group}/tenant-settings', 'delete', None, False),
     'list_tenants': ('GET', '/v1/topics/{topic}/groups/{group}/tenants', 'safe', None, True),
     'get_webhook': ('GET', '/v1/topics/{topic}/groups/{group}/webhook', 'safe', None, True),
     'put_webhook': ('PUT', '/v1/topics/{topic}/groups/{group}/webhook', 'safe', 'application/json', True),
@@ -3255,9 +3335,21 @@ class Api:
         'Create the first administrator with the link from the log (POST /v1/auth/administrator)'
         return cast('Session', self._call('make_first_administrator', {}, body, headers))
 
+    def request_sign_in_code(self, body: RequestSignInCodeBody, *, headers: Mapping[str, str] | None = None) -> None:
+        'Request a sign-in code by email (POST /v1/auth/code)'
+        self._call('request_sign_in_code', {}, body, headers)
+
+    def log_in_by_code(self, body: CodeLogin, *, headers: Mapping[str, str] | None = None) -> Session:
+        'Sign in with an emailed code (POST /v1/auth/code/session)'
+        return cast('Session', self._call('log_in_by_code', {}, body, headers))
+
     def keep_session(self, body: KeepSessionBody | None = None, *, headers: Mapping[str, str] | None = None) -> BrowserSession:
         'Store the session in browser cookies (POST /v1/auth/cookie)'
         return cast('BrowserSession', self._call('keep_session', {}, body, headers))
+
+    def list_credential_types(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> CredentialTypePage:
+        'List the kinds of credentials, and what ends each (GET /v1/auth/credential-types)'
+        return cast('CredentialTypePage', self._call('list_credential_types', {'consistency': consistency}, None, headers))
 
     def verify_email(self, body: VerifyEmailBody, *, headers: Mapping[str, str] | None = None) -> None:
         'Verify an email address with the emailed token (POST /v1/auth/email)'
@@ -3591,6 +3683,10 @@ class Api:
         'Turn off your auto-reply (DELETE /v1/users/me/auto-reply)'
         self._call('delete_auto_reply', {}, None, headers)
 
+    def revoke_credentials(self, body: CredentialRevocation | None = None, *, headers: Mapping[str, str] | None = None) -> None:
+        'Revoke all access to your account but this session (POST /v1/users/me/credentials/revoke)'
+        self._call('revoke_credentials', {}, body, headers)
+
     def delete_me_with_password(self, body: AccountDeletion | None = None, *, headers: Mapping[str, str] | None = None) -> None:
         'Delete your account after a password check (POST /v1/users/me/deletion)'
         self._call('delete_me_with_password', {}, body, headers)
@@ -3667,7 +3763,7 @@ class Api:
         'Get the two-factor status and the number of recovery codes left (GET /v1/users/me/second-factor)'
         return cast('SecondFactor', self._call('get_second_factor', {'consistency': consistency}, None, headers))
 
-    def begin_second_factor(self, body: BeginSecondFactorBody, *, headers: Mapping[str, str] | None = None) -> NewSecondFactor:
+    def begin_second_factor(self, body: BeginSecondFactorBody | None = None, *, headers: Mapping[str, str] | None = None) -> NewSecondFactor:
         'Start two-factor authentication setup: create a TOTP secret (POST /v1/users/me/second-factor)'
         return cast('NewSecondFactor', self._call('begin_second_factor', {}, body, headers))
 
@@ -4035,9 +4131,9 @@ class Api:
         'Delete a topic with its messages and groups (DELETE /v1/topics/{topic})'
         self._call('delete_topic', {'topic': topic}, None, headers)
 
-    def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DelayedMessagePage:
+    def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DelayedMessagePage:
         'List delayed messages (GET /v1/topics/{topic}/delayed-messages)'
-        return cast('DelayedMessagePage', self._call('list_delayed_messages', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('DelayedMessagePage', self._call('list_delayed_messages', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
     def list_groups(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> GroupPage:
         "List a topic's consumer groups (GET /v1/topics/{topic}/groups)"
@@ -4066,6 +4162,10 @@ class Api:
     def purge_topic(self, topic: str, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
         'Erase all messages of a topic (POST /v1/topics/{topic}/purge)'
         return cast('TopicPurged', self._call('purge_topic', {'topic': topic}, None, headers))
+
+    def purge_tenant(self, topic: str, body: PurgeTenantBody, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
+        'Erase all messages of one tenant (POST /v1/topics/{topic}/purge-tenant)'
+        return cast('TopicPurged', self._call('purge_tenant', {'topic': topic}, body, headers))
 
     def list_schedules(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SchedulePage:
         "List a topic's schedules (GET /v1/topics/{topic}/schedules)"
@@ -4295,9 +4395,9 @@ class Api:
         "List a group's consumers (GET /v1/topics/{topic}/groups/{group}/consumers)"
         return cast('ConsumerPage', self._call('list_consumers', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
-    def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DeadLetterPage:
+    def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DeadLetterPage:
         'List dead letters (GET /v1/topics/{topic}/groups/{group}/dead-letters)'
-        return cast('DeadLetterPage', self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('DeadLetterPage', self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
     def delete_dead_letters(self, topic: str, group: str, *, headers: Mapping[str, str] | None = None) -> DeadLettersDone:
         'Delete dead letters (DELETE /v1/topics/{topic}/groups/{group}/dead-letters)'
@@ -4319,9 +4419,9 @@ class Api:
         "Get a group's backlog and rates in the last hour (GET /v1/topics/{topic}/groups/{group}/history)"
         return cast('GroupHistory', self._call('get_group_history', {'topic': topic, 'group': group, 'consistency': consistency}, None, headers))
 
-    def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ListedJobPage:
+    def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ListedJobPage:
         "List a group's jobs in one state (GET /v1/topics/{topic}/groups/{group}/jobs)"
-        return cast('ListedJobPage', self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('ListedJobPage', self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
     def nack_messages(self, topic: str, group: str, body: NackMessagesBody | None = None, *, headers: Mapping[str, str] | None = None) -> Settled:
         'Return messages for redelivery (nack) (POST /v1/topics/{topic}/groups/{group}/nack)'
@@ -4339,13 +4439,25 @@ class Api:
         'Return messages without using an attempt (POST /v1/topics/{topic}/groups/{group}/release)'
         return cast('Settled', self._call('release_messages', {'topic': topic, 'group': group}, body, headers))
 
-    def resume_group(self, topic: str, group: str, *, headers: Mapping[str, str] | None = None) -> None:
+    def resume_group(self, topic: str, group: str, body: ResumeGroupBody | None = None, *, headers: Mapping[str, str] | None = None) -> None:
         'Resume a consumer group (POST /v1/topics/{topic}/groups/{group}/resume)'
-        self._call('resume_group', {'topic': topic, 'group': group}, None, headers)
+        self._call('resume_group', {'topic': topic, 'group': group}, body, headers)
 
     def seek_group(self, topic: str, group: str, body: SeekGroupBody, *, headers: Mapping[str, str] | None = None) -> None:
         'Seek a consumer group to another position (POST /v1/topics/{topic}/groups/{group}/seek)'
         self._call('seek_group', {'topic': topic, 'group': group}, body, headers)
+
+    def list_tenant_settings(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TenantSettingsPage:
+        'List the tenants with their own settings (GET /v1/topics/{topic}/groups/{group}/tenant-settings)'
+        return cast('TenantSettingsPage', self._call('list_tenant_settings', {'topic': topic, 'group': group, 'tenant': tenant, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+
+    def put_tenant_settings(self, topic: str, group: str, body: PutTenantSettingsBody | None = None, *, tenant: str, replace: bool | None = None, headers: Mapping[str, str] | None = None) -> TenantSettings:
+        'Give one tenant its own limits (PUT /v1/topics/{topic}/groups/{group}/tenant-settings)'
+        return cast('TenantSettings', self._call('put_tenant_settings', {'tenant': tenant, 'topic': topic, 'group': group, 'replace': replace}, body, headers))
+
+    def delete_tenant_settings(self, topic: str, group: str, *, tenant: str, headers: Mapping[str, str] | None = None) -> None:
+        "Delete a tenant's own settings (DELETE /v1/topics/{topic}/groups/{group}/tenant-settings)"
+        self._call('delete_tenant_settings', {'topic': topic, 'group': group, 'tenant': tenant}, None, headers)
 
     def list_tenants(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TenantPage:
         "List a group's largest tenants (GET /v1/topics/{topic}/groups/{group}/tenants)"
@@ -4445,6 +4557,10 @@ class Lists:
     def list_api_keys(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ApiKey]:
         'List your API keys (GET /v1/api-keys)'
         return cast('Iterator[ApiKey]', self._call('list_api_keys', {'consistency': consistency}, None, headers))
+
+    def list_credential_types(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[CredentialType]:
+        'List the kinds of credentials, and what ends each (GET /v1/auth/credential-types)'
+        return cast('Iterator[CredentialType]', self._call('list_credential_types', {'consistency': consistency}, None, headers))
 
     def list_signup_invitations(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[SignupInvitation]:
         'List unexpired sign-up invitations, newest first (GET /v1/auth/invitations)'
@@ -4622,9 +4738,9 @@ class Lists:
         "Search a community's messages, newest first (GET /v1/spaces/{id}/search)"
         return cast('Iterator[ChannelMessage]', self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
-    def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[DelayedMessage]:
+    def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[DelayedMessage]:
         'List delayed messages (GET /v1/topics/{topic}/delayed-messages)'
-        return cast('Iterator[DelayedMessage]', self._call('list_delayed_messages', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('Iterator[DelayedMessage]', self._call('list_delayed_messages', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
     def list_groups(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Group]:
         "List a topic's consumer groups (GET /v1/topics/{topic}/groups)"
@@ -4670,13 +4786,17 @@ class Lists:
         "List a group's consumers (GET /v1/topics/{topic}/groups/{group}/consumers)"
         return cast('Iterator[Consumer]', self._call('list_consumers', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
-    def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[DeadLetter]:
+    def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[DeadLetter]:
         'List dead letters (GET /v1/topics/{topic}/groups/{group}/dead-letters)'
-        return cast('Iterator[DeadLetter]', self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('Iterator[DeadLetter]', self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
-    def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ListedJob]:
+    def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ListedJob]:
         "List a group's jobs in one state (GET /v1/topics/{topic}/groups/{group}/jobs)"
-        return cast('Iterator[ListedJob]', self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('Iterator[ListedJob]', self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
+
+    def list_tenant_settings(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[TenantSettings]:
+        'List the tenants with their own settings (GET /v1/topics/{topic}/groups/{group}/tenant-settings)'
+        return cast('Iterator[TenantSettings]', self._call('list_tenant_settings', {'topic': topic, 'group': group, 'tenant': tenant, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
     def list_tenants(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Tenant]:
         "List a group's largest tenants (GET /v1/topics/{topic}/groups/{group}/tenants)"
@@ -4729,9 +4849,21 @@ class AsyncApi:
         'Create the first administrator with the link from the log (POST /v1/auth/administrator)'
         return cast('Session', await self._call('make_first_administrator', {}, body, headers))
 
+    async def request_sign_in_code(self, body: RequestSignInCodeBody, *, headers: Mapping[str, str] | None = None) -> None:
+        'Request a sign-in code by email (POST /v1/auth/code)'
+        await self._call('request_sign_in_code', {}, body, headers)
+
+    async def log_in_by_code(self, body: CodeLogin, *, headers: Mapping[str, str] | None = None) -> Session:
+        'Sign in with an emailed code (POST /v1/auth/code/session)'
+        return cast('Session', await self._call('log_in_by_code', {}, body, headers))
+
     async def keep_session(self, body: KeepSessionBody | None = None, *, headers: Mapping[str, str] | None = None) -> BrowserSession:
         'Store the session in browser cookies (POST /v1/auth/cookie)'
         return cast('BrowserSession', await self._call('keep_session', {}, body, headers))
+
+    async def list_credential_types(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> CredentialTypePage:
+        'List the kinds of credentials, and what ends each (GET /v1/auth/credential-types)'
+        return cast('CredentialTypePage', await self._call('list_credential_types', {'consistency': consistency}, None, headers))
 
     async def verify_email(self, body: VerifyEmailBody, *, headers: Mapping[str, str] | None = None) -> None:
         'Verify an email address with the emailed token (POST /v1/auth/email)'
@@ -5065,6 +5197,10 @@ class AsyncApi:
         'Turn off your auto-reply (DELETE /v1/users/me/auto-reply)'
         await self._call('delete_auto_reply', {}, None, headers)
 
+    async def revoke_credentials(self, body: CredentialRevocation | None = None, *, headers: Mapping[str, str] | None = None) -> None:
+        'Revoke all access to your account but this session (POST /v1/users/me/credentials/revoke)'
+        await self._call('revoke_credentials', {}, body, headers)
+
     async def delete_me_with_password(self, body: AccountDeletion | None = None, *, headers: Mapping[str, str] | None = None) -> None:
         'Delete your account after a password check (POST /v1/users/me/deletion)'
         await self._call('delete_me_with_password', {}, body, headers)
@@ -5141,7 +5277,7 @@ class AsyncApi:
         'Get the two-factor status and the number of recovery codes left (GET /v1/users/me/second-factor)'
         return cast('SecondFactor', await self._call('get_second_factor', {'consistency': consistency}, None, headers))
 
-    async def begin_second_factor(self, body: BeginSecondFactorBody, *, headers: Mapping[str, str] | None = None) -> NewSecondFactor:
+    async def begin_second_factor(self, body: BeginSecondFactorBody | None = None, *, headers: Mapping[str, str] | None = None) -> NewSecondFactor:
         'Start two-factor authentication setup: create a TOTP secret (POST /v1/users/me/second-factor)'
         return cast('NewSecondFactor', await self._call('begin_second_factor', {}, body, headers))
 
@@ -5509,9 +5645,9 @@ class AsyncApi:
         'Delete a topic with its messages and groups (DELETE /v1/topics/{topic})'
         await self._call('delete_topic', {'topic': topic}, None, headers)
 
-    async def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DelayedMessagePage:
+    async def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DelayedMessagePage:
         'List delayed messages (GET /v1/topics/{topic}/delayed-messages)'
-        return cast('DelayedMessagePage', await self._call('list_delayed_messages', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('DelayedMessagePage', await self._call('list_delayed_messages', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
     async def list_groups(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> GroupPage:
         "List a topic's consumer groups (GET /v1/topics/{topic}/groups)"
@@ -5540,6 +5676,10 @@ class AsyncApi:
     async def purge_topic(self, topic: str, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
         'Erase all messages of a topic (POST /v1/topics/{topic}/purge)'
         return cast('TopicPurged', await self._call('purge_topic', {'topic': topic}, None, headers))
+
+    async def purge_tenant(self, topic: str, body: PurgeTenantBody, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
+        'Erase all messages of one tenant (POST /v1/topics/{topic}/purge-tenant)'
+        return cast('TopicPurged', await self._call('purge_tenant', {'topic': topic}, body, headers))
 
     async def list_schedules(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SchedulePage:
         "List a topic's schedules (GET /v1/topics/{topic}/schedules)"
@@ -5769,9 +5909,9 @@ class AsyncApi:
         "List a group's consumers (GET /v1/topics/{topic}/groups/{group}/consumers)"
         return cast('ConsumerPage', await self._call('list_consumers', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
-    async def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DeadLetterPage:
+    async def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DeadLetterPage:
         'List dead letters (GET /v1/topics/{topic}/groups/{group}/dead-letters)'
-        return cast('DeadLetterPage', await self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('DeadLetterPage', await self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
     async def delete_dead_letters(self, topic: str, group: str, *, headers: Mapping[str, str] | None = None) -> DeadLettersDone:
         'Delete dead letters (DELETE /v1/topics/{topic}/groups/{group}/dead-letters)'
@@ -5793,9 +5933,9 @@ class AsyncApi:
         "Get a group's backlog and rates in the last hour (GET /v1/topics/{topic}/groups/{group}/history)"
         return cast('GroupHistory', await self._call('get_group_history', {'topic': topic, 'group': group, 'consistency': consistency}, None, headers))
 
-    async def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ListedJobPage:
+    async def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ListedJobPage:
         "List a group's jobs in one state (GET /v1/topics/{topic}/groups/{group}/jobs)"
-        return cast('ListedJobPage', await self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('ListedJobPage', await self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
     async def nack_messages(self, topic: str, group: str, body: NackMessagesBody | None = None, *, headers: Mapping[str, str] | None = None) -> Settled:
         'Return messages for redelivery (nack) (POST /v1/topics/{topic}/groups/{group}/nack)'
@@ -5813,13 +5953,25 @@ class AsyncApi:
         'Return messages without using an attempt (POST /v1/topics/{topic}/groups/{group}/release)'
         return cast('Settled', await self._call('release_messages', {'topic': topic, 'group': group}, body, headers))
 
-    async def resume_group(self, topic: str, group: str, *, headers: Mapping[str, str] | None = None) -> None:
+    async def resume_group(self, topic: str, group: str, body: ResumeGroupBody | None = None, *, headers: Mapping[str, str] | None = None) -> None:
         'Resume a consumer group (POST /v1/topics/{topic}/groups/{group}/resume)'
-        await self._call('resume_group', {'topic': topic, 'group': group}, None, headers)
+        await self._call('resume_group', {'topic': topic, 'group': group}, body, headers)
 
     async def seek_group(self, topic: str, group: str, body: SeekGroupBody, *, headers: Mapping[str, str] | None = None) -> None:
         'Seek a consumer group to another position (POST /v1/topics/{topic}/groups/{group}/seek)'
         await self._call('seek_group', {'topic': topic, 'group': group}, body, headers)
+
+    async def list_tenant_settings(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TenantSettingsPage:
+        'List the tenants with their own settings (GET /v1/topics/{topic}/groups/{group}/tenant-settings)'
+        return cast('TenantSettingsPage', await self._call('list_tenant_settings', {'topic': topic, 'group': group, 'tenant': tenant, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+
+    async def put_tenant_settings(self, topic: str, group: str, body: PutTenantSettingsBody | None = None, *, tenant: str, replace: bool | None = None, headers: Mapping[str, str] | None = None) -> TenantSettings:
+        'Give one tenant its own limits (PUT /v1/topics/{topic}/groups/{group}/tenant-settings)'
+        return cast('TenantSettings', await self._call('put_tenant_settings', {'tenant': tenant, 'topic': topic, 'group': group, 'replace': replace}, body, headers))
+
+    async def delete_tenant_settings(self, topic: str, group: str, *, tenant: str, headers: Mapping[str, str] | None = None) -> None:
+        "Delete a tenant's own settings (DELETE /v1/topics/{topic}/groups/{group}/tenant-settings)"
+        await self._call('delete_tenant_settings', {'topic': topic, 'group': group, 'tenant': tenant}, None, headers)
 
     async def list_tenants(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TenantPage:
         "List a group's largest tenants (GET /v1/topics/{topic}/groups/{group}/tenants)"
@@ -5919,6 +6071,10 @@ class AsyncLists:
     def list_api_keys(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ApiKey]:
         'List your API keys (GET /v1/api-keys)'
         return cast('AsyncIterator[ApiKey]', self._call('list_api_keys', {'consistency': consistency}, None, headers))
+
+    def list_credential_types(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[CredentialType]:
+        'List the kinds of credentials, and what ends each (GET /v1/auth/credential-types)'
+        return cast('AsyncIterator[CredentialType]', self._call('list_credential_types', {'consistency': consistency}, None, headers))
 
     def list_signup_invitations(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[SignupInvitation]:
         'List unexpired sign-up invitations, newest first (GET /v1/auth/invitations)'
@@ -6096,9 +6252,9 @@ class AsyncLists:
         "Search a community's messages, newest first (GET /v1/spaces/{id}/search)"
         return cast('AsyncIterator[ChannelMessage]', self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
-    def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[DelayedMessage]:
+    def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[DelayedMessage]:
         'List delayed messages (GET /v1/topics/{topic}/delayed-messages)'
-        return cast('AsyncIterator[DelayedMessage]', self._call('list_delayed_messages', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[DelayedMessage]', self._call('list_delayed_messages', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
     def list_groups(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Group]:
         "List a topic's consumer groups (GET /v1/topics/{topic}/groups)"
@@ -6144,13 +6300,17 @@ class AsyncLists:
         "List a group's consumers (GET /v1/topics/{topic}/groups/{group}/consumers)"
         return cast('AsyncIterator[Consumer]', self._call('list_consumers', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
-    def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[DeadLetter]:
+    def list_dead_letters(self, topic: str, group: str, *, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[DeadLetter]:
         'List dead letters (GET /v1/topics/{topic}/groups/{group}/dead-letters)'
-        return cast('AsyncIterator[DeadLetter]', self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[DeadLetter]', self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
-    def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ListedJob]:
+    def list_jobs(self, topic: str, group: str, *, state: Literal['ready', 'in_flight', 'waiting', 'done'] | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ListedJob]:
         "List a group's jobs in one state (GET /v1/topics/{topic}/groups/{group}/jobs)"
-        return cast('AsyncIterator[ListedJob]', self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[ListedJob]', self._call('list_jobs', {'topic': topic, 'group': group, 'state': state, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
+
+    def list_tenant_settings(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[TenantSettings]:
+        'List the tenants with their own settings (GET /v1/topics/{topic}/groups/{group}/tenant-settings)'
+        return cast('AsyncIterator[TenantSettings]', self._call('list_tenant_settings', {'topic': topic, 'group': group, 'tenant': tenant, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
     def list_tenants(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Tenant]:
         "List a group's largest tenants (GET /v1/topics/{topic}/groups/{group}/tenants)"

@@ -17,7 +17,7 @@ from explorer.vocabulary import PASSWORD
 from harness import Response
 
 # These describe the cluster, sample over time, fetch from elsewhere, or show a random partition.
-UNREAD = re.compile(r"^/v1/(nodes|people|cluster/|push/key|auth/(options|providers)|reminders.ics)"
+UNREAD = re.compile(r"^/v1/(nodes|people|cluster/|push/key|auth/(options|providers|credential-types)|reminders.ics)"
                     r"|/history$|/preview|/topics/.*/messages$")
 # A read that needs a session.
 SESSION_PATHS = {NATIVE: "/v1/reminders", "tasks": "/tasks", "remindme": "/api/profile/", "minitwit": "/",

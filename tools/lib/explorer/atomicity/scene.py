@@ -152,6 +152,7 @@ class Scene:
         """Gives the owner one of each kind, so that it shows which of them a request ends."""
         key = self.send("POST", "/v1/api-keys", self.owner, name="key").json
         self.credentials |= {"API key": (NATIVE, bearer(key["key"]))}
+        self.send("PUT", "/v1/users/me/auto-reply", self.owner, text="away")  # a delegation
         self.produce(self.session.operations["POST /v1/auth/login"], {})
         self.session.accounts.credentials(self.owner, "tasks")
 

@@ -1,0 +1,121 @@
+"""Idle and total lifetimes of sessions, and sessions whose reason has gone."""
+import pytest
+
+from beep import Beep
+from chat_users import PASSWORD
+from credential_site import Owner, credential_site
+from facade import Product
+from harness.client import expect
+from harness.hooks import advance
+
+STRICT = ("--session-idle-s", "20m", "--session-max-s", "1h", "--sso-session-max-s", "30m",
+          "--end-sessions-with-identity", "--reauthenticate-email-change")
+
+
+@pytest.fixture(scope="module")
+def strict():
+    with credential_site(*STRICT) as made:
+        yield made
+
+
+@pytest.fixture(scope="module")
+def usual():
+    with credential_site() as made:
+        yield made
+
+
+def new_session(user):
+    return expect(user.site.post("login", login=user.name, password=PASSWORD), 200)
+
+
+def refreshes(site, session):
+    response = site.post("refresh", refresh_token=session["refresh_token"])
+    session.update(response.json)
+    return response.status == 200
+
+
+def at_beep(user):
+    browser = Beep(user.site.beep_port)
+    expect(browser.sign_in(user.name, PASSWORD), 200)
+    return browser
+
+
+def test_an_idle_session_ends_with_all_its_tokens(strict):
+    ada, tasks = Owner(strict, verifies=False), Product(strict.tasks_port)
+    session, browser = new_session(ada), at_beep(ada)
+    tasks.token = expect(tasks.post("/users/login", {"email": ada.name, "password": PASSWORD}), 200)["token"]
+    assert session["expires_in"] == 600
+    advance(strict, minutes=21)
+    assert not refreshes(strict, session)
+    assert browser.get("/users/@me").status == tasks.get("/tasks").status == 401
+
+
+def test_use_extends_no_session_beyond_its_total_lifetime(strict):
+    ada = Owner(strict, verifies=False)
+    ada.link_identity(ada.name)
+    session, by_sso, browser = new_session(ada), strict.sign_in_by_ldap(ada.name).json, at_beep(ada)
+    for minute in 19, 38, 57:
+        advance(strict, minutes=19)
+        assert refreshes(strict, session) and refreshes(strict, by_sso) == (minute < 30)
+        assert "accessToken" in browser.post("/authentication/refresh").json
+    assert session["expires_in"] <= 180
+    advance(strict, seconds=185)
+    assert strict.status_of(session["access_token"]) == browser.get("/users/@me").status == 401
+    assert not refreshes(strict, session)
+
+
+def test_a_session_ends_with_its_identity_only_by_the_setting(strict, usual):
+    for site, status in (strict, 401), (usual, 200):
+        ada = Owner(site, verifies=False)
+        identity, _ = ada.link_identity("unlinked"), ada.link_identity("kept")
+        session, kept = site.sign_in_by_ldap("unlinked").json, site.sign_in_by_ldap("kept").json
+        ada.call(204, "DELETE", "/users/me/identities/" + identity)
+        assert site.status_of(session["access_token"]) == status and refreshes(site, session) == (status == 200)
+        assert refreshes(site, kept) and site.status_of(ada.client.token) == 200
+
+
+def test_a_refresh_is_no_recent_sign_in(strict):
+    strict.directory.add_user("grace")
+    session = strict.sign_in_by_ldap("grace").json
+    for minutes, status in (9, 204), (2, 403):
+        advance(strict, minutes=minutes)
+        assert refreshes(strict, session)
+        expect(strict.client(session["access_token"]).put("/v1/users/me/email", {"email": "g@example.org"}), status)
+
+
+def test_a_displaced_session_loses_its_cookie(usual):
+    ada = Owner(usual, verifies=False)
+    browser = at_beep(ada)
+    for _ in range(49):
+        new_session(ada)
+    expect(browser.get("/users/@me"), 200)
+    new_session(ada)
+    expect(browser.get("/users/@me"), 401)
+
+
+def test_the_list_has_the_sessions_that_work(usual):
+    ada = Owner(usual, verifies=False)
+    browser = at_beep(ada)
+    _, in_use = ada.items("/auth/sessions")
+    for _ in range(17):
+        advance(usual, hours=47)
+        assert "accessToken" in browser.post("/authentication/refresh").json
+    ada.sign_in(usual)
+    assert [one["id"] for one in ada.items("/auth/sessions") if not one.get("current")] == [in_use["id"]]
+
+
+def test_a_shorter_setting_applies_to_existing_sessions_and_a_longer_one_revives_none():
+    with credential_site() as site:
+        ada = Owner(site, verifies=False)
+        earlier = new_session(ada)
+        site.stop()
+        site.start("--session-max-s", "1h")
+        expired = new_session(ada)
+        advance(site, minutes=61)
+        assert not refreshes(site, earlier)
+        live = new_session(ada)
+        site.stop()
+        site.start("--session-idle-s", "90d")
+        assert not refreshes(site, expired) and refreshes(site, live)
+        advance(site, hours=89 * 24)
+        assert refreshes(site, live)
