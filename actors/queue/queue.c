@@ -30,6 +30,7 @@
 #include "actors/queue/procedures/growth.h"
 #include "actors/queue/procedures/message_routes.h"
 #include "actors/queue/procedures/move_procedure.h"
+#include "actors/queue/procedures/promote_procedure.h"
 #include "actors/queue/procedures/purge_procedure.h"
 #include "actors/queue/procedures/subscribe.h"
 #include "actors/queue/procedures/tenant_procedure.h"
@@ -107,6 +108,8 @@ const struct field queue_message_in_fields[] = {
                   LIMIT_MESSAGE_ATTRIBUTES, 0),
     FIELD_ENUM(14, queue_message_in, unique_mode, unique_modes, 0),
     FIELD_STRING(16, queue_message_in, tenant, 1, LIMIT_TENANT_BYTES, FIELD_IN_BYTES),
+    FIELD_INT(17, queue_message_in, max_attempts, 1, LIMIT_ATTEMPTS, 0),
+    FIELD_INT(18, queue_message_in, max_delay_ms, 1, LIMIT_DELAY_MS, 0),
     FIELDS_NAMED("NewMessage")};
 const struct field publish_in_fields[] = {
     FIELD_STRING(1, publish_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
@@ -127,6 +130,8 @@ const struct field raw_in_fields[] = {
     FIELD_STRING(14, raw_in, tenant, 1, LIMIT_TENANT_BYTES, FIELD_IN_BYTES | FIELD_HEADER),
     FIELD_STRING(10, raw_in, unique_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES | FIELD_HEADER),
     FIELD_ENUM(12, raw_in, unique_mode, unique_modes, FIELD_HEADER),
+    FIELD_INT(15, raw_in, max_attempts, 1, LIMIT_ATTEMPTS, FIELD_HEADER),
+    FIELD_INT(16, raw_in, max_delay_ms, 1, LIMIT_DELAY_MS, FIELD_HEADER),
     {FIELD_AT(TYPE_BOOL, 13, raw_in, outcomes, FIELD_QUERY), .since = PUBLISH_OUTCOMES_SINCE},
     FIELDS_END};
 const struct field ids_out_fields[] = {FIELD_STRINGS(1, ids_out, ids, FIELD_REQUIRED),
@@ -158,7 +163,8 @@ const struct field subscribe_in_fields[] = {
         FIELD_OBJECTS(18, queue_message_out, attributes, message_attribute_fields, struct message_attribute, 0,     \
                       LIMIT_MESSAGE_ATTRIBUTES, 0),                                                                 \
         FIELD_ID(19, queue_message_out, sender, 0), FIELD_STRING(20, queue_message_out, dedup_id, 0, 0, 0),         \
-        FIELD_STRING(25, queue_message_out, tenant, 0, 0, 0)
+        FIELD_STRING(25, queue_message_out, tenant, 0, 0, 0),                                                       \
+        FIELD_INT(40, queue_message_out, max_attempts, 1, LIMIT_ATTEMPTS, 0)
 const struct field queue_message_out_fields[] = {SHOWN_FIELDS, FIELDS_NAMED("Message")};
 static const struct field delivery_out_fields[] = {
     SHOWN_FIELDS,
@@ -345,6 +351,14 @@ static const struct op ops[] = {
     {QUEUE_DELAYED, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_delayed_messages", METHOD_GET,
      TOPIC "/delayed-messages", "List delayed messages", IN(delayed_in_fields, delayed_in), STATE,
      .out = delayed_out_fields, .steps = delayed_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_READ},
+    {QUEUE_PROMOTE_MESSAGE, OP_PROCEDURE, 0, ROLE_USER, 200, "promote_message", METHOD_POST,
+     TOPIC "/messages/{id}/promote", "Make a delayed message available now", IN(promote_message_fields, promote_in),
+     .state_size = sizeof(struct promote_state), .out = promotion_result_fields, .steps = promote_steps,
+     .since = JOB_OPTIONS_SINCE, .scope = NEEDS_THIS_TOPIC_BOTH},
+    {QUEUE_PROMOTE_JOB, OP_PROCEDURE, 0, ROLE_USER, 200, "promote_job", METHOD_POST, GROUP "/jobs/{id}/promote",
+     "End a job's delay or back-off now", IN(promote_job_fields, promote_in),
+     .state_size = sizeof(struct promote_state), .out = promotion_result_fields, .steps = promote_steps,
+     .since = JOB_OPTIONS_SINCE, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_GROUPS, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_groups", METHOD_GET, TOPIC "/groups",
      "List a topic's consumer groups", IN(queue_groups_in_fields, queue_groups_in),
      .state_size = sizeof(struct queue_group_list), .out = queue_group_out_fields, .steps = queue_groups_steps,
@@ -522,6 +536,8 @@ static const struct op ops[] = {
      .out = job_cancellation_fields, .reduce = cancel_job_reduce, .since = JOB_ENDS_SINCE},
     {QUEUE_DO_RECEIVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_receive", IN(coalesced_fields, coalesced),
      .reduce = receive_reduce},
+    {QUEUE_DO_PROMOTE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_promote", IN(promotion_fields, promotion),
+     .out = promotion_result_fields, .reduce = promote_reduce, .since = JOB_OPTIONS_SINCE},
     {QUEUE_DO_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL | OP_PATIENT, .name = "do_settle",
      IN(coalesced_fields, coalesced), .reduce = settle_reduce, .growth = {USAGE_TOPICS, settle_growth}},
     {QUEUE_DO_ACK_RECEIVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_ack_receive", IN(coalesced_fields, coalesced),

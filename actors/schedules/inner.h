@@ -74,6 +74,9 @@ enum err schedule_run_reduce(struct command_context *ctx, const void *raw, struc
 /* message.c: encodes the message of one occurrence, in the arena. Errors: ERR_INVALID_FIELDS. */
 enum err schedule_encode_message(struct procedure *p, const struct topic *topic, enum message_source source,
                                  const struct topic_schedule *schedule, int64_t at, struct bytes *out_item) MUST_USE;
+/* The same message before it is encoded. It borrows from the schedule. */
+enum err schedule_build_message(struct procedure *p, const struct topic_schedule *schedule, int64_t at,
+                                struct queue_message_in *out) MUST_USE;
 /* The order of a JSON body's members does not count. */
 bool schedule_has_same_body(const struct schedule_message *a, const struct schedule_message *b);
 

@@ -30,21 +30,29 @@ static enum err add_headers(const struct topic_schedule *schedule, int64_t at, s
     return OK;
 }
 
+enum err schedule_build_message(struct procedure *p, const struct topic_schedule *schedule, int64_t at,
+                                struct queue_message_in *out)
+{
+    const struct schedule_message *given = &schedule->message;
+    *out = (struct queue_message_in){.body = given->body,
+                                     .encoding = given->encoding,
+                                     .key = given->key,
+                                     .tenant = given->tenant,
+                                     .ttl_ms = given->ttl_ms,
+                                     .max_attempts = given->max_attempts,
+                                     .unique_id = schedule->overlap == OVERLAP_SKIP ? schedule->name : BYTES_NONE};
+    if (FIELD_HAS(schedule_message_fields, given, struct schedule_message, priority)) {
+        NEW_MESSAGE_SET(out, priority, given->priority);
+    }
+    return add_headers(schedule, at, p->arena, p->reply, out);
+}
+
 enum err schedule_encode_message(struct procedure *p, const struct topic *topic, enum message_source source,
                                  const struct topic_schedule *schedule, int64_t at, struct bytes *out_item)
 {
-    const struct schedule_message *given = &schedule->message;
-    struct queue_message_in message = {.body = given->body,
-                                       .encoding = given->encoding,
-                                       .key = given->key,
-                                       .tenant = given->tenant,
-                                       .ttl_ms = given->ttl_ms,
-                                       .unique_id = schedule->overlap == OVERLAP_SKIP ? schedule->name : BYTES_NONE};
+    struct queue_message_in message;
     struct encoded_message encoded;
-    if (FIELD_HAS(schedule_message_fields, given, struct schedule_message, priority)) {
-        NEW_MESSAGE_SET(&message, priority, given->priority);
-    }
-    TRY(add_headers(schedule, at, p->arena, p->reply, &message));
+    TRY(schedule_build_message(p, schedule, at, &message));
     TRY(message_encode(p, &(struct message_encoder){.source = source, .topic = topic}, &message, &encoded));
     *out_item = encoded.item;
     return OK;

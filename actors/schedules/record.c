@@ -22,6 +22,8 @@ const struct field schedule_message_fields[] = {
     FIELD_INT(6, schedule_message, priority, 0, UINT32_MAX, 0),
     {FIELD_AT(TYPE_STRING, 7, schedule_message, tenant, FIELD_IN_BYTES), .min = 1, .max = LIMIT_TENANT_BYTES,
      .since = TENANTS_SINCE},
+    {FIELD_AT(TYPE_INT, 8, schedule_message, max_attempts, 0), .min = 1, .max = LIMIT_ATTEMPTS,
+     .since = JOB_OPTIONS_SINCE},
     FIELDS_END};
 
 #define SETTINGS(path_flags, shown_flags)                                                        \

@@ -16,7 +16,7 @@ struct schedule_message {
     struct fieldset set;
     struct bytes body, key, headers, tenant; /* as the client sent them */
     int encoding;
-    int64_t ttl_ms, priority;
+    int64_t ttl_ms, priority, max_attempts;
 };
 
 /* A request's body, the stored record and the response. All times are dates. */

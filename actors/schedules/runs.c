@@ -127,8 +127,10 @@ enum err schedule_publish(struct command_context *ctx, struct topic_schedule *sc
             return lacks_room || ctx->known >= SCHEDULE_CONTROL_SINCE ? OK : appended.refusal;
         }
         SCHEDULE_SET(schedule, last_at, occurrence.at);
-        if (queue_message_id_parse(schedule->last_id, &partition, &last_id) && appended.id <= last_id &&
-            (partition == ctx->partition || ctx->known < TENANT_CONTROL_SINCE)) {
+        const bool is_last = queue_message_id_parse(schedule->last_id, &partition, &last_id) &&
+                             appended.id <= last_id &&
+                             (partition == ctx->partition || ctx->known < TENANT_CONTROL_SINCE);
+        if (appended.is_duplicate || is_last) {
             note_skip(ctx, schedule, appended.blocking_group, result);
         } else {
             note_publish(ctx, schedule, appended.id);

@@ -3,6 +3,7 @@
 #include "actors/queue/limits.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/remote_run.h"
+#include "actors/schedules/trigger.h"
 
 #define PATH_PARAMETER (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)
 static const struct field name_fields[] = {FIELD_STRING(1, topic_schedule, topic, 1, LIMIT_TOPIC_BYTES, PATH_PARAMETER),
@@ -43,6 +44,10 @@ static const struct op ops[] = {
     {SCHEDULE_RESUME, OP_PROCEDURE, 0, ROLE_USER, 200, "resume_schedule", METHOD_POST, SCHEDULES "/{name}/resume",
      "Resume a schedule", CONTROL_IN(name_fields, topic_schedule), .out = topic_schedule_fields,
      STEPS(schedule_resume_steps), .scope = NEEDS_THIS_TOPIC_BOTH},
+    {SCHEDULE_TRIGGER, OP_PROCEDURE, 0, ROLE_USER, 200, "trigger_schedule", METHOD_POST, SCHEDULES "/{name}/trigger",
+     "Publish a schedule's message now", .in = schedule_trigger_fields, .in_size = sizeof(struct schedule_trigger_in),
+     .out = schedule_triggered_fields, .steps = schedule_trigger_steps, .state_size = sizeof(struct schedule_trigger),
+     .take_idempotency_key = schedule_trigger_take_key, .since = JOB_OPTIONS_SINCE, .scope = NEEDS_THIS_TOPIC_BOTH},
     {SCHEDULE_RESET, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "reset_schedules", METHOD_POST,
      "/v1/cluster/clock/reset-schedules", "Restart the schedules that are ahead of the cluster's date",
      .out = schedule_reset_fields, .steps = schedule_reset_steps, .completion = COMPLETION_PARTIAL,
@@ -77,7 +82,7 @@ static const struct alarm alarms[] = {{"schedules", SCHEDULE_ALARM, schedules_ne
 
 const struct kind schedules_kind = {.id = KIND_SCHEDULES,
                                     .name = "schedules",
-                                    .repeatable = true, /* all requests are idempotent */
+                                    .repeatable = true, /* requests are idempotent, or take a key */
                                     .tables = schedules_tables,
                                     .ops = ops,
                                     .alarms = alarms,

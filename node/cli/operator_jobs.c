@@ -21,7 +21,8 @@ static void add_list(struct buf *body, struct bytes items)
 static void add_value(struct buf *body, struct bytes name, struct bytes value)
 {
     uint64_t number;
-    bool is_name = bytes_is(name, "owner") || bytes_is(name, "dead_letter_topic");
+    bool is_name = bytes_is(name, "owner") || bytes_is(name, "dead_letter_topic") || bytes_is(name, "key") ||
+                   bytes_is(name, "dedup_id");
     bool is_bool = !is_name && (bytes_is(value, "true") || bytes_is(value, "false"));
     bool is_object = bytes_is(name, "message") || bytes_is(name, "tags");
     if (bytes_is(name, "publish") || bytes_is(name, "consume")) {
@@ -58,6 +59,15 @@ static int add_setting(struct buf *body, const char *word)
     return END_GOOD;
 }
 
+int operator_add_settings(struct buf *body, const struct line *line, unsigned first)
+{
+    int end = END_GOOD;
+    for (unsigned i = first; i < line->words_len && end == END_GOOD; i++) {
+        end = add_setting(body, line->words[i]);
+    }
+    return end;
+}
+
 int operator_set(struct line *line)
 {
     const struct command *command = line->command;
@@ -67,12 +77,10 @@ int operator_set(struct line *line)
         first++;
     }
     buf_add_char(&body, '{');
-    for (unsigned i = first; i < line->words_len; i++) {
-        int end = add_setting(&body, line->words[i]);
-        if (end != END_GOOD) {
-            buf_free(&body);
-            return end;
-        }
+    int end = operator_add_settings(&body, line, first);
+    if (end != END_GOOD) {
+        buf_free(&body);
+        return end;
     }
     buf_add_char(&body, '}');
     operator_fill(&path, command->path, line, true);

@@ -9,4 +9,7 @@
 int operator_set(struct line *line);
 int operator_delayed(struct line *line);
 
+/* Adds the NAME=VALUE words from `first` on to an open JSON object. Returns the exit status. */
+int operator_add_settings(struct buf *body, const struct line *line, unsigned first);
+
 #endif

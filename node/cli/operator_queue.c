@@ -6,6 +6,7 @@
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
 #include "node/cli/operator.h"
+#include "node/cli/operator_jobs.h"
 #include "node/cli/operator_page.h"
 #include "node/cli/operator_table.h"
 
@@ -77,6 +78,12 @@ int operator_publish(struct line *line)
     }
     if (line->options[OPTION_LATEST] != NULL) {
         json_out_str(&body, "unique_mode", "latest");
+    }
+    int end = operator_add_settings(&body, line, 2);
+    if (end != END_GOOD) {
+        buf_free(&path);
+        buf_free(&body);
+        return end;
     }
     buf_add_lit(&body, "}]}");
     int status = operator_ask(line, "POST", (const char *)path.ptr, buf_bytes(&body), &answer);

@@ -37,6 +37,8 @@ static const struct field metadata_fields[] = {
     FIELD_STRING(11, message_metadata, only_group, 0, LIMIT_TOPIC_BYTES, FIELD_IN_BYTES),
     FIELD_STRING(12, message_metadata, claimed_via, 0, LIMIT_TOPIC_BYTES, FIELD_IN_BYTES),
     FIELD_INT(13, message_metadata, earlier_attempts, 0, INT32_MAX, 0),
+    FIELD_INT(40, message_metadata, max_attempts, 1, LIMIT_ATTEMPTS, 0),
+    FIELD_INT(41, message_metadata, max_delay_ms, 1, LIMIT_DELAY_MS, 0),
     FIELDS_END};
 
 #define MESSAGE_FIELDS                                                                                                 \

@@ -186,13 +186,29 @@ struct id message_producer_of(const struct caller *caller)
     return caller_has_key(caller) ? caller->session : caller->account;
 }
 
+static bool has_job_options(const struct queue_message_in *in)
+{
+    return in->max_attempts > 0 || in->max_delay_ms > 0;
+}
+
+/* They have no `since`, for the same reason as unique_id. */
+static enum err check_job_options(struct procedure *p, const struct message_encoder *encoder,
+                                  const struct queue_message_in *in)
+{
+    if (in->max_delay_ms > 0 && in->unique_mode != UNIQUE_LATEST) {
+        return refuse_message(p, encoder, "max_delay_ms", "conflict", "max_delay_ms needs the unique_mode \"latest\"");
+    }
+    return p->known < JOB_OPTIONS_SINCE ? ERR_UPGRADING : OK;
+}
+
 static struct bytes headers_of(struct procedure *p, const struct message_encoder *encoder,
                                const struct queue_message_in *in, struct bytes dedup_id)
 {
     const bool keeps_metadata = APPLIES(keep_metadata);
     const bool keeps_producer = encoder->topic->result_retention_ms > 0 && encoder->source == SOURCE_PUBLISH;
     const struct bytes headers = encoder->source == SOURCE_PUBLISH ? with_trace(p, in->headers) : in->headers;
-    if (LIKELY(in->attributes.len == 0 && in->tenant.len == 0 && !keeps_metadata && !keeps_producer)) {
+    if (LIKELY(in->attributes.len == 0 && in->tenant.len == 0 && !has_job_options(in) && !keeps_metadata &&
+               !keeps_producer)) {
         return headers;
     }
     struct message_metadata metadata = {0};
@@ -201,6 +217,12 @@ static struct bytes headers_of(struct procedure *p, const struct message_encoder
     }
     if (in->tenant.len > 0) {
         METADATA_SET(&metadata, tenant, in->tenant);
+    }
+    if (in->max_attempts > 0) {
+        METADATA_SET(&metadata, max_attempts, in->max_attempts);
+    }
+    if (in->max_delay_ms > 0) {
+        METADATA_SET(&metadata, max_delay_ms, in->max_delay_ms);
     }
     if (keeps_metadata && !id_is_none(p->caller.account)) {
         METADATA_SET(&metadata, sender, p->caller.account);
@@ -285,6 +307,7 @@ enum err message_encode(struct procedure *p, const struct message_encoder *encod
     TRY(decode_body(p, encoder, in, &message));
     TRY(check_content(p, encoder, in->attributes, message.body.len));
     TRY(encode_delay(p, encoder, in, &head));
+    TRY(has_job_options(in) ? check_job_options(p, encoder, in) : OK);
     const struct bytes dedup_id = dedup_id_of(p, encoder, in, message.body);
     if (dedup_id.len > 0 || in->unique_id.len > 0) {
         TRY(encode_identity(p, encoder, in, dedup_id, &head));

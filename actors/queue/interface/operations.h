@@ -61,7 +61,7 @@ struct queue_message_in {
     struct fieldset set;
     struct bytes body, key, headers, destinations, dedup_id, unique_id, attributes, tenant;
     int encoding, unique_mode;
-    int64_t delay_ms, deliver_at, ttl_ms, priority;
+    int64_t delay_ms, deliver_at, ttl_ms, priority, max_attempts, max_delay_ms;
     /* Not in requests. */
     enum body_form form;
     uint32_t lease_s; /* as in struct queue_message */
@@ -77,7 +77,7 @@ struct publish_in {
 struct raw_in {
     struct fieldset set;
     struct bytes topic, body, headers, key, dedup_id, unique_id, tenant;
-    int64_t delay_ms, deliver_at, ttl_ms, priority;
+    int64_t delay_ms, deliver_at, ttl_ms, priority, max_attempts, max_delay_ms;
     int unique_mode;
     bool outcomes;
     struct publish_key idempotency;
@@ -95,6 +95,7 @@ struct receive_in {
 struct queue_message_out { /* for the description of the API; answers are written by json.c */
     struct fieldset set;
     struct bytes id, body, key, headers, receipt, last_error, attributes, dedup_id, tenant;
+    int64_t max_attempts;
     struct id sender;
     int encoding, reason;
     int64_t attempt, attempts, published_at, priority, expires_at, died_at, deliver_at, first_delivered_at;

@@ -40,7 +40,7 @@ enum err queue_publish_add(struct procedure *p, struct queue_publish *publish, c
     TRY(message_encode(p, &encoder, message, &encoded));
     const unsigned shard = encoded.has_shard ? encoded.shard : publish->default_shard;
     unsigned partition = request->handle->home;
-    if (shard > 0) {
+    if (shard > 0 && !request->stays_at_home) {
         TRY(topic_require(p, request->handle, shard));
         partition = topic_partition(p, request->handle, shard);
     }

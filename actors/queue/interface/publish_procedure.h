@@ -11,6 +11,7 @@ struct publish_request {
     size_t count;
     const struct publish_key *key; /* optional; it must outlive the procedure */
     bool may_vary;                 /* a retry with that key can have the same messages in other bytes */
+    bool stays_at_home;            /* all messages go to shard 0, whatever their ids, as a schedule's occurrences do */
 };
 
 struct published {

@@ -79,3 +79,22 @@ enum err client_require_all(struct procedure *p, unsigned shards)
     }
     return OK;
 }
+
+enum err client_locate_message(const struct procedure *p, struct bytes text, struct address *out_address,
+                               int64_t *out_id)
+{
+    const struct client *client = p->state;
+    unsigned partition;
+    uint64_t id;
+    if (!queue_message_id_parse(text, &partition, &id) || id > INT64_MAX) {
+        return ERR_NOT_FOUND;
+    }
+    for (unsigned shard = 0; shard < client->handle.shards; shard++) {
+        if (client_partition(p, shard) == partition) {
+            *out_address = client_address(p, shard);
+            *out_id = (int64_t)id;
+            return OK;
+        }
+    }
+    return ERR_NOT_FOUND;
+}

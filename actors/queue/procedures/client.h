@@ -78,6 +78,9 @@ bool client_is_spread(struct procedure *p);
 /* The partition of one of its shards. */
 unsigned client_partition(const struct procedure *p, unsigned shard);
 struct address client_address(const struct procedure *p, unsigned shard);
+/* Parses a message's id. Errors: ERR_NOT_FOUND, no shard of the topic can have it. */
+enum err client_locate_message(const struct procedure *p, struct bytes text, struct address *out_address,
+                               int64_t *out_id) MUST_USE;
 /* Whether the shard's partition is down, so that consumers do without it. They never do without the home partition. */
 bool client_skips(struct procedure *p, unsigned shard);
 /* Refuses a request if one of the first `shards` is down, before it has changed the others. Errors: ERR_NO_QUORUM. */

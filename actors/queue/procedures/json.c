@@ -27,7 +27,8 @@ static void add_headers(struct buf *out, struct bytes packed)
     buf_add_char(out, '}');
 }
 
-static void add_metadata(struct buf *out, const struct queue_message *message)
+/* Returns the message's own max_attempts, or 0. */
+static int64_t add_metadata(struct buf *out, const struct queue_message *message)
 {
     struct message_metadata metadata;
     struct message_attribute attribute;
@@ -52,6 +53,10 @@ static void add_metadata(struct buf *out, const struct queue_message *message)
     if (metadata.dedup_id.len > 0) {
         json_out_text(out, "dedup_id", metadata.dedup_id);
     }
+    if (metadata.max_attempts > 0) {
+        json_out_int(out, "max_attempts", metadata.max_attempts);
+    }
+    return metadata.max_attempts;
 }
 
 static void add_body(struct buf *out, const struct queue_message *message)
@@ -77,9 +82,11 @@ void json_message_id(struct buf *out, const char *name, unsigned partition, uint
     buf_add_char(out, '"');
 }
 
-static void add_members(struct buf *out, const struct procedure *p, unsigned partition,
-                        const struct queue_message *message)
+/* Returns the message's own max_attempts, or 0, so that a delivery decodes its metadata only once. */
+static int64_t add_members(struct buf *out, const struct procedure *p, unsigned partition,
+                           const struct queue_message *message)
 {
+    int64_t max_attempts = 0;
     json_message_id(out, "id", partition, message->id);
     add_body(out, message);
     if (message->key.len > 0) {
@@ -88,7 +95,7 @@ static void add_members(struct buf *out, const struct procedure *p, unsigned par
     }
     if (message->headers.len > 1) {
         add_headers(out, message->headers);
-        add_metadata(out, message);
+        max_attempts = add_metadata(out, message);
     }
     if (message->priority != PRIORITY_DEFAULT) {
         json_out_int(out, "priority", message->priority);
@@ -98,13 +105,14 @@ static void add_members(struct buf *out, const struct procedure *p, unsigned par
         bool dated = (message->flags & QUEUE_MESSAGE_DATED) != 0;
         json_out_time(out, "expires_at", dated ? message->expires_at : procedure_date(p, message->expires_at));
     }
+    return max_attempts;
 }
 
 void json_message(struct procedure *p, unsigned partition, const struct queue_message *message, const struct dead *dead)
 {
     struct buf *out = &p->reply->body;
     json_out_open(out, NULL, '{');
-    add_members(out, p, partition, message);
+    (void)add_members(out, p, partition, message);
     if (dead != NULL) {
         json_out_int(out, "attempts", dead->attempts);
         json_out_str(out, "reason", death_names[dead->reason]);
@@ -124,16 +132,19 @@ void json_last_error(struct procedure *p, struct bytes text)
 }
 
 /* Adds what applies only to some deliveries to the one that was just written. */
-static enum err add_history(struct buf *out, struct rows *rows, const struct topic *topic, uint32_t gid,
-                            const struct delivery_entry *entry)
+static enum err add_history(struct buf *out, const struct delivered *one)
 {
+    const struct topic *topic = one->topic;
+    const struct delivery_entry *entry = one->entry;
+    const int64_t max_attempts = message_max_attempts(topic, &one->message);
     struct bytes error = BYTES_NONE;
-    TRY(entry->attempts > 1 ? last_error_find(rows, (uint64_t)topic->tid, gid, entry->number, &error) : OK);
+    TRY(entry->attempts > 1 ? last_error_find(one->rows, (uint64_t)topic->tid, one->receipt.gid, entry->number, &error)
+                            : OK);
     out->len--; /* reopen the object */
-    if (delivery_is_suspect(topic, entry->attempts - 1U, entry->crashes)) {
+    if (delivery_is_suspect(topic, &one->message, entry->attempts - 1U, entry->crashes)) {
         json_out_bool(out, "alone", true);
     }
-    if (topic->max_attempts > 0 && entry->attempts >= topic->max_attempts) {
+    if (max_attempts > 0 && entry->attempts >= max_attempts) {
         json_out_bool(out, "last_attempt", true);
     }
     if (error.len > 0) {
@@ -154,7 +165,7 @@ static enum err add_delivered(struct procedure *p, const struct delivered *one, 
     struct buf *out = writer->out;
     size_t event = writer->events ? event_list_begin(out, "message", BYTES_NONE) : 0;
     json_out_open(out, NULL, '{');
-    add_members(out, p, one->receipt.partition, &one->message);
+    const int64_t own_max_attempts = add_members(out, p, one->receipt.partition, &one->message);
     json_out_int(out, "attempt", one->entry->attempts);
     if (one->first_date != 0) {
         json_out_time(out, "first_delivered_at", one->first_date);
@@ -163,8 +174,9 @@ static enum err add_delivered(struct procedure *p, const struct delivered *one, 
     buf_add_char(out, '"');
     receipt_add(out, &one->receipt);
     buf_add_lit(out, "\"}");
-    if (UNLIKELY(one->entry->attempts > 1 || one->entry->crashes > 0 || one->topic->max_attempts == 1)) {
-        TRY(add_history(out, one->rows, one->topic, one->receipt.gid, one->entry));
+    if (UNLIKELY(one->entry->attempts > 1 || one->entry->crashes > 0 || one->topic->max_attempts == 1 ||
+                 own_max_attempts == 1)) {
+        TRY(add_history(out, one));
     }
     if (writer->events) {
         event_list_end(out, event);

@@ -85,6 +85,8 @@ static enum err publish_raw_call(struct procedure *p)
     RAW_COPY(dedup_id);
     RAW_COPY(unique_id);
     RAW_COPY(unique_mode);
+    RAW_COPY(max_attempts);
+    RAW_COPY(max_delay_ms);
     st->shows_outcomes = in->outcomes;
     queue_publish_init(p, &st->publish, &request);
     TRY(queue_publish_add(p, &st->publish, &message));

@@ -22,7 +22,7 @@ unsigned ack_values_since(const void *in)
     return version_of_bodies(ack_in_fields, offsetof(struct settle_in, acks), settle->acks);
 }
 
-static void take_key(struct publish_key *out, const struct idempotency_key *key)
+void publish_key_init(struct publish_key *out, const struct idempotency_key *key)
 {
     out->use = key->known < PUBLISH_ONCE_SINCE ? PUBLISH_KEY_OF_MESSAGES : PUBLISH_KEY_OF_REQUEST;
     memcpy(out->key.b, key->key.ptr, sizeof out->key.b);
@@ -31,10 +31,10 @@ static void take_key(struct publish_key *out, const struct idempotency_key *key)
 
 void publish_take_key(void *in, const struct idempotency_key *key)
 {
-    take_key(&((struct publish_in *)in)->idempotency, key);
+    publish_key_init(&((struct publish_in *)in)->idempotency, key);
 }
 
 void publish_raw_take_key(void *in, const struct idempotency_key *key)
 {
-    take_key(&((struct raw_in *)in)->idempotency, key);
+    publish_key_init(&((struct raw_in *)in)->idempotency, key);
 }

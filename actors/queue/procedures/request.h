@@ -18,6 +18,7 @@ struct publish_key {
     } use;
     struct digest key, body; /* the first of path, key and account */
 };
+void publish_key_init(struct publish_key *out, const struct idempotency_key *key);
 /* For struct op.take_idempotency_key. */
 void publish_take_key(void *in, const struct idempotency_key *key);
 void publish_raw_take_key(void *in, const struct idempotency_key *key);

@@ -77,6 +77,7 @@ static enum err append_item(struct queue *queue, const struct append_request *re
         memcpy(&run, runs.ptr, sizeof run);
     }
     out->id = run.first;
+    out->is_duplicate = run.outcome == PUBLISH_DUPLICATE && queue->ctx->known >= JOB_OPTIONS_SINCE;
     buf_free(&runs);
     if (err == OK && queue->state.duplicates > duplicates && queue->ctx->known >= SPARE_GROUPS_SINCE) {
         err = name_blocker(queue, out);

@@ -20,6 +20,7 @@ struct appended {
     enum err refusal;    /* such as ERR_NOT_FOUND, ERR_FORBIDDEN or ERR_TOPIC_FULL: the command can go on */
     bool is_tenant_full; /* ERR_TOPIC_FULL is for the tenant's backlog */
     uint64_t id;         /* of an item's message, or of the one that it duplicates */
+    bool is_duplicate;   /* false before JOB_OPTIONS_SINCE */
     unsigned elsewhere;  /* unless 0, nothing was stored: a forwarded message's key belongs to this partition */
     /* If the item's unique_id was held: the group that has not finished that message, in the command's arena. Empty if
      * the message is delayed, if the topic has no group, and before SPARE_GROUPS_SINCE. */

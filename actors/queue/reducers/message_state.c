@@ -391,13 +391,14 @@ enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, st
 }
 
 static enum err requeue(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,
-                        enum job_event why, bool used_up)
+                        enum job_event why, bool may_die)
 {
     struct queue_message message;
     enum err err = queue_message_load(queue, taken.number, &message);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     bool crash = why == JOB_EVENT_TIMEOUT;
-    if (used_up || err == ERR_NOT_FOUND) {
+    const int64_t max_attempts = err == OK ? message_max_attempts(&queue->topic, &message) : 0;
+    if (err == ERR_NOT_FOUND || (may_die && max_attempts > 0 && taken.attempts >= max_attempts)) {
         return queue_group_bury(queue, group, taken, DEATH_ATTEMPTS);
     }
     TRY(leave_flight(queue, group, &taken));
@@ -414,8 +415,7 @@ static enum err requeue(struct queue *queue, struct queue_group *group, struct t
     group->state.timeouts += crash;
     TRY(job_stats_note(queue, group, taken.number, &message, why, delay_ms));
     /* Without max_attempts, only retention ends a message that always fails. */
-    TRY(why == JOB_EVENT_NOTHING || queue->topic.max_attempts > 0 ? renewal_start(queue, group, taken.number, delay_ms)
-                                                                  : OK);
+    TRY(why == JOB_EVENT_NOTHING || max_attempts > 0 ? renewal_start(queue, group, taken.number, delay_ms) : OK);
     TRY(pend_again(queue, group, taken.number, pending));
     return renewal_review(queue, taken.number);
 }
@@ -424,8 +424,7 @@ enum err queue_group_retry(struct queue *queue, struct queue_group *group, struc
                            enum job_event why)
 {
     taken.crashes = why == JOB_EVENT_TIMEOUT ? taken.crashes + (taken.crashes < CRASHES_MOST) : 0;
-    bool used_up = queue->topic.max_attempts > 0 && taken.attempts >= (uint64_t)queue->topic.max_attempts;
-    return requeue(queue, group, taken, delay_ms, why, used_up && !taken.outlives_attempts);
+    return requeue(queue, group, taken, delay_ms, why, !taken.outlives_attempts);
 }
 
 enum err queue_group_give_back(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms)

@@ -227,13 +227,13 @@ enum err queue_overwrite(struct queue *queue, uint64_t number, const struct queu
 }
 
 /* It is delayed no more. One with a date may be late, as nobody was there or a clock was set: it lives from now on. */
-static enum err begin_to_live(struct queue *queue, struct queue_message *message)
+static enum err begin_to_live(struct queue *queue, struct queue_message *message, bool is_early)
 {
     uint8_t table;
     bool dated = (message->flags & QUEUE_MESSAGE_DATED) != 0;
     struct queue_key time = delayed_time(queue->tid, message, &table);
     queue_undate(queue, message);
-    if (dated && message->expires_at > 0) {
+    if ((dated || is_early) && message->expires_at > 0) {
         message->expires_at += queue->ctx->now_ms - message->available_at;
     }
     return rows_del(queue->rows, table, key_of(&time));
@@ -249,7 +249,7 @@ void queue_undate(const struct queue *queue, struct queue_message *message)
     }
 }
 
-enum err queue_undelay(struct queue *queue, uint64_t id)
+static enum err undelay(struct queue *queue, uint64_t id, bool is_early)
 {
     struct queue_key key = queue_key(queue->tid, ROW_DELAYED);
     struct bytes row;
@@ -261,13 +261,23 @@ enum err queue_undelay(struct queue *queue, uint64_t id)
     enum err err = queue_message_read(buf_bytes(&copy), &message);
     err = err == OK ? rows_del(queue->rows, TABLE_QUEUE, key_of(&key)) : err;
     err = err == OK ? tenant_delayed_remove(queue, message.tenant_hash, id) : err;
-    err = err == OK ? begin_to_live(queue, &message) : err;
+    err = err == OK ? begin_to_live(queue, &message, is_early) : err;
     queue_count_delayed(&queue->state, id, copy.len, -1);
     job_changes_add(&queue->job_changes, id);
     queue->moves += 1 + (unsigned)(copy.len / LIMIT_QUEUE_MOVE_BYTES);
     err = err == OK ? queue_append(queue, message) : err;
     buf_free(&copy);
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* half of it is written */
+}
+
+enum err queue_undelay(struct queue *queue, uint64_t id)
+{
+    return undelay(queue, id, false);
+}
+
+enum err queue_undelay_early(struct queue *queue, uint64_t id)
+{
+    return undelay(queue, id, true);
 }
 
 enum err queue_delete_delayed(struct queue *queue, uint64_t id)

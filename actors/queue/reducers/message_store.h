@@ -20,6 +20,8 @@ enum err queue_overwrite(struct queue *queue, uint64_t number, const struct queu
 void queue_undate(const struct queue *queue, struct queue_message *message);
 /* The delayed one with that id becomes available. Errors: ERR_NOT_FOUND. */
 enum err queue_undelay(struct queue *queue, uint64_t id) MUST_USE;
+/* The same before its time: its time to live begins now. */
+enum err queue_undelay_early(struct queue *queue, uint64_t id) MUST_USE;
 /* Erases the delayed one with that id. Errors: ERR_NOT_FOUND. */
 enum err queue_delete_delayed(struct queue *queue, uint64_t id) MUST_USE;
 /* Moves the topic's only time of that type, which *at records; 0: none. */

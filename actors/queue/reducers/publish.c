@@ -5,6 +5,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/debounce.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/reducers/successor.h"
 #include "actors/queue/reducers/unique.h"
@@ -234,7 +235,7 @@ static enum err publish_new(struct queue *queue, const struct caller *caller, co
 {
     bool dated = head->deliver_at > 0;
     int64_t now = dated ? queue->ctx->wall_ms : queue->ctx->now_ms;
-    int64_t at = now + between(0, dated ? head->deliver_at - now : head->delay_ms, LIMIT_DELAY_MS);
+    int64_t delay_ms = between(0, dated ? head->deliver_at - now : head->delay_ms, LIMIT_DELAY_MS);
     message.id = *id;
     message.flags = (uint8_t)((message.flags & ~QUEUE_MESSAGE_DATED) | (dated ? QUEUE_MESSAGE_DATED : 0));
     message.published_at = queue->ctx->now_ms;
@@ -242,6 +243,8 @@ static enum err publish_new(struct queue *queue, const struct caller *caller, co
     if (message.destinations.len > 0) {
         message.destinations = routing_slip_sign(message.destinations, caller, queue->ctx->arena);
     }
+    TRY(is_latest(queue, head, &message) ? debounce_bound(queue, &message, &delay_ms) : OK);
+    const int64_t at = now + delay_ms;
     message.available_at = at;
     message.expires_at = message.expires_at > 0 ? at + between(0, message.expires_at, LIMIT_RETENTION_MS) : 0;
     if (at <= now) {

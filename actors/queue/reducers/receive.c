@@ -310,12 +310,12 @@ static enum err take_ready(struct pick *pick, const struct candidate *candidate)
     uint32_t lease_s = message.lease_s;
     bool expired = pending.redriven == 0 && is_skipped(pick, number, &message, &pending),
          is_marked = delivery_marks(&message);
-    if (!expired && receive_buries(pick->queue, pick->group, pick->options, pending.attempts)) {
+    if (!expired && receive_buries(pick->queue, pick->group, pick->options, &message, pending.attempts)) {
         weigh(pick, size);
         TRY(queue_group_unpend(pick->queue, pick->group, number, &pending));
         return queue_group_add_dead(pick->queue, pick->group, taken_of(number, &pending, false), DEATH_ATTEMPTS);
     }
-    bool suspect = !expired && delivery_is_suspect(&pick->queue->topic, pending.attempts, pending.crashes);
+    bool suspect = !expired && delivery_is_suspect(&pick->queue->topic, &message, pending.attempts, pending.crashes);
     if (suspect && pick->len > 0) {
         pick->full = true; /* for the next receive */
         return OK;
@@ -355,8 +355,8 @@ static enum err take_follower(struct pick *pick, uint64_t number)
     TRY(queue_message_load(queue, number, &message));
     const size_t size = queue_message_bytes(&message);
     if (message.tenant_hash != 0 || (pending.redriven == 0 && is_skipped(pick, number, &message, &pending)) ||
-        receive_buries(queue, pick->group, pick->options, pending.attempts) ||
-        delivery_is_suspect(&queue->topic, pending.attempts, pending.crashes) || !has_room(pick, size)) {
+        receive_buries(queue, pick->group, pick->options, &message, pending.attempts) ||
+        delivery_is_suspect(&queue->topic, &message, pending.attempts, pending.crashes) || !has_room(pick, size)) {
         return OK;
     }
     TRY(queue_group_unpend(queue, pick->group, number, &pending));

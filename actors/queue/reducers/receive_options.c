@@ -13,9 +13,14 @@ struct delivery_terms receive_terms(const struct queue *queue, const struct queu
         .outlives_attempts = (options & RECEIVE_BURIES) != 0 || lacks_topic};
 }
 
-bool receive_buries(const struct queue *queue, const struct queue_group *group, unsigned options, uint32_t attempts)
+bool receive_buries(const struct queue *queue, const struct queue_group *group, unsigned options,
+                    const struct queue_message *message, uint32_t attempts)
 {
-    return (options & RECEIVE_BURIES) != 0 && queue->topic.max_attempts > 0 && attempts >= queue->topic.max_attempts &&
+    if ((options & RECEIVE_BURIES) == 0 || attempts == 0) {
+        return false;
+    }
+    const int64_t max_attempts = message_max_attempts(&queue->topic, message);
+    return max_attempts > 0 && attempts >= max_attempts &&
            (group->state.control.moves_dead || (options & RECEIVE_NEEDS_DEAD_LETTER_TOPIC) == 0);
 }
 

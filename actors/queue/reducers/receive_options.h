@@ -6,7 +6,8 @@
 
 struct delivery_terms receive_terms(const struct queue *queue, const struct queue_group *group, unsigned options);
 /* Whether a ready message with so many attempts dies instead of being delivered. */
-bool receive_buries(const struct queue *queue, const struct queue_group *group, unsigned options, uint32_t attempts);
+bool receive_buries(const struct queue *queue, const struct queue_group *group, unsigned options,
+                    const struct queue_message *message, uint32_t attempts);
 
 /* Of one receive. */
 struct follower_search {

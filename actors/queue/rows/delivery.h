@@ -4,6 +4,7 @@
 #define BELFRY_ACTORS_QUEUE_DELIVERY_H
 
 #include "actors/queue/rows/group.h"
+#include "actors/queue/rows/metadata.h"
 
 /* Of a message in flight only its delivery knows, whose key has the smallest number: that is quick. What must be found
  * by its own number is marked: there is a row of it (ROW_FLIGHT). Those are messages with a time to live or a
@@ -23,10 +24,14 @@ static inline bool delivery_marks(const struct queue_message *message)
 }
 /* After so many attempts and crashes, a message is delivered alone. Its consumers have gone twice without a word, or
  * once before its last attempt: whatever was handed out with it would lose its attempts as well. */
-static inline bool delivery_is_suspect(const struct topic *topic, uint32_t attempts, uint32_t crashes)
+static inline bool delivery_is_suspect(const struct topic *topic, const struct queue_message *message,
+                                       uint32_t attempts, uint32_t crashes)
 {
-    bool last = topic->max_attempts > 0 && attempts + 1 >= (uint64_t)topic->max_attempts;
-    return !topic->batch_retries && (crashes >= 2 || (crashes == 1 && last));
+    if (topic->batch_retries || crashes == 0) {
+        return false;
+    }
+    const int64_t max_attempts = message_max_attempts(topic, message);
+    return crashes >= 2 || (max_attempts > 0 && attempts + 1 >= max_attempts);
 }
 
 /* An even consumer with this bit is only a label for lists (consumers.h): what it holds is not counted. Streams have

@@ -23,6 +23,8 @@ const struct field message_metadata_fields[] = {
     {FIELD_AT(TYPE_BYTES, 11, message_metadata, only_group, FIELD_HIDDEN), .since = MOVE_BACK_SINCE},
     {FIELD_AT(TYPE_BYTES, 12, message_metadata, claimed_via, FIELD_HIDDEN), .since = MOVE_BACK_SINCE},
     {FIELD_AT(TYPE_INT, 20, message_metadata, earlier_attempts, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
+    {FIELD_AT(TYPE_INT, 40, message_metadata, max_attempts, 0), .max = LIMIT_ATTEMPTS, .since = JOB_OPTIONS_SINCE},
+    {FIELD_AT(TYPE_INT, 41, message_metadata, max_delay_ms, 0), .max = LIMIT_DELAY_MS, .since = JOB_OPTIONS_SINCE},
     /* An export leaves out this last one. */
     {FIELD_AT(TYPE_ID, 30, message_metadata, producer, FIELD_HIDDEN), .since = JOB_ENDS_SINCE},
     FIELDS_END};
@@ -184,9 +186,19 @@ void message_metadata_read(const struct queue_message *message, struct message_m
     }
 }
 
+int64_t message_max_attempts(const struct topic *topic, const struct queue_message *message)
+{
+    struct message_metadata metadata;
+    if (message->headers.len == 0) {
+        return topic->max_attempts;
+    }
+    message_metadata_read(message, &metadata);
+    return metadata.max_attempts > 0 ? metadata.max_attempts : topic->max_attempts;
+}
+
 struct bytes message_headers_with(struct bytes headers, const struct message_metadata *metadata, struct arena *arena)
 {
-    enum { FRAMING_BYTES = 128 }; /* the heads of the map and its members, and both ids */
+    enum { FRAMING_BYTES = 192 }; /* the heads of the map and its members, the ids and the numbers */
     struct bytes map = bytes_of(headers.ptr, headers.len - behind_map(headers).len);
     if (metadata->set.has == 0) {
         return map;

@@ -36,6 +36,8 @@ struct message_metadata {
     struct id origin_uid;
     struct bytes tenant;
     struct bytes origin_group, only_group, claimed_via; /* move_back.h */
+    int64_t max_attempts;                               /* 0: the topic's */
+    int64_t max_delay_ms;                               /* debounce.h */
     struct id producer; /* with result_retention_ms: the API key that published it, or else the account */
 };
 extern const struct field message_metadata_fields[];
@@ -46,6 +48,8 @@ struct bytes message_header(const struct queue_message *message, const char *wan
 /* Borrows from the message. All is zero if it has none, or none that can be read: reducers take any bytes as headers.
  */
 void message_metadata_read(const struct queue_message *message, struct message_metadata *out);
+/* The message's own limit, or else the topic's; 0: none. Every rule about a last attempt uses this. */
+int64_t message_max_attempts(const struct topic *topic, const struct queue_message *message);
 /* The map of `headers`, followed by this metadata in place of any other. Arena memory, or `headers` itself. */
 struct bytes message_headers_with(struct bytes headers, const struct message_metadata *metadata, struct arena *arena);
 

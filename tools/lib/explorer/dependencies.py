@@ -44,6 +44,7 @@ SQS_QUEUE, SQS_SEND = ["sqs POST CreateQueue", "PUT /v1/topics/{topic}"], Step("
 # The first pattern that matches an operation's name counts.
 PLANS = {
     r"/(ack|nack|fail|release|extend)$": Plan(GROUP, [PUBLISH, RECEIVE]),
+    r"/jobs/.*/promote$": Plan(GROUP, [PUBLISH, RECEIVE, Step(f"POST {GROUP_PATH}/nack", delay_ms=60_000)]),
     r"/dead-letters": Plan(GROUP, [PUBLISH, RECEIVE, Step(f"POST {GROUP_PATH}/fail")]),
     r"/receive$|/stream$|/jobs/|POST .*/moves$|/topics/.*/(export|import)$": Plan(GROUP, [PUBLISH]),
     r"/own-jobs/": Plan(GROUP, [Step("PATCH /v1/topics/{topic}", result_retention_ms=3_600_000), PUBLISH]),
