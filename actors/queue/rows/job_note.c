@@ -58,6 +58,15 @@ enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t n
     return find_sized(rows, &key, out, &size);
 }
 
+/* Reading a message costs a checksum of its body, and progress is reported often. But a note is erased with its
+ * message, and erasing a message raises `first` or `holes` above it. So either proves that the message exists. */
+static bool is_known_to_exist(const struct queue *queue, uint64_t number, bool has_note)
+{
+    const struct topic_state *state = &queue->state;
+    return queue->ctx->known >= JOB_OPTIONS_SINCE &&
+           (has_note || (number >= state->first && number >= state->holes && number < state->next));
+}
+
 /* Sets the members that `change` has. */
 static enum err update(struct queue *queue, struct queue_group *group, uint64_t number, struct job_note change)
 {
@@ -66,11 +75,12 @@ static enum err update(struct queue *queue, struct queue_group *group, uint64_t 
     struct job_note note;
     struct buf row = {0};
     size_t size;
-    enum err err = queue_message_load(queue, number, &message);
+    TRY(find_sized(queue->rows, &key, &note, &size));
+    const bool skips_read = change.progress.len > 0 && is_known_to_exist(queue, number, size > 0);
+    enum err err = skips_read ? OK : queue_message_load(queue, number, &message);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    TRY(find_sized(queue->rows, &key, &note, &size));
     if (change.progress.len > 0) {
         JOB_NOTE_SET(&note, progress, change.progress);
     } else if (change.result.len > 0) {

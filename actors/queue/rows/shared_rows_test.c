@@ -1,4 +1,6 @@
 /* Messages that share rows (queue.md, "Message rows"). */
+#include "actors/features.h"
+#include "actors/queue/rows/job_note.h"
 #include "tests/queue_model/model.h"
 
 static void publish_bodies(struct world *world, size_t count, size_t len)
@@ -110,6 +112,37 @@ static void test_neighbours_cost_one_lookup(void **state)
     queue_world_close(world);
 }
 
+/* Returns what it spent. */
+static uint64_t report_progress(struct queue *queue, uint64_t number, bool is_stored)
+{
+    struct queue_group group = {.gid = 1};
+    struct job_note note;
+    queue->ctx->spent = 0;
+    assert_int_equal(job_note_progress(queue, &group, number, BYTES_LIT("half")), OK);
+    assert_int_equal(job_note_find(queue->rows, queue->tid, group.gid, number, &note), OK);
+    assert_int_equal(note.progress.len > 0, is_stored);
+    return queue->ctx->spent;
+}
+
+static void test_progress_does_not_read_the_body(void **state)
+{
+    (void)state;
+    struct world *world = large_world(&large);
+    struct command_context ctx = {.rows = rows_of(world), .arena = &world->arenas[0], .known = JOB_OPTIONS_SINCE};
+    struct queue queue;
+    publish_bodies(world, 4, 40000);
+    assert_int_equal(queue_open_tid(&queue, &ctx, 1), OK);
+    assert_int_equal(report_progress(&queue, 2, true), 0);
+    assert_int_equal(queue_erase_now(&queue, 1), OK);
+    (void)report_progress(&queue, 1, false);
+    assert_int_equal(queue_erase_now(&queue, 3), OK);
+    (void)report_progress(&queue, 3, false);
+    assert_int_equal(report_progress(&queue, 2, true), 0);
+    ctx.known = JOB_OPTIONS_SINCE - 1;
+    assert_true(report_progress(&queue, 2, true) > 0);
+    queue_world_close(world);
+}
+
 static void test_the_short_form_needs_command_version_3(void **state)
 {
     (void)state;
@@ -134,6 +167,7 @@ int main(void)
                                        cmocka_unit_test(test_a_dead_letter_pins_only_itself),
                                        cmocka_unit_test(test_repair_survives_the_loss_of_a_run_or_its_marks),
                                        cmocka_unit_test(test_neighbours_cost_one_lookup),
+                                       cmocka_unit_test(test_progress_does_not_read_the_body),
                                        cmocka_unit_test(test_the_short_form_needs_command_version_3)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
