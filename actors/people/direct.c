@@ -7,6 +7,7 @@
 #include "actors/people/inner.h"
 #include "actors/services/leaders.h"
 #include "actors/shared/steps.h"
+#include "actors/shared/unknown_user.h"
 #include "actors/spaces/limits.h"
 #include "node/codec/field_list.h"
 
@@ -127,13 +128,15 @@ static enum err find_party(struct procedure *p, struct party *out)
     TRY(id_is_placed(p->caller.account, p->partitions) ? OK : ERR_FORBIDDEN); /* the operator has no account */
     enum err err = add_account(p, p->caller.account, out);
     err = err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err;
+    size_t failed = 0;
     for (size_t i = 0; i < len; i++) { /* all of them, so that their misses share a round trip */
         enum err added = add_name(p, names[i], out);
-        err = err == OK ? added : err;
+        if (err == OK) {
+            err = added;
+            failed = i;
+        }
     }
-    return err == ERR_NOT_FOUND
-               ? reply_invalid(p->reply, "/usernames", "no_such_user", "One of these users does not exist")
-               : err;
+    return err == ERR_NOT_FOUND ? refuse_unknown_user(p, "/usernames", names[failed]) : err;
 }
 
 /* Whoever blocked the caller stays out of a group, and nobody learns why. */

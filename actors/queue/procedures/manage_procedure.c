@@ -16,6 +16,7 @@
 #include "actors/queue/procedures/growth.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/shared/quota.h"
+#include "actors/shared/unknown_user.h"
 
 /* ---- settings ---- */
 
@@ -74,11 +75,6 @@ static void fill_topic(const struct put_in *in, const struct caller *caller, str
     }
 }
 
-static enum err no_such_user(struct procedure *p, const char *pointer)
-{
-    return reply_invalid(p->reply, pointer, "no_such_user", "One of these users does not exist");
-}
-
 static enum err find_user(struct procedure *p, struct bytes name, struct id *out)
 {
     struct account account = {0};
@@ -95,7 +91,7 @@ static enum err resolve(struct procedure *p, const char *pointer, struct bytes n
     struct bytes *list;
     struct buf ids = {0};
     size_t len;
-    bool found = true;
+    const struct bytes *unknown = NULL;
     TRY(field_strings(names, p->arena, &list, &len));
     if (len > LIMIT_TOPIC_USERS) {
         return reply_invalid(p->reply, pointer, "too_many", "A list can have at most 100 users");
@@ -108,7 +104,7 @@ static enum err resolve(struct procedure *p, const char *pointer, struct bytes n
         }
         enum err err = find_user(p, list[i], &account);
         if (err == ERR_NOT_FOUND) {
-            found = false; /* go on, so that all misses share a round trip */
+            unknown = &list[i]; /* go on, so that all misses share a round trip */
             continue;
         }
         if (err != OK) {
@@ -119,7 +115,7 @@ static enum err resolve(struct procedure *p, const char *pointer, struct bytes n
     }
     *out_ids = arena_copy(p->arena, buf_bytes(&ids));
     buf_free(&ids);
-    return found ? OK : no_such_user(p, pointer);
+    return unknown == NULL ? OK : refuse_unknown_user(p, pointer, *unknown);
 }
 
 /* A PUT skips an id, which is what responses show: a client may send back, or copy, a topic that it has read. */

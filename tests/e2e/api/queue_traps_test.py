@@ -347,3 +347,11 @@ def test_beside_release_0_1_0_old_requests_work_and_new_ones_wait():
             seen, expected = expect(old.get(topic.path + rest), 200), topic.get(rest)
             assert [seen[member] for member in members] == [expected[member] for member in members]
         assert topic.get()["messages"] == 1
+
+
+@pytest.mark.parametrize("name, shown", [("nobody", "nobody"), ('["ada"]', '["ada"]'), ("語" * 50, "語" * 42 + "...")],
+                         ids=["name", "json", "long"])
+def test_an_unknown_user_is_named(ada, bob, name, shown):
+    for response in (ada.patch(Topic(ada).path, {"publish": [name, "bob"]}),
+                     ada.post("/v1/direct", {"usernames": [name, "bob"]})):
+        assert expect(response, 422)["errors"][0]["detail"].endswith(f"does not exist: '{shown}'")
