@@ -63,6 +63,18 @@ def test_both_transports_behave_alike(app, setup):
         assert(headers instanceof Headers && headers.get("link") === "a, b" && body.buffer.byteLength === 2);
         assert.deepEqual(body, Uint8Array.of(111, 107));
 
+        const { brotliCompressSync, deflateSync } = await import("node:zlib");
+        for (const [coding, bytes] of [["GZIP", gzipSync("[7]")], ["x-gzip", gzipSync("[7]")], ["identity", "[7]"],
+          ["deflate", deflateSync("[7]")], ["br", brotliCompressSync("[7]")],
+          ["gzip, gzip", gzipSync(gzipSync("[7]"))]]) {
+          respond = (_, response) => response.writeHead(200, { "Content-Encoding": coding }).end(bytes);
+          assert.deepEqual(await belfry.api.getMe(), [7]);
+        }
+        for (const [key, message] of [["k\\u200b", /U.200B/], ["\\ufeffk", /U.FEFF/], ["k\\nk", /U.000A/]]) {
+          const nodes = `http://127.0.0.1:${server.address().port}`;
+          assert.throws(() => new Belfry({ nodes, key }), { name: "TypeError", message });
+        }
+
         respond = (_, response) => response.writeHead(302, { Location: "/elsewhere" }).end();
         await assert.rejects(belfry.api.getMe(), /a redirect to .elsewhere/);
         respond = (_, response) => response.write("{", () => response.destroy());

@@ -18,6 +18,11 @@ export class Credentials {
 
   constructor(transport, options) {
     if ("key" in options && !options.key) throw new TypeError("key is empty: pass an API key, or leave key out");
+    const [stray] = /[^ -~]/u.exec(String(options.key ?? "").replace(/[\t\n\r ]+$/, "")) ?? [];
+    if (stray) {
+      const code = stray.codePointAt(0).toString(16).toUpperCase().padStart(4, "0");
+      throw new TypeError(`key has the character U+${code}, which no API key has: copy it again`);
+    }
     if (options.key && (options.login || options.refreshToken || options.sessionStore)) {
       throw new TypeError("pass either key, or login or refreshToken or sessionStore");
     }

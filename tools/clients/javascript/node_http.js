@@ -5,6 +5,8 @@ import { later, timedOut } from "./timing.js";
 const IDLE_MS = 4_000; // as in fetch: many proxies close an idle connection after five seconds
 const DISPATCHERS = [1, 2].map(version => Symbol.for(`undici.globalDispatcher.${version}`));
 const FETCH_HEADERS = /^(accept-encoding|range|host|content-length|connection|transfer-encoding|expect)$/;
+const DECODERS = new Map([["gzip", "gunzip"], ["x-gzip", "gunzip"], ["deflate", "inflate"],
+  ["br", "brotliDecompress"]]), CODINGS_MAX = 5;
 const IDLE_SINCE = Symbol("idleSince"), PLACES_MAX = 1_000;
 const builtin = name => globalThis.process.getBuiltinModule(`node:${name}`);
 const verdicts = new WeakMap(), places = new Map();
@@ -81,15 +83,23 @@ export class PlainHeaders {
   }
 }
 
+/** Undoes the codings from the last to the first. As in fetch, an unknown one leaves the body as it is. */
+async function decoded(bytes, codings) {
+  const names = codings.toLowerCase().split(",").map(coding => DECODERS.get(coding.trim()));
+  if (names.includes(undefined)) return bytes;
+  if (names.length > CODINGS_MAX) throw new Error("the response has too many content codings");
+  for (const name of names.reverse()) bytes = await builtin("util").promisify(builtin("zlib")[name])(bytes);
+  return bytes;
+}
+
 /** Copies the bytes, since a Buffer shares its memory with others. */
 function read(response, resolve, reject) {
   const chunks = [], { statusCode: status, headers } = response;
-  const end = (error, bytes) =>
-    error ? reject(error) : resolve({ status, headers: new PlainHeaders(headers), bytes: new Uint8Array(bytes) });
+  const end = bytes => resolve({ status, headers: new PlainHeaders(headers), bytes: new Uint8Array(bytes) });
   response.on("error", reject).on("data", chunk => chunks.push(chunk)).on("end", () => {
     const bytes = chunks.length === 1 ? chunks[0] : Buffer.concat(chunks);
-    if (headers["content-encoding"] === "gzip" && bytes.length > 0) builtin("zlib").gunzip(bytes, end);
-    else end(undefined, bytes);
+    if (headers["content-encoding"] && bytes.length > 0) decoded(bytes, headers["content-encoding"]).then(end, reject);
+    else end(bytes);
   });
 }
 
