@@ -16,7 +16,9 @@ FILES = {
     "node/low/CMakeLists.txt": "belfry_module()",
     "node/low/low.h": "int low(void);",
     "node/low/low.c": "int low(void) { return 0; }",
-    "node/middle/CMakeLists.txt": "belfry_module(USES node/low)",
+    "node/middle/CMakeLists.txt": 'belfry_module(USES node/low LAYERS "rows/" "middle.h reducers/")',
+    "node/middle/rows/row.c": "int row(void) { return 0; }",
+    "node/middle/reducers/reduce.c": "int row(void);\nint reduce(void) { return row(); }",
     "node/middle/middle.h": "int middle(void);",
     "node/middle/middle.c": "int middle(void) { return 0; }",
     "node/modules/top/CMakeLists.txt": "belfry_module(USES node/middle)",
@@ -59,7 +61,12 @@ UNDECLARED = ", but node/middle is not among the USES of node/low/CMakeLists.txt
      "A circle between modules: node/low -> node/modules/top -> node/middle -> node/low."),
     ("node/low/CMakeLists.txt", "belfry_module(USES node/gone)", "node/low uses node/gone, which is not the folder"),
     ("node/modules/new/new.c", "int new;", "node/modules/new needs a CMakeLists.txt"),
-], ids=["include", "relative include", "symbol", "circle", "unknown module", "new folder"])
+    ("node/middle/rows/row.c", '#include "node/middle/middle.h"\nint row;', "middle.h is higher in the LAYERS"),
+    ("node/middle/reducers/reduce.c", "int middle(void);\nint reduce(void) { return middle(); }",
+     "needs the symbol middle, but node/middle/middle.c is higher in the LAYERS"),
+    ("node/middle/rows/middle.c", "int twin;", "need different names"),
+], ids=["include", "relative include", "symbol", "circle", "unknown module", "new folder", "inner include",
+        "inner symbol", "same name"])
 def test_a_violation_fails_the_build(project, name, text, error):
     write(project, name, text)
     status, output = build(project)
