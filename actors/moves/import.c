@@ -76,7 +76,7 @@ static enum err store_move(struct taking *taking, struct reply *reply)
     FIELD_CLEAR(move_fields, &row, struct move, file);
     FIELD_CLEAR(move_fields, &row, struct move, refused);
     reply_struct(reply, move_fields, &taking->move);
-    return record_store(taking->ctx->rows, TABLE_MOVE, id_bytes(&taking->origin), move_fields, &row);
+    return packed_row_put(taking->ctx->rows, TABLE_MOVE, id_bytes(&taking->origin), move_fields, &row);
 }
 
 static enum err found(struct taking *taking, const struct move_in *in, struct reply *reply)

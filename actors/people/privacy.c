@@ -37,7 +37,7 @@ enum err privacy_reduce(struct command_context *ctx, const void *in, struct repl
     enum err err = account_find(ctx->rows, ctx->caller.account, &account);
     TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
     reply_struct(reply, privacy_fields, in);
-    return record_store(ctx->rows, TABLE_PRIVACY, id_bytes(&ctx->caller.account), privacy_fields, in);
+    return packed_row_put(ctx->rows, TABLE_PRIVACY, id_bytes(&ctx->caller.account), privacy_fields, in);
 }
 
 static enum err send_put(struct procedure *p)

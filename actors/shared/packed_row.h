@@ -1,4 +1,4 @@
-/* Stores a record as a row. */
+/* Stores a record as a row, and loads it. */
 #ifndef BELFRY_ACTORS_SHARED_PACKED_ROW_H
 #define BELFRY_ACTORS_SHARED_PACKED_ROW_H
 
@@ -7,5 +7,10 @@
 
 enum err packed_row_put(struct rows *rows, uint8_t table, struct bytes key, const struct field *fields,
                         const void *record) MUST_USE;
+
+/* The strings of what is read point into the row, or into the arena if there is one: a reducer that writes needs that.
+ * Errors: ERR_NOT_FOUND, ERR_CORRUPT. */
+enum err record_load(struct rows *rows, struct arena *arena, uint8_t table, struct bytes key,
+                     const struct field *fields, void *out) MUST_USE;
 
 #endif

@@ -174,7 +174,7 @@ enum err standing_save(struct command_context *ctx, struct standing *who, bool r
         STATE_SET(&who->state, rights_rose, (int64_t)ctx->version);
         context_touch(ctx, who->space);
     }
-    return record_store(ctx->rows, TABLE_SPACE_STATE, id_bytes(&who->space), space_state_fields, &who->state);
+    return packed_row_put(ctx->rows, TABLE_SPACE_STATE, id_bytes(&who->space), space_state_fields, &who->state);
 }
 
 /* ---- in a channel ---- */

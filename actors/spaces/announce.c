@@ -89,7 +89,7 @@ enum err announce_member_roles(struct command_context *ctx, struct id space, str
     }
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));
     MEMBER_SET(&member, roles_id, context_new_id(ctx));
-    TRY(record_store(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));
+    TRY(packed_row_put(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));
     return announce_to_account(ctx, ACTIVITY_ROLES_CHANGED, space, account);
 }
 

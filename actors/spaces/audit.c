@@ -55,7 +55,7 @@ static enum err add_line(struct command_context *ctx, struct id space, enum spac
     LINE_SET(&line, created_at, ctx->wall_ms);
     LINE_SET(&line, number, err == OK ? last.number + 1 : 0);
     struct id_pair key = id_pair(space, line.id);
-    TRY(record_store(ctx->rows, TABLE_SPACE_AUDIT, id_pair_bytes(&key), audit_line_fields, &line));
+    TRY(packed_row_put(ctx->rows, TABLE_SPACE_AUDIT, id_pair_bytes(&key), audit_line_fields, &line));
     return drop_oldest(ctx->rows, space, line.number);
 }
 
@@ -135,7 +135,7 @@ enum err audit_erase_nicknames(struct command_context *ctx, struct id space, con
         budget_spend(ctx, 1);
         if (line.action == AUDIT_MEMBER_RENAMED && id_eq(line.target_id, member->id) && line.detail.len > 0) {
             LINE_SET(&line, detail, BYTES_LIT(""));
-            TRY(record_store(ctx->rows, TABLE_SPACE_AUDIT, walk_key(&walk), audit_line_fields, &line));
+            TRY(packed_row_put(ctx->rows, TABLE_SPACE_AUDIT, walk_key(&walk), audit_line_fields, &line));
         }
     }
     return err == ERR_NOT_FOUND ? OK : err;

@@ -20,7 +20,7 @@ const struct field list_of_space_fields[] = {FIELD_ID(1, list_of_space_in, id, F
 enum err ban_store(struct rows *rows, struct id space, const struct ban *ban)
 {
     struct id_pair key = id_pair(space, ban->id), back = id_pair(ban->id, space);
-    TRY(record_store(rows, TABLE_SPACE_BAN, id_pair_bytes(&key), ban_fields, ban));
+    TRY(packed_row_put(rows, TABLE_SPACE_BAN, id_pair_bytes(&key), ban_fields, ban));
     return rows_put(rows, TABLE_SPACE_BANNED, id_pair_bytes(&back), BYTES_NONE);
 }
 

@@ -168,7 +168,7 @@ enum err channel_store(struct command_context *ctx, struct channel *channel, str
     FIELD_CLEAR(channel_fields, channel, struct channel, rights);
     CHANNEL_SET(channel, updated_at, ctx->wall_ms);
     TRY(announce_channel(ctx, who->space, channel->id, channel));
-    TRY(record_store(ctx->rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel));
+    TRY(packed_row_put(ctx->rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel));
     TRY(audit_channel(ctx, who->space, action, channel->id, channel->name));
     TRY(standing_save(ctx, who, true));
     enum err err = see(ctx->rows, ctx->arena, channel->id, who, &seen);

@@ -88,7 +88,7 @@ static enum err store(struct command_context *ctx, struct id space, enum space_a
                       struct channel_webhook *webhook, struct reply *reply)
 {
     WEBHOOK_SET(webhook, updated_at, ctx->wall_ms);
-    TRY(record_store(ctx->rows, TABLE_CHANNEL_WEBHOOK, id_bytes(&webhook->id), channel_webhook_fields, webhook));
+    TRY(packed_row_put(ctx->rows, TABLE_CHANNEL_WEBHOOK, id_bytes(&webhook->id), channel_webhook_fields, webhook));
     reply_struct(reply, channel_webhook_fields, webhook);
     return audit_channel(ctx, space, action, webhook->channel, webhook->name);
 }

@@ -125,7 +125,7 @@ enum err direct_note_writer(struct command_context *ctx, struct id space, struct
         return OK;
     }
     MEMBER_SET(&member, wrote, true);
-    return record_store(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member);
+    return packed_row_put(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member);
 }
 
 enum err direct_end(struct command_context *ctx, struct id space)
@@ -143,6 +143,6 @@ enum err direct_silence(struct command_context *ctx, struct id space, struct id 
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &who.member));
     MEMBER_SET(&who.member, blocks, blocks);
     MEMBER_SET(&who.member, unheard, unheard);
-    TRY(record_store(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &who.member));
+    TRY(packed_row_put(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &who.member));
     return standing_save(ctx, &who, true);
 }

@@ -126,7 +126,7 @@ static enum err erase_children(struct rows *rows, struct id space, struct id fol
         }
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    TRY(record_store(rows, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, &state));
+    TRY(packed_row_put(rows, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, &state));
     return ERR_NOT_FOUND;
 }
 

@@ -96,7 +96,7 @@ static enum err unban(struct command_context *ctx, struct id space, struct id ac
         return err == ERR_NOT_FOUND ? OK : err;
     }
     STATE_SET(&state, bans, state.bans - 1);
-    return record_store(ctx->rows, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, &state);
+    return packed_row_put(ctx->rows, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, &state);
 }
 
 static enum err first_space(struct rows *rows, uint8_t table, struct id account, struct id *out)

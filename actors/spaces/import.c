@@ -65,7 +65,7 @@ enum err space_import_role(struct command_context *ctx, struct id space, const s
         TRY(who.state.roles < LIMIT_SPACE_ROLES ? OK : ERR_LIMIT_REACHED);
         STATE_SET(&who.state, roles, who.state.roles + 1);
     }
-    TRY(record_store(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, role));
+    TRY(packed_row_put(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, role));
     return standing_save(ctx, &who, false);
 }
 
@@ -118,7 +118,7 @@ enum err space_import_channel(struct command_context *ctx, const struct channel 
     TRY(id_is_none(channel->parent) ? OK : check_folder(ctx->rows, channel));
     TRY(check_overrides(ctx->rows, channel));
     TRY(note_members(ctx->rows, channel));
-    TRY(record_store(ctx->rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel));
+    TRY(packed_row_put(ctx->rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel));
     TRY(rows_put(ctx->rows, TABLE_SPACE_CHANNEL, id_pair_bytes(&key), BYTES_NONE));
     STATE_SET(&who.state, channels, who.state.channels + 1);
     return standing_save(ctx, &who, false);
@@ -181,7 +181,7 @@ enum err space_import_member(struct command_context *ctx, struct id space, const
     }
     TRY(member_index(ctx->rows, space, &who.member, rows_del));
     TRY(member_index(ctx->rows, space, &row, member_row_put));
-    TRY(record_store(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &row));
+    TRY(packed_row_put(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &row));
     err = restrictions_erase(ctx->rows, space, member->id);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     return standing_save(ctx, &who, false);
@@ -194,7 +194,7 @@ enum err space_import_end(struct command_context *ctx, struct id id, bool public
     TRY(load(ctx, id, &who));
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE, id_bytes(&id), space_fields, &space));
     SPACE_SET(&space, public, public);
-    TRY(record_store(ctx->rows, TABLE_SPACE, id_bytes(&id), space_fields, &space));
+    TRY(packed_row_put(ctx->rows, TABLE_SPACE, id_bytes(&id), space_fields, &space));
     TRY(public ? rows_put(ctx->rows, TABLE_SPACE_PUBLIC, id_bytes(&id), BYTES_NONE) : OK);
     FIELD_CLEAR(space_state_fields, &who.state, struct space_state, closed);
     TRY(announce_space(ctx, id));

@@ -41,7 +41,7 @@ const struct field invitation_accept_fields[] = {FIELD_BLOB(4, invitation_in, di
 static enum err store(struct rows *rows, struct id space, const struct invitation *invitation)
 {
     struct id_pair key = id_pair(space, invitation->id);
-    return record_store(rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key), invitation_fields, invitation);
+    return packed_row_put(rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key), invitation_fields, invitation);
 }
 
 enum err invitation_erase(struct rows *rows, struct id space, const struct invitation *invitation)

@@ -112,7 +112,7 @@ static enum err check_room(struct command_context *ctx, const struct standing *w
 static enum err store(struct rows *rows, struct id space, const struct member *member)
 {
     struct id_pair key = id_pair(space, member->id);
-    return record_store(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, member);
+    return packed_row_put(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, member);
 }
 
 enum err member_add(struct command_context *ctx, struct standing *who, struct id account, struct bytes username,

@@ -128,7 +128,7 @@ static enum err replace(struct rows *rows, struct channel *channel, struct id ac
     }
     CHANNEL_SET(channel, overrides, buf_bytes(&list));
     if (err == OK) {
-        err = record_store(rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel);
+        err = packed_row_put(rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel);
     }
     buf_free(&list);
     return err;

@@ -193,7 +193,7 @@ static enum err set(struct command_context *ctx, struct id about, const struct n
     if (err == OK) {
         struct id_pair key = id_pair(who.space, ctx->caller.account);
         MEMBER_SET(&who.member, notify, buf_bytes(&list));
-        err = record_store(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &who.member);
+        err = packed_row_put(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &who.member);
     }
     if (err == OK) {
         err = notify_index_update(ctx->rows, who.space, &who.member);

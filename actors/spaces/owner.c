@@ -11,7 +11,7 @@ const struct field space_transfer_fields[] = {FIELD_ID(1, member_in, id, FIELD_Q
 static enum err store_member(struct rows *rows, struct id space, const struct member *member)
 {
     struct id_pair key = id_pair(space, member->id);
-    return record_store(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, member);
+    return packed_row_put(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, member);
 }
 
 static enum err set_owner(struct command_context *ctx, struct id space, struct id account)
@@ -25,7 +25,7 @@ static enum err set_owner(struct command_context *ctx, struct id space, struct i
     SPACE_SET(&row, owner, owner.username);
     SPACE_SET(&row, owner_id, account);
     TRY(store_member(ctx->rows, space, &owner));
-    TRY(record_store(ctx->rows, TABLE_SPACE, id_bytes(&space), space_fields, &row));
+    TRY(packed_row_put(ctx->rows, TABLE_SPACE, id_bytes(&space), space_fields, &row));
     TRY(announce_member_roles(ctx, space, account));
     TRY(announce_space(ctx, space));
     return space_audit(ctx, space, AUDIT_OWNER_CHANGED, account, BYTES_NONE);

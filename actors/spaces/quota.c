@@ -130,7 +130,7 @@ enum err space_quota_put(struct command_context *ctx, const void *raw, struct re
     TAKE(channels, max_channels);
     TAKE(messages, max_messages);
     TAKE(file_mib, max_file_mib);
-    return record_store(ctx->rows, TABLE_SPACE_STATE, id_bytes(&in->id), space_state_fields, &state);
+    return packed_row_put(ctx->rows, TABLE_SPACE_STATE, id_bytes(&in->id), space_state_fields, &state);
 }
 
 /* ---- procedures: a query would not know the cluster's quotas ---- */

@@ -160,23 +160,6 @@ const struct field audit_line_fields[] = {
     {FIELD_AT(TYPE_BOOL, 11, audit_line, open, FIELD_HIDDEN), .since = 2},
     FIELDS_NAMED("AuditLine")};
 
-enum err record_load(struct rows *rows, struct arena *arena, uint8_t table, struct bytes key,
-                     const struct field *fields, void *out)
-{
-    struct bytes packed;
-    TRY(rows_get(rows, table, key, &packed));
-    return field_unpack(fields, arena == NULL ? packed : arena_copy(arena, packed), out);
-}
-
-enum err record_store(struct rows *rows, uint8_t table, struct bytes key, const struct field *fields, const void *in)
-{
-    struct buf packed = {0};
-    field_pack(&packed, fields, in);
-    enum err err = rows_put(rows, table, key, buf_bytes(&packed));
-    buf_free(&packed);
-    return err;
-}
-
 enum err override_find(struct bytes overrides, struct id subject, struct override *out)
 {
     struct bytes item;

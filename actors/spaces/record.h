@@ -2,6 +2,7 @@
 #ifndef BELFRY_ACTORS_SPACES_RECORD_H
 #define BELFRY_ACTORS_SPACES_RECORD_H
 
+#include "actors/shared/packed_row.h"
 #include "actors/spaces/limits.h"
 #include "actors/spaces/spaces.h"
 
@@ -181,13 +182,6 @@ enum {
     CHANNEL_RIGHTS = RIGHT_MANAGE_CHANNELS | RIGHT_MANAGE_WEBHOOKS | RIGHT_VIEW | RIGHT_SEND | RIGHT_MANAGE_MESSAGES |
                      RIGHT_ATTACH | RIGHT_MENTION_ALL | RIGHT_REACT
 };
-
-/* The strings of what is read point into the row, or into the arena if there is one: a reducer that writes needs that.
- * Errors: ERR_NOT_FOUND, ERR_CORRUPT. */
-enum err record_load(struct rows *rows, struct arena *arena, uint8_t table, struct bytes key,
-                     const struct field *fields, void *out) MUST_USE;
-enum err record_store(struct rows *rows, uint8_t table, struct bytes key, const struct field *fields,
-                      const void *in) MUST_USE;
 
 /* Is the account being deleted? ERR_NOT_FOUND: then it joins nothing any more. */
 enum err member_check_gone(struct rows *rows, struct id account) MUST_USE;

@@ -48,7 +48,7 @@ static enum err rename_owner(struct command_context *ctx, struct id space, struc
         return err == ERR_NOT_FOUND ? OK : err; /* it is being erased */
     }
     SPACE_SET(&row, owner, username);
-    return record_store(ctx->rows, TABLE_SPACE, id_bytes(&space), space_fields, &row);
+    return packed_row_put(ctx->rows, TABLE_SPACE, id_bytes(&space), space_fields, &row);
 }
 
 static enum err rename_one(struct command_context *ctx, struct id space, const struct renamed *in)
@@ -63,7 +63,7 @@ static enum err rename_one(struct command_context *ctx, struct id space, const s
     TRY(direct_index_rename(ctx->rows, space, &member, in->username));
     MEMBER_SET(&member, username, in->username);
     MEMBER_SET(&member, named_ms, in->at_ms);
-    TRY(record_store(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));
+    TRY(packed_row_put(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));
     TRY(member_index(ctx->rows, space, &member, member_row_put));
     return member.owner ? rename_owner(ctx, space, in->username) : OK;
 }

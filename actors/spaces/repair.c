@@ -38,7 +38,7 @@ static enum err repair_member(struct rows *rows, struct id space, struct member 
         len += !missing;
     }
     MEMBER_SET(member, roles, bytes_of(left, len * sizeof left[0]));
-    TRY(record_store(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, member));
+    TRY(packed_row_put(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, member));
     return member_index(rows, space, member, member_row_put);
 }
 
@@ -78,7 +78,7 @@ static enum err put_closed_folder(struct rows *rows, struct id space, struct id 
     CHANNEL_SET(&folder, overrides, buf_bytes(&overrides));
     CHANNEL_SET(&folder, created_at, 0);
     CHANNEL_SET(&folder, updated_at, 0);
-    enum err err = record_store(rows, TABLE_CHANNEL, id_bytes(&id), channel_fields, &folder);
+    enum err err = packed_row_put(rows, TABLE_CHANNEL, id_bytes(&id), channel_fields, &folder);
     buf_free(&overrides);
     TRY(err);
     return rows_put(rows, TABLE_SPACE_CHANNEL, id_pair_bytes(&index), BYTES_NONE);
@@ -193,7 +193,7 @@ static enum err repair_everybody(struct rows *rows, struct id space)
     ROLE_SET(&role, name, BYTES_LIT("everybody"));
     ROLE_SET(&role, rights, 0);
     ROLE_SET(&role, position, 0);
-    return missing ? record_store(rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role) : OK;
+    return missing ? packed_row_put(rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role) : OK;
 }
 
 static enum err repair_community(struct rows *rows, struct arena *arena, struct id id)
@@ -215,7 +215,7 @@ static enum err repair_community(struct rows *rows, struct arena *arena, struct 
         SPACE_SET(&space, owner_id, owner.id);
         SPACE_SET(&space, created_at, 0);
         SPACE_SET(&space, updated_at, 0);
-        TRY(record_store(rows, TABLE_SPACE, id_bytes(&id), space_fields, &space));
+        TRY(packed_row_put(rows, TABLE_SPACE, id_bytes(&id), space_fields, &space));
     }
     TRY(space.public ? rows_put(rows, TABLE_SPACE_PUBLIC, id_bytes(&id), BYTES_NONE) : OK);
     return repair_everybody(rows, id);
@@ -234,7 +234,7 @@ static enum err repair_counts(struct rows *rows, struct id id, struct space_stat
     STATE_SET(state, roles, state->direct ? 0 : (int64_t)roles - 1);
     STATE_SET(state, invitations, (int64_t)invitations);
     STATE_SET(state, bans, (int64_t)bans);
-    return record_store(rows, TABLE_SPACE_STATE, id_bytes(&id), space_state_fields, state);
+    return packed_row_put(rows, TABLE_SPACE_STATE, id_bytes(&id), space_state_fields, state);
 }
 
 static enum err give_up(struct rows *rows, struct id id, bool direct)

@@ -163,7 +163,7 @@ static enum err store(struct command_context *ctx, struct standing *who, const s
 {
     struct id_pair key = id_pair(who->space, role->id);
     reply_struct(reply, space_role_fields, role);
-    TRY(record_store(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, role));
+    TRY(packed_row_put(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, role));
     TRY(space_audit(ctx, who->space, action, (struct id){{0}}, role->name));
     TRY(announce_roles(ctx, who));
     return standing_save(ctx, who, true);

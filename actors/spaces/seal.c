@@ -117,7 +117,7 @@ static enum err seal_channel(struct command_context *ctx, struct channel *channe
     buf_add_bytes(&seals, bytes_of(channel->seals.ptr, channel->seals.len - rest.len));
     field_objects_add(&seals, history_seal_fields, &seal);
     CHANNEL_SET(channel, seals, buf_bytes(&seals));
-    enum err err = record_store(ctx->rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel);
+    enum err err = packed_row_put(ctx->rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel);
     buf_free(&seals);
     return err;
 }

@@ -79,7 +79,7 @@ enum err signup_links_end(struct command_context *ctx, struct id space, struct i
             struct id_pair key = id_pair(space, invitation.id);
             TRY(signup_link_erase(ctx->rows, &invitation));
             INVITATION_SET(&invitation, signup, false);
-            TRY(record_store(ctx->rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key), invitation_fields, &invitation));
+            TRY(packed_row_put(ctx->rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key), invitation_fields, &invitation));
         }
     }
     return err == ERR_NOT_FOUND ? OK : err;

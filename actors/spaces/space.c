@@ -202,7 +202,7 @@ enum err space_list_all_query(struct query_context *ctx, const void *raw, struct
 static enum err store(struct command_context *ctx, struct space *space)
 {
     SPACE_SET(space, updated_at, ctx->wall_ms);
-    return record_store(ctx->rows, TABLE_SPACE, id_bytes(&space->id), space_fields, space);
+    return packed_row_put(ctx->rows, TABLE_SPACE, id_bytes(&space->id), space_fields, space);
 }
 
 static enum err make_public(struct rows *rows, const struct space *space, bool public)
@@ -220,7 +220,7 @@ static enum err put_everybody(struct command_context *ctx, const struct space *s
     ROLE_SET(&role, name, BYTES_LIT("everybody"));
     ROLE_SET(&role, rights, rights);
     ROLE_SET(&role, position, 0);
-    return record_store(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role);
+    return packed_row_put(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role);
 }
 
 enum err space_found(struct command_context *ctx, struct space *space, bool closed)

@@ -308,7 +308,7 @@ static enum err run_with(struct model *m, struct id space, const struct space_st
                                       .partitions = 1,
                                       .caller = {m->people[who], {{0}}, ROLE_USER},
                                       .order_ms = m->world.now + 1};
-        assert_int_equal(record_store(ctx.rows, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, state), OK);
+        assert_int_equal(packed_row_put(ctx.rows, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, state), OK);
         err = kind_op(&spaces_kind, (uint8_t)(SPACES_DO + op))->reduce(&ctx, in, &reply);
         if (err == ERR_LIMIT_REACHED) {
             assert_string_equal(ctx.limit_detail, op == BAN_PUT ? "A community can have at most 10000 bans"
