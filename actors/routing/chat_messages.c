@@ -4,7 +4,7 @@
 
 #include "actors/auth/delegation.h"
 #include "actors/messages/messages.h"
-#include "actors/queue/procedures/json.h"
+#include "actors/queue/interface/operations.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
 #include "actors/services/counters.h"

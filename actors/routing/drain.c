@@ -1,7 +1,7 @@
 /* The alarm that empties a backlog. One command publishes events and deletes their rows, so each is published once. */
 #include "actors/auth/details.h"
+#include "actors/queue/interface/from_reducers.h"
 #include "actors/queue/interface/message_encode.h"
-#include "actors/queue/reducers/append.h"
 #include "actors/reminders/record.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"

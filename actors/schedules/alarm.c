@@ -3,7 +3,6 @@
 #include "actors/features.h"
 #include "actors/queue/interface/backlog.h"
 #include "actors/queue/interface/survey_procedure.h"
-#include "actors/queue/reducers/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/services/leaders.h"

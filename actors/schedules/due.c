@@ -1,6 +1,5 @@
 /* Chooses the due schedules for one run of the alarm: round robin over the accounts that pay for their topics. */
-#include "actors/queue/reducers/ownership.h"
-#include "actors/queue/rows/topic_usage.h"
+#include "actors/queue/interface/from_reducers.h"
 #include "actors/schedules/inner.h"
 
 enum { TIME_BYTES = sizeof(uint64_t), SPAN_BYTES = TIME_BYTES + sizeof(uint64_t) };

@@ -1,7 +1,6 @@
 /* The requests of clients. All need the permission to manage the topic. */
 #include "actors/features.h"
 #include "actors/queue/limits.h"
-#include "actors/queue/reducers/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/shared/page.h"

@@ -2,7 +2,7 @@
 #ifndef BELFRY_ACTORS_SCHEDULES_RECORD_H
 #define BELFRY_ACTORS_SCHEDULES_RECORD_H
 
-#include "actors/queue/rows/topic.h"
+#include "actors/queue/interface/topic_handle.h"
 #include "actors/schedules/limits.h"
 
 /* Never reused. */

@@ -3,7 +3,7 @@
 
 #include "actors/events/relay.h"
 #include "actors/features.h"
-#include "actors/queue/copies/copy.h"
+#include "actors/queue/interface/from_reducers.h"
 #include "actors/shared/follow_up.h"
 
 enum { RESULT_LOST_MS = 10 * 60 * 1000 }; /* only the restore of a partition from an older backup loses one */

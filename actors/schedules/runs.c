@@ -2,9 +2,9 @@
 #include <sys/param.h>
 
 #include "actors/features.h"
+#include "actors/queue/interface/from_reducers.h"
+#include "actors/queue/interface/operations.h"
 #include "actors/queue/limits.h"
-#include "actors/queue/procedures/json.h"
-#include "actors/queue/reducers/append.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/remote_run.h"
 #include "actors/schedules/timing.h"

@@ -1,6 +1,5 @@
 /* Declares the tables of schedules. */
-#include "actors/queue/reducers/ownership.h"
-#include "actors/queue/rows/topic_usage.h"
+#include "actors/queue/interface/from_reducers.h"
 #include "actors/schedules/record.h"
 #include "actors/schedules/schedules.h"
 #include "node/base/text.h"

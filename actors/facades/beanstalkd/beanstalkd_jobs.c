@@ -2,9 +2,8 @@
 #include "actors/facades/beanstalkd/beanstalkd_procedure.h"
 #include "actors/facades/limits.h"
 #include "actors/hint.h"
-#include "actors/queue/control/throttle.h"
 #include "actors/queue/interface/topic_creators.h"
-#include "actors/queue/reducers/ownership.h"
+#include "actors/queue/interface/tube_jobs.h"
 #include "actors/services/leaders.h"
 
 enum { DUE_MS = 500, DUE_LOOK_MS = 10, DUE_LOOKS = 1000 };

@@ -5,7 +5,7 @@
 #include "actors/facades/beanstalkd/beanstalkd.h"
 #include "actors/queue/interface/publish_procedure.h"
 #include "actors/queue/interface/receive_procedure.h"
-#include "actors/queue/reducers/job.h"
+#include "actors/queue/interface/tube_jobs.h"
 
 extern const char tube_group[]; /* the group that tubes have */
 

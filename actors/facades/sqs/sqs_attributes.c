@@ -1,6 +1,6 @@
 /* A queue's attributes and tags: their checks, and the topic's settings that hold them. */
 #include "actors/facades/sqs/inner.h"
-#include "actors/queue/rows/metadata.h"
+#include "actors/queue/interface/operations.h"
 #include "node/base/text.h"
 #include "node/codec/field_map.h"
 

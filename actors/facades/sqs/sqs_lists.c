@@ -3,7 +3,7 @@
 #include <sys/param.h>
 
 #include "actors/facades/sqs/inner.h"
-#include "actors/queue/control/dead_letter_topic.h"
+#include "actors/queue/interface/dead_letters.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/text.h"
 

@@ -4,7 +4,7 @@
 
 #include "actors/facades/sqs/inner.h"
 #include "actors/features.h"
-#include "actors/queue/rows/metadata.h"
+#include "actors/queue/interface/operations.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
 #include "node/codec/field_map.h"

@@ -1,6 +1,6 @@
 /* Message move tasks, which are the queue's moves. A task's handle is the queue's name, a colon, and the move's id. */
 #include "actors/facades/sqs/inner.h"
-#include "actors/queue/control/message_move.h"
+#include "actors/queue/interface/dead_letters.h"
 
 static enum err refuse_resource(struct procedure *p, const char *parameter)
 {

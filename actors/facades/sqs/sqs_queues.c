@@ -1,7 +1,7 @@
 /* Creating, finding, changing, describing, purging and deleting a queue. */
 #include "actors/facades/sqs/inner.h"
 #include "actors/features.h"
-#include "actors/queue/control/dead_letter_topic.h"
+#include "actors/queue/interface/dead_letters.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/codec/field_map.h"
 

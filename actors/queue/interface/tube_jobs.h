@@ -1,0 +1,8 @@
+/* What the beanstalkd facade may use of the queue's lower layers. */
+#ifndef BELFRY_ACTORS_QUEUE_TUBE_JOBS_H
+#define BELFRY_ACTORS_QUEUE_TUBE_JOBS_H
+
+#include "actors/queue/control/throttle.h" /* what a group's limits allow */
+#include "actors/queue/reducers/job.h"     /* jobs by their numbers, and DO_JOB */
+
+#endif
