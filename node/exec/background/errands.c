@@ -25,6 +25,7 @@ struct errand_run {
     struct timer timer;
     struct errand_in in;
     struct errand_memory memory;
+    struct errand_attachment *attachment;
     struct failure_streak streak;
     int64_t again_ms;
     uint64_t hash;
@@ -57,6 +58,12 @@ static bool is_of_row(const void *item, const void *key)
 
 /* ---- runs ---- */
 
+struct errand_attachment **errand_attachment_of(struct call *call)
+{
+    CHECK(call->errand != NULL);
+    return &container_of(call, struct errand_run, call)->attachment;
+}
+
 static void close_run(struct errand_run *run)
 {
     reply_close(&run->call.reply);
@@ -69,6 +76,9 @@ static void drop(struct errand_run *run)
 {
     timers_clear(&run->errands->partition->home->worker.timers, &run->timer);
     call_abandon(&run->call);
+    if (run->attachment != NULL) {
+        run->attachment->free(run->attachment);
+    }
     close_run(run);
     failure_streak_end(run->errands->partition->node, &run->streak);
     map_remove(&run->errands->by_row, run->hash, run);
@@ -285,6 +295,9 @@ const char *errands_busy(const struct partition *partition)
     list_each(link, &errands->runs)
     {
         const struct errand_run *run = container_of(link, struct errand_run, link);
+        if (run->attachment != NULL && run->attachment->is_busy(run->attachment)) {
+            return run->errand->name;
+        }
         if (run->call.under_way ? run->call.awaited.type != CALL_WAIT_CHANGE
                                 : run->timer.due_ms <= clock_boot_ms(partition->node->clock)) {
             return run->errand->name;

@@ -7,6 +7,14 @@
 
 struct errands; /* of one partition; opaque */
 
+/* What a module keeps for an errand from one run to the next. */
+struct errand_attachment {
+    void (*free)(struct errand_attachment *attachment);    /* when the errand is dropped */
+    bool (*is_busy)(struct errand_attachment *attachment); /* for errands_busy */
+};
+/* Where the errand of this call keeps its attachment, which is NULL at first. */
+struct errand_attachment **errand_attachment_of(struct call *call);
+
 /* For the test hooks (tests/hooks/), on the worker of a partition that this node leads. errands_wake searches for new
  * rows now, and ends the pauses between runs. errands_busy names an errand that neither pauses nor waits, or is NULL.
  */

@@ -11,6 +11,8 @@
 #include "node/core/tracer.h"
 #include "node/crypto/webhook_signature.h"
 #include "node/exec/call.h"
+#include "node/modules/webhooks/pool_service.h"
+#include "node/modules/webhooks/post_batch.h"
 #include "node/outbound/client.h"
 #include "node/time/stamp.h"
 
@@ -186,8 +188,8 @@ static bool send_one(struct node_worker *worker, struct posts *posts, size_t at)
     return false;
 }
 
-static struct posts *posts_start(struct node_worker *worker, struct webhook_post *list, size_t len,
-                                 void (*done)(void *data), void *data)
+struct posts *posts_start(struct node_worker *worker, struct webhook_post *list, size_t len, void (*done)(void *data),
+                          void *data)
 {
     struct posts *posts = mem_zalloc(sizeof *posts);
     *posts = (struct posts){.list = list, .done = done, .data = data};
@@ -202,7 +204,7 @@ static struct posts *posts_start(struct node_worker *worker, struct webhook_post
 }
 
 /* What is on its way may still arrive. */
-static void posts_abandon(void *job)
+void posts_abandon(void *job)
 {
     struct posts *posts = job;
     posts->list = NULL;
@@ -223,6 +225,10 @@ static void serve_post(struct call *call, void *request)
     }
 }
 
-static const struct module_service services[] = {{SERVICE_POST, serve_post}, {0}};
+static const struct module_service services[] = {{SERVICE_POST, serve_post},
+                                                 {SERVICE_POST_POOL, post_pool_serve},
+                                                 {SERVICE_POST_START, post_pool_serve_start},
+                                                 {SERVICE_POST_AWAIT, post_pool_serve_await},
+                                                 {0}};
 
 struct module webhooks_module = {.create = posts_open, .stopped = posts_close, .services = services};
