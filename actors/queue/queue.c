@@ -78,6 +78,7 @@ const struct field queue_group_out_fields[] = {
     FIELD_INT(24, queue_group_out, rate_window_ms, 0, INT64_MAX, 0),
     FIELD_STRING(25, queue_group_out, dead_letter_topic, 0, 0, 0),
     FIELD_ENUM(40, queue_group_out, held_by, hold_names, 0),
+    FIELD_TIME(60, queue_group_out, held_until, 0),
     FIELD_OBJECT(41, queue_group_out, dropped_by, drop_counts_fields, 0),
     FIELD_INT(30, queue_group_out, tenant_max_in_flight, 0, INT64_MAX, 0),
     FIELD_INT(31, queue_group_out, tenant_rate_limit, 0, INT64_MAX, 0),

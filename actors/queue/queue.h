@@ -133,19 +133,25 @@ enum receive_option {
     RECEIVE_KEY_BATCHES = 1, /* a message is followed by the next ones of its key (key_hold.h) */
     RECEIVE_BURIES = 2,      /* a message dies not when its last attempt ends, but when such a receive meets it */
     RECEIVE_NEEDS_DEAD_LETTER_TOPIC = 4, /* without one, max_attempts does not apply */
-    RECEIVE_REPEATABLE = 8               /* `consumer` names the request, whose retries get the same delivery */
+    RECEIVE_REPEATABLE = 8,              /* `consumer` names the request, whose retries get the same delivery */
+    /* Since JOB_PROGRESS_SINCE (retry_order.h). */
+    RECEIVE_RETRY_LAST = 16,       /* a message that returns goes behind the waiting ones */
+    RECEIVE_THIRD_RETRY_LAST = 32, /* the same, from its third attempt on */
+    RECEIVE_REPORTS_BURIALS = 64   /* sets received.has_buried */
 };
 /* DO_RECEIVE: this, the consumer's name if any, then the group's name. The answer: struct received. */
 struct receive_ask {
     uint16_t max, options;
-    uint32_t name_len;     /* of the consumer; since command version 3 */
-    int64_t visibility_ms; /* -1: the topic's */
+    uint16_t name_len;      /* of the consumer; since command version 3 */
+    uint16_t retry_wait_ms; /* if not 0, retries are postponed instead of delivered; since JOB_PROGRESS_SINCE */
+    int64_t visibility_ms;  /* -1: the topic's */
     uint64_t consumer;
 };
 struct received {
     uint64_t smallest, id; /* of the delivery; id 0: nothing was there */
     uint32_t gid;
-    uint32_t more; /* there may be more: what was looked at could not be delivered */
+    uint16_t more; /* there may be more: what was looked at could not be delivered */
+    uint16_t has_buried;
 };
 /* DO_SETTLE: this, the group's name, then struct settle_one, one behind another. The answer: a byte each. */
 enum settle_verb {
@@ -159,7 +165,9 @@ enum settle_verb {
     SETTLE_FAIL,
     SETTLE_ACK_LATE, /* also after the lease, unless somebody else has the message */
     /* Since SQS_DELIVERY_SINCE. */
-    SETTLE_EXTEND_LATE /* also after the lease, whoever has the message (late_extension.h); by 0 it is a NACK */
+    SETTLE_EXTEND_LATE, /* also after the lease, whoever has the message (late_extension.h); by 0 it is a NACK */
+    /* Since JOB_PROGRESS_SINCE. */
+    SETTLE_TENANT_BACKOFF /* the message's tenant gets nothing for `ms`; the lease continues */
 };
 struct settle_ask {
     uint32_t verb, name_len;

@@ -39,6 +39,7 @@ void step_settings(struct ledger *ledger, int topic)
     SETTING(keep_metadata, applies(ledger, F_METADATA, 1));
     SETTING(batch_retries, applies(ledger, F_BATCH_RETRIES, 1));
     SETTING(result_retention_ms, applies(ledger, F_RESULTS, 1) ? 1 + draw(ledger, 3000) : 0);
+    SETTING(retry_last_after, wish.visibility_ms % 3);
     field_pack(&packed, topic_fields, &wish);
     run_command(ledger, QUEUE_DO_PUT, topic, &(struct put_topic){.topic = buf_bytes(&packed)});
     buf_free(&packed);

@@ -5,6 +5,7 @@
 
 #include "actors/facades/sqs/sqs_request.h"
 #include "actors/facades/sqs/sqs_response.h"
+#include "actors/queue/interface/burial_wait.h"
 #include "actors/queue/interface/publish_procedure.h"
 #include "actors/queue/interface/receive_procedure.h"
 #include "node/base/json_out.h"
@@ -19,6 +20,7 @@ struct sqs_state {
     struct topic_handle handle;
     struct queue_publish publish;
     struct queue_receive receive;
+    struct burial_wait burial_wait;
     struct queue_settle settle;
     const struct facade_in *in;
     const struct sqs_request *request;

@@ -10,7 +10,7 @@
 #include "node/codec/field_map.h"
 
 enum { DELAY_MAX_S = 900, WAIT_MAX_S = 20, VISIBILITY_MAX_S = 43200, TOKEN_CHARS = 128 };
-enum { STEP_BEGIN, STEP_OPEN, STEP_CALL, STEP_RESPOND };
+enum { STEP_BEGIN, STEP_OPEN, STEP_CALL, STEP_RESPOND, STEP_AWAIT_BURIALS };
 enum { LEASE_MIN_MS = 1000 };
 #define TRACE_ATTRIBUTE "AWSTraceHeader"
 /* The headers of the queue's message that hold them. On a FIFO queue the group is the message's key. */
@@ -658,7 +658,7 @@ static enum err receive_respond(struct procedure *p)
     }
     sqs_response_end(p->reply, st->in);
     if (visibility_ms_of(st) > 0 || receiving.len == 0) {
-        return procedure_done(p);
+        return st->receive.burial.partition != 0 ? OK : procedure_done(p);
     }
     struct receipt *receipts =
         memcpy(arena_alloc(p->arena, sizeof receiving.receipts), receiving.receipts, sizeof receiving.receipts);
@@ -691,11 +691,14 @@ static enum err receive_open(struct procedure *p)
 static unsigned receive_options_of(const struct sqs_state *st)
 {
     if (!is_exact(st)) {
-        return st->handle.topic.max_attempts == LIMIT_ATTEMPTS_DEFAULT ? RECEIVE_NEEDS_DEAD_LETTER_TOPIC : 0;
+        return RECEIVE_THIRD_RETRY_LAST |
+               (st->handle.topic.max_attempts == LIMIT_ATTEMPTS_DEFAULT ? RECEIVE_NEEDS_DEAD_LETTER_TOPIC : 0U);
     }
-    unsigned options = RECEIVE_NEEDS_DEAD_LETTER_TOPIC | RECEIVE_BURIES;
+    unsigned options =
+        RECEIVE_NEEDS_DEAD_LETTER_TOPIC | RECEIVE_BURIES | RECEIVE_REPORTS_BURIALS | RECEIVE_THIRD_RETRY_LAST;
     if (sqs_is_fifo(st->queue.topic)) {
-        options |= RECEIVE_KEY_BATCHES | (st->request->attempt_id.len > 0 ? RECEIVE_REPEATABLE : 0U);
+        options |=
+            RECEIVE_KEY_BATCHES | RECEIVE_RETRY_LAST | (st->request->attempt_id.len > 0 ? RECEIVE_REPEATABLE : 0U);
     }
     return options;
 }
@@ -725,10 +728,17 @@ static enum err receive_call(struct procedure *p)
     return queue_receive(p, &st->receive, &request);
 }
 
+static enum err receive_await_burials(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    return queue_await_burials(p, &st->burial_wait, &st->receive);
+}
+
 const struct step sqs_receive_steps[] = {[STEP_BEGIN] = {"begin", receive_begin, false},
                                          [STEP_OPEN] = {"open", receive_open, false},
                                          [STEP_CALL] = {"call", receive_call, false},
                                          [STEP_RESPOND] = {"respond", receive_respond, false},
+                                         [STEP_AWAIT_BURIALS] = {"await_burials", receive_await_burials, false},
                                          {0}};
 
 /* ---- DeleteMessage and ChangeMessageVisibility ---- */

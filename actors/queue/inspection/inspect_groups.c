@@ -10,6 +10,7 @@
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/procedures/control_procedure.h"
 #include "actors/queue/rows/key_hold.h"
+#include "actors/queue/rows/pending_row.h"
 #include "actors/system/past_dates.h"
 
 #define OUT(member, value) FIELD_SET(queue_group_out_fields, out, struct queue_group_out, member, value)
@@ -50,8 +51,7 @@ enum err queue_group_busy(struct rows *rows, uint64_t tid, uint32_t gid, unsigne
         ++*looks;
         err = walk_next(&walk, &rest, &value);
         if (err == OK) {
-            TRY(value.len == sizeof pending ? OK : ERR_CORRUPT);
-            memcpy(&pending, value.ptr, sizeof pending);
+            TRY(pending_read(value, &pending));
         }
     }
     struct queue_key hold = queue_group_key(tid, gid, ROW_HOLD);

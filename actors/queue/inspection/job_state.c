@@ -7,6 +7,7 @@
 #include "actors/queue/inspection/inspect.h"
 #include "actors/queue/interface/message_encode.h"
 #include "actors/queue/reducers/job_view.h"
+#include "actors/queue/rows/pending_row.h"
 #include "actors/system/past_dates.h"
 #include "node/base/json_out.h"
 #include "node/codec/field_any.h"
@@ -281,8 +282,7 @@ static enum err add_row(struct procedure *p, struct reading *reading, uint64_t n
         add_delayed(p, &message, is_dated ? message.available_at : procedure_date(p, message.available_at));
         return OK;
     }
-    TRY(row.len == sizeof pending ? OK : ERR_CORRUPT);
-    memcpy(&pending, row.ptr, sizeof pending);
+    TRY(pending_read(row, &pending));
     enum err err =
         pending.state == PENDING_WAITING ? queue_message_load(&reading->queue, number, &message) : ERR_NOT_FOUND;
     if (err == OK) {

@@ -42,6 +42,7 @@ struct queue_group_out {
     int64_t delivered, redelivered, acked, expired, dropped, died;
     struct drop_counts dropped_by;
     int held_by; /* enum hold */
+    int64_t held_until;
     int64_t created_at, active_at, paused_until;
     bool paused;
     int64_t max_in_flight, rate_limit, rate_window_ms;

@@ -77,7 +77,8 @@ static struct bytes make_item(struct procedure *p, bool with_acks)
     struct buf item = {0};
     struct receive_ask ask = {.max = (uint16_t)(st->max > 0 ? st->max : request->max),
                               .options = (uint16_t)request->options,
-                              .name_len = (uint32_t)request->consumer_name.len,
+                              .name_len = (uint16_t)request->consumer_name.len,
+                              .retry_wait_ms = request->retry_wait_ms,
                               .visibility_ms = request->visibility_ms,
                               .consumer = consumer_of(request)};
     buf_add(&item, &ask, sizeof ask);
@@ -334,6 +335,11 @@ static enum err command_error(struct procedure *p)
 static enum err take_lease(struct procedure *p)
 {
     struct queue_receive *st = p->state;
+    if (st->lease.received.has_buried) {
+        st->burial.partition = topic_partition(p, st->request.handle, st->shard);
+        st->burial.index = p->answer.index;
+        st->burial.at_ms = p->now_ms;
+    }
     if (st->lease.received.id != 0) {
         st->lease.partition = topic_partition(p, st->request.handle, st->shard);
         procedure_applied(p, st->lease.partition, p->answer.index);
@@ -494,6 +500,9 @@ enum err queue_receive(struct procedure *p, struct queue_receive *receive, const
                                       .woken = request->was_woken};
     if (p->known < JOB_CONTROL_SINCE) { /* the name is ignored until then: it is no reason to refuse a receive */
         receive->request.consumer_name = BYTES_NONE;
+    }
+    if (p->known < JOB_PROGRESS_SINCE) {
+        receive->request.options &= RECEIVE_RETRY_LAST - 1;
     }
     if (p->known < SQS_DELIVERY_SINCE) {
         receive->request.options = 0;

@@ -27,6 +27,7 @@ struct receive_request {
     struct bytes consumer_name;
     uint64_t subscriber;       /* under which DO_LEFT finds the messages */
     unsigned options;          /* enum receive_option; ignored until the cluster knows them */
+    uint16_t retry_wait_ms;    /* as in struct receive_ask */
     uint64_t attempt;          /* RECEIVE_REPEATABLE: a hash that names the request */
     struct queue_settle *acks; /* of the same group, from queue_settle_init: they are settled first */
 };
@@ -35,6 +36,11 @@ struct receive_request {
 struct queue_receive {
     struct queue_lease lease;
     bool has_given_up; /* the lease is empty after many commands, and there is more to look at */
+    struct {
+        unsigned partition; /* 0: none */
+        uint64_t index;
+        int64_t at_ms;
+    } burial; /* the last command that has reported one (burial_wait.h) */
     /* Private. */
     struct procedure_frame frame;
     struct receive_request request;

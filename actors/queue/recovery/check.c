@@ -11,6 +11,7 @@
 #include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/message_rows.h"
+#include "actors/queue/rows/pending_row.h"
 #include "actors/queue/rows/returned.h"
 #include "actors/queue/tenants/tenant_recovery.h"
 #include "actors/queue/webhooks/webhook.h"
@@ -215,7 +216,6 @@ static enum err check_place(struct queue *queue, struct queue_group *group, uint
         TRY(queue_group_must_wait(queue, group, number, &message, &waits));
         MUST(waits); /* else nobody would ever free it */
     } else if (pending->state == PENDING_READY) {
-        key_u32(&key, pending->priority);
         tally->ready++;
         TRY(must_hold(queue, group, number, pending->key_hash, tally));
     } else {
@@ -228,7 +228,10 @@ static enum err check_place(struct queue *queue, struct queue_group *group, uint
     }
     key_u64_add(&key, number);
     if (pending->state == PENDING_READY && message.tenant_hash != 0) {
-        key = offer_key(queue, group, message.tenant_hash, (struct offer){number, pending->priority, true});
+        key = offer_key(queue, group, message.tenant_hash,
+                        (struct offer){number, pending->priority, true, pending->position});
+    } else if (pending->state == PENDING_READY) {
+        key = ready_entry_key(queue, group, (struct ready_entry){number, pending->priority, pending->position});
     }
     MUST(has_row(queue->rows, table, &key));
     return OK;
@@ -255,8 +258,7 @@ static enum err check_pending(struct queue *queue, struct queue_group *group, st
     struct pending pending;
     enum err err;
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        MUST(value.len == sizeof pending);
-        memcpy(&pending, value.ptr, sizeof pending);
+        TRY(pending_read(value, &pending));
         TRY(check_place(queue, group, key_read_u64(rest.ptr), &pending, tally));
         TRY(parked_run_end(&pending) != 0 ? check_run(queue, group, key_read_u64(rest.ptr), &pending, tally) : OK);
     }

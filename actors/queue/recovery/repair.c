@@ -16,6 +16,7 @@
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/message_rows.h"
+#include "actors/queue/rows/pending_row.h"
 #include "actors/queue/rows/returned.h"
 #include "actors/queue/tenants/tenant_backlog.h"
 #include "actors/queue/tenants/tenant_recovery.h"
@@ -163,7 +164,7 @@ static enum err repend(struct repair *repair, uint64_t tid, uint32_t gid, uint64
     }
     pending.key_hash = message.key_hash;
     pending.priority = pending.priority == 0 ? message.priority : pending.priority;
-    return rows_put(repair->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&pending, sizeof pending));
+    return rows_put(repair->rows, TABLE_QUEUE_GROUP, key_of(&key), pending_bytes(&pending));
 }
 
 static enum err note_wait(struct repair *repair, uint64_t tid, int64_t until, struct bytes rest)
@@ -359,8 +360,7 @@ static enum err repend_runs(struct repair *repair)
     struct pending pending;
     enum err err;
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        TRY(value.len == sizeof pending ? OK : ERR_CORRUPT);
-        memcpy(&pending, value.ptr, sizeof pending);
+        TRY(pending_read(value, &pending));
         TRY(repend_run(repair, key_read_u64(rest.ptr), pending.key_hash, parked_run_end(&pending)));
     }
     return end_of(err);
@@ -374,7 +374,8 @@ static enum err repend_indexed(struct repair *repair)
     struct bytes rest, value;
     enum err err;
     while ((err = walk_next(&ready, &rest, &value)) == OK) {
-        TRY(repend_here(repair, key_read_u64(rest.ptr + 4), PENDING_READY, key_read_u32(rest.ptr)));
+        const struct ready_entry entry = ready_entry_read(rest);
+        TRY(repend_here(repair, entry.number, PENDING_READY, entry.priority));
     }
     TRY(end_of(err));
     while ((err = walk_next(&parked, &rest, &value)) == OK) {
@@ -615,14 +616,13 @@ static enum err repair_places(struct repair *repair)
     enum err err;
     repair->group->state.ready = repair->group->state.parked = repair->group->state.waiting = 0;
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        TRY(value.len == sizeof pending ? OK : ERR_CORRUPT);
-        memcpy(&pending, value.ptr, sizeof pending);
+        TRY(pending_read(value, &pending));
         TRY(place_again(repair, key_read_u64(rest.ptr), pending));
     }
     TRY(end_of(err));
     walk = walk_group(repair, ROW_PENDING);
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        memcpy(&pending, value.ptr, sizeof pending);
+        TRY(pending_read(value, &pending));
         if (pending.state == PENDING_PARKED) {
             TRY(queue_group_release(repair->queue, repair->group, UINT64_MAX,
                                     pending.key_hash)); /* if its key is free */

@@ -7,6 +7,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/job_end.h"
 #include "actors/queue/rows/last_error.h"
+#include "actors/queue/rows/pending_row.h"
 #include "actors/queue/tenants/tenant.h"
 
 const struct field job_ask_fields[] = {FIELD_STRING(1, job_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
@@ -204,8 +205,7 @@ static enum err find_waiting(struct queue *queue, struct queue_group *group, str
     uint64_t left = group->state.waiting;
     for (unsigned n = 0; n < JOB_LOOKS && left > 0 && (err = walk_next(&walk, &rest, &value)) == OK; n++) {
         struct pending pending;
-        TRY(value.len == sizeof pending ? OK : ERR_CORRUPT);
-        memcpy(&pending, value.ptr, sizeof pending);
+        TRY(pending_read(value, &pending));
         if (pending.state == PENDING_WAITING) {
             all[(*len)++] = (struct job_delayed){.number = key_read_u64(rest.ptr), .until = pending.until};
             left--;

@@ -1,6 +1,7 @@
 /* Applies an outdated receipt's extension to its message, wherever that is now. */
 #include "actors/queue/reducers/late_extension.h"
 
+#include "actors/features.h"
 #include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/delivery_search.h"
@@ -26,7 +27,11 @@ static enum err hide(struct queue *queue, struct queue_group *group, uint64_t nu
     TRY(queue_group_unpend(queue, group, number, &pending));
     pending.state = PENDING_WAITING;
     pending.until = queue->ctx->now_ms + (ms < 0 ? queue->topic.visibility_ms : ms);
-    TRY(renewal_start(queue, group, number, pending.until - queue->ctx->now_ms));
+    if (queue->ctx->known >= JOB_PROGRESS_SINCE) {
+        pending.flags |= PENDING_HIDDEN;
+    } else {
+        TRY(renewal_start(queue, group, number, pending.until - queue->ctx->now_ms));
+    }
     TRY(queue_group_pend(queue, group, number, &pending));
     return renewal_review(queue, number);
 }

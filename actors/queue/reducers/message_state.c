@@ -14,6 +14,8 @@
 #include "actors/queue/reducers/job_end.h"
 #include "actors/queue/reducers/message_store.h"
 #include "actors/queue/reducers/retention.h"
+#include "actors/queue/reducers/retry_order.h"
+#include "actors/queue/rows/pending_row.h"
 
 bool queue_message_is_out_of_order(const struct queue_message *message)
 {
@@ -61,15 +63,6 @@ static struct queue_key number_key(const struct queue *queue, const struct queue
                                    uint64_t number)
 {
     struct queue_key key = queue_group_key(queue->tid, group->gid, row);
-    key_u64_add(&key, number);
-    return key;
-}
-
-static struct queue_key ready_key(const struct queue *queue, const struct queue_group *group, uint32_t priority,
-                                  uint64_t number)
-{
-    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_READY);
-    key_u32(&key, priority);
     key_u64_add(&key, number);
     return key;
 }
@@ -158,7 +151,7 @@ enum err queue_group_pend(struct queue *queue, struct queue_group *group, uint64
                           const struct pending *pending)
 {
     struct queue_key key = number_key(queue, group, ROW_PENDING, number);
-    TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(pending, sizeof *pending)));
+    TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), pending_bytes(pending)));
     budget_spend(queue->ctx, 4);
     group->changed = true;
     bool has_tenant = false;
@@ -169,7 +162,7 @@ enum err queue_group_pend(struct queue *queue, struct queue_group *group, uint64
     case PENDING_READY:
         group->state.ready++;
         queue->touched = true;
-        key = ready_key(queue, group, pending->priority, number);
+        key = ready_entry_key(queue, group, (struct ready_entry){number, pending->priority, pending->position});
         return has_tenant ? OK : rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), BYTES_NONE);
     case PENDING_PARKED:
         group->state.parked++;
@@ -193,11 +186,7 @@ enum err queue_group_pending(struct queue *queue, struct queue_group *group, uin
         return parked_run_find(queue, group, number, message.key_hash, out);
     }
     TRY(err);
-    if (value.len != sizeof *out) {
-        return ERR_CORRUPT;
-    }
-    memcpy(out, value.ptr, sizeof *out);
-    return OK;
+    return pending_read(value, out);
 }
 
 enum err queue_group_unpend(struct queue *queue, struct queue_group *group, uint64_t number,
@@ -208,16 +197,16 @@ enum err queue_group_unpend(struct queue *queue, struct queue_group *group, uint
         return parked_run_leave(queue, group, number, pending);
     }
     struct queue_key key = number_key(queue, group, ROW_PENDING, number);
-    TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
     group->changed = true;
     bool has_tenant = false;
     if (queue_group_has_tenants(group)) {
         TRY(tenant_leave(queue, group, number, pending->priority, pending->state, &has_tenant));
     }
+    TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key))); /* tenant_leave reads it */
     switch ((enum pending_state)pending->state) {
     case PENDING_READY:
         group->state.ready--;
-        key = ready_key(queue, group, pending->priority, number);
+        key = ready_entry_key(queue, group, (struct ready_entry){number, pending->priority, pending->position});
         return has_tenant ? OK : rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
     case PENDING_PARKED:
         group->state.parked--;
@@ -270,8 +259,34 @@ static enum err advance_key(struct queue *queue, struct queue_group *group, uint
         pending.until = 0;
     }
     pending.state = PENDING_READY;
+    retry_set_position(queue, &pending);
     TRY(queue_group_pend(queue, group, number, &pending));
     return queue_group_hold(queue, group, number, key_hash);
+}
+
+/* A message that has returned from a batch is ready as soon as no earlier one holds its key (key_hold.h). */
+static enum err advance_batch(struct queue *queue, struct queue_group *group, uint64_t key_hash)
+{
+    struct key_hold hold;
+    struct pending pending;
+    uint64_t number;
+    TRY(queue_group_next_parked(queue, group, key_hash, &number));
+    if (number == 0) {
+        return OK;
+    }
+    TRY(key_hold_find(queue, group, key_hash, &hold));
+    if (!hold.is_batch || !key_hold_admits(&hold, 0, number)) {
+        return OK;
+    }
+    TRY(queue_group_pending(queue, group, number, &pending));
+    if (pending.attempts == 0) { /* such as a redriven one: it waits for the whole batch */
+        return OK;
+    }
+    TRY(queue_group_unpend(queue, group, number, &pending));
+    pending.state = PENDING_READY;
+    retry_set_position(queue, &pending);
+    TRY(queue_group_pend(queue, group, number, &pending));
+    return key_hold_join(queue, group, key_hash, number);
 }
 
 enum err queue_group_release(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash)
@@ -279,7 +294,10 @@ enum err queue_group_release(struct queue *queue, struct queue_group *group, uin
     bool is_free = false;
     job_changes_add(&queue->job_changes, number); /* every end of a job comes here */
     TRY(key_hash != 0 ? key_hold_leave(queue, group, key_hash, number, &is_free) : OK);
-    return is_free ? advance_key(queue, group, key_hash) : OK;
+    if (is_free) {
+        return advance_key(queue, group, key_hash);
+    }
+    return key_hash != 0 && queue->ctx->known >= JOB_PROGRESS_SINCE ? advance_batch(queue, group, key_hash) : OK;
 }
 
 /* For a message that holds its key. One of a batch is parked instead of ready (key_hold.h). */
@@ -290,6 +308,7 @@ static enum err pend_again(struct queue *queue, struct queue_group *group, uint6
         TRY(key_hold_find(queue, group, pending.key_hash, &hold));
     }
     if (!hold.is_batch) {
+        retry_set_position(queue, &pending);
         return queue_group_pend(queue, group, number, &pending);
     }
     pending.state = PENDING_PARKED;
@@ -411,7 +430,8 @@ static enum err requeue(struct queue *queue, struct queue_group *group, struct t
                               .crashes = (uint16_t)taken.crashes,
                               .redriven = taken.redriven,
                               .until = queue->ctx->now_ms + delay_ms,
-                              .key_hash = taken.key_hash};
+                              .key_hash = taken.key_hash,
+                              .flags = retry_goes_last(queue, group, &taken, max_attempts) ? PENDING_GOES_LAST : 0};
     group->state.timeouts += crash;
     TRY(job_stats_note(queue, group, taken.number, &message, why, delay_ms));
     /* Without max_attempts, only retention ends a message that always fails. */

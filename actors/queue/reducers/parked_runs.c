@@ -3,6 +3,7 @@
 
 #include "actors/features.h"
 #include "actors/queue/reducers/message_state.h"
+#include "actors/queue/rows/pending_row.h"
 
 enum { STORED_SPAN_MIN = 64 }; /* a shorter one is cheap to park message by message */
 
@@ -101,7 +102,7 @@ static enum err put_run(struct queue *queue, const struct queue_group *group, st
     const struct pending pending = pending_of(run);
     struct queue_key key = pending_key(queue, group, run.head),
                      parked = parked_key(queue, group, run.key_hash, run.head);
-    TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&pending, sizeof pending)));
+    TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), pending_bytes(&pending)));
     return rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&parked), bytes_of(&run.end, sizeof run.end));
 }
 

@@ -13,7 +13,9 @@
 #include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/receive_options.h"
 #include "actors/queue/reducers/renewal.h"
+#include "actors/queue/reducers/retry_order.h"
 #include "actors/queue/rows/key_hold.h"
+#include "actors/queue/rows/pending_row.h"
 #include "actors/queue/tenants/turns.h"
 
 enum {
@@ -34,7 +36,9 @@ struct pick {
     struct queue_message placed; /* of the last SOURCE_PLACE candidate, which was read to find it */
     unsigned parked;             /* one after the other, in their places */
     unsigned options;            /* enum receive_option */
+    int64_t retry_wait_ms;
     struct follower_search followers;
+    bool has_buried;
     bool full;
     bool is_move; /* the limits of tenants do not apply */
     unsigned catch_up_steps, turn_looks;
@@ -48,11 +52,19 @@ struct candidate {
     enum source source;
     uint32_t priority;
     uint64_t number;
+    uint64_t after; /* of its retry position; 0: none */
 };
+
+/* The first message of its priority that does not precede it. */
+static uint64_t rank_of(const struct candidate *candidate)
+{
+    return candidate->after != 0 ? candidate->after + 1 : candidate->number;
+}
 
 static void prefer(struct candidate *best, struct candidate other)
 {
-    bool before = other.priority < best->priority || (other.priority == best->priority && other.number < best->number);
+    bool before =
+        other.priority < best->priority || (other.priority == best->priority && rank_of(&other) < rank_of(best));
     if (best->source == SOURCE_NONE || before) {
         *best = other;
     }
@@ -91,8 +103,8 @@ static enum err look_at_ready(struct pick *pick, struct candidate *best)
         return OK;
     }
     TRY(queue_seek_ge(pick->queue->rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value));
-    prefer(best,
-           (struct candidate){SOURCE_READY, key_read_u32(found.ptr + key.len), key_read_u64(found.ptr + key.len + 4)});
+    const struct ready_entry entry = ready_entry_read(bytes_of(found.ptr + key.len, found.len - key.len));
+    prefer(best, (struct candidate){SOURCE_READY, entry.priority, entry.number, entry.position.after});
     return OK;
 }
 
@@ -184,7 +196,7 @@ static enum err next_candidate(struct pick *pick, struct candidate *out)
     TRY(look_at_priorities(pick, out));
     /* What stands in its place has the usual priority, and is at the cursor or behind it. */
     bool before = out->priority < PRIORITY_DEFAULT ||
-                  (out->priority == PRIORITY_DEFAULT && out->number < pick->group->state.cursor);
+                  (out->priority == PRIORITY_DEFAULT && rank_of(out) < pick->group->state.cursor);
     return out->source != SOURCE_NONE && before ? OK : look_at_places(pick, out);
 }
 
@@ -313,7 +325,12 @@ static enum err take_ready(struct pick *pick, const struct candidate *candidate)
     if (!expired && receive_buries(pick->queue, pick->group, pick->options, &message, pending.attempts)) {
         weigh(pick, size);
         TRY(queue_group_unpend(pick->queue, pick->group, number, &pending));
+        pick->has_buried = true;
         return queue_group_add_dead(pick->queue, pick->group, taken_of(number, &pending, false), DEATH_ATTEMPTS);
+    }
+    if (!expired && pick->retry_wait_ms > 0 && pending.attempts > 0) {
+        weigh(pick, size);
+        return retry_postpone(pick->queue, pick->group, number, pending, pick->retry_wait_ms);
     }
     bool suspect = !expired && delivery_is_suspect(&pick->queue->topic, &message, pending.attempts, pending.crashes);
     if (suspect && pick->len > 0) {
@@ -372,7 +389,13 @@ static enum err take_followers(struct pick *pick, size_t first)
          last++) {
         uint64_t number;
         TRY(receive_find_follower(pick->queue, pick->group, &pick->entries[last], &pick->followers, &number));
-        TRY(number != 0 ? take_follower(pick, number) : OK);
+        struct key_hold hold = {0};
+        if (number != 0 && pick->entries[first].attempts > 1 && pick->queue->ctx->known >= JOB_PROGRESS_SINCE) {
+            /* The rest of its earlier batch may still be in flight. */
+            TRY(key_hold_find(pick->queue, pick->group, pick->entries[last].key_hash, &hold));
+        }
+        TRY(number != 0 && key_hold_admits(&hold, pick->entries[last].number, number) ? take_follower(pick, number)
+                                                                                      : OK);
     }
     return OK;
 }
@@ -492,6 +515,9 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
         return ERR_FORBIDDEN;
     }
     TRY(ask.options == 0 || queue->ctx->known >= SQS_DELIVERY_SINCE ? OK : ERR_BAD_REQUEST);
+    TRY((ask.options < RECEIVE_RETRY_LAST && ask.retry_wait_ms == 0) || queue->ctx->known >= JOB_PROGRESS_SINCE
+            ? OK
+            : ERR_BAD_REQUEST);
     enum err found = queue_group_for(queue, group, &pick.group);
     if (found != OK) {
         out->more = true; /* with gid 0: the procedure creates the group at the home, and asks again */
@@ -516,16 +542,19 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
     const uint64_t allowance = throttle_allowance(&pick.group->state, queue->ctx->now_ms);
     pick.max = MIN(ask.max, allowance);
     pick.options = ask.options;
+    pick.retry_wait_ms = ask.retry_wait_ms;
     pick.visibility_ms = ask.visibility_ms;
     pick.entries = delivery_room(queue, pick.max);
     enum err err = pick_all(&pick);
     TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err); /* the rows that it goes by do not fit together */
     if (pick.len == 0) {
         *out = (struct received){.gid = pick.group->gid, .more = pick.more};
-        return OK;
+    } else {
+        queue_group_is_active(queue, pick.group);
+        TRY(deliver(&pick, ask.consumer, out));
     }
-    queue_group_is_active(queue, pick.group);
-    return deliver(&pick, ask.consumer, out);
+    out->has_buried = pick.has_buried && (ask.options & RECEIVE_REPORTS_BURIALS) != 0;
+    return OK;
 }
 
 enum err receive_take(struct queue *queue, struct queue_group *group, struct taken *out, bool *out_more)

@@ -5,12 +5,21 @@
 
 #include "actors/queue/reducers/parked_runs.h"
 
+static uint32_t retry_last_after(unsigned options)
+{
+    if ((options & RECEIVE_RETRY_LAST) != 0) {
+        return 1;
+    }
+    return (options & RECEIVE_THIRD_RETRY_LAST) != 0 ? 3 : 0;
+}
+
 struct delivery_terms receive_terms(const struct queue *queue, const struct queue_group *group, unsigned options)
 {
     const bool lacks_topic = (options & RECEIVE_NEEDS_DEAD_LETTER_TOPIC) != 0 && !group->state.control.moves_dead;
     return (struct delivery_terms){
         .repeatable_until = (options & RECEIVE_REPEATABLE) != 0 ? queue->ctx->now_ms + LIMIT_RECEIVE_REPEAT_MS : 0,
-        .outlives_attempts = (options & RECEIVE_BURIES) != 0 || lacks_topic};
+        .outlives_attempts = (options & RECEIVE_BURIES) != 0 || lacks_topic,
+        .retry_last_after = retry_last_after(options)};
 }
 
 bool receive_buries(const struct queue *queue, const struct queue_group *group, unsigned options,

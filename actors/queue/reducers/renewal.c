@@ -36,7 +36,7 @@ enum err renewal_cover_wait(struct queue *queue, struct queue_group *group, uint
     }
     budget_spend(queue->ctx, 1);
     enum err err = queue_group_pending(queue, group, number, &pending);
-    if (err != OK || pending.state != PENDING_WAITING) {
+    if (err != OK || pending.state != PENDING_WAITING || (pending.flags & PENDING_HIDDEN) != 0) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
     const int64_t until = pending.until + queue->topic.retention_ms;

@@ -15,6 +15,7 @@
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/message_rows.h"
+#include "actors/queue/rows/pending_row.h"
 #include "actors/queue/tenants/turns.h"
 
 const struct field run_due_ask_fields[] = {FIELD_INT(1, run_due_ask, max, 1, LIMIT_QUEUE_DUE_ALONE, FIELD_REQUIRED),
@@ -386,8 +387,7 @@ static enum err erase_time_of_group_row(struct due_run *run, uint64_t tid, struc
     }
     if (rest.ptr[4] == ROW_DELIVERY) {
         time = time_key(delivery_next(value), TIME_LEASE, tid);
-    } else if (rest.ptr[4] == ROW_PENDING && value.len == sizeof pending) {
-        memcpy(&pending, value.ptr, sizeof pending);
+    } else if (rest.ptr[4] == ROW_PENDING && pending_read(value, &pending) == OK) {
         time = time_key(pending.until, TIME_WAIT, tid);
     } else if (rest.ptr[4] == ROW_DEAD && value.len == sizeof dead) {
         memcpy(&dead, value.ptr, sizeof dead);

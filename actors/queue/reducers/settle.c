@@ -10,6 +10,7 @@
 #include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
+#include "actors/queue/tenants/tenant.h"
 #include "actors/versions.h"
 
 bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_image)
@@ -97,6 +98,9 @@ static enum err settle_entry(struct queue *queue, struct queue_group *group, con
         entry->deadline = queue->ctx->now_ms + (ask->ms < 0 ? queue->topic.visibility_ms : ask->ms);
         return OK;
     }
+    if (ask->verb == SETTLE_TENANT_BACKOFF) {
+        return tenant_back_off(queue, group, entry->number, ask->ms);
+    }
     if (ask->priority >= 0) {
         taken.priority = (uint32_t)ask->priority;
     }
@@ -113,6 +117,7 @@ static enum err settle_entry(struct queue *queue, struct queue_group *group, con
     case SETTLE_ACK:
     case SETTLE_ACK_LATE:
     case SETTLE_EXTEND_LATE:
+    case SETTLE_TENANT_BACKOFF:
     case SETTLE_EXTEND: break;
     }
     return queue_group_finish(queue, group, taken);
@@ -235,6 +240,9 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
 
 static enum settle_verb last_verb(unsigned known)
 {
+    if (known >= JOB_PROGRESS_SINCE) {
+        return SETTLE_TENANT_BACKOFF;
+    }
     if (known >= SQS_DELIVERY_SINCE) {
         return SETTLE_EXTEND_LATE;
     }

@@ -113,7 +113,8 @@ static enum err put(struct queue *queue, struct queue_group *group, const struct
     struct buf value = {0};
     buf_add(&value, &head, sizeof head);
     buf_add(&value, delivery->entries, delivery->len * sizeof *delivery->entries);
-    const bool has_terms = delivery->terms.repeatable_until != 0 || delivery->terms.outlives_attempts != 0;
+    const bool has_terms = delivery->terms.repeatable_until != 0 || delivery->terms.outlives_attempts != 0 ||
+                           delivery->terms.retry_last_after != 0;
     if (delivery->date != 0 || has_terms) {
         buf_add(&value, &delivery->date, sizeof delivery->date);
         buf_add(&value, &delivery->terms, has_terms ? sizeof delivery->terms : 0);
@@ -215,6 +216,7 @@ struct taken delivery_taken(const struct delivery_entry *entry)
 struct taken delivery_taken_back(const struct delivery *delivery, const struct delivery_entry *entry)
 {
     struct taken taken = delivery_taken(entry);
+    taken.retry_last_after = (uint8_t)delivery->terms.retry_last_after;
     taken.outlives_attempts = delivery->terms.outlives_attempts != 0;
     return taken;
 }

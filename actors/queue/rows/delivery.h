@@ -55,7 +55,8 @@ static inline bool consumer_is_attempt(uint64_t consumer)
 /* What the options of its receive say. They follow the date in the row, unless all is 0. */
 struct delivery_terms {
     int64_t repeatable_until;   /* 0 once a message is settled or extended */
-    uint64_t outlives_attempts; /* 1: its messages return even from their last attempt */
+    uint32_t outlives_attempts; /* 1: its messages return even from their last attempt */
+    uint32_t retry_last_after;  /* applies if the topic lacks that setting */
 };
 
 struct delivery {

@@ -109,12 +109,23 @@ struct queue_group {
 
 /* Where a pending message is. */
 enum pending_state { PENDING_READY = 1, PENDING_PARKED, PENDING_WAITING };
-struct pending { /* ROW_PENDING */
+enum pending_flag {
+    PENDING_GOES_LAST = 1, /* it gets a retry position whenever it becomes ready (retry_order.h) */
+    PENDING_HIDDEN = 2     /* no consumer has postponed it, so its wait does not renew its retention */
+};
+struct retry_position {
+    uint64_t after;    /* the newest message at that time; 0: it has no such position */
+    uint64_t sequence; /* orders those with the same `after` */
+};
+struct pending { /* ROW_PENDING (pending_row.h) */
     uint32_t state, attempts, priority;
     uint16_t crashes;  /* leases that ended, one after the other, without a word about it */
     uint16_t redriven; /* somebody wants it delivered: neither its time to live nor retention counts any more */
     int64_t until;     /* waiting; parked and negative: see parked_runs.h */
     uint64_t key_hash;
+    /* Since JOB_PROGRESS_SINCE. */
+    uint64_t flags;
+    struct retry_position position;
 };
 enum death { DEATH_ATTEMPTS = 1, DEATH_BURIED, DEATH_UNDELIVERABLE, DEATH_FAILED };
 extern const char *const death_names[];
@@ -223,8 +234,9 @@ enum err queue_resume_at(struct queue *queue, struct queue_group *group, int64_t
 struct taken {
     uint64_t number, key_hash;
     uint32_t attempts, priority, crashes;
-    bool redriven, marked;  /* marked: ROW_FLIGHT has it */
-    bool outlives_attempts; /* as in struct delivery_terms */
+    bool redriven, marked;    /* marked: ROW_FLIGHT has it */
+    bool outlives_attempts;   /* as in struct delivery_terms */
+    uint8_t retry_last_after; /* likewise */
 };
 
 #endif

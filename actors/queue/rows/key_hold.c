@@ -56,6 +56,16 @@ bool key_hold_has(const struct key_hold *hold, uint64_t number)
     return place_of(hold, number) < hold->len;
 }
 
+bool key_hold_admits(const struct key_hold *hold, uint64_t previous, uint64_t number)
+{
+    for (size_t i = 0; i < hold->len; i++) {
+        if (hold->numbers[i] > previous && hold->numbers[i] < number) {
+            return false;
+        }
+    }
+    return hold->len < LIMIT_KEY_BATCH;
+}
+
 enum err key_hold_join(struct queue *queue, const struct queue_group *group, uint64_t key_hash, uint64_t number)
 {
     struct key_hold hold;

@@ -4,12 +4,14 @@
 #include <sys/param.h>
 
 #include "actors/features.h"
+#include "actors/queue/reducers/message_state.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/queue/tenants/tenant_settings.h"
 #include "actors/shared/packed_row.h"
 #include "node/base/endian.h"
 
 enum { SLOT_BYTES = 16, SAVE_UNITS = 5, SIZE_CLASS_BITS = 5 };
+enum { OFFER_AT_POSITION = 2 }; /* in the place of is_ready; the sequence and the number follow */
 
 #define NUMBER(tag, member) FIELD_INT(tag, tenant_row, member, 0, INT64_MAX, 0)
 static const struct field row_fields[] = {
@@ -28,6 +30,7 @@ static const struct field row_fields[] = {
     NUMBER(13, rate_window_ms),
     FIELD_BLOB(14, tenant_row, rate_slots, 0),
     {FIELD_AT(TYPE_INT, 15, tenant_row, load, 0), .max = INT64_MAX, .since = TENANT_CONTROL_SINCE},
+    {FIELD_AT(TYPE_INT, 30, tenant_row, backoff_until, 0), .max = INT64_MAX, .since = JOB_PROGRESS_SINCE},
     FIELDS_END};
 
 /* ---- keys ---- */
@@ -45,6 +48,13 @@ struct queue_key offer_key(const struct queue *queue, const struct queue_group *
 {
     struct queue_key key = tenant_key(queue, group, ROW_OFFER, hash);
     key_u32(&key, offer.priority);
+    if (offer.position.after != 0) {
+        key_u64_add(&key, offer.position.after);
+        key.b[key.len++] = OFFER_AT_POSITION;
+        key_u64_add(&key, offer.position.sequence);
+        key_u64_add(&key, offer.number);
+        return key;
+    }
     key_u64_add(&key, offer.number);
     key.b[key.len++] = offer.is_ready;
     return key;
@@ -52,7 +62,12 @@ struct queue_key offer_key(const struct queue *queue, const struct queue_group *
 
 struct offer offer_read(const uint8_t *rest)
 {
-    return (struct offer){.priority = key_read_u32(rest), .number = key_read_u64(rest + 4), .is_ready = rest[12] != 0};
+    struct offer offer = {.priority = key_read_u32(rest), .number = key_read_u64(rest + 4), .is_ready = rest[12] != 0};
+    if (rest[12] == OFFER_AT_POSITION) {
+        offer.position = (struct retry_position){offer.number, key_read_u64(rest + 13)};
+        offer.number = key_read_u64(rest + 21);
+    }
+    return offer;
 }
 
 struct queue_key turns_key(const struct queue *queue, const struct queue_group *group, bool is_held)
@@ -243,6 +258,9 @@ enum tenant_hold tenant_hold(const struct tenant *tenant)
     if (tenant->paused_until > tenant->queue->ctx->now_ms) {
         return TENANT_PAUSED;
     }
+    if (tenant->row.backoff_until > tenant->queue->ctx->now_ms) {
+        return TENANT_IN_BACKOFF;
+    }
     if (limits->max_in_flight > 0 && tenant->row.in_flight >= limits->max_in_flight) {
         return TENANT_AT_MAX_IN_FLIGHT;
     }
@@ -270,7 +288,10 @@ enum err tenant_first_offer(struct queue *queue, const struct queue_group *group
 enum err tenant_offer(struct tenant *tenant, uint32_t priority, uint64_t number, bool is_ready, int by)
 {
     struct queue *queue = tenant->queue;
-    struct queue_key key = offer_key(queue, tenant->group, tenant->hash, (struct offer){number, priority, is_ready});
+    struct pending pending = {0};
+    TRY(is_ready ? queue_group_pending(queue, tenant->group, number, &pending) : OK);
+    struct queue_key key =
+        offer_key(queue, tenant->group, tenant->hash, (struct offer){number, priority, is_ready, pending.position});
     if (by > 0) {
         return rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), BYTES_NONE);
     }
@@ -326,6 +347,9 @@ static int64_t wake_time(const struct tenant *tenant)
     if (tenant->row.hold == TENANT_PAUSED) {
         return tenant->paused_until == INT64_MAX ? 0 : tenant->paused_until;
     }
+    if (tenant->row.backoff_until != 0) {
+        return tenant->row.backoff_until;
+    }
     if (tenant->row.hold == TENANT_AT_RATE_LIMIT) {
         return rate->slots[0].until;
     }
@@ -368,7 +392,7 @@ static enum err write_row(struct tenant *tenant)
     if (tenant->is_stored) {
         tenant_count(&all->counts, &tenant->group->state.tenant_control, &tenant->stored, -1);
     }
-    if (!has_messages(&row) && tenant->rate.len == 0) {
+    if (!has_messages(&row) && tenant->rate.len == 0 && row.backoff_until == 0) {
         return tenant->is_stored ? rows_del(tenant->queue->rows, TABLE_QUEUE_GROUP, key_of(&key)) : OK;
     }
     tenant_count(&all->counts, &tenant->group->state.tenant_control, &row, 1);
@@ -381,6 +405,9 @@ static enum err write_row(struct tenant *tenant)
     row.set.has = ALL_FIELDS(row_fields);
     if (row.load == 0) {
         FIELD_CLEAR(row_fields, &row, struct tenant_row, load);
+    }
+    if (row.backoff_until == 0) {
+        FIELD_CLEAR(row_fields, &row, struct tenant_row, backoff_until);
     }
     return packed_row_put(tenant->queue->rows, TABLE_QUEUE_GROUP, key_of(&key), row_fields, &row);
 }
@@ -403,6 +430,9 @@ enum err tenant_save(struct tenant *tenant)
     struct tenant_row *row = &tenant->row;
     struct group_tenants *all = &tenant->group->state.tenants;
     budget_spend(tenant->queue->ctx, SAVE_UNITS);
+    if (row->backoff_until <= tenant->queue->ctx->now_ms) {
+        row->backoff_until = 0;
+    }
     row->hold = TENANT_NOT_HELD;
     if (tenant_deliverable(row) > 0) {
         TRY(place_turn(tenant));
@@ -428,6 +458,19 @@ enum err tenant_refresh(struct queue *queue, struct queue_group *group, uint64_t
     struct tenant tenant;
     TRY(tenant_open(queue, group, hash, &tenant));
     return tenant.is_stored ? tenant_save(&tenant) : ERR_NOT_FOUND;
+}
+
+enum err tenant_back_off(struct queue *queue, struct queue_group *group, uint64_t number, int64_t ms)
+{
+    struct tenant tenant;
+    uint64_t hash = 0;
+    enum err err = tenant_of(queue, group, number, &hash);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(tenant_open(queue, group, hash, &tenant));
+    tenant.row.backoff_until = MAX(tenant.row.backoff_until, queue->ctx->now_ms + ms);
+    return tenant_save(&tenant);
 }
 
 /* ---- the places of taken messages ---- */

@@ -15,7 +15,13 @@ struct ticket {
 /* The place after all others. */
 struct ticket ticket_new(const struct queue *queue, struct queue_group *group);
 
-enum tenant_hold { TENANT_NOT_HELD, TENANT_AT_MAX_IN_FLIGHT, TENANT_AT_RATE_LIMIT, TENANT_PAUSED = 8 };
+enum tenant_hold {
+    TENANT_NOT_HELD,
+    TENANT_AT_MAX_IN_FLIGHT,
+    TENANT_AT_RATE_LIMIT,
+    TENANT_IN_BACKOFF,
+    TENANT_PAUSED = 8
+};
 
 /* ROW_TENANT. It exists while the tenant has unfinished messages, or deliveries in its rate window. */
 struct tenant_row {
@@ -30,6 +36,7 @@ struct tenant_row {
     int64_t rate_window_ms;
     struct bytes rate_slots;
     int64_t load; /* sorts its turn before the ticket does: in_flight with TENANT_ORDER_FEWEST_IN_FLIGHT, or else 0 */
+    int64_t backoff_until; /* by a webhook's Retry-After; stored only until then */
 };
 /* The messages that wait only for the tenant's turn. It has a turn if there are any. */
 static inline int64_t tenant_deliverable(const struct tenant_row *row)
@@ -78,12 +85,15 @@ void tenant_end_turn(struct tenant *tenant, uint32_t priority);
 enum err tenant_save(struct tenant *tenant) MUST_USE;
 /* Applies the present time and limits. Errors: ERR_NOT_FOUND. */
 enum err tenant_refresh(struct queue *queue, struct queue_group *group, uint64_t hash) MUST_USE;
+/* Holds the tenant of a message in flight, if it has one, for at least `ms`. */
+enum err tenant_back_off(struct queue *queue, struct queue_group *group, uint64_t number, int64_t ms) MUST_USE;
 
 /* A ROW_OFFER: a ready message, or the first untaken one of a subqueue. */
 struct offer {
     uint64_t number;
     uint32_t priority;
     bool is_ready;
+    struct retry_position position; /* of a ready one */
 };
 /* Reads the part of its key after the tenant. */
 struct offer offer_read(const uint8_t *rest);

@@ -140,14 +140,15 @@ def test_a_group_is_blocked_while_any_of_its_batch_is_in_flight(exact):
     assert queue.receive() == "a4"
 
 
-@pytest.mark.parametrize("extended", ["a1", "a2", "a3"])
-def test_a_batch_returns_in_order(exact, extended):
+@pytest.mark.parametrize("extended, before", [("a1", ""), ("a2", "a1"), ("a3", "a1 a2")])
+def test_a_batch_returns_in_order(exact, extended, before):
     queue = Queue(exact, fifo=True).send("a1 a2 a3 a4")
     assert queue.receive(2, VisibilityTimeout=0) == "a1 a2" and queue.receive(3) == "a1 a2 a3"
     queue.hide(extended, 1200)
-    assert queue.after(601).receive() == "" and queue.counts() == [3, 1]
+    assert queue.after(601).receive(VisibilityTimeout=0) == before and queue.counts() == [3, 1]
     assert queue.after(600).receive() == "a1 a2 a3 a4"
-    assert [one["Attributes"]["ApproximateReceiveCount"] for one in queue.seen.values()] == ["3", "3", "2", "1"]
+    assert [int(one["Attributes"]["ApproximateReceiveCount"]) - (body in before)
+            for body, one in queue.seen.items()] == [3, 3, 2, 1]
 
 
 def test_a_batch_beside_v1(exact):
@@ -156,7 +157,7 @@ def test_a_batch_beside_v1(exact):
     expect(exact.v1.put(group, {"max_in_flight": 3}), 200)
     assert queue.receive() == "a1 a2 a3"
     expect(exact.v1.post(group + "/nack", {"receipts": [queue.seen["a2"]["ReceiptHandle"]], "delay_ms": 1200_000}), 200)
-    assert queue.after(601).receive() == ""
+    assert queue.after(601).receive(VisibilityTimeout=0) == "a1"
     queue.after(600)
     assert [one["body"] for one in expect(exact.v1.post(group + "/receive", {"max": 9}), 200)["messages"]] == ["a1"]
 
@@ -198,10 +199,12 @@ def test_random_consumers_get_each_group_in_order(exact):
             queue.send(left[-1])
         elif action == "receive":
             count = random.randint(1, 10)
-            free = [body for body in left if all(body[0] != other[0] for other in flying)]
-            groups = [body[0] for body in free]
+            free = [body for at, body in enumerate(left)
+                    if not any(other[0] == body[0] and other in flying for other in left[:at + 1])]
+            got = queue.receive(count).split()
+            groups = [body[0] for body in got + free]  # in any order
             expected = sorted(free, key=lambda body: groups.index(body[0]))[:count]
-            assert queue.receive(count).split() == expected
+            assert got == expected
             flying += expected
         elif action == "wait":
             queue.after(601)
@@ -245,7 +248,70 @@ def test_another_account_cannot_repeat_a_receive(exact):
     assert "Messages" not in other.receive_message(QueueUrl=queue.url, ReceiveRequestAttemptId="x")
 
 
+def test_the_head_of_a_batch_is_retried_alone(exact):
+    queue = Queue(exact, fifo=True).send("a1 a2 a3 a4")
+    assert queue.receive(3) == "a1 a2 a3"
+    queue.hide("a3", 0)
+    assert queue.receive() == ""
+    queue.hide("a1", 0)
+    assert queue.receive() == "a1"
+    queue.delete("a1 a2")
+    assert queue.receive() == "a3 a4"
+
+
+# ---- messages that always fail ----
+
+def consume(queue, receives):
+    """As sqs-consumer does with terminateVisibilityTimeout. A body in capitals fails."""
+    bodies = []
+    for _ in range(receives):
+        bodies.append(queue.receive(1))
+        if bodies[-1].isupper():
+            queue.hide(bodies[-1], 0)
+        else:
+            queue.delete(bodies[-1])
+    return " ".join(bodies)
+
+
+@pytest.mark.parametrize("more", [{}, {"tenant": "t"}, {"priority": 1}], ids=["plain", "tenant", "priority"])
+def test_a_message_goes_last_after_three_receives(either, more):
+    queue = Queue(either)
+    queue.publish([{"body": body, **more} for body in "XYab"])
+    assert consume(queue, 11) == "X X X Y Y Y a b X Y X"
+    queue.publish([{"body": "c", **more}])
+    assert consume(queue, 4) == "Y X c Y"
+
+
+def test_a_message_that_always_times_out_goes_last(either):
+    queue = Queue(either).send("X a")
+    assert [queue.after(601).receive(1) for _ in range(4)] == list("XXXa")
+
+
+@pytest.mark.parametrize("mode, order", [("plain", "X1 X1 X1 a1 b1 X1 X1"), ("exact", "X1 a1 b1 X1 X1 X1 X1")])
+def test_a_fifo_group_that_returns_goes_last(request, mode, order):
+    assert consume(Queue(request.getfixturevalue(mode), fifo=True).send("X1 X2 a1 b1"), 7) == order
+
+
+@pytest.mark.parametrize("settings, order", [({}, "XXXXX"), ({"retry_last_after": 2}, "XXYYX")])
+@pytest.mark.parametrize("delay_ms", [0, 60_000])
+def test_v1_keeps_its_order_unless_the_topic_says_otherwise(plain, settings, order, delay_ms):
+    queue = Queue(plain, settings=settings).send("X Y")
+    for body in order:
+        message, = expect(plain.v1.post(queue.topic + "/groups/g/receive", {}), 200)["messages"]
+        assert message["body"] == body
+        plain.v1.post(queue.topic + "/groups/g/nack", {"receipts": [message["receipt"]], "delay_ms": delay_ms})
+        queue.after(61)
+
+
 # ---- dead letters ----
+
+def test_a_dead_letter_has_arrived_when_the_receive_responds(exact):
+    dead = Queue(exact)
+    for _ in range(6):
+        queue = Queue(exact, dead=dead).send("x")
+        assert [queue.receive(VisibilityTimeout=0) for _ in range(2)] == ["x", ""]
+        assert dead.receive() == "x"
+
 
 def test_a_slow_job_that_succeeds_is_no_dead_letter(exact):
     dead = Queue(exact)
@@ -308,6 +374,14 @@ def test_a_late_heartbeat_succeeds(either):
     assert queue.after(301).receive() == "" and queue.counts() == [0, 1]
     queue.hide("x", 0)
     assert queue.receive() == "x" and queue.seen["x"]["Attributes"]["ApproximateReceiveCount"] == "2"
+
+
+@pytest.mark.parametrize("hidden_s", [100, 400])
+def test_a_late_heartbeat_does_not_extend_the_retention(either, hidden_s):
+    queue = Queue(either, MessageRetentionPeriod="900").send("x")
+    assert queue.receive() == "x"
+    queue.after(601).hide("x", hidden_s)
+    assert queue.after(300).counts() == [0, 0]
 
 
 def test_an_earlier_handle_changes_the_current_timeout(either):

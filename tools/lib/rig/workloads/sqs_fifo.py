@@ -134,7 +134,11 @@ class SqsFifo(Publisher):
             if again.ok and again.end < first.start + SURELY_HELD_S and messages_of(again) != messages:
                 self.complain(f"the repeated receive {attempt} has other messages")
         shuffled, cut = rng.sample(messages, len(messages)), rng.choice((len(messages), rng.randint(1, len(messages))))
-        self.settle(shuffled[:cut], shuffled[cut:], deletes=rng.random() < 0.8)
+        kept, deletes = shuffled[cut:], rng.random() < 0.8
+        if not deletes:  # a message in flight blocks only the later ones of its group
+            heads = [next(run) for _, run in itertools.groupby(messages, group_of)]
+            kept = [message for message in kept if message in heads]
+        self.settle(shuffled[:cut], kept, deletes)
         return 2 + repeats
 
     def check_order(self, stored: list[Message]) -> None:
