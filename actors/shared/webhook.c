@@ -18,6 +18,8 @@ const struct field webhook_fields[] = {
     {FIELD_AT(TYPE_BYTES, 11, webhook, previous, FIELD_HIDDEN), .max = 1024, .since = OVERLAP_SINCE},
     {FIELD_AT(TYPE_INT, 12, webhook, previous_until, FIELD_HIDDEN), .max = INT64_MAX, .since = OVERLAP_SINCE},
     {FIELD_AT(TYPE_ID, 13, webhook, put_by, FIELD_HIDDEN), .since = PUT_BY_SINCE},
+    {FIELD_AT(TYPE_BOOL, 14, webhook, retry_after_per_tenant, 0), .since = JOB_PROGRESS_SINCE},
+    {FIELD_AT(TYPE_INT, 15, webhook, backoff_until, FIELD_HIDDEN), .max = INT64_MAX, .since = JOB_PROGRESS_SINCE},
     FIELDS_NAMED("Webhook")};
 
 const struct field webhook_ask_fields[] = {
@@ -32,11 +34,15 @@ const struct field webhook_ask_fields[] = {
     FIELD_INT(9, webhook_ask, cursor, 0, INT64_MAX, 0),
     {FIELD_AT(TYPE_BYTES, 10, webhook_ask, previous, FIELD_HIDDEN), .max = 1024, .since = OVERLAP_SINCE},
     {FIELD_AT(TYPE_INT, 11, webhook_ask, overlap_ms, 0), .max = LIMIT_WEBHOOK_OVERLAP_MS, .since = OVERLAP_SINCE},
+    {FIELD_AT(TYPE_BOOL, 12, webhook_ask, retry_after_per_tenant, 0), .since = JOB_PROGRESS_SINCE},
+    {FIELD_AT(TYPE_INT, 13, webhook_ask, backoff_until, 0), .max = INT64_MAX, .since = JOB_PROGRESS_SINCE},
+    {FIELD_AT(TYPE_INT, 14, webhook_ask, updated_at, 0), .max = INT64_MAX, .since = JOB_PROGRESS_SINCE},
     FIELDS_END};
 
 /* ---- rows ---- */
 
 #define SET(member, value) FIELD_SET(webhook_fields, webhook, struct webhook, member, value)
+#define GIVEN(member) FIELD_HAS(webhook_ask_fields, in, struct webhook_ask, member)
 #define CLEAR(member) FIELD_CLEAR(webhook_fields, webhook, struct webhook, member)
 
 enum err webhook_find(struct rows *rows, uint8_t table, struct bytes key, struct webhook *out)
@@ -83,6 +89,15 @@ static void clear_failure(struct webhook *webhook)
 
 static void note(const struct command_context *ctx, const struct webhook_ask *in, struct webhook *webhook)
 {
+    if (GIVEN(updated_at) && in->updated_at != webhook->updated_at) {
+        return;
+    }
+    if (GIVEN(backoff_until)) {
+        SET(backoff_until, in->backoff_until);
+        if (in->failure.len == 0) {
+            return;
+        }
+    }
     if (in->verb == WEBHOOK_NOTE && in->failure.len == 0 && ctx->known >= WEBHOOK_AWAITS_GROUP_SINCE) {
         clear_failure(webhook);
         return;
@@ -111,7 +126,11 @@ static void put(const struct command_context *ctx, const struct webhook_ask *in,
     if (ctx->known >= PUT_BY_SINCE) {
         SET(put_by, ctx->caller.account);
     }
+    if (GIVEN(retry_after_per_tenant)) {
+        SET(retry_after_per_tenant, in->retry_after_per_tenant);
+    }
     SET(updated_at, ctx->wall_ms);
+    CLEAR(backoff_until);
     CLEAR(disabled_at);
     clear_failure(webhook);
     if (in->failure.len > 0 && ctx->known >= WEBHOOK_AWAITS_GROUP_SINCE) {

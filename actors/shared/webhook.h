@@ -29,6 +29,9 @@ struct webhook {
     struct bytes previous;  /* not shown: the secret that `sealed` replaced, */
     int64_t previous_until; /* and the now_ms at which it stops signing */
     struct id put_by;       /* not shown: who sent the last PUT; none for the operator. Since command version 3 */
+    /* Of a consumer group's. */
+    bool retry_after_per_tenant;
+    int64_t backoff_until; /* by now_ms; the group shows it. It stays while the server is being probed */
 };
 extern const struct field webhook_fields[];
 
@@ -51,8 +54,11 @@ struct webhook_ask {
     struct bytes previous; /* RESEAL */
     int64_t overlap_ms;    /* PUT: for so long the replaced secret signs too */
     int64_t retry_ms;
-    bool changes_secret; /* PUT: also that of a webhook which is there */
-    int64_t cursor;      /* SENT, and PUT for a new one */
+    bool changes_secret;         /* PUT: also that of a webhook which is there */
+    int64_t cursor;              /* SENT, and PUT for a new one */
+    bool retry_after_per_tenant; /* PUT; unchanged if it is not given */
+    int64_t backoff_until;       /* NOTE; if it is given, the failure is optional */
+    int64_t updated_at;          /* NOTE and DISABLE; if it is given, they are ignored after another PUT */
 };
 extern const struct field webhook_ask_fields[];
 /* In a reducer, for somebody who may do it. Errors: ERR_NOT_FOUND, except for WEBHOOK_PUT. */

@@ -11,6 +11,8 @@
 
 const char *const hold_names[] = {[HOLD_PAUSED] = "paused",
                                   [HOLD_WEBHOOK_DISABLED] = "webhook_disabled",
+                                  [HOLD_WEBHOOK_PAUSED] = "webhook_paused",
+                                  [HOLD_WEBHOOK_BACKOFF] = "webhook_backoff",
                                   [HOLD_MAX_IN_FLIGHT] = "max_in_flight",
                                   [HOLD_RATE_LIMIT] = "rate_limit",
                                   [HOLD_TENANT_MAX_IN_FLIGHT] = "tenant_max_in_flight",
@@ -30,6 +32,9 @@ static enum hold hold_of(struct hold_subject group, uint64_t depth, const struct
     if (webhook->disabled_at != 0) {
         return HOLD_WEBHOOK_DISABLED;
     }
+    if (webhook->backoff_until != 0) {
+        return HOLD_WEBHOOK_BACKOFF;
+    }
     if (control->max_in_flight > 0 && state->in_flight >= control->flight_share) {
         return HOLD_MAX_IN_FLIGHT;
     }
@@ -38,6 +43,9 @@ static enum hold hold_of(struct hold_subject group, uint64_t depth, const struct
     }
     const struct tenant_counts *tenants = &state->tenants.counts;
     if (tenants->held > 0 && queue_group_deliverable(group.topic_state, state) == 0) {
+        if (state->tenant_control.in_backoff > 0) {
+            return HOLD_WEBHOOK_BACKOFF;
+        }
         const int64_t limited = tenants->held - state->tenant_control.paused;
         if (limited == 0) {
             return HOLD_TENANT_PAUSED;
@@ -68,11 +76,14 @@ enum err hold_find(struct rows *rows, struct hold_subject group, int64_t now_ms,
         group.topic_state->available - group.state->passed + group.state->ready + group.state->parked;
     struct webhook webhook = {0};
     *out = HOLD_NONE;
-    if (depth == 0) {
+    if (depth == 0 && group.state->waiting == 0) {
         return OK;
     }
     TRY(find_webhook(rows, group.topic->tid, group.name, &webhook));
     *out = hold_of(group, depth, &webhook, now_ms);
+    if (depth == 0 && *out != HOLD_WEBHOOK_BACKOFF) {
+        *out = HOLD_NONE;
+    }
     return OK;
 }
 
@@ -84,6 +95,8 @@ enum err hold_of_message(struct queue *queue, struct queue_group *group, uint64_
     TRY(tenant_find_hold(queue, group, tenant_hash, &own));
     if (own == TENANT_PAUSED && *out > HOLD_WEBHOOK_DISABLED) {
         *out = HOLD_TENANT_PAUSED;
+    } else if (own == TENANT_IN_BACKOFF && *out >= HOLD_WEBHOOK_BACKOFF) {
+        *out = HOLD_WEBHOOK_BACKOFF;
     } else if (own != TENANT_NOT_HELD && *out >= HOLD_TENANT_MAX_IN_FLIGHT) {
         *out = own == TENANT_AT_RATE_LIMIT ? HOLD_TENANT_RATE_LIMIT : HOLD_TENANT_MAX_IN_FLIGHT;
     }
@@ -134,10 +147,53 @@ static void correct(struct wide_group *group, enum hold *hold)
     group->state.active_at = group->activity.active_at;
     const int64_t idle_at = group_quiet_since(&group->state, SPARE_GROUPS_SINCE) + group->scope.topic->idle_group_ms;
     if (group->webhook.disabled_at != 0) {
-        *hold = HOLD_WEBHOOK_DISABLED;
+        *hold = group->scope.is_waiting ? HOLD_NONE : HOLD_WEBHOOK_DISABLED;
+    } else if (group->webhook.backoff_until != 0) {
+        *hold = HOLD_WEBHOOK_BACKOFF;
     } else if (*hold == HOLD_NO_CONSUMER && group->activity.has_received && idle_at > group->now_ms) {
         *hold = group->scope.is_parked ? HOLD_KEY : HOLD_NONE;
     }
+}
+
+/* Leaves *out as it is if there is none, or the home has no leader. */
+static enum err find_webhook_at_home(struct procedure *p, struct hold_scope group, struct webhook *out)
+{
+    const unsigned home = partition_of_shard(group.topic, 0, p->partitions);
+    struct topic topic = *group.topic;
+    if (procedure_is_unreachable(p, home)) {
+        return OK;
+    }
+    enum err err = topic.partitions > 1 ? topic_find(procedure_rows(p, home), group.topic->name, &topic) : OK;
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    return find_webhook(procedure_rows(p, home), topic.tid, group.name, out);
+}
+
+enum err hold_find_backoff_end(struct procedure *p, struct hold_scope group, int64_t *out)
+{
+    struct webhook webhook = {0};
+    TRY(find_webhook_at_home(p, group, &webhook));
+    *out = webhook.backoff_until > p->now_ms ? procedure_date(p, webhook.backoff_until) : 0;
+    return OK;
+}
+
+/* A pause is not stored: it follows from the webhook's account, as this node has it. */
+static enum err find_webhook_pause(struct procedure *p, struct hold_scope group, enum hold *hold)
+{
+    struct webhook webhook = {0};
+    const char *pause;
+    TRY(find_webhook_at_home(p, group, &webhook));
+    const struct id account = webhook_account(&webhook, group.topic->owner);
+    if (webhook.url.len == 0 || !id_is_placed(account, p->partitions) ||
+        procedure_is_unreachable(p, id_partition(account))) {
+        return OK;
+    }
+    TRY(webhook_find_pause(p, group.topic, account, &pause));
+    if (pause != NULL) {
+        *hold = HOLD_WEBHOOK_PAUSED;
+    }
+    return OK;
 }
 
 enum err hold_widen(struct procedure *p, struct hold_scope group, enum hold *hold)
@@ -151,7 +207,7 @@ enum err hold_widen(struct procedure *p, struct hold_scope group, enum hold *hol
         }
     }
     correct(&wide, hold);
-    return OK;
+    return *hold > HOLD_WEBHOOK_PAUSED && !group.is_waiting ? find_webhook_pause(p, group, hold) : OK;
 }
 
 enum err hold_widen_locally(struct query_context *ctx, struct hold_scope group, enum hold *hold)

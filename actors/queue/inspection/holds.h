@@ -8,6 +8,8 @@
 enum hold {
     HOLD_PAUSED,
     HOLD_WEBHOOK_DISABLED,
+    HOLD_WEBHOOK_PAUSED, /* only hold_widen finds it */
+    HOLD_WEBHOOK_BACKOFF,
     HOLD_MAX_IN_FLIGHT,
     HOLD_RATE_LIMIT,
     HOLD_TENANT_MAX_IN_FLIGHT,
@@ -34,12 +36,15 @@ enum err hold_of_message(struct queue *queue, struct queue_group *group, uint64_
 struct hold_scope {
     const struct topic *topic;
     struct bytes name;
-    bool is_parked; /* the whole backlog in question */
+    bool is_parked;  /* the whole backlog in question */
+    bool is_waiting; /* likewise: only a webhook's back-off holds such messages, by postponing them */
 };
 /* Corrects *hold of a backlog by what its own partition cannot know: the webhook is in the home, and the consumers may
  * work elsewhere. It does without the partitions that have no leader. */
 enum err hold_widen(struct procedure *p, struct hold_scope group, enum hold *hold) MUST_USE;
 /* The same from the partitions that this node holds. */
 enum err hold_widen_locally(struct query_context *ctx, struct hold_scope group, enum hold *hold) MUST_USE;
+/* The date at which the back-off of the group's webhook ends; 0 if there is none, or a probe is due. */
+enum err hold_find_backoff_end(struct procedure *p, struct hold_scope group, int64_t *out) MUST_USE;
 
 #endif

@@ -204,14 +204,20 @@ static enum err queue_groups_inspect(struct procedure *p)
 static enum err complete(struct procedure *p, const struct queue_group_out *sums, struct queue_group_out *out)
 {
     const struct queue_group_list *st = p->state;
-    const struct hold_scope scope = {&st->client.handle.topic, sums->group, sums->parked == sums->depth};
+    const struct hold_scope scope = {&st->client.handle.topic, sums->group, sums->parked == sums->depth,
+                                     sums->depth == 0};
     const bool is_held = FIELD_HAS(queue_group_out_fields, sums, struct queue_group_out, held_by);
     enum hold hold = is_held ? (enum hold)sums->held_by : HOLD_NONE;
     *out = *sums;
     if (hold == HOLD_TENANT_PAUSED && sums->has_deliverable) {
         hold = HOLD_NO_CONSUMER; /* the pause holds only one partition; hold_widen checks this next reason */
     }
-    TRY(sums->depth > 0 ? hold_widen(p, scope, &hold) : OK);
+    TRY(sums->depth + sums->waiting > 0 ? hold_widen(p, scope, &hold) : OK);
+    int64_t until = 0;
+    TRY(hold == HOLD_WEBHOOK_BACKOFF ? hold_find_backoff_end(p, scope, &until) : OK);
+    if (until != 0) {
+        OUT(held_until, until);
+    }
     FIELD_CLEAR(queue_group_out_fields, out, struct queue_group_out, held_by);
     if (hold != HOLD_NONE) {
         OUT(held_by, (int)hold);

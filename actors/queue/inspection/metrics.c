@@ -168,12 +168,13 @@ static void take_groups(struct survey *survey, struct rows *rows, const struct t
         }
         names->drops = (struct drop_counts){0};
         names->held = depth(&of);
-        const struct hold_scope scope = {topic, name, (double)group.parked == names->held};
+        const struct hold_scope scope = {topic, name, (double)group.parked == names->held, names->held == 0};
         if (hold_find(rows, (struct hold_subject){topic, state, &group, name}, of.now_ms, &names->hold) != OK ||
-            (names->held > 0 && hold_widen_locally(survey->ctx, scope, &names->hold) != OK) ||
+            ((names->held > 0 || group.waiting > 0) && hold_widen_locally(survey->ctx, scope, &names->hold) != OK) ||
             (group.dropped > 0 && drops_add_stored(rows, tid, gid, &names->drops) != OK)) {
             return;
         }
+        names->held += names->hold == HOLD_WEBHOOK_BACKOFF ? (double)group.waiting : 0;
         of.oldest_at = oldest.at;
         survey->died += group.died;
         (void)snprintf(names->group, sizeof names->group, "%.*s", (int)name.len, (const char *)name.ptr);

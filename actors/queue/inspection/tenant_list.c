@@ -29,11 +29,13 @@ struct tenant_out {
     struct bytes tenant;
     int64_t depth, parked, in_flight, waiting;
     int held_by;
+    int64_t held_until;
     /* Not shown. */
     uint64_t hash;
     enum tenant_hold hold;
 };
-static const char *const limit_names[] = {"tenant_max_in_flight", "tenant_rate_limit", "tenant_paused", NULL};
+static const char *const limit_names[] = {"tenant_max_in_flight", "tenant_rate_limit", "webhook_backoff",
+                                          "tenant_paused", NULL};
 enum { NAME_OF_PAUSE = ARRAY_LEN(limit_names) - 2 };
 #define COUNT(tag, member) FIELD_INT(tag, tenant_out, member, 0, INT64_MAX, FIELD_REQUIRED)
 const struct field tenant_out_fields[] = {FIELD_STRING(1, tenant_out, tenant, 0, 0, FIELD_REQUIRED),
@@ -42,6 +44,7 @@ const struct field tenant_out_fields[] = {FIELD_STRING(1, tenant_out, tenant, 0,
                                           COUNT(4, in_flight),
                                           COUNT(5, waiting),
                                           FIELD_ENUM(6, tenant_out, held_by, limit_names, 0),
+                                          FIELD_TIME(60, tenant_out, held_until, 0),
                                           FIELDS_NAMED("Tenant")};
 #define OUT(member, value) FIELD_SET(tenant_out_fields, out, struct tenant_out, member, value)
 
@@ -62,7 +65,7 @@ static enum err add_tenant(struct tenant_survey *survey, uint64_t hash, uint64_t
     TRY(tenant_open(&survey->queue, survey->group, hash, &tenant));
     TRY(number != 0 ? tenant_take_name(&tenant, number) : OK);
     struct tenant_out *out = &survey->found[survey->len++];
-    *out = (struct tenant_out){.hash = hash, .hold = tenant_hold(&tenant)};
+    *out = (struct tenant_out){.hash = hash, .hold = tenant_hold(&tenant), .held_until = tenant.row.backoff_until};
     OUT(tenant, arena_copy(survey->ctx.arena, tenant.row.name));
     OUT(depth, tenant_deliverable(&tenant.row) + tenant.row.parked);
     OUT(parked, tenant.row.parked);
@@ -207,6 +210,9 @@ static enum err tenants_respond(struct procedure *p)
     for (size_t i = first; i < end; i++) {
         struct tenant_out *out = &list->largest[i];
         struct buf packed = {0};
+        if (out->hold == TENANT_IN_BACKOFF) {
+            OUT(held_until, procedure_date(p, out->held_until));
+        }
         if (out->hold != TENANT_NOT_HELD && out->depth > out->parked) {
             OUT(held_by, out->hold == TENANT_PAUSED ? NAME_OF_PAUSE : (int)out->hold - 1);
         }

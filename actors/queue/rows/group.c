@@ -43,7 +43,7 @@ enum err queue_open_tid(struct queue *queue, struct command_context *ctx, uint64
 static size_t stored_size(const struct queue_group_state *state)
 {
     const struct tenant_control *own = &state->tenant_control;
-    if ((own->order | own->load | own->paused | own->held_until) != 0) {
+    if ((own->order | own->load | own->paused | own->held_until | own->in_backoff) != 0) {
         return sizeof *state;
     }
     if (state->tenants.seen != 0 || state->tenants.counts.rows != 0 || state->tenants.limits.rate_window_ms != 0) {

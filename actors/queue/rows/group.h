@@ -61,6 +61,7 @@ struct tenant_control {
     int64_t load;       /* the sum of tenant_row.load */
     int64_t paused;     /* the part of tenant_counts.held that a pause holds */
     int64_t held_until; /* a tenant's own settings may explain until then why the group gets nothing */
+    int64_t in_backoff; /* the part of tenant_counts.held that a webhook's Retry-After holds */
 };
 
 /* TABLE_QUEUE_GROUP, key = tid | gid | 'a', the name behind it. */

@@ -377,6 +377,7 @@ void tenant_count(struct tenant_counts *counts, struct tenant_control *control, 
     control->load += by * row->load;
     if (row->hold != TENANT_NOT_HELD) {
         counts->held += by;
+        control->in_backoff += by * (row->hold == TENANT_IN_BACKOFF);
         control->paused += by * (row->hold == TENANT_PAUSED);
         counts->held_by_rate += by * (row->hold == TENANT_AT_RATE_LIMIT);
         counts->held_messages += by * tenant_deliverable(row);
@@ -470,6 +471,7 @@ enum err tenant_back_off(struct queue *queue, struct queue_group *group, uint64_
     }
     TRY(tenant_open(queue, group, hash, &tenant));
     tenant.row.backoff_until = MAX(tenant.row.backoff_until, queue->ctx->now_ms + ms);
+    group->state.tenant_control.held_until = MAX(group->state.tenant_control.held_until, tenant.row.backoff_until);
     return tenant_save(&tenant);
 }
 

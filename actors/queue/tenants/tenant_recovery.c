@@ -237,6 +237,7 @@ static enum err check_sums(const struct tenant_audit *audit)
     MUST(audit->untaken_balance == 0 && tenants->plain_tickets <= audit->indexes[TENANT_INDEX_TURN]);
     const struct tenant_control *control = &audit->group->state.tenant_control;
     MUST(audit->control.load == control->load && audit->control.paused == control->paused);
+    MUST(audit->control.in_backoff == control->in_backoff);
     MUST(memcmp(&audit->counts, &tenants->counts, sizeof audit->counts) == 0);
     return OK;
 }
@@ -299,7 +300,7 @@ enum err tenants_reset_group(struct queue *queue, struct queue_group *group)
     for (size_t i = 0; i < ARRAY_LEN(derived); i++) {
         TRY(queue_rows_erase(queue->rows, TABLE_QUEUE_GROUP, group_prefix(&audit, derived[i])));
     }
-    group->state.tenant_control.load = group->state.tenant_control.paused = 0;
+    group->state.tenant_control.load = group->state.tenant_control.paused = group->state.tenant_control.in_backoff = 0;
     group->state.tenants = (struct group_tenants){.limits = group->state.tenants.limits};
     return visit_rows(&audit, TABLE_QUEUE_GROUP, group_prefix(&audit, ROW_POSITION), reset_position);
 }

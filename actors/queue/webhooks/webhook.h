@@ -5,6 +5,7 @@
 #define BELFRY_ACTORS_QUEUE_WEBHOOK_H
 
 #include "actors/queue/interface/receive_procedure.h"
+#include "actors/queue/webhooks/breaker.h"
 #include "actors/services/posts.h"
 #include "actors/shared/sealed_field.h"
 #include "actors/shared/webhook.h"
@@ -26,6 +27,7 @@ struct webhook_in {
     struct fieldset set;
     struct bytes topic, group, url, secret;
     int64_t retry_ms, overlap_ms;
+    bool retry_after_per_tenant;
 };
 extern const struct field webhook_in_fields[];
 
@@ -54,15 +56,15 @@ struct webhook_run {
     unsigned shard; /* that it goes to */
     const struct errand_in *errand;
     struct webhook webhook;
-    struct bytes row; /* the webhook as it was at the begin */
+    struct bytes row; /* the webhook as it was at the begin; empty: it is deleted */
     struct webhook_ask ask;
-    struct receipt *receipts; /* of the messages that were received */
-    unsigned *attempts;
-    struct webhook_post *posts;
+    struct post_pool *pool;
+    struct breaker_permit permit;
+    struct webhook_attempt *attempts; /* that have ended, or that are about to start */
     size_t len, at;
-    bool disable;
-    const char *failure; /* of this run, or NULL */
-    int64_t pause_ms;    /* the server asked for it */
+    struct receipt taken[POST_POOL_SLOTS];
+    bool has_lingered, has_noted;
+    bool has_paused_tenant; /* of the attempt `at` */
 };
 extern const struct step put_webhook_steps[], get_webhook_steps[], delete_webhook_steps[], run_webhook_steps[];
 

@@ -1,33 +1,39 @@
-/* The errand of a webhook: takes messages for its group, sends them to its server, and settles them by its answers. One
- * run sends what one receive gives. The topic's home partition runs it. */
+/* The errand of a webhook: takes messages for its group, sends them to its server, and settles them by its answers. A
+ * run settles the requests that have ended, and ends when it has started new ones, which outlast it (webhook_pool.h).
+ * The topic's home partition runs it. */
+#include <sys/param.h>
+
 #include "actors/auth/delegation.h"
 #include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/queue/webhooks/webhook.h"
-#include "node/base/backoff.h"
+#include "actors/queue/webhooks/webhook_pool.h"
 #include "node/base/json_out.h"
 
 enum {
     STEP_FIND,
     STEP_OPEN_TOPIC,
     STEP_BEGIN,
+    STEP_CHECK_ROW,
+    STEP_COLLECT,
+    STEP_REFUSE,
+    STEP_NOTE,
+    STEP_ACKNOWLEDGE,
+    STEP_ADMIT,
     STEP_LEFT_LOOK,
     STEP_LEFT_SEND,
     STEP_LEFT_SENT,
     STEP_READ_ACCOUNT,
     STEP_AUTHORIZE,
     STEP_RECEIVE,
+    STEP_PREPARE,
     STEP_SEND,
     STEP_WAITED,
-    STEP_JUDGE,
-    STEP_REFUSE,
-    STEP_REFUSED,
-    STEP_NOTE,
-    STEP_ACKNOWLEDGE
+    STEP_LINGERED
 };
-enum { BUSY_MS = 1000, GONE = 410 };
+enum { GONE = 410, SAME_FAILURE_MS = 10000 /* the same failure is stored again only after this time */ };
 
 static struct webhook_run *run_of(struct procedure *p)
 {
@@ -36,6 +42,18 @@ static struct webhook_run *run_of(struct procedure *p)
 
 /* ---- the webhook ---- */
 
+/* The row is empty if the webhook is deleted: its running requests are still settled. */
+static enum err find_row(struct procedure *p, struct bytes *out)
+{
+    const struct errand_in *errand = p->in;
+    enum err err = rows_get(procedure_rows(p, errand->partition), TABLE_QUEUE_WEBHOOK, errand->key, out);
+    if (err == ERR_NOT_FOUND) {
+        *out = BYTES_NONE;
+        return OK;
+    }
+    return err;
+}
+
 static enum err find(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
@@ -43,12 +61,9 @@ static enum err find(struct procedure *p)
     struct bytes key = run->errand->key, packed, name;
     struct rows *rows = procedure_rows(p, run->errand->partition);
     struct topic_state topic;
-    TRY(rows_get(rows, TABLE_QUEUE_WEBHOOK, key, &packed));
+    TRY(find_row(p, &packed));
     run->row = arena_copy(p->arena, packed);
-    TRY(field_unpack(webhook_fields, run->row, &run->webhook));
-    if (!webhook_may_run(p, run->errand, &run->webhook)) {
-        return procedure_done(p);
-    }
+    TRY(run->row.len > 0 ? field_unpack(webhook_fields, run->row, &run->webhook) : OK);
     TRY(topic_state_find(rows, key_read_u64(key.ptr), &topic, &name));
     run->group = bytes_of(key.ptr + sizeof(uint64_t), key.len - sizeof(uint64_t));
     return topic_locate(p, &run->handle, arena_copy(p->arena, name));
@@ -112,10 +127,87 @@ static enum err await_group(struct procedure *p)
 static enum err begin(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
+    run->pool = webhook_pool_open(p, &run->webhook);
+    run->attempts = arena_alloc(p->arena, POST_POOL_SLOTS * sizeof *run->attempts);
+    procedure_watch(p, topic_watch_id(run->handle.name));
+    return OK;
+}
+
+/* The next run begins with the webhook as it is now. */
+static enum err end_if_changed(struct procedure *p)
+{
+    struct bytes row;
+    TRY(find_row(p, &row));
+    return bytes_eq(row, run_of(p)->row) || p->draining ? OK : procedure_done(p);
+}
+
+/* ---- waiting ---- */
+
+/* Waits for a response or a change of the topic, at most so long. */
+static enum err wait_for_work(struct procedure *p, int64_t ms)
+{
+    procedure_wait(p, post_pool_count(run_of(p)->pool, POST_SLOT_ENDED) > 0 ? 0 : ms);
+    procedure_goto(p, STEP_WAITED);
+    return OK;
+}
+
+/* Nothing may be sent for so long. */
+static enum err rest(struct procedure *p, int64_t ms)
+{
+    const struct webhook_run *run = run_of(p);
+    if (!webhook_pool_is_idle(run->pool)) {
+        return wait_for_work(p, MIN(ms, WEBHOOK_LOOK_MS));
+    }
+    *run->errand->again_ms = MIN(ms, WEBHOOK_LOOK_MS);
+    return procedure_done(p);
+}
+
+static enum err waited(struct procedure *p)
+{
+    procedure_goto(p, STEP_CHECK_ROW);
+    return p->woken || p->draining ? OK : procedure_done(p);
+}
+
+/* A node that stops only settles what it has sent. */
+static enum err drain(struct procedure *p)
+{
+    const struct post_pool *pool = run_of(p)->pool;
+    if (webhook_pool_is_idle(pool)) {
+        return procedure_done(p);
+    }
+    if (post_pool_count(pool, POST_SLOT_ENDED) == 0) {
+        procedure_post_await(p);
+    }
+    procedure_goto(p, STEP_COLLECT);
+    return OK;
+}
+
+/* Goes on to receive only if a request may start. */
+static enum err admit(struct procedure *p)
+{
+    struct webhook_run *run = run_of(p);
+    const bool is_idle = webhook_pool_is_idle(run->pool);
+    if (p->draining) {
+        return drain(p);
+    }
+    if (run->has_noted) {
+        procedure_read(p, run->errand->partition); /* so that the next run sees the note */
+        return procedure_done(p);
+    }
+    if (run->row.len == 0 || run->webhook.disabled_at != 0) {
+        return run->row.len == 0 && is_idle ? ERR_NOT_FOUND : rest(p, WEBHOOK_LOOK_MS);
+    }
     if (p->known >= WEBHOOK_AWAITS_GROUP_SINCE && is_group_limit(run->webhook.failure)) {
         return await_group(p);
     }
-    procedure_watch(p, topic_watch_id(run->handle.name));
+    run->permit = webhook_pool_permit(run->pool, p->now_ms);
+    if (run->permit.requests == 0) {
+        return rest(p, run->permit.wait_ms > 0 ? run->permit.wait_ms : WEBHOOK_LOOK_MS);
+    }
+    if (run->permit.retry_wait_ms > 0 && p->known < JOB_PROGRESS_SINCE) { /* no receive can leave retries out */
+        return rest(p, run->permit.retry_wait_ms);
+    }
+    procedure_goto(p, is_idle ? STEP_LEFT_LOOK : STEP_READ_ACCOUNT); /* DO_LEFT would end its own leases too */
     return OK;
 }
 
@@ -182,14 +274,12 @@ static enum err authorize(struct procedure *p)
     const struct webhook_run *run = run_of(p);
     const struct topic *topic = &run->handle.topic;
     const char *pause;
-    struct bytes row;
-    TRY(rows_get(procedure_rows(p, run->errand->partition), TABLE_QUEUE_WEBHOOK, run->errand->key, &row));
-    if (!bytes_eq(row, run->row)) {
-        return procedure_done(p); /* the next run begins with the webhook as it is now */
+    TRY(end_if_changed(p));
+    if (p->done) {
+        return OK;
     }
     TRY(webhook_find_pause(p, topic, webhook_account(&run->webhook, topic->owner), &pause));
-    *run->errand->again_ms = pause != NULL ? WEBHOOK_LOOK_MS : 0;
-    return pause != NULL ? procedure_done(p) : OK;
+    return pause != NULL ? rest(p, WEBHOOK_LOOK_MS) : OK;
 }
 
 static enum err receive(struct procedure *p)
@@ -197,20 +287,12 @@ static enum err receive(struct procedure *p)
     struct webhook_run *run = run_of(p);
     const struct receive_request request = {.handle = &run->handle,
                                             .group = run->group,
-                                            .max = run->errand->memory->failures > 0 ? 1 : LIMIT_WEBHOOK_POSTS,
+                                            .max = run->permit.requests,
+                                            .retry_wait_ms = (uint16_t)MIN(run->permit.retry_wait_ms, UINT16_MAX),
                                             .visibility_ms = LIMIT_WEBHOOK_LEASE_MS,
                                             .search = SEARCH_REPLICA,
                                             .subscriber = WEBHOOK_CONSUMER};
     return queue_receive(p, &run->receive, &request);
-}
-
-static enum err waited(struct procedure *p)
-{
-    if (!p->woken || p->draining) {
-        return procedure_done(p);
-    }
-    procedure_goto(p, STEP_READ_ACCOUNT);
-    return OK;
 }
 
 /* ---- sending ---- */
@@ -245,16 +327,17 @@ static void write_post(struct procedure *p, uint64_t tid, unsigned partition, co
 static enum err add_post(struct procedure *p, const struct delivered *one, void *data)
 {
     struct webhook_run *run = data;
-    if (run->len == LIMIT_WEBHOOK_POSTS) {
+    if (run->len == run->permit.requests) {
         return ERR_INTERNAL;
     }
-    write_post(p, (uint64_t)one->topic->tid, one->receipt.partition, &one->message, &run->posts[run->len]);
-    run->receipts[run->len] = one->receipt;
-    run->attempts[run->len++] = one->entry->attempts;
+    struct webhook_attempt *attempt = &run->attempts[run->len++];
+    *attempt = (struct webhook_attempt){
+        .receipt = one->receipt, .number = one->entry->attempts, .has_tenant = one->message.tenant_hash != 0};
+    write_post(p, (uint64_t)one->topic->tid, one->receipt.partition, &one->message, &attempt->post);
     return OK;
 }
 
-static enum err send(struct procedure *p)
+static enum err prepare(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
     if (p->err != OK) {
@@ -264,94 +347,109 @@ static enum err send(struct procedure *p)
         return ERR_OVERLOADED;
     }
     if (queue_lease_is_empty(&run->receive.lease)) {
-        procedure_wait(p, LIMIT_WAIT_MS);
-        return OK;
+        return wait_for_work(p, LIMIT_WAIT_MS);
     }
-    run->receipts = arena_zalloc(p->arena, LIMIT_WEBHOOK_POSTS * sizeof *run->receipts);
-    run->attempts = arena_zalloc(p->arena, LIMIT_WEBHOOK_POSTS * sizeof *run->attempts);
-    run->posts = arena_zalloc(p->arena, LIMIT_WEBHOOK_POSTS * sizeof *run->posts);
-    TRY(queue_each_delivered(p, &run->receive.lease, add_post, run));
-    if (run->len == 0) {
-        return procedure_done(p); /* the group begins anew, or its lease is over */
+    run->len = 0;
+    return queue_each_delivered(p, &run->receive.lease, add_post, run);
+}
+
+static enum err send(struct procedure *p)
+{
+    const struct webhook_run *run = run_of(p);
+    for (size_t i = 0; i < run->len; i++) {
+        webhook_pool_start(p, run->pool, &run->attempts[i]);
     }
-    procedure_post(p, run->posts, run->len);
-    procedure_goto(p, STEP_JUDGE);
-    return OK;
+    return procedure_done(p);
 }
 
 /* ---- answers ---- */
 
-static void judge_one(struct procedure *p, const struct webhook_post *post)
+static enum err collect(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    int64_t pause_ms = post->unsent ? BUSY_MS : webhook_asked_ms(post);
-    run->pause_ms = run->pause_ms > pause_ms ? run->pause_ms : pause_ms;
-    if (!post->unsent && !webhook_has_taken(post)) {
-        run->failure = webhook_failure(p, post);
-        run->disable = run->disable || post->status == GONE;
+    const int64_t linger_ms = p->draining || run->has_lingered ? 0 : webhook_pool_linger_ms(run->pool, p->now_ms);
+    if (linger_ms > 0) {
+        procedure_wait(p, linger_ms);
+        procedure_goto(p, STEP_LINGERED);
+        return OK;
     }
-}
-
-/* A server that fails gets one message at a time, and less and less often, until it takes one: so a long backlog uses
- * up no attempts while the server is down. */
-static enum err judge(struct procedure *p)
-{
-    struct webhook_run *run = run_of(p);
-    struct errand_memory *memory = run->errand->memory;
-    int64_t pause_ms = 0;
-    for (size_t i = 0; i < run->len; i++) {
-        judge_one(p, &run->posts[i]);
-    }
-    memory->failures = run->failure != NULL ? memory->failures + 1 : 0;
-    if (run->failure != NULL) {
-        pause_ms = backoff_delay_ms(50, memory->failures, LIMIT_WEBHOOK_BACKOFF_MS);
-    }
-    pause_ms = run->pause_ms > pause_ms ? run->pause_ms : pause_ms;
-    memory->until_ms = p->now_ms + pause_ms;
-    *run->errand->again_ms = pause_ms < WEBHOOK_LOOK_MS ? pause_ms : WEBHOOK_LOOK_MS;
+    run->len = webhook_pool_collect(run->pool, &run->webhook, p->now_ms, run->attempts);
+    run->at = 0;
     return OK;
 }
 
-/* One after the other, those that the server has not taken. */
+static enum err lingered(struct procedure *p)
+{
+    run_of(p)->has_lingered = !p->woken;
+    procedure_goto(p, STEP_COLLECT);
+    return OK;
+}
+
+/* One after the other, those that the server has not taken. What could not be refused comes again when its lease ends.
+ */
 static enum err refuse(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    while (run->at < run->len && webhook_has_taken(&run->posts[run->at])) {
+    while (run->at < run->len && webhook_has_taken(&run->attempts[run->at].post)) {
         run->at++;
     }
     if (run->at == run->len) {
-        procedure_goto(p, STEP_NOTE);
         return OK;
     }
-    bool counts = !run->posts[run->at].unsent && run->posts[run->at].status != GONE;
-    const enum settle_verb uncounted = p->known >= JOB_CONTROL_SINCE ? SETTLE_RELEASE : SETTLE_RETURN;
-    const struct settle_request request = {
-        .handle = &run->handle,
-        .group = run->group,
-        .verb = counts ? SETTLE_NACK : uncounted,
-        .reason =
-            counts && p->known >= NACK_BACKOFF_SINCE ? bytes_str(webhook_failure(p, &run->posts[run->at])) : BYTES_NONE,
-        .receipts = &run->receipts[run->at],
-        .len = 1,
-        .ms = counts ? webhook_retry_ms(p, &run->webhook, run->attempts[run->at], &run->posts[run->at]) : 0};
+    const struct webhook_attempt *attempt = &run->attempts[run->at];
+    struct settle_request request = {
+        .handle = &run->handle, .group = run->group, .receipts = &attempt->receipt, .len = 1};
+    if (attempt->pauses_tenant && !run->has_paused_tenant) {
+        request.verb = SETTLE_TENANT_BACKOFF;
+        request.ms = webhook_asked_ms(&attempt->post);
+    } else if (attempt->post.unsent || attempt->post.status == GONE) {
+        request.verb = p->known >= JOB_CONTROL_SINCE ? SETTLE_RELEASE : SETTLE_RETURN;
+    } else {
+        request.verb = SETTLE_NACK;
+        request.reason = p->known >= NACK_BACKOFF_SINCE ? bytes_str(webhook_failure(p, &attempt->post)) : BYTES_NONE;
+        request.ms = webhook_retry_ms(p, &run->webhook, attempt->number, &attempt->post);
+    }
+    run->has_paused_tenant = request.verb == SETTLE_TENANT_BACKOFF;
+    run->at += !run->has_paused_tenant;
+    procedure_goto(p, STEP_REFUSE);
     return queue_settle(p, &run->settle, &request);
 }
 
-/* What could not be refused comes again when its lease ends. */
-static enum err refused(struct procedure *p)
+/* Returns a 410, or else the last failure, or NULL. */
+static const struct webhook_post *failure_to_note(const struct webhook_run *run)
 {
-    run_of(p)->at++;
-    procedure_goto(p, STEP_REFUSE);
-    return OK;
+    const struct webhook_post *failed = NULL;
+    for (size_t i = 0; i < run->len && (failed == NULL || failed->status != GONE); i++) {
+        const struct webhook_attempt *attempt = &run->attempts[i];
+        if (!attempt->is_outdated && !attempt->post.unsent && !webhook_has_taken(&attempt->post)) {
+            failed = &attempt->post;
+        }
+    }
+    return failed;
 }
 
+/* Stores what the owner is shown: the last failure, and the back-off. */
 static enum err note(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    if (run->failure != NULL && (run->disable || run->errand->memory->failures == 1)) {
-        ASK(failure, bytes_str(run->failure));
-        send_ask(p, run->disable ? WEBHOOK_DISABLE : WEBHOOK_NOTE);
+    const struct webhook *webhook = &run->webhook;
+    const struct webhook_post *failed = failure_to_note(run);
+    const struct bytes failure = failed != NULL ? bytes_str(webhook_failure(p, failed)) : BYTES_NONE;
+    const bool is_new =
+        failed != NULL && (!bytes_eq(failure, webhook->failure) || p->wall_ms >= webhook->failed_at + SAME_FAILURE_MS);
+    const int64_t until = webhook_pool_backoff_until(run->pool, p->now_ms);
+    const bool stores_backoff = p->known >= JOB_PROGRESS_SINCE;
+    if (run->row.len == 0 || webhook->disabled_at != 0 ||
+        !(is_new || (stores_backoff && until != webhook->backoff_until))) {
+        return OK;
     }
+    ASK(failure, failure);
+    if (stores_backoff) {
+        ASK(backoff_until, until);
+        ASK(updated_at, webhook->updated_at);
+    }
+    send_ask(p, failed != NULL && failed->status == GONE ? WEBHOOK_DISABLE : WEBHOOK_NOTE);
+    run->has_noted = true;
     return OK;
 }
 
@@ -359,31 +457,36 @@ static enum err note(struct procedure *p)
 static enum err acknowledge(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    struct receipt *taken = arena_alloc(p->arena, run->len * sizeof *taken);
     struct settle_request request = {
-        .handle = &run->handle, .group = run->group, .verb = SETTLE_ACK, .receipts = taken};
+        .handle = &run->handle, .group = run->group, .verb = SETTLE_ACK, .receipts = run->taken};
+    if (p->err != OK) { /* the note has failed, and the next run would repeat it */
+        *run->errand->again_ms = WEBHOOK_LOOK_MS;
+    }
     for (size_t i = 0; i < run->len; i++) {
-        if (webhook_has_taken(&run->posts[i])) {
-            taken[request.len++] = run->receipts[i];
+        if (webhook_has_taken(&run->attempts[i].post)) {
+            run->taken[request.len++] = run->attempts[i].receipt;
         }
     }
-    return queue_settle(p, &run->settle, &request);
+    return request.len > 0 ? queue_settle(p, &run->settle, &request) : OK;
 }
 
 const struct step run_webhook_steps[] = {[STEP_FIND] = {"find", find, false},
                                          [STEP_OPEN_TOPIC] = {"open_topic", open_topic, false},
                                          [STEP_BEGIN] = {"begin", begin, false},
+                                         [STEP_CHECK_ROW] = {"check_row", end_if_changed, false},
+                                         [STEP_COLLECT] = {"collect", collect, false},
+                                         [STEP_REFUSE] = {"refuse", refuse, true},
+                                         [STEP_NOTE] = {"note", note, false},
+                                         [STEP_ACKNOWLEDGE] = {"acknowledge", acknowledge, true},
+                                         [STEP_ADMIT] = {"admit", admit, false},
                                          [STEP_LEFT_LOOK] = {"left_look", left_look, false},
                                          [STEP_LEFT_SEND] = {"left_send", left_send, false},
                                          [STEP_LEFT_SENT] = {"left_sent", left_sent, true},
                                          [STEP_READ_ACCOUNT] = {"read_account", read_account, false},
                                          [STEP_AUTHORIZE] = {"authorize", authorize, false},
                                          [STEP_RECEIVE] = {"receive", receive, false},
-                                         [STEP_SEND] = {"send", send, true},
+                                         [STEP_PREPARE] = {"prepare", prepare, true},
+                                         [STEP_SEND] = {"send", send, false},
                                          [STEP_WAITED] = {"waited", waited, false},
-                                         [STEP_JUDGE] = {"judge", judge, false},
-                                         [STEP_REFUSE] = {"refuse", refuse, false},
-                                         [STEP_REFUSED] = {"refused", refused, true},
-                                         [STEP_NOTE] = {"note", note, false},
-                                         [STEP_ACKNOWLEDGE] = {"acknowledge", acknowledge, true},
+                                         [STEP_LINGERED] = {"lingered", lingered, false},
                                          {0}};

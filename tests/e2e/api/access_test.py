@@ -68,6 +68,7 @@ def test_paused_webhooks_lose_nothing(node, ada, bob, server):
 
 def test_the_operator_takes_over_a_paused_webhook(node, ada, server):
     ada.call(201, "PUT", "/topics/taken", {})
+    ada.call(201, "PUT", "/topics/taken/groups/g", {})
     ada.call(201, "PUT", "/topics/taken/groups/g/webhook", {"url": server.url})
     operate(node, "accounts", "disable", ada.name)
     operate(node, "api", "POST", "/v1/topics/taken/messages", '{"messages":[{"body":"order"}]}')
@@ -75,6 +76,7 @@ def test_the_operator_takes_over_a_paused_webhook(node, ada, server):
     assert server.posts == []
     path = "/v1/topics/taken/groups/g/webhook"
     assert "paused: the account that set it up is disabled" in json.loads(operate(node, "api", "GET", path))["failure"]
+    assert json.loads(operate(node, "api", "GET", "/v1/topics/taken/groups/g"))["held_by"] == "webhook_paused"
     operate(node, "api", "PUT", path, json.dumps({"url": server.url}))
     assert "paused" not in operate(node, "api", "GET", path)
     wait("it resumes", lambda: server.received("body") == ["order"])

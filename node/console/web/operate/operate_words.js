@@ -259,6 +259,8 @@ const WORDS = {
   held_tenant_max_in_flight: ["Jobs wait because their tenant is at its limit of jobs in flight.", "Des tâches attendent : leur locataire a atteint sa limite de tâches en cours."],
   held_tenant_rate_limit: ["Jobs wait because their tenant is at its rate limit.", "Des tâches attendent : leur locataire a atteint sa limite de débit."],
   held_webhook_disabled: ["The group’s webhook is disabled. Resume it in the group’s settings.", "Le webhook du groupe est désactivé. Relancez-le dans les paramètres du groupe."],
+  held_webhook_paused: ["The group’s webhook is paused, because the account that set it up has lost access.", "Le webhook du groupe est suspendu : le compte qui l’a créé n’a plus accès."],
+  held_webhook_backoff: ["Jobs wait because the webhook’s server is failing or has asked for a pause.", "Des tâches attendent : le serveur du webhook échoue ou a demandé une pause."],
   held_max_in_flight: ["Jobs wait because the group is at its limit of jobs in flight.", "Des tâches attendent : le groupe a atteint sa limite de tâches en cours."],
   held_rate_limit: ["Jobs wait because the group is at its rate limit.", "Des tâches attendent : le groupe a atteint sa limite de débit."],
   held_no_consumer: ["No worker receives from this group. Start one, or check its group’s name.", "Aucun worker ne lit ce groupe. Démarrez-en un, ou vérifiez le nom de son groupe."],

@@ -1,0 +1,124 @@
+/* Opens and closes a webhook's circuits. */
+#include "actors/queue/webhooks/breaker.h"
+
+#include <sys/param.h>
+
+#include "actors/shared/webhook.h"
+#include "node/base/backoff.h"
+
+enum {
+    FIRST_PAUSE_MS = 100,
+    QUICK_PROBES_MAX = 8,
+    SHOWN_PAUSE_MS = 1000, /* a shorter one is not worth a log entry */
+    NODE_BUSY_MS = 1000,
+    SLOW_MS = 1000,
+    HANGING_RETRIES_MAX = POST_POOL_SLOTS / 2 /* the other slots are left to first attempts */
+};
+
+static bool is_open(const struct circuit *circuit)
+{
+    return circuit->failures >= BREAKER_FAILURES;
+}
+
+static int64_t pause_ms(const struct circuit *circuit)
+{
+    return backoff_delay_ms(FIRST_PAUSE_MS, (int64_t)circuit->failures - BREAKER_FAILURES, LIMIT_WEBHOOK_BACKOFF_MS);
+}
+
+/* Whether the status blames the message. Other 4xx, such as 401 and 404, usually meet every message alike. */
+static bool refuses_message(unsigned status)
+{
+    return status == 400 || status == 409 || status == 413 || status == 422;
+}
+
+struct breaker_request breaker_start(const struct breaker *breaker, bool is_retry, int64_t now_ms)
+{
+    return (struct breaker_request){.started_at = now_ms,
+                                    .is_retry = is_retry,
+                                    .is_probe = is_open(is_retry ? &breaker->retries : &breaker->first_attempts)};
+}
+
+/* Requests that were already running when the circuit opened do not lengthen its pause. They show a backlog, which may
+ * just begin with bad messages, so each allows two quick probes. */
+static void count_failure(struct circuit *circuit, bool is_probe, int64_t now_ms)
+{
+    if (is_open(circuit) && !is_probe) {
+        circuit->quick_probes = MIN(circuit->quick_probes + 2, QUICK_PROBES_MAX);
+    } else if (circuit->quick_probes > 0) {
+        circuit->quick_probes--;
+    } else {
+        circuit->failures++;
+    }
+    if (is_open(circuit)) {
+        circuit->probe_at = now_ms + pause_ms(circuit);
+    }
+}
+
+static void record_failure(struct breaker *breaker, const struct breaker_request *request, int64_t now_ms)
+{
+    struct circuit *own = request->is_retry ? &breaker->retries : &breaker->first_attempts;
+    count_failure(own, request->is_probe, now_ms);
+    if (!request->is_retry) {
+        count_failure(&breaker->retries, request->is_probe, now_ms);
+        /* Retries probe a little later, and so only if there is no first attempt to probe with. */
+        breaker->retries.probe_at += is_open(own) ? pause_ms(own) / 4 : 0;
+    }
+    if (own->probe_at - now_ms >= SHOWN_PAUSE_MS) {
+        breaker->backoff_until = own->probe_at;
+    }
+}
+
+void breaker_record(struct breaker *breaker, const struct breaker_request *request, const struct webhook_post *result,
+                    int64_t now_ms)
+{
+    const int64_t asked_ms = result->unsent ? NODE_BUSY_MS : webhook_asked_ms(result);
+    if (asked_ms > 0) {
+        breaker->asked_until = MAX(breaker->asked_until, now_ms + asked_ms);
+    }
+    if (webhook_has_taken(result)) {
+        *breaker = (struct breaker){.asked_until = breaker->asked_until,
+                                    .retries_hang = breaker->retries_hang && !request->is_retry};
+        return;
+    }
+    breaker->retries_hang |= now_ms - request->started_at >= SLOW_MS;
+    if (!result->unsent && !refuses_message(result->status)) {
+        record_failure(breaker, request, now_ms);
+    } else if (breaker->backoff_until <= now_ms) {
+        breaker->backoff_until = 0;
+    }
+}
+
+struct breaker_permit breaker_permit(const struct breaker *breaker, const struct breaker_request *running, size_t len,
+                                     int64_t now_ms)
+{
+    const int64_t wait_ms = MAX(breaker->asked_until, breaker->first_attempts.probe_at) - now_ms;
+    unsigned first_attempt_probes = 0, retries = 0;
+    if (wait_ms > 0) {
+        return (struct breaker_permit){.wait_ms = wait_ms};
+    }
+    for (size_t i = 0; i < len; i++) {
+        first_attempt_probes += !running[i].is_retry && running[i].is_probe;
+        retries += running[i].is_retry;
+    }
+    struct breaker_permit permit = {.requests = POST_POOL_SLOTS - (unsigned)len};
+    if (is_open(&breaker->first_attempts)) {
+        permit.requests = first_attempt_probes > 0 ? 0 : MIN(permit.requests, 1);
+    }
+    if (!is_open(&breaker->retries) && !breaker->retries_hang) {
+        return permit;
+    }
+    const unsigned retries_max = is_open(&breaker->retries) ? 1 : HANGING_RETRIES_MAX;
+    if (breaker->retries.probe_at > now_ms) {
+        permit.retry_wait_ms = breaker->retries.probe_at - now_ms;
+    } else if (retries >= retries_max) {
+        permit.retry_wait_ms = breaker->retries_hang ? SLOW_MS : FIRST_PAUSE_MS;
+    } else { /* all that it receives may be retries */
+        permit.requests = MIN(permit.requests, retries_max - retries);
+    }
+    return permit;
+}
+
+int64_t breaker_backoff_until(const struct breaker *breaker, int64_t now_ms)
+{
+    return MAX(breaker->backoff_until, breaker->asked_until > now_ms ? breaker->asked_until : 0);
+}

@@ -1,0 +1,48 @@
+/* A webhook's circuit breaker: decides from the responses how many requests may start, and whether retries may.
+ *
+ * A server that is down must be spared, but a few messages that always fail must not look like such a server. So there
+ * are two circuits. One holds back first attempts, and only their failures open it. The other holds back retries, and
+ * any failure opens it. An open circuit lets one request through at a time, after a growing pause. A success closes
+ * both.
+ *
+ * Invariant: unless the server sends Retry-After, the failure of a retry never delays a first attempt. */
+#ifndef BELFRY_ACTORS_QUEUE_BREAKER_H
+#define BELFRY_ACTORS_QUEUE_BREAKER_H
+
+#include "actors/services/post_pool.h"
+
+enum { BREAKER_FAILURES = 5 }; /* in a row open a circuit */
+
+struct circuit {
+    unsigned failures;
+    unsigned quick_probes; /* that may still fail before the pause grows */
+    int64_t probe_at;      /* if it is open */
+};
+/* All 0 at first. Times are by now_ms. */
+struct breaker {
+    struct circuit first_attempts, retries;
+    int64_t asked_until;   /* by Retry-After, or because this node has too many requests */
+    int64_t backoff_until; /* of the last pause that was long enough to be shown; 0 after a success */
+    bool retries_hang;     /* a request has failed slowly, and no retry has succeeded since */
+};
+
+struct breaker_request {
+    int64_t started_at;
+    bool is_retry;
+    bool is_probe; /* its circuit was open when it started */
+};
+struct breaker_request breaker_start(const struct breaker *breaker, bool is_retry, int64_t now_ms);
+void breaker_record(struct breaker *breaker, const struct breaker_request *request, const struct webhook_post *result,
+                    int64_t now_ms);
+
+struct breaker_permit {
+    unsigned requests;     /* that may start now */
+    int64_t wait_ms;       /* if none may: when that changes by itself; 0: when a request ends */
+    int64_t retry_wait_ms; /* if not 0, only first attempts may start, and retries should wait so long */
+};
+struct breaker_permit breaker_permit(const struct breaker *breaker, const struct breaker_request *running, size_t len,
+                                     int64_t now_ms);
+/* The end of the back-off that the group shows; 0: none. It is in the past while a probe is due or running. */
+int64_t breaker_backoff_until(const struct breaker *breaker, int64_t now_ms);
+
+#endif

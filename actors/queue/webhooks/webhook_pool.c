@@ -1,0 +1,104 @@
+/* Tracks a webhook's running requests. */
+#include "actors/queue/webhooks/webhook_pool.h"
+
+#include <sys/param.h>
+
+_Static_assert(POST_POOL_SLOTS == LIMIT_WEBHOOK_POSTS, "the documented limit is the size of the pool");
+enum { LINGER_MS = 5 };
+
+struct pool_data {
+    int64_t updated_at; /* of the webhook that the breaker describes */
+    struct breaker breaker;
+    struct running_attempt {
+        struct breaker_request request;
+        struct receipt receipt;
+        unsigned number;
+        bool has_tenant, is_outdated;
+    } attempts[POST_POOL_SLOTS];
+};
+
+struct post_pool *webhook_pool_open(struct procedure *p, const struct webhook *webhook)
+{
+    struct post_pool *pool = procedure_post_pool(p, sizeof(struct pool_data));
+    struct pool_data *data = pool->data;
+    if (data->updated_at != webhook->updated_at) {
+        data->updated_at = webhook->updated_at;
+        data->breaker = (struct breaker){.asked_until = webhook->backoff_until}; /* of an earlier leader */
+        for (size_t i = 0; i < POST_POOL_SLOTS; i++) {
+            data->attempts[i].is_outdated = true;
+        }
+    }
+    return pool;
+}
+
+struct breaker_permit webhook_pool_permit(const struct post_pool *pool, int64_t now_ms)
+{
+    const struct pool_data *data = pool->data;
+    struct breaker_request running[POST_POOL_SLOTS] = {0};
+    size_t len = 0;
+    for (size_t i = 0; i < POST_POOL_SLOTS; i++) {
+        if (pool->slots[i].state != POST_SLOT_FREE) {
+            running[len++] = data->attempts[i].request;
+        }
+    }
+    return breaker_permit(&data->breaker, running, len, now_ms);
+}
+
+void webhook_pool_start(struct procedure *p, struct post_pool *pool, const struct webhook_attempt *attempt)
+{
+    struct pool_data *data = pool->data;
+    size_t slot = 0;
+    while (slot < POST_POOL_SLOTS - 1 && pool->slots[slot].state != POST_SLOT_FREE) {
+        slot++;
+    }
+    data->attempts[slot] =
+        (struct running_attempt){.request = breaker_start(&data->breaker, attempt->number > 1, p->now_ms),
+                                 .receipt = attempt->receipt,
+                                 .number = attempt->number,
+                                 .has_tenant = attempt->has_tenant};
+    procedure_post_start(p, slot, &attempt->post);
+}
+
+int64_t webhook_pool_linger_ms(const struct post_pool *pool, int64_t now_ms)
+{
+    const struct pool_data *data = pool->data;
+    int64_t linger_ms = 0;
+    for (size_t i = 0; i < POST_POOL_SLOTS; i++) {
+        if (pool->slots[i].state == POST_SLOT_RUNNING) {
+            linger_ms = MAX(linger_ms, data->attempts[i].request.started_at + LINGER_MS - now_ms);
+        }
+    }
+    return post_pool_count(pool, POST_SLOT_ENDED) > 0 ? MIN(linger_ms, LINGER_MS) : 0;
+}
+
+size_t webhook_pool_collect(struct post_pool *pool, const struct webhook *webhook, int64_t now_ms,
+                            struct webhook_attempt out[POST_POOL_SLOTS])
+{
+    struct pool_data *data = pool->data;
+    size_t len = 0;
+    for (size_t i = 0; i < POST_POOL_SLOTS; i++) {
+        struct post_slot *slot = &pool->slots[i];
+        const struct running_attempt *ended = &data->attempts[i];
+        if (slot->state != POST_SLOT_ENDED) {
+            continue;
+        }
+        const bool pauses_tenant = !ended->is_outdated && ended->has_tenant && webhook->retry_after_per_tenant &&
+                                   webhook_asked_ms(&slot->result) > 0;
+        if (!ended->is_outdated && !pauses_tenant) {
+            breaker_record(&data->breaker, &ended->request, &slot->result, now_ms);
+        }
+        out[len++] = (struct webhook_attempt){.post = slot->result,
+                                              .receipt = ended->receipt,
+                                              .number = ended->number,
+                                              .is_outdated = ended->is_outdated,
+                                              .pauses_tenant = pauses_tenant};
+        slot->state = POST_SLOT_FREE;
+    }
+    return len;
+}
+
+int64_t webhook_pool_backoff_until(const struct post_pool *pool, int64_t now_ms)
+{
+    const struct pool_data *data = pool->data;
+    return breaker_backoff_until(&data->breaker, now_ms);
+}

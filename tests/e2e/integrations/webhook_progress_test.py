@@ -1,0 +1,167 @@
+"""A webhook's good messages keep moving beside those that fail or hang. The suite runs in virtual time."""
+import contextlib
+import itertools
+import time
+from datetime import datetime
+
+import pytest
+
+import harness
+from harness.cli import operate
+from harness.client import expect
+from harness.settings import SLOW
+from webhook_receiver import LOOPBACK, Receiver
+
+numbers = itertools.count()
+
+
+class Hook:
+    """A new topic with these messages, and then a webhook. `respond` takes a message's body."""
+
+    def __init__(self, owner, messages, respond, topic=None, group=None, **settings):
+        self.owner, self.topic, self.respond = owner, f"/v1/topics/t{next(numbers)}", respond
+        self.path, self.taken, self.receiver = self.topic + "/groups/g", [], Receiver(self.answer)
+        expect(owner.put(self.topic, topic or {}), 201)
+        expect(owner.put(self.path, group or {}), 201)
+        self.publish(messages)
+        self.first_at = None
+        expect(owner.put(self.path + "/webhook", {"url": self.receiver.url, **settings}), 201)
+
+    def answer(self, message):
+        self.first_at = self.first_at or time.monotonic()
+        response = self.respond(message["data"]["body"])
+        if response == 204:
+            self.taken.append(time.monotonic())
+        return response
+
+    def publish(self, messages):
+        messages = [one if isinstance(one, dict) else {"body": one} for one in messages]
+        for at in range(0, len(messages), 500):
+            expect(self.owner.post(self.topic + "/messages", {"messages": messages[at:at + 500]}), 201)
+
+    def takes(self, count, within_s):
+        """Returns the time from the first request to the last of so many accepted ones."""
+        deadline = time.monotonic() + within_s * SLOW
+        while len(self.taken) < count and time.monotonic() < deadline:
+            time.sleep(0.1)
+        assert len(self.taken) >= count
+        return self.taken[count - 1] - self.first_at
+
+    def get(self, path=""):
+        return expect(self.owner.get(self.path + path), 200)
+
+
+@pytest.fixture
+def node():
+    with contextlib.closing(harness.Node("--partitions", "2", *LOOPBACK)) as started:
+        yield started.start()
+
+
+@pytest.fixture
+def hook(node):
+    owner = node.signup("owner")
+    with contextlib.ExitStack() as stack:
+        def make(*args, **more):
+            made = Hook(owner, *args, **more)
+            stack.callback(made.receiver.close)
+            return made
+        yield make
+
+
+def of_tenants(**counts):
+    return [{"body": tenant, "tenant": tenant} for tenant, count in counts.items() for _ in range(count)]
+
+
+def seconds_until(date):
+    return datetime.fromisoformat(date).timestamp() - time.time()
+
+
+def test_two_percent_of_refusals_do_not_slow_the_rest(hook):
+    """The server takes long enough for two rounds of retries. Half of the refusals could mean that it is down."""
+    def run(refusals, count):
+        return hook(range(3000), lambda n: time.sleep(0.05) or refusals.get(n % 100, 204)).takes(count, 60)
+    usual_s = run({}, 3000)
+    print(f"without refusals: {usual_s:.1f} s")
+    refused_s = run({0: 422, 50: 500}, 2940)
+    print(f"with refusals: {refused_s:.1f} s")
+    assert refused_s <= 2 * usual_s
+
+
+def test_a_server_that_is_down_is_spared_and_the_group_says_so(hook):
+    """The bounds are twice what the single back-off of release 0.4.0 sent."""
+    backlog = hook([{"body": n, "key": str(n)} for n in range(100)], lambda _: 503, {"partitions": 2})
+    few = hook(range(4), lambda _: None, retry_ms=100)
+    hanging = hook(range(100), lambda _: time.sleep(16))
+    time.sleep(120)
+    requests = [len(each.receiver.requests) for each in (backlog, few, hanging)]
+    print("requests:", requests)
+    assert all(count <= 2 * before for count, before in zip(requests, (21, 15, 17)))
+    for each in backlog, few:
+        assert each.get()["held_by"] == "webhook_backoff" and 0 < seconds_until(each.get()["held_until"]) <= 30
+        each.respond = lambda _: 204
+    few.takes(1, 35)
+    backlog.takes(100, 45)
+    assert "held_by" not in backlog.get()
+
+
+def test_failing_messages_at_the_head_and_their_retries_delay_no_new_one(hook):
+    hooks = [hook(messages + ["good"] * 30, lambda body, status=status: 204 if body == "good" else status)
+             for messages, status in ((["bad"] * 15, 500), (["bad"] * 40, 422), (of_tenants(a=4, b=4, c=4, d=3), 404))]
+    for each in hooks:
+        each.takes(30, 5)
+    time.sleep(25)
+    for each in hooks:
+        each.publish(of_tenants(good=1))
+        each.takes(31, 1)
+
+
+def test_a_slot_is_used_again_when_its_request_ends(hook):
+    hook(of_tenants(slow=20, quick=200), lambda body: 204 if body == "quick" else time.sleep(5) or 200,
+         group={"tenant_max_in_flight": 2}).takes(200, 5)
+
+
+def test_hanging_retries_leave_slots_to_new_messages(hook):
+    made = hook(["bad"] * 10, lambda body: 204 if body == "good" else time.sleep(16), retry_ms=100)
+    time.sleep(17)
+    for count in range(1, 5):
+        made.publish(["good"])
+        made.takes(count, 1)
+        time.sleep(1)
+
+
+def test_retry_after_is_shown_outlasts_a_restart_and_ends_with_a_put(node, hook):
+    made = hook(of_tenants(a=1), lambda body: (429, {"Retry-After": "3600"}) if body == "a" else 204)
+    time.sleep(2)
+    node.stop()
+    made.owner = node.start().client(made.owner.token)
+    made.publish(of_tenants(b=1))
+    time.sleep(2)
+    assert made.get()["held_by"] == "webhook_backoff" and 3500 < seconds_until(made.get()["held_until"]) < 3600
+    assert not made.taken
+    expect(made.owner.put(made.path + "/webhook", {"url": made.receiver.url}), 200)
+    made.takes(1, 2)
+
+
+def test_retry_after_can_pause_only_its_tenant(node, hook):
+    made = hook(of_tenants(a=30, b=30), lambda body: (429, {"Retry-After": "10"}) if body == "a" else 204,
+                {"partitions": 2}, retry_after_per_tenant=True)
+    made.takes(30, 3)
+    time.sleep(1)
+    tenant, = made.get("/tenants")["items"]
+    assert made.get()["held_by"] == tenant["held_by"] == "webhook_backoff" and seconds_until(tenant["held_until"]) > 5
+    assert made.receiver.bodies().count("a") <= 10
+    node.stop()
+    operate(node, "verify")
+    node.start()
+    made.respond = lambda _: 204
+    made.takes(60, 15)
+
+
+def test_running_requests_are_settled_after_a_change_of_the_webhook(hook):
+    deleted, replaced = (hook(["m"], lambda _, status=status: time.sleep(3) or status) for status in (204, 410))
+    time.sleep(2)
+    expect(deleted.owner.delete(deleted.path + "/webhook"), 204)
+    replaced.respond = lambda _: 204
+    expect(replaced.owner.put(replaced.path + "/webhook", {"url": replaced.receiver.url + "2"}), 200)
+    time.sleep(3)
+    assert deleted.get()["acked"] == replaced.get()["acked"] == 1 and "disabled_at" not in replaced.get("/webhook")
