@@ -127,11 +127,10 @@ static bool settle(struct ledger *ledger, struct lease *lease, enum settle_verb 
         ledger->groups[lease->job->topic][lease->group].touched_at = ledger->now_ms;
         entry->requested |= is_ack ? BIT(DROP_AS_ACKED) : 0;
     }
-    const bool is_hidden = verb == SETTLE_EXTEND_LATE && entry->place != RUNNING;
     if (verb == SETTLE_EXTEND_LATE) {
         end_leases(ledger, lease->group); /* it may have changed another worker's */
     }
-    if (is_ok && ms > 0 && (is_hidden || verb == SETTLE_RELEASE || (verb == SETTLE_NACK && topic->max_attempts > 0))) {
+    if (is_ok && ms > 0 && (verb == SETTLE_RELEASE || (verb == SETTLE_NACK && topic->max_attempts > 0))) {
         entry->promised_until = ledger->now_ms + ms + topic->retention_ms;
     }
     audit(ledger);

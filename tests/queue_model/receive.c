@@ -195,7 +195,7 @@ static void random_receive(struct world *world, struct p_part *part, struct buf 
                                      .consumer = below(&world->random, 3)};
     part->ask.max = part->whole || chance(world, 2) ? part->ask.max : 0;
     const char *name = world->known >= 3 && chance(world, 4) ? topic_names_of[below(&world->random, TOPICS)] : "";
-    part->ask.name_len = (uint32_t)strlen(name);
+    part->ask.name_len = (uint16_t)strlen(name);
     buf_add(&item, &part->ask, sizeof part->ask);
     buf_add_str(&item, name);
     part->ask.consumer = part->ask.name_len > 0 ? consumer_label(bytes_str(name)) : part->ask.consumer;

@@ -192,6 +192,7 @@ static uint8_t m_settle_one(struct world *world, struct m_topic *topic, struct m
     case SETTLE_BURY: m_bury(topic, group, place, world->index, now); break;
     case SETTLE_ACK:
     case SETTLE_EXTEND: m_finish(topic, group, place, now); break;
+    case SETTLE_TENANT_BACKOFF:
     case SETTLE_EXTEND_LATE:
     case SETTLE_ACK_LATE: fail();
     }
