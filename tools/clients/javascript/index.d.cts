@@ -176,8 +176,9 @@ export class Belfry {
   /** Publishes one message, and resolves to its id. */
   publish(topic: string, body: Schemas["NewMessage"]["body"] | bigint | object,
     fields?: Omit<Schemas["NewMessage"], "body">, limits?: Limits): Promise<string>;
-  /** Resolves to a job's state when it has ended in the group, or with `finished: false` after `waitMs`. */
-  waitForJob(topic: string, group: string, id: string, options?: { waitMs?: number } & Limits):
+  /** Resolves to a job's state when it has ended in the group, or with `finished: false` after `waitMs`.
+   * With `own`, a key that may only publish waits for a job that it has published. */
+  waitForJob(topic: string, group: string, id: string, options?: { waitMs?: number; own?: boolean } & Limits):
     Promise<Schemas["JobState"]>;
   /** A job is acknowledged when `handler` returns, and retried later if it throws. */
   worker<Body = any>(topic: string, group: string, handler: (job: RunningJob<Body>) => unknown,

@@ -297,12 +297,15 @@ export type OperationName =
   | "deleteWebhook"
   | "getMessage"
   | "cancelMessage"
+  | "cancelJob"
+  | "promoteMessage"
   | "cancelMove"
   | "getSchedule"
   | "putSchedule"
   | "deleteSchedule"
   | "pauseSchedule"
   | "resumeSchedule"
+  | "triggerSchedule"
   | "revokeUserApiKey"
   | "postByWebhook"
   | "postByDiscordWebhook"
@@ -312,7 +315,9 @@ export type OperationName =
   | "giveSpaceRole"
   | "takeSpaceRole"
   | "deleteDeadLetter"
-  | "getJob";
+  | "getJob"
+  | "promoteJob"
+  | "getOwnJob";
 export type PagedName =
   | "listApiKeys"
   | "listCredentialTypes"

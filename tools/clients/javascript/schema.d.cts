@@ -202,12 +202,15 @@ export interface components {
       verifier: string;
       /** Format: password */
       second_factor_code?: string;
+      /** Format: password */
+      invitation?: string;
     };
     AuthOptions: {
       email_delivery: boolean;
       private: boolean;
       /** @enum {string} */
       signup: "open" | "invite" | "closed";
+      requires_verified_email?: boolean;
       email_sign_in?: boolean;
     };
     Provider: {
@@ -692,6 +695,8 @@ export interface components {
         /** Format: int64 */
         file_bytes: number;
         refused: boolean;
+        /** Format: int64 */
+        community_bytes?: number;
       }[];
       /** Format: date-time */
       measured_at?: string;
@@ -1142,7 +1147,11 @@ export interface components {
       scope_by_tenant?: boolean;
       max_schedules?: number;
       /** Format: int64 */
+      result_retention_ms?: number;
+      /** Format: int64 */
       dedup_bytes?: number;
+      /** Format: int64 */
+      result_bytes?: number;
     };
     TopicPage: {
       items: components["schemas"]["Topic"][];
@@ -2104,6 +2113,9 @@ export interface components {
         /** @description At most 200 bytes in UTF-8 */
         claimed_via?: string;
         earlier_attempts?: number;
+        max_attempts?: number;
+        /** Format: int64 */
+        max_delay_ms?: number;
       };
       jobs?: {
         /** @description At most 200 bytes in UTF-8 */
@@ -2199,6 +2211,9 @@ export interface components {
         /** @description At most 200 bytes in UTF-8 */
         claimed_via?: string;
         earlier_attempts?: number;
+        max_attempts?: number;
+        /** Format: int64 */
+        max_delay_ms?: number;
       };
       jobs?: {
         /** @description At most 200 bytes in UTF-8 */
@@ -2512,6 +2527,8 @@ export interface components {
       tenant_max_backlog?: number;
       scope_by_tenant?: boolean;
       max_schedules?: number;
+      /** Format: int64 */
+      result_retention_ms?: number;
       readonly name?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
@@ -2524,6 +2541,7 @@ export interface components {
       readonly groups?: unknown;
       readonly accepted?: unknown;
       readonly dedup_bytes?: unknown;
+      readonly result_bytes?: unknown;
     };
     TopicPatch: {
       visibility_ms?: number;
@@ -2560,6 +2578,8 @@ export interface components {
       tenant_max_backlog?: number;
       scope_by_tenant?: boolean;
       max_schedules?: number;
+      /** Format: int64 */
+      result_retention_ms?: number;
     };
     DelayedMessage: {
       id: string;
@@ -2587,6 +2607,7 @@ export interface components {
       sender?: string;
       dedup_id?: string;
       tenant?: string;
+      max_attempts?: number;
       /** Format: date-time */
       deliver_at: string;
     };
@@ -2715,6 +2736,9 @@ export interface components {
       unique_mode?: "first" | "latest";
       /** @description At most 128 bytes in UTF-8 */
       tenant?: string;
+      max_attempts?: number;
+      /** Format: int64 */
+      max_delay_ms?: number;
     };
     Published: {
       ids: string[];
@@ -2746,6 +2770,7 @@ export interface components {
       sender?: string;
       dedup_id?: string;
       tenant?: string;
+      max_attempts?: number;
     };
     MessagePage: {
       items: components["schemas"]["Message"][];
@@ -2824,6 +2849,7 @@ export interface components {
         priority?: number;
         /** @description At most 128 bytes in UTF-8 */
         tenant?: string;
+        max_attempts?: number;
       };
       /** @enum {string} */
       overlap: "allow" | "skip";
@@ -3104,6 +3130,7 @@ export interface components {
       sender?: string;
       dedup_id?: string;
       tenant?: string;
+      max_attempts?: number;
       /** Format: int64 */
       attempts: number;
       /** @enum {string} */
@@ -3168,6 +3195,7 @@ export interface components {
       sender?: string;
       dedup_id?: string;
       tenant?: string;
+      max_attempts?: number;
       /** Format: int64 */
       attempts?: number;
       last_error?: string;
@@ -3214,6 +3242,7 @@ export interface components {
       sender?: string;
       dedup_id?: string;
       tenant?: string;
+      max_attempts?: number;
       /** Format: int64 */
       attempt: number;
       receipt: string;
@@ -3261,6 +3290,19 @@ export interface components {
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
     };
+    JobCancellation: {
+      cancelled: boolean;
+      /** @enum {string} */
+      state: "delayed" | "ready" | "parked" | "waiting" | "in_flight" | "done" | "dead" | "moved" | "skipped" | "cancelled";
+      groups: {
+        group: string;
+        /** @enum {string} */
+        state: "delayed" | "ready" | "parked" | "waiting" | "in_flight" | "done" | "dead" | "moved" | "skipped" | "cancelled";
+      }[];
+    };
+    Promotion: {
+      promoted: boolean;
+    };
     ScheduleSettings: {
       /** @description At most 256 bytes in UTF-8 */
       cron?: string;
@@ -3288,6 +3330,7 @@ export interface components {
         priority?: number;
         /** @description At most 128 bytes in UTF-8 */
         tenant?: string;
+        max_attempts?: number;
       };
       /** @enum {string} */
       overlap?: "allow" | "skip";
@@ -3307,6 +3350,10 @@ export interface components {
       readonly paused_at?: unknown;
       readonly dropped?: unknown;
       readonly blocked_by?: unknown;
+    };
+    TriggeredSchedule: {
+      id: string;
+      skipped: boolean;
     };
     WebhookMessage: {
       /** @description At most 16384 bytes in UTF-8 */
@@ -3384,7 +3431,7 @@ export interface components {
     JobState: {
       id: string;
       /** @enum {string} */
-      state: "delayed" | "ready" | "parked" | "waiting" | "in_flight" | "done" | "dead" | "moved" | "skipped";
+      state: "delayed" | "ready" | "parked" | "waiting" | "in_flight" | "done" | "dead" | "moved" | "skipped" | "cancelled";
       /** Format: int64 */
       attempts?: number;
       /** Format: date-time */
@@ -11585,6 +11632,8 @@ export interface operations {
         "Belfry-Tenant"?: string;
         "Belfry-Unique-Id"?: string;
         "Belfry-Unique-Mode"?: "first" | "latest";
+        "Belfry-Max-Attempts"?: number;
+        "Belfry-Max-Delay-Ms"?: number;
         /** @description A retry with the same key and body gets the same response and changes nothing */
         "Idempotency-Key"?: components["parameters"]["PublishKey"];
       };
@@ -14682,6 +14731,67 @@ export interface operations {
       };
     };
   };
+  cancelJob: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example 3-42 */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "cancelled": true,
+           *     "state": "ready",
+           *     "groups": [
+           *     {
+           *       "group": "workers",
+           *       "state": "ready"
+           *     }
+           *     ]
+           *   }
+           */
+          "application/json": components["schemas"]["JobCancellation"];
+        };
+      };
+    };
+  };
+  promoteMessage: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example 3-42 */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "promoted": true
+           *   }
+           */
+          "application/json": components["schemas"]["Promotion"];
+        };
+      };
+    };
+  };
   cancelMove: {
     parameters: {
       query?: never;
@@ -14981,6 +15091,40 @@ export interface operations {
       };
     };
   };
+  triggerSchedule: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description A retry with the same key and body gets the same response and changes nothing */
+        "Idempotency-Key"?: components["parameters"]["PublishKey"];
+      };
+      path: {
+        /** @example photos */
+        topic: string;
+        /**
+         * @description The schedule's name within its topic
+         * @example nightly-report
+         */
+        name: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "3-18",
+           *     "skipped": false
+           *   }
+           */
+          "application/json": components["schemas"]["TriggeredSchedule"];
+        };
+      };
+    };
+  };
   revokeUserApiKey: {
     parameters: {
       query?: never;
@@ -15266,6 +15410,75 @@ export interface operations {
     };
   };
   getJob: {
+    parameters: {
+      query?: {
+        /** @description Waits so long for the job to end. `finished` then says whether it has */
+        wait_ms?: number;
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example workers */
+        group: string;
+        /** @example 3-42 */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "3-42",
+           *     "state": "in_flight",
+           *     "attempts": 1,
+           *     "lease_until": "2030-01-31T09:00:00.000Z",
+           *     "progress": {
+           *     "percent": 40
+           *     }
+           *   }
+           */
+          "application/json": components["schemas"]["JobState"];
+        };
+      };
+    };
+  };
+  promoteJob: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example workers */
+        group: string;
+        /** @example 3-42 */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "promoted": true
+           *   }
+           */
+          "application/json": components["schemas"]["Promotion"];
+        };
+      };
+    };
+  };
+  getOwnJob: {
     parameters: {
       query?: {
         /** @description Waits so long for the job to end. `finished` then says whether it has */

@@ -144,11 +144,13 @@ OidcLogin = TypedDict('OidcLogin', {
     'nonce': 'str',
     'verifier': 'str',
     'second_factor_code': NotRequired['str'],
+    'invitation': NotRequired['str'],
 })
 AuthOptions = TypedDict('AuthOptions', {
     'email_delivery': 'bool',
     'private': 'bool',
     'signup': "Literal['open', 'invite', 'closed']",
+    'requires_verified_email': NotRequired['bool'],
     'email_sign_in': NotRequired['bool'],
 })
 Provider = TypedDict('Provider', {
@@ -786,7 +788,9 @@ Topic = TypedDict('Topic', {
     'tenant_max_backlog': NotRequired['int'],
     'scope_by_tenant': NotRequired['bool'],
     'max_schedules': NotRequired['int'],
+    'result_retention_ms': NotRequired['int'],
     'dedup_bytes': NotRequired['int'],
+    'result_bytes': NotRequired['int'],
 })
 TopicPage = TypedDict('TopicPage', {
     'items': 'list[Topic]',
@@ -1452,6 +1456,7 @@ TopicSettings = TypedDict('TopicSettings', {
     'tenant_max_backlog': NotRequired['int'],
     'scope_by_tenant': NotRequired['bool'],
     'max_schedules': NotRequired['int'],
+    'result_retention_ms': NotRequired['int'],
     'name': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
@@ -1464,6 +1469,7 @@ TopicSettings = TypedDict('TopicSettings', {
     'groups': NotRequired['Any'],
     'accepted': NotRequired['Any'],
     'dedup_bytes': NotRequired['Any'],
+    'result_bytes': NotRequired['Any'],
 })
 TopicPatch = TypedDict('TopicPatch', {
     'visibility_ms': NotRequired['int'],
@@ -1493,6 +1499,7 @@ TopicPatch = TypedDict('TopicPatch', {
     'tenant_max_backlog': NotRequired['int'],
     'scope_by_tenant': NotRequired['bool'],
     'max_schedules': NotRequired['int'],
+    'result_retention_ms': NotRequired['int'],
 })
 DelayedMessage = TypedDict('DelayedMessage', {
     'id': 'str',
@@ -1507,6 +1514,7 @@ DelayedMessage = TypedDict('DelayedMessage', {
     'sender': NotRequired['str'],
     'dedup_id': NotRequired['str'],
     'tenant': NotRequired['str'],
+    'max_attempts': NotRequired['int'],
     'deliver_at': 'str',
 })
 DelayedMessagePage = TypedDict('DelayedMessagePage', {
@@ -1578,6 +1586,8 @@ NewMessage = TypedDict('NewMessage', {
     'attributes': NotRequired['list[NewMessageAttributesItem]'],
     'unique_mode': NotRequired["Literal['first', 'latest']"],
     'tenant': NotRequired['str'],
+    'max_attempts': NotRequired['int'],
+    'max_delay_ms': NotRequired['int'],
 })
 Published = TypedDict('Published', {
     'ids': 'list[str]',
@@ -1596,6 +1606,7 @@ Message = TypedDict('Message', {
     'sender': NotRequired['str'],
     'dedup_id': NotRequired['str'],
     'tenant': NotRequired['str'],
+    'max_attempts': NotRequired['int'],
 })
 MessagePage = TypedDict('MessagePage', {
     'items': 'list[Message]',
@@ -1861,6 +1872,7 @@ DeadLetter = TypedDict('DeadLetter', {
     'sender': NotRequired['str'],
     'dedup_id': NotRequired['str'],
     'tenant': NotRequired['str'],
+    'max_attempts': NotRequired['int'],
     'attempts': 'int',
     'reason': "Literal['attempts', 'buried', 'undeliverable', 'failed']",
     'died_at': 'str',
@@ -1899,6 +1911,7 @@ ListedJob = TypedDict('ListedJob', {
     'sender': NotRequired['str'],
     'dedup_id': NotRequired['str'],
     'tenant': NotRequired['str'],
+    'max_attempts': NotRequired['int'],
     'attempts': NotRequired['int'],
     'last_error': NotRequired['str'],
     'deliver_at': NotRequired['str'],
@@ -1927,6 +1940,7 @@ Delivery = TypedDict('Delivery', {
     'sender': NotRequired['str'],
     'dedup_id': NotRequired['str'],
     'tenant': NotRequired['str'],
+    'max_attempts': NotRequired['int'],
     'attempt': 'int',
     'receipt': 'str',
     'alone': NotRequired['bool'],
@@ -1961,6 +1975,14 @@ TenantPage = TypedDict('TenantPage', {
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
 })
+JobCancellation = TypedDict('JobCancellation', {
+    'cancelled': 'bool',
+    'state': "Literal['delayed', 'ready', 'parked', 'waiting', 'in_flight', 'done', 'dead', 'moved', 'skipped', 'cancelled']",
+    'groups': 'list[JobCancellationGroupsItem]',
+})
+Promotion = TypedDict('Promotion', {
+    'promoted': 'bool',
+})
 ScheduleSettings = TypedDict('ScheduleSettings', {
     'cron': NotRequired['str'],
     'every_ms': NotRequired['int'],
@@ -1985,6 +2007,10 @@ ScheduleSettings = TypedDict('ScheduleSettings', {
     'paused_at': NotRequired['Any'],
     'dropped': NotRequired['Any'],
     'blocked_by': NotRequired['Any'],
+})
+TriggeredSchedule = TypedDict('TriggeredSchedule', {
+    'id': 'str',
+    'skipped': 'bool',
 })
 WebhookMessage = TypedDict('WebhookMessage', {
     'text': 'str',
@@ -2040,7 +2066,7 @@ SlackMessage = TypedDict('SlackMessage', {
 })
 JobState = TypedDict('JobState', {
     'id': 'str',
-    'state': "Literal['delayed', 'ready', 'parked', 'waiting', 'in_flight', 'done', 'dead', 'moved', 'skipped']",
+    'state': "Literal['delayed', 'ready', 'parked', 'waiting', 'in_flight', 'done', 'dead', 'moved', 'skipped', 'cancelled']",
     'attempts': NotRequired['int'],
     'deliver_at': NotRequired['str'],
     'lease_until': NotRequired['str'],
@@ -2088,6 +2114,7 @@ StorageUsageItemsItem = TypedDict('StorageUsageItemsItem', {
     'message_bytes': 'int',
     'file_bytes': 'int',
     'refused': 'bool',
+    'community_bytes': NotRequired['int'],
 })
 NewPushSubscriptionKeys = TypedDict('NewPushSubscriptionKeys', {
     'p256dh': 'str',
@@ -2417,6 +2444,8 @@ ExportedMessageMetadata = TypedDict('ExportedMessageMetadata', {
     'only_group': NotRequired['str'],
     'claimed_via': NotRequired['str'],
     'earlier_attempts': NotRequired['int'],
+    'max_attempts': NotRequired['int'],
+    'max_delay_ms': NotRequired['int'],
 })
 ExportedMessageMetadataAttributesItem = TypedDict('ExportedMessageMetadataAttributesItem', {
     'name': 'str',
@@ -2448,6 +2477,8 @@ ImportedMessageMetadata = TypedDict('ImportedMessageMetadata', {
     'only_group': NotRequired['str'],
     'claimed_via': NotRequired['str'],
     'earlier_attempts': NotRequired['int'],
+    'max_attempts': NotRequired['int'],
+    'max_delay_ms': NotRequired['int'],
 })
 ImportedMessageMetadataAttributesItem = TypedDict('ImportedMessageMetadataAttributesItem', {
     'name': 'str',
@@ -2491,6 +2522,7 @@ ScheduleMessage = TypedDict('ScheduleMessage', {
     'ttl_ms': NotRequired['int'],
     'priority': NotRequired['int'],
     'tenant': NotRequired['str'],
+    'max_attempts': NotRequired['int'],
 })
 DeadLetterAttributesItem = TypedDict('DeadLetterAttributesItem', {
     'name': 'str',
@@ -2507,6 +2539,10 @@ DeliveryAttributesItem = TypedDict('DeliveryAttributesItem', {
     'type': 'str',
     'value': 'str',
 })
+JobCancellationGroupsItem = TypedDict('JobCancellationGroupsItem', {
+    'group': 'str',
+    'state': "Literal['delayed', 'ready', 'parked', 'waiting', 'in_flight', 'done', 'dead', 'moved', 'skipped', 'cancelled']",
+})
 ScheduleSettingsMessage = TypedDict('ScheduleSettingsMessage', {
     'body': 'Any',
     'encoding': NotRequired["Literal['utf8', 'base64']"],
@@ -2515,6 +2551,7 @@ ScheduleSettingsMessage = TypedDict('ScheduleSettingsMessage', {
     'ttl_ms': NotRequired['int'],
     'priority': NotRequired['int'],
     'tenant': NotRequired['str'],
+    'max_attempts': NotRequired['int'],
 })
 AccountEventValue = TypedDict('AccountEventValue', {
     'event': "Literal['reminder.fired']",
@@ -3270,12 +3307,15 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'delete_webhook': ('DELETE', '/v1/topics/{topic}/groups/{group}/webhook', 'delete', None, False),
     'get_message': ('GET', '/v1/topics/{topic}/messages/{id}', 'safe', None, True),
     'cancel_message': ('DELETE', '/v1/topics/{topic}/messages/{id}', 'delete', None, False),
+    'cancel_job': ('POST', '/v1/topics/{topic}/messages/{id}/cancel', 'once', None, True),
+    'promote_message': ('POST', '/v1/topics/{topic}/messages/{id}/promote', 'once', None, True),
     'cancel_move': ('DELETE', '/v1/topics/{topic}/moves/{id}', 'safe', None, True),
     'get_schedule': ('GET', '/v1/topics/{topic}/schedules/{name}', 'safe', None, True),
     'put_schedule': ('PUT', '/v1/topics/{topic}/schedules/{name}', 'safe', 'application/json', True),
     'delete_schedule': ('DELETE', '/v1/topics/{topic}/schedules/{name}', 'delete', None, False),
     'pause_schedule': ('POST', '/v1/topics/{topic}/schedules/{name}/pause', 'once', None, True),
     'resume_schedule': ('POST', '/v1/topics/{topic}/schedules/{name}/resume', 'once', None, True),
+    'trigger_schedule': ('POST', '/v1/topics/{topic}/schedules/{name}/trigger', 'key', None, True),
     'revoke_user_api_key': ('DELETE', '/v1/users/{username}/api-keys/{id}', 'delete', None, False),
     'post_by_webhook': ('POST', '/v1/webhooks/{id}/{key}', 'nonce', 'application/json', True),
     'post_by_discord_webhook': ('POST', '/v1/webhooks/{id}/{key}/discord', 'once', 'application/json', True),
@@ -3286,6 +3326,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'take_space_role': ('DELETE', '/v1/spaces/{id}/members/{member}/roles/{role}', 'delete', None, False),
     'delete_dead_letter': ('DELETE', '/v1/topics/{topic}/groups/{group}/dead-letters/{id}', 'delete', None, False),
     'get_job': ('GET', '/v1/topics/{topic}/groups/{group}/jobs/{id}', 'safe', None, True),
+    'promote_job': ('POST', '/v1/topics/{topic}/groups/{group}/jobs/{id}/promote', 'once', None, True),
+    'get_own_job': ('GET', '/v1/topics/{topic}/groups/{group}/own-jobs/{id}', 'safe', None, True),
 }
 
 
@@ -4483,6 +4525,14 @@ class Api:
         'Cancel a delayed message, or erase any (DELETE /v1/topics/{topic}/messages/{id})'
         self._call('cancel_message', {'topic': topic, 'id': id, 'force': force, 'interrupt': interrupt}, None, headers)
 
+    def cancel_job(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> JobCancellation:
+        'Cancel a job unless it has finished (POST /v1/topics/{topic}/messages/{id}/cancel)'
+        return cast('JobCancellation', self._call('cancel_job', {'topic': topic, 'id': id}, None, headers))
+
+    def promote_message(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> Promotion:
+        'Make a delayed message available now (POST /v1/topics/{topic}/messages/{id}/promote)'
+        return cast('Promotion', self._call('promote_message', {'topic': topic, 'id': id}, None, headers))
+
     def cancel_move(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> MessageMove:
         'Cancel a running move (DELETE /v1/topics/{topic}/moves/{id})'
         return cast('MessageMove', self._call('cancel_move', {'topic': topic, 'id': id}, None, headers))
@@ -4506,6 +4556,10 @@ class Api:
     def resume_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> Schedule:
         'Resume a schedule (POST /v1/topics/{topic}/schedules/{name}/resume)'
         return cast('Schedule', self._call('resume_schedule', {'topic': topic, 'name': name}, None, headers))
+
+    def trigger_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> TriggeredSchedule:
+        "Publish a schedule's message now (POST /v1/topics/{topic}/schedules/{name}/trigger)"
+        return cast('TriggeredSchedule', self._call('trigger_schedule', {'topic': topic, 'name': name}, None, headers))
 
     def revoke_user_api_key(self, id: str, username: str, *, headers: Mapping[str, str] | None = None) -> None:
         "Revoke an account's API key (DELETE /v1/users/{username}/api-keys/{id})"
@@ -4546,6 +4600,14 @@ class Api:
     def get_job(self, topic: str, group: str, id: str, *, wait_ms: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> JobState:
         "Get a message's state in a group (GET /v1/topics/{topic}/groups/{group}/jobs/{id})"
         return cast('JobState', self._call('get_job', {'topic': topic, 'group': group, 'id': id, 'wait_ms': wait_ms, 'consistency': consistency}, None, headers))
+
+    def promote_job(self, topic: str, group: str, id: str, *, headers: Mapping[str, str] | None = None) -> Promotion:
+        "End a job's delay or back-off now (POST /v1/topics/{topic}/groups/{group}/jobs/{id}/promote)"
+        return cast('Promotion', self._call('promote_job', {'topic': topic, 'group': group, 'id': id}, None, headers))
+
+    def get_own_job(self, topic: str, group: str, id: str, *, wait_ms: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> JobState:
+        'Get the state of a job that you have published (GET /v1/topics/{topic}/groups/{group}/own-jobs/{id})'
+        return cast('JobState', self._call('get_own_job', {'topic': topic, 'group': group, 'id': id, 'wait_ms': wait_ms, 'consistency': consistency}, None, headers))
 
 
 class Lists:
@@ -5997,6 +6059,14 @@ class AsyncApi:
         'Cancel a delayed message, or erase any (DELETE /v1/topics/{topic}/messages/{id})'
         await self._call('cancel_message', {'topic': topic, 'id': id, 'force': force, 'interrupt': interrupt}, None, headers)
 
+    async def cancel_job(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> JobCancellation:
+        'Cancel a job unless it has finished (POST /v1/topics/{topic}/messages/{id}/cancel)'
+        return cast('JobCancellation', await self._call('cancel_job', {'topic': topic, 'id': id}, None, headers))
+
+    async def promote_message(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> Promotion:
+        'Make a delayed message available now (POST /v1/topics/{topic}/messages/{id}/promote)'
+        return cast('Promotion', await self._call('promote_message', {'topic': topic, 'id': id}, None, headers))
+
     async def cancel_move(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> MessageMove:
         'Cancel a running move (DELETE /v1/topics/{topic}/moves/{id})'
         return cast('MessageMove', await self._call('cancel_move', {'topic': topic, 'id': id}, None, headers))
@@ -6020,6 +6090,10 @@ class AsyncApi:
     async def resume_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> Schedule:
         'Resume a schedule (POST /v1/topics/{topic}/schedules/{name}/resume)'
         return cast('Schedule', await self._call('resume_schedule', {'topic': topic, 'name': name}, None, headers))
+
+    async def trigger_schedule(self, topic: str, name: str, *, headers: Mapping[str, str] | None = None) -> TriggeredSchedule:
+        "Publish a schedule's message now (POST /v1/topics/{topic}/schedules/{name}/trigger)"
+        return cast('TriggeredSchedule', await self._call('trigger_schedule', {'topic': topic, 'name': name}, None, headers))
 
     async def revoke_user_api_key(self, id: str, username: str, *, headers: Mapping[str, str] | None = None) -> None:
         "Revoke an account's API key (DELETE /v1/users/{username}/api-keys/{id})"
@@ -6060,6 +6134,14 @@ class AsyncApi:
     async def get_job(self, topic: str, group: str, id: str, *, wait_ms: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> JobState:
         "Get a message's state in a group (GET /v1/topics/{topic}/groups/{group}/jobs/{id})"
         return cast('JobState', await self._call('get_job', {'topic': topic, 'group': group, 'id': id, 'wait_ms': wait_ms, 'consistency': consistency}, None, headers))
+
+    async def promote_job(self, topic: str, group: str, id: str, *, headers: Mapping[str, str] | None = None) -> Promotion:
+        "End a job's delay or back-off now (POST /v1/topics/{topic}/groups/{group}/jobs/{id}/promote)"
+        return cast('Promotion', await self._call('promote_job', {'topic': topic, 'group': group, 'id': id}, None, headers))
+
+    async def get_own_job(self, topic: str, group: str, id: str, *, wait_ms: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> JobState:
+        'Get the state of a job that you have published (GET /v1/topics/{topic}/groups/{group}/own-jobs/{id})'
+        return cast('JobState', await self._call('get_own_job', {'topic': topic, 'group': group, 'id': id, 'wait_ms': wait_ms, 'consistency': consistency}, None, headers))
 
 
 class AsyncLists:
