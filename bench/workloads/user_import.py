@@ -25,7 +25,7 @@ def write_users(path: Path, count: int) -> None:
 
 
 def import_users(server: Belfry, count: int) -> tuple[float, float, float]:
-    """Returns the seconds, the CPU seconds and the MiB: the command's peak RSS, and the node's peak anonymous memory."""
+    """Returns seconds, CPU seconds and MiB: the command's peak RSS plus the node's peak anonymous memory."""
     node = server.nodes[0]
     path, report = Path(node.dir, "users.csv"), Path(node.dir, "report")
     write_users(path, count)

@@ -383,7 +383,9 @@ int operator_import(struct line *line)
 {
     int product = find_name(product_names, line->words[0]);
     if (product < 0) {
-        (void)fputs("belfry: PRODUCT is minitwit, remindme, tasks, chat or beep\n", stderr);
+        (void)fputs("belfry: PRODUCT is minitwit, remindme, tasks, chat or beep\n"
+                    "for your own users, write the options last: belfry import users FILE [OPTION]...\n",
+                    stderr);
         return END_USAGE;
     }
     mem_on_exhaustion(exit_without_memory);
