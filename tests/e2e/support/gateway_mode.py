@@ -19,7 +19,7 @@ SUITES = """
     channel_tags invitees member_overrides profiles search_filters
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
-    job_accounting jobs job_successors queue_bodies queue_options sqs_model queue_traps receive_ack
+    job_accounting job_ends jobs job_successors queue_bodies queue_options sqs_model queue_traps receive_ack
     reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     console_keys console_notifications openapi_texts push push_attention schedules group_views
     group_scripts incoming_webhooks link_previews out_of_bounds paused_webhooks
