@@ -164,7 +164,7 @@ static enum err refuse_bytes(struct procedure *p)
 static enum err publish_refuse(struct procedure *p)
 {
     const struct queue_publish *st = p->state;
-    if (p->err == ERR_TOPIC_FULL && p->answer.body.len > 0) {
+    if ((p->err == ERR_TOPIC_FULL || p->err == ERR_LIMIT_REACHED) && !lacks_storage(p) && p->answer.body.len > 0) {
         return reply_limit(p->reply, p->arena, p->err, "%.*s", (int)p->answer.body.len,
                            (const char *)p->answer.body.ptr);
     }

@@ -303,7 +303,7 @@ static size_t stored_size(const struct topic_state *state)
         return offsetof(struct topic_state, ends);
     }
     if (state->sealed_until != 0) {
-        return offsetof(struct topic_state, tenant_settings);
+        return offsetof(struct topic_state, has_tenant_bounds);
     }
     if (state->tenants.subqueues != 0 || state->tenants.catch_up_at != 0) {
         return offsetof(struct topic_state, sealed_until);

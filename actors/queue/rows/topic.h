@@ -138,7 +138,8 @@ struct topic_state {
     struct topic_tenants tenants;
     int64_t sealed_until; /* withdrawal.h */
     /* Since command version 5. */
-    uint64_t tenant_settings; /* ROW_TENANT_SETTINGS rows */
+    uint64_t has_tenant_bounds; /* 1: one of the following rows may have a max_backlog */
+    uint64_t tenant_settings;   /* ROW_TENANT_SETTINGS rows */
     struct topic_ends ends;
 };
 

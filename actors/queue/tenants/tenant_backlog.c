@@ -9,7 +9,8 @@
 enum {
     SUBQUEUES_MAX = 64, /* new messages of a tenant's further priorities count once the group has caught up */
     LOOKUP_UNITS = 3,
-    COUNTER = 0 /* in place of an id: the row that counts the tenant's others */
+    REQUEST_UNITS_MAX = 30000, /* a publish is atomic, so its check cannot be spread over several commands */
+    COUNTER = 0                /* in place of an id: the row that counts the tenant's others */
 };
 
 /* The tenant, and the id of its delayed message. */
@@ -154,7 +155,14 @@ enum err tenant_backlog_admit(struct queue *queue, struct tenant_allowances *all
         at++;
     }
     if (at == allowances->len) {
-        TRY(at < ARRAY_LEN(allowances->list) ? OK : ERR_BAD_REQUEST);
+        if (at == 0) {
+            allowances->budget_start = queue->ctx->spent;
+        }
+        if (at == ARRAY_LEN(allowances->list) || queue->ctx->spent - allowances->budget_start > REQUEST_UNITS_MAX) {
+            queue->refusal =
+                BYTES_LIT("The request has too many tenants to check their backlogs in all groups: split it");
+            return ERR_LIMIT_REACHED;
+        }
         TRY(find_allowance(queue, message->tenant_hash, &allowances->list[allowances->len++]));
     }
     return allowances->list[at].left-- > 0 ? OK : refuse(queue, &allowances->list[at], message);

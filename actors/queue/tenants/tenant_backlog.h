@@ -10,19 +10,21 @@
 
 static inline bool tenant_backlog_may_be_bounded(const struct queue *queue, const struct queue_message *message)
 {
-    return message->tenant_hash != 0 && (queue->topic.tenant_max_backlog > 0 || queue->state.tenant_settings > 0);
+    return message->tenant_hash != 0 && (queue->topic.tenant_max_backlog > 0 || queue->state.has_tenant_bounds != 0);
 }
 
 /* How many more messages each tenant of one request may add. To begin, set `len` to 0. */
 struct tenant_allowances {
     size_t len;
+    uint64_t budget_start;
     struct tenant_allowance {
         uint64_t tenant;
         int64_t left, max;
         const struct queue_group *group; /* that allows the fewest; NULL: the topic has none */
     } list[LIMIT_BATCH];
 };
-/* Counts a message that the request will store. It writes no row. Errors: ERR_TOPIC_FULL, with queue->refusal. */
+/* Counts a message that the request will store. It writes no row. Errors: ERR_TOPIC_FULL, or ERR_LIMIT_REACHED for too
+ * many tenants; both with queue->refusal. */
 enum err tenant_backlog_admit(struct queue *queue, struct tenant_allowances *allowances,
                               const struct queue_message *message) MUST_USE;
 

@@ -6,6 +6,7 @@
 #include "actors/queue/reducers/message_state.h"
 #include "actors/queue/rows/delivery.h"
 #include "actors/queue/tenants/tenant_backlog.h"
+#include "actors/queue/tenants/tenant_settings.h"
 
 #define MUST(condition) TRY((condition) ? OK : ERR_CORRUPT)
 
@@ -272,8 +273,7 @@ enum err tenants_reset_topic(struct queue *queue)
         TRY(queue_rows_erase(queue->rows, TABLE_QUEUE, queue_key(queue->tid, derived[i])));
     }
     queue->state.tenants = (struct topic_tenants){0};
-    return queue_rows_count(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_TENANT_SETTINGS),
-                            &queue->state.tenant_settings);
+    return tenant_settings_recount(queue);
 }
 
 static enum err reset_position(struct tenant_audit *audit, struct bytes rest, struct bytes value)

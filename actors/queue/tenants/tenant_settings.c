@@ -87,7 +87,9 @@ bool tenant_settings_prune(struct tenant_settings *settings, int64_t now_ms)
 static enum err erase_row(struct queue *queue, struct bytes key)
 {
     TRY(rows_del(queue->rows, TABLE_QUEUE, key));
-    queue->state.tenant_settings--;
+    if (--queue->state.tenant_settings == 0) {
+        queue->state.has_tenant_bounds = 0;
+    }
     queue->changed = true;
     return OK;
 }
@@ -130,7 +132,26 @@ enum err tenant_settings_store(struct queue *queue, const struct queue_group *gr
         return found == OK ? erase_row(queue, key_of(&key)) : OK;
     }
     TRY(found == OK ? OK : count_new_row(queue));
+    if (settings->max_backlog > 0) {
+        queue->state.has_tenant_bounds = 1;
+        queue->changed = true;
+    }
     return packed_row_put(queue->rows, TABLE_QUEUE, key_of(&key), tenant_settings_fields, settings);
+}
+
+enum err tenant_settings_recount(struct queue *queue)
+{
+    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE, row_key(TOPIC_ROW(queue, &settings_rows)));
+    struct bytes rest, value;
+    enum err err;
+    queue->state.tenant_settings = queue->state.has_tenant_bounds = 0;
+    while ((err = walk_next(&walk, &rest, &value)) == OK) {
+        struct tenant_settings settings = {0};
+        TRY(field_unpack(tenant_settings_fields, value, &settings));
+        queue->state.tenant_settings++;
+        queue->state.has_tenant_bounds |= settings.max_backlog > 0;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
 enum err tenant_settings_erase_group(struct queue *queue, const struct queue_group *group)

@@ -39,5 +39,7 @@ bool tenant_settings_prune(struct tenant_settings *settings, int64_t now_ms);
 enum err tenant_settings_store(struct queue *queue, const struct queue_group *group,
                                struct tenant_settings *settings) MUST_USE;
 enum err tenant_settings_erase_group(struct queue *queue, const struct queue_group *group) MUST_USE;
+/* For a repair: sets the topic's counters from the rows. */
+enum err tenant_settings_recount(struct queue *queue) MUST_USE;
 
 #endif

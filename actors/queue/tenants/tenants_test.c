@@ -178,6 +178,28 @@ static void test_no_message_is_lost_with_another_row(void **state)
     }
 }
 
+static void test_the_alarm_finishes_the_purge_of_a_tenant(void **state)
+{
+    (void)state;
+    struct world *world = tenant_world();
+    const uint64_t name = 1;
+    struct purge_request purge = {0};
+    struct reply reply = {0};
+    world->known = TENANT_CONTROL_SINCE;
+    set_limits(world, RICH, 0, (struct tenant_limits){0});
+    publish_for(world, name, 1, 600);
+    FIELD_SET(purge_request_fields, &purge, struct purge_request, tenant, bytes_of(&name, sizeof name));
+    assert_int_equal(run(world, QUEUE_DO_PURGE_ONCE, RICH, ADMIN, &purge, &reply), OK);
+    assert_in_range(first_group(world).dropped, 1, 599);
+    publish_for(world, name, 2, 1);
+    world->now += 2000;
+    step_run_due(world);
+    assert_int_equal(first_group(world).dropped, 600);
+    check_rows(world);
+    reply_close(&reply);
+    queue_world_close(world);
+}
+
 /* ---- random commands ---- */
 
 static void publish_random(struct world *world, int topic)
@@ -267,6 +289,7 @@ int main(void)
                                        cmocka_unit_test(test_a_new_group_does_not_read_a_backlog),
                                        cmocka_unit_test(test_a_peek_names_the_next_delivery),
                                        cmocka_unit_test(test_no_message_is_lost_with_another_row),
+                                       cmocka_unit_test(test_the_alarm_finishes_the_purge_of_a_tenant),
                                        cmocka_unit_test(test_rows_stay_consistent_under_all_commands)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

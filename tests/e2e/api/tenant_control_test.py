@@ -178,6 +178,15 @@ def test_one_tenant_cannot_fill_the_topic(node, topic):
     assert expect(topic.send(*"1234", tenant="é" * 64), 409)["detail"].endswith("max_backlog")
 
 
+def test_the_work_of_checking_backlogs_is_bounded(ada):
+    topic = Jobs(ada, tenant_max_backlog=5)
+    for group in range(12):
+        topic.put(f"/groups/g{group}")
+    messages = [{"body": "x", "tenant": str(n)} for n in range(1000)]
+    assert "too many tenants" in topic.post("/messages", 422, messages=messages)["detail"]
+    assert topic.get()["messages"] == 0
+
+
 def test_keys_and_ids_can_be_scoped_to_the_tenant(topic):
     names = "abcdefghi"
     topic.put(scope_by_tenant=True)
