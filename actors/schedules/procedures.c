@@ -52,9 +52,8 @@ static enum err check_message(struct procedure *p, const struct topic_schedule *
         return reply_invalid(p->reply, "/message/body", "required", "This field is required");
     }
     if (schedule->message.key.len > 0 && schedule->message.tenant.len == 0 && request->handle.shards > 1) {
-        return reply_invalid(
-            p->reply, "/message/key", "conflict",
-            "A scheduled message can have a key only if the topic has one partition, or with a tenant");
+        return reply_invalid(p->reply, "/message/key", "conflict",
+                             "A scheduled message can have a key only if the topic has one partition");
     }
     if (schedule->message.tenant.len > 0 && request->handle.shards > 1 && p->known < TENANT_CONTROL_SINCE) {
         return reply_invalid(

@@ -21,8 +21,9 @@ ODD_NAME = '../é "<b>&{}'
 def node():
     with contextlib.closing(harness.Node("--partitions", "8", "--limits", "off")) as started:
         yield started.start()
-        started.stop()
-        operate(started, "verify", "--invariants")
+        holder = getattr(started, "holder", started)
+        holder.stop()
+        operate(holder, "verify", "--invariants")
 
 
 @pytest.fixture(scope="module")
@@ -235,6 +236,15 @@ def test_lists_and_a_purge_cover_every_state_of_one_tenant(topic):
     assert tenants(topic.drain()) == "abb"
 
 
+def test_a_purge_erases_results_that_have_outlasted_their_messages(topic):
+    topic.put(result_retention_ms=DAY_MS)
+    jobs = topic.fill("ab")
+    topic.finish(2)
+    topic.post("/trim", 200)
+    topic.post("/purge-tenant", 200, tenant="a")
+    assert [topic.owner.get(f"{topic.path}/groups/g/jobs/{job}").status for job in jobs] == [404, 200]
+
+
 def test_a_large_purge_happens_once_for_its_key(topic):
     def purge(name):
         response = topic.owner.post(topic.path + "/purge-tenant", {"tenant": name}, headers={"Idempotency-Key": "k"})
@@ -284,7 +294,7 @@ def test_each_tenant_has_a_schedule(node, topic):
 
 def test_the_command_line_and_an_export_to_another_width(node, ada, topic):
     def run(command, *words):
-        return operate(node, "topics", command, topic.name, *words)
+        return operate(getattr(node, "holder", node), "topics", command, topic.name, *words)
 
     width = topic.put(scope_by_tenant=True, tenant_max_backlog=9)["partitions"]
     run("set-tenant", "g", "a", "max_in_flight=0", "max_backlog=7")
@@ -295,7 +305,7 @@ def test_the_command_line_and_an_export_to_another_width(node, ada, topic):
     run("export", str(path))
     path.write_text(path.read_text().replace(f'"partitions":{width}', f'"partitions":{9 - width}', 1))
     expect(ada.delete(topic.path), 204)
-    operate(node, "topics", "import", str(path))
+    operate(getattr(node, "holder", node), "topics", "import", str(path))
     assert topic.treat("a") == {"tenant": "a", "max_in_flight": 0, "max_backlog": 7}
     topic.fill("a", unique_id="u")
     topic.fill("a", key="k")

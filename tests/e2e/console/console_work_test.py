@@ -260,7 +260,7 @@ class OneNode(Work):
         self.send(page, ".tenant form", max_in_flight="5")
         page.wait("!document.querySelector('.tenant form button').disabled")
         self.look(page, "tenant")
-        self.assertEqual(self.expect(api().get(group + "/tenant-settings"), 200)["items"],
+        self.assertEqual(self.expect(api().get(group + "/tenant-settings"), 200).json["items"],
                          [{"tenant": "<b>acme", "paused": True, "max_in_flight": 5}])
         page.click(".tenant .removal button")
         self.send(page, "dialog form")

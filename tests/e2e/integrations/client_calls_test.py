@@ -77,6 +77,10 @@ def test_tenants_are_published_limited_and_listed(app, node, language):
         show(...(await belfry.api.receiveMessages({ ...group, body: { max: 9 } })).messages.map(job => job.tenant));
         const [largest] = (await belfry.api.listTenants(group)).items;
         show(largest.tenant, largest.held_by);
+        await belfry.api.pauseGroup({ ...group, body: { tenant: "a" } });
+        await belfry.api.resumeGroup(group);
+        const own = await belfry.api.putTenantSettings({ ...group, tenant: "a", body: { max_in_flight: 2 } });
+        show(own.paused, (await belfry.api.purgeTenant({ topic: group.topic, body: { tenant: "a" } })).count);
         """, """
         belfry, topic = Belfry(nodes, key=key), os.environ["TOPIC"]
         belfry.api.put_group(topic, "g", {"tenant_max_in_flight": 1})
@@ -86,8 +90,12 @@ def test_tenants_are_published_limited_and_listed(app, node, language):
         show(*(job["tenant"] for job in jobs))
         largest = belfry.api.list_tenants(topic, "g")["items"][0]
         show(largest["tenant"], largest["held_by"])
+        belfry.api.pause_group(topic, "g", {"tenant": "a"})
+        belfry.api.resume_group(topic, "g")
+        own = belfry.api.put_tenant_settings(topic, "g", {"max_in_flight": 2}, tenant="a")
+        show(own["paused"], belfry.api.purge_tenant(topic, {"tenant": "a"})["count"])
         """, user.token, TOPIC=topic)
-    assert shown == [["a", "b"], ["a", "tenant_max_in_flight"]]
+    assert shown == [["a", "b"], ["a", "tenant_max_in_flight"], [True, 2]]
 
 
 def test_exact_bodies_arrive_unchanged_also_on_a_retry(app, node, language):

@@ -23,7 +23,7 @@ SUITES = """
     reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     console_keys console_notifications openapi_texts push push_attention schedules group_views
     group_scripts incoming_webhooks link_previews out_of_bounds paused_webhooks
-    queue_tenants
+    queue_tenants tenant_control
     tasks tenants text_files user_content views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.

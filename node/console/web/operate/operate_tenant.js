@@ -61,13 +61,14 @@ export function Tenant({ topic, group, tenant, changed, close }) {
   const hold = isPaused(settings) ? "tenant_paused" : counts.held_by
   const again = () => Promise.all([readSettings(), readCounts(), changed()])
   const purge = () => confirmFirst({ title: say("purgeTenant"), text: say("purgeTenantText", { tenant }),
-    act: () => call("POST", pathOf(topic) + "/purge-tenant", { tenant }).then(again).then(() => setPurges(purges + 1)) })
+    act: () => call("POST", pathOf(topic) + "/purge-tenant", { tenant })
+      .then(again).then(() => setPurges(purges + 1)) })
   return html`<div class="tenant"><div class="group-head">
       <h2 ref=${heading} tabindex="-1">${say("tenant")} <bdi>${tenant}</bdi></h2>
       <p class="buttons"><button type="button" class="second" onClick=${close}>${say("allTenants")}</button>
         ${own && html`<${PauseButton} path=${path} group=${settings} body=${{ tenant }} again=${again} />`}</p></div>
     ${problem && html`<p class="error" role="alert">${explain(problem)}</p>`}
-    ${hold && html`<div class="reasons bad"><p>${say("held_" + hold)}</p></div>`}
+    ${hold && html`<p class="late" role="status">${say("held_" + hold)}</p>`}
     <div class="beside">
       <${Tabs} key=${purges} label=${say("jobsByState")} tabs=${jobTabs({ topic, group, filter, again }, counts)} />
       <div class="aside">${own && html`<${Limits} path=${settingsPath} settings=${settings} again=${again} />`}

@@ -246,7 +246,7 @@ const WORDS = {
   openTenant: ["Open tenant", "Ouvrir le locataire"],
   allTenants: ["All tenants", "Tous les locataires"],
   tenantLimitsHint: ["An empty field has the same value as for other tenants.", "Un champ vide a la même valeur que pour les autres locataires."],
-  maxBacklog: ["Max unfinished jobs (0: unlimited)", "Max. de tâches inachevées (0 : illimité)"],
+  maxBacklog: ["Max backlog (0: unlimited)", "Max. de tâches inachevées (0 : illimité)"],
   purgeTenant: ["Erase the tenant’s jobs", "Effacer les tâches du locataire"],
   purgeTenantText: ["All jobs of {tenant} in this topic are erased for every group, with their results. This cannot be undone.", "Toutes les tâches de {tenant} dans ce sujet seront effacées pour tous les groupes, avec leurs résultats. C’est irréversible."],
   tenantOrder: ["Which tenant is next", "Prochain locataire"],
