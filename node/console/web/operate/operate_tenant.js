@@ -73,5 +73,6 @@ export function Tenant({ topic, group, tenant, changed, close }) {
       <${Tabs} key=${purges} label=${say("jobsByState")} tabs=${jobTabs({ topic, group, filter, again }, counts)} />
       <div class="aside">${own && html`<${Limits} path=${settingsPath} settings=${settings} again=${again} />`}
         <p class="buttons removal">
-          <button type="button" class="second bad" onClick=${purge}>${say("purgeTenant")}</button></p></div></div></div>`
+          <button type="button" class="second bad" onClick=${purge}>${say("purgeTenant")}</button></p>
+      </div></div></div>`
 }
