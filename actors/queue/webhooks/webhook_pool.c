@@ -9,6 +9,7 @@ enum { LINGER_MS = 5 };
 struct pool_data {
     int64_t updated_at; /* of the webhook that the breaker describes */
     struct breaker breaker;
+    bool is_failing;
     struct running_attempt {
         struct breaker_request request;
         struct receipt receipt;
@@ -23,6 +24,7 @@ struct post_pool *webhook_pool_open(struct procedure *p, const struct webhook *w
     struct pool_data *data = pool->data;
     if (data->updated_at != webhook->updated_at) {
         data->updated_at = webhook->updated_at;
+        data->is_failing = false;
         data->breaker = (struct breaker){.asked_until = webhook->backoff_until}; /* of an earlier leader */
         for (size_t i = 0; i < POST_POOL_SLOTS; i++) {
             data->attempts[i].is_outdated = true;
@@ -87,11 +89,16 @@ size_t webhook_pool_collect(struct post_pool *pool, const struct webhook *webhoo
         if (!ended->is_outdated && !pauses_tenant) {
             breaker_record(&data->breaker, &ended->request, &slot->result, now_ms);
         }
+        const bool was_failing = data->is_failing;
+        if (!ended->is_outdated && !slot->result.unsent) {
+            data->is_failing = !webhook_has_taken(&slot->result);
+        }
         out[len++] = (struct webhook_attempt){.post = slot->result,
                                               .receipt = ended->receipt,
                                               .number = ended->number,
                                               .is_outdated = ended->is_outdated,
-                                              .pauses_tenant = pauses_tenant};
+                                              .pauses_tenant = pauses_tenant,
+                                              .is_first_failure = data->is_failing && !was_failing};
         slot->state = POST_SLOT_FREE;
     }
     return len;

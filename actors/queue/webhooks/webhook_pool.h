@@ -14,8 +14,9 @@ struct webhook_attempt {
     unsigned number; /* from 1 */
     bool has_tenant;
     /* Set when it has ended. */
-    bool is_outdated;   /* the webhook has changed since, so the response may be from another server */
-    bool pauses_tenant; /* its Retry-After applies to its tenant only */
+    bool is_outdated;      /* the webhook has changed since, so the response may be from another server */
+    bool pauses_tenant;    /* its Retry-After applies to its tenant only */
+    bool is_first_failure; /* since the last success */
 };
 
 /* Forgets what is known about the server if the webhook has changed. */

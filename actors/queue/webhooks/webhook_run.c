@@ -415,20 +415,20 @@ static enum err refuse(struct procedure *p)
     return queue_settle(p, &run->settle, &request);
 }
 
-/* Returns a 410, or else the last failure, or NULL. */
+/* Returns a 410, or else a failure that has followed a success, or NULL. */
 static const struct webhook_post *failure_to_note(const struct webhook_run *run)
 {
     const struct webhook_post *failed = NULL;
     for (size_t i = 0; i < run->len && (failed == NULL || failed->status != GONE); i++) {
         const struct webhook_attempt *attempt = &run->attempts[i];
-        if (!attempt->is_outdated && !attempt->post.unsent && !webhook_has_taken(&attempt->post)) {
+        if (attempt->is_first_failure || (!attempt->is_outdated && attempt->post.status == GONE)) {
             failed = &attempt->post;
         }
     }
     return failed;
 }
 
-/* Stores what the owner is shown: the last failure, and the back-off. */
+/* Stores what the owner is shown: the failure, and the back-off. */
 static enum err note(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
