@@ -1148,6 +1148,7 @@ export interface components {
       max_schedules?: number;
       /** Format: int64 */
       result_retention_ms?: number;
+      retry_last_after?: number;
       /** Format: int64 */
       dedup_bytes?: number;
       /** Format: int64 */
@@ -1430,6 +1431,7 @@ export interface components {
       /** Format: date-time */
       failed_at?: string;
       secret?: string;
+      retry_after_per_tenant?: boolean;
     };
     AccountDetails: {
       /** Format: uuid */
@@ -1452,7 +1454,7 @@ export interface components {
     };
     AccountClaims: {
       /** @description At most 1024 bytes in UTF-8 */
-      claims: ((string & Record<string, unknown>) | Record<string, unknown> | (unknown[] & Record<string, unknown>) | (number & Record<string, unknown>) | (boolean & Record<string, unknown>) | null) & Record<string, unknown>;
+      claims: string | Record<string, unknown> | unknown[] | number | boolean | null;
     };
     Channel: {
       /** Format: uuid */
@@ -2529,6 +2531,7 @@ export interface components {
       max_schedules?: number;
       /** Format: int64 */
       result_retention_ms?: number;
+      retry_last_after?: number;
       readonly name?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
@@ -2580,6 +2583,7 @@ export interface components {
       max_schedules?: number;
       /** Format: int64 */
       result_retention_ms?: number;
+      retry_last_after?: number;
     };
     DelayedMessage: {
       id: string;
@@ -2664,7 +2668,9 @@ export interface components {
       rate_window_ms?: number;
       dead_letter_topic?: string;
       /** @enum {string} */
-      held_by?: "paused" | "webhook_disabled" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
+      held_by?: "paused" | "webhook_disabled" | "webhook_paused" | "webhook_backoff" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
+      /** Format: date-time */
+      held_until?: string;
       dropped_by?: components["schemas"]["DropCounts"];
       /** Format: int64 */
       tenant_max_in_flight?: number;
@@ -3081,6 +3087,7 @@ export interface components {
       readonly busy_id?: unknown;
       readonly oldest_id?: unknown;
       readonly held_by?: unknown;
+      readonly held_until?: unknown;
       readonly dropped_by?: unknown;
       readonly tenants?: unknown;
       readonly held_tenants?: unknown;
@@ -3281,7 +3288,9 @@ export interface components {
       /** Format: int64 */
       waiting: number;
       /** @enum {string} */
-      held_by?: "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused";
+      held_by?: "tenant_max_in_flight" | "tenant_rate_limit" | "webhook_backoff" | "tenant_paused";
+      /** Format: date-time */
+      held_until?: string;
     };
     TenantPage: {
       items: components["schemas"]["Tenant"][];
@@ -3446,7 +3455,7 @@ export interface components {
       progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
-      held_by?: "paused" | "webhook_disabled" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
+      held_by?: "paused" | "webhook_disabled" | "webhook_paused" | "webhook_backoff" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
       finished?: boolean;
     };
     AccountEvent: {
@@ -14285,6 +14294,7 @@ export interface operations {
     };
     requestBody?: {
       content: {
+        /** @example {} */
         "application/json": {
           /** @description At most 128 bytes in UTF-8 */
           tenant?: string;
@@ -14615,6 +14625,7 @@ export interface operations {
           retry_ms?: number;
           /** Format: int64 */
           overlap_ms?: number;
+          retry_after_per_tenant?: boolean;
         };
       };
     };

@@ -789,6 +789,7 @@ Topic = TypedDict('Topic', {
     'scope_by_tenant': NotRequired['bool'],
     'max_schedules': NotRequired['int'],
     'result_retention_ms': NotRequired['int'],
+    'retry_last_after': NotRequired['int'],
     'dedup_bytes': NotRequired['int'],
     'result_bytes': NotRequired['int'],
 })
@@ -982,6 +983,7 @@ Webhook = TypedDict('Webhook', {
     'failure': NotRequired['str'],
     'failed_at': NotRequired['str'],
     'secret': NotRequired['str'],
+    'retry_after_per_tenant': NotRequired['bool'],
 })
 AccountDetails = TypedDict('AccountDetails', {
     'id': 'str',
@@ -1457,6 +1459,7 @@ TopicSettings = TypedDict('TopicSettings', {
     'scope_by_tenant': NotRequired['bool'],
     'max_schedules': NotRequired['int'],
     'result_retention_ms': NotRequired['int'],
+    'retry_last_after': NotRequired['int'],
     'name': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
@@ -1500,6 +1503,7 @@ TopicPatch = TypedDict('TopicPatch', {
     'scope_by_tenant': NotRequired['bool'],
     'max_schedules': NotRequired['int'],
     'result_retention_ms': NotRequired['int'],
+    'retry_last_after': NotRequired['int'],
 })
 DelayedMessage = TypedDict('DelayedMessage', {
     'id': 'str',
@@ -1548,7 +1552,8 @@ Group = TypedDict('Group', {
     'rate_limit': NotRequired['int'],
     'rate_window_ms': NotRequired['int'],
     'dead_letter_topic': NotRequired['str'],
-    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
+    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'webhook_paused', 'webhook_backoff', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
+    'held_until': NotRequired['str'],
     'dropped_by': NotRequired['DropCounts'],
     'tenant_max_in_flight': NotRequired['int'],
     'tenant_rate_limit': NotRequired['int'],
@@ -1841,6 +1846,7 @@ GroupSettings = TypedDict('GroupSettings', {
     'busy_id': NotRequired['Any'],
     'oldest_id': NotRequired['Any'],
     'held_by': NotRequired['Any'],
+    'held_until': NotRequired['Any'],
     'dropped_by': NotRequired['Any'],
     'tenants': NotRequired['Any'],
     'held_tenants': NotRequired['Any'],
@@ -1968,7 +1974,8 @@ Tenant = TypedDict('Tenant', {
     'parked': 'int',
     'in_flight': 'int',
     'waiting': 'int',
-    'held_by': NotRequired["Literal['tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused']"],
+    'held_by': NotRequired["Literal['tenant_max_in_flight', 'tenant_rate_limit', 'webhook_backoff', 'tenant_paused']"],
+    'held_until': NotRequired['str'],
 })
 TenantPage = TypedDict('TenantPage', {
     'items': 'list[Tenant]',
@@ -2075,7 +2082,7 @@ JobState = TypedDict('JobState', {
     'last_error': NotRequired['str'],
     'progress': NotRequired['Any'],
     'result': NotRequired['Any'],
-    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
+    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'webhook_paused', 'webhook_backoff', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
     'finished': NotRequired['bool'],
 })
 AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValueInvitationReceived | AccountEventValueInvitationEnded | AccountEventValueDoNotDisturbChanged'
@@ -3007,6 +3014,7 @@ PutWebhookBody = TypedDict('PutWebhookBody', {
     'secret': NotRequired['str'],
     'retry_ms': NotRequired['int'],
     'overlap_ms': NotRequired['int'],
+    'retry_after_per_tenant': NotRequired['bool'],
 })
 
 OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
