@@ -298,15 +298,9 @@ static const char *route_of(const struct facade_request *request)
     return route->op.path;
 }
 
-/* A producer's burst must keep no worker from starting, receiving or deleting. Nor must polls hold up deletes. */
+/* Every action is a POST, but a producer's burst must not keep a starting worker from looking up its queue. */
 static enum facade_allowance allowance_of(const struct op *op)
 {
-    if ((op->flags & OP_DELIVERS) != 0) {
-        return ALLOWANCE_RECEIVES;
-    }
-    if ((op->flags & OP_SETTLES) != 0) {
-        return ALLOWANCE_SETTLES;
-    }
     return op->scope == NEEDS_THIS_TOPIC_WRITE || op->scope == NEEDS_THIS_TOPIC_BOTH ? ALLOWANCE_USUAL
                                                                                      : ALLOWANCE_READS;
 }

@@ -16,14 +16,23 @@ enum flow_next request_refuse_role(struct request *request)
     return flow_fail(&request->flow, ERR_FORBIDDEN);
 }
 
-/* All requests with wrong credentials share one allowance. */
+/* Receiving and settling each have an allowance of their own, in every API. Otherwise a producer's burst, or the polls
+ * of idle workers, would get an extension refused, and a running job would lose its lease. All requests with wrong
+ * credentials share one allowance. */
 static enum facade_allowance allowance_of(const struct request *request)
 {
     const struct facade *facade = request->facade;
-    if (facade == NULL || facade->allowance_of == NULL || id_is_none(request->caller.account)) {
+    const struct op *op = request->match.route->op;
+    if (op == NULL || id_is_none(request->caller.account)) {
         return ALLOWANCE_USUAL;
     }
-    return facade->allowance_of(request->match.route->op);
+    if ((op->flags & OP_DELIVERS) != 0) {
+        return ALLOWANCE_RECEIVES;
+    }
+    if ((op->flags & OP_SETTLES) != 0) {
+        return ALLOWANCE_SETTLES;
+    }
+    return facade == NULL || facade->allowance_of == NULL ? ALLOWANCE_USUAL : facade->allowance_of(op);
 }
 
 bool request_is_within_limits(struct request *request)
