@@ -91,7 +91,15 @@ def test_the_backups_search_finds_a_bug_of_release_0_4_0(simulate, event):
 @pytest.mark.parametrize("seed, nodes", [(17, 1), (30, 3)])
 def test_the_queue_model_accounts_for_every_message(simulate, seed, nodes):
     done = simulate(f"--search queue --seed {seed} --nodes {nodes}")
-    assert (done.returncode, "120 steps" in done.stdout) == (0, True)
+    assert (done.returncode, "120 steps" in done.stdout, "5 workloads" in done.stdout) == (0, True, True)
+
+
+@pytest.mark.needs("history")
+@pytest.mark.parametrize("workload, seed, finding", [("webhook-jobs", 7, "delay: "), ("sqs-jobs", 4, "delay: "),
+                                                     ("streamed-jobs", 1, "its caller got 404")])
+def test_the_queue_model_finds_a_bug_of_release_0_4_0(simulate, workload, seed, finding):
+    assert finding in simulate(f"--search queue --seed {seed} --nodes 1 --only {workload}",
+                               release_binary("0.4.0")).stdout
 
 
 @pytest.mark.parametrize("search", ["", f"--search healing --old-binary {shlex.quote(BINARY)}"],

@@ -23,13 +23,13 @@ from rig.simulation import overlap
 from rig.simulation.backups import search as backups
 from rig.simulation.healing import events
 from rig.simulation.launcher import LIBRARY, MEMORY, Job, Launcher, Verdict, current_core, pin_to_core
-from rig.simulation.queue_model.actions import ACTIONS
+from rig.simulation.queue_model import search as queue
 from rig.simulation.scenarios import SCENARIOS
 
 BUILD = Path(__file__).resolve().parents[4] / "build"
 RELEASE_BINARY = BUILD.parent / "tools/release-binary"
 MEMORY_PER_JOB = 1 << 30
-SEARCHES = {"overlap": list(overlap.KINDS), "healing": list(events.KINDS), "queue": list(ACTIONS),
+SEARCHES = {"overlap": list(overlap.KINDS), "healing": list(events.KINDS), "queue": queue.KINDS,
             "backups": list(backups.EVENTS)}
 DESCRIPTION = """Runs real nodes in virtual time, under the chaos drill's load and overlapping faults, and checks all
 data. The same seed and binary give the same run. It needs no root. The exit status is 1 if a run fails."""

@@ -1,21 +1,28 @@
 """The ways of consuming. Each records its deliveries and acknowledgements in the topic's ledger."""
 import contextlib
 import http.client
-import http.server
 import json
-import socketserver
-import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
-from rig.real.network import DRILL_ADDRESS
 from rig.simulation.queue_model.ledger import Json, require, some
 from rig.simulation.queue_model.topic import Topic
+from rig.simulation.queue_model.webhook_server import url_for
 
-WEBHOOK_PORT = 7080
 DELIVERY_S = 10  # a consumer that waits gets a ready message within this time
 POLL_S = 0.05
+
+
+def streamed(response: http.client.HTTPResponse) -> Iterator[Json]:
+    """The deliveries of a stream, until it ends or times out."""
+    event = b""
+    with contextlib.suppress(TimeoutError):
+        while line := response.readline():
+            if line.startswith(b"event:"):
+                event = line.split()[1]
+            elif line.startswith(b"data:") and event == b"message":
+                yield json.loads(line.removeprefix(b"data:"))
 
 
 class Consumer:
@@ -92,30 +99,21 @@ class Stream(Consumer):
         self.wait_until_nothing_is_in_flight()
 
     def _next(self, response: http.client.HTTPResponse) -> Json:
-        event = b""
-        delivery: Json = {}
-        with contextlib.suppress(TimeoutError):
-            while not delivery and (line := response.readline()):
-                if line.startswith(b"event:"):
-                    event = line.split()[1]
-                elif line.startswith(b"data:") and event == b"message":
-                    delivery = json.loads(line.removeprefix(b"data:"))
+        delivery: Json = next(streamed(response), {})
         require(delivery, "stuck", f"the stream of group {self.group.name} does not get {some(self.due())}")
         return delivery
 
 
 class Webhook(Consumer):
     """Its server accepts `capacity` messages, and then responds with 410, which disables the webhook."""
-    by_path: dict[str, "Webhook"] = {}
 
     def __init__(self, topic: Topic, name: str, capacity: int) -> None:
         super().__init__(topic, name)
         self.capacity, self.is_disabled = capacity, False
         self._requests: list[tuple[Json, int]] = []  # the server's threads append, and only catch_up() records
         self._since = time.monotonic()
-        path = f"/{len(self.by_path)}"
-        self.by_path[path] = topic.background[name] = self
-        topic.call("PUT", f"{self.path}/webhook", {"url": f"http://{DRILL_ADDRESS}:{WEBHOOK_PORT}{path}"})
+        topic.background[name] = self
+        topic.call("PUT", f"{self.path}/webhook", {"url": url_for(self.respond)})
         topic.lab.wait("the webhook's group exists", lambda: topic.request("GET", self.path).status == 200, DELIVERY_S)
 
     def respond(self, delivery: Json) -> int:
@@ -144,28 +142,3 @@ class Webhook(Consumer):
         shown = self.topic.call("GET", self.path)
         return bool(shown["in_flight"] or shown["waiting"]
                     or (shown["depth"] and not self.is_disabled and not self.group.is_paused))
-
-
-class _Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def do_POST(self) -> None:
-        event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.send_response_only(Webhook.by_path[self.path].respond(event["data"]))
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def handle(self) -> None:
-        with contextlib.suppress(OSError):  # the node was killed
-            super().handle()
-
-
-class _Server(socketserver.ThreadingTCPServer):
-    daemon_threads = True
-    request_queue_size = 128
-
-
-def serve_webhooks() -> None:
-    """Listens in the simulated network, which has no route to any other."""
-    server = _Server((DRILL_ADDRESS, WEBHOOK_PORT), _Handler)
-    threading.Thread(target=server.serve_forever, args=(3600,), daemon=True).start()

@@ -1,7 +1,8 @@
-"""One run: a cluster, and the same random history on a topic with one partition and on one with eight."""
+"""One run: a cluster, a workload for each way of consuming, and one history on topics with 1 and 8 partitions."""
+import contextlib
 import random
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from rig.lab import OPERATOR, Lab
 from rig.real.network import DRILL_ADDRESS
@@ -10,12 +11,17 @@ from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, Job, Verdict
 from rig.simulation.queue_model.actions import ACTIONS, draw_settings
 from rig.simulation.queue_model.audit import audit
-from rig.simulation.queue_model.consumers import Receiver, serve_webhooks
+from rig.simulation.queue_model.consumers import Receiver
+from rig.simulation.queue_model.jobs.workers import WORKERS
+from rig.simulation.queue_model.jobs.workload import run_workload
 from rig.simulation.queue_model.ledger import Violation, require
 from rig.simulation.queue_model.topic import Topic
+from rig.simulation.queue_model.webhook_server import serve_webhooks
 
 PARTITIONS = 8
 STEPS = 60
+ADMIN = "model-admin"
+KINDS = [*WORKERS, *ACTIONS]
 FLAGS = ("--limits", "off", "--partitions", str(PARTITIONS), "--workers", "1", "--log-segment-mib", "4",
          "--election-timeout-ms", "1000", "--heartbeat-ms", "250", "--webhook-allow", DRILL_ADDRESS)
 
@@ -24,10 +30,13 @@ def start_cluster(job: Job) -> Lab:
     nodes = job.nodes or random.Random(f"{job.seed} shape").choice((1, 1, 3, 3, 6))
     print(f"seed {job.seed}: {nodes} nodes")
     lab = SimulatedLab(BINARY, [*FLAGS, *(job.flags or "").split()], None, False, job.seed)
+    lab.serves_sqs = True
     lab.found(nodes)
     if nodes > 1:
         lab.wait_healthy()
     lab.wait("all features are on", lambda: not any(node.metric("belfry_upgrade_pending") for node in lab.members))
+    lab.members[0].signup(ADMIN).close()
+    lab.members[0].command("admin", ADMIN)
     return lab
 
 
@@ -60,15 +69,27 @@ def run_history(topic: Topic, seed: int, names: Sequence[str]) -> None:
 
 def run(job: Job) -> Verdict:
     lab, figures, failures = start_cluster(job), Counter[str](), []
+    kinds = job.only.split(",") if job.only else KINDS
     serve_webhooks()
-    for partitions in (1, PARTITIONS):
-        print(f"partitions: {partitions}")
+
+    @contextlib.contextmanager
+    def checked_topic(name: str, partitions: int) -> Iterator[Topic]:
+        print(f"{name}, partitions: {partitions}")
         token = lab.members[0].login(OPERATOR["username"]).token or ""
-        topic = Topic(lab, token, f"model-{job.seed}-{partitions}", partitions, figures)
         try:
-            run_history(topic, job.seed, job.only.split(",") if job.only else list(ACTIONS))
+            yield Topic(lab, token, f"model-{job.seed}-{partitions}-{name}", partitions, figures)
             alarms = [alarm for node in lab.members for alarm in node.take_alarms()]
             require(not alarms, "node", "; ".join(alarms))
         except Violation as violation:
-            failures.append(f"partitions: {partitions}; {violation}")
+            failures.append(f"{name}, partitions: {partitions}; {violation}")
+
+    for kind, worker in WORKERS.items():
+        if kind in kinds:
+            chance = random.Random(f"{job.seed} {kind}")
+            with checked_topic(kind + worker.topic_suffix, chance.choice((1, 1, PARTITIONS))) as topic:
+                run_workload(topic, lab.members[-1].login(ADMIN), worker, chance)
+    if steps := [kind for kind in kinds if kind in ACTIONS]:
+        for partitions in (1, PARTITIONS):
+            with checked_topic("history", partitions) as topic:
+                run_history(topic, job.seed, steps)
     return Verdict(world.digest(), "\n".join(failures) or None, dict(figures))

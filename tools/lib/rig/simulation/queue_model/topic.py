@@ -5,6 +5,7 @@ import time
 from collections import Counter
 from collections.abc import Sequence
 from typing import Any, Protocol
+from urllib.parse import urlencode
 
 from harness import Client, Response
 from rig.lab import Lab
@@ -25,7 +26,7 @@ class Topic:
 
     def __init__(self, lab: Lab, token: str, name: str, partitions: int, figures: Counter[str]) -> None:
         self.lab, self.token, self.partitions, self.figures = lab, token, partitions, figures
-        self.path = f"/v1/topics/{name}"
+        self.name, self.path = name, f"/v1/topics/{name}"
         self.clients = [Client(node.port, token, node.host, TIMEOUT_S) for node in lab.members]
         self.background: dict[str, BackgroundConsumer] = {}  # by group
         self._routes, self._numbers = random.Random(name), itertools.count()
@@ -42,8 +43,8 @@ class Topic:
         require(response.status < 300, "failed", f"{method} {path}: {response.status} {response.text}")
         return response.json if response.body else None
 
-    def items(self, path: str) -> list[Json]:
-        return self.any_client().items(f"{self.path}{path}?limit=100")
+    def items(self, path: str, **query: str) -> list[Json]:
+        return self.any_client().items(f"{self.path}{path}?{urlencode({'limit': 100, **query})}")
 
     def disconnect(self) -> None:
         for client in self.clients:
