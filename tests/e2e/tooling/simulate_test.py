@@ -95,7 +95,7 @@ def test_the_queue_model_accounts_for_every_message(simulate, seed, nodes):
 
 
 @pytest.mark.needs("history")
-@pytest.mark.parametrize("workload, seed, finding", [("webhook-jobs", 7, "delay: "), ("sqs-jobs", 4, "delay: "),
+@pytest.mark.parametrize("workload, seed, finding", [("webhook-jobs", 32, "delay: "), ("sqs-jobs", 4, "delay: "),
                                                      ("streamed-jobs", 1, "its caller got 404")])
 def test_the_queue_model_finds_a_bug_of_release_0_4_0(simulate, workload, seed, finding):
     assert finding in simulate(f"--search queue --seed {seed} --nodes 1 --only {workload}",

@@ -3,7 +3,7 @@ import random
 from collections.abc import Callable
 
 from rig.simulation.queue_model.jobs.job import Job
-from rig.simulation.queue_model.jobs.workers import HANGING_MAX, LEASE_S, FifoWorker, SqsWorker, Worker
+from rig.simulation.queue_model.jobs.workers import HANGING_MAX, LEASE_S, FifoWorker, SqsWorker, StreamWorker, Worker
 from rig.simulation.queue_model.ledger import Json
 
 ROUND_S = 0.1
@@ -54,6 +54,8 @@ class Plan:
         settings |= chance.choice(sizes)
         if chance.random() < 0.5 and self.supports(KEEP_ENDS):
             settings[KEEP_ENDS] = HOUR_MS
+        if isinstance(self.worker, StreamWorker):
+            settings["batch_retries"] = chance.random() < 0.5
         if self.has_tenants and chance.random() < 0.3 and self.supports("tenant_max_backlog"):
             settings["tenant_max_backlog"] = 10
         return settings

@@ -51,7 +51,7 @@ class Worker(ABC):
         return [self.inbox.popleft() for _ in range(len(self.inbox))]
 
     def is_spared(self) -> bool:
-        """Whether the manual lets belfry hold back all jobs now, because the worker seems to be down."""
+        """Whether the manual lets belfry hold back all jobs from this worker now."""
         return False
 
     @abstractmethod
@@ -83,6 +83,10 @@ class PollingWorker(ReceiptWorker):
 class StreamWorker(ReceiptWorker):
     is_pushed = True
 
+    def __init__(self, topic: Topic, chance: random.Random) -> None:
+        super().__init__(topic, chance)
+        self.suspects: dict[int, float] = {}  # the ends of their leases, by job
+
     def start(self) -> None:
         """A job that hangs uses credit until its lease ends, so the stream has some to spare."""
         node = self.topic.any_client()
@@ -98,6 +102,17 @@ class StreamWorker(ReceiptWorker):
         with contextlib.suppress(OSError, http.client.HTTPException):
             for message in streamed(response):
                 self.inbox.append(Delivery(message))
+                if message.get("alone"):
+                    self.suspects[message["body"]] = time.monotonic() + self.lease_s
+
+    def settle(self, verb: str, delivery: Delivery, job: Job) -> None:
+        self.suspects.pop(job.number, None)
+        super().settle(verb, delivery, job)
+
+    def is_spared(self) -> bool:
+        """A stream gets nothing beside a suspected poison message."""
+        return (not self.topic.ledger.settings.get("batch_retries")
+                and time.monotonic() < max(self.suspects.values(), default=0))
 
 
 class WebhookWorker(Worker):

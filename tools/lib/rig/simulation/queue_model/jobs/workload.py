@@ -25,6 +25,7 @@ from rig.simulation.queue_model.topic import Topic
 BYSTANDER = "bystander"  # a second group, which receives only at the end
 BATCH = 6
 VIEW_ROUNDS, VIEWED_JOBS = 14, 10
+CURE_ROUND_MAX = 400  # later than any bound on the delay
 ROUNDS_MAX = 6000
 
 
@@ -190,6 +191,7 @@ class Workload:
                 require(False, "delay", f"{job} and {len(waiting) - 1} others wait, for over {bound * ROUND_S:.1f} s; "
                                         f"held_by: {self.topic.call('GET', self.worker.path).get('held_by')}")
         self.is_cured |= self.round > max(ARRIVAL_ROUNDS) and all(job.is_bad for job in waiting)
+        self.is_cured |= self.round > CURE_ROUND_MAX
         if self.round > ROUNDS_MAX:
             require(False, "stuck", ", ".join(str(job) for job in self.jobs if time.monotonic() < job.over_by()))
 
