@@ -2,6 +2,7 @@
 #include "node/core/sibling_routes.h"
 
 #include "actors/auth/identity.h"
+#include "actors/auth/sign_in_code.h"
 #include "actors/facades/facade.h"
 #include "node/core/operation_names.h"
 
@@ -32,6 +33,7 @@ static bool is_configured(const struct config *config, const struct op *op)
     switch (op->tag) {
     case AUTH_OIDC_LOGIN: return config->oidc_issuer[0] != 0;
     case AUTH_LDAP_LOGIN: return config->ldap_url[0] != 0;
+    case AUTH_CODE_LOGIN: return config->email_sign_in;
     default: return true;
     }
 }

@@ -10,6 +10,7 @@
 #include "actors/reminders/body.h"
 #include "actors/reminders/record.h"
 #include "actors/reminders/reminders.h"
+#include "actors/services/account_rules.h"
 #include "actors/services/idempotency.h"
 #include "actors/services/identity_ask.h"
 #include "actors/services/known_usage.h"
@@ -263,6 +264,7 @@ static void service_ask(struct procedure *procedure, uint32_t service, void *req
     case SERVICE_STAMP: token->claims.stamp_ms = procedure->now_ms; return;
     case SERVICE_SIGN_FACADE: token->err = service_sign_facade(procedure, &token->claims, token->out); return;
     case SERVICE_SIGN_IN_POLICY:
+    case SERVICE_ACCOUNT_RULES:
     case SERVICE_IDEMPOTENCY:
     case SERVICE_UNREACHABLE:
     case SERVICE_KNOWN_USAGE: return;

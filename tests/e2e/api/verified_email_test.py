@@ -17,7 +17,8 @@ from ws import Refused, Socket
 FACADES = "beep", "chat", "minitwit", "minitwit-api", "remindme", "sqs", "tasks"
 OPEN = {"logOut", "listSessions", "endSession", "getMe", "deleteMe", "deleteMeWithPassword", "exportMe",
         "changePassword", "getEmail", "putEmail", "askVerification", "listApiKeys", "revokeApiKey",
-        "listAppPasswords", "endAppPassword", "listIdentities", "endIdentity"}
+        "listAppPasswords", "endAppPassword", "listIdentities", "endIdentity", "listCredentialTypes",
+        "revokeCredentials"}
 
 smtp = closing_fixture(MailServer)
 

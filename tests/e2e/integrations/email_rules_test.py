@@ -27,7 +27,7 @@ def node(smtp, tmp_path_factory):
     (templates / "verify-email.txt.bak").touch()
     (templates / "reset-password.tmpl").touch()
     with contextlib.closing(Node("--partitions", "3", "--mail-templates", str(templates), *smtp.flags)) as made:
-        administrator(made.start("--limits", "read=off"))
+        administrator(made.start("--limits", "read=off", "--email-sign-in"))
         yield made
 
 
@@ -60,6 +60,8 @@ def test_a_mailbox_gets_ten_emails_an_hour_from_all_accounts_and_still_its_reset
 
     own, tagged = smtp.to(spellings[0]), smtp.to(spellings[2])
     ok(users[0].post("/v1/auth/email", {"token": token(own[-1], "email")}))
+    ok(users[0].post("/v1/auth/code", {"email": spellings[0]}))
+    wait("the sign-in code is dropped too", lambda: node.log_text().count("email_rate_limited") == 6)
     ok(users[0].post("/v1/auth/forgot", {"email": spellings[0]}))
     assert token(smtp.wait(spellings[0], len(own) + 1), "password")
     drain(root)

@@ -19,6 +19,7 @@ function reloadWhenVerified() {
 
 export function View() {
   useEffect(reloadWhenVerified, [])
-  return html`<h1>belfry</h1><p class="lead" role="status">${explain({ code: "email_unverified" })}</p><${Email} /><${Data} />
+  return html`<h1>belfry</h1><p class="lead" role="status">${explain({ code: "email_unverified" })}</p>
+    <${Email} /><${Data} />
     <p class="buttons"><button type="button" onClick=${() => signOut(false)}>${say("signOut")}</button></p>`
 }
