@@ -22,6 +22,8 @@ RESOURCES: dict[str, tuple[str, str, Any, str]] = {
     "users": ("POST", "/users", {"username": "{fresh}", "password": PASSWORD}, "username"),
     "friends": ("GET", "/users/{users}", None, "username"),
     "accounts": ("GET", "/users/{users}", None, "id"),
+    "imported-users": ("POST", "/imported-users", {"users": [{"external_id": "{fresh}", "username": "{fresh}"}]},
+                       "results.0.external_id"),
     "api-keys": ("POST", "/api-keys", {"name": "a"}, "id"),
     "app-passwords": ("POST", "/users/me/app-passwords", {"name": "a", "password": PASSWORD}, "id"),
     "refresh": ("POST", "/auth/login", {"login": "{me}", "password": PASSWORD}, "refresh_token"),
