@@ -7,6 +7,7 @@ from account_links import NEW_PASSWORD
 from chat_users import PASSWORD
 from console_users import Tab
 from credential_site import Owner, credential_site, next_mailed
+from harness import free_ports
 from harness.browser import Browser
 
 pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
@@ -14,7 +15,8 @@ pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser
 
 def test_a_user_gets_their_account_back():
     with credential_site() as site, contextlib.closing(Browser()) as browser:
-        origin = f"http://127.0.0.1:{site.port}"
+        site.listen = f"127.0.0.1:{free_ports(1)[0]}"
+        origin = "http://" + site.listen
         site.stop()
         site.start("--email-sign-in", "--public-url", origin)
         ada = Owner(site)
