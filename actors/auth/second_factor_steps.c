@@ -62,7 +62,7 @@ static enum err verify(struct procedure *p)
         return OK;
     }
     if (!FIELD_HAS(begin_factor_fields, in, struct factor_in, password)) {
-        return reply_invalid(p->reply, "/password", "required", "Enter your password");
+        return reply_invalid(p->reply, "/password", "required", "This field is required");
     }
     return change_verify(p, in->password, &account);
 }

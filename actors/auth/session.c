@@ -197,7 +197,7 @@ enum err sessions_list(struct procedure *p, struct id account)
     struct rows *rows = procedure_rows(p, id_partition(account));
     struct reply *reply = p->reply;
     struct session_limits limits;
-    (void)session_limits_get(p, &limits);
+    bool is_limited = session_limits_get(p, &limits);
     struct walk walk = walk_of(rows, TABLE_SESSION, id_bytes(&account));
     struct bytes key, value;
     enum err err;
@@ -207,8 +207,10 @@ enum err sessions_list(struct procedure *p, struct id account)
         struct buf packed = {0};
         TRY(field_unpack(session_fields, value, &session));
         int64_t expires_ms = session_expires_ms(&session, &limits);
-        FIELD_SET(session_fields, &session, struct session, expires_at,
-                  session.used_at + (expires_ms - session.exchanged_ms));
+        if (is_limited) {
+            FIELD_SET(session_fields, &session, struct session, expires_at,
+                      session.used_at + (expires_ms - session.exchanged_ms));
+        }
         if (expires_ms < p->now_ms) {
             FIELD_SET(session_fields, &session, struct session, expired, true);
             err = find_subscription(rows, account, session.id);

@@ -1,17 +1,18 @@
 #include "node/admin/link_page.h"
 
+#include "actors/features.h"
 #include "node/api/responses/html.h"
+#include "node/core/upgrade.h"
 
-static const char content[] =
-    "<h1><img src=/favicon.ico alt=''>belfry</h1>\n"
-    "<form hidden>\n"
-    "<p><label>New password: <input name=new type=password minlength=8 required "
-    "autocomplete=new-password></label>\n"
-    "<p><label><input name=revoke type=checkbox checked> Also revoke all other access: API keys, linked identities, "
-    "the calendar feed, webhooks, invitations, schedules and scripts</label>\n"
-    "<p><button></button>\n"
-    "</form>\n"
-    "<p id=said>This page needs JavaScript, and a link from an email.\n";
+#define CONTENT(box_state)                                                                                            \
+    "<h1><img src=/favicon.ico alt=''>belfry</h1>\n"                                                                  \
+    "<form hidden>\n"                                                                                                 \
+    "<p><label>New password: <input name=new type=password minlength=8 required autocomplete=new-password></label>\n" \
+    "<p><label><input name=revoke type=checkbox " box_state "> Also revoke all other access: API keys, "              \
+    "linked identities, the calendar feed, webhooks, invitations, schedules and scripts</label>\n"                    \
+    "<p><button></button>\n"                                                                                          \
+    "</form>\n"                                                                                                       \
+    "<p id=said>This page needs JavaScript, and a link from an email.\n"
 
 static const char script[] =
     "const [what, token] = location.hash.slice(1).split('='), form = document.forms[0]\n"
@@ -41,15 +42,13 @@ static const char script[] =
     "  form.hidden = answer !== null && (answer.ok || answer.status === 401)\n"
     "  said.textContent = answer === null ? 'The server cannot be reached. Try again.' : answer.ok ? link.done :\n"
     "    answer.status === 401 ? 'This link has expired or was already used. Request a new one.' :\n"
-    "    await answer.json().then(problem => problem.code === 'upgrading' ?\n"
-    "      'Other access cannot be revoked during an upgrade. Untick the box, or try again later.' :\n"
-    "      problem.errors?.[0].detail ?? problem.detail ?? problem.title)\n"
+    "    await answer.json().then(problem => problem.errors?.[0].detail ?? problem.detail ?? problem.title)\n"
     "}\n";
 
 int link_page(struct node *node, const struct http_request *request, struct page_out *out)
 {
-    (void)node;
+    bool can_revoke = upgrade_is_unknown(node) || upgrade_version(node) >= CREDENTIALS_SINCE;
     (void)request;
     out->kept_s = PAGE_KEPT_SHORTLY;
-    return html_script_page(out, "belfry", content, script);
+    return html_script_page(out, "belfry", can_revoke ? CONTENT("checked") : CONTENT("disabled"), script);
 }

@@ -46,6 +46,19 @@ def test_revoking_needs_the_password_and_keeps_the_present_way_in(site):
     ada.sign_in(site)
 
 
+def test_revoking_leaves_an_account_without_a_password_a_way_in(site):
+    for login in "first", "second":
+        site.directory.add_user(login)
+    alan = site.client(site.sign_in_by_ldap("first").json["access_token"])
+    first, = alan.items("/v1/users/me/identities")
+    second = expect(alan.post("/v1/users/me/identities/ldap", {"login": "second", "password": "secret"}), 201)
+    expect(alan.delete("/v1/users/me/identities/" + first["id"]), 204)
+    assert alan.post("/v1" + REVOKE, {}).code == "recent_sign_in_required"
+    alan = site.client(site.sign_in_by_ldap("second").json["access_token"])
+    expect(alan.post("/v1" + REVOKE, {}), 204)
+    assert alan.items("/v1/users/me/identities") == [second]
+
+
 def test_a_sweep_of_several_commands_spares_other_users(site):
     ada, bob = Owner(site, verifies=False), Owner(site, verifies=False)
     gardens = [Community(ada) for _ in range(12)]

@@ -1,4 +1,6 @@
 """Idle and total lifetimes of sessions, and sessions whose reason has gone."""
+from datetime import datetime
+
 import pytest
 
 from beep import Beep
@@ -45,6 +47,8 @@ def test_an_idle_session_ends_with_all_its_tokens(strict):
     session, browser = new_session(ada), at_beep(ada)
     tasks.token = expect(tasks.post("/users/login", {"email": ada.name, "password": PASSWORD}), 200)["token"]
     assert session["expires_in"] == 600
+    listed = ada.items("/auth/sessions")[0]
+    assert (datetime.fromisoformat(listed["expires_at"]) - datetime.fromisoformat(listed["used_at"])).seconds == 1200
     advance(strict, minutes=21)
     assert not refreshes(strict, session)
     assert browser.get("/users/@me").status == tasks.get("/tasks").status == 401

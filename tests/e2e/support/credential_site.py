@@ -70,7 +70,7 @@ class Owner(Account):
 
     def verify(self) -> None:
         mail = wait("the verification email", lambda: self.site.smtp.messages(self.address))[0]
-        expect(self.site.post("email", token=re.findall(r"#email=([\w-]+)", mail.get_content())[0]), 204)
+        expect(self.site.post("email", token=re.findall(r"#email=([\w-]+)", str(mail.get_payload()))[0]), 204)
 
     def _request(self, path: str, pattern: str) -> str:
         return next_mailed(self.site.smtp, self.address, pattern,
@@ -86,7 +86,7 @@ class Owner(Account):
         settle(self.site)
         mail, = wait(subject, lambda: [one for one in self.site.smtp.messages(self.address)
                                        if one["Subject"] == subject])
-        return str(mail.get_content())
+        return str(mail.get_payload())
 
     def link_identity(self, login: str) -> str:
         self.site.directory.add_user(login)

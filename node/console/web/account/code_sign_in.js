@@ -29,7 +29,8 @@ function CodeForm({ email }) {
       inputmode="numeric" required />
     ${needsFactor && html`<${Field} name="second_factor_code" label=${say("code")} hint=${say("codeHint")}
       error=${isWrongFactor && explain(problem)} autocomplete="one-time-code" required />`}
-    ${problem && !codeError && !isAsked && !isWrongFactor && html`<p class="error" role="alert">${explain(problem)}</p>`}
+    ${problem && !codeError && !isAsked && !isWrongFactor &&
+      html`<p class="error" role="alert">${explain(problem)}</p>`}
     <button disabled=${busy}>${say("signIn")}</button></form>
     <p><button type="button" class="quiet wide" onClick=${resend}>${say("sendNewCode")}</button></p>`
 }
@@ -38,5 +39,6 @@ export function View({ back }) {
   const [email, setEmail] = useState("")
   return html`<h2>${say("signInByCode")}</h2>
     ${email ? html`<${CodeForm} email=${email} />` : html`<${AddressForm} onSent=${setEmail} />`}
-    <p><button type="button" class="quiet wide" onClick=${email ? () => setEmail("") : back}>${say("back")}</button></p>`
+    <p><button type="button" class="quiet wide"
+      onClick=${email ? () => setEmail("") : back}>${say("back")}</button></p>`
 }

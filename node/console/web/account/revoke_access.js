@@ -17,7 +17,8 @@ export function Identities() {
   })
   return all?.items.length > 0 && html`<section class="card"><h2>${say("linkedIdentities")}</h2>
     <ul class="sessions">${all.items.map(one => html`<li key=${one.id}><bdi>${one.name}</bdi>
-      <time datetime=${one.created_at} title=${inFull(new Date(one.created_at))}>${past(new Date(one.created_at))}</time>
+      <time datetime=${one.created_at}
+        title=${inFull(new Date(one.created_at))}>${past(new Date(one.created_at))}</time>
       <button type="button" class="second" onClick=${() => unlink(one)}>${say("unlinkIdentity")}</button></li>`)}
     </ul></section>`
 }
