@@ -29,10 +29,11 @@ static enum err check_publisher(struct queue *queue, struct bytes row)
                          "Only the message's publisher, the topic's owner or an administrator can cancel it");
 }
 
+static const struct dead_ask deletion = {.verb = DEAD_PURGE};
+
 /* With the copies that came back from another topic. */
 static enum err erase_available(struct queue *queue, uint64_t number)
 {
-    static const struct dead_ask deletion = {.verb = DEAD_PURGE};
     TRY(queue_erase_now(queue, number));
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         enum err err = group->state.returned > 0 ? routing_slip_settle_returned(queue, group, &deletion, number) : OK;
@@ -79,12 +80,28 @@ enum err cancel_message(struct queue *queue, const struct cancel_ask *in)
     return queue_release_dedup_id(queue, id);
 }
 
+/* A copy that came back from another topic outlasts its message. Only the record still has its number. */
+static enum err erase_returned_copies(struct queue *queue, uint64_t id)
+{
+    TRY(queue_all_groups(queue));
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        struct job_record record;
+        enum err err = group->state.returned > 0 ? job_record_find(queue, id, group->gid, &record) : ERR_NOT_FOUND;
+        if (err == OK) {
+            err = routing_slip_settle_returned(queue, group, &deletion, (uint64_t)record.number);
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+    }
+    return OK;
+}
+
 /* A topic with only the records for waiting requests still responds with 404. */
 static enum err erase_records(struct queue *queue, uint64_t id)
 {
     if (queue->state.ends.bytes == 0 || !topic_allows(&queue->topic, &queue->ctx->caller, USE_MANAGE)) {
         return ERR_NOT_FOUND;
     }
+    TRY(erase_returned_copies(queue, id));
     return job_records_erase_next(queue, id, id + 1);
 }
 

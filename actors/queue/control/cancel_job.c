@@ -53,17 +53,26 @@ static enum err find_in_group(struct queue *queue, struct queue_group *group, ui
     return OK;
 }
 
+/* The record for all groups also serves those that do not exist yet. It is left out if a group has run the job to its
+ * end, since that group would see it after a seek. */
 static enum err cancel(struct queue *queue, uint64_t id, const struct found_jobs *found)
 {
-    const bool is_delayed = found->jobs[0].state == STATUS_DELAYED;
-    for (size_t i = 0; i < (is_delayed ? 1 : found->len); i++) {
-        struct queue_group *group = is_delayed ? NULL : found->jobs[i].in;
-        struct job_view view;
-        TRY(job_view_find(queue, group, id, &found->jobs[i].flight, &view));
+    const bool is_in_groups = found->jobs[0].in != NULL && found->jobs[0].state != STATUS_DELAYED;
+    bool has_ended = false;
+    struct job_view view;
+    for (size_t i = 0; is_in_groups && i < found->len; i++) {
+        TRY(job_view_find(queue, found->jobs[i].in, id, &found->jobs[i].flight, &view));
         if (!job_status_is_final(view.status)) {
             view.status = STATUS_CANCELLED;
+        } else if (view.status != STATUS_SKIPPED) {
+            has_ended = true;
         }
-        TRY(job_end_record(queue, group, &view, RECORD_FOR_CANCEL));
+        TRY(job_end_record(queue, found->jobs[i].in, &view, RECORD_FOR_CANCEL));
+    }
+    if (!has_ended) {
+        TRY(job_view_find(queue, NULL, id, NULL, &view));
+        view.status = STATUS_CANCELLED;
+        TRY(job_end_record(queue, NULL, &view, RECORD_FOR_CANCEL));
     }
     return cancel_message(queue, &(struct cancel_ask){.message = (int64_t)id, .force = true, .interrupt = true});
 }

@@ -185,6 +185,17 @@ def test_a_purge_or_a_forced_deletion_erases_the_result(ada, method, path, retai
     assert end(topic, job) == 404 and "result_bytes" not in topic.get()
 
 
+@pytest.mark.parametrize("fields", [{}, {"delay_ms": 1}])
+def test_a_forced_deletion_erases_an_undeliverable_copy_with_the_record(node, ada, fields):
+    topic = Topic(ada, retain_acked=False, **RESULTS)
+    job, = topic.publish("secret", destinations=["typo"], **fields)
+    succeed(topic, topic.take())
+    settle(node)
+    assert end(topic, job) == "dead"
+    call(topic, "DELETE", f"/messages/{job}?force=true")
+    assert (end(topic, job), topic.get("/groups/g/dead-letters")["items"]) == (404, [])
+
+
 def test_the_purge_of_a_tenant_erases_only_its_results(ada):
     topic = Topic(ada, retain_acked=False, **RESULTS)
     jobs = [topic.publish("job", tenant=tenant)[0] for tenant in "ab"]
@@ -243,6 +254,17 @@ def test_a_cancellation_in_time_wakes_the_caller_and_can_be_repeated(node, ada, 
     expect(ada.post(f"{topic.path}/messages/{job}0/cancel"), 404)
 
 
+def test_a_cancellation_shows_in_a_group_whose_workers_have_not_started(node, ada):
+    topic = Topic(ada)
+    call(topic, "PUT", "/groups/h", {})
+    job, = topic.publish("job")
+    with waiting(node, ada, topic, job) as response:
+        assert cancel(topic, job) == (True, "ready", {"h": "ready"})
+        assert response().json == {"id": job, "state": "cancelled", "finished": True}
+    call(topic, "POST", "/groups/h/seek", {"to": "start"})
+    assert cancel(topic, job) == (True, "cancelled", {"h": "cancelled"})
+
+
 def test_a_cancellation_leaves_a_finished_job_its_result(node, ada):
     topic = Topic(ada)
     job, = topic.publish("job")
@@ -253,6 +275,8 @@ def test_a_cancellation_leaves_a_finished_job_its_result(node, ada):
     assert cancel(topic, job) == (True, "done", {"g": "done", "h": "in_flight"})
     assert (topic.settle("extend", held, "h"), topic.settle("nack", held, "h")) == ("cancelled", "ok")
     assert (end(topic, job, "result"), end(topic, job, group="h")) == (("done", 1), "cancelled")
+    call(topic, "POST", "/groups/g/seek", {"to": "end"})
+    assert end(topic, job) == 404
 
 
 # ---- unique jobs ----
