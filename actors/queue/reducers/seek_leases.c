@@ -5,7 +5,8 @@
 #include "actors/queue/tenants/tenant.h"
 #include "actors/queue/tenants/tenant_settings.h"
 
-/* The lease also counts for its tenant, if it has one. */
+/* The lease also counts for its tenant, if it has one. After several seeks a message can have several leases. They share
+ * one ROW_TENANT_OF, which the first to end erases, so they count once: the others would never be subtracted. */
 static enum err copy_tenant(struct queue *queue, struct queue_group *group, struct queue_group *old, uint64_t number)
 {
     struct queue_key key = tenant_key(queue, group, ROW_TENANT_OF, number | SEEK_LEASE), value = {.len = 0};
@@ -14,6 +15,12 @@ static enum err copy_tenant(struct queue *queue, struct queue_group *group, stru
     enum err err = queue_group_has_tenants(old) ? tenant_of(queue, old, number, &hash) : ERR_NOT_FOUND;
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
+    }
+    if (queue->ctx->known >= TENANT_CONTROL_SINCE) {
+        err = tenant_of(queue, group, number | SEEK_LEASE, &hash);
+        if (err != ERR_NOT_FOUND) {
+            return err;
+        }
     }
     key_u64_add(&value, hash);
     TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), key_of(&value)));

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "actors/queue/reducers/message_state.h"
+#include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/delivery.h"
 #include "actors/queue/tenants/tenant_backlog.h"
 #include "actors/queue/tenants/tenant_settings.h"
@@ -17,7 +18,7 @@ struct tenant_audit {
     struct topic_tenants topic;
     struct tenant_counts counts;
     struct tenant_control control;
-    int64_t entries, heads, taken, tickets, indexes[TENANT_INDEXES];
+    int64_t entries, heads, taken, seek_leases, tickets, indexes[TENANT_INDEXES];
     /* For each place, the sum of the hashes of its messages' tenants, less what the tenants' counters make of it. */
     uint64_t balances[TENANT_IN_FLIGHT + 1], untaken_balance;
 };
@@ -170,9 +171,24 @@ static enum err check_delivery(struct tenant_audit *audit, struct bytes rest, st
     (void)value;
     TRY(delivery_open(audit->queue, audit->group->gid, key_read_u64(rest.ptr), key_read_u64(rest.ptr + 8), &delivery));
     for (size_t i = 0; i < delivery.len; i++) {
-        TRY(check_taken(audit, delivery.entries[i].number, TENANT_IN_FLIGHT));
+        const bool is_seek_lease = (delivery.entries[i].number & SEEK_LEASE) != 0;
+        audit->seek_leases += is_seek_lease;
+        TRY(is_seek_lease ? OK : check_taken(audit, delivery.entries[i].number, TENANT_IN_FLIGHT));
     }
     return OK;
+}
+
+/* A message's leases from before seeks count once for its tenant, so they are checked by their shared row. */
+static enum err check_seek_lease(struct tenant_audit *audit, struct bytes rest, struct bytes value)
+{
+    const uint64_t number = key_read_u64(rest.ptr);
+    (void)value;
+    if ((number & SEEK_LEASE) == 0) {
+        return OK;
+    }
+    MUST(audit->seek_leases > 0);
+    audit->seek_leases--;
+    return check_taken(audit, number, TENANT_IN_FLIGHT);
 }
 
 /* A check has no time, so a rate log counts as it was stored. */
@@ -253,6 +269,7 @@ enum err tenants_check_group(struct queue *queue, struct queue_group *group)
     if (queue_has_tenants(queue) || queue_group_has_tenants(group)) {
         TRY(visit_rows(&audit, TABLE_QUEUE_GROUP, group_prefix(&audit, ROW_PENDING), check_pending));
         TRY(visit_rows(&audit, TABLE_QUEUE_GROUP, group_prefix(&audit, ROW_DELIVERY), check_delivery));
+        TRY(visit_rows(&audit, TABLE_QUEUE_GROUP, group_prefix(&audit, ROW_TENANT_OF), check_seek_lease));
     }
     return check_sums(&audit);
 }

@@ -105,6 +105,18 @@ def test_settings_outlast_a_seek_but_not_their_group(topic):
     assert tenants(topic.drain()) == "aabbcc"
 
 
+def test_a_job_that_runs_through_two_seeks_frees_its_tenant(topic):
+    topic.treat("a", max_in_flight=2)
+    topic.fill("ab")
+    running = []
+    for _ in range(2):
+        running += [job for job in topic.drain() if job["tenant"] == "a"]
+        topic.post("/groups/g/seek", to="start")
+    assert [topic.settle("ack", job) for job in running] == ["gone", "gone"]
+    topic.fill("a", 2)
+    assert tenants(topic.drain()) == "aab"
+
+
 def test_a_pause_holds_one_tenant_in_one_group(node, topic):
     topic.put("/groups/g", tenant_max_in_flight=2)
     *_, last = topic.fill("a", 4)
