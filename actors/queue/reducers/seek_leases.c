@@ -5,7 +5,7 @@
 #include "actors/queue/tenants/tenant.h"
 #include "actors/queue/tenants/tenant_settings.h"
 
-/* The lease also counts for its tenant, if it has one. After several seeks a message can have several leases. They share
+/* The lease also counts for its tenant, if it has one. After several seeks a message can have many leases. They share
  * one ROW_TENANT_OF, which the first to end erases, so they count once: the others would never be subtracted. */
 static enum err copy_tenant(struct queue *queue, struct queue_group *group, struct queue_group *old, uint64_t number)
 {
