@@ -8,6 +8,9 @@
 /* Retries pile up during a long outage, and are postponed again and again. The wait grows with their number, which
  * bounds that work. */
 enum { POSTPONE_MS_EACH = 20, POSTPONE_MS_MAX = 5 * 60 * 1000 };
+/* The first retry to return is a webhook's probe. Those with fewer attempts return sooner, or else the oldest message
+ * would get every probe, though it is the least likely to succeed. */
+enum { STAGGER_MS = 100, STAGGER_STEPS_MAX = 15 };
 
 static bool has_reached(uint32_t attempts, int64_t limit)
 {
@@ -35,9 +38,10 @@ enum err retry_postpone(struct queue *queue, struct queue_group *group, uint64_t
                         int64_t wait_ms)
 {
     const int64_t by_count_ms = (int64_t)(group->state.ready + group->state.waiting) * POSTPONE_MS_EACH;
+    const int64_t stagger_ms = MIN((int64_t)pending.attempts - 1, STAGGER_STEPS_MAX) * STAGGER_MS;
     TRY(queue_group_unpend(queue, group, number, &pending));
     pending.state = PENDING_WAITING;
     pending.flags |= PENDING_HIDDEN;
-    pending.until = queue->ctx->now_ms + MAX(wait_ms, MIN(by_count_ms, POSTPONE_MS_MAX));
+    pending.until = queue->ctx->now_ms + MAX(wait_ms, MIN(by_count_ms, POSTPONE_MS_MAX)) + stagger_ms;
     return queue_group_pend(queue, group, number, &pending);
 }

@@ -165,3 +165,30 @@ def test_running_requests_are_settled_after_a_change_of_the_webhook(hook):
     expect(replaced.owner.put(replaced.path + "/webhook", {"url": replaced.receiver.url + "2"}), 200)
     time.sleep(3)
     assert deleted.get()["acked"] == replaced.get()["acked"] == 1 and "disabled_at" not in replaced.get("/webhook")
+
+
+def test_a_first_retry_precedes_those_that_keep_failing(hook):
+    statuses = iter([500])
+    made = hook(["bad"] * 3, lambda body: 500 if body == "bad" else next(statuses, 204), retry_ms=100)
+    time.sleep(30)
+    made.publish(["unlucky"])
+    made.takes(1, 35)
+
+
+def test_running_requests_outlast_their_group_topic_and_node(node, hook):
+    def respond(body):
+        time.sleep(4)
+        return 204 if body == "a" else (429, {"Retry-After": "60"})
+    hooks = [hook(of_tenants(a=2, b=2), respond, {"partitions": 2}, retry_after_per_tenant=True) for _ in range(4)]
+    group, topic, sought, kept = hooks
+    time.sleep(2)
+    expect(group.owner.delete(group.path), 204)
+    expect(topic.owner.delete(topic.topic), 204)
+    assert sought.owner.post(sought.path + "/seek", {"to": "end"}).status < 300
+    time.sleep(5)
+    expect(group.owner.get(group.path), 404)
+    assert [len(each.receiver.requests) for each in hooks] == [4] * 4 and kept.get()["acked"] == 2
+    kept.publish(["a"])
+    time.sleep(1)
+    node.stop()
+    operate(node, "verify")
