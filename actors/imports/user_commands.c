@@ -1,6 +1,7 @@
 /* The reducers that reserve the names of imported users, store their accounts, and close the reservations. */
 #include "actors/imports/user_commands.h"
 
+#include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
 #include "actors/imports/user_merge.h"
 #include "actors/shared/packed_row.h"
@@ -167,6 +168,17 @@ static enum err set_disabled(struct command_context *ctx, bool disabled)
     return err;
 }
 
+/* The account already has the imported hash, which must outlast the end of the old password. */
+static enum err end_old_credentials(struct command_context *ctx, struct account *account)
+{
+    struct bytes hash = account->password;
+    TRY(credentials_end(ctx, &(struct credential_change){.event = ON_NEW_PASSWORD, .account = account}));
+    if (hash.len > 0) {
+        FIELD_SET(account_fields, account, struct account, password, hash);
+    }
+    return OK;
+}
+
 static enum err apply_write(struct command_context *ctx, const struct user_write *write)
 {
     struct user_merge merge;
@@ -176,6 +188,9 @@ static enum err apply_write(struct command_context *ctx, const struct user_write
     TRY(user_merge(ctx->rows, write->account, &write->user, ctx->arena, &merge));
     if (!merge.has_changes) {
         return OK;
+    }
+    if (merge.replaces_password) {
+        TRY(end_old_credentials(ctx, &merge.account));
     }
     TRY(store_account(ctx, &merge.account));
     if (merge.verifies_email) {

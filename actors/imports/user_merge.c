@@ -77,8 +77,11 @@ static bool take_value(enum merged_field field, const struct imported_user *user
     case VERIFIED:
         merge->verifies_email = user->email_verified && bytes_eq(user->email, merge->account.email);
         return merge->verifies_email;
-    default: copy_text(field, user, &merge->account); return true;
+    case PASSWORD: merge->replaces_password = true; break;
+    default: break;
     }
+    copy_text(field, user, &merge->account);
+    return true;
 }
 
 /* Returns false for a conflict. Its base stays, so each later import reports it too. */
@@ -103,6 +106,7 @@ static void merge_fields(const struct imported_user *user, struct merge_base *ba
                          struct user_merge *merge)
 {
     struct buf kept = {0};
+    const struct merge_base earlier = *base;
     /* The id may be another application's, whose user must not set this account's password. */
     if (!merge_field(USERNAME, user, base->digests[USERNAME], arena, merge) ||
         !merge_field(EMAIL, user, base->digests[EMAIL], arena, merge)) {
@@ -111,6 +115,10 @@ static void merge_fields(const struct imported_user *user, struct merge_base *ba
         merge->detail = "This id was imported with another username or email address. If it is the same user, change "
                         "the account in belfry, and import again";
         return;
+    }
+    if (!is_same(earlier.digests[EMAIL], base->digests[EMAIL])) { /* no import has verified the new address */
+        struct digest unverified = digest_at(VERIFIED, &(bool){false}, 0, arena);
+        memcpy(base->digests[VERIFIED], unverified.b, BASE_DIGEST_BYTES);
     }
     for (enum merged_field field = PASSWORD; field < MERGED_FIELDS; field++) {
         if (!merge_field(field, user, base->digests[field], arena, merge)) {

@@ -17,7 +17,7 @@ struct user_merge {
     uint64_t tag;           /* of the account's row before the merge */
     bool has_changes;       /* the following must be stored */
     struct account account; /* with the merged texts and the new base */
-    bool toggles_disabled, verifies_email;
+    bool replaces_password, toggles_disabled, verifies_email;
 };
 
 /* Fills a new account with the user's values, and with their base. Both functions take a normalized user. */

@@ -13,6 +13,7 @@
 #include "node/base/map.h"
 #include "node/cli/operator.h"
 #include "node/codec/json_parse.h"
+#include "node/codec/json_tree.h"
 #include "node/import/operator_import_report.h"
 #include "node/import/user_columns.h"
 #include "node/import/user_file.h"
@@ -200,6 +201,19 @@ static const char *check_unique(struct user_import *import, const struct importe
     return NULL;
 }
 
+/* A request nests the user two levels deeper. Returns a fault, or NULL. */
+static const char *check_depth(const char *json, struct arena *arena)
+{
+    struct json_tree tree = {0};
+    struct buf nested = {0};
+    const char *detail = NULL;
+    buf_printf(&nested, "[[%s]]", json);
+    bool is_valid = json_tree_parse(&tree, buf_bytes(&nested), arena, &detail);
+    json_tree_close(&tree);
+    buf_free(&nested);
+    return is_valid ? NULL : detail;
+}
+
 /* Checks as the node would, which refuses a whole request for one value that is too long. Returns a fault, or NULL. */
 static const char *check_user(struct user_import *import, const char *json, struct arena *arena)
 {
@@ -218,6 +232,9 @@ static const char *check_user(struct user_import *import, const char *json, stru
         return "The user has no id";
     }
     const char *fault = imported_user_normalize(&user, arena);
+    if (fault == NULL && user.claims.len > 0) {
+        fault = check_depth(json, arena);
+    }
     return fault != NULL ? fault : check_unique(import, &user, arena);
 }
 

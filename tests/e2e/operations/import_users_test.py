@@ -275,6 +275,38 @@ def test_the_same_id_of_another_application_takes_no_account(node, root):
     assert run(node, [other])[0] == {"updated": 1}
 
 
+def test_a_new_hash_ends_what_a_new_password_ends(node, root):
+    run(node, [user("changer"), user("keeper")])
+    links = [expect(root.post(f"/v1/users/{name}/password-link"), 201)["token"] for name in ("changer", "keeper")]
+    assert run(node, [user("changer", password_hash=BCRYPT), user("keeper", last_name="New")])[0] == {"updated": 2}
+    ended, kept = (root.post("/v1/auth/password", {"token": link, "new": PASSWORD}) for link in links)
+    expect(kept, 204)
+    assert expect(ended, 401)["code"] == "invalid_link"
+    assert login(node, "changer", "U*U").status == 200
+
+
+def test_a_changed_address_is_verified_if_the_file_says_so(node, root):
+    run(node, [user("mover"), user("stayer")])
+    for name in "mover", "stayer":
+        expect(root.put(f"/v1/users/{name}/email", {"email": name + "@example.com"}), 204)
+    assert run(node, [user("mover", email="mover@example.com"), user("stayer")])[0] == {"updated": 1, "unchanged": 1}
+    assert account(root, "mover")["email_verified"] and not account(root, "stayer")["email_verified"]
+
+
+def test_deeply_nested_claims_stop_no_other_line(node):
+    users = [user(f"deep{depth}", claims={"a": json.loads("[" * depth + "]" * depth)}) for depth in range(28, 32)]
+    counts, report = run(node, users, status=1)
+    assert counts == {"created": 1, "refused": 3} and report.count("nested too deeply") == 3
+
+
+def test_a_full_request_disables_its_users(node, root):
+    for disabled, outcome in (False, "created"), (True, "updated"):
+        users = [user(f"full{number}", disabled=disabled, password_hash="" if disabled else HASH,
+                      email_verified=disabled, claims={"a": "x" * 1016}) for number in range(100)]
+        assert run(node, users)[0] == {outcome: 100}
+    assert account(root, "full99")["disabled"] and login(node, "full99").code == "invalid_credentials"
+
+
 def test_concurrent_imports_create_each_user_once(node, root):
     users = [user(f"many{number}") for number in range(1000)]
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
