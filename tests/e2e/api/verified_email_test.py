@@ -106,6 +106,15 @@ def test_facades_and_earlier_keys_wait_for_the_verification(node, smtp):
     open_chat_socket()
 
 
+def test_beep_changes_the_password_before_the_verification(node):
+    node.signup("bea")
+    beep, login = Product(node.facades["beep"]), {"email": "bea@example.org", "password": PASSWORD}
+    ok(beep.post("/authentication/signin", login))
+    ok(beep.request("PATCH", "/authentication/password", {"oldPassword": PASSWORD, "newPassword": PASSWORD + "2"}))
+    ok(beep.post("/authentication/signin", login | {"password": PASSWORD + "2"}))
+    assert beep.get("/users").status == 403
+
+
 def test_minitwit_does_not_act_for_an_unverified_account(node):
     api, web = Product(node.facades["minitwit-api"]), Product(node.facades["minitwit"], form=True)
     gate = {"Authorization": "Basic " + base64.b64encode(b"simulator:super_safe!").decode()}
