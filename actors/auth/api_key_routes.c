@@ -5,6 +5,7 @@
 #include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/features.h"
 #include "actors/services/secrets.h"
 #include "actors/services/tokens.h"
@@ -179,6 +180,24 @@ static enum err check_administrators(struct procedure *p, const struct account *
     return OK;
 }
 
+/* A revocation between the request's authentication and its stamp has deleted the caller's session. The stamp is then
+ * the session's start, so that the command sees that revocation. A session that was only displaced passes. */
+static enum err backdate_if_session_ended(struct procedure *p)
+{
+    struct api_key_state *st = p->state;
+    const struct id me = p->caller.account;
+    struct session session;
+    if (!id_eq(st->command.account, me) || id_is_none(p->caller.session)) {
+        return OK;
+    }
+    enum err err = session_load(procedure_rows(p, id_partition(me)), me, p->caller.session, &session);
+    if (err == ERR_NOT_FOUND) {
+        API_KEY_COMMAND_SET(&st->command, stamp_ms, id_ms(p->caller.session));
+        return OK;
+    }
+    return err;
+}
+
 enum { CREATE_READ = 3 };
 
 static enum err put_key(struct procedure *p)
@@ -198,6 +217,7 @@ static enum err put_key(struct procedure *p)
     }
     TRY(st->command.administers ? check_administrators(p, &account) : OK);
     st->shared.username = arena_copy(p->arena, account.username);
+    TRY(backdate_if_session_ended(p));
     struct email email;
     TRY(email_read(procedure_rows(p, id_partition(account.id)), account.id, p->arena, &email));
     if (email.verified && p->known >= CREDENTIALS_SINCE) {

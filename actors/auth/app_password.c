@@ -67,6 +67,7 @@ enum err app_password_put(struct command_context *ctx, const void *raw, struct r
     memcpy(me.b, ctx->key.ptr, sizeof me.b);
     TRY(account_find(ctx->rows, me, &account));
     TRY(bytes_eq(account.password, in->password) ? OK : ERR_CONFLICT);
+    TRY(credential_check_creator(ctx));
     TRY(walk_count(ctx->rows, TABLE_APP_PASSWORD, ctx->key, &count));
     if (count >= LIMIT_APP_PASSWORDS) {
         return context_limit(ctx, ERR_LIMIT_REACHED, "An account can have at most %d app passwords: delete one first",

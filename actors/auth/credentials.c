@@ -2,8 +2,12 @@
 #include "actors/auth/credentials.h"
 
 #include "actors/auth/access.h"
+#include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
 #include "actors/auth/revoke_delegations.h"
+#include "actors/auth/session_lifetime.h"
+#include "actors/features.h"
+#include "node/base/walk.h"
 
 enum err credentials_end_local(struct command_context *ctx, const struct credential_change *change)
 {
@@ -41,6 +45,22 @@ enum err credentials_end(struct command_context *ctx, const struct credential_ch
 {
     TRY(credentials_end_local(ctx, change));
     return credentials_end_remote(ctx, change->event, change->account->id, change->kept_session);
+}
+
+enum err credential_check_creator(struct command_context *ctx)
+{
+    struct session session;
+    uint64_t sessions = 0;
+    if (ctx->known < CREDENTIALS_SINCE || id_is_none(ctx->caller.session)) {
+        return OK;
+    }
+    enum err err = session_load(ctx->rows, ctx->caller.account, ctx->caller.session, &session);
+    if (err != ERR_NOT_FOUND) {
+        return err;
+    }
+    /* A session that newer ones have displaced has no row either, but its token is valid. Revoking leaves fewer. */
+    TRY(walk_count(ctx->rows, TABLE_SESSION, id_bytes(&ctx->caller.account), &sessions));
+    return sessions >= LIMIT_SESSIONS ? OK : ERR_UNAUTHORIZED;
 }
 
 enum err credential_announce(struct command_context *ctx, struct id account, enum credential_type type)

@@ -85,6 +85,9 @@ enum err credentials_end_local(struct command_context *ctx, const struct credent
 /* The part in other partitions, as follow-ups. */
 enum err credentials_end_remote(struct command_context *ctx, enum credential_event event, struct id account,
                                 struct id kept_session) MUST_USE;
+/* Before a credential is created: the caller's session may have been revoked since its request was authenticated, and
+ * the new credential would outlast that. Errors: ERR_UNAUTHORIZED. */
+enum err credential_check_creator(struct command_context *ctx) MUST_USE;
 /* Queues the notice of a new credential. */
 enum err credential_announce(struct command_context *ctx, struct id account, enum credential_type type) MUST_USE;
 

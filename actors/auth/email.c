@@ -231,8 +231,9 @@ enum err email_change(struct command_context *ctx, const void *raw, struct reply
     TRY(ctx->key.len == sizeof id ? OK : ERR_BAD_REQUEST);
     memcpy(id.b, ctx->key.ptr, sizeof id.b);
     TRY(load_account(ctx->rows, id, ctx->arena, &account));
-    if (FIELD_HAS(email_ask_fields, in, struct email_ask, password) && !bytes_eq(account.password, in->password)) {
-        return ERR_INVALID_CREDENTIALS;
+    if (FIELD_HAS(email_ask_fields, in, struct email_ask, password)) {
+        TRY(bytes_eq(account.password, in->password) ? OK : ERR_INVALID_CREDENTIALS);
+        TRY(account.password.len == 0 ? credential_check_creator(ctx) : OK); /* the session was the only proof */
     }
     TRY(load(ctx->rows, id, ctx->arena, email));
     switch ((enum email_verb)in->verb) {

@@ -5,7 +5,6 @@
 #include "actors/auth/email.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
-#include "actors/auth/session_lifetime.h"
 #include "actors/features.h"
 #include "actors/services/sign_in_policy.h"
 #include "actors/shared/audit_lines.h"
@@ -185,11 +184,7 @@ enum err identity_link_reduce(struct command_context *ctx, const void *raw, stru
         !bytes_eq(account.password, in->password)) {
         return ERR_INVALID_CREDENTIALS;
     }
-    if (id_is_none(in->replaces) && !id_is_none(ctx->caller.session)) { /* it may have been revoked meanwhile */
-        struct session session;
-        enum err err = session_load(ctx->rows, me, ctx->caller.session, &session);
-        TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
-    }
+    TRY(id_is_none(in->replaces) ? credential_check_creator(ctx) : OK);
     TRY(claim_check_epoch(ctx, me, in->epoch));
     struct identity linked;
     bool is_new = id_is_none(in->replaces) && identity_find(ctx->rows, me, row.key, &linked) == ERR_NOT_FOUND;

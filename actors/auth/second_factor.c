@@ -266,6 +266,7 @@ enum err factor_start(struct command_context *ctx, const void *raw, struct reply
     if (account.second_factor || !bytes_eq(factor.secret, in->secret)) {
         return ERR_CONFLICT; /* it was begun anew meanwhile */
     }
+    TRY(credential_check_creator(ctx));
     TRY(take_code(&factor, &in->code, ctx->arena));
     SET(&factor, confirmed_at, ctx->wall_ms);
     SET(&factor, recovery, in->recovery);

@@ -134,6 +134,11 @@ def test_a_recent_sign_in_stands_for_a_missing_password(site):
     assert Owner(site, verifies=False).invalid("POST", "/users/me/second-factor", {}) == ("/password", "required")
 
 
+def test_imports_are_listed_as_sources_of_passwords(site):
+    sources = {one["name"]: one["created_by"] for one in Owner(site, verifies=False).items("/auth/credential-types")}
+    assert {"import_users", "import_records", "make_first_administrator"} <= set(sources["password"])
+
+
 def test_sign_in_codes_are_off_by_default(site):
     assert "--email-sign-in" in expect(site.post("code", email="ada@example.org"), 409)["detail"]
     expect(site.post("code/session", email="ada@example.org", code="12345678"), 409)
