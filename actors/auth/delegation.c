@@ -16,7 +16,6 @@ void delegation_read(struct procedure *p, struct id account)
 
 enum err delegation_caller(struct procedure *p, struct id account, struct caller *out)
 {
-    struct account row;
     if (id_is_none(account)) {
         *out = (struct caller){.role = ROLE_ADMIN};
         return OK;
@@ -24,7 +23,13 @@ enum err delegation_caller(struct procedure *p, struct id account, struct caller
     if (!id_is_placed(account, p->partitions)) {
         return ERR_NOT_FOUND;
     }
-    TRY(account_find_enabled(procedure_rows(p, id_partition(account)), account, &row));
+    return delegation_find_caller(procedure_rows(p, id_partition(account)), account, out);
+}
+
+enum err delegation_find_caller(struct rows *rows, struct id account, struct caller *out)
+{
+    struct account row;
+    TRY(account_find_enabled(rows, account, &row));
     *out = (struct caller){.account = account, .role = row.role != 0 ? ROLE_ADMIN : ROLE_USER};
     return OK;
 }

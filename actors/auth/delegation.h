@@ -14,6 +14,8 @@ void delegation_read(struct procedure *p, struct id account);
 /* Returns the account as a caller, with its current role. What has no account acts for the operator.
  * Errors: ERR_NOT_FOUND, the account is disabled or deleted. */
 enum err delegation_caller(struct procedure *p, struct id account, struct caller *out) MUST_USE;
+/* The same for an account in these rows. */
+enum err delegation_find_caller(struct rows *rows, struct id account, struct caller *out) MUST_USE;
 
 const struct table *table_of_delegation(enum delegation_type type);
 

@@ -210,16 +210,43 @@ enum err hold_widen(struct procedure *p, struct hold_scope group, enum hold *hol
     return *hold > HOLD_WEBHOOK_PAUSED && !group.is_waiting ? find_webhook_pause(p, group, hold) : OK;
 }
 
+/* NULL if this node does not hold the partition. */
+static struct rows *local_rows(struct query_context *ctx, unsigned partition)
+{
+    struct rows *rows = ctx->rows(ctx, partition);
+    return rows != NULL && !rows_are_remote(rows) ? rows : NULL;
+}
+
+static enum err find_webhook_pause_locally(struct query_context *ctx, struct wide_group *group, enum hold *hold)
+{
+    const struct topic *topic = group->scope.topic;
+    const char *pause = NULL;
+    if (topic->partitions == 1) { /* otherwise add_shard has looked for it */
+        struct rows *home = local_rows(ctx, partition_of_shard(topic, 0, ctx->partitions));
+        TRY(home != NULL ? find_webhook(home, topic->tid, group->scope.name, &group->webhook) : OK);
+    }
+    const struct id account = webhook_account(&group->webhook, topic->owner);
+    if (group->webhook.url.len == 0 || !id_is_placed(account, ctx->partitions)) {
+        return OK;
+    }
+    struct rows *rows = local_rows(ctx, id_partition(account));
+    TRY(rows != NULL ? webhook_find_pause_in(rows, topic, account, &pause) : OK);
+    if (pause != NULL) {
+        *hold = HOLD_WEBHOOK_PAUSED;
+    }
+    return OK;
+}
+
 enum err hold_widen_locally(struct query_context *ctx, struct hold_scope group, enum hold *hold)
 {
     struct wide_group wide = {.scope = group, .now_ms = ctx->now_ms};
     for (unsigned shard = 0; shard < shards_to_read(group.topic, *hold); shard++) {
-        struct rows *rows = ctx->rows(ctx, partition_of_shard(group.topic, shard, ctx->partitions));
-        if (rows != NULL && !rows_are_remote(rows)) {
+        struct rows *rows = local_rows(ctx, partition_of_shard(group.topic, shard, ctx->partitions));
+        if (rows != NULL) {
             enum err err = add_shard(&wide, rows, shard);
             TRY(err == ERR_NOT_FOUND ? OK : err);
         }
     }
     correct(&wide, hold);
-    return OK;
+    return *hold > HOLD_WEBHOOK_PAUSED && !group.is_waiting ? find_webhook_pause_locally(ctx, &wide, hold) : OK;
 }

@@ -8,7 +8,7 @@
 enum hold {
     HOLD_PAUSED,
     HOLD_WEBHOOK_DISABLED,
-    HOLD_WEBHOOK_PAUSED, /* only hold_widen finds it */
+    HOLD_WEBHOOK_PAUSED, /* only widening finds it */
     HOLD_WEBHOOK_BACKOFF,
     HOLD_MAX_IN_FLIGHT,
     HOLD_RATE_LIMIT,

@@ -9,7 +9,8 @@
 enum {
     FIRST_PAUSE_MS = 100,
     QUICK_PROBES_MAX = 8,
-    SHOWN_PAUSE_MS = 1000, /* a shorter one is not worth a log entry */
+    SHOWN_PAUSE_MS = 1000, /* after the first, a shorter one is not worth a log entry */
+    REFUSAL_PAUSE_MAX_MS = 2000,
     NODE_BUSY_MS = 1000,
     SLOW_MS = 1000,
     HANGING_RETRIES_MAX = POST_POOL_SLOTS / 2 /* the other slots are left to first attempts */
@@ -31,9 +32,11 @@ static bool refuses_message(unsigned status)
     return status == 400 || status == 409 || status == 413 || status == 422;
 }
 
-struct breaker_request breaker_start(const struct breaker *breaker, bool is_retry, int64_t now_ms)
+struct breaker_request breaker_start(const struct breaker *breaker, struct breaker_message message, bool is_retry,
+                                     int64_t now_ms)
 {
-    return (struct breaker_request){.started_at = now_ms,
+    return (struct breaker_request){.message = message,
+                                    .started_at = now_ms,
                                     .is_retry = is_retry,
                                     .is_probe = is_open(is_retry ? &breaker->retries : &breaker->first_attempts)};
 }
@@ -54,7 +57,18 @@ static void count_failure(struct circuit *circuit, bool is_probe, int64_t now_ms
     }
 }
 
-static void record_failure(struct breaker *breaker, const struct breaker_request *request, int64_t now_ms)
+static void add_refused(struct breaker *breaker, struct breaker_message message)
+{
+    for (unsigned i = 0; i < breaker->refused_len; i++) {
+        if (breaker->refused[i].partition == message.partition && breaker->refused[i].number == message.number) {
+            return;
+        }
+    }
+    breaker->refused[breaker->refused_len++] = message;
+}
+
+static void record_failure(struct breaker *breaker, const struct breaker_request *request, bool is_refusal,
+                           int64_t now_ms)
 {
     struct circuit *own = request->is_retry ? &breaker->retries : &breaker->first_attempts;
     count_failure(own, request->is_probe, now_ms);
@@ -63,8 +77,13 @@ static void record_failure(struct breaker *breaker, const struct breaker_request
         /* Retries probe a little later, and so only if there is no first attempt to probe with. */
         breaker->retries.probe_at += is_open(own) ? pause_ms(own) / 4 : 0;
     }
+    if (is_refusal && !request->is_retry) { /* the server is up, and may accept the next message or tenant */
+        own->probe_at = MIN(own->probe_at, now_ms + REFUSAL_PAUSE_MAX_MS);
+    }
     if (own->probe_at - now_ms >= SHOWN_PAUSE_MS) {
         breaker->backoff_until = own->probe_at;
+    } else if (breaker->backoff_until == 0) { /* even after a short pause, the probe may hang */
+        breaker->backoff_until = is_open(own) ? own->probe_at : breaker->retries.probe_at;
     }
 }
 
@@ -81,10 +100,11 @@ void breaker_record(struct breaker *breaker, const struct breaker_request *reque
         return;
     }
     breaker->retries_hang |= now_ms - request->started_at >= SLOW_MS;
-    if (!result->unsent && !refuses_message(result->status)) {
-        record_failure(breaker, request, now_ms);
-    } else if (breaker->backoff_until <= now_ms) {
-        breaker->backoff_until = 0;
+    const bool is_refusal = refuses_message(result->status);
+    if (is_refusal && breaker->refused_len < BREAKER_REFUSALS) {
+        add_refused(breaker, request->message);
+    } else if (!result->unsent) {
+        record_failure(breaker, request, is_refusal, now_ms);
     }
 }
 

@@ -5,14 +5,22 @@
  * any failure opens it. An open circuit lets one request through at a time, after a growing pause. A success closes
  * both.
  *
+ * A status that blames the message is no failure, unless many different messages get one and none succeeds, as with a
+ * wrong secret.
+ *
  * Invariant: unless the server sends Retry-After, the failure of a retry never delays a first attempt. */
 #ifndef BELFRY_ACTORS_QUEUE_BREAKER_H
 #define BELFRY_ACTORS_QUEUE_BREAKER_H
 
 #include "actors/services/post_pool.h"
 
-enum { BREAKER_FAILURES = 5 }; /* in a row open a circuit */
+enum { BREAKER_FAILURES = 5 };  /* in a row open a circuit */
+enum { BREAKER_REFUSALS = 32 }; /* of different messages in a row make further refusals count as failures */
 
+struct breaker_message {
+    unsigned partition;
+    uint64_t number;
+};
 struct circuit {
     unsigned failures;
     unsigned quick_probes; /* that may still fail before the pause grows */
@@ -22,16 +30,20 @@ struct circuit {
 struct breaker {
     struct circuit first_attempts, retries;
     int64_t asked_until;   /* by Retry-After, or because this node has too many requests */
-    int64_t backoff_until; /* of the last pause that was long enough to be shown; 0 after a success */
+    int64_t backoff_until; /* the end of the pause that is shown; 0 while both circuits are closed */
     bool retries_hang;     /* a request has failed slowly, and no retry has succeeded since */
+    unsigned refused_len;
+    struct breaker_message refused[BREAKER_REFUSALS]; /* since the last success */
 };
 
 struct breaker_request {
+    struct breaker_message message;
     int64_t started_at;
     bool is_retry;
     bool is_probe; /* its circuit was open when it started */
 };
-struct breaker_request breaker_start(const struct breaker *breaker, bool is_retry, int64_t now_ms);
+struct breaker_request breaker_start(const struct breaker *breaker, struct breaker_message message, bool is_retry,
+                                     int64_t now_ms);
 void breaker_record(struct breaker *breaker, const struct breaker_request *request, const struct webhook_post *result,
                     int64_t now_ms);
 

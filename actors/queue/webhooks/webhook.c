@@ -106,19 +106,30 @@ enum err webhook_legacy_reseal(struct procedure *p, const struct resealed_row *r
     return OK;
 }
 
-enum err webhook_find_pause(struct procedure *p, const struct topic *topic, struct id account, const char **out)
+/* `err` is the result of looking up the caller. */
+static enum err explain_pause(enum err err, const struct topic *topic, const struct caller *caller, const char **out)
 {
-    struct caller caller;
-    enum err err = delegation_caller(p, account, &caller);
     *out = NULL;
     if (err == ERR_NOT_FOUND) {
         *out = "paused: the account that set it up is disabled or deleted; a PUT takes it over";
         return OK;
     }
-    if (err == OK && !topic_allows(topic, &caller, USE_MANAGE)) {
+    if (err == OK && !topic_allows(topic, caller, USE_MANAGE)) {
         *out = "paused: the account that set it up may no longer manage the topic; a PUT takes it over";
     }
     return err;
+}
+
+enum err webhook_find_pause(struct procedure *p, const struct topic *topic, struct id account, const char **out)
+{
+    struct caller caller;
+    return explain_pause(delegation_caller(p, account, &caller), topic, &caller, out);
+}
+
+enum err webhook_find_pause_in(struct rows *rows, const struct topic *topic, struct id account, const char **out)
+{
+    struct caller caller;
+    return explain_pause(delegation_find_caller(rows, account, &caller), topic, &caller, out);
 }
 
 /* ---- for clients ---- */

@@ -17,6 +17,9 @@ enum err webhooks_erase(struct rows *rows, uint64_t tid) MUST_USE;
 /* In the step after delegation_read of the webhook's account: why the webhook is paused, or NULL. */
 enum err webhook_find_pause(struct procedure *p, const struct topic *topic, struct id account,
                             const char **out) MUST_USE;
+/* The same for an account in these rows. */
+enum err webhook_find_pause_in(struct rows *rows, const struct topic *topic, struct id account,
+                               const char **out) MUST_USE;
 /* Sets `out` to the text of the limit that keeps the webhook's group from being created, or to NULL. */
 enum err webhook_find_group_limit(struct rows *rows, const struct topic *topic, struct bytes group,
                                   const char **out) MUST_USE;

@@ -53,8 +53,9 @@ void webhook_pool_start(struct procedure *p, struct post_pool *pool, const struc
     while (slot < POST_POOL_SLOTS - 1 && pool->slots[slot].state != POST_SLOT_FREE) {
         slot++;
     }
+    const struct breaker_message message = {attempt->receipt.partition, attempt->receipt.number};
     data->attempts[slot] =
-        (struct running_attempt){.request = breaker_start(&data->breaker, attempt->number > 1, p->now_ms),
+        (struct running_attempt){.request = breaker_start(&data->breaker, message, attempt->number > 1, p->now_ms),
                                  .receipt = attempt->receipt,
                                  .number = attempt->number,
                                  .has_tenant = attempt->has_tenant};

@@ -77,6 +77,7 @@ def test_the_operator_takes_over_a_paused_webhook(node, ada, server):
     path = "/v1/topics/taken/groups/g/webhook"
     assert "paused: the account that set it up is disabled" in json.loads(operate(node, "api", "GET", path))["failure"]
     assert json.loads(operate(node, "api", "GET", "/v1/topics/taken/groups/g"))["held_by"] == "webhook_paused"
+    assert node.metric("belfry_queue_held", topic="taken", reason="webhook_paused") == 1
     operate(node, "api", "PUT", path, json.dumps({"url": server.url}))
     assert "paused" not in operate(node, "api", "GET", path)
     wait("it resumes", lambda: server.received("body") == ["order"])

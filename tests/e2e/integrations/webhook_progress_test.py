@@ -115,6 +115,48 @@ def test_failing_messages_at_the_head_and_their_retries_delay_no_new_one(hook):
         each.takes(31, 1)
 
 
+def test_a_hanging_probe_is_shown_as_a_backoff(hook):
+    hooks = [hook([500] * 5, lambda status: status or time.sleep(10) or 204, retry_ms=60000) for _ in range(2)]
+    time.sleep(2)
+    hooks[1].publish([422])
+    for each in hooks:
+        each.publish([0, 204])
+    time.sleep(3)
+    assert [(each.get()["in_flight"], each.get().get("held_by")) for each in hooks] == [(1, "webhook_backoff")] * 2
+    for each in hooks:
+        each.takes(2, 10)
+    time.sleep(1)
+    assert not any("held_by" in each.get() for each in hooks)
+
+
+def test_refusing_every_message_is_an_outage(hook):
+    made = hook(range(200), lambda n: (400, 409, 413, 422)[n % 4], {"max_attempts": 5}, retry_ms=1000)
+    time.sleep(60)
+    print("requests:", len(made.receiver.requests))
+    assert len(made.receiver.requests) <= 100 and made.get()["held_by"] == "webhook_backoff"
+    made.respond = lambda _: 204
+    made.takes(200, 90)
+
+
+def test_refusing_every_retry_is_an_outage_after_a_restart_too(node, hook):
+    made = hook(range(45), lambda _: 400, retry_ms=20000)
+    time.sleep(10)
+    node.stop()
+    made.owner = node.start().client(made.owner.token)
+    time.sleep(40)
+    assert made.get()["held_by"] == "webhook_backoff"
+
+
+def test_a_fifth_tenant_gets_past_four_refused_ones(hook):
+    few, many = (hook(of_tenants(a=n, b=n, c=n, d=n), lambda body: 204 if body == "good" else 422, retry_ms=100)
+                 for n in (4, 50))
+    time.sleep(60)
+    for each, wait_s in (few, 0.5), (many, 10):
+        each.publish(of_tenants(good=1))
+        time.sleep(wait_s)
+        assert each.taken
+
+
 def test_a_slot_is_used_again_when_its_request_ends(hook):
     hook(of_tenants(slow=20, quick=200), lambda body: 204 if body == "quick" else time.sleep(5) or 200,
          group={"tenant_max_in_flight": 2}).takes(200, 5)
