@@ -1,4 +1,5 @@
 /* Models what is due: leases, delays and retention. */
+#include "actors/features.h"
 #include "tests/queue_model/model.h"
 
 struct m_event {
@@ -114,7 +115,7 @@ static struct m_event m_first_event(struct world *world, bool dates)
     return best;
 }
 
-static void m_lease_ends(const struct m_event *event, int64_t now)
+static void m_lease_ends(const struct m_event *event, int64_t now, unsigned known)
 {
     struct m_group *group = event->group;
     for (bool again = true; again;) {
@@ -123,6 +124,9 @@ static void m_lease_ends(const struct m_event *event, int64_t now)
             struct m_place *place = &group->places[i];
             if (place->where == FLIGHT && place->delivery == event->c && place->smallest == event->b &&
                 place->until <= event->at) {
+                if (place->consumer % 2 == 1 && known >= JOB_PROGRESS_SINCE) { /* a stream */
+                    place->crashes = 0;
+                }
                 m_retry(event->topic, group, place, now, 0, JOB_EVENT_TIMEOUT);
                 again = true;
             }
@@ -229,7 +233,7 @@ void m_run_due(struct world *world, bool dates)
     struct m_event event;
     while ((event = m_first_event(world, dates)).topic != NULL && event.at <= world->now + (dates ? ahead : 0)) {
         switch (event.type) {
-        case TIME_LEASE: m_lease_ends(&event, world->now); break;
+        case TIME_LEASE: m_lease_ends(&event, world->now, world->known); break;
         case TIME_WAIT: m_place(event.group, event.b)->where = READY; break;
         case TIME_DELAYED: m_delay_ends(&event, world->now); break;
         case TIME_RETAIN: m_retention_ends(event.topic, world->now); break;

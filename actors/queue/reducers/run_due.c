@@ -151,6 +151,20 @@ static enum err must(enum err err)
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
 }
 
+/* A stream whose client crashes disconnects, and DO_LEFT returns its messages. So a lease that expires there points to
+ * a job that hangs, and isolating that would stop the stream for every remaining attempt. But the client may be frozen
+ * or unreachable, so such expiries together count as one crash: enough to isolate the last attempt, and no other. */
+static struct taken taken_at_expiry(const struct queue *queue, const struct delivery *delivery,
+                                    const struct delivery_entry *entry)
+{
+    struct taken taken = delivery_taken_back(delivery, entry);
+    const bool is_stream = delivery->consumer % 2 == 1;
+    if (is_stream && queue->ctx->known >= JOB_PROGRESS_SINCE) {
+        taken.crashes = 0; /* queue_group_retry adds this one */
+    }
+    return taken;
+}
+
 /* Of that moment, so that it goes by time, whatever else is in the delivery. */
 static enum err lease_ends(struct due_run *run, int64_t time, struct bytes rest)
 {
@@ -167,7 +181,7 @@ static enum err lease_ends(struct due_run *run, int64_t time, struct bytes rest)
             continue;
         }
         TRY(must(receipt_revoke(queue, group, &delivery, delivery_taken(entry))));
-        TRY(must(queue_group_retry(queue, group, delivery_taken_back(&delivery, entry), 0, JOB_EVENT_TIMEOUT)));
+        TRY(must(queue_group_retry(queue, group, taken_at_expiry(queue, &delivery, entry), 0, JOB_EVENT_TIMEOUT)));
     }
     delivery.len = kept;
     queue->moves += (unsigned)(kept / ENTRIES_A_MOVE); /* written anew */

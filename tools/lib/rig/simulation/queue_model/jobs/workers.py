@@ -102,7 +102,7 @@ class StreamWorker(ReceiptWorker):
         with contextlib.suppress(OSError, http.client.HTTPException):
             for message in streamed(response):
                 self.inbox.append(Delivery(message))
-                if message.get("alone"):
+                if message.get("alone") and message.get("last_attempt"):
                     self.suspects[message["body"]] = time.monotonic() + self.lease_s
 
     def settle(self, verb: str, delivery: Delivery, job: Job) -> None:
@@ -110,9 +110,8 @@ class StreamWorker(ReceiptWorker):
         super().settle(verb, delivery, job)
 
     def is_spared(self) -> bool:
-        """A stream gets nothing beside a suspected poison message."""
-        return (not self.topic.ledger.settings.get("batch_retries")
-                and time.monotonic() < max(self.suspects.values(), default=0))
+        """A stream that stays connected is held only by the last attempt of a job that hangs."""
+        return time.monotonic() < max(self.suspects.values(), default=0)
 
 
 class WebhookWorker(Worker):
@@ -123,7 +122,6 @@ class WebhookWorker(Worker):
         super().__init__(topic, chance)
         self.slots, self.refusal = 10 - HANGING_MAX, chance.choice((422, 500))
         self.first_failures: list[float] = []  # the times of those that no success has followed
-        self.open_requests = 0
 
     def start(self) -> None:
         settings = {"retry_ms": self.chance.choice((5000, 1000))}
@@ -133,13 +131,10 @@ class WebhookWorker(Worker):
     def _respond(self, message: Json) -> int:
         delivery = Delivery(message)
         self.inbox.append(delivery)
-        self.open_requests += 1
         try:
             return delivery.status.get(timeout=self.lease_s + 1)
         except queue.Empty:
             return 504
-        finally:
-            self.open_requests -= 1
 
     def settle(self, verb: str, delivery: Delivery, job: Job) -> None:
         delivery.status.put(204 if verb == "ack" else self.refusal)
@@ -149,9 +144,8 @@ class WebhookWorker(Worker):
             self.first_failures.append(time.monotonic())
 
     def is_spared(self) -> bool:
-        """A back-off alternates between a pause and a single request, which may hang."""
         return (len(self.first_failures) >= FAILURES_BEFORE_BACKOFF
-                and (self.open_requests > 0 or self.topic.call("GET", self.path).get("held_by") == "webhook_backoff"))
+                and self.topic.call("GET", self.path).get("held_by") == "webhook_backoff")
 
 
 class SqsWorker(Worker):

@@ -1,0 +1,71 @@
+"""A stream isolates a job that crashes it, and keeps moving beside one that hangs. The suite runs in virtual time."""
+import contextlib
+import http.client
+import time
+
+import pytest
+
+import harness
+from harness.client import expect
+from rig.simulation.queue_model.consumers import streamed
+
+TOPIC = "/v1/topics/jobs"
+GROUP = TOPIC + "/groups/g"
+ATTEMPTS, LEASE_S = 6, 5
+
+
+@pytest.fixture
+def owner():
+    with contextlib.closing(harness.Node("--partitions", "1")) as node:
+        user = node.start().signup("owner")
+        expect(user.put(TOPIC, {"max_attempts": ATTEMPTS, "visibility_ms": LEASE_S * 1000}), 201)
+        yield user
+
+
+@contextlib.contextmanager
+def stream(owner):
+    with contextlib.closing(http.client.HTTPConnection(owner.host, owner.port, timeout=2 * LEASE_S)) as connection:
+        connection.request("GET", GROUP + "/stream?credit=10", headers={"Authorization": f"Bearer {owner.token}"})
+        with connection.getresponse() as response:
+            yield streamed(response)
+
+
+def publish(owner, *bodies):
+    expect(owner.post(TOPIC + "/messages", {"messages": [{"body": body} for body in bodies]}), 201)
+
+
+def take(messages, body, attempt):
+    message = next(messages)
+    assert (message["body"], message["attempt"]) == (body, attempt)
+    return message
+
+
+def test_a_hanging_job_is_isolated_only_on_its_last_attempt(owner):
+    publish(owner, "hangs")
+    with stream(owner) as messages:
+        for attempt in range(1, ATTEMPTS + 1):
+            take(messages, "hangs", attempt)
+            publish(owner, "good")
+            good = take(messages, "good", 1)
+            assert expect(owner.get(GROUP), 200)["in_flight"] == (1 if attempt == ATTEMPTS else 2)
+            expect(owner.post(GROUP + "/ack", {"receipts": [good["receipt"]]}), 200)
+
+
+def test_a_job_that_crashes_its_consumer_costs_another_only_two_attempts(owner):
+    publish(owner, "crashes", "good")
+    for attempt in range(1, ATTEMPTS + 1):
+        with stream(owner) as messages:
+            take(messages, "crashes", attempt)
+            time.sleep(1)
+        time.sleep(1)
+    with stream(owner) as messages:
+        take(messages, "good", 3)
+
+
+def test_a_job_that_freezes_its_consumer_leaves_another_its_last_attempt(owner):
+    publish(owner, "freezes", "good")
+    with stream(owner) as messages:
+        for attempt in range(1, ATTEMPTS + 1):
+            take(messages, "freezes", attempt)
+            take(messages, "good", attempt)
+        assert expect(owner.get(GROUP), 200)["in_flight"] == 1
