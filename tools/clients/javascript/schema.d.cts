@@ -4208,6 +4208,29 @@ export interface operations {
       /** @description OK */
       200: {
         content: {
+          /**
+           * @example {
+           *     "items": [
+           *     {
+           *       "name": "api_key",
+           *       "description": "API keys",
+           *       "created_by": [
+           *       "create_api_key",
+           *       "create_bot_api_key"
+           *       ],
+           *       "shown_by": "list_api_keys",
+           *       "ended_by": [
+           *       "revoke_all",
+           *       "disable",
+           *       "delete"
+           *       ],
+           *       "paused_by": [],
+           *       "sends_notice": true
+           *     }
+           *     ],
+           *     "next_cursor": null
+           *   }
+           */
           "application/json": components["schemas"]["CredentialTypePage"];
         };
       };
