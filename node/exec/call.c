@@ -143,13 +143,21 @@ static void set_deadline(struct call *call, int64_t ms)
 
 /* ---- resuming ---- */
 
+/* A 401 tells the client that nothing has changed, so a request that has sent a command runs to its end. Long polls,
+ * receives and streams are the exception: they could deliver data that is newer than the revocation. */
+static bool ends_on_revocation(const struct call *call)
+{
+    return call->revocable != NULL && (!call->has_written || call->wait.watched_len > 0 ||
+                                       (call->op->flags & OP_DELIVERS) != 0 || call->op->type == OP_STREAM);
+}
+
 /* Only waits in a queue and long polls check the token again. A command may itself have revoked it, as a logout does.
  */
 static bool was_revoked_meanwhile(const struct call *call)
 {
     const struct call_wait *wait = &call->awaited;
     return (wait->is_queued || wait->type == CALL_WAIT_MEMORY || wait->type == CALL_WAIT_CHANGE) &&
-           call->revocable != NULL && !revocations_allow(call->worker->node->revocations, call->revocable);
+           ends_on_revocation(call) && !revocations_allow(call->worker->node->revocations, call->revocable);
 }
 
 /* Continues a call whose wait is over, or whose turn in a bulkhead has come. `err` ends the call, and cancels the wait.
@@ -695,7 +703,7 @@ static void await_contact(struct call *call)
 static void wait_over(struct wait *wait)
 {
     struct call *call = container_of(wait, struct call, wait);
-    if (call->revocable != NULL && !call->local && !partition_is_in_contact(call->worker->node)) {
+    if (ends_on_revocation(call) && !call->local && !partition_is_in_contact(call->worker->node)) {
         await_contact(call);
         return;
     }

@@ -59,6 +59,20 @@ def test_revoking_leaves_an_account_without_a_password_a_way_in(site):
     assert alan.items("/v1/users/me/identities") == [second]
 
 
+@pytest.mark.parametrize("method, path, body", [
+    ("POST", REVOKE, {"password": PASSWORD}),
+    ("PUT", "/users/me/password", {"old": PASSWORD, "new": NEW_PASSWORD, "revoke_credentials": True})])
+def test_a_request_that_has_taken_effect_succeeds_although_its_token_is_revoked(site, method, path, body):
+    ada = Owner(site, verifies=False)
+    key = ada.call(201, "POST", "/api-keys", {"name": "old"})["key"]
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        response = pool.submit(ada.client.request, method, "/v1" + path, body)
+        wait("the request has taken effect", lambda: site.status_of(key) == 401)
+        expect(site.client(ada.client.token).post("/v1/auth/logout", {}), 204)
+        expect(response.result(), 204)
+    assert site.status_of(ada.client.token) == 401
+
+
 def test_a_sweep_of_several_commands_spares_other_users(site):
     ada, bob = Owner(site, verifies=False), Owner(site, verifies=False)
     gardens = [Community(ada) for _ in range(12)]
