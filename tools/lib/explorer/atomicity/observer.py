@@ -74,7 +74,8 @@ class Observer:
                 request = Request(Operation(api, "GET", SESSION_PATHS[api]))
                 self._note(f"use of {label}", scene.session.monitor.send(request, headers).status)
         for number, token in enumerate(scene.refresh_tokens):
-            self._note(f"refresh token {number}", scene.send("POST", "/v1/auth/refresh", refresh_token=token).status)
+            response = scene.send("POST", "/v1/auth/refresh", refresh_token=token)
+            self._note_sign_in(f"refresh token {number}", response)  # with a second factor, the only way to read on
 
     def _note_sign_in(self, place: str, response: Response) -> None:
         user = _json(response).get("user", {})

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from explorer.atomicity import partial
 from explorer.atomicity.scene import Variant, variants_of
-from explorer.atomicity.trials import Experiment, Order, Trials
+from explorer.atomicity.trials import REFRESH, Experiment, Order, Trials
 from explorer.monitor import is_success
 from explorer.operations import Operation
 from harness import Node
@@ -43,6 +43,8 @@ def _race(trials: Trials, gateway: Node, experiment: Experiment, after: int) -> 
     accepted = tuple(number for number in (0, 1) if is_success(operations[number], responses[number]))
     if len(accepted) < 2:
         allowed["only what has succeeded"] = accepted
+    else:  # both were authenticated before either could revoke the other's access token
+        allowed |= {f"{name} with a refreshed token": (*order, REFRESH) for name, order in allowed.items()}
     fault = trials.fault(experiment, observer.observe(), allowed)
     return fault and f"  the responses are {responses[0].status} and {responses[1].status}\n{fault}"
 

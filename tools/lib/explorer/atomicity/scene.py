@@ -83,6 +83,7 @@ class Scene:
         self.identities: list[tuple[str, str]] = []  # provider and subject
         self.credentials: dict[str, tuple[str, dict[str, str]]] = {}  # by a label: API and headers
         self.refresh_tokens: list[str] = []
+        self.session_headers: list[dict[str, str]] = []  # the first access token of each refresh token's session
         self.partitions = PARTITIONS
         self.produced: set[str] = set()
         self.rng = random.Random(0)
@@ -113,8 +114,23 @@ class Scene:
         if response.status != 201:
             self.session.monitor.give_up(f"a sign-up fails with {response.status}")
         session = response.json
-        self.refresh_tokens.append(session["refresh_token"])
+        self._keep_session(session)
         return User(session["user"]["id"], name, email, {NATIVE: bearer(session["access_token"])})
+
+    def _keep_session(self, tokens: dict[str, Any]) -> None:
+        self.refresh_tokens.append(tokens["refresh_token"])
+        self.session_headers.append(bearer(tokens["access_token"]))
+
+    def refreshed(self, call: Call) -> Call | None:
+        """The call with a new access token of the same session. None: it has ended, or has no refresh token."""
+        if call.credentials not in self.session_headers:
+            return None
+        number = self.session_headers.index(call.credentials)
+        response = self.send("POST", "/v1/auth/refresh", refresh_token=self.refresh_tokens[number])
+        if response.status != 200:
+            return None
+        self.refresh_tokens[number] = response.json["refresh_token"]
+        return call._replace(credentials=bearer(response.json["access_token"]))
 
     def _other_topic(self, _: Context) -> str:
         self.send("PUT", f"/v1/topics/{self.tag}other", self.owner, partitions=PARTITIONS)
@@ -170,6 +186,7 @@ class Scene:
             self.produce(self.session.operations[producers[0]], {})
         for step in plan.steps:
             self.produce(self.session.operations[step.name], step.fields)
+            self.lab.settle()  # the next step's email must not overtake this one's
 
     def produce(self, operation: Operation, fields: dict[str, Any]) -> None:
         self.run(self.build(Variant(operation), fields))
@@ -218,7 +235,7 @@ class Scene:
         self.context = self.session.learn(call.request, self.context, response) or self.context
         if call.request.operation.name == "POST /v1/auth/login" and response.status == 200:
             self.credentials[f"session {len(self.refresh_tokens)}"] = NATIVE, bearer(response.json["access_token"])
-            self.refresh_tokens.append(response.json["refresh_token"])
+            self._keep_session(response.json)
 
     def delete(self) -> None:
         """Ends the scene's background work, and keeps the public lists short."""

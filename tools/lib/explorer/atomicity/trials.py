@@ -21,6 +21,7 @@ TWINS_MAX = 4  # of each outcome, before a difference from it counts
 POLL_S = 0.0005
 ACCESS_KINDS = {1, 2, 13}  # system, auth and imports
 Order = tuple[int, ...]  # which of an experiment's requests run, one after the other
+REFRESH = -1  # in an order: if the request before got 401, its client refreshes the access token and repeats it
 
 
 @dataclass(frozen=True)
@@ -120,14 +121,19 @@ class Trials:
             time.sleep(POLL_S)
         return not response.done()
 
+    def _run_in_order(self, scene: Scene, calls: Sequence[Call], order: Order) -> None:
+        refused: Call | None = None
+        for number in order:
+            call = (refused and scene.refreshed(refused)) if number == REFRESH else calls[number]
+            refused = call if call and self.monitor.send(*call).status == 401 else None
+            self.lab.settle()
+
     def twins(self, experiment: Experiment, order: Order, count: int = 1) -> list[views.View]:
         """At least so many views of an undisturbed outcome."""
         twins = experiment.twins.setdefault(order, [])
         while len(twins) < count:
             observer, calls = self.stage(experiment)
-            for number in order:
-                self.monitor.send(*calls[number])
-                self.lab.settle()
+            self._run_in_order(observer.scene, calls, order)
             self.lab.recover()
             twins.append(observer.observe())
             if places := views.left_to_chance(twins):
