@@ -1,4 +1,4 @@
-/* An export must carry every field of a message's metadata. */
+/* An export must carry every field of a message's metadata but the producer, whose key another cluster lacks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,8 +12,11 @@ static void metadata_has_the_stored_fields(void **state)
     const size_t at = field_index(exported_message_fields, offsetof(struct exported_message, metadata));
     const struct field *exported = exported_message_fields[at].sub;
     (void)state;
-    for (const struct field *stored = message_metadata_fields; stored->name != NULL; stored++, exported++) {
-        assert_int_equal(exported->offset, stored->offset);
+    for (const struct field *stored = message_metadata_fields; stored->name != NULL; stored++) {
+        if (stored->offset != offsetof(struct message_metadata, producer)) {
+            assert_int_equal(exported->offset, stored->offset);
+            exported++;
+        }
     }
     assert_null(exported->name);
 }

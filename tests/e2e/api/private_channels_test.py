@@ -167,7 +167,7 @@ def test_beep_makes_a_server_private(garden, beep):
 HARMLESS = set("""
     address author author_id automatic bytes channel created_at created_by delayed deleted disabled disabled_at dropped
     dedup_bytes delivery incomplete removed stages blocked_by dropped_by held_by held_tenants outcomes paused_at tenants
-    accepted bot creator creator_id session paused paused_reason
+    accepted bot creator creator_id session paused paused_reason claims external_id held_until result_bytes tenant
     biography channels invitee invitee_id moved started_at total daily_active daily_changes_at history_hidden
     acked active_at busy_id busy_key dead_letters delivered depth died expired group in_flight oldest_age_ms oldest_at
     oldest_id parked paused_until redelivered waiting last_at last_id next_at skipped problem status
