@@ -11,7 +11,7 @@
 #include "node/outbound/json_members.h"
 
 enum { SHORTEST = 8 /* of an id's first characters; a typing error must not remove a node */ };
-enum { OTHERS_S = 20, RESTART_S = 300, LOOK_US = 100000 };
+enum { OTHERS_S = 20, RESTART_S = 300, LOOK_US = 100000, CONFLICT_RETRIES = 50 };
 
 /* Prints the lines of /readyz?verbose ("[+] NAME", "[-] NAME: WHY", "advice: TEXT") as JSON. */
 static void print_checks(bool ready, struct bytes text)
@@ -386,6 +386,12 @@ static int restart_one(struct line *line, const char *id)
     }
     (void)snprintf(path, sizeof path, "/v1/cluster/nodes/%s/restart", id);
     int status = operator_ask(line, "POST", path, BYTES_NONE, &body);
+    /* The node checks again who is ready, and its statuses may differ from those above for a moment. */
+    for (unsigned i = 0; status == 409 && i < CONFLICT_RETRIES; i++) {
+        (void)usleep(LOOK_US);
+        body.len = 0;
+        status = operator_ask(line, "POST", path, BYTES_NONE, &body);
+    }
     if (status != 202) {
         return operator_answer(line, status, &body, "there is no such node; belfry nodes lists them");
     }
