@@ -351,7 +351,9 @@ class Steps(FacadeTest):
     def test_32_new_username(self):
         taken = self.ada.send("PUT", "/users/@me", username="Grace")
         self.assertEqual(self.expect(taken, 400).json["code"], "E_USERNAMEALREADYEXISTS")
+        before = len(self.mails.to("ada@example.org"))
         self.expect(self.ada.send("PUT", "/users/@me", username="countess"), 200)
+        self.assertIn("countess", self.mails.wait("ada@example.org", before + 1).get_content())
         self.assertEqual(self.ada.get("/users/@me").json["username"], "countess")
         self.assertEqual(self.grace.get("/users/" + self.ada.me).json["username"], "countess")
         self.assertEqual(page_claims(self.ada.post("/authentication/refresh").json["accessToken"])["username"], "countess")
