@@ -224,7 +224,7 @@ class OneAfterTheOther(FullBrowserTest):
             self.assertIn(client.put("/v1/cluster/event-route", {"topic": "events-for-" + name}).status, (200, 201))
         client.name, client.partition, topic = name, partition, "/v1/topics/topic-of-" + name
         self.expect(client.post("/v1/reminders/feed"), 201)
-        self.expect(client.put(topic, {}), 201)
+        self.expect(client.put(topic, {"result_retention_ms": 3600000}), 201)
         message = self.expect(client.post(topic + "/messages", {"messages": [{"body": "to " + name}]}), 201).json["ids"][0]
         self.expect(client.post(topic + "/groups/group/receive", {"visibility_ms": 3600000}), 200)  # outlasts the test
         reminder = self.expect(client.post("/v1/reminders", {"title": "of " + name}), 201).json["id"]
@@ -251,6 +251,7 @@ class OneAfterTheOther(FullBrowserTest):
                          "/v1/reminders/{id}": reminder, "/v1/topics/{topic}": "topic-of-" + name,
                          "/v1/topics/{topic}/groups/{group}": "group", "/v1/topics/{topic}/messages/{id}": message,
                          "/v1/topics/{topic}/groups/{group}/jobs/{id}": message,
+                         "/v1/topics/{topic}/groups/{group}/own-jobs/{id}": message,
                          "/v1/cluster/topics/{topic}": "topic-of-" + name,
                          "/v1/topics/{topic}/schedules/{name}": "schedule", "/v1/accounts/{id}": me,
                          "/v1/imported-users/{external_id}": "1",

@@ -95,7 +95,8 @@ class Package(unittest.TestCase):
         script = ". '%s/usr/share/bash-completion/completions/belfry'; COMP_WORDS=(belfry %%s); COMP_CWORD=%%d; _belfry 2>/dev/null; echo ${COMPREPLY[@]}" % self.root
         path = {**os.environ, "PATH": self.root + "/usr/bin:" + os.environ["PATH"]}
         self.assertEqual(run("bash", "-c", script % ("re", 1), env=path).split(), ["restart", "remove", "redrive", "restore", "recover"])
-        self.assertEqual(run("bash", "-c", script % ("topics p", 2), env=path).split(), ["pause", "pause-schedule", "peek", "publish", "purge"])
+        self.assertEqual(run("bash", "-c", script % ("topics p", 2), env=path).split(),
+                         ["pause", "pause-tenant", "purge-tenant", "promote", "promote-job", "pause-schedule", "peek", "publish", "purge"])
         self.assertIn("--max", run("bash", "-c", script % ("topics redrive --m", 3), env=path).split())
         self.assertEqual(run("bash", "-c", script % ("serve --peer", 2), env=path).split(), ["--peer-listen"])
 
