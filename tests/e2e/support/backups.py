@@ -25,6 +25,7 @@ def make_backup(node: Node) -> Any:
     """Has the node make a backup, and returns its status afterwards."""
     def status(*words: str) -> Any:
         return json.loads(succeeds("backups", *words, "--data", node.data, "-o", "json"))
+    wait("no backup runs", lambda: not status()["running"], interval=0.05)  # a request would only join that one
     status("make")
     return wait("the backup ends", lambda: not (now := status())["running"] and now, interval=0.05)
 
