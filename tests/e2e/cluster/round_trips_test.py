@@ -319,12 +319,12 @@ def list_operations(description):
 # Every list that is not named here must return a full page, so a new one needs data or a place in these sets.
 SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "listGroups", "listInvitations", "listPins",
          "listSchedules", "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserDelegations",
-         "listReceivedInvitations", "listUserSessions", "suggestPeople",
+         "listReceivedInvitations", "listUserSessions", "suggestPeople", "listCredentialTypes",
          "exportTopic"}  # its page ends with the partition
 EMPTY = {"listApiKeys", "listConsumers", "listNotificationSettings", "listPausedWebhooks", "listUserApiKeys",
          "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails", "listJobs",
          "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations",
-         "listTenants"}
+         "listTenants", "listTenantSettings"}
 
 
 def without_clocks(page):

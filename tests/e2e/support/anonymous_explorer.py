@@ -16,7 +16,7 @@ WITH_SECRET = re.compile(r"""POST.*/((user-)?(login|register)|signup|signin|refr
     | ^POST./v1/webhooks/ | ^GET./v1/reminders.ics""", re.X)
 # These may respond, but without a user's name or id. All others must refuse.
 WITHOUT_DATA = re.compile(r"""^GET./(livez|readyz|metrics|docs|openapi.json|.well-known/.*|v1/nodes)$ | SOCKET
-    | /v1/auth/(options|providers|forgot|email|password|administrator|oidc|ldap) | /latest$ | /__transmit/
+    | /v1/auth/(options|providers|forgot|code|email|password|administrator|oidc|ldap) | /latest$ | /__transmit/
     | /(api|authentication)/(logout/?|verify.*|reset-password|qr-code)$""", re.X)
 USER_DATA = re.compile(r'user\d+x|topic="|\b[0-9a-f]{8}-[0-9a-f-]{27}')
 OTHER_IDS = re.compile(r'("request_id":"|X-Request-Id: |X-Belfry-Node: )[\w-]+')
