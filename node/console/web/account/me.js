@@ -15,6 +15,7 @@ import { AppPasswords, Proof, SecondFactor } from "./second_factor.js"
 import { Identities, RevokeAccess } from "./revoke_access.js"
 import { SessionName } from "./session_name.js"
 import { explain, explainField, language, say, speak } from "../words.js"
+import "./me_words.js"
 
 const LANGUAGES = { en: "English", fr: "Français" }
 const Scripts = later(() => import("./scripts.js"))

@@ -4,6 +4,7 @@ import { call, user } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
 import { Field, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
 import { explain, explainField, say } from "../words.js"
+import "./me_words.js"
 
 const PATH = "/users/me/second-factor"
 const QUIET = 4 // squares around a QR code that must stay light

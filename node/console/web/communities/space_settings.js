@@ -8,6 +8,7 @@ import { Field, Name, Waiting, complain, tell, useLoaded, useSubmit } from "../u
 import { ALL, CHANGE, CHANNELS, INVITE, MANAGE_ROLES, NICKNAMES, OWN_NICKNAME, THROW_OUT, VIEW, WEBHOOKS, WRITE, may } from "./permissions.js"
 import { PictureField } from "../ui/picture_field.js"
 import { explain, say } from "../words.js"
+import "./community_words.js"
 
 const RIGHTS = [[ALL, "all"], [CHANGE, "change"], [MANAGE_ROLES, "roles"], [INVITE, "invite"], [CHANNELS, "channels"], [WEBHOOKS, "webhooks"], [VIEW, "view"], [WRITE, "write"], [0x800, "attach"],
   [0x4000, "react"], [0x2000, "everyone"], [0x400, "messages"], [OWN_NICKNAME, "nickname"], [NICKNAMES, "nicknames"], [THROW_OUT, "ban"]]
