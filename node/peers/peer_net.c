@@ -441,6 +441,7 @@ bool peer_net_send(struct peer_net *net, struct peer_dial *dial, uint8_t type, s
     protocol_v1_downgrade(peer_dial_peer(dial)->protocol, &type, &body, &old_form);
     frame_room(dial, body.len + MESSAGE_HEAD_MAX);
     wire_add(&dial->frame, type, body);
+    peer_counter_add(&dial->net->sent[type], body.len);
     buf_free(&old_form);
     flush_if_full(dial);
     return true;
@@ -453,7 +454,9 @@ bool peer_net_send_parts(struct peer_dial *dial, uint8_t type, const struct part
         return false;
     }
     frame_room(dial, MESSAGE_HEAD_MAX);
-    wire_add_head(&dial->frame, type, parts_size(body));
+    size_t size = parts_size(body);
+    wire_add_head(&dial->frame, type, size);
+    peer_counter_add(&dial->net->sent[type], size);
     pieces[0] = buf_bytes(&dial->frame);
     link_send_pieces(dial->wire, pieces, 1 + parts_list(body, pieces + 1));
     frame_wipe(dial);

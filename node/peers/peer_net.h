@@ -18,6 +18,7 @@
 #include "node/base/parts.h"
 #include "node/core/identity.h"
 #include "node/loop/worker.h"
+#include "node/peers/peer_metrics.h"
 #include "node/peers/refusals.h"
 #include "node/peers/resolver.h"
 
@@ -47,6 +48,7 @@ struct peer_net {
     int64_t trim_ms; /* when the links free their large buffers next */
     bool closing;
     bool broken; /* a link has closed since peers_tick looked */
+    struct peer_counter sent[PEER_MESSAGE_TYPES];
 };
 
 void peer_net_init(struct peer_net *net, struct worker *worker, const struct link_hello *hello,

@@ -359,4 +359,5 @@ static void destroy(void *state)
     free(links);
 }
 
-struct module links_module = {.create = create, .destroy = destroy, .worker_tick = peers_sync};
+struct module links_module = {
+    .create = create, .destroy = destroy, .worker_tick = peers_sync, .metrics = peer_metrics_write};
