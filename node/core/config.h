@@ -13,6 +13,7 @@ enum {
     CONFIG_TEXT = 256,
     CONFIG_PATH = 3072, /* below PATH_MAX, because file names are added */
     CONFIG_JOIN = 1000,
+    CONFIG_PEERS = 64 * (CONFIG_TEXT + 1), /* the longest address of each node, with a comma and a space */
     CONFIG_SETTINGS = 160
 };
 
@@ -31,7 +32,7 @@ struct config {
     char balance[CONFIG_TEXT], peer_listen[CONFIG_TEXT], advertise[CONFIG_TEXT], secret_file[CONFIG_PATH];
     char lost_secret[CONFIG_TEXT];
     char disable_operations[CONFIG_JOIN];
-    char join[CONFIG_JOIN]; /* addresses of peers, separated by commas */
+    char join[CONFIG_PEERS]; /* addresses of peers, separated by commas */
     char topic_creators[CONFIG_TEXT], topic_provisioners[CONFIG_TEXT];
     char signup[CONFIG_TEXT];     /* open, invite or closed */
     char public_url[CONFIG_TEXT]; /* public_url.h */

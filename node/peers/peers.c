@@ -15,6 +15,8 @@ enum {
     LOOK_AROUND_MS = 2500 /* then a node without an answer or a leader counts as gone */
 };
 
+_Static_assert(CONFIG_PEERS >= LIMIT_PEERS * (LINK_ADDRESS_BYTES + 1), "--join can name every node");
+
 /* An address of --join, and the replica that answered there last. */
 struct named {
     char address[LINK_ADDRESS_BYTES];
@@ -52,7 +54,7 @@ static void on_message(void *ctx, const struct link_hello *from, uint8_t type, s
 
 unsigned peers_dial_all(struct peer_net *net, const struct config *config)
 {
-    char copy[CONFIG_JOIN], *rest = NULL;
+    char copy[CONFIG_PEERS], *rest = NULL;
     unsigned dialed = 0;
     (void)snprintf(copy, sizeof copy, "%s", config->join);
     for (char *text = strtok_r(copy, ", ", &rest); text != NULL; text = strtok_r(NULL, ", ", &rest)) {
@@ -66,7 +68,7 @@ unsigned peers_dial_all(struct peer_net *net, const struct config *config)
 static void name_all(struct node *node)
 {
     struct links *links = links_of(node);
-    char copy[CONFIG_JOIN], *rest = NULL;
+    char copy[CONFIG_PEERS], *rest = NULL;
     (void)snprintf(copy, sizeof copy, "%s", node->config.join);
     for (char *text = strtok_r(copy, ", ", &rest); text != NULL; text = strtok_r(NULL, ", ", &rest)) {
         if (strcmp(text, links->advertise) == 0) {
