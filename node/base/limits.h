@@ -77,7 +77,8 @@
 #define LIMIT_PEER_SILENCE_MS 500  /* sent bytes that are not acknowledged by then: the connection is given up */
 #define LIMIT_PEER_FRAME_BYTES (1024 * 1024) /* a turn's messages to one node; then they are sent before its end */
 #define LIMIT_PEER_QUEUE_BYTES (64ULL << 20) /* waiting on one connection; further messages are dropped */
-#define LIMIT_PEER_CONNECTIONS 1024          /* from other nodes to one worker; further ones are closed */
+#define LIMIT_PEER_HANDSHAKES 1024           /* unauthenticated connections to one worker; further ones are closed */
+#define LIMIT_PEER_CONNECTIONS 16384         /* the same for all: twice what 64 nodes with 64 workers open */
 #define LIMIT_PEER_KEEP_MS 10000             /* an address that nobody has named for this long is forgotten */
 #define LIMIT_KEEP_BYTES (1024 * 1024)       /* newest entries of a partition kept in memory for replicas */
 #define LIMIT_APPEND_BYTES (1024 * 1024)     /* entries in one message to a replica, if more than one */

@@ -613,6 +613,25 @@ static struct incoming *incoming_new(struct peer_net *net)
     return incoming;
 }
 
+/* Authenticated connections have a limit of their own: a node with one worker gets two from each worker of each peer.
+ */
+static bool close_if_over_limit(struct incoming *incoming)
+{
+    unsigned open = 0, handshakes = 0;
+    list_each(link, &incoming->net->incoming)
+    {
+        const struct incoming *other = container_of(link, struct incoming, link);
+        open += !other->closing;
+        handshakes += !other->closing && !other->met;
+    }
+    if (handshakes > LIMIT_PEER_HANDSHAKES) {
+        incoming_close(incoming, "too many connections have not finished their handshake");
+    } else if (open > LIMIT_PEER_CONNECTIONS) {
+        incoming_close(incoming, "too many connections from peers");
+    }
+    return incoming->closing;
+}
+
 static void take_over(struct worker *worker, struct worker_message *message)
 {
     struct handover *handover = container_of(message, struct handover, message);
@@ -628,7 +647,7 @@ static void take_over(struct worker *worker, struct worker_message *message)
             incoming_close(incoming, NULL);
         } else if (uv_read_start((uv_stream_t *)&incoming->tcp, on_incoming_alloc, on_incoming_read) != 0) {
             incoming_close(incoming, NULL);
-        } else {
+        } else if (!close_if_over_limit(incoming)) {
             incoming_listen(incoming);
         }
     }
@@ -689,14 +708,11 @@ static void on_connection(uv_stream_t *stream, int status)
         return;
     }
     struct incoming *incoming = incoming_new(listener->net);
-    unsigned open = 0;
-    list_each(link, &listener->net->incoming)
-    {
-        open++;
-    }
-    if (uv_accept(stream, (uv_stream_t *)&incoming->tcp) != 0 || open > LIMIT_PEER_CONNECTIONS ||
+    if (uv_accept(stream, (uv_stream_t *)&incoming->tcp) != 0 ||
         uv_read_start((uv_stream_t *)&incoming->tcp, on_incoming_alloc, on_incoming_read) != 0) {
         incoming_close(incoming, NULL);
+    } else {
+        (void)close_if_over_limit(incoming);
     }
 }
 
