@@ -19,6 +19,7 @@
 #include "node/core/revocations.h"
 #include "node/core/sealed.h"
 #include "node/core/upgrade.h"
+#include "node/crypto/token_cache.h"
 #include "node/data/compact.h"
 #include "node/data/directory.h"
 #include "node/data/recovery.h"
@@ -292,7 +293,7 @@ static void init_worker(struct node *node, unsigned index)
     list_init(&worker->read_waiters);
     list_init(&worker->resumed);
     list_init(&worker->waits);
-    worker->tokens = token_cache_new();
+    worker->tokens = token_cache_new(LIMIT_TOKEN_CACHE);
     list_init(&worker->woken);
     worker->detours = detours_new();
     forward_init(worker);

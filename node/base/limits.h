@@ -46,7 +46,8 @@
 #define LIMIT_INFLIGHT_ENTRIES 4096 /* proposed and not applied, a partition; then commands wait in mailboxes */
 #define LIMIT_RATE_ROWS \
     65536 /* clients whose requests are counted; then the least busy ones are forgotten (buckets.h) */
-#define LIMIT_TOKEN_CACHE 65536    /* verified tokens of one worker; then it empties the cache */
+#define LIMIT_TOKEN_CACHE 65536    /* verified tokens of one worker; then it drops the oldest */
+#define LIMIT_NODE_TOKENS 262144   /* the same for the cache that all workers share */
 #define LIMIT_ALARM_LATE_MS 120000 /* an alarm that is later does all its work at once (actors/kind.h) */
 #define LIMIT_ACTOR_IDLE_MS 60000  /* then an actor without work is dropped */
 

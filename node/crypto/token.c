@@ -7,7 +7,6 @@
 
 #include "node/base/json_out.h"
 #include "node/base/limits.h"
-#include "node/base/map.h"
 #include "node/base/text.h"
 
 enum { KEYS_MAX = 128, KID_MAX = 64, TOKEN_MAX = 4096, ISSUER_LEEWAY_MS = 1000, KEY_REST_MS = 10000 };
@@ -383,79 +382,4 @@ enum err token_verify_facade(struct keyring *keyring, const char *facade, struct
     }
     *out = (struct claims){.facade = facade};
     return good && read_facade_claims(parts.payload, now_ms, out) ? OK : ERR_UNAUTHORIZED;
-}
-
-/* ---- cache ---- */
-
-struct cached {
-    struct token_entry entry;
-    size_t len;
-    uint8_t token[];
-};
-
-enum { CACHE_BYTES_MAX = LIMIT_TOKEN_CACHE * 640 }; /* tokens with an application's claims are longer than that */
-
-struct token_cache {
-    struct map map;
-    size_t bytes; /* of its tokens */
-};
-
-static bool same_token(const void *item, const void *raw)
-{
-    const struct cached *cached = item;
-    const struct bytes *token = raw;
-    return bytes_eq(bytes_of(cached->token, cached->len), *token);
-}
-
-/* Of the token's end, which holds the whole signature: no two tokens that were verified have the same. */
-static uint64_t hash_of(struct bytes token)
-{
-    enum { END_BYTES = 96 };
-    return map_hash(token.len <= END_BYTES ? token : bytes_of(token.ptr + token.len - END_BYTES, END_BYTES));
-}
-
-struct token_cache *token_cache_new(void)
-{
-    struct token_cache *cache = mem_zalloc(sizeof *cache);
-    map_init(&cache->map, same_token);
-    return cache;
-}
-
-static void clear(struct token_cache *cache)
-{
-    size_t at = 0;
-    for (struct cached *item = map_next(&cache->map, &at); item != NULL; item = map_next(&cache->map, &at)) {
-        free(item);
-    }
-    map_close(&cache->map);
-    cache->bytes = 0;
-}
-
-void token_cache_free(struct token_cache *cache)
-{
-    if (cache != NULL) {
-        clear(cache);
-        free(cache);
-    }
-}
-
-struct token_entry *token_cache_find(struct token_cache *cache, struct bytes token)
-{
-    struct cached *cached = map_find(&cache->map, hash_of(token), &token);
-    return cached == NULL ? NULL : &cached->entry;
-}
-
-struct token_entry *token_cache_add(struct token_cache *cache, struct bytes token, const struct claims *claims)
-{
-    if (cache->map.len >= LIMIT_TOKEN_CACHE || cache->bytes >= CACHE_BYTES_MAX) {
-        clear(cache);
-        map_init(&cache->map, same_token);
-    }
-    struct cached *cached = mem_zalloc(sizeof *cached + token.len);
-    cached->entry.claims = *claims;
-    cached->len = token.len;
-    cache->bytes += token.len;
-    memcpy(cached->token, token.ptr, token.len);
-    map_add(&cache->map, hash_of(token), cached);
-    return &cached->entry;
 }

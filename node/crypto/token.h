@@ -71,15 +71,10 @@ enum err token_verify_facade(struct keyring *keyring, const char *facade, struct
  * the times, and is freed. */
 void token_sign_shared(struct bytes secret, struct buf *claims, int64_t issued_s, int64_t lifetime_s, struct buf *out);
 
-/* Tokens that a worker has verified. Not thread-safe. */
-struct token_cache;
+/* A verified token (token_cache.h). */
 struct token_entry {
     struct claims claims;
     uint64_t generation; /* revocations_generation when the cache last asked */
 };
-struct token_cache *token_cache_new(void);
-void token_cache_free(struct token_cache *cache);
-struct token_entry *token_cache_find(struct token_cache *cache, struct bytes token);
-struct token_entry *token_cache_add(struct token_cache *cache, struct bytes token, const struct claims *claims);
 
 #endif

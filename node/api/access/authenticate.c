@@ -1,9 +1,11 @@
 #include "node/api/access/authenticate.h"
 
 #include "node/api/access/api_key_check.h"
+#include "node/api/access/verified_tokens.h"
 #include "node/core/damage.h"
 #include "node/core/revocations.h"
 #include "node/core/upgrade.h"
+#include "node/crypto/token_cache.h"
 #include "node/partition/partition.h"
 
 struct bytes authenticate_bearer(const struct http_request *http)
@@ -20,18 +22,16 @@ const struct token_entry *authenticate(struct node_worker *worker, const char *f
         return api_key_authenticate(worker, token, now_ms);
     }
     struct token_entry *entry = token_cache_find(worker->tokens, token);
-    if (entry != NULL && entry->claims.facade != facade) {
-        return NULL; /* it is a token for another API */
-    }
     if (entry == NULL) {
         struct claims claims;
-        struct keyring *keyring = worker->node->keyring;
-        enum err err = facade == NULL ? token_verify(keyring, token, now_ms, &claims)
-                                      : token_verify_facade(keyring, facade, token, now_ms, &claims);
-        if (err != OK || !id_is_placed(claims.account, worker->node->data_partitions)) {
+        if (verified_tokens_get(worker->node, facade, token, now_ms, &claims) != OK ||
+            !id_is_placed(claims.account, worker->node->data_partitions)) {
             return NULL;
         }
-        entry = token_cache_add(worker->tokens, token, &claims);
+        entry = token_cache_add(worker->tokens, token, &claims, now_ms);
+    }
+    if (entry->claims.facade != facade) {
+        return NULL; /* it is a token for another API */
     }
     uint64_t generation = revocations_generation(worker->node->revocations);
     if (entry->generation != generation) {
