@@ -5,6 +5,7 @@
 #include "actors/features.h"
 #include "actors/queue/interface/from_reducers.h"
 #include "actors/shared/follow_up.h"
+#include "actors/shared/packed_row.h"
 
 enum { RESULT_LOST_MS = 10 * 60 * 1000 }; /* only the restore of a partition from an older backup loses one */
 _Static_assert(LIMIT_SCHEDULE_BATCH <= RELAY_SENDS, "the outbox has room for the follow-ups of one command");
@@ -16,15 +17,6 @@ const struct field remote_run_fields[] = {FIELD_OBJECT(1, remote_run, run, sched
                                           FIELD_INT(5, remote_run, refused_at, 0, INT64_MAX, 0),
                                           FIELDS_END};
 #define REMOTE_SET(member, value) FIELD_SET(remote_run_fields, &remote, struct remote_run, member, value)
-
-static struct bytes pack(struct arena *arena, const struct field *fields, const void *record)
-{
-    struct buf packed = {0};
-    field_pack(&packed, fields, record);
-    const struct bytes copy = arena_copy(arena, buf_bytes(&packed));
-    buf_free(&packed);
-    return copy;
-}
 
 #define COPY(member)                            \
     do {                                        \
@@ -86,7 +78,7 @@ enum err remote_run_send(struct command_context *ctx, struct topic_schedule *sch
     copy_progress(&progress, schedule);
     REMOTE_SET(run, *run);
     REMOTE_SET(next_at, *next_at);
-    REMOTE_SET(progress, pack(ctx->arena, topic_schedule_fields, &progress));
+    REMOTE_SET(progress, record_pack(ctx->arena, topic_schedule_fields, &progress));
     return follow_up_send(ctx, KIND_SCHEDULES, SCHEDULE_DO_REMOTE_RUN, (struct address){target, schedule->topic},
                           &remote);
 }
@@ -106,7 +98,7 @@ enum err remote_result_reduce(struct command_context *ctx, const void *raw, stru
     schedule.published += in->result.published;
     schedule.skipped += in->result.skipped;
     SCHEDULE_CLEAR(&schedule, sent_at);
-    SCHEDULE_SET(&schedule, uncounted, pack(ctx->arena, schedule_result_fields, &in->result));
+    SCHEDULE_SET(&schedule, uncounted, record_pack(ctx->arena, schedule_result_fields, &in->result));
     const int64_t next_at = SCHEDULE_HAS(&stored, next_at) ? stored.next_at : SCHEDULE_NEVER;
     if (stored.paused) {
         schedule_clear_failure(&schedule);
@@ -153,7 +145,7 @@ enum err remote_run_reduce(struct command_context *ctx, const void *raw, struct 
     REMOTE_SET(run, schedule_run_of(remote.run.key, &progress, SCHEDULE_NEVER));
     REMOTE_SET(result, result);
     REMOTE_SET(refused_at, refused_at);
-    REMOTE_SET(progress, pack(ctx->arena, topic_schedule_fields, &progress));
+    REMOTE_SET(progress, record_pack(ctx->arena, topic_schedule_fields, &progress));
     const struct address home = {partition_of_name(ctx->key, ctx->partitions), ctx->key};
     return follow_up_send(ctx, KIND_SCHEDULES, SCHEDULE_DO_REMOTE_RESULT, home, &remote);
 }

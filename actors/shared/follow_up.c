@@ -2,6 +2,7 @@
 #include "actors/shared/follow_up.h"
 
 #include "actors/shared/follow_up_row.h"
+#include "actors/shared/packed_row.h"
 
 const struct field follow_up_fields[] = {FIELD_INT(1, follow_up, number, 0, INT64_MAX, 0),
                                          FIELD_INT(2, follow_up, index, 0, INT64_MAX, 0),
@@ -15,15 +16,6 @@ const struct field follow_up_fields[] = {FIELD_INT(1, follow_up, number, 0, INT6
                                          FIELD_INT(10, follow_up, role, 0, UINT8_MAX, 0),
                                          FIELDS_END};
 #define SET(row, member, value) FIELD_SET(follow_up_fields, row, struct follow_up, member, value)
-
-static struct bytes pack(struct arena *arena, const struct field *fields, const void *record)
-{
-    struct buf packed = {0};
-    field_pack(&packed, fields, record);
-    struct bytes copy = arena_copy(arena, buf_bytes(&packed));
-    buf_free(&packed);
-    return copy;
-}
 
 enum err follow_up_apply(struct command_context *ctx, const struct follow_up *follow_up)
 {
@@ -61,7 +53,7 @@ enum err follow_up_send(struct command_context *ctx, uint8_t kind, uint8_t op, s
     SET(&row, op, op);
     SET(&row, key, arena_copy(ctx->arena, address.key));
     if (fields != NULL) {
-        SET(&row, params, pack(ctx->arena, fields, in));
+        SET(&row, params, record_pack(ctx->arena, fields, in));
     }
     SET(&row, account, ctx->caller.account);
     SET(&row, session, ctx->caller.session);
@@ -74,7 +66,7 @@ enum err follow_up_send(struct command_context *ctx, uint8_t kind, uint8_t op, s
     SET(&row, index, (int64_t)ctx->version);
     SET(&row, stored_ms, ctx->now_ms);
     struct outbox_key key = outbox_key(OUTBOX_FOLLOW_UPS + address.partition, number);
-    return rows_put(ctx->rows, TABLE_OUTBOX, outbox_key_bytes(&key), pack(ctx->arena, follow_up_fields, &row));
+    return rows_put(ctx->rows, TABLE_OUTBOX, outbox_key_bytes(&key), record_pack(ctx->arena, follow_up_fields, &row));
 }
 
 bool follow_ups_are_pending(struct rows *rows, unsigned target)

@@ -5,6 +5,7 @@
 #include "actors/events/events.h"
 #include "actors/parcels/push_send.h"
 #include "actors/shared/blocks.h"
+#include "actors/shared/packed_row.h"
 #include "actors/shared/page.h"
 #include "actors/shared/privacy.h"
 #include "node/base/walk.h"
@@ -23,15 +24,6 @@ const struct field ended_invitation_fields[] = {FIELD_ID(1, received_invitation,
                                                 FIELD_ID(2, received_invitation, space, FIELD_REQUIRED), FIELDS_END};
 #define RECEIVED_SET(fields, member, value) FIELD_SET(fields, &shown, struct received_invitation, member, value)
 
-static struct bytes pack(struct arena *arena, const struct field *fields, const struct received_invitation *shown)
-{
-    struct buf packed = {0};
-    field_pack(&packed, fields, shown);
-    struct bytes out = arena_copy(arena, buf_bytes(&packed));
-    buf_free(&packed);
-    return out;
-}
-
 static enum err show(struct rows *rows, struct arena *arena, const struct standing *creator,
                      const struct invitation *invitation, struct bytes *out)
 {
@@ -46,7 +38,7 @@ static enum err show(struct rows *rows, struct arena *arena, const struct standi
     RECEIVED_SET(received_invitation_fields, by_id, invitation->by);
     RECEIVED_SET(received_invitation_fields, created_at, invitation->created_at);
     RECEIVED_SET(received_invitation_fields, expires_at, invitation->expires_at);
-    *out = pack(arena, received_invitation_fields, &shown);
+    *out = record_pack(arena, received_invitation_fields, &shown);
     return OK;
 }
 
@@ -131,7 +123,7 @@ enum err invitee_announce_end(struct command_context *ctx, struct id space, cons
     RECEIVED_SET(ended_invitation_fields, id, invitation->id);
     RECEIVED_SET(ended_invitation_fields, space, space);
     return event_add(ctx, invitation->invitee_id, EVENT_INVITATION_ENDED,
-                     pack(ctx->arena, ended_invitation_fields, &shown));
+                     record_pack(ctx->arena, ended_invitation_fields, &shown));
 }
 
 /* Reads at most LIMIT_SPACE_INVITATIONS rows, and only for a user who is invited somewhere in this partition. */
