@@ -118,6 +118,7 @@ uint64_t tag_of(struct bytes key, struct bytes row);
 enum err context_tag(const struct command_context *ctx, uint8_t table, struct bytes key, uint64_t *out) MUST_USE;
 
 /* What a stream (OP_STREAM without steps) has beside its cursor. */
+struct log_tails;
 struct memo;
 struct present;
 struct stream_memory {
@@ -138,6 +139,9 @@ struct stream_memory {
     uint64_t stale;         /* these may lack something that was committed before the stream opened */
     uint64_t deferred;      /* set by the operation: it has skipped these, and is woken when one returns */
     bool may_extend_cursor; /* all nodes parse cursors with lanes (messages/activity_lanes.h) */
+    /* For messages/log_tail.h. Both are NULL while the stream opens. */
+    struct log_tails *tails; /* the worker's */
+    struct buf *tail_scans;  /* lives as long as the remote views of this read; NULL if there are none */
 };
 
 static inline uint64_t stream_partition_bit(unsigned partition)

@@ -125,6 +125,8 @@ struct op {
      * more after they gave any; an empty answer waits. When its client is gone, this internal OP_PROCEDURE is run with
      * the same input, unless it is 0. */
     uint8_t left;
+    /* OP_STREAM with steps: the name of the line in which it waits for its one watched id (services/lines.h). */
+    struct bytes (*line)(const void *in);
     /* OP_STREAM without: appends the events behind the cursor, about room bytes at most, and moves it; fewer than room
      * bytes: there are no more yet. The first call has *cursor == STREAM_BEGIN. */
     enum err (*stream)(struct query_context *ctx, const void *in, uint64_t *cursor, size_t room, struct buf *out);

@@ -151,10 +151,8 @@ static inline void procedure_watch(struct procedure *p, struct id id)
 {
     p->services->watch(p, id);
 }
-/* Behind procedure_watch: the procedure competes for what that id stands for with all who name the same line, which
- * must live as long as it does. When this node is about to propose a command that brings the id (struct op), the wait
- * of the first in each line ends early, with p->foretold. What it asks for then follows that command in the log, and
- * shares its sync. The command may bring nothing after all. */
+/* After procedure_watch: the procedure competes for what that id stands for with all that name the same line. A touch
+ * then wakes only one of them, so it must report what it finds (actors/services/lines.h). The name is copied. */
 static inline void procedure_stand_in_line(struct procedure *p, struct bytes line)
 {
     p->services->stand_in_line(p, line);

@@ -4,13 +4,15 @@
 
 #include "node/core/node.h"
 
-struct watched; /* opaque */
+struct line_member; /* lines.h */
+struct watched;     /* opaque */
 
 /* The owner sets its part; all else is 0 at first. */
 struct wait {
     /* Set by the owner. */
     struct node_worker *worker;
     void (*over)(struct wait *wait); /* called when the wait is over, at the end of a turn or at its time */
+    struct line_member *member;      /* of the stream whose steps these are; else that of the line joined last */
     /* An id was touched, or something was applied while the watch began. The owner resets this. */
     bool touched;
     unsigned foretold; /* the partition that is about to touch the id of its line. The owner resets this, too. */
@@ -29,6 +31,12 @@ void wait_watch(struct wait *wait, struct id id, struct arena *arena);
 bool wait_watch_again(struct wait *wait, struct id id);
 /* For the id that was watched last (procedure_stand_in_line). */
 void wait_stand_in_line(struct wait *wait, struct bytes line);
+/* Before wait_begin: sleeps in its lines, which may set `touched` instead. */
+void wait_rest(struct wait *wait);
+/* The procedure goes on after a wait, or without one. */
+void wait_resume(struct wait *wait);
+/* Returns its memberships in lines, one after the other. Begin with NULL; NULL is the end. */
+struct line_member *wait_next_member(const struct wait *wait, struct line_member *previous);
 void wait_begin(struct wait *wait, int64_t ms);
 /* Ends the wait at the end of the turn. */
 void wait_cut_short(struct wait *wait);
