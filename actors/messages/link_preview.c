@@ -1,6 +1,7 @@
 /* Finds a message's first link, and responds with its preview to whoever may read the message. */
 #include "actors/messages/link_preview.h"
 
+#include "actors/features.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/mention_syntax.h"
 #include "actors/services/rate_limit.h"
@@ -16,16 +17,18 @@ static const char *const statuses[] = {"ok", "none", "off", NULL};
 struct link_preview {
     struct fieldset set;
     int status;
-    struct bytes url, title, description, site_name;
+    struct bytes url, title, description, site_name, author;
     bool has_image;
 };
-const struct field link_preview_fields[] = {FIELD_ENUM(1, link_preview, status, statuses, FIELD_REQUIRED),
-                                            FIELD_STRING(2, link_preview, url, 0, PAGE_URL_CHARS, 0),
-                                            FIELD_STRING(3, link_preview, title, 0, PAGE_TITLE_CHARS, 0),
-                                            FIELD_STRING(4, link_preview, description, 0, PAGE_DESCRIPTION_CHARS, 0),
-                                            FIELD_STRING(5, link_preview, site_name, 0, PAGE_SITE_CHARS, 0),
-                                            FIELD_BOOL(6, link_preview, has_image, 0),
-                                            FIELDS_NAMED("LinkPreview")};
+const struct field link_preview_fields[] = {
+    FIELD_ENUM(1, link_preview, status, statuses, FIELD_REQUIRED),
+    FIELD_STRING(2, link_preview, url, 0, PAGE_URL_CHARS, 0),
+    FIELD_STRING(3, link_preview, title, 0, PAGE_TITLE_CHARS, 0),
+    FIELD_STRING(4, link_preview, description, 0, PAGE_DESCRIPTION_CHARS, 0),
+    FIELD_STRING(5, link_preview, site_name, 0, PAGE_SITE_CHARS, 0),
+    FIELD_BOOL(6, link_preview, has_image, 0),
+    {FIELD_AT(TYPE_STRING, 7, link_preview, author, 0), .max = PAGE_AUTHOR_CHARS, .since = OEMBED_SINCE},
+    FIELDS_NAMED("LinkPreview")};
 #define PREVIEW_SET(member, value) FIELD_SET(link_preview_fields, &preview, struct link_preview, member, value)
 
 /* ---- the link ---- */
@@ -121,25 +124,54 @@ static enum err fetch_page(struct procedure *p)
     return OK;
 }
 
+static enum err fetch_oembed(struct procedure *p)
+{
+    struct link_preview_state *st = p->state;
+    st->oembed = (struct link_fetch){.url = st->page.summary.oembed_url, .wanted = LINK_OEMBED};
+    if (st->oembed.url.len > 0) {
+        procedure_fetch_link(p, &st->oembed);
+    }
+    return OK;
+}
+
+static struct bytes or_else(struct bytes text, struct bytes fallback)
+{
+    return text.len > 0 ? text : fallback;
+}
+
+/* The oEmbed document describes the linked item, whereas a page that scripts fill in may describe only its site. */
+static struct page_summary merged_summary(const struct link_preview_state *st)
+{
+    const struct page_summary *page = &st->page.summary, *oembed = &st->oembed.summary;
+    return (struct page_summary){.title = or_else(oembed->title, page->title),
+                                 .description = page->description,
+                                 .site_name = or_else(page->site_name, oembed->site_name),
+                                 .image_url = or_else(oembed->image_url, page->image_url),
+                                 .author = oembed->author};
+}
+
 static enum err show_preview(struct procedure *p)
 {
     const struct link_preview_state *st = p->state;
-    const struct page_summary *summary = &st->page.summary;
+    const struct page_summary summary = merged_summary(st);
     struct link_preview preview = {0};
     PREVIEW_SET(status, procedure_fetches_links(p) ? PREVIEW_NONE : PREVIEW_OFF);
-    if (summary->title.len + summary->image_url.len > 0) {
+    if (summary.title.len + summary.author.len + summary.image_url.len > 0) {
         PREVIEW_SET(status, PREVIEW_OK);
         PREVIEW_SET(url, st->page.url);
-        PREVIEW_SET(has_image, summary->image_url.len > 0);
+        PREVIEW_SET(has_image, summary.image_url.len > 0);
     }
-    if (summary->title.len > 0) {
-        PREVIEW_SET(title, summary->title);
+    if (summary.title.len > 0) {
+        PREVIEW_SET(title, summary.title);
     }
-    if (preview.status == PREVIEW_OK && summary->description.len > 0) {
-        PREVIEW_SET(description, summary->description);
+    if (summary.author.len > 0) {
+        PREVIEW_SET(author, summary.author);
     }
-    if (preview.status == PREVIEW_OK && summary->site_name.len > 0) {
-        PREVIEW_SET(site_name, summary->site_name);
+    if (preview.status == PREVIEW_OK && summary.description.len > 0) {
+        PREVIEW_SET(description, summary.description);
+    }
+    if (preview.status == PREVIEW_OK && summary.site_name.len > 0) {
+        PREVIEW_SET(site_name, summary.site_name);
     }
     reply_struct(p->reply, link_preview_fields, &preview);
     return OK;
@@ -148,8 +180,8 @@ static enum err show_preview(struct procedure *p)
 static enum err fetch_image(struct procedure *p)
 {
     struct link_preview_state *st = p->state;
-    TRY(st->page.summary.image_url.len > 0 ? OK : ERR_NOT_FOUND);
-    st->image = (struct link_fetch){.url = st->page.summary.image_url, .wants_image = true};
+    st->image = (struct link_fetch){.url = merged_summary(st).image_url, .wanted = LINK_IMAGE};
+    TRY(st->image.url.len > 0 ? OK : ERR_NOT_FOUND);
     procedure_fetch_link(p, &st->image);
     return OK;
 }
@@ -163,10 +195,11 @@ static enum err show_image(struct procedure *p)
     return OK;
 }
 
-const struct step link_preview_steps[] = {
-    {"read", read_channel, false}, {"page", fetch_page, false}, {"show", show_preview, false}, {0}};
-const struct step link_preview_image_steps[] = {{"read", read_channel, false},
-                                                {"page", fetch_page, false},
-                                                {"image", fetch_image, false},
-                                                {"show", show_image, false},
-                                                {0}};
+const struct step link_preview_steps[] = {{"read", read_channel, false},
+                                          {"page", fetch_page, false},
+                                          {"oembed", fetch_oembed, false},
+                                          {"show", show_preview, false},
+                                          {0}};
+const struct step link_preview_image_steps[] = {{"read", read_channel, false},   {"page", fetch_page, false},
+                                                {"oembed", fetch_oembed, false}, {"image", fetch_image, false},
+                                                {"show", show_image, false},     {0}};

@@ -12,7 +12,7 @@ enum { MESSAGES_PREVIEW = 82, MESSAGES_PREVIEW_IMAGE = 83 };
 struct bytes link_preview_url(struct bytes text);
 
 struct link_preview_state {
-    struct link_fetch page, image;
+    struct link_fetch page, oembed, image;
 };
 extern const struct field link_preview_fields[];
 extern const struct step link_preview_steps[], link_preview_image_steps[];

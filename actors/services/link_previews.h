@@ -5,11 +5,13 @@
 #include "actors/procedure.h"
 #include "node/codec/formats/page_summary.h"
 
+enum link_content { LINK_PAGE, LINK_OEMBED, LINK_IMAGE };
+
 /* Results are in the procedure's memory. A fetch that fails leaves them empty. */
 struct link_fetch {
     struct bytes url;
-    bool wants_image;            /* and not a page's summary */
-    struct page_summary summary; /* its image's URL is absolute; an image's summary has only that */
+    enum link_content wanted;
+    struct page_summary summary; /* its URLs are absolute; a page that is an image has only image_url */
     struct bytes image;
     const char *image_type; /* static */
 };

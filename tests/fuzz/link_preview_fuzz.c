@@ -28,6 +28,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     page_summary_read(decoder, page, &packed);
     page_decoder_close(decoder);
     CHECK(page_summary_unpack(buf_bytes(&packed), &summary));
+    packed.len = 0;
+    page_summary_read_oembed(page, &packed);
+    CHECK(page_summary_unpack(buf_bytes(&packed), &summary));
     buf_free(&input);
     buf_free(&packed);
     return 0;

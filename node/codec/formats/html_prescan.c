@@ -110,7 +110,7 @@ static void skip_raw_text(struct bytes *page, struct bytes element)
     }
 }
 
-bool html_next_meta(struct bytes *page, struct bytes *out_tag)
+bool html_next_tag(struct bytes *page, const char *name, struct bytes *out_tag)
 {
     for (skip_past(page, "<"); page->len > 0; skip_past(page, "<")) {
         const uint8_t *start = page->ptr - 1;
@@ -120,7 +120,7 @@ bool html_next_meta(struct bytes *page, struct bytes *out_tag)
         } else if (letter >= 'a' && letter <= 'z') {
             struct bytes element = take_until(page, SPACES "/>");
             (void)take_attributes(page, NULL);
-            if (page->len > 0 && bytes_is_nocase(element, "meta")) {
+            if (page->len > 0 && bytes_is_nocase(element, name)) {
                 *out_tag = bytes_of(start, (size_t)(page->ptr + 1 - start));
                 return true;
             }

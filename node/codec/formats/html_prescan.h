@@ -6,7 +6,7 @@
 #include "node/base/bytes.h"
 
 /* Takes the next complete <meta> tag off the page. Returns false if there is none. */
-bool html_next_meta(struct bytes *page, struct bytes *out_tag) MUST_USE;
+bool html_next_tag(struct bytes *page, const char *name, struct bytes *out_tag) MUST_USE;
 /* Returns the value of the tag's first attribute with this name; character references stay as they are. */
 struct bytes html_attribute(struct bytes tag, const char *name);
 /* Returns the value after `name=` in a text such as `text/html; charset = "utf-8"`, or nothing. */

@@ -89,7 +89,7 @@ static const char *declared_encoding(struct bytes page)
     enum { TAGS_MAX = 256 };
     const char *encoding = NULL;
     struct bytes rest = page, tag;
-    for (int i = 0; i < TAGS_MAX && encoding == NULL && html_next_meta(&rest, &tag); i++) {
+    for (int i = 0; i < TAGS_MAX && encoding == NULL && html_next_tag(&rest, "meta", &tag); i++) {
         struct bytes label = html_attribute(tag, "charset");
         if (label.len == 0 && bytes_is_nocase(html_attribute(tag, "http-equiv"), "content-type")) {
             label = html_parameter(html_attribute(tag, "content"), "charset");

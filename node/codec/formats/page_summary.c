@@ -7,15 +7,18 @@
 #include "node/base/text.h"
 #include "node/codec/formats/html_prescan.h"
 #include "node/codec/formats/page_encoding.h"
+#include "node/codec/json_parse.h"
 
 const struct field page_summary_fields[] = {FIELD_STRING(1, page_summary, title, 0, PAGE_TITLE_CHARS, 0),
                                             FIELD_STRING(2, page_summary, description, 0, PAGE_DESCRIPTION_CHARS, 0),
                                             FIELD_STRING(3, page_summary, site_name, 0, PAGE_SITE_CHARS, 0),
                                             FIELD_STRING(4, page_summary, image_url, 0, PAGE_URL_CHARS, 0),
                                             FIELD_STRING(5, page_summary, base_url, 0, PAGE_URL_CHARS, 0),
+                                            FIELD_STRING(6, page_summary, oembed_url, 0, PAGE_URL_CHARS, 0),
+                                            FIELD_STRING(7, page_summary, author, 0, PAGE_AUTHOR_CHARS, 0),
                                             FIELDS_END};
 
-enum part { TITLE, DESCRIPTION, SITE_NAME, IMAGE_URL, BASE_URL, PARTS };
+enum part { TITLE, DESCRIPTION, SITE_NAME, IMAGE_URL, BASE_URL, OEMBED_URL, AUTHOR, PARTS };
 enum { RANKS = 3 };
 /* The first that a page has counts. */
 static const char *const properties[PARTS][RANKS] = {
@@ -56,7 +59,7 @@ static void keep_line(struct buf *out, const char *value, enum part part)
         room -= 1 + has_gap;
         if (room < 1) {
             buf_add_lit(out, "…");
-            out->len = part == IMAGE_URL || part == BASE_URL ? 0 : out->len;
+            out->len = part == IMAGE_URL || part == BASE_URL || part == OEMBED_URL ? 0 : out->len;
             return;
         }
         buf_add_str(out, has_gap ? " " : "");
@@ -71,6 +74,11 @@ static const char *attribute(const GumboElement *element, const char *name)
     return found != NULL ? found->value : "";
 }
 
+static bool is_oembed_type(struct bytes type)
+{
+    return bytes_is_nocase(type, "application/json+oembed") || bytes_is_nocase(type, "text/json+oembed");
+}
+
 static void read_element(const GumboElement *element, struct findings *found)
 {
     if (element->tag == GUMBO_TAG_TITLE && element->tag_namespace == GUMBO_NAMESPACE_HTML &&
@@ -80,6 +88,9 @@ static void read_element(const GumboElement *element, struct findings *found)
     }
     if (element->tag == GUMBO_TAG_BASE) {
         keep_line(&found->texts[BASE_URL][0], attribute(element, "href"), BASE_URL);
+    }
+    if (element->tag == GUMBO_TAG_LINK && is_oembed_type(bytes_str(attribute(element, "type")))) {
+        keep_line(&found->texts[OEMBED_URL][0], attribute(element, "href"), OEMBED_URL);
     }
     for (size_t i = 0; i < (size_t)PARTS * RANKS && element->tag == GUMBO_TAG_META; i++) {
         const char *property = properties[i / RANKS][i % RANKS];
@@ -111,13 +122,18 @@ static void read_document(struct bytes html, struct findings *found)
     gumbo_destroy_output(&options, output);
 }
 
-/* Parses only the <meta> tags, because a large body could exhaust the parser's time. */
+/* Parses only the <meta> tags and the oEmbed link, because a large body could exhaust the parser's time. */
 static void read_meta_tags(struct bytes html, struct findings *found)
 {
     enum { TAGS_BYTES_MAX = 64 * 1024 };
     struct buf tags = {0};
     struct bytes tag;
-    while (html_next_meta(&html, &tag)) {
+    for (struct bytes rest = html; tags.len == 0 && html_next_tag(&rest, "link", &tag);) {
+        if (is_oembed_type(html_attribute(tag, "type")) && tag.len <= TAGS_BYTES_MAX) {
+            buf_add_bytes(&tags, tag);
+        }
+    }
+    while (html_next_tag(&html, "meta", &tag)) {
         bool is_named = html_attribute(tag, "property").len > 0 || html_attribute(tag, "name").len > 0;
         if (is_named && tags.len + tag.len <= TAGS_BYTES_MAX) {
             buf_add_bytes(&tags, tag);
@@ -137,13 +153,28 @@ static struct bytes best(const struct findings *found, enum part part)
 }
 
 #define SUMMARY_SET(member, part) \
-    FIELD_SET(page_summary_fields, &summary, struct page_summary, member, best(&found, part))
+    FIELD_SET(page_summary_fields, &summary, struct page_summary, member, best(found, part))
+
+static void pack_and_free(struct findings *found, struct buf *out)
+{
+    struct page_summary summary = {0};
+    SUMMARY_SET(title, TITLE);
+    SUMMARY_SET(description, DESCRIPTION);
+    SUMMARY_SET(site_name, SITE_NAME);
+    SUMMARY_SET(image_url, IMAGE_URL);
+    SUMMARY_SET(base_url, BASE_URL);
+    SUMMARY_SET(oembed_url, OEMBED_URL);
+    SUMMARY_SET(author, AUTHOR);
+    field_pack(out, page_summary_fields, &summary);
+    for (size_t i = 0; i < (size_t)PARTS * RANKS; i++) {
+        buf_free(&found->texts[i / RANKS][i % RANKS]);
+    }
+}
 
 /* Most pages have all in their head, which is a small part of them. */
 void page_summary_read(void *decoder, struct bytes page, struct buf *out)
 {
     struct findings found = {0};
-    struct page_summary summary = {0};
     struct buf decoded = {0};
     if (decoder != NULL) {
         page_decode(decoder, page, &decoded);
@@ -155,16 +186,29 @@ void page_summary_read(void *decoder, struct bytes page, struct buf *out)
     if (best(&found, TITLE).len == 0 && head_len < page.len) {
         read_document(page, &found);
     }
-    SUMMARY_SET(title, TITLE);
-    SUMMARY_SET(description, DESCRIPTION);
-    SUMMARY_SET(site_name, SITE_NAME);
-    SUMMARY_SET(image_url, IMAGE_URL);
-    SUMMARY_SET(base_url, BASE_URL);
-    field_pack(out, page_summary_fields, &summary);
-    for (size_t i = 0; i < (size_t)PARTS * RANKS; i++) {
-        buf_free(&found.texts[i / RANKS][i % RANKS]);
-    }
+    pack_and_free(&found, out);
     buf_free(&decoded);
+}
+
+static const char *string_member(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text != NULL ? text : "";
+}
+
+void page_summary_read_oembed(struct bytes json, struct buf *out)
+{
+    struct findings found = {0};
+    json_t *object = json_parse(json, JSON_DECODE_INT_AS_REAL, NULL);
+    keep_line(found.texts[TITLE], string_member(object, "title"), TITLE);
+    keep_line(found.texts[AUTHOR], string_member(object, "author_name"), AUTHOR);
+    keep_line(found.texts[SITE_NAME], string_member(object, "provider_name"), SITE_NAME);
+    keep_line(found.texts[IMAGE_URL], string_member(object, "thumbnail_url"), IMAGE_URL);
+    if (strcmp(string_member(object, "type"), "photo") == 0) {
+        keep_line(found.texts[IMAGE_URL], string_member(object, "url"), IMAGE_URL);
+    }
+    json_decref(object);
+    pack_and_free(&found, out);
 }
 
 static bool is_line(struct bytes text, size_t chars_max)
@@ -177,5 +221,6 @@ bool page_summary_unpack(struct bytes packed, struct page_summary *out)
     *out = (struct page_summary){0};
     return field_unpack(page_summary_fields, packed, out) == OK && is_line(out->title, PAGE_TITLE_CHARS) &&
            is_line(out->description, PAGE_DESCRIPTION_CHARS) && is_line(out->site_name, PAGE_SITE_CHARS) &&
-           is_line(out->image_url, PAGE_URL_CHARS) && is_line(out->base_url, PAGE_URL_CHARS);
+           is_line(out->image_url, PAGE_URL_CHARS) && is_line(out->base_url, PAGE_URL_CHARS) &&
+           is_line(out->oembed_url, PAGE_URL_CHARS) && is_line(out->author, PAGE_AUTHOR_CHARS);
 }

@@ -10,4 +10,6 @@
 #define LIMIT_PREVIEW_KEPT_MS (3600LL * 1000)          /* then it is fetched again, */
 #define LIMIT_PREVIEW_FAILED_MS (300LL * 1000)         /* and so is what gave nothing */
 
+#define LIMIT_OEMBED_BYTES (64UL * 1024) /* a worker parses it; the preview then has only what the page says */
+
 #endif

@@ -34,7 +34,8 @@ struct entry {
     struct list link;
     struct node_worker *worker;
     struct http_post http; /* its URL is the key */
-    bool wants_image, is_kept;
+    enum link_content wanted;
+    bool is_kept;
     struct id account;   /* that began the fetch */
     struct list waiters; /* of struct waiter */
     int64_t until_ms;    /* by the boot clock */
@@ -64,7 +65,7 @@ static bool is_for(const void *item, const void *key)
 {
     const struct entry *entry = item;
     const struct link_fetch *fetch = key;
-    return entry->wants_image == fetch->wants_image && bytes_eq(url_of(entry), fetch->url);
+    return entry->wanted == fetch->wanted && bytes_eq(url_of(entry), fetch->url);
 }
 
 static size_t entry_bytes(const struct entry *entry)
@@ -85,7 +86,7 @@ static void drop(struct cache *cache, struct entry *entry)
 static void copy_result(const struct entry *entry, struct arena *arena, struct link_fetch *out)
 {
     struct bytes content = arena_copy(arena, buf_bytes(&entry->content));
-    if (entry->wants_image) {
+    if (entry->wanted == LINK_IMAGE) {
         out->image = content;
         out->image_type = entry->image_type;
     } else if (content.len > 0 && !page_summary_unpack(content, &out->summary)) {
@@ -134,24 +135,44 @@ static void finish(struct entry *entry, enum err err)
 
 /* ---- a fetch ---- */
 
+/* Returns the absolute URL, which is in `out`; empty if the reference is empty or unusable. */
+static struct bytes resolve(const char *base, struct bytes reference, struct buf *out)
+{
+    if (reference.len > 0) {
+        http_url_resolve(base, reference, out);
+    }
+    return out->len <= PAGE_URL_CHARS ? buf_bytes(out) : BYTES_NONE;
+}
+
 static void keep_summary(struct entry *entry, struct page_summary *summary, struct bytes image_url)
 {
-    const char *page_url = (const char *)entry->http.final_url.ptr;
-    struct buf base = {0}, absolute = {0};
-    if (summary->base_url.len > 0) {
-        http_url_resolve(page_url, summary->base_url, &base);
+    const char *base_url = (const char *)entry->http.final_url.ptr;
+    struct buf base = {0}, image = {0}, oembed = {0};
+    if (resolve(base_url, summary->base_url, &base).len > 0) {
+        buf_add_char(&base, 0);
+        base_url = (const char *)base.ptr;
     }
-    buf_add_char(&base, 0);
-    if (image_url.len > 0) {
-        http_url_resolve(base.len > 1 ? (const char *)base.ptr : page_url, image_url, &absolute);
-    }
-    buf_free(&base);
-    FIELD_SET(page_summary_fields, summary, struct page_summary, image_url,
-              absolute.len <= PAGE_URL_CHARS ? buf_bytes(&absolute) : BYTES_NONE);
-    if (summary->title.len + summary->image_url.len > 0) {
+    FIELD_SET(page_summary_fields, summary, struct page_summary, image_url, resolve(base_url, image_url, &image));
+    FIELD_SET(page_summary_fields, summary, struct page_summary, oembed_url,
+              resolve(base_url, summary->oembed_url, &oembed));
+    if (summary->title.len + summary->author.len + summary->image_url.len + summary->oembed_url.len > 0) {
         field_pack(&entry->content, page_summary_fields, summary);
     }
-    buf_free(&absolute);
+    buf_free(&base);
+    buf_free(&image);
+    buf_free(&oembed);
+}
+
+/* Ignores the response's media type: providers also send JSON as text or JavaScript. */
+static void keep_oembed(struct entry *entry)
+{
+    struct buf packed = {0};
+    struct page_summary summary;
+    page_summary_read_oembed(buf_bytes(&entry->http.response), &packed);
+    if (page_summary_unpack(buf_bytes(&packed), &summary)) {
+        keep_summary(entry, &summary, summary.image_url);
+    }
+    buf_free(&packed);
 }
 
 static void on_parsed(void *data, struct bytes packed)
@@ -192,12 +213,17 @@ static void on_fetched(struct http_post *http)
         finish(entry, previews == NULL ? ERR_SHUTTING_DOWN : OK);
         return;
     }
-    if (is_page && !entry->wants_image) {
+    if (entry->wanted == LINK_OEMBED) {
+        keep_oembed(entry);
+        finish(entry, OK);
+        return;
+    }
+    if (is_page && entry->wanted == LINK_PAGE) {
         parse(previews, entry);
         return;
     }
     entry->image_type = image_type_of(http);
-    if (entry->image_type != NULL && entry->wants_image) {
+    if (entry->image_type != NULL && entry->wanted == LINK_IMAGE) {
         buf_add_bytes(&entry->content, buf_bytes(&http->response));
     } else if (entry->image_type != NULL) {
         keep_summary(entry, &(struct page_summary){0}, url_of(entry));
@@ -208,7 +234,10 @@ static void on_fetched(struct http_post *http)
 static void add_headers(struct http_post *http, struct buf *headers)
 {
     const struct entry *entry = container_of(http, struct entry, http);
-    buf_add_str(headers, entry->wants_image ? "Accept: image/*" : "Accept: text/html,image/*;q=0.5");
+    static const char *const accepts[] = {[LINK_PAGE] = "Accept: text/html,image/*;q=0.5",
+                                          [LINK_OEMBED] = "Accept: application/json,*/*;q=0.5",
+                                          [LINK_IMAGE] = "Accept: image/*"};
+    buf_add_str(headers, accepts[entry->wanted]);
     buf_add_char(headers, 0);
 }
 
@@ -231,14 +260,15 @@ static struct entry *begin_fetch(struct call *call, const struct link_fetch *fet
     if (previews == NULL || !has_room(cache, call->caller.account)) {
         return NULL;
     }
+    size_t bytes_max = fetch->wanted == LINK_OEMBED ? LIMIT_OEMBED_BYTES : LIMIT_PREVIEW_BYTES;
     struct entry *entry = mem_zalloc(sizeof *entry);
     *entry = (struct entry){.worker = call->worker,
-                            .wants_image = fetch->wants_image,
+                            .wanted = fetch->wanted,
                             .account = call->caller.account,
                             .http = {.worker = &call->worker->worker,
                                      .sign = add_headers,
                                      .done = on_fetched,
-                                     .get_bytes_max = LIMIT_PREVIEW_BYTES,
+                                     .get_bytes_max = bytes_max,
                                      .get_ms = LIMIT_PREVIEW_FETCH_MS}};
     buf_add_bytes(&entry->http.url, fetch->url);
     buf_add_char(&entry->http.url, 0);
