@@ -132,6 +132,7 @@ enum {
     JOB_ENDS_SINCE = 5,       /* a job's end is recorded, and outlasts its message */
     JOB_OPTIONS_SINCE = 5,    /* running a job now, a bound on a debounce, and a job's own max_attempts */
     JOB_PROGRESS_SINCE = 5,   /* a job that keeps failing goes behind the others */
+    LEVEL_EVENTS_SINCE = 5,   /* a changed notification level has an event, so clients can count unread messages */
     MAIL_LIMITS_SINCE = 5,    /* requested emails are limited for each recipient */
     OEMBED_SINCE = 5,         /* a link preview has an author */
     ORDERED_KEYS_SINCE = 5,   /* an Idempotency-Key that holds a time is stored in time order */

@@ -29,7 +29,8 @@ enum activity_type {
     ACTIVITY_SPACE_DELETED,
     ACTIVITY_SPACE_CHANGED,
     ACTIVITY_ROLES_CHANGED,
-    ACTIVITY_CHANNEL
+    ACTIVITY_CHANNEL,
+    ACTIVITY_LEVEL_CHANGED /* `channel` is the subject of the setting, which may be the community */
 };
 
 struct activity {

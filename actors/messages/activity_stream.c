@@ -229,6 +229,9 @@ static enum err render(struct query_context *ctx, const struct activity_reader *
                        const char **out_name, struct buf *out)
 {
     struct id channel = {{0}};
+    if (activity->type == ACTIVITY_LEVEL_CHANGED && !reader->wants_levels) {
+        return ERR_NOT_FOUND;
+    }
     if (reader->channels.len > 0) {
         TRY(activity_subject(ctx, activity, &channel));
     }

@@ -4,6 +4,7 @@
 
 #include "actors/messages/limits.h"
 #include "actors/messages/messages.h"
+#include "actors/spaces/record.h"
 
 #define MESSAGE_CLEAR(ptr, member) FIELD_CLEAR(message_fields, ptr, struct message, member)
 
@@ -169,6 +170,7 @@ struct read_in {
     struct fieldset set;
     struct id id, message;
     bool first_unread; /* GET: also find that message */
+    bool baseline;     /* GET: also return what a client needs to count on from events */
 };
 extern const struct step message_read_steps[], message_mark_unread_steps[];
 enum err message_mark_unread_reduce(struct command_context *ctx, const void *in, struct reply *reply);
@@ -190,6 +192,8 @@ struct unread {
     struct id channel;
     struct id space; /* none: a direct conversation */
     struct id first_unread;
+    struct id counted_to;
+    struct notify_setting notifications;
 };
 extern const struct field message_unread_in_fields[], unread_fields[], unread_channel_fields[];
 /* The caller's counts, as an item of GET /v1/unread. Errors: ERR_NOT_FOUND. */

@@ -18,7 +18,7 @@ const struct field message_live_in_fields[] = {FIELD_CURSOR(1, live_in),
                                                FIELD_STRING(2, live_in, channels, 0,
                                                             LIMIT_LIVE_CHANNELS *(ID_TEXT_BYTES + POSITION_CHARS + 2),
                                                             FIELD_QUERY | FIELD_IN_BYTES),
-                                               FIELDS_END};
+                                               FIELD_BOOL(3, live_in, notifications, FIELD_QUERY), FIELDS_END};
 
 /* ---- positions ---- */
 
@@ -114,7 +114,7 @@ struct place {
     uint64_t unchecked;  /* partitions that check_gaps has yet to see */
     int64_t said_ms;     /* when the client was given a cursor */
     bool has_activities; /* the partition has; until then cursors are as release 0.1.0 reads them */
-    bool watches_spaces;
+    bool watches_spaces, wants_levels;
     uint32_t partitions_len, channels_len;
     struct id *at;                  /* for each partition */
     struct channel_place *channels; /* as they were asked for */
@@ -280,6 +280,7 @@ static enum err begin(struct query_context *ctx, const struct live_in *in, struc
         return reply_limit(ctx->stream->first_reply, ctx->arena, ERR_INVALID_CURSOR,
                            "This is the position of a message list: follow its channel with events?channels=ID");
     }
+    place.wants_levels = in->notifications;
     place.partitions_len = (uint32_t)at_len;
     place.channels_len = (uint32_t)channels_len;
     TRY(apply_scopes(ctx, &place));
@@ -386,6 +387,7 @@ static enum err add_activities(struct query_context *ctx, size_t room, struct bu
     struct place *place = place_in(kept);
     struct activity_reader reader = {
         .lanes = place->activities, .unlisted = place->unlisted, .channels = place->scopes.channels};
+    reader.wants_levels = place->wants_levels;
     size_t spaces_at = (size_t)(reader.channels.ptr - kept->ptr) + reader.channels.len;
     buf_add(&reader.spaces, kept->ptr + spaces_at, kept->len - spaces_at);
     enum err err = out->len < room ? activity_stream_write(ctx, &reader, room - out->len, &events) : OK;

@@ -1,6 +1,9 @@
 /* What somebody has not read: of one channel, and of all that are his. Nothing is counted ahead, so what is deleted,
  * read or no longer allowed is in no number. */
+#include "actors/features.h"
 #include "actors/messages/inner.h"
+#include "actors/messages/live.h"
+#include "actors/spaces/notify.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
@@ -11,9 +14,14 @@
 const struct field message_unread_in_fields[] = {
     FIELD_ID(1, read_in, id, FIELD_QUERY | FIELD_REQUIRED),
     {FIELD_AT(TYPE_BOOL, 2, read_in, first_unread, FIELD_QUERY), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 3, read_in, baseline, FIELD_QUERY), .since = LEVEL_EVENTS_SINCE},
     FIELDS_END};
 const struct field unread_fields[] = {
-    COUNTS(unread), {FIELD_AT(TYPE_ID, 6, unread, first_unread, 0), .since = 3}, FIELDS_NAMED("Unread")};
+    COUNTS(unread),
+    {FIELD_AT(TYPE_ID, 6, unread, first_unread, 0), .since = 3},
+    {FIELD_AT(TYPE_ID, 7, unread, counted_to, 0), .since = LEVEL_EVENTS_SINCE},
+    {FIELD_AT(TYPE_OBJECT, 8, unread, notifications, 0), .sub = notify_fields, .since = LEVEL_EVENTS_SINCE},
+    FIELDS_NAMED("Unread")};
 const struct field unread_channel_fields[] = {COUNTS(unread), FIELD_ID(4, unread, channel, FIELD_REQUIRED),
                                               FIELD_ID(5, unread, space, 0), FIELDS_NAMED("UnreadChannel")};
 #define UNREAD_SET(ptr, member, value) FIELD_SET(unread_channel_fields, ptr, struct unread, member, value)
@@ -183,6 +191,22 @@ static enum err find_first_unread(struct query_context *ctx, struct rows *rows, 
     return OK;
 }
 
+/* An event may arrive after a count that includes its message. `counted_to` tells the two apart: every later message
+ * has a greater id. It is the position of a message list, so it reveals no message's id. */
+static enum err add_baseline(struct query_context *ctx, struct rows *rows, struct id channel, struct unread *out)
+{
+    struct channel_access access;
+    struct notify_setting setting;
+    struct id newest;
+    TRY(message_log_newest(rows, id_partition(channel), &newest));
+    memset(newest.b + POSITION_BYTES, 0xff, sizeof newest.b - POSITION_BYTES);
+    TRY(channel_access(rows, channel, &ctx->caller, &access));
+    TRY(notify_setting_find(rows, &access, ctx->caller.account, ctx->wall_ms, &setting));
+    FIELD_SET(unread_fields, out, struct unread, counted_to, newest);
+    FIELD_SET(unread_fields, out, struct unread, notifications, setting);
+    return OK;
+}
+
 enum err message_unread_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct read_in *in = raw;
@@ -190,6 +214,7 @@ enum err message_unread_query(struct query_context *ctx, const void *raw, struct
     struct unread counts, out = {0};
     struct id first = {{0}};
     TRY(unread_of_channel(ctx, rows, in->id, &counts));
+    TRY(in->baseline ? add_baseline(ctx, rows, in->id, &out) : OK);
     TRY(in->first_unread ? find_first_unread(ctx, rows, in->id, &first) : OK);
     UNREAD_SET(&out, unread, counts.unread);
     UNREAD_SET(&out, mentions, counts.mentions);

@@ -58,7 +58,8 @@ static const struct rendering renderings[] = {[ACTIVITY_CONVERSATION_CREATED] = 
                                               [ACTIVITY_BANNED] = {"space.left", "banned", false},
                                               [ACTIVITY_SPACE_DELETED] = {"space.left", "deleted", false},
                                               [ACTIVITY_SPACE_CHANGED] = {"space.changed", NULL, true},
-                                              [ACTIVITY_ROLES_CHANGED] = {"space.roles_changed", NULL, true}};
+                                              [ACTIVITY_ROLES_CHANGED] = {"space.roles_changed", NULL, true},
+                                              [ACTIVITY_LEVEL_CHANGED] = {"notifications.changed", NULL, true}};
 
 /* Errors: ERR_NOT_FOUND, the account is no member, joined later, or blocks the other user of the conversation. */
 static enum err find_member(struct rows *rows, const struct activity *activity, struct id account, struct standing *out)
@@ -82,7 +83,7 @@ enum err space_activity_event(struct rows *rows, const struct activity *activity
     TRY(rendering->needs_membership ? find_member(rows, activity, account, &who) : OK);
     *out_name = rendering->name;
     json_out_open(out, NULL, '{');
-    json_out_id(out, "id", activity->space);
+    json_out_id(out, "id", activity->type == ACTIVITY_LEVEL_CHANGED ? activity->channel : activity->space);
     if (rendering->reason != NULL) {
         json_out_str(out, "reason", rendering->reason);
     }

@@ -2,6 +2,8 @@
  * row, so it goes when he goes. */
 #include "actors/spaces/notify.h"
 
+#include "actors/events/activity.h"
+#include "actors/features.h"
 #include "actors/spaces/inner.h"
 
 static const char *const levels[] = {"all", "mentions", "nothing", NULL};
@@ -80,8 +82,8 @@ static enum err find_for(struct rows *rows, const struct member *member, struct 
     return OK;
 }
 
-static enum err find_in_channel(struct rows *rows, const struct channel_access *access, struct id account,
-                                int64_t wall_ms, struct notify_setting *out)
+enum err notify_setting_find(struct rows *rows, const struct channel_access *access, struct id account, int64_t wall_ms,
+                             struct notify_setting *out)
 {
     struct id_pair key = id_pair(access->space, account);
     struct member member = {0};
@@ -94,7 +96,7 @@ enum err notify_level(struct rows *rows, const struct channel_access *access, st
                       enum notify_level *out)
 {
     struct notify_setting setting;
-    TRY(find_in_channel(rows, access, account, wall_ms, &setting));
+    TRY(notify_setting_find(rows, access, account, wall_ms, &setting));
     *out = (enum notify_level)setting.level;
     return OK;
 }
@@ -103,7 +105,7 @@ enum err notify_has_chosen_all(struct rows *rows, const struct channel_access *a
                                int64_t wall_ms, bool *out)
 {
     struct notify_setting setting;
-    TRY(find_in_channel(rows, access, account, wall_ms, &setting));
+    TRY(notify_setting_find(rows, access, account, wall_ms, &setting));
     *out = setting.level == NOTIFY_ALL && !id_is_none(setting.about);
     return OK;
 }
@@ -197,6 +199,13 @@ static enum err set(struct command_context *ctx, struct id about, const struct n
     }
     if (err == OK) {
         err = notify_index_update(ctx->rows, who.space, &who.member);
+    }
+    if (err == OK && ctx->known >= LEVEL_EVENTS_SINCE) {
+        err = activity_send(ctx, &(struct activity){.type = ACTIVITY_LEVEL_CHANGED,
+                                                    .at = context_new_id(ctx),
+                                                    .account = ctx->caller.account,
+                                                    .space = who.space,
+                                                    .channel = about});
     }
     buf_free(&list);
     return err;

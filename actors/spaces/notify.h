@@ -15,6 +15,9 @@ enum err notify_index_update(struct rows *rows, struct id space, const struct me
 enum err notify_index_leave(struct rows *rows, struct id space, struct id account) MUST_USE;
 enum err notify_index_check(struct rows *rows) MUST_USE;
 
+/* The setting that holds for a channel: its own, its folder's, the community's, or else the level `all`. */
+enum err notify_setting_find(struct rows *rows, const struct channel_access *access, struct id account, int64_t wall_ms,
+                             struct notify_setting *out) MUST_USE;
 /* Whether the level `all` holds for the channel by the member's choice, and not merely by default. */
 enum err notify_has_chosen_all(struct rows *rows, const struct channel_access *access, struct id account,
                                int64_t wall_ms, bool *out) MUST_USE;
