@@ -45,7 +45,8 @@ struct config {
     char ldap_url[CONFIG_TEXT], ldap_base[CONFIG_TEXT], ldap_attribute[CONFIG_TEXT], ldap_user[CONFIG_TEXT];
     char ldap_password_file[CONFIG_PATH], ldap_name[CONFIG_TEXT], ldap_admin_group[CONFIG_TEXT];
     char ldap_previous[CONFIG_JOIN];
-    char log_mask[CONFIG_TEXT]; /* off, mask or token */
+    char log_mask[CONFIG_TEXT];   /* off, mask or token */
+    char log_bodies[CONFIG_JOIN]; /* names of operations, separated by commas */
     char limits[CONFIG_TEXT], quotas[CONFIG_TEXT], trusted_proxies[CONFIG_JOIN], webhook_allow[CONFIG_JOIN];
     char otlp_url[CONFIG_TEXT], otlp_headers_file[CONFIG_PATH];
     int64_t hsts_max_age_s, trace_one_in;
