@@ -25,7 +25,8 @@ static bool is_excluded(const struct recurrence *r, const struct zone *zone, int
 /* The first time behind `after` that the rule names. Local times come in order; the moments they stand for as well,
  * but for those that a change skips: they ring later than what follows them on the clock. So behind one of these the
  * search goes on up to where it rings. */
-static bool find_next(const struct recurrence *r, const struct zone *zone, int64_t start, int64_t after, int64_t *out)
+static bool find_next(const struct recurrence *r, const struct zone *zone, int64_t start, int64_t after, unsigned *days,
+                      int64_t *out)
 {
     struct series series;
     int64_t local, reach = INT64_MAX, best = INT64_MAX;
@@ -41,6 +42,7 @@ static bool find_next(const struct recurrence *r, const struct zone *zone, int64
             reach = reach < INT64_MAX ? reach : zone_local(zone, utc);
         }
     }
+    *days += series.days_looked;
     *out = best;
     return best < INT64_MAX;
 }
@@ -54,6 +56,13 @@ static bool in_range(int64_t utc)
 enum recur recur_next(struct bytes recurrence, struct bytes zone_name, int64_t start_ms, int64_t after_ms,
                       int64_t *out_ms)
 {
+    unsigned days = 0;
+    return recur_next_counted(recurrence, zone_name, start_ms, after_ms, &days, out_ms);
+}
+
+enum recur recur_next_counted(struct bytes recurrence, struct bytes zone_name, int64_t start_ms, int64_t after_ms,
+                              unsigned *days, int64_t *out_ms)
+{
     struct recurrence r;
     struct zones zones;
     zones_init(&zones);
@@ -65,7 +74,7 @@ enum recur recur_next(struct bytes recurrence, struct bytes zone_name, int64_t s
         *out_ms = start_ms;
         /* What comes at second t comes at t * 1000 + millis: behind after_ms exactly when t is behind this. */
         int64_t after = after_ms > start_ms ? floor_div(after_ms - millis, 1000) : start;
-        if (!found && in_range(after) && find_next(&r, zone, start, after, &after)) {
+        if (!found && in_range(after) && find_next(&r, zone, start, after, days, &after)) {
             *out_ms = after * 1000 + millis;
             found = true;
         }

@@ -30,5 +30,8 @@ bool zone_is_known(struct bytes zone);
  * whatever the rule is (series.h): what comes only after some 200 years, or not before the year 9999, does not come. */
 enum recur { RECUR_OVER, RECUR_FOUND, RECUR_UNKNOWN };
 enum recur recur_next(struct bytes recurrence, struct bytes zone, int64_t start_ms, int64_t after_ms, int64_t *out_ms);
+/* The same, and adds its work to *days: the number of days that it has examined. */
+enum recur recur_next_counted(struct bytes recurrence, struct bytes zone, int64_t start_ms, int64_t after_ms,
+                              unsigned *days, int64_t *out_ms);
 
 #endif

@@ -14,6 +14,7 @@ struct mail_run {
     struct bytes subject, body; /* of a reminder */
     struct mail_settle settle;
     struct mail_post post;
+    struct id read_for; /* the email whose reminder's partition has been read */
     bool begun;
 };
 extern const struct step mail_send_steps[];

@@ -10,7 +10,8 @@
 #include "actors/shared/mail_text.h"
 #include "node/base/backoff.h"
 
-enum { JUDGE = 6, SETTLED = 7, LOOK_MS = 1000 /* while nothing is to be sent */ };
+enum { BEGIN = 1, JUDGE = 6, SETTLED = 7, LOOK_MS = 1000 /* while nothing is to be sent */ };
+enum { POSTPONE_MS = 60000 };
 
 static void settle(struct procedure *p, enum mail_verb verb, int64_t ms, struct bytes why)
 {
@@ -59,6 +60,19 @@ static enum err find_recipient(struct procedure *p, struct rows *rows, struct em
     return procedure_mail_sender(p) != NULL ? OK : ERR_NOT_FOUND;
 }
 
+/* A reminder in an unavailable partition must not hold up the emails behind its own. */
+static enum err postpone(struct procedure *p)
+{
+    const struct mail_run *run = p->state;
+    const char *reason = "the reminder's partition is unavailable";
+    if (run->mail.status != MAIL_WAITING) {
+        return end_without_sending(p, run->mail.status == MAIL_GIVEN_UP ? MAIL_DROP : MAIL_GIVE_UP, reason);
+    }
+    settle(p, MAIL_DELAY, POSTPONE_MS, bytes_str(reason));
+    procedure_goto(p, SETTLED);
+    return OK;
+}
+
 /* A mail that is due, and what is to be done with it. */
 static enum err begin(struct procedure *p)
 {
@@ -68,6 +82,9 @@ static enum err begin(struct procedure *p)
     struct id id;
     int64_t due_ms;
     run->errand = p->in;
+    if (p->err != OK) {
+        return id_is_none(run->read_for) ? p->err : postpone(p);
+    }
     struct rows *rows = procedure_rows(p, run->errand->partition);
     TRY(rows_get(rows, TABLE_MAIL_QUEUE, run->errand->key, &value));
     TRY(mail_find_due(rows, &id, &due_ms));
@@ -78,7 +95,14 @@ static enum err begin(struct procedure *p)
     bool reminds = run->mail.type == MAIL_REMINDER;
     enum err err = find_recipient(p, rows, &to);
     if (err == OK && reminds) {
-        err = reminder_mail(rows, run->mail.about, p->arena, &run->subject, &run->body);
+        unsigned partition = id_partition(run->mail.about);
+        if (partition != run->errand->partition && !id_eq(run->read_for, id)) {
+            run->read_for = id;
+            procedure_read(p, partition);
+            procedure_goto(p, BEGIN);
+            return OK;
+        }
+        err = reminder_mail(p, run->mail.account, run->mail.about, &run->subject, &run->body);
     }
     if (err == ERR_NOT_FOUND || run->mail.status == MAIL_GIVEN_UP) {
         return end_without_sending(p, MAIL_DROP, "");
@@ -230,6 +254,6 @@ static enum err settled(struct procedure *p)
 }
 
 const struct step mail_send_steps[] = {
-    {"read", read_queue, false}, {"begin", begin, false},     {"secret", make_secret, true},
+    {"read", read_queue, false}, {"begin", begin, true},      {"secret", make_secret, true},
     {"linked", linked, false},   {"mark", mark, false},       {"hand_over", hand_over, false},
     {"judge", judge, false},     {"settled", settled, false}, {0}};

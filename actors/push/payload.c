@@ -6,7 +6,9 @@
 #include "actors/people/people.h"
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
+#include "actors/reminders/alert.h"
 #include "actors/reminders/assignment.h"
+#include "actors/reminders/notices.h"
 #include "actors/reminders/ringing.h"
 #include "actors/spaces/received_invitation.h"
 #include "actors/spaces/record.h"
@@ -88,6 +90,43 @@ static enum err read_assignment(struct procedure *p, struct id account, const st
         PAYLOAD_SET(due_at, reminder.due_at);
         out->all_day = reminder.all_day;
     }
+    return OK;
+}
+
+static enum err load_for_recipient(struct procedure *p, struct id account, struct id id, struct reminder *out)
+{
+    struct bytes packed;
+    TRY(reminder_load(procedure_rows(p, id_partition(id)), id, out, &packed));
+    return notice_check_recipient(p, out, account);
+}
+
+static enum err read_upcoming(struct procedure *p, struct id account, const struct push_notification *notification,
+                              struct push_payload *out)
+{
+    struct reminder reminder = {0};
+    TRY(load_for_recipient(p, account, notification->about, &reminder));
+    if (!alert_show_upcoming(&reminder, p->wall_ms)) {
+        return ERR_NOT_FOUND;
+    }
+    set_texts(p->arena, reminder.title, reminder.content, out);
+    PAYLOAD_SET(due_at, reminder.due_at);
+    out->all_day = reminder.all_day;
+    return OK;
+}
+
+static enum err read_outcome(struct procedure *p, struct id account, const struct push_notification *notification,
+                             struct push_payload *out)
+{
+    struct reminder reminder = {0};
+    TRY(load_for_recipient(p, account, notification->about, &reminder));
+    TRY(notice_check_outcome(procedure_rows(p, id_partition(account)), account, (enum push_type)notification->type));
+    bool is_current = notification->type == PUSH_REMINDER_COMPLETED ? REMINDER_HAS(&reminder, completed_at)
+                                                                    : id_is_none(reminder.assignee_id);
+    if (!is_current) {
+        return ERR_NOT_FOUND;
+    }
+    set_texts(p->arena, reminder.title, BYTES_NONE, out);
+    PAYLOAD_SET(from, cut(notification->from, NAME_CHARS));
     return OK;
 }
 
@@ -181,6 +220,9 @@ static enum err (*const readers[PUSH_TYPES])(struct procedure *p, struct id acco
     [PUSH_FRIEND_REQUEST] = read_friend_request,
     [PUSH_ASSIGNMENT] = read_assignment,
     [PUSH_INVITATION] = read_invitation,
+    [PUSH_REMINDER_UPCOMING] = read_upcoming,
+    [PUSH_REMINDER_COMPLETED] = read_outcome,
+    [PUSH_REMINDER_DECLINED] = read_outcome,
 };
 
 enum err push_payload_read(struct procedure *p, struct id account, const struct push_notification *notification,

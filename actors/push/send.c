@@ -85,16 +85,21 @@ static int64_t ms_left(const struct procedure *p, const struct push_run *run)
     return run->notification.created_ms + LIMIT_PUSH_AGE_MS - p->now_ms;
 }
 
+static bool is_reminder(int type)
+{
+    return type == PUSH_REMINDER || type == PUSH_REMINDER_UPCOMING;
+}
+
 static bool is_silenced(const struct do_not_disturb *quiet, const struct push_notification *notification)
 {
-    return quiet->enabled && !(quiet->allow_reminders && notification->type == PUSH_REMINDER);
+    return quiet->enabled && !(quiet->allow_reminders && is_reminder(notification->type));
 }
 
 /* A reminder waits for the end of do-not-disturb. Anything else waits for a user who may be about to read it. */
 static bool is_held(struct procedure *p, const struct do_not_disturb *quiet, const struct push_run *run)
 {
     const struct present *present = procedure_present(p);
-    if (run->notification.type == PUSH_REMINDER) {
+    if (is_reminder(run->notification.type)) {
         return is_silenced(quiet, &run->notification) && ms_left(p, run) > 0;
     }
     return !quiet->enabled && p->now_ms - run->notification.created_ms < LIMIT_PUSH_ACTIVE_MS &&
@@ -109,6 +114,7 @@ static enum err choose(struct procedure *p, struct rows *rows, const struct do_n
     do {
         TRY(push_next(&outbox, &run->id, &run->notification));
     } while (is_held(p, quiet, run));
+    run->notification.from = arena_copy(p->arena, run->notification.from);
     return OK;
 }
 
@@ -136,7 +142,7 @@ static enum err look(struct procedure *p)
         return procedure_done(p);
     }
     TRY(err);
-    if (run->notification.type != PUSH_REMINDER) { /* only reminders outlast the session's expiry */
+    if (!is_reminder(run->notification.type)) { /* only reminders outlast the session's expiry */
         err = session_find_live(rows, run->account, run->subscription.session, p->now_ms);
     }
     if (err == ERR_NOT_FOUND || ms_left(p, run) <= 0 || is_silenced(&quiet, &run->notification)) {
@@ -179,7 +185,7 @@ static struct bytes contact_of(struct procedure *p)
 /* A dozing phone wakes only for an urgent message. */
 static bool is_urgent(int type)
 {
-    return type == PUSH_REMINDER || type == PUSH_MESSAGE || type == PUSH_MENTION;
+    return is_reminder(type) || type == PUSH_MESSAGE || type == PUSH_MENTION;
 }
 
 static enum err post(struct procedure *p)

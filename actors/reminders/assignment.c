@@ -6,6 +6,7 @@
 #include "actors/features.h"
 #include "actors/parcels/push_send.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/notices.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/intersect.h"
 #include "actors/shared/privacy.h"
@@ -138,7 +139,8 @@ static enum err deliver(struct command_context *ctx, struct id assignee, const s
         TRY(field_unpack(reminder_fields, event->reminder, &r));
         TRY(push_notify(ctx, assignee, PUSH_ASSIGNMENT, r.id));
     }
-    return event_add(ctx, assignee, (uint8_t)event->type, event->reminder);
+    TRY(event_add(ctx, assignee, (uint8_t)event->type, event->reminder));
+    return notice_receive(ctx, assignee, (uint8_t)event->type, event->reminder);
 }
 
 static enum err take_event(struct command_context *ctx, struct id assignee, struct bytes data)
@@ -148,18 +150,24 @@ static enum err take_event(struct command_context *ctx, struct id assignee, stru
     return deliver(ctx, assignee, &event);
 }
 
-enum err assignment_notify(struct command_context *ctx, const struct reminder *r, uint8_t type, struct bytes packed)
+enum err assignment_notify_user(struct command_context *ctx, const struct reminder *r, struct id account, uint8_t type,
+                                struct bytes packed)
 {
     struct assignee_event event = {0};
     if (ctx->known < ASSIGNMENT_SINCE) {
-        return event_add(ctx, r->assignee_id, type, packed);
+        return event_add(ctx, account, type, packed);
     }
     FIELD_SET(event_fields, &event, struct assignee_event, creator, r->owner);
     FIELD_SET(event_fields, &event, struct assignee_event, type, type);
     FIELD_SET(event_fields, &event, struct assignee_event, reminder, packed);
-    return id_partition(r->assignee_id) == ctx->partition
-               ? deliver(ctx, r->assignee_id, &event)
-               : relay_send_record(ctx, r->assignee_id, PARCEL_ASSIGNEE_EVENT, event_fields, &event);
+    return id_partition(account) == ctx->partition
+               ? deliver(ctx, account, &event)
+               : relay_send_record(ctx, account, PARCEL_ASSIGNEE_EVENT, event_fields, &event);
+}
+
+enum err assignment_notify(struct command_context *ctx, const struct reminder *r, uint8_t type, struct bytes packed)
+{
+    return assignment_notify_user(ctx, r, r->assignee_id, type, packed);
 }
 
 /* ---- ending assignments ---- */
@@ -195,6 +203,7 @@ enum err reminder_decline(struct command_context *ctx, const void *in, struct re
     if (id_is_none(r.assignee_id) || !id_eq(r.assignee_id, ctx->caller.account)) {
         return context_limit(ctx, ERR_FORBIDDEN, "Only the assignee can decline a reminder");
     }
+    TRY(notice_outcome(ctx, &r, PUSH_REMINDER_DECLINED));
     return reminder_unassign(ctx, &r);
 }
 

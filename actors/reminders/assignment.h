@@ -37,6 +37,9 @@ enum err assignment_is_active(struct command_context *ctx, const struct reminder
 /* As event_add for the assignee. If they block the creator, the creator's assignments to them end instead. */
 enum err assignment_notify(struct command_context *ctx, const struct reminder *r, uint8_t type,
                            struct bytes packed) MUST_USE;
+/* The same for any recipient other than the owner. */
+enum err assignment_notify_user(struct command_context *ctx, const struct reminder *r, struct id account, uint8_t type,
+                                struct bytes packed) MUST_USE;
 enum err reminder_decline(struct command_context *ctx, const void *in, struct reply *reply);
 
 extern const struct parcel_type assignment_parcels[];

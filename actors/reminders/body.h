@@ -19,12 +19,17 @@ enum reminder_op {
     REMINDER_DISMISS = 20,
     REMINDER_DECLINE,
     REMINDER_UNDO,
+    REMINDER_UNSNOOZE = 26,
+    REMINDER_GET_NOTICES,
+    REMINDER_PATCH_NOTICES,
     REMINDER_DO_CREATE = 32,
     REMINDER_DO_PUT,
     REMINDER_DO_PATCH,
     REMINDER_DO_DELETE,
     REMINDER_DO_SNOOZE,
     REMINDER_DO_FIRE,
+    REMINDER_DO_UNSNOOZE = 56,
+    REMINDER_DO_PATCH_NOTICES,
     REMINDER_DO_DISMISS = 60,
     REMINDER_DO_DECLINE,
     REMINDER_DO_UNDO
@@ -42,6 +47,8 @@ struct reminder_body {
     int status;
     struct bytes assignee;
     struct id assignee_id;
+    int64_t alert_before_ms;
+    struct bytes completed_by; /* the caller, if the reducer cannot know their name */
     struct bytes time_zone, recurrence;
     bool whole_series;     /* not its open occurrence alone */
     struct reminder times; /* what schedule_copy copies: as they are afterwards */
@@ -113,10 +120,11 @@ enum err reminder_tell(struct command_context *ctx, const struct reminder *befor
 /* fire.c */
 int64_t reminders_due(struct rows *rows);
 enum err reminder_fire(struct command_context *ctx, const void *in, struct reply *reply);
-enum err reminder_snooze(struct command_context *ctx, const void *in, struct reply *reply);
 enum err reminder_dismiss(struct command_context *ctx, const void *in, struct reply *reply);
 struct fire_state {
     struct reminder_fire fire;
+    unsigned rounds;
+    bool is_batch_full;
 };
 extern const struct step reminder_fire_steps[];
 

@@ -11,6 +11,7 @@ struct candidate {
 struct selection {
     reminder_filter *matches;
     void *data;
+    enum reminder_sort sort;
     struct reminder_rank after;
     struct candidate *list; /* sorted */
     size_t len, cap;
@@ -42,7 +43,7 @@ static bool consider(void *ctx, const struct page_row *row, struct bytes *out_pa
     if (*out_err != OK) {
         return false;
     }
-    struct candidate candidate = {reminder_rank_of(&r), *out_packed};
+    struct candidate candidate = {reminder_rank_of(&r, selection->sort), *out_packed};
     bool fits =
         selection->len < selection->cap || is_before(&candidate.rank, &selection->list[selection->len - 1].rank);
     if (fits && is_before(&selection->after, &candidate.rank) && selection->matches(selection->data, &r)) {
@@ -62,11 +63,11 @@ enum err reminders_decode_cursor(struct bytes cursor, struct reminder_rank *out)
     return cursor.len == 0 || decode(cursor, (uint8_t *)out, sizeof *out) ? OK : ERR_INVALID_CURSOR;
 }
 
-enum err reminders_page_by_due(struct page *page, struct bytes cursor, reminder_filter *matches, void *data,
-                               struct reply *reply)
+enum err reminders_page_by_due(struct page *page, enum reminder_sort sort, struct bytes cursor,
+                               reminder_filter *matches, void *data, struct reply *reply)
 {
     size_t limit = page->limit;
-    struct selection selection = {.matches = matches, .data = data, .cap = limit + 1};
+    struct selection selection = {.matches = matches, .data = data, .sort = sort, .cap = limit + 1};
     TRY(reminders_decode_cursor(cursor, &selection.after));
     selection.list = arena_alloc(page->ctx->arena, selection.cap * sizeof *selection.list);
     page->limit = LIMIT_SCAN_ROWS;

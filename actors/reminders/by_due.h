@@ -11,7 +11,7 @@ typedef bool reminder_filter(void *data, const struct reminder *reminder);
 /* An empty cursor leaves *out as it is. Errors: ERR_INVALID_CURSOR. */
 enum err reminders_decode_cursor(struct bytes cursor, struct reminder_rank *out) MUST_USE;
 /* Replaces page_fill for a page that was opened without a cursor. Errors: ERR_INVALID_CURSOR. */
-enum err reminders_page_by_due(struct page *page, struct bytes cursor, reminder_filter *matches, void *data,
-                               struct reply *reply) MUST_USE;
+enum err reminders_page_by_due(struct page *page, enum reminder_sort sort, struct bytes cursor,
+                               reminder_filter *matches, void *data, struct reply *reply) MUST_USE;
 
 #endif

@@ -1,5 +1,8 @@
 /* What a mail says of a reminder. Procedures send mails, so the time zone may be read here. */
 #include "actors/calendar/zone.h"
+#include "actors/reminders/alert.h"
+#include "actors/reminders/notice_settings.h"
+#include "actors/reminders/notices.h"
 #include "actors/reminders/record.h"
 #include "node/base/when.h"
 
@@ -20,23 +23,50 @@ static void add_due(struct buf *out, const struct reminder *r)
     }
 }
 
-enum err reminder_mail(struct rows *rows, struct id id, struct arena *arena, struct bytes *out_subject,
+static void add_details(struct buf *out, const struct reminder *r, struct bytes public_url)
+{
+    if (r->content.len > 0) {
+        buf_add_char(out, '\n');
+        buf_add_bytes(out, r->content);
+        buf_add_char(out, '\n');
+    }
+    if (public_url.len > 0) {
+        buf_add_lit(out, "\nOpen your reminders: ");
+        buf_add_bytes(out, public_url);
+        buf_add_lit(out, "/#/reminders\n");
+    }
+}
+
+enum err reminder_mail(struct procedure *p, struct id account, struct id id, struct bytes *out_subject,
                        struct bytes *out_body)
 {
     struct reminder r = {0};
     struct bytes packed;
     struct buf body = {0};
-    TRY(reminder_load(rows, id, &r, &packed));
-    if (r.completed || !REMINDER_HAS(&r, due_at)) {
+    struct notice_settings settings;
+    TRY(reminder_load(procedure_rows(p, id_partition(id)), id, &r, &packed));
+    TRY(notice_check_recipient(p, &r, account));
+    TRY(notice_settings_load(procedure_rows(p, id_partition(account)), account, &settings));
+    bool is_author = id_eq(account, reminder_author(&r));
+    if (r.completed || !REMINDER_HAS(&r, due_at) || !(is_author || settings.email_assigned)) {
         return ERR_NOT_FOUND;
     }
-    buf_add_lit(&body, "Your reminder is due:\n\n    ");
+    if (is_author) {
+        buf_add_lit(&body, "Your reminder");
+    } else {
+        buf_add_lit(&body, "A reminder from ");
+        buf_add_bytes(&body, r.created_by);
+    }
+    buf_printf(&body, " is %s:\n\n    ", alert_show_upcoming(&r, p->wall_ms) ? "coming up" : "due");
     buf_add_bytes(&body, r.title);
     buf_add_lit(&body, "\n    ");
     add_due(&body, &r);
     buf_add_char(&body, '\n');
-    *out_subject = arena_copy(arena, r.title);
-    *out_body = arena_copy(arena, buf_bytes(&body));
+    if (settings.email_details) {
+        add_details(&body, &r, p->public_url);
+    }
+    *out_subject = arena_copy(p->arena, r.title);
+    *out_body = arena_copy(p->arena, buf_bytes(&body));
     buf_free(&body);
     return OK;
 }

@@ -3,12 +3,17 @@
 #include "actors/auth/limits.h"
 #include "actors/events/relay.h"
 #include "actors/features.h"
+#include "actors/reminders/alert.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
+#include "actors/reminders/completion.h"
 #include "actors/reminders/feed.h"
+#include "actors/reminders/notice_settings.h"
+#include "actors/reminders/notices.h"
 #include "actors/reminders/order.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
+#include "actors/reminders/snooze.h"
 #include "actors/reminders/undo.h"
 #include "actors/shared/routed_event.h"
 
@@ -121,6 +126,7 @@ static enum err set_all(const struct command_context *ctx, struct reminder *r, c
 {
     set_texts(r, in);
     set_assignee(r, in);
+    alert_set(r, in);
     if (HAS(in, times)) {
         int64_t due_before = r->due_at;
         schedule_copy(r, &in->times);
@@ -153,8 +159,12 @@ enum err reminder_create_as(struct command_context *ctx, const struct reminder_b
     }
     TRY(set_all(ctx, &r, in, reply));
     SET(&r, id, id_is_none(id) ? context_new_id(ctx) : id);
+    if (r.completed && created_at == ctx->wall_ms) { /* an import does not say when it was done */
+        TRY(completion_set(ctx, in, &r));
+    }
     TRY(order_add(ctx->rows, &r, id_is_none(id)));
     TRY(reminder_index(ctx->rows, &r));
+    TRY(alert_update(ctx->rows, NULL, &r, ctx->wall_ms));
     reply->location = r.id;
     TRY(reminder_store(ctx, &r, reply));
     context_touch(ctx, r.owner); /* for GET /v1/reminders/new */
@@ -175,10 +185,11 @@ enum err reminder_check_rights(const struct reminder *r, const struct caller *ca
                                bool whole)
 {
     static const size_t may[] = {
-        offsetof(struct reminder_body, id),        offsetof(struct reminder_body, status),
-        offsetof(struct reminder_body, completed), offsetof(struct reminder_body, whole_series),
-        offsetof(struct reminder_body, times),     offsetof(struct reminder_body, based_on),
-        offsetof(struct reminder_body, of_tasks),  offsetof(struct reminder_body, entered_at)};
+        offsetof(struct reminder_body, id),          offsetof(struct reminder_body, status),
+        offsetof(struct reminder_body, completed),   offsetof(struct reminder_body, whole_series),
+        offsetof(struct reminder_body, times),       offsetof(struct reminder_body, based_on),
+        offsetof(struct reminder_body, of_tasks),    offsetof(struct reminder_body, entered_at),
+        offsetof(struct reminder_body, completed_by)};
     uint64_t bits = 0;
     if (id_eq(r->owner, caller->account) || (r->of_tasks && in->of_tasks && !whole)) {
         return OK;
@@ -200,10 +211,12 @@ static bool same_indexes(const struct reminder *a, const struct reminder *b)
 enum err reminder_update(struct command_context *ctx, const struct reminder *before, struct reminder *after,
                          struct reply *reply)
 {
+    snooze_update(ctx, before, after);
     if (!same_indexes(before, after)) {
         TRY(reminder_unindex(ctx->rows, before));
         TRY(reminder_index(ctx->rows, after));
     }
+    TRY(alert_update(ctx->rows, before, after, ctx->wall_ms));
     TRY(order_update(ctx->rows, before, after));
     TRY(ringing_update(ctx->rows, before, after));
     TRY(reminder_store(ctx, after, reply));
@@ -227,6 +240,10 @@ static enum err change(struct command_context *ctx, const struct reminder_body *
     }
     TRY(set_all(ctx, &after, in, reply));
     undo_record(ctx, in, &before, &after);
+    TRY(completion_update(ctx, in, &before, &after));
+    if (!whole && assignment_is_declined(&before, &ctx->caller, in, ctx->known)) {
+        TRY(notice_outcome(ctx, &before, PUSH_REMINDER_DECLINED));
+    }
     return reminder_update(ctx, &before, &after, reply);
 }
 
@@ -243,6 +260,7 @@ enum err reminder_patch(struct command_context *ctx, const void *in, struct repl
 static enum err erase(struct command_context *ctx, const struct reminder *r)
 {
     TRY(reminder_unindex(ctx->rows, r));
+    TRY(alert_update(ctx->rows, r, NULL, ctx->wall_ms));
     TRY(order_update(ctx->rows, r, NULL));
     TRY(ringing_update(ctx->rows, r, NULL));
     return rows_del(ctx->rows, TABLE_REMINDER, id_bytes(&r->id));
@@ -291,6 +309,8 @@ static enum err unassign(struct command_context *ctx, struct reminder *r)
     struct reminder before = *r;
     TRY(reminder_unindex(ctx->rows, r));
     clear_assignee(r);
+    snooze_update(ctx, &before, r);
+    TRY(alert_update(ctx->rows, &before, r, ctx->wall_ms));
     TRY(order_update(ctx->rows, &before, r));
     TRY(ringing_update(ctx->rows, &before, r));
     TRY(reminder_index(ctx->rows, r));
@@ -319,6 +339,7 @@ enum err reminders_forget(struct command_context *ctx, struct id account, unsign
 {
     struct reminder r;
     enum err err = OK;
+    TRY(notice_settings_erase(ctx->rows, account));
     while (*out_erased < limit && (err = first_with(ctx, TABLE_REMINDER_BY_OWNER, account, &r)) == OK) {
         TRY(silence_assignee(ctx, &r));
         TRY(erase(ctx, &r));
@@ -329,6 +350,9 @@ enum err reminders_forget(struct command_context *ctx, struct id account, unsign
         if (next != OK) {
             err = next;
             break;
+        }
+        if (bytes_eq(r.completed_by, r.assignee)) {
+            CLEAR(&r, completed_by);
         }
         TRY(unassign(ctx, &r));
         (*out_erased)++;

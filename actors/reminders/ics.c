@@ -1,5 +1,6 @@
 #include "actors/reminders/ics.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "actors/reminders/ics_series.h"
@@ -113,6 +114,16 @@ static void end_alarm(struct ics_text *text, const struct reminder *r)
     ics_text_line(text, "END:VALARM");
 }
 
+static void add_early_alert(struct ics_text *text, const struct reminder *r)
+{
+    char trigger[48];
+    long long seconds = (r->all_day ? 9 * 3600 : 0) - r->alert_before_ms / 1000;
+    snprintf(trigger, sizeof trigger, "%sPT%lldS", seconds < 0 ? "-" : "", llabs(seconds));
+    begin_alarm(text);
+    add_value(text, "TRIGGER:", bytes_str(trigger));
+    end_alarm(text, r);
+}
+
 /* What is put off rings then, and at its own time only if that comes later. */
 static void add_alarms(struct ics_text *text, const struct reminder *r, bool is_open)
 {
@@ -121,6 +132,8 @@ static void add_alarms(struct ics_text *text, const struct reminder *r, bool is_
         begin_alarm(text);
         add_utc(text, "TRIGGER;VALUE=DATE-TIME:", r->snoozed_until);
         end_alarm(text, r);
+    } else if (REMINDER_HAS(r, alert_before_ms)) {
+        add_early_alert(text, r);
     }
     if (!put_off || (r->all_day ? r->day_rings_at : r->due_at) > r->snoozed_until) {
         begin_alarm(text);
@@ -178,7 +191,11 @@ static void add_series(struct ics *ics, const struct reminder *r, const struct i
     int64_t own = floor_div(own_ms, 1000);
     begin_event(&text, r);
     ics_clock_line(&text, "DTSTART", clock, zone_local(clock->zone, start));
-    ics_series(&text, recurrence, clock, start);
+    struct recurrence shown = *recurrence;
+    if (r->completed) {
+        shown.until = own;
+    }
+    ics_series(&text, &shown, clock, start);
     add_silence(&text, r, clock, recurrence, own_ms);
     end_event(&text, r, false);
     if ((moved || REMINDER_HAS(r, snoozed_until)) && ics_has_time(own)) {

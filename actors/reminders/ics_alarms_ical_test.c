@@ -96,7 +96,7 @@ static void read_feed(const char *text, int64_t from, int64_t until, struct time
 static int64_t ring(struct reminder *r)
 {
     struct due_item item = {.at = r->armed_at};
-    assert_true(schedule_ring(r, r->armed_at, &item));
+    assert_true(schedule_ring(r, r->armed_at, &(unsigned){0}, &item));
     SET(r, fired_at, item.at);
     schedule_rang(r, &item);
     return item.at;

@@ -73,7 +73,10 @@ static void add_rule(struct ics_text *text, const struct recurrence *r, const st
     add_until(text, r, clock, start);
     while (rest.ptr != NULL) {
         struct bytes part = bytes_cut(&rest, ';');
-        if (!bytes_start_with(part, BYTES_LIT("FREQ=")) && !bytes_start_with(part, BYTES_LIT("UNTIL="))) {
+        /* A completed series gets an UNTIL, and RFC 5545 forbids COUNT beside it. */
+        bool is_replaced = ics_has_time(r->until) && bytes_start_with(part, BYTES_LIT("COUNT="));
+        if (!is_replaced && !bytes_start_with(part, BYTES_LIT("FREQ=")) &&
+            !bytes_start_with(part, BYTES_LIT("UNTIL="))) {
             ics_text_lit(text, ";");
             ics_text_add(text, part);
         }

@@ -10,12 +10,14 @@
 #define LIMIT_QUERY_TERMS 16              /* of a search; the last one is all the rest */
 #define LIMIT_RECURRENCE_INPUT_BYTES 8192 /* RRULE and EXDATE, as a client sends them */
 #define LIMIT_RECURRENCE_V1_BYTES 512     /* what release 0.1.0 can evaluate; more needs command version 2 */
+#define LIMIT_ALERT_MS (366LL * 24 * 3600 * 1000)
 #define LIMIT_SNOOZE_MS (366LL * 24 * 3600 * 1000)
 #define LIMIT_DUE_LATE_MS 60000    /* what is given a time longer ago than this does not ring: it is overdue */
 #define LIMIT_DONE_AGAIN_MS 120000 /* done of a series that comes again within this is the same done, sent twice */
 #define LIMIT_UNDO_MS 3600000      /* a `done` that is older cannot be undone */
 #define LIMIT_FIRE_BATCH 64        /* due reminders in one command */
-#define LIMIT_FIRE_SERIES 8        /* of them, series whose next time is computed */
+#define LIMIT_FIRE_DAYS 80000      /* that the rules of one command examine; the rest goes into the next command */
+#define LIMIT_FIRE_ROUNDS 16       /* commands in one run of the alarm; the next tick continues */
 #define LIMIT_UNASSIGN_STEP 16     /* assignments that a block ends at a time; the rest follows */
 #define LIMIT_MISSED_MS (7LL * 24 * 3600 * 1000) /* occurrences of a series missed longer ago do not ring */
 #define LIMIT_FEED_EVENTS 1000                   /* in an iCalendar feed; feed_choice.c ranks them */

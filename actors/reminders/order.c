@@ -19,8 +19,11 @@ struct reminder_rank reminder_rank(int64_t due, struct id id)
     return rank;
 }
 
-struct reminder_rank reminder_rank_of(const struct reminder *r)
+struct reminder_rank reminder_rank_of(const struct reminder *r, enum reminder_sort sort)
 {
+    if (sort == SORT_COMPLETED) {
+        return reminder_rank(REMINDER_HAS(r, completed_at) ? -r->completed_at : RANK_UNDATED, r->id);
+    }
     return reminder_rank(REMINDER_HAS(r, due_at) ? schedule_due(r) : RANK_UNDATED, r->id);
 }
 
@@ -34,16 +37,21 @@ struct id reminder_rank_id(const struct reminder_rank *rank)
 }
 
 struct order_keys {
-    struct order_key list[2 * (ORDER_PUBLIC + 1)];
+    struct order_key list[3 * (ORDER_PUBLIC + 1)];
     size_t len;
 };
 
 static void add_keys(struct order_keys *keys, const struct reminder *r, struct id account, uint8_t scope)
 {
-    struct order_key key = {account, scope, (uint8_t)r->status, reminder_rank_of(r)};
+    struct order_key key = {account, scope, (uint8_t)r->status, reminder_rank_of(r, SORT_DUE)};
     keys->list[keys->len++] = key;
     if (REMINDER_HAS(r, due_at)) {
         key.rank = reminder_rank(RANK_DATED, r->id);
+        keys->list[keys->len++] = key;
+    }
+    if (REMINDER_HAS(r, completed_at)) {
+        key.status |= ORDER_BY_COMPLETION;
+        key.rank = reminder_rank_of(r, SORT_COMPLETED);
         keys->list[keys->len++] = key;
     }
 }

@@ -15,10 +15,15 @@ struct reminder_rank {
 #define RANK_DATED INT64_MIN /* as a due time: the second row of a dated reminder, for the order by creation */
 #define RANK_UNDATED INT64_MAX
 struct reminder_rank reminder_rank(int64_t due, struct id id);
-struct reminder_rank reminder_rank_of(const struct reminder *r);
+enum reminder_sort { SORT_CREATED, SORT_DUE, SORT_COMPLETED };
+/* By completion, the time is the negated completed_at, or RANK_UNDATED without one. */
+struct reminder_rank reminder_rank_of(const struct reminder *r, enum reminder_sort sort);
 struct id reminder_rank_id(const struct reminder_rank *rank);
 
 enum order_scope { ORDER_OWN, ORDER_ASSIGNED, ORDER_PUBLIC }; /* stored */
+
+/* Added to the status in the rows of `sort=completed`. Only reminders with completed_at have them. */
+enum { ORDER_BY_COMPLETION = 0x80 };
 
 /* A key of TABLE_REMINDER_ORDER. */
 struct order_key {

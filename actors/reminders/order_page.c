@@ -1,4 +1,4 @@
-/* Merges the ranges of TABLE_REMINDER_ORDER that a list selects: one or two for each partition, scope and status. */
+/* Merges the ranges of TABLE_REMINDER_ORDER that a list selects: up to three for each partition, scope and status. */
 #include "actors/reminders/order_page.h"
 
 #include <sys/param.h>
@@ -40,6 +40,18 @@ enum err order_page_is_possible(struct query_context *ctx, unsigned scopes, bool
 
 /* ---- one range ---- */
 
+/* By completion, the reminders without completed_at come last, from the ranges of the order by creation. */
+static bool is_by_creation(const struct order_merge *merge, const struct order_range *range)
+{
+    return merge->query->sort != SORT_DUE && (range->at.status & ORDER_BY_COMPLETION) == 0;
+}
+
+static struct reminder_rank rank_in_page(const struct order_merge *merge, const struct order_range *range)
+{
+    return is_by_creation(merge, range) ? reminder_rank(RANK_UNDATED, reminder_rank_id(&range->at.rank))
+                                        : range->at.rank;
+}
+
 /* Moves to the next reminder. Errors: ERR_NOT_FOUND at the end. */
 static enum err advance(struct order_range *range)
 {
@@ -70,8 +82,10 @@ static enum err add_range(struct order_merge *merge, struct order_range range, i
 {
     range.at.rank = reminder_rank(due_min, merge->page->before);
     range.last = reminder_rank(due_max, (struct id){{0}});
-    if (memcmp(&merge->after, &range.at.rank, sizeof merge->after) > 0) {
-        range.at.rank = merge->after;
+    struct reminder_rank start = rank_in_page(merge, &range);
+    if (memcmp(&merge->after, &start, sizeof start) > 0) {
+        range.at.rank =
+            is_by_creation(merge, &range) ? reminder_rank(due_min, reminder_rank_id(&merge->after)) : merge->after;
     }
     enum err err = advance(&range);
     if (err == OK) {
@@ -84,11 +98,16 @@ static enum err add_status(struct order_merge *merge, struct order_range range)
 {
     const struct order_query *query = merge->query;
     bool has_plain = range.at.scope == ORDER_OWN && range.at.status == TODO;
-    if (query->is_by_due && !has_plain) {
+    if (query->sort == SORT_COMPLETED) {
+        struct order_range completed = range;
+        completed.at.status |= ORDER_BY_COMPLETION;
+        TRY(add_range(merge, completed, RANK_DATED, RANK_UNDATED));
+    }
+    if (query->sort == SORT_DUE && !has_plain) {
         return add_range(merge, range, query->due_min, query->due_max);
     }
-    TRY(query->is_by_due ? add_range(merge, range, query->due_min, MIN(query->due_max, RANK_UNDATED - 1))
-                         : add_range(merge, range, RANK_DATED, RANK_DATED));
+    TRY(query->sort == SORT_DUE ? add_range(merge, range, query->due_min, MIN(query->due_max, RANK_UNDATED - 1))
+                                : add_range(merge, range, RANK_DATED, RANK_DATED));
     range.has_plain = has_plain;
     return query->due_max == RANK_UNDATED ? add_range(merge, range, RANK_UNDATED, RANK_UNDATED) : OK;
 }
@@ -112,8 +131,11 @@ static enum err add_partition(struct order_merge *merge, unsigned partition)
 
 static int compare(const struct order_merge *merge, const struct order_range *a, const struct order_range *b)
 {
-    return merge->query->is_by_due ? memcmp(&a->at.rank, &b->at.rank, sizeof a->at.rank)
-                                   : memcmp(a->at.rank.id, b->at.rank.id, sizeof a->at.rank.id);
+    if (is_by_creation(merge, a) != is_by_creation(merge, b)) {
+        return is_by_creation(merge, a) ? 1 : -1;
+    }
+    return !is_by_creation(merge, a) ? memcmp(&a->at.rank, &b->at.rank, sizeof a->at.rank)
+                                     : memcmp(a->at.rank.id, b->at.rank.id, sizeof a->at.rank.id);
 }
 
 /* Takes the first reminder out of all ranges that have it. */
@@ -144,9 +166,10 @@ static enum err fill(struct order_merge *merge, struct reply *reply)
     unsigned limit = merge->page->limit, taken = 0, rejected = 0, missed = 0;
     while (merge->len > 0 && missed <= limit + rejected) {
         bool is_full = taken == limit || reply->body.len >= merge->page->bytes_max;
-        if (!query->is_by_due && (is_full || taken + rejected == LIMIT_SCAN_ROWS)) {
+        if (query->sort != SORT_DUE && (is_full || taken + rejected == LIMIT_SCAN_ROWS)) {
             struct id id = reminder_rank_id(&last);
-            text_base64url_add(&reply->cursor, id_bytes(&id));
+            text_base64url_add(&reply->cursor,
+                               query->sort == SORT_CREATED ? id_bytes(&id) : bytes_of(&last, sizeof last));
             break;
         }
         struct order_range first;
@@ -160,7 +183,9 @@ static enum err fill(struct order_merge *merge, struct reply *reply)
             continue;
         }
         TRY(err);
-        bool matches = query->matches(query->data, &r);
+        bool is_repeat =
+            query->sort == SORT_COMPLETED && is_by_creation(merge, &first) && REMINDER_HAS(&r, completed_at);
+        bool matches = !is_repeat && query->matches(query->data, &r);
         if (matches && is_full) {
             text_base64url_add(&reply->cursor, bytes_of(&last, sizeof last));
             break;
@@ -169,7 +194,7 @@ static enum err fill(struct order_merge *merge, struct reply *reply)
             reply_item(reply, reminder_fields, first.packed);
         }
         if (!is_full) {
-            last = first.at.rank;
+            last = rank_in_page(merge, &first);
         }
         taken += matches;
         rejected += !matches;
@@ -182,8 +207,8 @@ enum err order_page_fill(const struct page *page, const struct order_query *quer
     struct query_context *ctx = page->ctx;
     struct order_merge merge = {.page = page, .query = query};
     size_t scopes = query->scopes == 1U << ORDER_OWN ? 1 : 1 + 2 * (size_t)ctx->partitions;
-    TRY(query->is_by_due ? reminders_decode_cursor(query->cursor, &merge.after) : OK);
-    merge.ranges = arena_alloc(ctx->arena, scopes * 2 * (DONE + 1) * sizeof *merge.ranges);
+    TRY(query->sort != SORT_CREATED ? reminders_decode_cursor(query->cursor, &merge.after) : OK);
+    merge.ranges = arena_alloc(ctx->arena, scopes * 3 * (DONE + 1) * sizeof *merge.ranges);
     for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
         TRY(add_partition(&merge, partition));
     }

@@ -8,8 +8,8 @@
 struct order_query {
     unsigned scopes, statuses; /* a bit for each enum order_scope, and for each status */
     int64_t due_min, due_max;  /* both included, and above RANK_DATED */
-    bool is_by_due;            /* else newest first */
-    struct bytes cursor;       /* if by due time; else the page has it */
+    enum reminder_sort sort;
+    struct bytes cursor; /* with SORT_CREATED the page has it */
     reminder_filter *matches;
     void *data;
 };

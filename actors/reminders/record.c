@@ -3,6 +3,7 @@
 #include "actors/reminders/feed.h"
 
 #include "actors/auth/limits.h"
+#include "actors/reminders/alert.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/undo.h"
 #include "node/base/endian.h"
@@ -10,35 +11,40 @@
 
 const char *const reminder_statuses[] = {"todo", "doing", "done", NULL};
 
-const struct field reminder_fields[] = {FIELD_ID(1, reminder, id, FIELD_REQUIRED),
-                                        FIELD_STRING(2, reminder, title, 1, LIMIT_TITLE_CHARS, FIELD_REQUIRED),
-                                        FIELD_STRING(3, reminder, content, 0, LIMIT_CONTENT_BYTES, FIELD_REQUIRED),
-                                        FIELD_WHEN(4, reminder, due_at, all_day, 0),
-                                        FIELD_BOOL(5, reminder, public, FIELD_REQUIRED),
-                                        FIELD_ENUM(6, reminder, status, reminder_statuses, FIELD_REQUIRED),
-                                        FIELD_BOOL(7, reminder, completed, FIELD_REQUIRED),
-                                        FIELD_STRING(8, reminder, assignee, 0, LIMIT_USERNAME_CHARS, 0),
-                                        FIELD_STRING(9, reminder, created_by, 0, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),
-                                        FIELD_TIME(10, reminder, created_at, FIELD_REQUIRED),
-                                        FIELD_TIME(11, reminder, updated_at, FIELD_REQUIRED),
-                                        FIELD_ID(12, reminder, owner, FIELD_HIDDEN),
-                                        FIELD_ID(13, reminder, assignee_id, FIELD_HIDDEN),
-                                        FIELD_INT(14, reminder, version, 0, INT64_MAX, FIELD_HIDDEN),
-                                        FIELD_STRING(15, reminder, time_zone, 0, LIMIT_ZONE_BYTES, 0),
-                                        FIELD_STRING(16, reminder, recurrence, 0, LIMIT_RECURRENCE_BYTES, FIELD_TEXT),
-                                        FIELD_TIME(17, reminder, snoozed_until, 0),
-                                        FIELD_TIME(18, reminder, fired_at, 0),
-                                        FIELD_TIME(19, reminder, starts_at, FIELD_HIDDEN),
-                                        FIELD_TIME(20, reminder, armed_at, FIELD_HIDDEN),
-                                        FIELD_TIME(21, reminder, occurrence_at, 0),
-                                        FIELD_TIME(22, reminder, next_at, FIELD_HIDDEN),
-                                        FIELD_TIME(23, reminder, day_ends_at, FIELD_HIDDEN),
-                                        FIELD_TIME(24, reminder, day_rings_at, FIELD_HIDDEN),
-                                        FIELD_TIME(25, reminder, over_at, FIELD_HIDDEN),
-                                        FIELD_TIME(26, reminder, finished_ms, FIELD_HIDDEN),
-                                        FIELD_BOOL(40, reminder, of_tasks, FIELD_HIDDEN),
-                                        {FIELD_AT(TYPE_BYTES, 41, reminder, undo, FIELD_HIDDEN), .since = UNDO_SINCE},
-                                        FIELDS_NAMED("Reminder")};
+const struct field reminder_fields[] = {
+    FIELD_ID(1, reminder, id, FIELD_REQUIRED),
+    FIELD_STRING(2, reminder, title, 1, LIMIT_TITLE_CHARS, FIELD_REQUIRED),
+    FIELD_STRING(3, reminder, content, 0, LIMIT_CONTENT_BYTES, FIELD_REQUIRED),
+    FIELD_WHEN(4, reminder, due_at, all_day, 0),
+    FIELD_BOOL(5, reminder, public, FIELD_REQUIRED),
+    FIELD_ENUM(6, reminder, status, reminder_statuses, FIELD_REQUIRED),
+    FIELD_BOOL(7, reminder, completed, FIELD_REQUIRED),
+    FIELD_STRING(8, reminder, assignee, 0, LIMIT_USERNAME_CHARS, 0),
+    FIELD_STRING(9, reminder, created_by, 0, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),
+    FIELD_TIME(10, reminder, created_at, FIELD_REQUIRED),
+    FIELD_TIME(11, reminder, updated_at, FIELD_REQUIRED),
+    FIELD_ID(12, reminder, owner, FIELD_HIDDEN),
+    FIELD_ID(13, reminder, assignee_id, FIELD_HIDDEN),
+    FIELD_INT(14, reminder, version, 0, INT64_MAX, FIELD_HIDDEN),
+    FIELD_STRING(15, reminder, time_zone, 0, LIMIT_ZONE_BYTES, 0),
+    FIELD_STRING(16, reminder, recurrence, 0, LIMIT_RECURRENCE_BYTES, FIELD_TEXT),
+    FIELD_TIME(17, reminder, snoozed_until, 0),
+    FIELD_TIME(18, reminder, fired_at, 0),
+    FIELD_TIME(19, reminder, starts_at, FIELD_HIDDEN),
+    FIELD_TIME(20, reminder, armed_at, FIELD_HIDDEN),
+    FIELD_TIME(21, reminder, occurrence_at, 0),
+    FIELD_TIME(22, reminder, next_at, FIELD_HIDDEN),
+    FIELD_TIME(23, reminder, day_ends_at, FIELD_HIDDEN),
+    FIELD_TIME(24, reminder, day_rings_at, FIELD_HIDDEN),
+    FIELD_TIME(25, reminder, over_at, FIELD_HIDDEN),
+    FIELD_TIME(26, reminder, finished_ms, FIELD_HIDDEN),
+    FIELD_BOOL(40, reminder, of_tasks, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_BYTES, 41, reminder, undo, FIELD_HIDDEN), .since = UNDO_SINCE},
+    {FIELD_AT(TYPE_TIME, 50, reminder, completed_at, 0), .since = COMPLETION_SINCE},
+    {FIELD_AT(TYPE_STRING, 51, reminder, completed_by, 0), .max = LIMIT_USERNAME_CHARS, .since = COMPLETION_SINCE},
+    {FIELD_AT(TYPE_ID, 52, reminder, snoozed_by, FIELD_HIDDEN), .since = SNOOZE_AUTHOR_SINCE},
+    {FIELD_AT(TYPE_INT, 53, reminder, alert_before_ms, 0), .max = LIMIT_ALERT_MS, .since = EARLY_ALERT_SINCE},
+    FIELDS_NAMED("Reminder")};
 
 enum err reminder_load(struct rows *rows, struct id id, struct reminder *out, struct bytes *out_packed)
 {
@@ -133,7 +139,7 @@ static enum err check_record(struct rows *rows, const struct reminder *r, uint64
                  ((!REMINDER_HAS(r, occurrence_at) && !REMINDER_HAS(r, over_at)) || REMINDER_HAS(r, recurrence)) &&
                  REMINDER_HAS(r, day_ends_at) == (r->all_day && REMINDER_HAS(r, due_at)) &&
                  REMINDER_HAS(r, day_rings_at) == REMINDER_HAS(r, day_ends_at);
-    *out_indexes += 1U + r->public + !id_is_none(r->assignee_id) + armed;
+    *out_indexes += 1U + r->public + !id_is_none(r->assignee_id) + armed + alert_is_pending(rows, r);
     return indexed && times && r->completed == (r->status == DONE) ? OK : ERR_CORRUPT;
 }
 
@@ -172,6 +178,7 @@ enum err reminders_repair(struct rows *rows)
         struct reminder r = {0};
         TRY(field_unpack(reminder_fields, value, &r));
         TRY(reminder_index(rows, &r));
+        TRY(alert_update(rows, NULL, &r, r.updated_at));
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }

@@ -22,6 +22,10 @@ struct reminder {
     int64_t created_at, updated_at;
     struct id owner, assignee_id;
     int64_t version;
+    int64_t completed_at; /* in an open series: of the last occurrence that was done */
+    struct bytes completed_by;
+    struct id snoozed_by;    /* snooze.h */
+    int64_t alert_before_ms; /* alert.h */
     struct bytes time_zone, recurrence;
     int64_t starts_at;     /* of a series: its first occurrence; due_at moves from one to the next */
     int64_t occurrence_at; /* of a series whose open occurrence was moved: the series' own time of it */
@@ -43,6 +47,12 @@ extern const struct field reminder_fields[];
 #define SET(r, member, value) FIELD_SET(reminder_fields, r, struct reminder, member, value)
 #define CLEAR(r, member) FIELD_CLEAR(reminder_fields, r, struct reminder, member)
 #define REMINDER_HAS(r, member) FIELD_HAS(reminder_fields, r, struct reminder, member)
+
+/* The user for whom it fires, besides its assignee. */
+static inline struct id reminder_author(const struct reminder *r)
+{
+    return r->owner;
+}
 
 /* A key of TABLE_REMINDER_DUE: armed_at, so that byte order is time order | id; the last byte is for keys right behind.
  */

@@ -13,14 +13,15 @@
 #include "actors/auth/limits.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/made.h"
+#include "actors/reminders/notice_settings.h"
+#include "actors/reminders/snooze.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/page.h"
 #include "node/base/limits.h"
 
 enum { SCOPE_MINE, SCOPE_PUBLIC, SCOPE_ASSIGNED, SCOPE_ALL, SCOPE_RINGING };
 static const char *const scopes[] = {"mine", "public", "assigned", "all", "ringing", NULL};
-enum { SORT_CREATED, SORT_DUE };
-static const char *const sorts[] = {"created", "due", NULL};
+static const char *const sorts[] = {"created", "due", "completed", NULL};
 
 #define BODY_FIELDS(title_flags, series_flags, title_of_schema)                                                        \
     FIELD_STRING(2, reminder_body, title, 1, LIMIT_TITLE_CHARS, title_flags),                                          \
@@ -37,6 +38,9 @@ static const char *const sorts[] = {"created", "due", NULL};
         FIELD_INT(16, reminder_body, based_on, 0, INT64_MAX, FIELD_HIDDEN),                                            \
         FIELD_BOOL(40, reminder_body, of_tasks, FIELD_HIDDEN),                                                         \
         {FIELD_AT(TYPE_TIME, 41, reminder_body, entered_at, FIELD_QUERY), .since = ENTERED_AT_SINCE},                  \
+        {FIELD_AT(TYPE_STRING, 51, reminder_body, completed_by, FIELD_HIDDEN), .since = COMPLETION_SINCE},             \
+        {FIELD_AT(TYPE_INT, 53, reminder_body, alert_before_ms, FIELD_NULLABLE), .min = 1000, .max = LIMIT_ALERT_MS,   \
+         .since = EARLY_ALERT_SINCE},                                                                                  \
         FIELDS_NAMED(title_of_schema)
 const struct field reminder_create_in[] = {FIELD_ID(1, reminder_body, id, FIELD_HIDDEN),
                                            BODY_FIELDS(FIELD_REQUIRED, FIELD_HIDDEN, "NewReminder")};
@@ -153,7 +157,7 @@ static struct order_query order_query_of(struct filter *filter)
                                 .statuses = LIST_HAS(status) ? 1U << in->status : ~0U,
                                 .due_min = RANK_DATED + 1,
                                 .due_max = RANK_UNDATED,
-                                .is_by_due = in->sort == SORT_DUE,
+                                .sort = (enum reminder_sort)in->sort,
                                 .cursor = in->cursor,
                                 .matches = matches,
                                 .data = filter};
@@ -174,14 +178,14 @@ static enum err fill(struct page *page, struct filter *filter, struct reply *rep
 {
     struct order_query query = order_query_of(filter);
     bool uses_order = false;
-    if (query.is_by_due || query.statuses != ~0U || query.due_max != RANK_UNDATED) {
+    if (query.sort != SORT_CREATED || query.statuses != ~0U || query.due_max != RANK_UNDATED) {
         TRY(order_page_is_possible(page->ctx, query.scopes, &uses_order));
     }
     if (uses_order) {
         return order_page_fill(page, &query, reply);
     }
-    return query.is_by_due ? reminders_page_by_due(page, query.cursor, matches, filter, reply)
-                           : page_fill(page, reminder_fields, list_want, filter, reply);
+    return query.sort != SORT_CREATED ? reminders_page_by_due(page, query.sort, query.cursor, matches, filter, reply)
+                                      : page_fill(page, reminder_fields, list_want, filter, reply);
 }
 
 static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
@@ -191,7 +195,7 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
     struct filter filter = {.in = in, .ctx = ctx};
     int scope = LIST_HAS(scope) ? in->scope : SCOPE_MINE;
     struct bytes account = id_bytes(&ctx->caller.account);
-    TRY(page_open(&page, ctx, in->limit, in->sort == SORT_DUE ? BYTES_NONE : in->cursor));
+    TRY(page_open(&page, ctx, in->limit, in->sort != SORT_CREATED ? BYTES_NONE : in->cursor));
     if ((scope == SCOPE_MINE || scope == SCOPE_ALL) && !id_is_none(ctx->caller.account)) { /* the operator has none */
         page_add(&page, id_partition(ctx->caller.account), TABLE_REMINDER_BY_OWNER, account);
     }
@@ -244,6 +248,16 @@ static const struct op ops[] = {
     {REMINDER_SNOOZE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "snooze_reminder", METHOD_POST,
      "/v1/reminders/{id}/snooze", "Snooze a reminder", IN(reminder_snooze_in, reminder_snooze), STATE,
      .steps = reminder_snooze_steps, .scope = NEEDS_REMINDERS_BOTH},
+    {REMINDER_UNSNOOZE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "cancel_reminder_snooze", METHOD_DELETE,
+     "/v1/reminders/{id}/snooze", "Cancel a reminder's snooze", IN(reminder_id_in, reminder_id), STATE,
+     .steps = snooze_cancel_steps, .since = SNOOZE_AUTHOR_SINCE, .scope = NEEDS_REMINDERS_BOTH},
+    {REMINDER_GET_NOTICES, OP_QUERY, 0, ROLE_USER, 200, "get_reminder_notifications", METHOD_GET,
+     "/v1/reminders/notifications", "Get your notification settings for reminders", .out = notice_settings_fields,
+     .address = caller_address, .query = notice_settings_query, .scope = NEEDS_REMINDERS_READ},
+    {REMINDER_PATCH_NOTICES, OP_PROCEDURE, OP_MERGE_PATCH, ROLE_USER, 200, "patch_reminder_notifications", METHOD_PATCH,
+     "/v1/reminders/notifications", "Update your notification settings for reminders", .in = notice_settings_in,
+     .in_size = sizeof(struct notice_settings), .out = notice_settings_fields, .steps = notice_settings_steps,
+     .since = ASSIGNMENT_NOTICES_SINCE, .scope = NEEDS_REMINDERS_BOTH},
     {REMINDER_DISMISS, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "dismiss_reminder", METHOD_POST,
      "/v1/reminders/{id}/dismiss", "Stop a reminder from ringing for you, and leave it open", .in = reminder_id_in,
      .in_size = sizeof(struct reminder_id), STATE, .steps = reminder_dismiss_steps, .since = RINGING_SINCE,
@@ -270,6 +284,11 @@ static const struct op ops[] = {
      .in_size = sizeof(struct reminder_id), .etag = reminder_tag, .reduce = reminder_delete},
     {REMINDER_DO_SNOOZE, OP_COMMAND, .name = "do_snooze", IN(reminder_snooze_in, reminder_snooze), .etag = reminder_tag,
      .reduce = reminder_snooze},
+    {REMINDER_DO_UNSNOOZE, OP_COMMAND, .name = "do_cancel_snooze", IN(snooze_cancel_in, snooze_cancel),
+     .etag = reminder_tag, .reduce = snooze_cancel_reduce, .since = SNOOZE_AUTHOR_SINCE},
+    {REMINDER_DO_PATCH_NOTICES, OP_COMMAND, .name = "do_patch_notifications", .in = notice_settings_in,
+     .in_size = sizeof(struct notice_settings), .out = notice_settings_fields, .reduce = notice_settings_reduce,
+     .since = ASSIGNMENT_NOTICES_SINCE},
     {REMINDER_DO_DISMISS, OP_COMMAND, .name = "do_dismiss", .in = reminder_id_in, .in_size = sizeof(struct reminder_id),
      .etag = reminder_tag, .reduce = reminder_dismiss, .since = RINGING_SINCE},
     {REMINDER_DO_DECLINE, OP_COMMAND, OP_WHEN_FULL, .name = "do_decline", .in = reminder_id_in,
@@ -302,6 +321,7 @@ static const struct event_type events[] = {{EVENT_REMINDER_FIRED, "reminder.fire
                                            {EVENT_REMINDER_ASSIGNED, "reminder.assigned", reminder_fields},
                                            {EVENT_REMINDER_UNASSIGNED, "reminder.unassigned", reminder_fields},
                                            {EVENT_REMINDER_DISMISSED, "reminder.dismissed", reminder_fields},
+                                           {EVENT_REMINDER_UPCOMING, "reminder.upcoming", reminder_fields},
                                            {0}};
 static const struct alarm alarms[] = {{"fire", REMINDER_FIRE, reminders_due, .by_date = true}, {0}};
 
@@ -315,6 +335,7 @@ static enum err export_reminder(struct query_context *ctx, struct rows *rows, st
 }
 static const struct export_part exports[] = {{"reminder", TABLE_REMINDER_BY_OWNER, reminder_fields, export_reminder},
                                              {"calendar_address", TABLE_FEED, feed_fields},
+                                             {"reminder_notifications", TABLE_REMINDER_NOTICES, notice_settings_fields},
                                              {0}};
 
 static enum err check(struct rows *rows, struct arena *arena)

@@ -17,7 +17,8 @@ enum {
     TABLE_REMINDER_DUE = 44,
     TABLE_FEED = 45,
     TABLE_REMINDER_RINGING = 46,
-    TABLE_REMINDER_ORDER = 47
+    TABLE_REMINDER_ORDER = 47,
+    TABLE_REMINDER_NOTICES = 49
 };
 enum {
     EVENT_REMINDER_FIRED = 1,
@@ -25,12 +26,14 @@ enum {
     EVENT_REMINDER_DELETED = 3,
     EVENT_REMINDER_ASSIGNED = 4, /* to this account */
     EVENT_REMINDER_UNASSIGNED = 5,
-    EVENT_REMINDER_DISMISSED = 6
+    EVENT_REMINDER_DISMISSED = 6,
+    EVENT_REMINDER_UPCOMING = 7
 };
 enum { PARCEL_ASSIGNEE_EVENT = 214 }; /* 215: actors/parcels/unassign.h */
 
-/* What a mail says of a reminder that rings; arena memory. ERR_NOT_FOUND: it is gone, or done. */
-enum err reminder_mail(struct rows *rows, struct id id, struct arena *arena, struct bytes *out_subject,
+/* What a mail says of a reminder that rings; arena memory. ERR_NOT_FOUND: it is gone, done, or no longer the account's.
+ */
+enum err reminder_mail(struct procedure *p, struct id account, struct id id, struct bytes *out_subject,
                        struct bytes *out_body) MUST_USE;
 /* In one partition: how many ring after the one date and until the other; most, if there are more. */
 unsigned reminders_count_due(struct rows *rows, int64_t after_ms, int64_t until_ms, unsigned most);

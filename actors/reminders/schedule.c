@@ -66,9 +66,14 @@ static int64_t own_time(const struct reminder *r)
     return REMINDER_HAS(r, occurrence_at) ? r->occurrence_at : r->due_at;
 }
 
+static struct bytes rule_zone(const struct reminder *r)
+{
+    return r->all_day ? BYTES_NONE : r->time_zone;
+}
+
 static enum recur find_next(const struct reminder *r, int64_t after, int64_t *out)
 {
-    return recur_next(r->recurrence, r->all_day ? BYTES_NONE : r->time_zone, r->starts_at, after, out);
+    return recur_next(r->recurrence, rule_zone(r), r->starts_at, after, out);
 }
 
 /* ---- when it rings ---- */
@@ -443,14 +448,9 @@ enum err schedule_change(const struct reminder *before, const struct reminder_bo
 
 /* ---- ringing ---- */
 
-bool schedule_costs(const struct reminder *r)
-{
-    return REMINDER_HAS(r, recurrence) || r->all_day;
-}
-
 /* What was put off rings at the new time; if its own is still to come, then too. It takes the occurrences before it
  * along. Those missed otherwise ring one by one, if they are not too old. */
-bool schedule_ring(const struct reminder *r, int64_t wall_ms, struct due_item *item)
+bool schedule_ring(const struct reminder *r, int64_t wall_ms, unsigned *days, struct due_item *item)
 {
     bool snoozed = REMINDER_HAS(r, snoozed_until);
     item->due = REMINDER_HAS(r, next_at) ? r->next_at : r->due_at;
@@ -462,8 +462,10 @@ bool schedule_ring(const struct reminder *r, int64_t wall_ms, struct due_item *i
         return true;
     }
     int64_t after = later(item->due, latest(r, wall_ms - LIMIT_MISSED_MS));
-    after = later(after, REMINDER_HAS(r, next_at) ? after : own_time(r));
-    enum recur found = find_next(r, snoozed ? later(after, latest(r, item->at)) : after, &item->next);
+    if (!REMINDER_HAS(r, next_at)) {
+        after = later(after, later(own_time(r), latest(r, item->at)));
+    }
+    enum recur found = recur_next_counted(r->recurrence, rule_zone(r), r->starts_at, after, days, &item->next);
     item->has_next = found == RECUR_FOUND;
     item->next_rings = item->has_next ? rings_at(r, item->next) : 0;
     return found != RECUR_UNKNOWN;
@@ -512,6 +514,7 @@ void schedule_rang(struct reminder *r, const struct due_item *item)
     }
     CLEAR(r, finished_ms);
     CLEAR(r, undo);
+    CLEAR(r, snoozed_by);
     CLEAR(r, snoozed_until);
     CLEAR(r, next_at);
     CLEAR(r, armed_at);
@@ -549,6 +552,22 @@ void schedule_snooze(struct reminder *r, int64_t until_ms)
     CLEAR(r, undo);
     SET(r, snoozed_until, until_ms);
     SET(r, armed_at, until_ms);
+}
+
+void schedule_cancel_snooze(struct reminder *r, int64_t wall_ms)
+{
+    begin(r, wall_ms);
+}
+
+void schedule_end_snooze(struct reminder *r, int64_t wall_ms)
+{
+    CLEAR(r, snoozed_until);
+    wait_for(r, later(r->all_day ? r->day_rings_at : r->due_at, wall_ms));
+}
+
+bool schedule_went_back(const struct reminder *before, const struct reminder *after)
+{
+    return before->starts_at == after->starts_at && own_time(after) < own_time(before);
 }
 
 int64_t schedule_due(const struct reminder *r)

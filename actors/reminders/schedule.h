@@ -13,15 +13,16 @@
 enum err schedule_change(const struct reminder *before, const struct reminder_body *sent, bool whole, int64_t wall_ms,
                          struct reminder *out, struct reply *reply) MUST_USE;
 
-/* Fills in what rings at item->at, and what comes after it. False: this machine cannot tell. */
-bool schedule_ring(const struct reminder *r, int64_t wall_ms, struct due_item *item) MUST_USE;
+/* Fills in what rings at item->at, and what comes after it. Adds the days that its rule examined to *days.
+ * False: this machine cannot tell. */
+bool schedule_ring(const struct reminder *r, int64_t wall_ms, unsigned *days, struct due_item *item) MUST_USE;
 /* Of a series' occurrences that would ring at once, leaves only the last. */
 void schedule_skip_missed(struct reminder *r, int64_t wall_ms);
 /* The last of a series' own times that do not ring any more, apart from the open occurrence: what was finished early,
  * and what that one was moved or put off behind. */
 int64_t schedule_silent_until(const struct reminder *r) MUST_USE;
-/* Whether schedule_ring computes anything for it. */
-bool schedule_costs(const struct reminder *r);
+/* A snoozed reminder fires at its own time again. If that has passed, it is overdue. */
+void schedule_cancel_snooze(struct reminder *r, int64_t wall_ms);
 
 /* ---- for reducers too ---- */
 
@@ -36,6 +37,10 @@ void schedule_rang(struct reminder *r, const struct due_item *item);
 enum err schedule_status(struct reminder *r, const struct reminder_body *sent, int64_t wall_ms,
                          struct reply *reply) MUST_USE;
 void schedule_snooze(struct reminder *r, int64_t until_ms);
+/* A snoozed reminder fires at its own time again. If that has passed, it fires now, once. */
+void schedule_end_snooze(struct reminder *r, int64_t wall_ms);
+/* Whether an earlier occurrence of the same series is open again. */
+bool schedule_went_back(const struct reminder *before, const struct reminder *after) MUST_USE;
 /* What due_before and due_after compare: of a day its end. From due_after on, before due_before. */
 int64_t schedule_due(const struct reminder *r);
 

@@ -24,6 +24,8 @@ const struct table reminders_tables[] = {
     {TABLE_REMINDER_DUE, "reminders_due", false, .follows = TABLE_REMINDER},
     {TABLE_FEED, "reminder_feeds", true, .bound = "one for each account", .parent = {KEY_PARENT(ACCOUNT, 0)},
      .acts = &feeds},
+    {TABLE_REMINDER_NOTICES, "reminder_notifications", false, .bound = "one for each account",
+     .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_REMINDER_RINGING, "reminders_ringing", false, .follows = TABLE_REMINDER, .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_REMINDER_ORDER, "reminders_by_status", false, .follows = TABLE_REMINDER, .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {0}};

@@ -4,6 +4,7 @@
 
 #include "actors/features.h"
 #include "actors/reminders/body.h"
+#include "actors/reminders/completion.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/schedule.h"
 
@@ -12,6 +13,7 @@ static struct bytes pack_times(struct command_context *ctx, const struct reminde
     struct reminder times = {0};
     struct buf packed = {0};
     schedule_copy(&times, r);
+    completion_copy(&times, r);
     CLEAR(&times, recurrence);
     CLEAR(&times, time_zone);
     SET(&times, finished_ms, ctx->now_ms);
@@ -68,6 +70,7 @@ enum err reminder_undo(struct command_context *ctx, const void *raw, struct repl
     }
     struct reminder after = before;
     schedule_copy(&after, &times);
+    completion_copy(&after, &times);
     CLEAR(&after, undo);
     CLEAR(&after, finished_ms);
     return reminder_update(ctx, &before, &after, reply);

@@ -5,18 +5,21 @@
 #include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
 
-const char *const push_types[] = {"reminder",       "message",    "mention",    "channel_message",
-                                  "friend_request", "assignment", "invitation", NULL};
+const char *const push_types[] = {"reminder",           "message",           "mention",    "channel_message",
+                                  "friend_request",     "assignment",        "invitation", "reminder_upcoming",
+                                  "reminder_completed", "reminder_declined", NULL};
 _Static_assert(ARRAY_LEN(push_types) == PUSH_TYPES + 1, "each type has a name");
 
-const struct field push_notification_fields[] = {FIELD_ENUM(1, push_notification, type, push_types, 0),
-                                                 FIELD_ID(2, push_notification, about, 0),
-                                                 FIELD_INT(3, push_notification, created_ms, 0, INT64_MAX, 0),
-                                                 FIELD_ID(4, push_notification, channel, 0),
-                                                 FIELD_ID(5, push_notification, at, 0),
-                                                 FIELD_ID(6, push_notification, space, 0),
-                                                 FIELD_ID(7, push_notification, after, 0),
-                                                 FIELDS_END};
+const struct field push_notification_fields[] = {
+    FIELD_ENUM(1, push_notification, type, push_types, 0),
+    FIELD_ID(2, push_notification, about, 0),
+    FIELD_INT(3, push_notification, created_ms, 0, INT64_MAX, 0),
+    FIELD_ID(4, push_notification, channel, 0),
+    FIELD_ID(5, push_notification, at, 0),
+    FIELD_ID(6, push_notification, space, 0),
+    FIELD_ID(7, push_notification, after, 0),
+    {FIELD_AT(TYPE_STRING, 20, push_notification, from, 0), .since = ASSIGNMENT_NOTICES_SINCE},
+    FIELDS_END};
 
 const struct field push_subscription_fields[] = {FIELD_ID(1, push_subscription, id, FIELD_REQUIRED),
                                                  FIELD_ID(2, push_subscription, session, FIELD_REQUIRED),

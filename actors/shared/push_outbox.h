@@ -28,6 +28,9 @@ enum push_type {
     PUSH_FRIEND_REQUEST,
     PUSH_ASSIGNMENT,
     PUSH_INVITATION,
+    PUSH_REMINDER_UPCOMING,  /* since EARLY_ALERT_SINCE */
+    PUSH_REMINDER_COMPLETED, /* since ASSIGNMENT_NOTICES_SINCE, as the next one */
+    PUSH_REMINDER_DECLINED,
     PUSH_TYPES
 };
 extern const char *const push_types[];
@@ -41,6 +44,7 @@ struct push_notification {
     struct id space;       /* set if the account is mentioned by one of its roles there, not by name */
     int64_t created_ms;    /* by now_ms */
     struct id after;       /* in TABLE_PUSH_BROADCAST: the accounts up to this one have it */
+    struct bytes from;     /* the assignee who has completed or declined a reminder */
 };
 extern const struct field push_notification_fields[];
 #define PUSH_SET(ptr, member, value) FIELD_SET(push_notification_fields, ptr, struct push_notification, member, value)
