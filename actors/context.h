@@ -160,6 +160,11 @@ struct query_context {
     struct rows *(*rows)(struct query_context *ctx, unsigned partition);
     struct stream_memory *stream; /* NULL: it is no stream. A stream reads any partition, as it is in this node */
     unsigned known;               /* the cluster's command version */
+    /* For queries that run at the data (actors/shared/part.h). */
+    bool may_fetch_parts;         /* some partition may be remote */
+    bool reads_blocks;            /* set by the query, or by blocks_open: its parts need the caller's blocks */
+    struct blocked_list *blocked; /* those, once they are loaded */
+    struct query_part *part;      /* not NULL: this run computes one partition's part for another node */
 };
 
 #endif

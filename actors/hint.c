@@ -28,13 +28,30 @@ static bool is_given(const struct field *field, const struct hint *hint)
     }
 }
 
-void hint_give(struct rows *rows, enum probe_id probe, bool forces, struct hint *hint)
+static struct buf pack(struct hint *hint)
 {
     struct buf packed = {0};
     for (size_t i = 0; hint_fields[i].name != NULL; i++) {
         hint->set.has |= is_given(&hint_fields[i], hint) ? field_bit(i) : 0;
     }
     field_pack(&packed, hint_fields, hint);
+    return packed;
+}
+
+enum part_status hint_compute(struct rows *rows, enum probe_id probe, struct hint *hint, struct bytes *out)
+{
+    if (rows->ops->compute == NULL) {
+        return PART_BY_ROWS;
+    }
+    struct buf packed = pack(hint);
+    enum part_status status = rows->ops->compute(rows, (uint8_t)probe, buf_bytes(&packed), out);
+    buf_free(&packed);
+    return status;
+}
+
+void hint_give(struct rows *rows, enum probe_id probe, bool forces, struct hint *hint)
+{
+    struct buf packed = pack(hint);
     if (forces) {
         rows_prefetch(rows, (uint8_t)probe, buf_bytes(&packed));
     } else {

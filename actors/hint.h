@@ -24,7 +24,9 @@ enum probe_id {
     PROBE_GROUP_STATS,    /* topic, group (else all of them) */
     PROBE_BROWSE,         /* topic, group (for its dead letters) or table (delayed ones), number (from), limit */
     PROBE_SPACE_EXPORT,   /* id, input (the cursor) */
-    PROBE_TENANTS         /* topic, group, input (one tenant, optional) */
+    PROBE_TENANTS,        /* topic, group, input (one tenant, optional) */
+    PROBE_LOG_FILTER,     /* from, input (a Bloom filter of channels), limit (bytes of messages) */
+    PROBE_CHANGE          /* id: a row of the message log, with its message */
 };
 
 /* The arguments of all probes. Zero means absent. */
@@ -35,6 +37,12 @@ struct hint {
     int64_t table, number, limit, gid, smallest;
 };
 
+/* What a leader returns in place of the rows that it has read. */
+struct part_result {
+    struct buf bytes;
+    unsigned items; /* each counts as a row in belfry_remote_rows_total */
+};
+
 /* What a probe reads: one partition, on its leader. */
 struct probe {
     struct rows *rows;
@@ -42,6 +50,8 @@ struct probe {
     unsigned partition, partitions;
     int64_t now_ms;
     struct bytes args;
+    struct rows *shipped;       /* the same snapshot; what is read here is always sent to the reader */
+    struct part_result *result; /* NULL unless hint_compute asks; then what is read in `rows` is not sent */
 };
 
 /* As rows_hint and rows_prefetch (node/base/rows.h), with designated initialisers of struct hint. */
@@ -54,6 +64,9 @@ struct probe {
         }                                                                \
     } while (0)
 void hint_give(struct rows *rows, enum probe_id probe, bool forces, struct hint *hint);
+/* Runs the probe at the leader, and gives its result, which is from the snapshot of `rows` and lives as their values
+ * do. PART_BY_ROWS: the rows are local, the leader is of an earlier release, or the probe failed or read too much. */
+enum part_status hint_compute(struct rows *rows, enum probe_id probe, struct hint *hint, struct bytes *out);
 /* Strings point into packed. Errors: ERR_CORRUPT. */
 enum err hint_unpack(struct bytes packed, struct hint *out) MUST_USE;
 

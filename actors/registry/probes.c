@@ -27,11 +27,11 @@ static enum err (*const probes[])(const struct probe *probe,
                                                               [PROBE_TENANTS] = probe_tenants,
                                                               [PROBE_SPACE_EXPORT] = probe_space_export};
 
-void probe_run(uint8_t id, const struct probe *probe)
+enum err probe_run(uint8_t id, const struct probe *probe)
 {
     struct hint hint;
     if (id < ARRAY_LEN(probes) && probes[id] != NULL && hint_unpack(probe->args, &hint) == OK) {
-        enum err err = probes[id](probe, &hint);
-        (void)err; /* the reader meets the same error in the rows that were read up to it */
+        return probes[id](probe, &hint);
     }
+    return ERR_NOT_FOUND;
 }

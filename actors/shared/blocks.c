@@ -26,6 +26,7 @@ enum err blocks_open(struct query_context *ctx, struct blocks *out)
     if (!id_is_placed(out->account, ctx->partitions)) {
         return OK; /* the operator, and who is not signed in */
     }
+    ctx->reads_blocks = true;
     struct rows *rows = ctx->rows(ctx, id_partition(out->account));
     struct walk walk = walk_of(rows, TABLE_BLOCKED, id_bytes(&out->account));
     enum err err = walk_next(&walk, &rest, &value);
@@ -40,6 +41,26 @@ enum err blocks_has(const struct blocks *blocks, struct id account, bool *out)
 {
     *out = false;
     return blocks->rows == NULL ? OK : contact_blocks(blocks->rows, blocks->account, account, out);
+}
+
+enum err blocks_list(struct query_context *ctx, struct bytes *out)
+{
+    struct id account = ctx->caller.account;
+    struct rows *rows = ctx->rows(ctx, id_partition(account));
+    struct walk walk = walk_of(rows, TABLE_BLOCKED, id_bytes(&account));
+    struct bytes other, value;
+    struct buf ids = {0};
+    enum err err = OK;
+    HINT(rows, PROBE_PREFIX, .table = TABLE_BLOCKED, .id = account, .limit = BLOCKS_FETCHED);
+    for (int i = 0; i <= BLOCKS_FETCHED && (err = walk_next(&walk, &other, &value)) == OK; i++) {
+        buf_add_bytes(&ids, other);
+    }
+    *out = arena_copy(ctx->arena, buf_bytes(&ids));
+    buf_free(&ids);
+    if (err == OK) {
+        return ERR_TOO_LARGE;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
 static uint64_t filter_bit(struct id account)

@@ -22,6 +22,14 @@ enum err blocks_open(struct query_context *ctx, struct blocks *out) MUST_USE;
 /* *out: is it to be left out what this account did? */
 enum err blocks_has(const struct blocks *blocks, struct id account, bool *out) MUST_USE;
 
+/* The caller's blocks as they are sent with a query's parts. */
+struct blocked_list {
+    bool is_complete;
+    struct bytes ids;
+};
+/* Gives the ids that the caller blocks, in order, in arena memory. Errors: ERR_TOO_LARGE, over 1,000. */
+enum err blocks_list(struct query_context *ctx, struct bytes *out) MUST_USE;
+
 /* A Bloom filter of the users that an account blocks. A stream keeps it, so that it need not read remote rows for each
  * message. */
 enum err blocks_filter_load(struct rows *rows, struct id account, uint64_t *out) MUST_USE;

@@ -6,6 +6,7 @@
 
 #include "actors/hint.h"
 #include "actors/kind.h"
+#include "actors/shared/merge.h"
 
 /* Every paged list ends, with a cursor, behind the item that reaches this size. */
 #define LIMIT_PAGE_BYTES ((size_t)1024 * 1024)
@@ -21,14 +22,18 @@ struct page {
     struct id before; /* only ids before this one */
     struct page_source *sources;
     size_t len, cap;
+    bool runs_at_data; /* page_fill calls page_split. Clear it if `want` has effects that the query uses later */
+    struct part_merge merge;
 };
 
 /* limit 0: the default. Errors: ERR_INVALID_CURSOR. */
 enum err page_open(struct page *page, struct query_context *ctx, int64_t limit, struct bytes cursor) MUST_USE;
 /* Adds an index of one partition, below a prefix (may be empty). */
 void page_add(struct page *page, unsigned partition, uint8_t table, struct bytes prefix);
-/* Adds it for every data partition. */
+/* Adds it for every data partition, and sets runs_at_data. */
 void page_add_all(struct page *page, uint8_t table, struct bytes prefix);
+/* Opens page->merge, unless it is open, and drops the indexes that other nodes read. Errors: as merge_ready. */
+enum err page_split(struct page *page) MUST_USE;
 /* With remote rows: lets each partition's leader merge its indexes, so that the page's rows come in one round trip and
  * many indexes cost little more than one row each. Call it after the last page_add. A query needs it only for indexes
  * that it learns of in another partition. */

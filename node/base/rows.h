@@ -9,6 +9,13 @@
 
 struct rows;
 
+/* The outcome of asking a partition's leader to compute a result (actors/hint.h, actors/shared/part.h). */
+enum part_status {
+    PART_BY_ROWS, /* there is no result: read the rows */
+    PART_MISSED,  /* it is being fetched: as after any miss, the reader will run again */
+    PART_READY
+};
+
 struct rows_ops {
     enum err (*get)(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out);
     enum err (*seek_ge)(struct rows *rows, uint8_t table, struct bytes from, struct bytes *out_key,
@@ -20,6 +27,8 @@ struct rows_ops {
     /* Only of rows that another node holds. */
     void (*hint)(struct rows *rows, uint8_t probe, struct bytes args, bool forces);
     bool is_cold; /* an earlier run of the reader has missed pages that were not in memory */
+    /* Only of rows that another node holds. Probe 0 is the reader's own query. Sets `out` only with PART_READY. */
+    enum part_status (*compute)(struct rows *rows, uint8_t probe, struct bytes args, struct bytes *out);
 };
 
 struct rows {

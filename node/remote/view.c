@@ -3,11 +3,13 @@
 
 #include <stdlib.h>
 
+#include "node/base/digest.h"
 #include "node/base/endian.h"
 #include "node/base/map.h"
 #include "storage/row.h"
 
-enum { LENGTH_BYTES = 4, QUESTION_HEAD_BYTES = 3 };
+enum { LENGTH_BYTES = 4, QUESTION_HEAD_BYTES = 3, RESULT_TABLE = 254 };
+_Static_assert((int)RESULT_TABLE > (int)STATE_TABLES, "no range of rows reaches the results");
 
 /* A row's key and value, or a range's bounds. */
 struct view_part {
@@ -66,6 +68,23 @@ void view_record_add(struct buf *answer, enum view_record type, struct bytes fir
     add_string(answer, second);
 }
 
+static struct digest result_key(const struct question *question)
+{
+    return digest_of(bytes_of(&question->of, 1), question->data);
+}
+
+void view_result_add(struct buf *answer, const struct question *question, struct bytes result, unsigned items)
+{
+    struct digest digest = result_key(question);
+    uint8_t key[1 + sizeof digest.b + 1] = {RESULT_TABLE};
+    memcpy(key + 1, digest.b, sizeof digest.b);
+    buf_add_char(answer, VIEW_ROW);
+    add_string(answer, bytes_of(key, sizeof key));
+    buf_add_le(answer, LENGTH_BYTES, LENGTH_BYTES + result.len);
+    buf_add_le(answer, LENGTH_BYTES, items);
+    buf_add_bytes(answer, result);
+}
+
 static bool next_record(struct bytes *rest, uint8_t *out_type, struct view_part *out)
 {
     if (rest->len == 0) {
@@ -100,7 +119,10 @@ static void sort_rows(struct remote_view *view)
     qsort(view->rows, view->rows_len, sizeof *view->rows, by_first);
     for (size_t i = 0; i < view->rows_len; i++) {
         if (len == 0 || !bytes_eq(view->rows[len - 1].first, view->rows[i].first)) {
-            view->rows[len++] = view->rows[i];
+            struct view_part row = view->rows[i];
+            bool is_result = row.first.ptr[0] == RESULT_TABLE && row.second.len >= LENGTH_BYTES;
+            view->items += is_result ? get_le(row.second.ptr, LENGTH_BYTES) : 1;
+            view->rows[len++] = row;
         }
     }
     view->rows_len = len;
@@ -287,6 +309,18 @@ enum view_result view_find(const struct remote_view *view, const struct question
         *out_value = row->second;
     }
     return result;
+}
+
+bool view_find_result(const struct remote_view *view, const struct question *question, struct bytes *out)
+{
+    struct digest digest = result_key(question);
+    struct question get = {QUESTION_GET, RESULT_TABLE, 0, digest_bytes(&digest)};
+    struct bytes key, value;
+    if (view_find(view, &get, &key, &value) != VIEW_FOUND || value.len < LENGTH_BYTES) {
+        return false;
+    }
+    *out = behind(value, LENGTH_BYTES);
+    return true;
 }
 
 bool view_has_probe(const struct remote_view *view, uint64_t hash)

@@ -14,7 +14,10 @@ enum question_type {
     QUESTION_SEEK_GE = 2,
     QUESTION_SEEK_LT = 3,
     QUESTION_PROBE = 4, /* every row that a probe reads (actors/registry/probes.h); `data` has its arguments */
-    QUESTION_QUERY = 5  /* every row that a query reads; `data` is a packed query (query_wire.h) */
+    QUESTION_QUERY = 5, /* every row that a query reads; `data` is a packed query (query_wire.h) */
+    /* Since protocol 5; earlier leaders skip it. The result of a probe, without its rows. For probe 0, `data` is an
+     * encoded QUESTION_QUERY followed by a packed struct part_request, and that question itself is not answered. */
+    QUESTION_PART = 6
 };
 
 struct question {
@@ -41,6 +44,10 @@ enum view_record {
 };
 void view_record_add(struct buf *answer, enum view_record type, struct bytes first, struct bytes second);
 
+/* A part's result is a VIEW_ROW of a table that no state has, so it is of the same snapshot as the view's rows. The key
+ * is the question's digest. The value is the number of items (4, little endian), then the result. */
+void view_result_add(struct buf *answer, const struct question *question, struct bytes result, unsigned items);
+
 /* ---- the view ---- */
 
 struct view_part;
@@ -54,6 +61,7 @@ struct remote_view {
     uint8_t *answer;
     struct view_part *rows, *ranges; /* sorted; the ranges neither overlap nor touch */
     size_t rows_len, ranges_len;
+    size_t items;     /* its rows, with the items of each result in place of that */
     uint64_t *probes; /* sorted hashes of the probes and queries among `asked` */
     size_t probes_len;
 };
@@ -69,6 +77,8 @@ enum view_result { VIEW_FOUND, VIEW_ABSENT, VIEW_UNKNOWN };
 /* Looks up a QUESTION_GET or a seek. The key and the value live as long as the view. */
 enum view_result view_find(const struct remote_view *view, const struct question *question, struct bytes *out_key,
                            struct bytes *out_value);
+/* Looks up the result of a QUESTION_PART. */
+bool view_find_result(const struct remote_view *view, const struct question *question, struct bytes *out);
 bool view_has_probe(const struct remote_view *view, uint64_t hash);
 
 #endif

@@ -7,6 +7,7 @@
 #include "node/base/read_budget.h"
 #include "node/core/disabled_operations.h"
 #include "node/core/query_guard.h"
+#include "node/remote/part_answer.h"
 #include "node/remote/query_wire.h"
 #include "storage/row.h"
 
@@ -27,6 +28,8 @@ struct recorder {
     struct map sent; /* struct bytes: the keys of the rows in `out` */
     unsigned reads;
     uint64_t spent_before; /* of the read budget */
+    uint64_t parts_spent;  /* parts have a budget of their own, so that the rows always make progress */
+    bool has_query_part;
     enum err failed;
 };
 
@@ -194,6 +197,50 @@ static void answer_query(struct recorder *recorder, struct bytes packed)
     }
 }
 
+static uint64_t part_budget(const struct recorder *recorder, bool is_query)
+{
+    enum view_budget budget = is_query ? recorder->source->budget : VIEW_BUDGET_FETCH;
+    if (budget == VIEW_BUDGET_UNLIMITED) {
+        return UINT64_MAX;
+    }
+    uint64_t total = budget == VIEW_BUDGET_WORKER ? READ_BUDGET_QUERY : READ_BUDGET_FETCH;
+    return total > recorder->parts_spent ? total - recorder->parts_spent : 0;
+}
+
+/* Without a result the reader will need the query's rows, so they come in the same round trip. */
+static void answer_part(struct recorder *recorder, const struct question *question)
+{
+    struct part_result result = {0};
+    struct bytes query = BYTES_NONE, request;
+    bool is_query = part_question_split(question, &query, &request);
+    uint64_t before = read_budget.spent;
+    if (recorder->failed != OK || recorder->out->len >= VIEW_ANSWER_BYTES) {
+        return;
+    }
+    enum err err = part_answer(recorder->source, question, &recorder->rows, part_budget(recorder, is_query), &result);
+    recorder->parts_spent += read_budget.spent - before;
+    recorder->spent_before += read_budget.spent - before;
+    if (err == OK && result.bytes.len <= VIEW_ANSWER_BYTES / 2) {
+        view_result_add(recorder->out, question, buf_bytes(&result.bytes), result.items);
+    } else if (is_query && err == ERR_TOO_LARGE && recorder->source->budget == VIEW_BUDGET_WORKER) {
+        recorder->failed = err;
+    } else if (is_query) {
+        answer_query(recorder, query);
+    }
+    buf_free(&result.bytes);
+}
+
+static bool has_query_part(struct bytes list)
+{
+    struct question question;
+    while (question_next(&list, &question)) {
+        if (question.type == QUESTION_PART && question.of == PROBE_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void answer_list(struct recorder *recorder, struct bytes list)
 {
     const struct view_source *source = recorder->source;
@@ -205,13 +252,17 @@ static void answer_list(struct recorder *recorder, struct bytes list)
         } else if (question.type == QUESTION_SEEK_GE || question.type == QUESTION_SEEK_LT) {
             answer_seek(recorder, &question);
         } else if (question.type == QUESTION_PROBE) {
-            probe_run(question.of, &(struct probe){.rows = &recorder->rows,
-                                                   .arena = &recorder->arena,
-                                                   .partition = source->partition,
-                                                   .partitions = source->partitions,
-                                                   .now_ms = source->now_ms,
-                                                   .args = question.data});
-        } else if (question.type == QUESTION_QUERY) {
+            /* The reader meets any error again in the rows that were read up to it. */
+            (void)probe_run(question.of, &(struct probe){.rows = &recorder->rows,
+                                                         .arena = &recorder->arena,
+                                                         .partition = source->partition,
+                                                         .partitions = source->partitions,
+                                                         .now_ms = source->now_ms,
+                                                         .args = question.data,
+                                                         .shipped = &recorder->rows});
+        } else if (question.type == QUESTION_PART) {
+            answer_part(recorder, &question);
+        } else if (question.type == QUESTION_QUERY && !recorder->has_query_part) {
             answer_query(recorder, question.data);
         }
     }
@@ -221,6 +272,7 @@ enum err view_answer(const struct view_source *source, struct bytes questions, s
 {
     struct recorder recorder = {
         .rows = {&recording_ops}, .source = source, .out = out, .spent_before = read_budget.spent};
+    recorder.has_query_part = has_query_part(questions) || has_query_part(earlier);
     map_init(&recorder.sent, is_same_key);
     answer_list(&recorder, questions);
     answer_list(&recorder, earlier);

@@ -2,6 +2,7 @@
 #include "node/remote/views.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "node/base/map.h"
 #include "node/base/read_budget.h"
@@ -63,6 +64,7 @@ struct views {
     unsigned fresh_first, fresh_last;
     struct buf query;
     unsigned query_first, query_last;
+    bool allows_parts, has_long_parts;
     struct buf forgotten; /* pointers to views */
     struct source *by_partition[];
 };
@@ -236,8 +238,42 @@ static void source_hint(struct rows *rows, uint8_t probe, struct bytes args, boo
     }
 }
 
-static const struct rows_ops source_ops = {
-    .get = source_get, .seek_ge = source_seek_ge, .seek_lt = source_seek_lt, .hint = source_hint};
+static enum part_status find_result(struct source *source, const struct question *question, struct bytes *out)
+{
+    uint64_t hash = question_hash(question);
+    if (source->cache_key == 0) {
+        take_cached(source, hash);
+    }
+    if (source->view != NULL && view_has_probe(source->view, hash)) {
+        return view_find_result(source->view, question, out) ? PART_READY : PART_BY_ROWS;
+    }
+    note_miss(source);
+    ask(source, question);
+    return PART_MISSED;
+}
+
+static enum part_status source_compute(struct rows *rows, uint8_t probe, struct bytes args, struct bytes *out)
+{
+    struct source *source = container_of(rows, struct source, rows);
+    if (probe != 0) {
+        return find_result(source, &(struct question){QUESTION_PART, probe, 0, args}, out);
+    }
+    if (!source->views->allows_parts) {
+        return PART_BY_ROWS;
+    }
+    struct buf data = {0}; /* it names the caller, so no other reader of a cached view can find the result */
+    question_add(&data, &(struct question){.type = QUESTION_QUERY, .data = buf_bytes(&source->views->query)});
+    buf_add_bytes(&data, args);
+    enum part_status status = find_result(source, &(struct question){QUESTION_PART, 0, 0, buf_bytes(&data)}, out);
+    buf_free(&data);
+    return status;
+}
+
+static const struct rows_ops source_ops = {.get = source_get,
+                                           .seek_ge = source_seek_ge,
+                                           .seek_lt = source_seek_lt,
+                                           .hint = source_hint,
+                                           .compute = source_compute};
 
 /* ---- fetching ---- */
 
@@ -272,7 +308,7 @@ static enum err take_answer(struct source *source, const struct fetch_response *
     }
     struct remote_view *view = view_new(base, index, buf_bytes(&source->sent), response->answer);
     TRY(view != NULL ? OK : ERR_INTERNAL);
-    fetches_count_rows(views->worker->node, view->rows_len - (base == NULL ? 0 : base->rows_len));
+    fetches_count_rows(views->worker->node, view->items - (base == NULL ? 0 : MIN(base->items, view->items)));
     note_seen(&views->worker->node->partitions[source->partition], index);
     source->was_reset = source->was_reset || (source->view != NULL && base == NULL);
     source->pinned = response->pinned;
@@ -312,6 +348,7 @@ static void start_fetch(struct source *source)
         .changes = atomic_load_explicit(changes_of(views->worker->node, source->partition), memory_order_relaxed),
         .asked_ms = clock_boot_ms(views->worker->node->clock)};
     source->fetch.done = on_fetched;
+    source->fetch.is_long = views->has_long_parts && !views->options.stale;
     source->fetch.request =
         (struct fetch_request){.partition = source->partition,
                                .stale = views->options.stale,
@@ -465,6 +502,12 @@ void views_set_query(struct views *views, struct buf query, unsigned first, unsi
     views->query = query;
     views->query_first = first;
     views->query_last = last;
+}
+
+void views_allow_parts(struct views *views, bool is_long)
+{
+    views->allows_parts = true;
+    views->has_long_parts = is_long;
 }
 
 struct module views_module = {.size = (ID_PARTITION_MAX + 1) * sizeof(atomic_uint_fast64_t),
