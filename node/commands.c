@@ -234,7 +234,7 @@ static const struct command commands[] = {
      "All conditions of a search must match: NAME=VALUE (also != >= > <= <; a trailing * is a wildcard), and words "
      "that\n"
      "  the line contains.",
-     LISTED | WITH(SINCE) | WITH(UNTIL) | WITH(LEVEL) | WITH(FOLLOW), operator_logs,
+     LISTED | WITH(SINCE) | WITH(UNTIL) | WITH(LEVEL) | WITH(TRACE) | WITH(FOLLOW), operator_logs,
      .missing = "this node runs an older release", .is_common = true},
     {"api", "METHOD PATH [JSON]", "send any API request; /docs on a node lists the endpoints",
      "api GET '/v1/topics?limit=3'", NULL, NODE, operator_api, .is_common = true},

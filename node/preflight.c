@@ -189,6 +189,13 @@ static void check_password(struct flight *flight, const char *name, const char *
     sodium_memzero(password, sizeof password);
 }
 
+static void check_log_bodies(struct flight *flight)
+{
+    if (flight->config->log_bodies[0] != 0 && strcmp(flight->config->log_mask, "off") != 0) {
+        config_refuse(flight->config, flight->refused, "log-bodies", "needs --log-mask off: bodies cannot be masked");
+    }
+}
+
 static void check_otlp_headers(struct flight *flight)
 {
     const char *path = flight->config->otlp_headers_file;
@@ -249,6 +256,7 @@ static void check_secrets(struct flight *flight)
     check_keys(flight, "minitwit-key-file", config->minitwit_key_file, 1);
     check_web_root(flight);
     check_otlp_headers(flight);
+    check_log_bodies(flight);
     check_password(flight, "smtp-password-file", flight->config->smtp_password_file);
     check_password(flight, "oidc-client-secret-file", flight->config->oidc_client_secret_file);
     check_password(flight, "media-server-secret-file", flight->config->media_server_secret_file);

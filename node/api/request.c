@@ -368,7 +368,7 @@ static struct request *request_new(struct node_worker *worker, struct conn *base
     } else {
         id_format(id_make(stamp_now(worker->node).now_ms, 0, random_u64(&worker->worker.random)), request->id);
     }
-    if (UNLIKELY(traceparent.len > 0 || tracer_of(worker->node) != NULL)) {
+    if (UNLIKELY(traceparent.len > 0 || worker->node->config.trace_one_in > 0)) {
         request->trace = tracer_begin_request(worker, http, &request->arena, &request->tracestate);
     }
     flow_init(&request->flow, request_states, describe);

@@ -9,6 +9,7 @@
 #include "node/api/streams/named_streams.h"
 #include "node/base/digest.h"
 #include "node/base/log_mask.h"
+#include "node/core/logged_bodies.h"
 #include "node/core/tracer.h"
 #include "node/http/event_stream.h"
 #include "node/time/stamp.h"
@@ -93,6 +94,10 @@ static void write_log(struct request *request, int64_t ns)
     log_ms(&line, "duration_ms", ns);
     if (request->flow.err != OK) {
         log_word(&line, "error", bytes_str(err_code(request->flow.err)));
+    }
+    const char *bodies = node_of(request)->config.log_bodies;
+    if (UNLIKELY(bodies[0] != 0) && request->facade == NULL && request->call.op != NULL) { /* so it was decoded */
+        logged_bodies_add(&line, bodies, request->call.op, request->http->body);
     }
     log_end(&line);
 }

@@ -28,6 +28,7 @@ static const struct {
     [OPTION_SINCE] = {"--since", "TIME", NULL, "a date, or how long ago: 90s, 15m, 1h, 7d"},
     [OPTION_UNTIL] = {"--until", "TIME", NULL, "same format as --since"},
     [OPTION_LEVEL] = {"--level", "LEVEL", NULL, "minimum level: info, warn or error"},
+    [OPTION_TRACE] = {"--trace", "ID", NULL, "only the requests and spans of this trace"},
     [OPTION_FOLLOW] = {"--follow", NULL, NULL, "keep printing new lines, newest last"},
     [OPTION_FROM] = {"--from", "ID", NULL, "start at this message"},
     [OPTION_MAX] = {"--max", "N", NULL, "maximum number of messages"},

@@ -32,6 +32,7 @@ enum option {
     OPTION_SINCE,
     OPTION_UNTIL,
     OPTION_LEVEL,
+    OPTION_TRACE,
     OPTION_FOLLOW,
     OPTION_FROM,
     OPTION_MAX,

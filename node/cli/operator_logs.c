@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "node/base/trace.h"
 #include "node/cli/operator.h"
 #include "node/cli/operator_json.h"
 #include "node/cli/operator_table.h"
@@ -161,6 +162,17 @@ static int follow(struct search *search)
     return code;
 }
 
+/* Takes a trace id or a whole traceparent. Returns nothing if it is neither. */
+static struct bytes trace_id_of(const char *text)
+{
+    enum { DIGITS = 2 * TRACE_ID_BYTES };
+    struct trace trace;
+    if (trace_parse(bytes_str(text), &trace)) {
+        return bytes_of(strchr(text, '-') + 1, DIGITS);
+    }
+    return strlen(text) == DIGITS && strspn(text, "0123456789abcdef") == DIGITS ? bytes_str(text) : BYTES_NONE;
+}
+
 int operator_logs(struct line *line)
 {
     struct search search = {.line = line};
@@ -171,6 +183,15 @@ int operator_logs(struct line *line)
     if (search.left == 0) {
         (void)fprintf(stderr, "belfry: --limit must be at least 1\n");
         return END_USAGE;
+    }
+    const char *trace = line->options[OPTION_TRACE];
+    if (trace != NULL && trace_id_of(trace).len == 0) {
+        (void)fprintf(stderr, "belfry: --trace takes 32 lowercase hexadecimal digits, or a traceparent\n");
+        return END_USAGE;
+    }
+    if (trace != NULL) { /* as a word, it matches a span's trace_id and a request's traceparent */
+        buf_add_bytes(&query, trace_id_of(trace));
+        buf_add_char(&query, ' ');
     }
     if (level != NULL) {
         buf_printf(&query, "level>=%s", level);

@@ -6,6 +6,7 @@
 #include "node/base/limits.h"
 #include "node/base/log_mask.h"
 #include "node/core/config_inner.h"
+#include "node/core/logged_bodies.h"
 #include "node/core/operation_names.h"
 #include "node/core/public_url.h"
 #include "node/core/rate_policies.h"
@@ -94,6 +95,9 @@ const struct flag config_flags[] = {
     CHECKED("log-mask", log_mask, "off",
             "how usernames and addresses are logged; off: in full; mask: only their start; token: a pseudonym for each",
             log_mask_check),
+    CHECKED("log-bodies", log_bodies, "",
+            "A,B: operations whose request bodies are logged, up to 4 KiB each; *: all that carry no credentials",
+            logged_bodies_check),
     NUMBER("log-history-mib", log_history_mib, 1, 1048576, 1024,
            "MiB of compressed log history that belfry logs can search; at most a tenth of the disk"),
     NUMBER("log-history-days", log_history_days, 1, 36500, 30, "days to keep the log history"),

@@ -21,7 +21,7 @@ static const struct {
     {"HTTP and proxies", "admin-listen trusted-proxies cors-origins tls-* hsts-* no-http2 shutdown-delay-ms"},
     {"Backup retention and S3", "backup-* verify-backups s3-*"},
     {"Limits and quotas", "limits quotas count-communities topic-* memory-mib max-connections state-quota-mib disk-*"},
-    {"Logs and traces", "log-file log-mask log-history-* otlp-* trace-* scoped-metrics"},
+    {"Logs and traces", "log-file log-mask log-bodies log-history-* otlp-* trace-* scoped-metrics"},
     {"Tokens and passwords", "token-* signing-* refresh-* password-* argon2-*"},
     {"OpenID Connect", "oidc-*"},
     {"LDAP", "ldap-*"},

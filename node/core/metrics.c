@@ -126,7 +126,9 @@ void metrics_request(struct metrics *metrics, unsigned route, enum method method
     if (ns >= 0) {
         /* Methods that the route does not have share one histogram, so a scanner cannot add one for each. */
         enum method label = status == 405 ? METHOD_OTHER : method;
-        histogram_add(&latencies_in(&metrics->route[route].latencies[label])->by_class[status / 100 % CLASSES], ns);
+        /* An unknown method or HTTP version is the client's error. */
+        int class = status == 501 || status == 505 ? 4 : status / 100 % CLASSES;
+        histogram_add(&latencies_in(&metrics->route[route].latencies[label])->by_class[class], ns);
     }
 }
 

@@ -86,6 +86,12 @@ static void add_hex(struct buf *out, const char *name, const uint8_t *bytes, siz
     json_out_word(out, name, bytes_of(text, 2 * len));
 }
 
+static void add_name(struct buf *out, const struct span *span)
+{
+    json_out_format(out, "name", "%s%s%s", span->name, span->more == NULL ? "" : " ",
+                    span->more == NULL ? "" : span->more);
+}
+
 static void write_span(const struct span *span, int64_t wall_ns, int64_t now_ns, struct buf *out)
 {
     const struct trace *trace = span->trace;
@@ -98,8 +104,7 @@ static void write_span(const struct span *span, int64_t wall_ns, int64_t now_ns,
     if (tracer_continues(trace)) {
         add_hex(out, "parentSpanId", trace->parent, sizeof trace->parent);
     }
-    json_out_format(out, "name", "%s%s%s", span->name, span->more == NULL ? "" : " ",
-                    span->more == NULL ? "" : span->more);
+    add_name(out, span);
     json_out_int(out, "kind", span->kind);
     json_out_format(out, "startTimeUnixNano", "%lld", (long long)(span->began_ns + wall_ns));
     json_out_format(out, "endTimeUnixNano", "%lld", (long long)(now_ns + wall_ns));
@@ -108,6 +113,34 @@ static void write_span(const struct span *span, int64_t wall_ns, int64_t now_ns,
         json_out_raw(out, "status", BYTES_LIT("{\"code\":2}"));
     }
     buf_add_char(out, '}');
+}
+
+/* ---- the log ---- */
+
+/* A search of the log takes no dots in a name, so a fact goes by its last word. */
+static void log_span(struct node *node, const struct span *span)
+{
+    if (!log_wants(node->log, LOG_INFO)) {
+        return;
+    }
+    const struct trace *trace = span->trace;
+    struct log_line line = log_begin(node->log, LOG_INFO, "span");
+    add_name(line.buf, span);
+    log_ms(&line, "duration_ms", clock_boot_ns(node->clock) - span->began_ns);
+    for (const struct span_fact *fact = span->facts; fact->name != NULL; fact++) {
+        const char *dot = strrchr(fact->name, '.'), *name = dot == NULL ? fact->name : dot + 1;
+        if (fact->text.ptr == NULL) {
+            log_int(&line, name, fact->number);
+        } else {
+            log_str(&line, name, fact->text);
+        }
+    }
+    add_hex(line.buf, "trace_id", trace->id, sizeof trace->id);
+    add_hex(line.buf, "span_id", trace->span, sizeof trace->span);
+    if (tracer_continues(trace)) {
+        add_hex(line.buf, "parent_span_id", trace->parent, sizeof trace->parent);
+    }
+    log_end(&line);
 }
 
 /* ---- gathering ---- */
@@ -120,7 +153,7 @@ struct trace tracer_begin(struct node_worker *worker, struct bytes traceparent)
     if (trace_parse(traceparent, &trace)) {
         return trace_part(&trace, random);
     }
-    if (tracer_of(worker->node) != NULL && one_in > 0 && random_u64(&worker->worker.random) % (uint64_t)one_in == 0) {
+    if (one_in > 0 && random_u64(&worker->worker.random) % (uint64_t)one_in == 0) {
         random_fill(&worker->worker.random, trace.id, sizeof trace.id);
         memcpy(trace.span, &random, sizeof trace.span);
         trace.sampled = true;
@@ -165,6 +198,7 @@ void tracer_add(struct node *node, const struct span *span)
 {
     struct tracer *tracer = tracer_of(node);
     struct buf text = {0};
+    log_span(node, span);
     if (tracer == NULL) {
         return;
     }

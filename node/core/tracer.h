@@ -35,7 +35,7 @@ struct span {
     bool failed;
     const struct span_fact *facts;
 };
-/* Call this only if the trace is sampled. */
+/* Logs the span, and exports it if there is a collector. Call this only if the trace is sampled. */
 void tracer_add(struct node *node, const struct span *span);
 
 extern struct module tracer_module;

@@ -1,6 +1,5 @@
 #include "node/exec/writes/coalesced_commands.h"
 
-#include "node/core/tracer.h"
 #include "node/partition/forward.h"
 #include "node/partition/homes.h"
 
@@ -27,8 +26,10 @@ static void send_coalesced(void *ctx, const struct coalescer_key *key, struct by
     submission->done = landed;
     submission->data = flight;
     /* The command is a part of the first trace. */
-    for (size_t i = 0; tracer_of(worker->node) != NULL && i < flight->len && !submission->trace.sampled; i++) {
-        submission->trace = flight->asks[i]->trace == NULL ? (struct trace){0} : *flight->asks[i]->trace;
+    for (size_t i = 0; i < flight->len && !submission->trace.sampled; i++) {
+        if (UNLIKELY(flight->asks[i]->trace != NULL)) {
+            submission->trace = *flight->asks[i]->trace;
+        }
     }
     homes_submit(submission);
 }

@@ -164,7 +164,7 @@ static bool send_one(struct node_worker *worker, struct posts *posts, size_t at)
     post->at = at;
     post->began_ns = clock_boot_ns(worker->node->clock);
     post->time_s = stamp_now(worker->node).wall_ms / 1000;
-    if (message->traceparent.len > 0 || tracer_of(worker->node) != NULL) {
+    if (message->traceparent.len > 0 || worker->node->config.trace_one_in > 0) {
         post->trace = tracer_begin(worker, message->traceparent);
     }
     if (tracer_continues(&post->trace)) {

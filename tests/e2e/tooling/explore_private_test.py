@@ -1,4 +1,4 @@
-"""The explorer, without credentials, gets no user's data from a private server."""
+"""The explorer gets no user's data from a private server without credentials, and leaves no credential in the log."""
 from pathlib import Path
 
 import pytest
@@ -11,10 +11,10 @@ from rig.simulation.launcher import Launcher
 pytestmark = [pytest.mark.needs("simulation"), pytest.mark.release, pytest.mark.timeout(1800)]
 
 
-def explore(switches, only=None):
+def explore(switches, only=None, module="anonymous_explorer"):
     class AnonymousJob(Job):
         def python_arguments(self):
-            return [word.replace("explorer.driver", "anonymous_explorer") for word in super().python_arguments()]
+            return [word.replace("explorer.driver", module) for word in super().python_arguments()]
 
         def variables(self):
             return super().variables() | {"SWITCHES": switches}
@@ -37,3 +37,10 @@ def test_a_private_server_shows_nothing():
 def test_the_same_check_finds_what_a_public_server_shows():
     public = {"GET /v1/users/{username}", "GET /v1/timeline/public", "minitwit GET /public", "GET /metrics"}
     assert explore("", f"^({'|'.join(public)}|POST /v1/topics/.*/receive)$").findings.keys() == public
+
+
+def test_logged_bodies_hold_no_credentials():
+    outcome = explore("", module="logging_explorer")
+    print(outcome.requests, "requests;", outcome.trials)
+    assert outcome.findings == {}
+    assert outcome.trials["secrets"] > 20 and outcome.trials["routes"] > 40

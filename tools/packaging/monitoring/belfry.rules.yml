@@ -163,7 +163,7 @@ groups:
           summary: "{{ $labels.instance }} sees frequent leader elections."
           description: "Check its machine and its network for stalls."
       - alert: BelfryErrors
-        expr: "sum by (namespace, cluster, instance) (rate(belfry_http_requests_total{status=~\"5..\", route!~\"/readyz|/livez\"}[5m])) > 0.01 * sum by (namespace, cluster, instance) (rate(belfry_http_requests_total{route!~\"/readyz|/livez\"}[5m]))"
+        expr: "sum by (namespace, cluster, instance) (rate(belfry_http_requests_total{status=~\"5..\", status!~\"501|505\", route!~\"/readyz|/livez\"}[5m])) > 0.01 * sum by (namespace, cluster, instance) (rate(belfry_http_requests_total{route!~\"/readyz|/livez\"}[5m]))"
         for: 5m
         labels: {severity: page}
         annotations:
