@@ -15,7 +15,7 @@ static enum err find_name(struct rows *rows, struct id id, struct arena *arena, 
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-enum err completion_prepare(struct procedure *p, const struct reminder *before, struct reminder_body *body)
+enum err completion_add_name(struct procedure *p, const struct reminder *before, struct reminder_body *body)
 {
     struct id caller = p->caller.account;
     struct bytes name;

@@ -6,7 +6,7 @@
 #include "actors/reminders/body.h"
 
 /* Adds the caller's name to a `done` whose reducer cannot know it. */
-enum err completion_prepare(struct procedure *p, const struct reminder *before, struct reminder_body *body) MUST_USE;
+enum err completion_add_name(struct procedure *p, const struct reminder *before, struct reminder_body *body) MUST_USE;
 /* Records that the caller has completed it. */
 enum err completion_set(struct command_context *ctx, const struct reminder_body *in, struct reminder *r) MUST_USE;
 /* Call it for each PUT and PATCH, after undo_record and all checks: it may queue a notification. */

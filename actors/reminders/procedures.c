@@ -117,7 +117,7 @@ enum err reminder_schedule(struct procedure *p, const struct reminder *before, b
         BODY_SET(body, based_on, before->version);
         return OK;
     }
-    TRY(before == &none ? OK : completion_prepare(p, before, body));
+    TRY(before == &none ? OK : completion_add_name(p, before, body));
     bool finishes = (HAS(in, status) || HAS(in, completed)) && REMINDER_HAS(before, recurrence);
     if (!whole && !says_when(in) && !finishes && !HAS(in, entered_at)) {
         return OK; /* the reducer needs no help */
