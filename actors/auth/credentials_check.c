@@ -82,7 +82,7 @@ static bool declares_table(const struct credential *declared, size_t len, const 
             return true;
         }
     }
-    return table->id == TABLE_APP_PASSWORD; /* it is no delegation, and has `acts` for the report of a restore */
+    return table->acts->type == DELEGATION_UNLISTED; /* it has `acts` only for the report of a restore */
 }
 
 void credentials_check(const struct credential *declared, size_t len, const struct kind *const list[],

@@ -2,6 +2,7 @@
 
 #include "actors/auth/auth.h"
 #include "actors/reminders/record.h"
+#include "actors/reminders/role.h"
 #include "actors/shared/page.h"
 #include "node/base/text.h"
 
@@ -95,7 +96,7 @@ static bool want_reminder(void *ctx, const struct page_row *row, struct bytes *o
     struct reminder r = {0};
     *out_err = reminder_load(row->rows, row->id, &r, out_packed);
     *out_packed = BYTES_NONE;
-    if (*out_err != OK || !reminder_may_see(&r, &ids->ctx->caller)) {
+    if (*out_err != OK || reminder_role(row->rows, &r, ids->ctx->caller.account) == REMINDER_STRANGER) {
         return false;
     }
     ids->list[ids->len++] = row->id;

@@ -3,6 +3,7 @@
 #include "actors/auth/limits.h"
 #include "actors/events/events.h"
 #include "actors/features.h"
+#include "actors/parcels/leave_lists.h"
 #include "actors/parcels/push_send.h"
 #include "actors/parcels/unassign.h"
 #include "actors/people/inner.h"
@@ -96,8 +97,13 @@ enum err contact_take(struct command_context *ctx, struct id account, struct byt
     TRY(contact.state == CONTACT_ASKS_YOU ? push_request(ctx, account, contact.id) : OK);
     TRY(rows_put(ctx->rows, TABLE_CONTACT, id_pair_bytes(&key), data));
     TRY(contact.state == CONTACT_ASKS_YOU ? event_add(ctx, account, EVENT_FRIEND_ASKED, data) : OK);
-    TRY(contact.state == CONTACT_BLOCKED ? assignments_end(ctx, contact.id, account) : OK);
-    return contact.state == CONTACT_BLOCKED ? follows_cut(ctx, account, contact.id) : OK;
+    if (contact.state != CONTACT_BLOCKED) {
+        return OK;
+    }
+    TRY(lists_leave(ctx, contact.id, account));
+    TRY(lists_leave(ctx, account, contact.id));
+    TRY(assignments_end(ctx, contact.id, account));
+    return follows_cut(ctx, account, contact.id);
 }
 
 enum err contacts_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)

@@ -4,9 +4,12 @@
 #include "actors/auth/delegation.h"
 #include "actors/events/relay.h"
 #include "actors/features.h"
+#include "actors/parcels/leave_lists.h"
 #include "actors/parcels/push_send.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/list_ops.h"
 #include "actors/reminders/notices.h"
+#include "actors/reminders/role.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/intersect.h"
 #include "actors/shared/privacy.h"
@@ -50,6 +53,15 @@ void assignment_remove(struct reminder_body *body)
     body->set.null |= BODY_BIT(assignee);
 }
 
+/* Whoever has joined a list takes assignments in it from all its users. */
+static bool has_joined(struct procedure *p, const struct reminder *before, const struct reminder_body *body)
+{
+    struct id id = before == NULL || BODY_HAS(body, list) || BODY_IS_NULL(body, list) ? body->list : before->list;
+    struct reminder_list list;
+    return id_is_placed(id, p->partitions) &&
+           list_load_as(procedure_rows(p, id_partition(id)), NULL, id, body->assignee_id, LIST_MEMBER, &list) == OK;
+}
+
 /* The privacy setting comes first, so that a blocked user gets the same refusal as any stranger. */
 enum err assignment_admit(struct procedure *p, struct id author, const struct reminder *before,
                           struct reminder_body *body)
@@ -59,7 +71,8 @@ enum err assignment_admit(struct procedure *p, struct id author, const struct re
         return OK;
     }
     bool is_new = before == NULL || !id_eq(before->assignee_id, assignee);
-    enum err err = is_new && !id_eq(author, assignee) ? privacy_check(p, assignee, author) : OK;
+    enum err err =
+        is_new && !id_eq(author, assignee) && !has_joined(p, before, body) ? privacy_check(p, assignee, author) : OK;
     if (err == ERR_FORBIDDEN) {
         return reply_limit(p->reply, p->arena, err,
                            "%.*s does not accept reminders from strangers: send a friend request first",
@@ -100,14 +113,15 @@ enum err assignment_check_ringing(struct query_context *ctx, const struct remind
         return OK;
     }
     TRY(contact_blocks(ctx->rows(ctx, id_partition(account)), account, r->owner, &blocks));
-    return blocks ? ERR_NOT_FOUND : check_creator(ctx->rows(ctx, id_partition(r->id)), r);
+    struct rows *rows = ctx->rows(ctx, id_partition(r->id));
+    return blocks || reminder_role(rows, r, account) < REMINDER_ASSIGNEE ? ERR_NOT_FOUND : check_creator(rows, r);
 }
 
 /* ---- events for the assignee ---- */
 
 enum err assignment_is_active(struct command_context *ctx, const struct reminder *r, bool *out)
 {
-    *out = reminder_is_assigned(r);
+    *out = !id_is_none(r->assignee_id) && !id_eq(r->assignee_id, reminder_author(r));
     if (!*out || ctx->known < ASSIGNMENT_SINCE) {
         return OK;
     }
@@ -180,7 +194,7 @@ static enum err take_unassign(struct command_context *ctx, struct id creator, st
     const struct id_index both[] = {{ctx->rows, TABLE_REMINDER_BY_ASSIGNEE, id_bytes(&request.assignee)},
                                     {ctx->rows, TABLE_REMINDER_BY_OWNER, id_bytes(&creator)}};
     struct id id = request.after;
-    for (int i = 0; i < LIMIT_UNASSIGN_STEP; i++) {
+    for (int i = 0; i < LIMIT_UNASSIGN_STEP;) {
         struct reminder r = {0};
         struct bytes packed;
         enum err err = intersect_next(both, ARRAY_LEN(both), &id);
@@ -189,6 +203,7 @@ static enum err take_unassign(struct command_context *ctx, struct id creator, st
         }
         TRY(rows_get(ctx->rows, TABLE_REMINDER, id_bytes(&id), &packed));
         TRY(field_unpack(reminder_fields, arena_copy(ctx->arena, packed), &r));
+        i += reminder_is_listed(&r) ? LIMIT_UNASSIGN_STEP / 2 : 1; /* all members are notified */
         TRY(reminder_unassign(ctx, &r));
     }
     FIELD_SET(unassign_fields, &request, struct unassign_request, after, id);
@@ -207,5 +222,9 @@ enum err reminder_decline(struct command_context *ctx, const void *in, struct re
     return reminder_unassign(ctx, &r);
 }
 
-const struct parcel_type assignment_parcels[] = {
-    {PARCEL_ASSIGNEE_EVENT, "assignee_event", take_event}, {PARCEL_UNASSIGN, "unassign", take_unassign}, {0}};
+const struct parcel_type assignment_parcels[] = {{PARCEL_ASSIGNEE_EVENT, "assignee_event", take_event},
+                                                 {PARCEL_UNASSIGN, "unassign", take_unassign},
+                                                 {PARCEL_LEAVE_LISTS, "leave_lists", lists_take_leave},
+                                                 {PARCEL_LIST_INVITATION, "list_invitation", lists_take_invitation},
+                                                 {PARCEL_LIST_RENAME, "list_rename", lists_take_rename},
+                                                 {0}};

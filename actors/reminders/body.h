@@ -48,6 +48,8 @@ struct reminder_body {
     struct bytes assignee;
     struct id assignee_id;
     int64_t alert_before_ms;
+    struct id list;
+    struct bytes steps;
     struct bytes completed_by; /* the caller, if the reducer cannot know their name */
     struct bytes time_zone, recurrence;
     bool whole_series;     /* not its open occurrence alone */
@@ -101,9 +103,7 @@ enum err reminder_put(struct command_context *ctx, const void *in, struct reply 
 enum err reminder_patch(struct command_context *ctx, const void *in, struct reply *reply);
 enum err reminder_delete(struct command_context *ctx, const void *in, struct reply *reply);
 enum err reminders_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased);
-/* May who sees it commands that? whole: PUT. Errors: ERR_FORBIDDEN. */
-enum err reminder_check_rights(const struct reminder *r, const struct caller *caller, const struct reminder_body *in,
-                               bool whole) MUST_USE;
+void reminder_clear_assignee(struct reminder *r);
 /* Of a record that the caller may see, copied out of the map. */
 enum err reminder_load_visible(struct command_context *ctx, struct id id, struct reminder *out) MUST_USE;
 /* Writes the record, of a new version, and answers with it. */

@@ -46,7 +46,8 @@ static bool consider(void *ctx, const struct page_row *row, struct bytes *out_pa
     struct candidate candidate = {reminder_rank_of(&r, selection->sort), *out_packed};
     bool fits =
         selection->len < selection->cap || is_before(&candidate.rank, &selection->list[selection->len - 1].rank);
-    if (fits && is_before(&selection->after, &candidate.rank) && selection->matches(selection->data, &r)) {
+    if (fits && is_before(&selection->after, &candidate.rank) &&
+        selection->matches(selection->data, &r, &candidate.packed)) {
         insert(selection, &candidate);
     }
     return false;

@@ -6,7 +6,8 @@
 #include "actors/reminders/order.h"
 #include "actors/shared/page.h"
 
-typedef bool reminder_filter(void *data, const struct reminder *reminder);
+/* It may replace *packed with the part that the caller may see. */
+typedef bool reminder_filter(void *data, const struct reminder *reminder, struct bytes *packed);
 
 /* An empty cursor leaves *out as it is. Errors: ERR_INVALID_CURSOR. */
 enum err reminders_decode_cursor(struct bytes cursor, struct reminder_rank *out) MUST_USE;

@@ -6,12 +6,16 @@
 #include "actors/reminders/alert.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
+#include "actors/reminders/checklist.h"
 #include "actors/reminders/completion.h"
 #include "actors/reminders/feed.h"
+#include "actors/reminders/list_ops.h"
+#include "actors/reminders/listed.h"
 #include "actors/reminders/notice_settings.h"
 #include "actors/reminders/notices.h"
 #include "actors/reminders/order.h"
 #include "actors/reminders/ringing.h"
+#include "actors/reminders/role.h"
 #include "actors/reminders/schedule.h"
 #include "actors/reminders/snooze.h"
 #include "actors/reminders/undo.h"
@@ -46,6 +50,26 @@ static enum err tell_unassigned(struct command_context *ctx, const struct remind
     return err;
 }
 
+static bool has_other_author(const struct reminder *r)
+{
+    return !id_is_none(r->author_id) && !id_eq(r->author_id, r->assignee_id);
+}
+
+/* In a list, the author hears of changes too, and anybody may be the assignee: the owner, or the caller. */
+static enum err tell_in_list(struct command_context *ctx, const struct reminder *before, const struct reminder *after,
+                             struct bytes packed)
+{
+    struct id assignee = after->assignee_id;
+    if (before != NULL && has_other_author(after)) {
+        TRY(assignment_notify_user(ctx, after, after->author_id, EVENT_REMINDER_CHANGED, packed));
+    }
+    bool is_new = before == NULL || !id_eq(before->assignee_id, assignee);
+    if (is_new && !id_is_none(assignee) && !id_eq(assignee, ctx->caller.account)) {
+        return assignment_notify(ctx, after, EVENT_REMINDER_ASSIGNED, packed);
+    }
+    return reminder_is_assigned(after) ? assignment_notify(ctx, after, EVENT_REMINDER_CHANGED, packed) : OK;
+}
+
 /* Who creates one has the answer. */
 enum err reminder_tell(struct command_context *ctx, const struct reminder *before, const struct reminder *after,
                        struct bytes packed)
@@ -59,6 +83,9 @@ enum err reminder_tell(struct command_context *ctx, const struct reminder *befor
     }
     if (was && !same) {
         TRY(tell_unassigned(ctx, before));
+    }
+    if (reminder_is_listed(after)) {
+        return tell_in_list(ctx, before, after, packed);
     }
     if (is) {
         TRY(assignment_notify(ctx, after, same ? EVENT_REMINDER_CHANGED : EVENT_REMINDER_ASSIGNED, packed));
@@ -83,7 +110,7 @@ static void set_texts(struct reminder *r, const struct reminder_body *in)
     }
 }
 
-static void clear_assignee(struct reminder *r)
+void reminder_clear_assignee(struct reminder *r)
 {
     CLEAR(r, assignee);
     CLEAR(r, assignee_id);
@@ -96,7 +123,7 @@ static void set_assignee(struct reminder *r, const struct reminder_body *in)
         SET(r, assignee, in->assignee);
         SET(r, assignee_id, in->assignee_id);
     } else if (IS_NULL(in, assignee)) {
-        clear_assignee(r);
+        reminder_clear_assignee(r);
     }
 }
 
@@ -121,12 +148,13 @@ static void note_done(const struct command_context *ctx, struct reminder *r, con
 }
 
 /* The procedure knows what becomes of the times; a change of other things leaves them as they are. */
-static enum err set_all(const struct command_context *ctx, struct reminder *r, const struct reminder_body *in,
+static enum err set_all(struct command_context *ctx, struct reminder *r, const struct reminder_body *in,
                         struct reply *reply)
 {
     set_texts(r, in);
     set_assignee(r, in);
     alert_set(r, in);
+    TRY(checklist_apply(ctx, in, r, reply));
     if (HAS(in, times)) {
         int64_t due_before = r->due_at;
         schedule_copy(r, &in->times);
@@ -134,6 +162,18 @@ static enum err set_all(const struct command_context *ctx, struct reminder *r, c
         return OK;
     }
     return schedule_status(r, in, ctx->wall_ms, reply);
+}
+
+static enum err set_owner(struct command_context *ctx, struct reminder *r)
+{
+    struct account owner = {0};
+    enum err err = account_find(ctx->rows, ctx->caller.account, &owner);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err;
+    }
+    SET(r, owner, ctx->caller.account);
+    SET(r, created_by, arena_copy(ctx->arena, owner.username));
+    return OK;
 }
 
 enum err reminder_create(struct command_context *ctx, const void *in, struct reply *reply)
@@ -145,19 +185,14 @@ enum err reminder_create_as(struct command_context *ctx, const struct reminder_b
                             int64_t created_at, struct reply *reply)
 {
     struct reminder r = {0};
-    struct account owner = {0};
-    enum err err = account_find(ctx->rows, ctx->caller.account, &owner);
-    if (err != OK) {
-        return err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err;
-    }
+    TRY(id_is_none(in->list) ? set_owner(ctx, &r) : listed_begin(ctx, in->list, &r, reply));
     set_defaults(&r);
-    SET(&r, owner, ctx->caller.account);
-    SET(&r, created_by, arena_copy(ctx->arena, owner.username));
     SET(&r, created_at, created_at);
     if (in->of_tasks) {
         SET(&r, of_tasks, true);
     }
     TRY(set_all(ctx, &r, in, reply));
+    TRY(listed_apply(ctx, in, NULL, &r, reply));
     SET(&r, id, id_is_none(id) ? context_new_id(ctx) : id);
     if (r.completed && created_at == ctx->wall_ms) { /* an import does not say when it was done */
         TRY(completion_set(ctx, in, &r));
@@ -165,6 +200,7 @@ enum err reminder_create_as(struct command_context *ctx, const struct reminder_b
     TRY(order_add(ctx->rows, &r, id_is_none(id)));
     TRY(reminder_index(ctx->rows, &r));
     TRY(alert_update(ctx->rows, NULL, &r, ctx->wall_ms));
+    TRY(listed_update(ctx, NULL, &r));
     reply->location = r.id;
     TRY(reminder_store(ctx, &r, reply));
     context_touch(ctx, r.owner); /* for GET /v1/reminders/new */
@@ -176,29 +212,7 @@ enum err reminder_load_visible(struct command_context *ctx, struct id id, struct
     struct bytes packed;
     TRY(rows_get(ctx->rows, TABLE_REMINDER, id_bytes(&id), &packed));
     TRY(field_unpack(reminder_fields, arena_copy(ctx->arena, packed), out));
-    return reminder_may_see(out, &ctx->caller) ? OK : ERR_NOT_FOUND;
-}
-
-/* The creator changes everything; the assignee the status, of a series that of the open occurrence, and nothing else.
- * In the product whose clients the tasks facade serves, every user changes every task. */
-enum err reminder_check_rights(const struct reminder *r, const struct caller *caller, const struct reminder_body *in,
-                               bool whole)
-{
-    static const size_t may[] = {
-        offsetof(struct reminder_body, id),          offsetof(struct reminder_body, status),
-        offsetof(struct reminder_body, completed),   offsetof(struct reminder_body, whole_series),
-        offsetof(struct reminder_body, times),       offsetof(struct reminder_body, based_on),
-        offsetof(struct reminder_body, of_tasks),    offsetof(struct reminder_body, entered_at),
-        offsetof(struct reminder_body, completed_by)};
-    uint64_t bits = 0;
-    if (id_eq(r->owner, caller->account) || (r->of_tasks && in->of_tasks && !whole)) {
-        return OK;
-    }
-    for (size_t i = 0; i < ARRAY_LEN(may); i++) {
-        bits |= field_bit(field_index(reminder_patch_in, may[i]));
-    }
-    bool only_status = ((in->set.has | in->set.null) & ~bits) == 0 && !(HAS(in, whole_series) && in->whole_series);
-    return id_eq(r->assignee_id, caller->account) && only_status && !whole ? OK : ERR_FORBIDDEN;
+    return reminder_require(ctx->rows, out, ctx->caller.account, REMINDER_READER);
 }
 
 static bool same_indexes(const struct reminder *a, const struct reminder *b)
@@ -211,6 +225,7 @@ static bool same_indexes(const struct reminder *a, const struct reminder *b)
 enum err reminder_update(struct command_context *ctx, const struct reminder *before, struct reminder *after,
                          struct reply *reply)
 {
+    TRY(listed_detach(ctx, before, after));
     snooze_update(ctx, before, after);
     if (!same_indexes(before, after)) {
         TRY(reminder_unindex(ctx->rows, before));
@@ -219,6 +234,7 @@ enum err reminder_update(struct command_context *ctx, const struct reminder *bef
     TRY(alert_update(ctx->rows, before, after, ctx->wall_ms));
     TRY(order_update(ctx->rows, before, after));
     TRY(ringing_update(ctx->rows, before, after));
+    TRY(listed_update(ctx, before, after));
     TRY(reminder_store(ctx, after, reply));
     return reminder_tell(ctx, before, after, buf_bytes(&reply->body));
 }
@@ -227,19 +243,19 @@ static enum err change(struct command_context *ctx, const struct reminder_body *
 {
     struct reminder before = {0};
     TRY(reminder_load_visible(ctx, in->id, &before));
-    if (whole || !assignment_is_declined(&before, &ctx->caller, in, ctx->known)) {
-        TRY(reminder_check_rights(&before, &ctx->caller, in, whole));
-    }
+    TRY(reminder_require_edit(ctx->rows, &before, &ctx->caller, in, whole, ctx->known));
     if (HAS(in, based_on) && in->based_on != before.version) {
         return ERR_CONFLICT; /* the procedure looks again */
     }
     struct reminder after = before;
     if (whole) { /* PUT: what is not sent is gone */
-        clear_assignee(&after);
+        reminder_clear_assignee(&after);
         set_defaults(&after);
     }
     TRY(set_all(ctx, &after, in, reply));
+    TRY(listed_apply(ctx, in, &before, &after, reply));
     undo_record(ctx, in, &before, &after);
+    checklist_reopen(ctx->arena, &before, &after);
     TRY(completion_update(ctx, in, &before, &after));
     if (!whole && assignment_is_declined(&before, &ctx->caller, in, ctx->known)) {
         TRY(notice_outcome(ctx, &before, PUSH_REMINDER_DECLINED));
@@ -263,6 +279,7 @@ static enum err erase(struct command_context *ctx, const struct reminder *r)
     TRY(alert_update(ctx->rows, r, NULL, ctx->wall_ms));
     TRY(order_update(ctx->rows, r, NULL));
     TRY(ringing_update(ctx->rows, r, NULL));
+    TRY(listed_update(ctx, r, NULL));
     return rows_del(ctx->rows, TABLE_REMINDER, id_bytes(&r->id));
 }
 
@@ -273,13 +290,14 @@ enum err reminder_delete(struct command_context *ctx, const void *raw, struct re
     struct buf packed = {0};
     (void)reply;
     TRY(reminder_load_visible(ctx, in->id, &r));
-    if (!id_eq(r.owner, ctx->caller.account) && !(r.of_tasks && in->of_tasks)) {
-        return ERR_FORBIDDEN;
-    }
+    TRY(reminder_require(ctx->rows, &r, ctx->caller.account, reminder_role_to_delete(&r, in)));
     field_pack(&packed, reminder_fields, &r);
     enum err err = erase(ctx, &r);
     err = err == OK ? event_add(ctx, r.owner, EVENT_REMINDER_DELETED, buf_bytes(&packed)) : err;
     err = err == OK ? route_reminder_event(ctx, ROUTED_REMINDER_DELETED, r.owner, buf_bytes(&packed)) : err;
+    if (err == OK && has_other_author(&r)) {
+        err = event_add(ctx, r.author_id, EVENT_REMINDER_DELETED, buf_bytes(&packed));
+    }
     if (err == OK && reminder_is_assigned(&r)) {
         err = event_add(ctx, r.assignee_id, EVENT_REMINDER_DELETED, buf_bytes(&packed));
     }
@@ -307,8 +325,11 @@ static enum err unassign(struct command_context *ctx, struct reminder *r)
 {
     struct reply unused = {0};
     struct reminder before = *r;
-    TRY(reminder_unindex(ctx->rows, r));
-    clear_assignee(r);
+    reminder_clear_assignee(r);
+    if (reminder_is_listed(r)) {
+        return listed_store(ctx, &before, *r);
+    }
+    TRY(reminder_unindex(ctx->rows, &before));
     snooze_update(ctx, &before, r);
     TRY(alert_update(ctx->rows, &before, r, ctx->wall_ms));
     TRY(order_update(ctx->rows, &before, r));
@@ -323,7 +344,7 @@ static enum err unassign(struct command_context *ctx, struct reminder *r)
 
 enum err reminder_unassign(struct command_context *ctx, struct reminder *r)
 {
-    TRY(reminder_is_assigned(r) ? tell_unassigned(ctx, r) : OK);
+    TRY(reminder_is_assigned(r) && !reminder_is_listed(r) ? tell_unassigned(ctx, r) : OK);
     return unassign(ctx, r);
 }
 
@@ -333,15 +354,18 @@ static enum err silence_assignee(struct command_context *ctx, const struct remin
     return ctx->known >= ASSIGNMENT_SINCE && reminder_is_assigned(r) ? ringing_dismiss(ctx, r, r->assignee_id) : OK;
 }
 
-_Static_assert(3 * LIMIT_ERASE_STEP <= RELAY_SENDS, "owners and assignees can all be told");
+_Static_assert((6 + LIMIT_LIST_MEMBERS) * LIMIT_ERASE_STEP <= RELAY_SENDS,
+               "owners, members and assignees can all be told");
 
 enum err reminders_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)
 {
     struct reminder r;
     enum err err = OK;
     TRY(notice_settings_erase(ctx->rows, account));
+    TRY(lists_forget(ctx, account, limit, out_erased));
     while (*out_erased < limit && (err = first_with(ctx, TABLE_REMINDER_BY_OWNER, account, &r)) == OK) {
         TRY(silence_assignee(ctx, &r));
+        TRY(has_other_author(&r) ? ringing_dismiss(ctx, &r, r.author_id) : OK);
         TRY(erase(ctx, &r));
         (*out_erased)++;
     }

@@ -3,14 +3,17 @@
 #include "actors/reminders/alert.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
+#include "actors/reminders/checklist.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/listed.h"
 #include "actors/reminders/notices.h"
 #include "actors/reminders/order.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
 #include "actors/shared/steps.h"
 
-_Static_assert(4 * LIMIT_FIRE_BATCH <= RELAY_SENDS, "owners and assignees can all be told");
+_Static_assert((6 + LIMIT_LIST_MEMBERS) * LIMIT_FIRE_BATCH <= RELAY_SENDS,
+               "owners, members and assignees can all be told");
 
 int64_t reminders_due(struct rows *rows)
 {
@@ -145,6 +148,9 @@ static enum err ring(struct command_context *ctx, const struct due_item *item)
     if (err != OK && err != ERR_NOT_FOUND) {
         return err;
     }
+    if (listed_awaits_cleanup(ctx->rows, &r)) {
+        return listed_store(ctx, &r, r); /* it is still due, and the next batch fires it for the right users */
+    }
     if (alert_is_at(&r, item->at)) {
         return alert_fire(ctx, &r);
     }
@@ -160,6 +166,8 @@ static enum err ring(struct command_context *ctx, const struct due_item *item)
     SET(&r, version, (int64_t)ctx->version);
     struct reminder before = r;
     schedule_rang(&r, item);
+    checklist_reopen(ctx->arena, &before, &r);
+    TRY(listed_update(ctx, &before, &r));
     TRY(order_update(ctx->rows, &before, &r));
     bool with_assignee;
     TRY(assignment_is_active(ctx, &r, &with_assignee));

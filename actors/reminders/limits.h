@@ -26,4 +26,11 @@
 #define LIMIT_FEED_SILENT 366                    /* coming times of a series that do not ring, in the feed */
 #define LIMIT_FEED_BYTES (4 * 1024 * 1024)       /* about that: it ends behind the event that reaches it */
 
+#define LIMIT_LISTS 200       /* that an account owns: 422 */
+#define LIMIT_LIST_MEMBERS 20 /* with invitations, and without the owner: 422 */
+#define LIMIT_LIST_NAME_CHARS 100
+#define LIMIT_REMINDER_STEPS 100 /* 422 */
+#define LIMIT_STEP_CHARS 200
+#define LIMIT_STEP_ID_CHARS 64
+
 #endif

@@ -8,6 +8,7 @@
 #include "actors/parcels/script.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/notice_settings.h"
+#include "actors/reminders/role.h"
 #include "actors/shared/routed_event.h"
 
 /* ---- in the recipient's partition ---- */
@@ -72,7 +73,7 @@ static enum err send_all(struct command_context *ctx, const struct reminder *r, 
                          struct bytes packed)
 {
     struct id author = reminder_author(r);
-    TRY(send_event(ctx, r, author, type, packed));
+    TRY(reminder_reaches_author(ctx->rows, r) ? send_event(ctx, r, author, type, packed) : OK);
     if (type == EVENT_REMINDER_FIRED) {
         TRY(route_reminder_event(ctx, ROUTED_REMINDER_FIRED, r->owner, packed));
     }

@@ -37,7 +37,7 @@ struct id reminder_rank_id(const struct reminder_rank *rank)
 }
 
 struct order_keys {
-    struct order_key list[3 * (ORDER_PUBLIC + 1)];
+    struct order_key list[3 * (ORDER_LIST + 1)];
     size_t len;
 };
 
@@ -66,6 +66,9 @@ static struct order_keys keys_of(const struct reminder *r)
     if (!id_is_none(r->assignee_id)) {
         add_keys(&keys, r, r->assignee_id, ORDER_ASSIGNED);
     }
+    if (reminder_is_listed(r)) {
+        add_keys(&keys, r, r->list, ORDER_LIST);
+    }
     if (r->public) {
         add_keys(&keys, r, (struct id){{0}}, ORDER_PUBLIC);
     }
@@ -91,7 +94,8 @@ static bool contains(const struct order_keys *keys, struct bytes key)
 
 bool reminder_is_plain(const struct reminder *r)
 {
-    return r->status == TODO && !r->public && id_is_none(r->assignee_id) && !REMINDER_HAS(r, due_at);
+    return r->status == TODO && !r->public && id_is_none(r->assignee_id) && !REMINDER_HAS(r, due_at) &&
+           !reminder_is_listed(r);
 }
 
 enum err reminder_find_older(struct rows *rows, struct id owner, struct id id, struct id *out)

@@ -1,4 +1,4 @@
-/* The index of reminders by status and due time (reminders.md, "Lists"). */
+/* The index of reminders by status and due time (reminders.md, "Pages"). */
 #ifndef BELFRY_ACTORS_REMINDERS_ORDER_H
 #define BELFRY_ACTORS_REMINDERS_ORDER_H
 
@@ -20,14 +20,14 @@ enum reminder_sort { SORT_CREATED, SORT_DUE, SORT_COMPLETED };
 struct reminder_rank reminder_rank_of(const struct reminder *r, enum reminder_sort sort);
 struct id reminder_rank_id(const struct reminder_rank *rank);
 
-enum order_scope { ORDER_OWN, ORDER_ASSIGNED, ORDER_PUBLIC }; /* stored */
+enum order_scope { ORDER_OWN, ORDER_ASSIGNED, ORDER_PUBLIC, ORDER_LIST }; /* stored */
 
 /* Added to the status in the rows of `sort=completed`. Only reminders with completed_at have them. */
 enum { ORDER_BY_COMPLETION = 0x80 };
 
 /* A key of TABLE_REMINDER_ORDER. */
 struct order_key {
-    struct id account; /* none for ORDER_PUBLIC */
+    struct id account; /* none for ORDER_PUBLIC, and the list for ORDER_LIST */
     uint8_t scope, status;
     struct reminder_rank rank;
 };

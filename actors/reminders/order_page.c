@@ -22,16 +22,20 @@ struct order_merge {
     size_t len;
 };
 
-static bool has_scope(const struct query_context *ctx, unsigned scopes, unsigned scope, unsigned partition)
+/* The query's scopes that have rows in this partition. */
+static unsigned scopes_in(const struct query_context *ctx, const struct order_query *query, unsigned partition)
 {
-    return (scopes & 1U << scope) != 0 && (scope != ORDER_OWN || partition == id_partition(ctx->caller.account));
+    if (!id_is_none(query->list)) {
+        return partition == id_partition(query->list) ? query->scopes : 0;
+    }
+    return partition == id_partition(ctx->caller.account) ? query->scopes : query->scopes & ~(1U << ORDER_OWN);
 }
 
-enum err order_page_is_possible(struct query_context *ctx, unsigned scopes, bool *out)
+enum err order_page_is_possible(struct query_context *ctx, const struct order_query *query, bool *out)
 {
-    *out = scopes != 0;
+    *out = query->scopes != 0;
     for (unsigned partition = 1; partition <= ctx->partitions && *out; partition++) {
-        if (scopes != 1U << ORDER_OWN || has_scope(ctx, scopes, ORDER_OWN, partition)) {
+        if (scopes_in(ctx, query, partition) != 0) {
             TRY(index_is_complete(ctx->rows(ctx, partition), &reminder_order, out));
         }
     }
@@ -115,10 +119,13 @@ static enum err add_status(struct order_merge *merge, struct order_range range)
 static enum err add_partition(struct order_merge *merge, unsigned partition)
 {
     struct query_context *ctx = merge->page->ctx;
-    for (unsigned scope = ORDER_OWN; scope <= ORDER_PUBLIC; scope++) {
+    unsigned scopes = scopes_in(ctx, merge->query, partition);
+    for (unsigned scope = ORDER_OWN; scope <= ORDER_LIST; scope++) {
         struct id account = scope == ORDER_PUBLIC ? (struct id){{0}} : ctx->caller.account;
-        for (unsigned status = TODO; status <= DONE && has_scope(ctx, merge->query->scopes, scope, partition);
-             status++) {
+        if (scope == ORDER_LIST) {
+            account = merge->query->list;
+        }
+        for (unsigned status = TODO; status <= DONE && (scopes & 1U << scope) != 0; status++) {
             struct order_range range = {.rows = ctx->rows(ctx, partition),
                                         .at = {.account = account, .scope = (uint8_t)scope, .status = (uint8_t)status}};
             TRY((merge->query->statuses & 1U << status) != 0 ? add_status(merge, range) : OK);
@@ -185,7 +192,7 @@ static enum err fill(struct order_merge *merge, struct reply *reply)
         TRY(err);
         bool is_repeat =
             query->sort == SORT_COMPLETED && is_by_creation(merge, &first) && REMINDER_HAS(&r, completed_at);
-        bool matches = !is_repeat && query->matches(query->data, &r);
+        bool matches = !is_repeat && query->matches(query->data, &r, &first.packed);
         if (matches && is_full) {
             text_base64url_add(&reply->cursor, bytes_of(&last, sizeof last));
             break;
@@ -206,7 +213,7 @@ enum err order_page_fill(const struct page *page, const struct order_query *quer
 {
     struct query_context *ctx = page->ctx;
     struct order_merge merge = {.page = page, .query = query};
-    size_t scopes = query->scopes == 1U << ORDER_OWN ? 1 : 1 + 2 * (size_t)ctx->partitions;
+    size_t scopes = query->scopes == 1U << ORDER_OWN || !id_is_none(query->list) ? 1 : 1 + 2 * (size_t)ctx->partitions;
     TRY(query->sort != SORT_CREATED ? reminders_decode_cursor(query->cursor, &merge.after) : OK);
     merge.ranges = arena_alloc(ctx->arena, scopes * 3 * (DONE + 1) * sizeof *merge.ranges);
     for (unsigned partition = 1; partition <= ctx->partitions; partition++) {

@@ -3,9 +3,12 @@
 #include "actors/features.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
+#include "actors/reminders/checklist.h"
 #include "actors/reminders/completion.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/listed.h"
 #include "actors/reminders/recurrence_input.h"
+#include "actors/reminders/role.h"
 #include "actors/reminders/schedule.h"
 
 enum { TRIES_MAX = 10 };
@@ -65,6 +68,30 @@ static enum err write_assignee(struct procedure *p)
     return OK;
 }
 
+/* ---- the list ---- */
+
+static enum err write_list(struct procedure *p)
+{
+    const struct reminder_body *in = p->in;
+    if (id_is_placed(in->list, p->partitions)) {
+        procedure_read(p, id_partition(in->list));
+    }
+    return OK;
+}
+
+/* Finds the owner of the list that the body names. The reducer checks the membership again. */
+static enum err find_list_owner(struct procedure *p, struct id *out)
+{
+    struct id id = ((const struct reminder_body *)p->in)->list;
+    struct reminder_list list = {0};
+    enum err err = ERR_NOT_FOUND;
+    if (id_is_placed(id, p->partitions)) {
+        err = list_load_as(procedure_rows(p, id_partition(id)), NULL, id, p->caller.account, LIST_MEMBER, &list);
+    }
+    *out = list.owner_id;
+    return err == ERR_NOT_FOUND || err == ERR_FORBIDDEN ? listed_refuse_unknown(p->reply) : err;
+}
+
 /* ---- the times ---- */
 
 static bool says_when(const struct reminder_body *in)
@@ -117,7 +144,7 @@ enum err reminder_schedule(struct procedure *p, const struct reminder *before, b
         BODY_SET(body, based_on, before->version);
         return OK;
     }
-    TRY(before == &none ? OK : completion_add_name(p, before, body));
+    TRY(before == &none && id_is_none(in->list) ? OK : completion_add_name(p, before, body));
     bool finishes = (HAS(in, status) || HAS(in, completed)) && REMINDER_HAS(before, recurrence);
     if (!whole && !says_when(in) && !finishes && !HAS(in, entered_at)) {
         return OK; /* the reducer needs no help */
@@ -147,6 +174,10 @@ unsigned reminder_values_since(const void *in)
 static enum err create_command(struct procedure *p)
 {
     struct write_state *st = p->state;
+    if (!id_is_none(st->body.list)) {
+        TRY(find_list_owner(p, &st->actor));
+        p->payer = &st->actor;
+    }
     struct address address = {id_partition(st->actor), id_bytes(&st->actor)};
     TRY(reminder_schedule(p, NULL, true, p->in, &st->body));
     TRY(assignment_admit(p, p->caller.account, NULL, &st->body));
@@ -173,6 +204,7 @@ static enum err find_reminder(struct procedure *p, struct reminder *out)
     TRY(rows_get(procedure_rows(p, id_partition(st->body.id)), TABLE_REMINDER, id_bytes(&st->body.id), &packed));
     TRY(field_unpack(reminder_fields, packed, out));
     st->actor = out->owner;
+    listed_charge(p, out);
     return OK;
 }
 
@@ -189,10 +221,10 @@ static enum err write_command(struct procedure *p, bool whole, uint8_t op)
     struct write_state *st = p->state;
     struct reminder r;
     TRY(find_reminder(p, &r));
-    TRY(reminder_may_see(&r, &p->caller) ? OK : ERR_NOT_FOUND);
-    bool declines = !whole && assignment_is_declined(&r, &p->caller, p->in, p->known);
-    if (!declines && reminder_check_rights(&r, &p->caller, p->in, whole) != OK) {
-        return assignment_refuse(p, &r);
+    enum err err = reminder_require_edit(procedure_rows(p, id_partition(r.id)), &r, &p->caller, p->in, whole, p->known);
+    TRY(err == ERR_FORBIDDEN ? assignment_refuse(p, &r) : err);
+    if (!id_is_none(st->body.list) && !id_eq(st->body.list, r.list)) {
+        TRY(find_list_owner(p, &(struct id){{0}}));
     }
     TRY(reminder_schedule(p, &r, whole, p->in, &st->body));
     TRY(assignment_admit(p, p->caller.account, &r, &st->body));
@@ -226,8 +258,8 @@ static enum err delete_command(struct procedure *p)
 {
     struct reminder r;
     TRY(find_reminder(p, &r));
-    bool is_shared_task = r.of_tasks && ((const struct reminder_id *)p->in)->of_tasks;
-    if (reminder_is_assigned(&r) && id_eq(r.assignee_id, p->caller.account) && !is_shared_task) {
+    enum reminder_role role = reminder_role(procedure_rows(p, id_partition(r.id)), &r, p->caller.account);
+    if (role == REMINDER_ASSIGNEE && role < reminder_role_to_delete(&r, p->in)) {
         return assignment_refuse(p, &r);
     }
     change_command(p, REMINDER_DO_DELETE, p->in);
@@ -276,7 +308,28 @@ static enum err undo_command(struct procedure *p)
     return OK;
 }
 
-enum { FIND = 3 }; /* row of put and patch */
+static enum err step_begin(struct procedure *p)
+{
+    return begin_with_id(p, ((const struct checklist_change *)p->in)->id);
+}
+
+static enum err put_step_command(struct procedure *p)
+{
+    struct reminder r;
+    TRY(find_reminder(p, &r));
+    change_command(p, CHECKLIST_DO_PUT, p->in);
+    return OK;
+}
+
+static enum err delete_step_command(struct procedure *p)
+{
+    struct reminder r;
+    TRY(find_reminder(p, &r));
+    change_command(p, CHECKLIST_DO_DELETE, p->in);
+    return OK;
+}
+
+enum { FIND = 4 }; /* row of put and patch */
 
 /* The reminder was changed between the look and the command, by its own ringing perhaps: once more. */
 static enum err changed(struct procedure *p)
@@ -289,10 +342,10 @@ static enum err changed(struct procedure *p)
     return p->err == OK ? procedure_answer(p) : p->err;
 }
 
-#define RESOLVE                                                 \
-    {"begin", write_begin, false}, {"name", write_name, false}, \
-    {                                                           \
-        "assignee", write_assignee, false                       \
+#define RESOLVE                                                                              \
+    {"list", write_list, false}, {"begin", write_begin, false}, {"name", write_name, false}, \
+    {                                                                                        \
+        "assignee", write_assignee, false                                                    \
     }
 const struct step reminder_create_steps[] = {
     RESOLVE, {"command", create_command, false}, {"answer", procedure_answer, false}, {0}};
@@ -308,5 +361,9 @@ const struct step reminder_decline_steps[] = {
     {"find", delete_begin, false}, {"command", decline_command, false}, {"answer", procedure_answer, false}, {0}};
 const struct step reminder_undo_steps[] = {
     {"find", delete_begin, false}, {"command", undo_command, false}, {"answer", procedure_answer, false}, {0}};
+const struct step checklist_put_steps[] = {
+    {"find", step_begin, false}, {"command", put_step_command, false}, {"answer", procedure_answer, false}, {0}};
+const struct step checklist_delete_steps[] = {
+    {"find", step_begin, false}, {"command", delete_step_command, false}, {"answer", procedure_answer, false}, {0}};
 const struct step reminder_snooze_steps[] = {
     {"find", snooze_begin, false}, {"command", snooze_command, false}, {"answer", procedure_answer, false}, {0}};

@@ -4,6 +4,7 @@
 
 #include "actors/auth/limits.h"
 #include "actors/reminders/alert.h"
+#include "actors/reminders/checklist.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/undo.h"
 #include "node/base/endian.h"
@@ -44,20 +45,15 @@ const struct field reminder_fields[] = {
     {FIELD_AT(TYPE_STRING, 51, reminder, completed_by, 0), .max = LIMIT_USERNAME_CHARS, .since = COMPLETION_SINCE},
     {FIELD_AT(TYPE_ID, 52, reminder, snoozed_by, FIELD_HIDDEN), .since = SNOOZE_AUTHOR_SINCE},
     {FIELD_AT(TYPE_INT, 53, reminder, alert_before_ms, 0), .max = LIMIT_ALERT_MS, .since = EARLY_ALERT_SINCE},
+    {FIELD_AT(TYPE_ID, 60, reminder, list, 0), .since = REMINDER_LISTS_SINCE},
+    CHECKLIST_FIELD(61, reminder, reminder_step_fields, 0),
+    {FIELD_AT(TYPE_ID, 62, reminder, author_id, FIELD_HIDDEN), .since = REMINDER_LISTS_SINCE},
     FIELDS_NAMED("Reminder")};
 
 enum err reminder_load(struct rows *rows, struct id id, struct reminder *out, struct bytes *out_packed)
 {
     TRY(rows_get(rows, TABLE_REMINDER, id_bytes(&id), out_packed));
     return field_unpack(reminder_fields, *out_packed, out);
-}
-
-bool reminder_may_see(const struct reminder *r, const struct caller *caller)
-{
-    if (id_is_none(caller->account)) {
-        return r->public && !r->of_tasks;
-    }
-    return r->public || id_eq(r->owner, caller->account) || id_eq(r->assignee_id, caller->account);
 }
 
 struct due_key due_key(int64_t armed_at, struct id id)

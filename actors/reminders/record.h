@@ -40,6 +40,9 @@ struct reminder {
     int64_t fired_at;      /* when it last did */
     struct bytes undo;     /* the times before the last `done` (undo.h); absent once they have changed again */
     bool of_tasks;         /* made through the tasks facade: whoever comes through it may change it */
+    struct id list;
+    struct id author_id; /* the member of that list who created it; none for the owner, or once they have left */
+    struct bytes steps;  /* checklist.h */
 };
 
 extern const struct field reminder_fields[];
@@ -51,7 +54,12 @@ extern const struct field reminder_fields[];
 /* The user for whom it fires, besides its assignee. */
 static inline struct id reminder_author(const struct reminder *r)
 {
-    return r->owner;
+    return id_is_none(r->author_id) ? r->owner : r->author_id;
+}
+
+static inline bool reminder_is_listed(const struct reminder *r)
+{
+    return r != NULL && !id_is_none(r->list);
 }
 
 /* A key of TABLE_REMINDER_DUE: armed_at, so that byte order is time order | id; the last byte is for keys right behind.
@@ -68,10 +76,6 @@ int64_t due_key_time(struct bytes key);
 struct id due_key_id(struct bytes key);
 
 enum err reminder_load(struct rows *rows, struct id id, struct reminder *out, struct bytes *out_packed) MUST_USE;
-/* The one rule of who sees a reminder: its creator and who it is assigned to, and everybody if it is public. Without an
- * account (an anonymous caller, the operator) one sees public ones alone, and of the tasks facade's none: that product
- * shows nothing without a token. */
-bool reminder_may_see(const struct reminder *r, const struct caller *caller) MUST_USE;
 /* The indexes: written and erased in one place each. */
 enum err reminder_index(struct rows *rows, const struct reminder *r) MUST_USE;
 enum err reminder_unindex(struct rows *rows, const struct reminder *r) MUST_USE;

@@ -11,9 +11,13 @@
 #include "actors/reminders/undo.h"
 
 #include "actors/auth/limits.h"
+#include "actors/reminders/checklist.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/list_ops.h"
+#include "actors/reminders/listed.h"
 #include "actors/reminders/made.h"
 #include "actors/reminders/notice_settings.h"
+#include "actors/reminders/role.h"
 #include "actors/reminders/snooze.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/page.h"
@@ -41,7 +45,8 @@ static const char *const sorts[] = {"created", "due", "completed", NULL};
         {FIELD_AT(TYPE_STRING, 51, reminder_body, completed_by, FIELD_HIDDEN), .since = COMPLETION_SINCE},             \
         {FIELD_AT(TYPE_INT, 53, reminder_body, alert_before_ms, FIELD_NULLABLE), .min = 1000, .max = LIMIT_ALERT_MS,   \
          .since = EARLY_ALERT_SINCE},                                                                                  \
-        FIELDS_NAMED(title_of_schema)
+        {FIELD_AT(TYPE_ID, 60, reminder_body, list, FIELD_NULLABLE), .since = REMINDER_LISTS_SINCE},                   \
+        CHECKLIST_FIELD(61, reminder_body, reminder_step_in, FIELD_NULLABLE), FIELDS_NAMED(title_of_schema)
 const struct field reminder_create_in[] = {FIELD_ID(1, reminder_body, id, FIELD_HIDDEN),
                                            BODY_FIELDS(FIELD_REQUIRED, FIELD_HIDDEN, "NewReminder")};
 const struct field reminder_put_in[] = {FIELD_ID(1, reminder_body, id, FIELD_QUERY | FIELD_REQUIRED),
@@ -62,6 +67,7 @@ struct list_in {
     int scope, status, sort;
     bool completed;
     int64_t due_before, due_after;
+    struct id list;
 };
 static const struct field list_in[] = {FIELD_INT(1, list_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
                                        FIELD_CURSOR(2, list_in),
@@ -72,6 +78,7 @@ static const struct field list_in[] = {FIELD_INT(1, list_in, limit, 1, LIMIT_PAG
                                        FIELD_TIME(7, list_in, due_before, FIELD_QUERY),
                                        FIELD_TIME(8, list_in, due_after, FIELD_QUERY),
                                        FIELD_ENUM(9, list_in, sort, sorts, FIELD_QUERY),
+                                       FIELD_ID(20, list_in, list, FIELD_QUERY),
                                        FIELDS_END};
 
 /* ---- queries ---- */
@@ -91,7 +98,7 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
     struct reminder r = {0};
     struct bytes packed;
     TRY(reminder_load(ctx->rows(ctx, id_partition(in->id)), in->id, &r, &packed));
-    if (!reminder_may_see(&r, &ctx->caller)) {
+    if (!reminder_view(ctx, &r, &packed)) {
         return ERR_NOT_FOUND;
     }
     reply_record(reply, reminder_fields, packed, TABLE_REMINDER, id_bytes(&in->id));
@@ -110,7 +117,7 @@ static bool is_muted(const struct filter *filter, const struct reminder *r)
     struct query_context *ctx = filter->ctx;
     struct id me = ctx->caller.account;
     bool blocks = false;
-    if (!id_eq(r->assignee_id, me) || !reminder_is_assigned(r)) {
+    if (id_is_none(me) || id_eq(r->owner, me) || !(id_eq(r->assignee_id, me) || id_eq(r->author_id, me))) {
         return false;
     }
     if (filter->in->scope == SCOPE_RINGING) {
@@ -120,13 +127,32 @@ static bool is_muted(const struct filter *filter, const struct reminder *r)
 }
 
 #define LIST_HAS(member) FIELD_HAS(list_in, in, struct list_in, member)
-static bool matches(void *data, const struct reminder *r)
+/* What is assigned to a user or rings for them has shorter indexes than the list. */
+static bool reads_whole_list(const struct list_in *in)
+{
+    return LIST_HAS(list) && in->scope != SCOPE_ASSIGNED && in->scope != SCOPE_RINGING;
+}
+
+/* add_list has checked the membership. */
+static bool is_in_list(const struct filter *filter, const struct reminder *r)
+{
+    const struct list_in *in = filter->in;
+    struct id me = filter->ctx->caller.account;
+    if (LIST_HAS(scope) && in->scope == SCOPE_MINE) {
+        return id_eq(r->owner, me) || id_eq(r->author_id, me);
+    }
+    return id_eq(r->list, in->list) && (in->scope != SCOPE_PUBLIC || r->public);
+}
+
+static bool matches(void *data, const struct reminder *r, struct bytes *packed)
 {
     struct filter *filter = data;
     const struct list_in *in = filter->in;
     bool due = FIELD_HAS(reminder_fields, r, struct reminder, due_at);
-    return reminder_may_see(r, &filter->ctx->caller) && !is_muted(filter, r) &&
-           (!LIST_HAS(status) || r->status == in->status) && (!LIST_HAS(completed) || r->completed == in->completed) &&
+    bool is_shown =
+        id_is_none(in->list) ? reminder_view(filter->ctx, r, packed) && !is_muted(filter, r) : is_in_list(filter, r);
+    return is_shown && (!LIST_HAS(status) || r->status == in->status) &&
+           (!LIST_HAS(completed) || r->completed == in->completed) &&
            (!LIST_HAS(due_before) || (due && schedule_due(r) < in->due_before)) &&
            (!LIST_HAS(due_after) || (due && schedule_due(r) >= in->due_after)) &&
            reminder_search_matches(&filter->search, r);
@@ -136,7 +162,7 @@ static bool list_want(void *ctx, const struct page_row *row, struct bytes *out_p
 {
     struct reminder r = {0};
     *out_err = reminder_load(row->rows, row->id, &r, out_packed);
-    return *out_err == OK && matches(ctx, &r);
+    return *out_err == OK && matches(ctx, &r, out_packed);
 }
 
 bool reminders_list_is_long(const struct op *op, const void *in)
@@ -153,7 +179,8 @@ static struct order_query order_query_of(struct filter *filter)
                                         [SCOPE_ALL] = 1U << ORDER_OWN | 1U << ORDER_PUBLIC | 1U << ORDER_ASSIGNED,
                                         [SCOPE_RINGING] = 0};
     const struct list_in *in = filter->in;
-    struct order_query query = {.scopes = of_scope[in->scope],
+    struct order_query query = {.scopes = reads_whole_list(in) ? 1U << ORDER_LIST : of_scope[in->scope],
+                                .list = in->list,
                                 .statuses = LIST_HAS(status) ? 1U << in->status : ~0U,
                                 .due_min = RANK_DATED + 1,
                                 .due_max = RANK_UNDATED,
@@ -179,7 +206,7 @@ static enum err fill(struct page *page, struct filter *filter, struct reply *rep
     struct order_query query = order_query_of(filter);
     bool uses_order = false;
     if (query.sort != SORT_CREATED || query.statuses != ~0U || query.due_max != RANK_UNDATED) {
-        TRY(order_page_is_possible(page->ctx, query.scopes, &uses_order));
+        TRY(order_page_is_possible(page->ctx, &query, &uses_order));
     }
     if (uses_order) {
         return order_page_fill(page, &query, reply);
@@ -188,25 +215,61 @@ static enum err fill(struct page *page, struct filter *filter, struct reply *rep
                                       : page_fill(page, reminder_fields, list_want, filter, reply);
 }
 
+static void add_scope(struct page *page, int scope)
+{
+    const struct query_context *ctx = page->ctx;
+    struct bytes account = id_bytes(&ctx->caller.account);
+    if ((scope == SCOPE_MINE || scope == SCOPE_ALL) && !id_is_none(ctx->caller.account)) { /* the operator has none */
+        page_add(page, id_partition(ctx->caller.account), TABLE_REMINDER_BY_OWNER, account);
+    }
+    if (scope == SCOPE_PUBLIC || scope == SCOPE_ALL) {
+        page_add_all(page, TABLE_REMINDER_PUBLIC, BYTES_NONE);
+    }
+    if (scope == SCOPE_ASSIGNED || scope == SCOPE_ALL) {
+        page_add_all(page, TABLE_REMINDER_BY_ASSIGNEE, account);
+    }
+    if (scope == SCOPE_RINGING) {
+        page_add_all(page, TABLE_REMINDER_RINGING, account);
+    }
+}
+
+static enum err add_list(struct page *page, const struct list_in *in)
+{
+    struct query_context *ctx = page->ctx;
+    unsigned partition = id_partition(in->list);
+    struct reminder_list list;
+    enum err err = list_load_as(ctx->rows(ctx, partition), NULL, in->list, ctx->caller.account, LIST_MEMBER, &list);
+    TRY(err == ERR_FORBIDDEN ? ERR_NOT_FOUND : err);
+    if (reads_whole_list(in)) {
+        struct id_pair all = id_pair((struct id){{0}}, in->list);
+        page_add(page, partition, TABLE_LIST_ITEM, arena_copy(ctx->arena, id_pair_bytes(&all)));
+    } else {
+        page_add(page, partition, in->scope == SCOPE_RINGING ? TABLE_REMINDER_RINGING : TABLE_REMINDER_BY_ASSIGNEE,
+                 id_bytes(&ctx->caller.account));
+    }
+    return OK;
+}
+
+static enum err list_address(const struct caller *caller, const void *raw, struct arena *arena, unsigned partitions,
+                             struct address *out)
+{
+    const struct list_in *in = raw;
+    (void)caller;
+    (void)arena;
+    *out = (struct address){.partition = PROCEDURE_ALL_PARTITIONS};
+    return LIST_HAS(list) ? address_of_id(&in->list, partitions, out) : OK;
+}
+
 static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct list_in *in = raw;
     struct page page;
     struct filter filter = {.in = in, .ctx = ctx};
-    int scope = LIST_HAS(scope) ? in->scope : SCOPE_MINE;
-    struct bytes account = id_bytes(&ctx->caller.account);
     TRY(page_open(&page, ctx, in->limit, in->sort != SORT_CREATED ? BYTES_NONE : in->cursor));
-    if ((scope == SCOPE_MINE || scope == SCOPE_ALL) && !id_is_none(ctx->caller.account)) { /* the operator has none */
-        page_add(&page, id_partition(ctx->caller.account), TABLE_REMINDER_BY_OWNER, account);
-    }
-    if (scope == SCOPE_PUBLIC || scope == SCOPE_ALL) {
-        page_add_all(&page, TABLE_REMINDER_PUBLIC, BYTES_NONE);
-    }
-    if (scope == SCOPE_ASSIGNED || scope == SCOPE_ALL) {
-        page_add_all(&page, TABLE_REMINDER_BY_ASSIGNEE, account);
-    }
-    if (scope == SCOPE_RINGING) {
-        page_add_all(&page, TABLE_REMINDER_RINGING, account);
+    if (LIST_HAS(list)) {
+        TRY(add_list(&page, in));
+    } else {
+        add_scope(&page, in->scope);
     }
     enum err err = LIST_HAS(q) ? reminder_search_parse(&filter.search, in->q, ctx->arena) : OK;
     if (err == OK) {
@@ -217,6 +280,8 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
 }
 
 _Static_assert(offsetof(struct reminder_body, id) == offsetof(struct reminder_id, id) &&
+                   offsetof(struct checklist_change, id) == offsetof(struct reminder_id, id) &&
+                   offsetof(struct list_change, id) == offsetof(struct reminder_id, id) &&
                    offsetof(struct reminder_snooze, id) == offsetof(struct reminder_id, id),
                "all changes name their reminder in one place");
 static enum err reminder_tag(const struct command_context *ctx, const void *in, uint64_t *out)
@@ -226,6 +291,7 @@ static enum err reminder_tag(const struct command_context *ctx, const void *in, 
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type), .out = reminder_fields
 #define BODY_IN(table) IN(table, reminder_body), .values_since = reminder_values_since
+#define LIST_IN(table) .in = table, .in_size = sizeof(struct list_change)
 #define STATE .state_size = sizeof(struct write_state)
 static const struct op ops[] = {
     {REMINDER_CREATE, OP_PROCEDURE, 0, ROLE_USER, 201, "create_reminder", METHOD_POST, "/v1/reminders",
@@ -234,8 +300,8 @@ static const struct op ops[] = {
     {REMINDER_GET, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_reminder", METHOD_GET, "/v1/reminders/{id}",
      "Get a reminder", IN(reminder_id_in, reminder_id), .address = id_address, .query = get_query,
      .scope = NEEDS_REMINDERS_READ},
-    {REMINDER_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_USER, 200, "list_reminders", METHOD_GET,
-     "/v1/reminders", "List reminders, newest first or by due time", IN(list_in, list_in), .query = list_query,
+    {REMINDER_LIST, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_reminders", METHOD_GET, "/v1/reminders",
+     "List reminders, newest first or by due time", IN(list_in, list_in), .address = list_address, .query = list_query,
      .scope = NEEDS_REMINDERS_READ},
     {REMINDER_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_reminder", METHOD_PUT, "/v1/reminders/{id}",
      "Replace a reminder", BODY_IN(reminder_put_in), STATE, .steps = reminder_put_steps, .scope = NEEDS_REMINDERS_BOTH},
@@ -314,6 +380,57 @@ static const struct op ops[] = {
      .etag = feed_tag, .reduce = feed_put_reduce},
     {FEED_DO_DROP, OP_COMMAND, OP_WHEN_FULL, .name = "do_drop_feed", .in = feed_none_fields,
      .in_size = sizeof(struct feed_none), .etag = feed_tag, .reduce = feed_drop_reduce},
+    {CHECKLIST_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_reminder_step", METHOD_PUT,
+     "/v1/reminders/{id}/steps/{step}", "Add, change or tick one step of a reminder",
+     IN(checklist_put_in, checklist_change), STATE, .steps = checklist_put_steps, .since = REMINDER_LISTS_SINCE,
+     .scope = NEEDS_REMINDERS_BOTH},
+    {CHECKLIST_DELETE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "delete_reminder_step", METHOD_DELETE,
+     "/v1/reminders/{id}/steps/{step}", "Delete one step of a reminder", IN(checklist_delete_in, checklist_change),
+     STATE, .steps = checklist_delete_steps, .since = REMINDER_LISTS_SINCE, .scope = NEEDS_REMINDERS_BOTH},
+    {CHECKLIST_DO_PUT, OP_COMMAND, .name = "do_put_step", IN(checklist_put_in, checklist_change), .etag = reminder_tag,
+     .reduce = checklist_put, .growth = {USAGE_REMINDERS, checklist_growth}, .since = REMINDER_LISTS_SINCE},
+    {CHECKLIST_DO_DELETE, OP_COMMAND, .name = "do_delete_step", .flags = OP_WHEN_FULL,
+     IN(checklist_delete_in, checklist_change), .etag = reminder_tag, .reduce = checklist_delete,
+     .since = REMINDER_LISTS_SINCE},
+    {LISTS_CREATE, OP_PROCEDURE, 0, ROLE_USER, 201, "create_list", METHOD_POST, "/v1/lists",
+     "Create a list of reminders", LIST_IN(list_create_in), .out = reminder_list_fields, .steps = list_create_steps,
+     .since = REMINDER_LISTS_SINCE, .scope = NEEDS_REMINDERS_WRITE},
+    {LISTS_PAGE, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_USER, 200, "list_lists", METHOD_GET, "/v1/lists",
+     "List your own lists, those that you have joined, and invitations", .in = lists_page_in,
+     .in_size = sizeof(struct lists_page_in), .out = reminder_list_fields, .query = lists_page_query,
+     .scope = NEEDS_REMINDERS_READ},
+    {LISTS_GET, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_list", METHOD_GET, "/v1/lists/{id}",
+     "Get a list with its members", LIST_IN(list_id_in), .out = reminder_list_fields, .address = id_address,
+     .query = list_get_query, .scope = NEEDS_REMINDERS_READ},
+    {LISTS_RENAME, OP_PROCEDURE, OP_MERGE_PATCH | OP_TAGGED, ROLE_USER, 200, "patch_list", METHOD_PATCH,
+     "/v1/lists/{id}", "Rename a list", LIST_IN(list_rename_in), .out = reminder_list_fields,
+     .steps = list_rename_steps, .since = REMINDER_LISTS_SINCE, .scope = NEEDS_REMINDERS_BOTH},
+    {LISTS_DELETE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_list", METHOD_DELETE, "/v1/lists/{id}",
+     "Delete a list, and keep its reminders", LIST_IN(list_id_in), .steps = list_delete_steps,
+     .since = REMINDER_LISTS_SINCE, .scope = NEEDS_REMINDERS_BOTH},
+    {LISTS_PUT_MEMBER, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_list_member", METHOD_PUT,
+     "/v1/lists/{id}/members/{username}", "Invite a user to a list, or accept your invitation", LIST_IN(list_member_in),
+     .out = reminder_list_fields, .state_size = sizeof(struct list_change), .steps = list_put_member_steps,
+     .since = REMINDER_LISTS_SINCE, .scope = NEEDS_REMINDERS_BOTH},
+    {LISTS_DELETE_MEMBER, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_list_member", METHOD_DELETE,
+     "/v1/lists/{id}/members/{username}", "Remove a user from a list, or leave it", LIST_IN(list_member_in),
+     .state_size = sizeof(struct list_change), .steps = list_delete_member_steps, .since = REMINDER_LISTS_SINCE,
+     .scope = NEEDS_REMINDERS_BOTH},
+    {LISTS_CLEAN, OP_PROCEDURE, .name = "clean_list", .state_size = sizeof(struct list_change),
+     .steps = list_cleanup_steps, .since = REMINDER_LISTS_SINCE},
+    {LISTS_DO_CREATE, OP_COMMAND, .name = "do_create_list", LIST_IN(list_create_in), .out = reminder_list_fields,
+     .reduce = list_create, .growth = {USAGE_REMINDERS, growth_of_insert}, .since = REMINDER_LISTS_SINCE},
+    {LISTS_DO_RENAME, OP_COMMAND, .name = "do_rename_list", LIST_IN(list_rename_in), .out = reminder_list_fields,
+     .etag = list_tag, .reduce = list_rename, .since = REMINDER_LISTS_SINCE},
+    {LISTS_DO_DELETE, OP_COMMAND, .name = "do_delete_list", .flags = OP_WHEN_FULL, LIST_IN(list_id_in),
+     .etag = list_tag, .reduce = list_delete, .ends_access = true, .since = REMINDER_LISTS_SINCE},
+    {LISTS_DO_PUT_MEMBER, OP_COMMAND, .name = "do_put_list_member", LIST_IN(list_member_in),
+     .out = reminder_list_fields, .etag = list_tag, .reduce = list_put_member, .since = REMINDER_LISTS_SINCE},
+    {LISTS_DO_DELETE_MEMBER, OP_COMMAND, .name = "do_delete_list_member", .flags = OP_WHEN_FULL,
+     LIST_IN(list_member_in), .etag = list_tag, .reduce = list_delete_member, .ends_access = true,
+     .since = REMINDER_LISTS_SINCE},
+    {LISTS_DO_CLEAN, OP_COMMAND, .name = "do_clean_list", .flags = OP_WHEN_FULL, LIST_IN(list_cleanup_in),
+     .reduce = list_cleanup_reduce, .since = REMINDER_LISTS_SINCE},
     {0}};
 static const struct event_type events[] = {{EVENT_REMINDER_FIRED, "reminder.fired", reminder_fields},
                                            {EVENT_REMINDER_CHANGED, "reminder.changed", reminder_fields},
@@ -322,8 +439,10 @@ static const struct event_type events[] = {{EVENT_REMINDER_FIRED, "reminder.fire
                                            {EVENT_REMINDER_UNASSIGNED, "reminder.unassigned", reminder_fields},
                                            {EVENT_REMINDER_DISMISSED, "reminder.dismissed", reminder_fields},
                                            {EVENT_REMINDER_UPCOMING, "reminder.upcoming", reminder_fields},
+                                           {EVENT_LIST_CHANGED, "list.changed", list_event_fields},
                                            {0}};
-static const struct alarm alarms[] = {{"fire", REMINDER_FIRE, reminders_due, .by_date = true}, {0}};
+static const struct alarm alarms[] = {
+    {"fire", REMINDER_FIRE, reminders_due, .by_date = true}, {"clean list", LISTS_CLEAN, list_cleanup_due}, {0}};
 
 /* What others assigned to him is theirs. */
 static enum err export_reminder(struct query_context *ctx, struct rows *rows, struct bytes rest, struct bytes value,
@@ -336,18 +455,23 @@ static enum err export_reminder(struct query_context *ctx, struct rows *rows, st
 static const struct export_part exports[] = {{"reminder", TABLE_REMINDER_BY_OWNER, reminder_fields, export_reminder},
                                              {"calendar_address", TABLE_FEED, feed_fields},
                                              {"reminder_notifications", TABLE_REMINDER_NOTICES, notice_settings_fields},
+                                             {"list", TABLE_LIST_BY_OWNER, reminder_list_fields, list_export},
+                                             {"joined_list", TABLE_LIST_BY_MEMBER, reminder_list_fields, list_export},
+                                             {"joined_list_reminder", TABLE_LIST_ITEM, reminder_fields, listed_export},
                                              {0}};
 
 static enum err check(struct rows *rows, struct arena *arena)
 {
     TRY(reminders_check(rows, arena));
     TRY(order_check(rows));
+    TRY(lists_check(rows));
     return ringing_check(rows);
 }
 
 static enum err repair(struct rows *rows)
 {
     TRY(reminders_repair(rows));
+    TRY(lists_repair(rows));
     TRY(index_reset(rows, &reminder_order));
     return ringing_repair(rows);
 }
@@ -360,6 +484,7 @@ const struct kind reminders_kind = {.id = KIND_REMINDERS,
                                     .parcels = assignment_parcels,
                                     .alarms = alarms,
                                     .forget = reminders_forget,
+                                    .renamed = lists_rename_account,
                                     .exports = exports,
                                     .check = check,
                                     .repair = repair};

@@ -18,7 +18,12 @@ enum {
     TABLE_FEED = 45,
     TABLE_REMINDER_RINGING = 46,
     TABLE_REMINDER_ORDER = 47,
-    TABLE_REMINDER_NOTICES = 49
+    TABLE_REMINDER_NOTICES = 49,
+    TABLE_LIST = 172,
+    TABLE_LIST_BY_OWNER = 173,
+    TABLE_LIST_BY_MEMBER = 174,
+    TABLE_LIST_ITEM = 175,
+    TABLE_LIST_CLEANUP = 176
 };
 enum {
     EVENT_REMINDER_FIRED = 1,
@@ -27,9 +32,11 @@ enum {
     EVENT_REMINDER_ASSIGNED = 4, /* to this account */
     EVENT_REMINDER_UNASSIGNED = 5,
     EVENT_REMINDER_DISMISSED = 6,
-    EVENT_REMINDER_UPCOMING = 7
+    EVENT_REMINDER_UPCOMING = 7,
+    EVENT_LIST_CHANGED = 9
 };
-enum { PARCEL_ASSIGNEE_EVENT = 214 }; /* 215: actors/parcels/unassign.h */
+/* 215 and 216 are in actors/parcels/. */
+enum { PARCEL_ASSIGNEE_EVENT = 214, PARCEL_LIST_INVITATION = 217, PARCEL_LIST_RENAME = 218 };
 
 /* What a mail says of a reminder that rings; arena memory. ERR_NOT_FOUND: it is gone, done, or no longer the account's.
  */

@@ -4,6 +4,7 @@
 #include "actors/events/events.h"
 #include "actors/features.h"
 #include "actors/parcels/push_send.h"
+#include "actors/reminders/role.h"
 #include "node/base/walk.h"
 
 static enum err start_for(struct command_context *ctx, struct id account, struct id reminder)
@@ -19,7 +20,7 @@ enum err ringing_start(struct command_context *ctx, const struct reminder *r, bo
     if (ctx->known < RINGING_SINCE) {
         return OK;
     }
-    TRY(start_for(ctx, r->owner, r->id));
+    TRY(reminder_reaches_author(ctx->rows, r) ? start_for(ctx, reminder_author(r), r->id) : OK);
     return with_assignee ? start_for(ctx, r->assignee_id, r->id) : OK;
 }
 
@@ -52,12 +53,12 @@ enum err ringing_dismiss(struct command_context *ctx, const struct reminder *r, 
 static bool may_ring_for(const struct reminder *r, struct id account)
 {
     return !r->completed && REMINDER_HAS(r, due_at) && !REMINDER_HAS(r, snoozed_until) &&
-           (id_eq(account, r->owner) || id_eq(account, r->assignee_id));
+           (id_eq(account, reminder_author(r)) || id_eq(account, r->assignee_id));
 }
 
 enum err ringing_update(struct rows *rows, const struct reminder *before, const struct reminder *after)
 {
-    const struct id accounts[] = {before->owner, before->assignee_id};
+    const struct id accounts[] = {reminder_author(before), before->assignee_id};
     for (size_t i = 0; i < ARRAY_LEN(accounts) && REMINDER_HAS(before, fired_at); i++) {
         if (after == NULL || after->due_at != before->due_at || !may_ring_for(after, accounts[i])) {
             enum err err = ringing_end(rows, accounts[i], before->id);

@@ -1,5 +1,6 @@
 /* Splits a query into terms, and looks for them in a reminder. */
 #include "actors/reminders/search.h"
+#include "actors/reminders/checklist.h"
 
 #include <ctype.h>
 
@@ -83,6 +84,11 @@ bool reminder_search_matches(struct reminder_search *search, const struct remind
     bool matches = text_fold(r->title, &search->literal);
     buf_add_char(&search->literal, '\n');
     matches = matches && text_fold(r->content, &search->literal);
+    struct reminder_step step;
+    for (struct bytes rest = r->steps; matches && checklist_next(&rest, &step);) {
+        buf_add_char(&search->literal, '\n');
+        matches = text_fold(step.text, &search->literal);
+    }
     for (size_t i = 0; matches && i < search->len; i++) {
         matches = contains(&search->literal, search->terms[i].literal) || contains_plain(search, &search->terms[i]);
     }

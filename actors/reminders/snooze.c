@@ -3,12 +3,13 @@
 
 #include "actors/features.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/role.h"
 #include "actors/reminders/schedule.h"
 
 static enum err load_for_snooze(struct command_context *ctx, struct id id, struct reminder *out)
 {
     TRY(reminder_load_visible(ctx, id, out));
-    return id_eq(out->owner, ctx->caller.account) || id_eq(out->assignee_id, ctx->caller.account) ? OK : ERR_FORBIDDEN;
+    return reminder_require(ctx->rows, out, ctx->caller.account, REMINDER_ASSIGNEE);
 }
 
 enum err reminder_snooze(struct command_context *ctx, const void *raw, struct reply *reply)

@@ -4,16 +4,22 @@
 
 #include "actors/features.h"
 #include "actors/reminders/body.h"
+#include "actors/reminders/checklist.h"
 #include "actors/reminders/completion.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/role.h"
 #include "actors/reminders/schedule.h"
 
-static struct bytes pack_times(struct command_context *ctx, const struct reminder *r)
+/* `ticked` has the steps whose ticks are kept too, or is NULL. */
+static struct bytes pack_times(struct command_context *ctx, const struct reminder *r, const struct reminder *ticked)
 {
     struct reminder times = {0};
     struct buf packed = {0};
     schedule_copy(&times, r);
     completion_copy(&times, r);
+    if (ticked != NULL) {
+        checklist_save_ticks(ctx->arena, ticked, &times);
+    }
     CLEAR(&times, recurrence);
     CLEAR(&times, time_zone);
     SET(&times, finished_ms, ctx->now_ms);
@@ -29,17 +35,17 @@ void undo_record(struct command_context *ctx, const struct reminder_body *in, co
     if (ctx->known < UNDO_SINCE || (!BODY_HAS(in, times) && before->status == after->status)) {
         return;
     }
-    struct bytes times = pack_times(ctx, before);
+    struct bytes times = pack_times(ctx, before, NULL);
     bool is_same_rule =
         bytes_eq(before->recurrence, after->recurrence) && bytes_eq(before->time_zone, after->time_zone);
-    if (is_same_rule && bytes_eq(times, pack_times(ctx, after))) {
+    if (is_same_rule && bytes_eq(times, pack_times(ctx, after, NULL))) {
         return; /* such as a repeated `done` */
     }
     /* The assignee may undo too, so a `done` that also moves the reminder is not recorded. */
     bool moves = BODY_HAS(in, due_at) ? in->due_at != before->due_at
                                       : REMINDER_HAS(before, due_at) && !REMINDER_HAS(after, due_at);
     if (is_same_rule && !moves && schedule_says_done(in) && !before->completed) {
-        SET(after, undo, times);
+        SET(after, undo, after->steps.len > 0 ? pack_times(ctx, before, after) : times);
     } else {
         CLEAR(after, undo);
     }
@@ -50,9 +56,7 @@ enum err reminder_undo(struct command_context *ctx, const void *raw, struct repl
     const struct reminder_id *in = raw;
     struct reminder before = {0}, times = {0};
     TRY(reminder_load_visible(ctx, in->id, &before));
-    if (!id_eq(before.owner, ctx->caller.account) && !id_eq(before.assignee_id, ctx->caller.account)) {
-        return ERR_FORBIDDEN;
-    }
+    TRY(reminder_require(ctx->rows, &before, ctx->caller.account, REMINDER_ASSIGNEE));
     if (!REMINDER_HAS(&before, undo)) {
         return context_limit(ctx, ERR_CONFLICT,
                              "Nothing to undo: the reminder was not completed, or has changed or fired since");
@@ -71,6 +75,7 @@ enum err reminder_undo(struct command_context *ctx, const void *raw, struct repl
     struct reminder after = before;
     schedule_copy(&after, &times);
     completion_copy(&after, &times);
+    checklist_restore_ticks(ctx->arena, &times, &after);
     CLEAR(&after, undo);
     CLEAR(&after, finished_ms);
     return reminder_update(ctx, &before, &after, reply);

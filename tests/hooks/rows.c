@@ -4,6 +4,7 @@
 #include "actors/files/files.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/rows/topic_usage.h"
+#include "actors/reminders/order.h"
 #include "actors/spaces/record.h"
 #include "actors/spaces/spaces.h"
 #include "node/core/snapshot.h"
@@ -83,6 +84,20 @@ static enum err visit_parent(struct listed_row *row, const struct table_parent *
     return OK;
 }
 
+/* In the order of a list's reminders, the list takes the place of the account. Returns false for other rows. */
+static bool visit_list_order(struct listed_row *row, const struct table *table)
+{
+    struct order_key key = {0};
+    if (table->id == TABLE_REMINDER_ORDER && row->key.len == sizeof key) {
+        memcpy(&key, row->key.ptr, sizeof key);
+    }
+    if (key.scope != ORDER_LIST) {
+        return false;
+    }
+    row->is_orphan = !exists(row, TABLE_LIST, key.account);
+    return true;
+}
+
 /* A topic's messages share rows, and a file's content is outside the state. */
 static enum err add_contents(struct listed_row *row, uint8_t table)
 {
@@ -119,7 +134,7 @@ static enum err list_table(struct listed_row blank, const struct table *table, s
         struct listed_row row = blank;
         row.bytes = row.key.len + row.value.len;
         arena_reset(row.arena);
-        TRY(visit_parent(&row, &table->parent));
+        TRY(visit_list_order(&row, table) ? OK : visit_parent(&row, &table->parent));
         TRY(visit_parent(&row, &table->second_parent));
         TRY(add_contents(&row, table->id));
         bool is_paid = table->payer.measure != NULL || table->paid_through != 0;

@@ -8,6 +8,7 @@
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/record.h"
+#include "actors/reminders/role.h"
 #include "node/base/json_out.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
@@ -96,7 +97,7 @@ static enum err find(struct query_context *ctx, struct bytes number, struct remi
     struct bytes packed;
     TRY(facade_id_find(ctx, PRODUCT_REMINDME, THING_REMINDER, number, &id));
     TRY(reminder_load(ctx->rows(ctx, id_partition(id)), id, out, &packed));
-    return reminder_may_see(out, &ctx->caller) ? OK : ERR_NOT_FOUND;
+    return reminder_require(ctx->rows(ctx, id_partition(id)), out, ctx->caller.account, REMINDER_READER);
 }
 
 static enum err detail_address(const struct caller *caller, const void *raw, struct arena *arena, unsigned partitions,

@@ -8,6 +8,8 @@
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/listed.h"
+#include "actors/reminders/role.h"
 #include "actors/shared/steps.h"
 #include "node/base/json_out.h"
 #include "node/base/limits.h"
@@ -175,7 +177,7 @@ static enum err find_task(struct query_context *ctx, struct bytes text, struct r
     struct id id;
     TRY(facade_id_find(ctx, PRODUCT_TASKS, THING_REMINDER, text, &id));
     TRY(reminder_load(ctx->rows(ctx, id_partition(id)), id, out, &packed));
-    return reminder_may_see(out, &ctx->caller) ? OK : ERR_NOT_FOUND;
+    return reminder_require(ctx->rows(ctx, id_partition(id)), out, ctx->caller.account, REMINDER_READER);
 }
 
 static enum err get_query(struct query_context *ctx, const void *raw, struct reply *reply)
@@ -450,6 +452,7 @@ static enum err change_command(struct procedure *p)
     st->body = st->sent;
     TRY(reminder_schedule(p, &r, false, &st->sent, &st->body));
     TRY(assignment_check_editor(p, &r));
+    listed_charge(p, &r);
     TRY(assignment_admit(p, p->caller.account, &r, &st->body));
     procedure_command(p, KIND_REMINDERS, REMINDER_DO_PATCH, actor_of(p, &r), &st->body, true);
     return OK;

@@ -86,6 +86,14 @@ static bool has_one_account(const struct storage_admission *admission)
     return admission->accounts == 1 || (admission->accounts == 0 && admission->weight == 1);
 }
 
+static const char *other_payer(enum usage_category category)
+{
+    if (category == USAGE_REMINDERS) {
+        return "The list's owner";
+    }
+    return category == USAGE_COMMUNITIES ? "The community's owner" : "The topic's account";
+}
+
 static enum err charge(struct storage_admission *admission, struct call *call, unsigned partition,
                        struct usage_growth growth)
 {
@@ -93,8 +101,7 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
     struct id payer = p->payer != NULL ? *p->payer : p->caller.account;
     struct ledger_entry *entry = ledger_entry(&admission->ledger, payer);
     const struct account_usage usage = ledger_usage(&admission->ledger, entry);
-    const char *other = growth.category == USAGE_COMMUNITIES ? "The community's owner" : "The topic's account";
-    const char *whose = id_eq(payer, p->caller.account) ? "Your account" : other;
+    const char *whose = id_eq(payer, p->caller.account) ? "Your account" : other_payer(growth.category);
     int64_t quota = p->caller.role == ROLE_ADMIN ? INT64_MAX : quota_bytes_left(call->worker, &usage, growth.exempt);
     int64_t space = space_left(admission, &usage, partition, growth.category);
     int64_t *admitted = &entry->of[growth.category].admitted;

@@ -39,6 +39,7 @@ LATER_S = 300
 
 # The grounds. A credential includes those that it rests on.
 ACCOUNT, CHANNEL, TOPIC, ADMIN, CONSENT = {"account"}, {"channel"}, {"topic"}, {"admin"}, {"consent"}
+LIST = {"list"}
 REVOCABLE = ACCOUNT | {"not revoked"}
 LINK = {"existence", "not revoked", "password", "address"}
 KEY = REVOCABLE | {"key"}
@@ -104,6 +105,7 @@ class Scene(contextlib.ExitStack):
         self.bob.call(200, "PATCH", f"{self.garden.path}/roles/{self.garden.id}", {"rights": SEND})
         self.role = self.garden.role(self.ada, self.cy, rights=VIEW | INVITE | MANAGE_WEBHOOKS, history=True)
         self.channel, self.conversation = self.garden.general, self.bob.talk(self.ada)
+        self.list = self.shared_list(self.bob, self.ada)
         self.cys_service = self.push_service(self.cy.client)
         self.cys_phone = posted(self.cys_service)
         settle(cluster)
@@ -134,17 +136,23 @@ class Scene(contextlib.ExitStack):
         self.topics.append(path)
         return path
 
+    def shared_list(self, owner, member):
+        made = owner.call(201, "POST", "/lists", {"name": "Shopping"})["id"]
+        for user in owner, member:
+            user.call(200, "PUT", f"/lists/{made}/members/{member.name}")
+        return made
+
     def publisher(self, topic):
         return lambda word: self.bob.call(201, "POST", topic + "/messages", {"messages": [{"body": word}]})
 
     def writer(self, channel, prefix=""):
         return lambda word: self.bob.say(channel, prefix + word)
 
-    def schedule(self, **more):
+    def schedule(self, label="due", **more):
         """Ada's reminders, one for each round."""
         for word, in_s in (BEFORE, 60), (AFTER, 60 + LATER_S):
             due = datetime.datetime.fromtimestamp(now_ms(self.cluster) // 1000 + in_s, datetime.timezone.utc)
-            self.ada.call(201, "POST", "/reminders", {"title": "due " + word, "due_at": due.isoformat(), **more})
+            self.ada.call(201, "POST", "/reminders", {"title": f"{label} {word}", "due_at": due.isoformat(), **more})
 
 
 def works(response, *refusals):
@@ -479,6 +487,39 @@ def auto_reply(s):
     return lambda word: works(bob.post(path, {"text": word}), 404) and bob.get(path).json["items"][0]["text"] == "away"
 
 
+# ---- shared lists ----
+
+@access("reminders of a list", SESSION | LIST)
+def list_reads(s):
+    return reads(s.there.client(s.token), "/v1/reminders?list=" + s.list, 401, 404)
+
+
+@access("events of a list", SESSION | LIST)
+def list_events(s):
+    received = tap(s.keep(Stream(s.there.port, s.token)).socket)
+
+    def attempt(word):
+        made = s.bob.call(201, "POST", "/reminders", {"title": word, "list": s.list})
+        return lambda: made["id"].encode() in received()
+    return attempt
+
+
+@access("push of a list's reminder", SESSION | LIST)
+def list_push(s):
+    s.schedule("listed", list=s.list)
+    return delivers(lambda word: None, posted(s.push_service(s.here.client(s.token))), "listed")
+
+
+@access("email of a list's reminder", ACCOUNT | LIST)
+def list_email(s):
+    return delivers(lambda word: None, lambda: b"".join(s.cluster.smtp.texts(s.email)), "listed")
+
+
+@access("own list, at its member", ACCOUNT | CONSENT)
+def own_list(s):
+    return reads(s.there.client(s.cy.client.token), "/v1/reminders?list=" + s.shared_list(s.ada, s.cy), 404)
+
+
 # ---- what reaches another user ----
 
 @access("assigned reminder, at its assignee", ACCOUNT | CONSENT)
@@ -656,13 +697,15 @@ def delete(s):
         s.admin.call(204, "DELETE", "/users/" + name)
 
 
-@entry(PERMISSION_CHANGES, "banned", CHANNEL)
+@entry(PERMISSION_CHANGES, "banned", CHANNEL | LIST)
 def ban(s):
+    s.bob.call(204, "DELETE", f"/lists/{s.list}/members/{s.ada.name}")
     s.garden.ban(s.ada)
 
 
-@entry(PERMISSION_CHANGES, "left", CHANNEL)
+@entry(PERMISSION_CHANGES, "left", CHANNEL | LIST)
 def leave(s):
+    s.ada.call(204, "DELETE", f"/lists/{s.list}/members/{s.ada.name}")
     s.ada.call(204, "DELETE", s.garden.path + "/members/me")
 
 
@@ -753,6 +796,7 @@ KINDS = {
                                  "invitation to a community"],
     "the calendar feed, and schedules of topics": ["calendar feed", "schedule"],
     "reminder emails and assignments": ["reminder email", "assigned reminder, at its assignee"],
+    "others' access to the account's lists": ["own list, at its member"],
     "scripts and the auto-reply": ["script on a mention", "auto-reply"],
 }
 

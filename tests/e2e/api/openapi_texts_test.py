@@ -93,6 +93,9 @@ def test_the_examples_of_a_first_session_work(api, server):
     reminder, space = send(ada, "createReminder")["id"], send(ada, "createSpace")["id"]
     for name in ("snoozeReminder", "putReminder", "patchReminder"):
         send(ada, name, id=reminder)
+    send(ada, "putReminderStep", id=reminder)
+    for name in ("patchList", "putListMember"):
+        send(ada, name, id=send(ada, "createList")["id"])
     for name in ("createSpaceRole", "createInvitation", "putSpaceNotifications", "patchSpace"):
         send(ada, name, id=space)
     channel = send(ada, "createChannel", id=space)["id"]
@@ -196,7 +199,7 @@ def test_each_event_in_the_code_has_a_schema_and_an_example_that_fits(api):
     sources = [path for folder in ("actors", "node/api") for path in (ROOT / folder).rglob("*.c")
                if "facades" not in path.parts and not path.name.endswith("_test.c")]
     sources.remove(ROOT / "actors/spaces/record.c")  # the actions of the audit log have such names too
-    pattern = r'"((?:reminder|do_not_disturb|friend|invitation|message|channel|conversation|space|stream)\.[a-z_]+)"'
+    pattern = r'"((?:reminder|list|do_not_disturb|friend|invitation|message|channel|conversation|space|stream)\.[a-z_]+)"'
     in_code = {name for path in sources for name in re.findall(pattern, path.read_text())}
     assert in_code | {"message", "presence", "typing"} == set(events)
 

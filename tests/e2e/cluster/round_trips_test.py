@@ -242,6 +242,8 @@ def fill_people(site, ada, users):
         say(user, call(user, "POST", "/v1/direct", {"usernames": [name_of(ada)]})["id"])
         say(user, site.community(user, ada)[1], "@" + name_of(ada))
         call(user, "POST", "/v1/reminders", {"title": "water", "public": True, "assignee": name_of(ada)})
+        shared = call(user, "POST", "/v1/lists", {"name": "garden"})["id"]
+        call(user, "PUT", f"/v1/lists/{shared}/members/{name_of(ada)}")
     for _ in range(PAGE):
         call(ada, "POST", "/v1/users/me/posts", {"text": "hello"})
     return fan

@@ -254,6 +254,7 @@ class OneAfterTheOther(FullBrowserTest):
                          "/v1/topics/{topic}/groups/{group}/own-jobs/{id}": message,
                          "/v1/cluster/topics/{topic}": "topic-of-" + name,
                          "/v1/topics/{topic}/schedules/{name}": "schedule", "/v1/accounts/{id}": me,
+                         "/v1/lists/{id}": self.expect(client.post("/v1/lists", {"name": "of " + name}), 201).json["id"],
                          "/v1/imported-users/{external_id}": "1",
                          "/v1/spaces/{id}": space, "/v1/cluster/spaces/{id}": space, "/v1/channels/{id}": channel, "/v1/channels/{id}/messages/{message}": said,
                          "/v1/invitations/{code}": invitation, "/v1/users/{username}": name, "/v1/files/{id}": file,

@@ -92,6 +92,8 @@ def before_the_backup(w):
     ok(w.ada.put(w.restricted + "/schedules/nightly", {"cron": "0 3 * * *", "paused": True, "message": {"body": 1}}))
     ok(w.bob.put("/v1/users/me/scripts/mention", {"source": "log(1)"}))
     ok(w.bob.put("/v1/users/me/auto-reply", {"text": "away"}))
+    w.shared_list = ok(w.bob.post("/v1/lists", {"name": "shared"}))["id"]
+    ok(w.bob.put(f"/v1/lists/{w.shared_list}/members/{name_of(w.ada)}"))
 
 
 def in_the_lost_time(w):
@@ -354,6 +356,7 @@ def test_keys_that_are_back_are_listed_and_revoked_ones_stay_so(restored):
     assert all(reported(w, "key", key["id"]) for key in (w.kept_key, w.app_password, w.hook))
     assert reported(w, "key", "schedule nightly of topic " + w.restricted.rpartition("/")[2])
     assert reported(w, "key", "script mention", id_of(w.bob)) and reported(w, "key", "auto-reply", id_of(w.bob))
+    assert reported(w, "key", f"list {w.shared_list}, membership", id_of(w.ada))
     assert reported(w, "revoked", w.fays_key["id"]) and w.revoked_key["id"] not in w.report
     for key, status in ((w.kept_key, 200), (w.revoked_key, 401), (w.fays_key, 401)):
         expect(w.node.client(key["key"]).get("/v1/topics"), status)

@@ -88,6 +88,7 @@ def use_accounts(node, root, ada, url):
 
 
 def use_reminders(ada, bob):
+    create_and_delete(ada, "/lists", {"name": mark("list")})
     create_and_delete(ada, "/reminders", {"title": mark("reminder"), "due_at": FAR, "assignee": bob.name})
     call(ada, "PATCH", create(ada, "/reminders", {"title": mark("edited_reminder"), "public": True}), {"title": "new"})
 

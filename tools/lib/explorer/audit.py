@@ -11,7 +11,7 @@ MARGIN_BYTES = 512  # for each row and queue message: keys, counters and the com
 LISTED_MAX = 200
 ID_BYTES = 16
 NOBODY = "00" * ID_BYTES
-PARENT_TABLES = ("accounts", "space_states", "channels")
+PARENT_TABLES = ("accounts", "space_states", "channels", "lists")
 
 
 class Row(NamedTuple):

@@ -39,10 +39,16 @@ JOIN, POST = Step("POST /v1/spaces/{id}/join"), Step("POST /v1/channels/{id}/mes
 ROLE, EXPORT = Step("POST /v1/spaces/{id}/roles"), Step("GET /v1/cluster/spaces/{id}/export")
 UPLOAD, INVITE, REMIND = "POST /v1/files", "POST /v1/spaces/{id}/invitations", "POST /v1/reminders"
 VERIFY = [Step("PUT /v1/users/me/email", email="{own_email}"), Step("POST /v1/auth/email")]
+LIST, LIST_MEMBER = ["POST /v1/lists"], "PUT /v1/lists/{id}/members/{username}"
+SHARE = [Step(LIST_MEMBER), Step(LIST_MEMBER, by_guest=True),
+         Step(REMIND, by_guest=True, list="{list}", assignee="{username}", due_at="{date}")]
 SQS_QUEUE, SQS_SEND = ["sqs POST CreateQueue", "PUT /v1/topics/{topic}"], Step("sqs POST SendMessage")
 
 # The first pattern that matches an operation's name counts.
 PLANS = {
+    r"^PUT /v1/lists/": Plan(LIST),
+    r"/v1/lists/": Plan(LIST, SHARE),
+    r"^PUT .*/steps/": Plan(LIST, SHARE),
     r"/(ack|nack|fail|release|extend)$": Plan(GROUP, [PUBLISH, RECEIVE]),
     r"/jobs/.*/promote$": Plan(GROUP, [PUBLISH, RECEIVE, Step(f"POST {GROUP_PATH}/nack", delay_ms=60_000)]),
     r"/dead-letters": Plan(GROUP, [PUBLISH, RECEIVE, Step(f"POST {GROUP_PATH}/fail")]),

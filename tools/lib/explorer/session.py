@@ -49,7 +49,7 @@ class Session:
 
     def _ensure(self, operation: Operation, context: Context, fields: dict[str, Any]) -> Context:
         """Falls back to a plain request."""
-        caller = self.accounts.admin if fields.get("by_admin") else None
+        caller = self.caller(operation, context, fields)
         after = self.call(self.build(operation, context, fields), context, caller)[1]
         if after is None and self.style is not PLAIN:
             after = self.call(self.build(operation, context, fields, is_plain=True), context, caller)[1]
@@ -61,10 +61,11 @@ class Session:
         generator = make(self.vocabulary, operation, context, PLAIN if is_plain else self.style)
         return generator.request(self.fields[operation] | (fields or {}))
 
-    def caller(self, operation: Operation, context: Context) -> User:
-        if operation.needs_admin:
+    def caller(self, operation: Operation, context: Context, fields: dict[str, Any] | None = None) -> User:
+        fields = fields or {}
+        if operation.needs_admin or fields.get("by_admin"):
             return self.accounts.admin
-        return context.guest if dependencies.BY_GUEST.search(operation.name) else context.owner
+        return context.guest if fields.get("by_guest") or dependencies.BY_GUEST.search(operation.name) else context.owner
 
     def call(self, request: Request, context: Context, user: User | None = None) -> tuple[Response, Context | None]:
         """Returns the response, and the new context after a success."""

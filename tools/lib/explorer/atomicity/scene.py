@@ -221,7 +221,7 @@ class Scene:
         named = {operation.types[name]: [value] for name, value in request.path.items()}
         self.context.facts = named | self.context.facts
 
-        user = self.admin if fixed.get("by_admin") else session.caller(operation, self.context)
+        user = session.caller(operation, self.context, fixed)
         if user is self.admin:
             user.credentials.clear()
         credentials = session.accounts.credentials(user, operation.api)

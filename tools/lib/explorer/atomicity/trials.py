@@ -61,8 +61,8 @@ class Trials:
         if operation.path in RESETS:
             return operation.path
         plan = self.session.plans[operation]
-        if found := re.search(r"topic|^sqs|space|server|reminder|file", operation.name):
-            return {"sqs": "topic", "server": "space"}.get(found[0], found[0])
+        if found := re.search(r"topic|^sqs|space|server|reminder|/lists|file", operation.name):
+            return {"sqs": "topic", "server": "space", "/lists": "reminder"}.get(found[0], found[0])
         earlier = [*plan.producers, *(step.name for step in plan.steps)]
         return self.subject(self.session.operations[earlier[0]]) if earlier else "account"
 
