@@ -1,12 +1,12 @@
 /* Live clients. Many of them are told of the same message, so what the first one reads in a snapshot the others find in
- * the memo: the news of a partition behind a place, what a channel's rights number is, a message's text. Who is behind
- * asks for another place, and so reads for himself. */
+ * the memo: what a channel's rights number is, a message's text. They share the log's changes too (log_reader.h). */
 #include "actors/messages/live.h"
 
 #include "actors/events/cursor.h"
 #include "actors/events/events.h"
 #include "actors/hint.h"
 #include "actors/messages/activity_stream.h"
+#include "actors/messages/log_reader.h"
 #include "actors/messages/lost_position.h"
 #include "actors/messages/stream_scopes.h"
 #include "actors/messages/view.h"
@@ -405,52 +405,6 @@ static enum err add_activities(struct query_context *ctx, size_t room, struct bu
     return err;
 }
 
-/* ---- the news of a partition ---- */
-
-enum { NEWS_READ = 256 /* rows in one answer of the memo */, NEWS_ROUNDS = 4 /* of them, in a turn */ };
-
-struct news_key {
-    char what;
-    struct id behind;
-};
-
-enum err message_read_news(struct rows *rows, struct id behind, struct buf *out)
-{
-    struct bytes key, value;
-    for (int i = 0; i < NEWS_READ; i++) {
-        struct news news;
-        for (size_t b = sizeof behind.b; b > 0 && ++behind.b[b - 1] == 0; b--) {
-        }
-        enum err err = rows_seek_ge(rows, TABLE_MESSAGE_LOG, id_bytes(&behind), &key, &value);
-        if (err != OK) {
-            return err == ERR_NOT_FOUND ? OK : err;
-        }
-        TRY(key.len == sizeof behind.b && value.len == 2 * sizeof behind.b ? OK : ERR_CORRUPT);
-        memcpy(news.change.b, key.ptr, sizeof news.change.b);
-        memcpy(news.channel.b, value.ptr, sizeof news.channel.b);
-        memcpy(news.message.b, value.ptr + sizeof news.channel.b, sizeof news.message.b);
-        buf_add(out, &news, sizeof news);
-        behind = news.change;
-    }
-    return OK;
-}
-
-static enum err find_news(struct query_context *ctx, struct rows *rows, struct id behind, struct bytes *out)
-{
-    struct id_pair key = id_pair((struct id){{'n'}}, behind);
-    struct buf news = {0};
-    if (memo_find(ctx->stream->memo, id_pair_bytes(&key), out)) {
-        return OK;
-    }
-    enum err err = message_read_news(rows, behind, &news);
-    if (err == OK) {
-        memo_add(ctx->stream->memo, id_pair_bytes(&key), buf_bytes(&news));
-        CHECK(memo_find(ctx->stream->memo, id_pair_bytes(&key), out));
-    }
-    buf_free(&news);
-    return err;
-}
-
 /* ---- rights ---- */
 
 /* With remote rows the memo gets the number from rows that all listeners share, not from one listener's permissions. */
@@ -527,8 +481,12 @@ static enum err write_text(struct rows *rows, const struct news *news, bool mode
 {
     bool is_new = id_eq(news->change, news->message);
     struct message message;
-    struct bytes packed;
+    struct bytes packed, row;
+    enum err logged = rows_get(rows, TABLE_MESSAGE_LOG, id_bytes(&news->change), &row);
     enum err err = message_find(rows, news->channel, news->message, &message, &packed);
+    if (logged != OK) { /* a later change has replaced it, or the message was erased */
+        return logged == ERR_NOT_FOUND ? OK : logged;
+    }
     bool hidden = err == OK && !message.deleted && message.hidden && !moderates;
     bool gone = err == ERR_NOT_FOUND || (err == OK && message.deleted) || hidden;
     TRY(err == ERR_NOT_FOUND ? OK : err);
@@ -692,19 +650,19 @@ static enum err check_gaps(struct query_context *ctx, struct place *place, struc
     return OK;
 }
 
-/* The log comes with the messages of the channels that woke the stream. A hint names one channel and no listener, so
- * all listeners of the channel give the same. */
-static void hint_news(const struct query_context *ctx, const struct place *place, struct rows *rows, struct id at)
+static enum err find_news(struct query_context *ctx, const struct place *place, struct rows *rows, struct id at,
+                          struct change_batch *out)
 {
-    if (id_ms(at) == 0) {
-        return; /* the stream may be opening, and has yet to fetch where the log ends */
-    }
+    struct log_request request;
+    request.after = at;
+    request.len = 0;
     for (size_t i = 0; i < place->channels_len; i++) {
-        struct id channel = place->channels[i].channel;
-        if (id_partition(channel) == id_partition(at) && (ctx->stream->woken >> (i + 1) % 64 & 1) != 0) {
-            HINT(rows, PROBE_NEWS, .id = channel, .from = at);
+        if (id_partition(place->channels[i].channel) == id_partition(at)) {
+            request.is_woken[request.len] = (ctx->stream->woken >> (i + 1) % 64 & 1) != 0;
+            request.channels[request.len++] = place->channels[i].channel;
         }
     }
+    return message_log_read(ctx, rows, &request, out);
 }
 
 /* A remote message that is not fetched yet looks deleted, and takes no room. Without a bound, a stream that is far
@@ -721,35 +679,23 @@ static enum err read_partition(struct query_context *ctx, struct place *place, s
         return OK;
     }
     unsigned silent = 0;
-    for (int round = 0; round < NEWS_ROUNDS; round++) {
-        struct bytes list;
-        if (rows_are_remote(rows)) {
-            hint_news(ctx, place, rows, *at);
-        }
-        TRY(find_news(ctx, rows, *at, &list));
-        if (list.len == 0) {
+    struct change_batch batch;
+    TRY(find_news(ctx, place, rows, *at, &batch));
+    for (const struct news *news = batch.changes; news < batch.changes + batch.len; news++) {
+        if (out->len >= room) {
             return OK;
         }
-        for (size_t i = 0; i < list.len; i += sizeof(struct news)) {
-            struct news news;
-            if (out->len >= room) {
-                return OK;
-            }
-            memcpy(&news, list.ptr + i, sizeof news);
-            struct channel_place *channel = find_channel(place, news.channel);
-            size_t before = out->len;
-            *at = news.change;
-            TRY(channel != NULL ? add_news(ctx, rows, place, channel, &news, out) : OK);
-            if (channel != NULL && out->len == before && rows_are_remote(rows) && ++silent == REMOTE_SILENT_NEWS) {
-                ctx->stream->more = true;
-                return OK;
-            }
-        }
-        if (list.len < NEWS_READ * sizeof(struct news)) {
+        struct channel_place *channel = find_channel(place, news->channel);
+        size_t before = out->len;
+        *at = news->change;
+        TRY(channel != NULL ? add_news(ctx, rows, place, channel, news, out) : OK);
+        if (channel != NULL && out->len == before && rows_are_remote(rows) && ++silent == REMOTE_SILENT_NEWS) {
+            ctx->stream->more = true;
             return OK;
         }
     }
-    ctx->stream->more = true;
+    *at = batch.reached;
+    ctx->stream->more |= batch.has_more;
     return OK;
 }
 

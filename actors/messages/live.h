@@ -19,8 +19,6 @@ enum err message_log_dropped(struct rows *rows, struct id *out) MUST_USE;
 struct news {
     struct id change, channel, message;
 };
-/* Appends the next rows of the log behind that id, as struct news. */
-enum err message_read_news(struct rows *rows, struct id behind, struct buf *out) MUST_USE;
 
 /* Appends the first part of the cursor of a stream that the caller would begin now. */
 enum err position_add_account(struct query_context *ctx, struct buf *out) MUST_USE;

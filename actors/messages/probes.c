@@ -3,7 +3,7 @@
 
 #include "actors/auth/auth.h"
 #include "actors/messages/inner.h"
-#include "actors/messages/live.h"
+#include "actors/messages/log_filter.h"
 #include "actors/messages/lost_position.h"
 
 enum err probe_roles(const struct probe *probe, const struct hint *hint)
@@ -51,31 +51,27 @@ enum err probe_wall(const struct probe *probe, const struct hint *hint)
 /* Reads at most as many bytes of messages as a stream sends at a time. */
 enum err probe_news(const struct probe *probe, const struct hint *hint)
 {
-    struct buf list = {0};
+    struct change_batch batch;
     size_t bytes = 0;
     uint64_t number;
-    enum err err = message_read_news(probe->rows, hint->from, &list);
-    for (size_t at = 0; err == OK && at < list.len && bytes < LIMIT_STREAM_BYTES; at += sizeof(struct news)) {
-        struct news news;
+    enum err err = log_filter_scan(probe->rows, hint->from, NULL, CHANGE_BATCH_MAX, &batch);
+    for (size_t i = 0; err == OK && i < batch.len && bytes < LIMIT_STREAM_BYTES; i++) {
+        const struct news news = batch.changes[i];
         struct bytes packed = BYTES_NONE;
-        memcpy(&news, list.ptr + at, sizeof news);
         struct id_pair key = id_pair(news.channel, news.message);
         err = id_eq(news.channel, hint->id) ? rows_get(probe->rows, TABLE_MESSAGE, id_pair_bytes(&key), &packed) : OK;
         err = err == ERR_NOT_FOUND ? OK : err;
         bytes += packed.len;
     }
-    buf_free(&list);
     return err == OK && bytes > 0 ? channel_rights_number(probe->rows, hint->id, &number) : err;
 }
 
 enum err probe_log_end(const struct probe *probe, const struct hint *hint)
 {
     struct id dropped, newest;
-    struct buf none = {0};
+    struct change_batch none;
     TRY(message_log_dropped(probe->rows, &dropped));
     TRY(message_log_newest(probe->rows, probe->partition, &newest));
     (void)position_is_lost(probe->rows, id_is_none(hint->from) ? newest : hint->from);
-    enum err err = message_read_news(probe->rows, newest, &none);
-    buf_free(&none);
-    return err;
+    return log_filter_scan(probe->rows, newest, NULL, 1, &none);
 }

@@ -2,6 +2,7 @@
 #include "actors/registry/probes.h"
 
 #include "actors/events/stream.h"
+#include "actors/messages/log_filter.h"
 #include "actors/messages/probes.h"
 #include "actors/moves/moves.h"
 #include "actors/queue/procedures/probes.h"
@@ -18,6 +19,8 @@ static enum err (*const probes[])(const struct probe *probe,
                                                               [PROBE_SCRIPT] = probe_script,
                                                               [PROBE_WALL] = probe_wall,
                                                               [PROBE_NEWS] = probe_news,
+                                                              [PROBE_LOG_FILTER] = probe_log_filter,
+                                                              [PROBE_CHANGE] = probe_change,
                                                               [PROBE_LOG_END] = probe_log_end,
                                                               [PROBE_EVENTS] = probe_events,
                                                               [PROBE_GROUP] = probe_group,

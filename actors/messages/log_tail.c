@@ -1,0 +1,327 @@
+/* The tails' channels and changes in memory. */
+#include "actors/messages/log_tail.h"
+
+#include <stdlib.h>
+
+#include "node/base/list.h"
+#include "node/base/map.h"
+
+struct tail_change {
+    struct list in_channel, in_worker;
+    struct tail_channel *channel;
+    struct id change, message;
+};
+
+struct tail_channel {
+    struct id id, start;
+    struct list link, changes;
+    struct partition_tail *tail;
+    uint64_t number; /* log_tails.follows when it was added */
+    bool was_read;   /* since the last expiry */
+};
+
+struct partition_tail {
+    struct list link;
+    struct log_tails *tails;
+    unsigned partition;
+    struct id end;        /* none until it has started */
+    struct list channels; /* by number */
+    size_t channels_len;
+    struct channel_filter filter;
+};
+
+struct log_tails {
+    struct list tails, changes;
+    struct map channels;
+    size_t changes_len;
+    uint64_t follows;
+    int64_t expired_ms;
+};
+
+static struct tail_channel *channel_at(struct list *link)
+{
+    return container_of(link, struct tail_channel, link);
+}
+
+static struct tail_change *change_at(struct list *link)
+{
+    return container_of(link, struct tail_change, in_channel);
+}
+
+static bool has_id(const void *item, const void *key)
+{
+    return id_eq(((const struct tail_channel *)item)->id, *(const struct id *)key);
+}
+
+static struct tail_channel *find_channel(const struct log_tails *tails, struct id id)
+{
+    return map_find(&tails->channels, map_hash(id_bytes(&id)), &id);
+}
+
+static void rebuild_filter(struct partition_tail *tail)
+{
+    channel_filter_init(&tail->filter, tail->channels_len);
+    list_each(link, &tail->channels)
+    {
+        channel_filter_add(&tail->filter, channel_at(link)->id);
+    }
+}
+
+/* ---- forgetting ---- */
+
+static void forget_change(struct log_tails *tails, struct tail_change *change)
+{
+    if (id_less(change->channel->start, change->change)) {
+        change->channel->start = change->change;
+    }
+    list_remove(&change->in_channel);
+    list_remove(&change->in_worker);
+    tails->changes_len--;
+    free(change);
+}
+
+static void forget_channel(struct log_tails *tails, struct tail_channel *channel)
+{
+    for (struct list *link = channel->changes.next, *next; link != &channel->changes; link = next) {
+        next = link->next;
+        forget_change(tails, change_at(link));
+    }
+    map_remove(&tails->channels, map_hash(id_bytes(&channel->id)), channel);
+    list_remove(&channel->link);
+    channel->tail->channels_len--;
+    free(channel);
+}
+
+static void sweep_tail(struct partition_tail *tail, bool keeps_read)
+{
+    for (struct list *link = tail->channels.next, *next; link != &tail->channels; link = next) {
+        struct tail_channel *channel = channel_at(link);
+        next = link->next;
+        if (keeps_read && channel->was_read) {
+            channel->was_read = false;
+        } else {
+            forget_channel(tail->tails, channel);
+        }
+    }
+    if (tail->channels_len > 0) {
+        rebuild_filter(tail);
+    } else {
+        list_remove(&tail->link);
+        free(tail);
+    }
+}
+
+static void sweep(struct log_tails *tails, bool keeps_read)
+{
+    for (struct list *link = tails->tails.next, *next; link != &tails->tails; link = next) {
+        next = link->next;
+        sweep_tail(container_of(link, struct partition_tail, link), keeps_read);
+    }
+}
+
+void log_tails_expire(struct log_tails *tails, int64_t now_ms)
+{
+    if (now_ms - tails->expired_ms >= TAIL_IDLE_MS) {
+        tails->expired_ms = now_ms;
+        sweep(tails, true);
+    }
+}
+
+void log_tails_clear(struct log_tails *tails)
+{
+    sweep(tails, false);
+}
+
+struct log_tails *log_tails_new(void)
+{
+    struct log_tails *tails = mem_zalloc(sizeof *tails);
+    list_init(&tails->tails);
+    list_init(&tails->changes);
+    map_init(&tails->channels, has_id);
+    return tails;
+}
+
+void log_tails_free(struct log_tails *tails)
+{
+    log_tails_clear(tails);
+    map_close(&tails->channels);
+    free(tails);
+}
+
+/* ---- following ---- */
+
+static struct partition_tail *open_tail(struct log_tails *tails, unsigned partition)
+{
+    list_each(link, &tails->tails)
+    {
+        struct partition_tail *tail = container_of(link, struct partition_tail, link);
+        if (tail->partition == partition) {
+            return tail;
+        }
+    }
+    struct partition_tail *tail = mem_zalloc(sizeof *tail);
+    tail->tails = tails;
+    tail->partition = partition;
+    list_init(&tail->channels);
+    list_add_tail(&tails->tails, &tail->link);
+    return tail;
+}
+
+static struct tail_channel *add_channel(struct log_tails *tails, struct id id)
+{
+    struct partition_tail *tail = open_tail(tails, id_partition(id));
+    struct tail_channel *channel = mem_alloc(sizeof *channel);
+    *channel = (struct tail_channel){.id = id, .start = tail->end, .tail = tail, .number = ++tails->follows};
+    list_init(&channel->changes);
+    list_add_tail(&tail->channels, &channel->link);
+    map_add(&tails->channels, map_hash(id_bytes(&id)), channel);
+    if (channel_filter_size(++tail->channels_len) == tail->filter.len) {
+        channel_filter_add(&tail->filter, id);
+    } else {
+        rebuild_filter(tail);
+    }
+    return channel;
+}
+
+bool partition_tail_follow(struct log_tails *tails, const struct id *channels, size_t len, struct tail_listener *out)
+{
+    CHECK(len > 0 && len <= LIMIT_LIVE_CHANNELS);
+    for (size_t i = 0; i < len; i++) {
+        struct tail_channel *channel = find_channel(tails, channels[i]);
+        if (channel == NULL && tails->channels.len == TAIL_CHANNELS_MAX) {
+            return false;
+        }
+        out->channels[i] = channel != NULL ? channel : add_channel(tails, channels[i]);
+        out->channels[i]->was_read = true;
+    }
+    out->len = len;
+    out->tail = out->channels[0]->tail;
+    return true;
+}
+
+/* ---- extending ---- */
+
+/* The channels that were followed after `follows` were not scanned, so they start at the new end. */
+static void move_end(struct partition_tail *tail, struct id end, uint64_t follows)
+{
+    tail->end = end;
+    for (struct list *link = tail->channels.prev; link != &tail->channels && channel_at(link)->number > follows;
+         link = link->prev) {
+        channel_at(link)->start = end;
+    }
+}
+
+void partition_tail_start(struct partition_tail *tail, struct id newest)
+{
+    if (id_is_none(tail->end)) {
+        move_end(tail, newest, 0);
+    }
+}
+
+void partition_tail_plan(const struct partition_tail *tail, struct tail_scan *out)
+{
+    *out = (struct tail_scan){tail->end, tail->tails->follows, tail->channels_len, tail->filter};
+}
+
+static void add_change(struct log_tails *tails, struct tail_channel *channel, const struct news *news)
+{
+    if (tails->changes_len == TAIL_CHANGES_MAX) {
+        forget_change(tails, container_of(list_pop(&tails->changes), struct tail_change, in_worker));
+    }
+    struct tail_change *change = mem_alloc(sizeof *change);
+    *change = (struct tail_change){.channel = channel, .change = news->change, .message = news->message};
+    list_add_tail(&channel->changes, &change->in_channel);
+    list_add_tail(&tails->changes, &change->in_worker);
+    tails->changes_len++;
+}
+
+/* A scan for a tail that has expired since knows none of the present channels, so move_end restarts them all. */
+void partition_tail_extend(struct partition_tail *tail, const struct tail_scan *scan, const struct change_batch *batch)
+{
+    if (!id_less(tail->end, batch->reached)) {
+        return;
+    }
+    for (size_t i = 0; i < batch->len; i++) {
+        const struct news *news = &batch->changes[i];
+        struct tail_channel *channel = find_channel(tail->tails, news->channel);
+        if (channel != NULL && id_less(tail->end, news->change)) {
+            add_change(tail->tails, channel, news);
+        }
+    }
+    move_end(tail, batch->reached, scan->follows);
+}
+
+/* ---- reading ---- */
+
+struct id partition_tail_end(const struct partition_tail *tail)
+{
+    return tail->end;
+}
+
+bool partition_tail_covers(const struct tail_listener *listener, struct id after)
+{
+    for (size_t i = 0; i < listener->len; i++) {
+        if (id_less(after, listener->channels[i]->start)) {
+            return false;
+        }
+    }
+    return !id_is_none(listener->tail->end);
+}
+
+/* Searches from the end, where most listeners are. NULL: there is none. */
+static struct tail_change *first_after(struct tail_channel *channel, struct id after)
+{
+    struct tail_change *first = NULL;
+    for (struct list *link = channel->changes.prev;
+         link != &channel->changes && id_less(after, change_at(link)->change); link = link->prev) {
+        first = change_at(link);
+    }
+    return first;
+}
+
+/* One step of a k-way merge: returns the oldest of the channels' next changes, and moves on in its channel. */
+static const struct tail_change *take_oldest(struct tail_change **next, size_t *len)
+{
+    size_t oldest = 0;
+    for (size_t i = 1; i < *len; i++) {
+        if (id_less(next[i]->change, next[oldest]->change)) {
+            oldest = i;
+        }
+    }
+    const struct tail_change *taken = next[oldest];
+    bool is_last = taken->in_channel.next == &taken->channel->changes;
+    next[oldest] = is_last ? next[--*len] : change_at(taken->in_channel.next);
+    return taken;
+}
+
+void partition_tail_collect(const struct tail_listener *listener, struct id after, struct id until,
+                            struct change_batch *out)
+{
+    struct tail_change *next[LIMIT_LIVE_CHANNELS];
+    size_t len = 0;
+    change_batch_init(out, after);
+    if (!id_less(after, until)) {
+        return;
+    }
+    for (size_t i = 0; i < listener->len; i++) {
+        struct tail_change *first = first_after(listener->channels[i], after);
+        if (first != NULL) {
+            next[len++] = first;
+        }
+    }
+    while (len > 0) {
+        const struct tail_change *change = take_oldest(next, &len);
+        if (id_less(until, change->change)) {
+            break;
+        }
+        if (out->len == CHANGE_BATCH_MAX) {
+            out->has_more = true;
+            return;
+        }
+        if (id_less(out->reached, change->change)) { /* a listener may name a channel twice */
+            out->changes[out->len++] = (struct news){change->change, change->channel->id, change->message};
+            out->reached = change->change;
+        }
+    }
+    out->reached = until;
+}
