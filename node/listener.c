@@ -34,7 +34,7 @@ static void take_notice(struct partition *partition, const struct notice *notice
     case NOTICE_DATES: clocks_notice(node, notice->payload); return;
     case NOTICE_MEMBERS: upgrade_notice(node, notice->payload); return;
     case NOTICE_TOUCHED:
-        watch_notice(node, notice->payload);
+        watch_notice(node, partition->number, notice->payload);
         remote_watch_notice(node, partition->number, notice->payload);
         return;
     case NOTICE_NONE: return;

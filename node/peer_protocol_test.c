@@ -3,6 +3,7 @@
  * tests/fixtures/peers/protocol-N.txt. With --write it creates that file for a new version. */
 #include <sodium.h>
 
+#include "actors/messages/log_filter.h"
 #include "cluster/wire.h"
 #include "node/backup/backup_messages.h"
 #include "node/exec/balancing/handover.h"
@@ -366,6 +367,18 @@ static void describe_fetched(struct buf *out)
     add_example(out, "records", &records);
 }
 
+/* With the scan of the message log that follows a touch of a channel. */
+static void describe_touched(struct buf *out)
+{
+    extern const struct field *const peer_table_log_scan;
+    struct channel_filter filter;
+    struct buf bits = {0};
+    channel_filter_of(&filter, &(struct id){{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}}, 1);
+    buf_add(&bits, filter.bits, filter.len);
+    add_example(out, "filter of a channel", &bits);
+    add_table(out, "log scan", peer_table_log_scan);
+}
+
 static void describe_subscribe(struct buf *out)
 {
     static struct node node = {.cluster_id = {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}}};
@@ -452,7 +465,7 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_FETCH, fetch_request_fields, describe_fetch),
         ENTRY(PEER_FETCHED, fetch_response_fields, describe_fetched),
         ENTRY(PEER_SUBSCRIBE, subscribe_body_fields, describe_subscribe),
-        ENTRY(PEER_TOUCHED, touched_body_fields, NULL),
+        ENTRY(PEER_TOUCHED, touched_body_fields, describe_touched),
         ENTRY(PEER_QUERY, handover_request_fields, NULL),
         ENTRY(PEER_QUERY_REPLY, handover_response_fields, NULL),
         ENTRY(PEER_QUERY_LOAD, peer_table_load, NULL),

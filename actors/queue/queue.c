@@ -463,7 +463,7 @@ static const struct op ops[] = {
     {QUEUE_SUBSCRIBE, OP_STREAM, OP_DELIVERS, ROLE_USER, 200, "stream_messages", METHOD_GET, GROUP "/stream",
      "Subscribe to messages (text/event-stream)", IN(subscribe_in_fields, subscribe_in),
      .state_size = sizeof(struct subscribe_state), .steps = subscribe_steps, .watches = subscribe_watches,
-     .left = QUEUE_LEFT, .scope = NEEDS_THIS_TOPIC_READ},
+     .line = subscribe_line, .left = QUEUE_LEFT, .scope = NEEDS_THIS_TOPIC_READ},
     {QUEUE_WEBHOOK_PUT, OP_PROCEDURE, OP_TAGGED | OP_SECRET, ROLE_USER, 200, "put_webhook", METHOD_PUT,
      GROUP "/webhook", "Create or update a consumer group's webhook", IN(webhook_in_fields, webhook_in),
      .state_size = sizeof(struct webhook_state), .out = webhook_fields, .also = 201, .steps = put_webhook_steps,

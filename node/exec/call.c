@@ -666,7 +666,7 @@ static void service_watch(struct procedure *procedure, struct id id)
 
 static void service_stand_in_line(struct procedure *procedure, struct bytes line)
 {
-    wait_stand_in_line(&call_of(procedure)->wait, line);
+    wait_stand_in_line(&call_of(procedure)->wait, arena_copy(procedure->arena, line));
 }
 
 static void service_wait(struct procedure *procedure, int64_t wait_ms)
@@ -712,6 +712,7 @@ static void wait_over(struct wait *wait)
         return;
     }
     note_wait(call);
+    wait_resume(wait);
     resume(call, OK);
 }
 
@@ -719,12 +720,14 @@ static void wait_over(struct wait *wait)
 static bool begin_wait(struct call *call)
 {
     bool again = call->procedure.draining;
+    wait_rest(&call->wait);
     note_wait(call);
     if (call->procedure.draining && again) {
         finish(call, ERR_SHUTTING_DOWN);
         return true;
     }
     if (call->procedure.draining || call->procedure.woken || call->wait_ms <= 0) {
+        wait_resume(&call->wait);
         return false;
     }
     admission_end(&call->delivery);

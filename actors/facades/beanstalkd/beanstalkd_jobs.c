@@ -5,6 +5,7 @@
 #include "actors/queue/interface/topic_creators.h"
 #include "actors/queue/interface/tube_jobs.h"
 #include "actors/services/leaders.h"
+#include "actors/services/lines.h"
 
 enum { DUE_MS = 500, DUE_LOOK_MS = 10, DUE_LOOKS = 1000 };
 /* beanstalkd's second, and what the clock of the node that leased the job may be ahead of this one's. */
@@ -219,6 +220,23 @@ const struct step tube_put_steps[] = {
 
 enum { RESERVE_BEGIN, RESERVE_CHECK, RESERVE_DELIVER, RESERVE_WAIT, RESERVE_WAITED };
 
+static size_t tried_bit(const struct procedure *p, size_t tube, unsigned shard)
+{
+    return tube * p->partitions + shard;
+}
+
+static size_t tried_bytes(struct procedure *p)
+{
+    return tried_bit(p, tube_input(p)->session->watched_len, 0) / 8 + 1;
+}
+
+static bool was_tried(const struct procedure *p, size_t tube, unsigned shard)
+{
+    const struct tube_state *st = p->state;
+    const size_t bit = tried_bit(p, tube, shard);
+    return (st->tried[bit / 8] >> bit % 8 & 1) != 0;
+}
+
 static enum err reserve_begin(struct procedure *p)
 {
     const struct tube_in *in = tube_input(p);
@@ -229,10 +247,11 @@ static enum err reserve_begin(struct procedure *p)
         return tube_say(p, "OUT_OF_MEMORY\r\n");
     }
     st->until_ms = timed ? p->now_ms + (int64_t)in->command.timeout_s * 1000 : INT64_MAX;
-    st->tried = arena_zalloc(p->arena, in->session->watched_len);
+    st->tried = arena_zalloc(p->arena, tried_bytes(p));
     bool waits = !timed || in->command.timeout_s > 0;
     for (size_t i = 0; i < in->session->watched_len && waits; i++) {
         procedure_watch(p, topic_watch_id(tube_text(&in->session->watched[i])));
+        procedure_stand_in_line(p, bytes_str(tube_group));
     }
     return OK;
 }
@@ -285,6 +304,7 @@ static enum err open_watched(struct procedure *p, size_t at, unsigned shard, str
     struct bytes name = tube_text(&session->watched[at]);
     unsigned partition = (partition_of_name(name, p->partitions) - 1 + shard) % p->partitions + 1;
     if ((shard > 0 || session->watched_len > 1) && procedure_is_down(p, partition)) {
+        ((struct tube_state *)p->state)->skipped |= stream_partition_bit(partition);
         return ERR_NOT_FOUND;
     }
     return tube_shard_open(p, name, shard, out);
@@ -293,7 +313,9 @@ static enum err open_watched(struct procedure *p, size_t at, unsigned shard, str
 static enum err look_at_tube(struct procedure *p, size_t at, struct best *best)
 {
     struct tube_shard shard;
+    const struct tube_state *st = p->state;
     unsigned shards = 1;
+    uint64_t ready = 0;
     for (unsigned i = 0; i < shards; i++) {
         enum err err = open_watched(p, at, i, &shard);
         if (err == ERR_NOT_FOUND) {
@@ -301,7 +323,13 @@ static enum err look_at_tube(struct procedure *p, size_t at, struct best *best)
         }
         TRY(err);
         shards = (unsigned)shard.topic.partitions;
-        TRY(compare(p, at, i, &shard, best));
+        if (!was_tried(p, at, i) && has_ready(p, &shard)) {
+            ready += queue_group_deliverable(&shard.state, &shard.group.state);
+            TRY(compare(p, at, i, &shard, best));
+        }
+    }
+    if (st->woken && ready > 1) {
+        line_demand(p, topic_watch_id(tube_text(&tube_input(p)->session->watched[at])), ready);
     }
     return OK;
 }
@@ -337,7 +365,7 @@ static enum err reserve_check(struct procedure *p)
         return look_fresh(p); /* a more urgent one may not be known here yet */
     }
     for (size_t i = 0; i < session->watched_len; i++) {
-        TRY(st->tried[i] != 0 ? OK : look_at_tube(p, i, &best));
+        TRY(look_at_tube(p, i, &best));
     }
     if (!best.is && !st->fresh) {
         return look_fresh(p);
@@ -346,7 +374,7 @@ static enum err reserve_check(struct procedure *p)
         procedure_goto(p, RESERVE_WAIT);
         return OK;
     }
-    st->best = best.at;
+    st->best = tried_bit(p, best.at, best.shard);
     TRY(topic_locate(p, &st->handle, tube_text(&session->watched[best.at])));
     st->handle.shards = best.shards;
     const struct receive_request request = {.handle = &st->handle,
@@ -364,7 +392,7 @@ static enum err reserve_deliver(struct procedure *p)
     struct tube_state *st = p->state;
     bool refused = p->err == ERR_NOT_FOUND || p->err == ERR_FORBIDDEN || p->err == ERR_LIMIT_REACHED;
     TRY(refused ? OK : p->err);
-    st->tried[st->best] = queue_lease_is_empty(&st->receive.lease);
+    st->tried[st->best / 8] |= (uint8_t)(queue_lease_is_empty(&st->receive.lease) << st->best % 8);
     enum err err = tube_deliver(p, &st->receive.lease);
     if (err == ERR_NOT_FOUND) {
         procedure_goto(p, RESERVE_CHECK);
@@ -404,7 +432,6 @@ static enum err look_for_due(const struct procedure *p, const struct tube_shard 
 static enum err is_any_due(struct procedure *p, bool *out)
 {
     const struct tube_session *session = tube_input(p)->session;
-    const struct tube_state *st = p->state;
     unsigned looks = 0;
     *out = false;
     for (size_t i = 0; i < session->watched_len && !*out; i++) {
@@ -415,7 +442,7 @@ static enum err is_any_due(struct procedure *p, bool *out)
             if (err == OK) {
                 shards = (unsigned)shard.topic.partitions;
                 /* The rows may be newer than those of the step before: what was due is ready now. */
-                *out = st->tried[i] == 0 && has_ready(p, &shard);
+                *out = !was_tried(p, i, which) && has_ready(p, &shard);
                 err = look_for_due(p, &shard, &looks, out);
             }
             TRY(err == ERR_NOT_FOUND ? OK : err);
@@ -443,6 +470,7 @@ static enum err reserve_wait(struct procedure *p)
     until = soon < until ? soon : until;
     until = p->now_ms + CHECK_MS < until ? p->now_ms + CHECK_MS : until;
     in->host->waits(in->host, in->session, true);
+    line_report_empty(p, (struct line_report){.unchecked = st->skipped});
     procedure_wait(p, until - p->now_ms);
     return OK;
 }
@@ -452,7 +480,8 @@ static enum err reserve_waited(struct procedure *p)
     const struct tube_in *in = tube_input(p);
     struct tube_state *st = p->state;
     in->host->waits(in->host, in->session, false);
-    memset(st->tried, 0, in->session->watched_len);
+    memset(st->tried, 0, tried_bytes(p));
+    st->skipped = 0;
     st->fresh = st->woken = p->woken; /* what rang is here already */
     st->reads = 0;
     procedure_goto(p, p->draining ? RESERVE_WAIT : RESERVE_CHECK);

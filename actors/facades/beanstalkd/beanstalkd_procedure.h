@@ -40,8 +40,9 @@ struct tube_state {
     uint64_t ordinal; /* of the topic in the partition at hand */
     struct held_job *job;
     struct receipt *receipts; /* of the jobs that are given back in one command */
-    uint8_t *tried;           /* reserve: watched tubes that had nothing in this round */
-    size_t best;              /* which of them is asked */
+    uint8_t *tried;           /* reserve: a bit for each shard of each tube that had nothing in this round */
+    uint64_t skipped;         /* reserve: partitions that were down in this round */
+    size_t best;              /* the bit in `tried` of the shard that is asked */
     size_t reads;             /* of them, whose partitions were read anew */
     bool fresh, woken, wide;
     struct job_name name;

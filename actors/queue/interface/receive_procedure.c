@@ -1,6 +1,8 @@
 /* Receiving: the sub-procedure that looks for messages, sends DO_RECEIVE, and waits. It may acknowledge first. */
 #include "actors/queue/interface/receive_procedure.h"
 
+#include <sys/param.h>
+
 #include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/control/consumers.h"
@@ -9,6 +11,7 @@
 #include "actors/queue/limits.h"
 #include "actors/services/known_topics.h"
 #include "actors/services/leaders.h"
+#include "actors/services/lines.h"
 
 enum {
     RECEIVE_BEGIN,
@@ -102,7 +105,7 @@ static enum err receive_begin(struct procedure *p)
         procedure_watch(p, topic_watch_id(request->handle->name));
     }
     if (request->wait_ms > 0) {
-        procedure_stand_in_line(p, request->group);
+        st->skipped = queue_skipped_partitions(p, request->handle);
     }
     procedure_goto(p, request->acks != NULL ? RECEIVE_ACK : RECEIVE_CHECK);
     return OK;
@@ -171,21 +174,60 @@ static enum err receive_ask(struct procedure *p)
     return OK;
 }
 
-/* Is there anything to get in a shard, as far as this replica knows? A group that is not there is to be made. */
-static enum err shard_may_have(struct procedure *p, const struct topic_handle *handle, unsigned shard,
-                               struct bytes group, bool *out)
+/* How many messages a shard may deliver, as far as this replica knows. Without the group or the topic it is UINT32_MAX:
+ * a command must create the one, or report the other. */
+static enum err count_ready(struct procedure *p, const struct topic_handle *handle, unsigned shard, struct bytes group,
+                            uint64_t *out)
 {
     struct topic_state state;
     struct queue_group_state found;
     uint64_t tid;
     uint32_t gid;
+    *out = 0;
     if (topic_skips(p, handle, shard)) {
-        *out = false;
         return OK;
     }
     enum err err = look_at_group(p, handle, shard, group, 0, &tid, &gid, &state, &found);
-    *out = err != OK || (throttle_is_open(&found, p->now_ms) && queue_group_deliverable(&state, &found) > 0);
+    if (err != OK) {
+        *out = UINT32_MAX;
+    } else if (throttle_is_open(&found, p->now_ms)) {
+        const uint64_t allowance = found.control.version == 0 ? UINT64_MAX : throttle_allowance(&found, p->now_ms);
+        *out = MIN(queue_group_deliverable(&state, &found), allowance);
+    }
     return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static uint64_t shard_bit(const struct procedure *p, const struct topic_handle *handle, unsigned shard)
+{
+    return stream_partition_bit(topic_partition(p, handle, shard));
+}
+
+enum err queue_check_turn(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint32_t max,
+                          bool *out_has_any)
+{
+    const uint64_t partitions = line_get_turn(p).partitions;
+    uint64_t batches = 0;
+    for (unsigned shard = 0; shard < handle->shards; shard++) {
+        uint64_t ready = 0;
+        TRY((partitions & shard_bit(p, handle, shard)) == 0 ? OK : count_ready(p, handle, shard, group, &ready));
+        batches += (ready + max - 1) / max;
+    }
+    if (batches > 1) {
+        line_demand(p, topic_watch_id(handle->name), batches);
+    }
+    *out_has_any = batches > 0;
+    return OK;
+}
+
+uint64_t queue_skipped_partitions(struct procedure *p, const struct topic_handle *handle)
+{
+    uint64_t skipped = 0;
+    for (unsigned shard = 1; shard < handle->shards; shard++) {
+        if (topic_skips(p, handle, shard)) {
+            skipped |= shard_bit(p, handle, shard);
+        }
+    }
+    return skipped;
 }
 
 enum err queue_in_flight(struct procedure *p, const struct topic_handle *handle, unsigned shard, struct bytes group,
@@ -214,7 +256,13 @@ static enum err should_ask(struct procedure *p, unsigned shard, bool *out)
     struct queue_group_state found;
     uint64_t tid;
     uint32_t gid;
-    TRY(shard_may_have(p, st->request.handle, shard, st->request.group, out));
+    uint64_t ready;
+    if ((st->partitions & shard_bit(p, st->request.handle, shard)) == 0) {
+        *out = false;
+        return OK;
+    }
+    TRY(count_ready(p, st->request.handle, shard, st->request.group, &ready));
+    *out = ready > 0;
     if (!*out && is_repeatable(&st->request)) {
         uint64_t held;
         TRY(queue_in_flight(p, st->request.handle, shard, st->request.group, consumer_of(&st->request), &held));
@@ -239,8 +287,9 @@ static enum err begin_round(struct procedure *p)
 {
     struct queue_receive *st = p->state;
     st->max = st->request.max;
-    TRY(is_repeatable(&st->request) ? OK
-                                    : shard_choose(p, st->request.handle, st->request.group, &st->first, &st->max));
+    TRY(is_repeatable(&st->request)
+            ? OK
+            : shard_choose(p, st->request.handle, st->request.group, st->partitions, &st->first, &st->max));
     st->shard = st->first;
     return OK;
 }
@@ -371,6 +420,35 @@ static enum err receive_got(struct procedure *p)
     return take_lease(p);
 }
 
+/* The line's name has all that decides which messages a receive can get. */
+static void stand_in_line(struct procedure *p, const struct receive_request *request)
+{
+    const uint64_t traits[] = {(uint64_t)request->handle->topic.tid, request->handle->shards, request->options,
+                               request->retry_wait_ms, consumer_of(request)};
+    struct buf name = {0};
+    buf_add(&name, traits, sizeof traits);
+    buf_add_bytes(&name, request->group);
+    procedure_stand_in_line(p, buf_bytes(&name));
+    buf_free(&name);
+}
+
+static enum err await_messages(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    if (st->request.wait_ms == 0 || st->until_ms <= p->now_ms || p->draining) {
+        return procedure_done(p);
+    }
+    if (!st->has_line) {
+        st->has_line = true;
+        stand_in_line(p, &st->request);
+    }
+    st->skipped |= queue_skipped_partitions(p, st->request.handle);
+    line_report_empty(p, (struct line_report){.unchecked = st->skipped, .accepts_foretelling = true});
+    procedure_wait(p, st->until_ms - p->now_ms);
+    procedure_goto(p, RECEIVE_WAITED);
+    return OK;
+}
+
 /* This shard has nothing: the next one, or, after all of them, whatever comes within the time. */
 static enum err receive_next(struct procedure *p)
 {
@@ -383,11 +461,7 @@ static enum err receive_next(struct procedure *p)
         procedure_goto(p, st->request.search == SEARCH_REPLICA ? RECEIVE_SCAN : RECEIVE_CHECK);
         return OK;
     }
-    if (st->request.wait_ms == 0 || st->until_ms <= p->now_ms || p->draining) {
-        return procedure_done(p);
-    }
-    procedure_wait(p, st->until_ms - p->now_ms);
-    return OK;
+    return await_messages(p);
 }
 
 static enum err receive_waited(struct procedure *p)
@@ -397,17 +471,26 @@ static enum err receive_waited(struct procedure *p)
     if (p->draining || (!p->woken && p->foretold == 0)) {
         return procedure_done(p);
     }
-    procedure_goto(p, RECEIVE_CHECK);
-    if (p->woken && st->request.handle->is_watched && st->request.handle->shards == 1) {
-        procedure_goto(p, RECEIVE_ASK); /* to look at remote rows first would cost a round trip more */
-    }
-    for (unsigned shard = 0; shard < st->request.handle->shards && p->foretold != 0; shard++) {
-        if (topic_partition(p, st->request.handle, shard) == p->foretold) { /* no replica shows the message yet */
+    const struct topic_handle *handle = st->request.handle;
+    const struct line_turn turn = line_get_turn(p);
+    st->partitions = turn.partitions;
+    st->skipped = queue_skipped_partitions(p, handle);
+    procedure_goto(p, RECEIVE_ASK);
+    for (unsigned shard = 0; shard < handle->shards && p->foretold != 0; shard++) {
+        if (topic_partition(p, handle, shard) == p->foretold) { /* no replica shows the message yet */
             st->shard = st->first = shard;
-            procedure_goto(p, RECEIVE_ASK);
+            return OK;
         }
     }
-    return OK;
+    if (p->woken && handle->is_watched && handle->shards == 1 && turn.cause != LINE_PASSED) {
+        return OK; /* to look at remote rows first would cost a round trip more */
+    }
+    bool has_any = true;
+    if (turn.cause != LINE_NO_TURN && !is_repeatable(&st->request)) {
+        TRY(queue_check_turn(p, handle, st->request.group, st->request.max, &has_any));
+    }
+    procedure_goto(p, RECEIVE_CHECK);
+    return has_any ? OK : await_messages(p);
 }
 
 /* ---- acknowledging the previous batch ---- */
@@ -497,6 +580,7 @@ enum err queue_receive(struct procedure *p, struct queue_receive *receive, const
                                       .request = *request,
                                       .shard = shard,
                                       .first = shard,
+                                      .partitions = UINT64_MAX,
                                       .woken = request->was_woken};
     if (p->known < JOB_CONTROL_SINCE) { /* the name is ignored until then: it is no reason to refuse a receive */
         receive->request.consumer_name = BYTES_NONE;

@@ -51,6 +51,9 @@ struct queue_receive {
     unsigned tries;
     uint32_t max; /* from shard_choose; 0: the request's */
     int64_t until_ms;
+    uint64_t partitions; /* that this round checks (struct line_turn) */
+    uint64_t skipped;    /* those that were down when it began */
+    bool has_line;
     bool woken;    /* it has waited */
     bool read_all; /* all partitions were read behind one barrier, because some shards are remote */
 };
@@ -70,5 +73,11 @@ enum err queue_receive(struct procedure *p, struct queue_receive *receive,
 /* How many unsettled messages a subscriber has in a shard, as far as this replica knows; 0 if the shard is skipped. */
 enum err queue_in_flight(struct procedure *p, const struct topic_handle *handle, unsigned shard, struct bytes group,
                          uint64_t subscriber, uint64_t *out) MUST_USE;
+/* For a consumer with a turn in its line: whether the turn's shards may have messages. If they have more than one batch
+ * of `max`, further consumers are woken. */
+enum err queue_check_turn(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint32_t max,
+                          bool *out_has_any) MUST_USE;
+/* The partitions of the shards that consumers do without (topic_skips), for struct line_report. */
+uint64_t queue_skipped_partitions(struct procedure *p, const struct topic_handle *handle);
 
 #endif

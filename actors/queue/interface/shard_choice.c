@@ -49,6 +49,7 @@ enum err shard_offer_find(struct command_context *reader, struct bytes topic, st
 struct shard_comparison {
     unsigned first;    /* it wins among equals, then those after it */
     bool reads_remote; /* the home is read in any case, since its settings were */
+    uint64_t ignored;  /* partitions */
     /* The results. */
     unsigned best;
     unsigned rivals;         /* shards that offer a message */
@@ -70,7 +71,7 @@ static enum err compare(struct procedure *p, const struct topic_handle *handle, 
         const unsigned shard = (result->first + i) % handle->shards, partition = topic_partition(p, handle, shard);
         struct shard_offer *offer = &result->last;
         *offer = (struct shard_offer){0};
-        if (procedure_is_unreachable(p, partition)) {
+        if ((result->ignored & stream_partition_bit(partition)) != 0 || procedure_is_unreachable(p, partition)) {
             continue;
         }
         struct arena scratch = {0}; /* a long poll compares again each time it is woken */
@@ -97,10 +98,10 @@ static enum err compare(struct procedure *p, const struct topic_handle *handle, 
     return OK;
 }
 
-enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, unsigned *shard,
-                      uint32_t *max)
+enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint64_t partitions,
+                      unsigned *shard, uint32_t *max)
 {
-    struct shard_comparison result = {.first = *shard, .reads_remote = true};
+    struct shard_comparison result = {.first = *shard, .reads_remote = true, .ignored = ~partitions};
     TRY(compare(p, handle, group, &result));
     if (result.all.orders_by_load && result.rivals > 1) {
         *max = (*max + result.rivals - 1) / result.rivals;

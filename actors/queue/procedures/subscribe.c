@@ -2,14 +2,22 @@
  * acknowledging them (POST …/ack) makes room for the next. */
 #include "actors/queue/procedures/subscribe.h"
 
+#include <sys/param.h>
+
 #include "actors/hint.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
+#include "actors/services/lines.h"
 
 bool subscribe_watches(const void *in, size_t n, struct id *out)
 {
     *out = topic_watch_id(((const struct subscribe_in *)in)->topic);
     return n == 0;
+}
+
+struct bytes subscribe_line(const void *in)
+{
+    return ((const struct subscribe_in *)in)->group;
 }
 
 enum { SUBSCRIBE_FIND, SUBSCRIBE_BEGIN, SUBSCRIBE_RECEIVE, SUBSCRIBE_DELIVER };
@@ -34,6 +42,14 @@ static enum err subscribe_find(struct procedure *p)
     return topic_open(p, &st->handle, USE_CONSUME, TOPIC_ACCEPT);
 }
 
+static enum err end_empty(struct procedure *p)
+{
+    const struct subscribe_state *st = p->state;
+    line_report_empty(p, (struct line_report){.unchecked = st->skipped | queue_skipped_partitions(p, &st->handle)});
+    return procedure_done(p);
+}
+
+/* Counting the credit reads all shards, so a turn for some of them first checks those. */
 static enum err subscribe_begin(struct procedure *p)
 {
     const struct subscribe_in *in = p->in;
@@ -42,6 +58,14 @@ static enum err subscribe_begin(struct procedure *p)
         return ERR_NOT_FOUND;
     }
     TRY(id_is_none(p->caller.account) ? ERR_UNAUTHORIZED : OK);
+    st->skipped = queue_skipped_partitions(p, &st->handle);
+    if (st->handle.shards > 1 && line_get_turn(p).partitions != UINT64_MAX) {
+        bool has_any;
+        TRY(queue_check_turn(p, &st->handle, in->group, LIMIT_RECEIVE, &has_any));
+        if (!has_any) {
+            return end_empty(p);
+        }
+    }
     if (p->stream != 0 && topic_is_spread(p, &st->handle)) {
         procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     }
@@ -70,12 +94,19 @@ static enum err subscribe_receive(struct procedure *p)
     uint64_t left;
     TRY(credit_left(p, &left));
     if (left == 0) {
+        line_report_blocked(p);
         return procedure_done(p);
+    }
+    const uint32_t max = (uint32_t)MIN(left, LIMIT_RECEIVE);
+    bool has_any = true;
+    TRY(line_get_turn(p).cause == LINE_NO_TURN ? OK : queue_check_turn(p, &st->handle, in->group, max, &has_any));
+    if (!has_any) {
+        return end_empty(p);
     }
     bool given = FIELD_HAS(subscribe_in_fields, in, struct subscribe_in, visibility_ms);
     const struct receive_request request = {.handle = &st->handle,
                                             .group = in->group,
-                                            .max = left > LIMIT_RECEIVE ? LIMIT_RECEIVE : (uint32_t)left,
+                                            .max = max,
                                             .visibility_ms = given ? in->visibility_ms : VISIBILITY_OF_TOPIC,
                                             .search = SEARCH_REPLICA,
                                             .subscriber = p->stream};
@@ -87,6 +118,9 @@ static enum err subscribe_deliver(struct procedure *p)
     const struct subscribe_state *st = p->state;
     if (st->receive.has_given_up) {
         return ERR_OVERLOADED; /* it goes on in a moment */
+    }
+    if (queue_lease_is_empty(&st->receive.lease)) {
+        return end_empty(p);
     }
     return json_delivery(p, &st->receive.lease, DELIVER_EVENTS, &p->reply->body);
 }

@@ -1,5 +1,6 @@
 #include "actors/queue/rows/delivery.h"
 
+#include "actors/services/lines.h"
 struct head {
     uint64_t consumer;
     int64_t next;
@@ -279,7 +280,10 @@ static enum err count_for_consumer(struct queue *queue, const struct queue_group
         flying &= value.len > 0 && value.ptr[0] != 0 ? ~CONSUMER_ALONE : UINT64_MAX;
         TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&each)));
     }
-    queue->touched = queue->touched || by < 0; /* what a consumer gives back is credit for more */
+    queue->touched = queue->touched || by < 0;   /* what a consumer gives back is credit for more */
+    if (by < 0 && delivery->consumer % 2 == 1) { /* a stream */
+        context_touch(queue->ctx, line_unblock_id(delivery->consumer));
+    }
     return flying == 0 ? rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key))
                        : rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&flying, sizeof flying));
 }

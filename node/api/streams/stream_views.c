@@ -14,6 +14,7 @@ struct view_generation {
     struct stream_views *shared;
     struct node_worker *worker;
     struct views *views;
+    struct buf tail_scans;
     unsigned refs;
     struct list waiting; /* struct view_reader */
     struct view_generation *next_missing;
@@ -26,6 +27,7 @@ static void release(struct view_generation *generation)
 {
     if (generation != NULL && --generation->refs == 0) {
         views_free(generation->views);
+        buf_free(&generation->tail_scans);
         free(generation);
     }
 }
@@ -108,6 +110,11 @@ struct rows *stream_views_rows(void *data, unsigned partition)
         stream_views_renew(generation->shared); /* it has just become local, so no leader reports its commits */
     }
     return rows;
+}
+
+struct buf *stream_views_tail_scans(const struct view_reader *reader)
+{
+    return &reader->generation->tail_scans;
 }
 
 bool stream_views_end(struct view_reader *reader)

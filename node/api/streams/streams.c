@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "actors/features.h"
+#include "actors/messages/log_tail.h"
 #include "node/api/streams/stream_hub.h"
 #include "node/api/streams/stream_outage.h"
 #include "node/api/streams/stream_views.h"
@@ -11,7 +13,9 @@
 #include "node/core/damage.h"
 #include "node/core/revocations.h"
 #include "node/core/snapshot.h"
+#include "node/core/upgrade.h"
 #include "node/exec/call.h"
+#include "node/exec/reads/lines.h"
 #include "node/exec/reads/query.h"
 #include "node/partition/partition.h"
 #include "node/peers/peer_net.h"
@@ -38,6 +42,7 @@ struct streams {
     struct memo memo; /* of the snapshot, and of the views with this stamp */
     uint64_t memo_stamp;
     struct stream_views views;
+    struct log_tails *tails;
     struct buf place;    /* of the source that reads, as it was before */
     struct list outages; /* has struct stream_outage */
     uint64_t leaderless; /* partitions, as of this turn */
@@ -58,6 +63,7 @@ struct kept_input {
  * may be ten thousands of sources. */
 struct source_steps {
     struct stream_source *source;
+    struct line_member member;
     struct call call;
     struct arena arena;
 };
@@ -147,6 +153,19 @@ static void on_woken(struct watch *watch)
     source->again = source->calling;
     if (!source->calling) {
         wake(source);
+    }
+}
+
+static void on_turn(struct line_member *member)
+{
+    wake(container_of(member, struct source_steps, member)->source);
+}
+
+static void on_unblocked(struct watch *watch)
+{
+    const struct stream_source *source = container_of(watch, struct stream_source, watches);
+    if (source->steps->member.state != MEMBER_SLEEPING) {
+        on_woken(watch);
     }
 }
 
@@ -353,6 +372,9 @@ static void steps_free(struct source_steps *steps, bool calling)
     if (calling) {
         call_abandon(&steps->call);
     }
+    if (steps != NULL && steps->member.line != NULL) {
+        line_leave(&steps->member);
+    }
     if (steps != NULL) {
         arena_close(&steps->arena);
         free(steps);
@@ -499,6 +521,7 @@ static enum err read_events(struct stream_source *source, struct stream_memory *
     }
     if (source->reader.generation != NULL || fetches_are_possible(worker)) {
         stamp = stream_views_begin(worker, &streams->views, &source->reader);
+        memory->tail_scans = stream_views_tail_scans(&source->reader);
     }
     if (cold_begin(worker, &source->cold) || stamp != 0) {
         streams->place.len = 0;
@@ -551,6 +574,7 @@ static enum err read_on(struct stream_source *source)
     }
     streams->out.len = 0;
     struct stream_memory memory = {.place = &source->place, .memo = &streams->memo, .woken = source->woken};
+    memory.tails = streams->tails;
     memory.leaderless = streams->leaderless;
     memory.stale = streams->leaderless | stale_partitions(source);
     enum err err = read_events(source, &memory, room);
@@ -646,6 +670,12 @@ static void called(struct call *call)
         stream_claim_output(stream, out.len);
         write_events(source, buf_bytes(&out));
     }
+    struct line_member *member = &source->steps->member;
+    if (member->line != NULL) {
+        const enum line_outcome outcome = member->report.outcome;
+        source->again = outcome == LINE_UNKNOWN || (outcome == LINE_BLOCKED && source->again);
+        line_rest(member);
+    }
     if (out.len > 0 || source->again || err != OK) {
         has_news(source);
     }
@@ -653,6 +683,22 @@ static void called(struct call *call)
     if (flush(stream) && err == OK && may_go_on(stream)) {
         set_ready(stream);
     }
+}
+
+/* The line takes over the source's watch. Older leaders do not touch line_unblock_id, so this awaits the upgrade. */
+static void join_line(struct stream_source *source)
+{
+    struct node_worker *worker = source->stream->worker;
+    struct id id;
+    if (source->op->line == NULL || upgrade_version(worker->node) < QUERY_PARTS_SINCE) {
+        return;
+    }
+    CHECK(source->watches_len == 1 && watched_id(source->stream, source->op, source->in.value, 0, &id));
+    source->steps->member.wake = on_turn;
+    line_join(worker, &source->steps->member, id, source->op->line(source->in.value));
+    watch_remove(worker, &source->watches[0]);
+    source->watches[0].woken = on_unblocked;
+    watch_add(worker, &source->watches[0], line_unblock_id(source->cursor));
 }
 
 /* Starts the steps that give the next events. They never run twice at the same time. */
@@ -669,6 +715,13 @@ static void run_steps(struct stream_source *source)
                                 .in = source->in.value,
                                 .cursor = source->cursor,
                                 .done = called};
+    if (steps->member.line == NULL) {
+        join_line(source);
+    }
+    if (steps->member.line != NULL) {
+        line_resume(&steps->member);
+        steps->call.wait.member = &steps->member;
+    }
     source->again = false;
     source->calling = true;
     worker_wake(&stream->worker->worker);
@@ -853,7 +906,10 @@ static void on_check(struct timer *timer)
     stream_outages_poll(worker, &streams->outages, on_partition_returned);
     each(streams, check_stream, stamp_now(worker->node).now_ms);
     if (streams->len > 0) {
+        log_tails_expire(streams->tails, worker->worker.now_ms);
         worker_timer(&worker->worker, timer, CHECK_MS);
+    } else {
+        log_tails_clear(streams->tails);
     }
 }
 
@@ -884,6 +940,7 @@ struct streams *streams_new(struct node_worker *worker)
 {
     struct streams *streams = mem_zalloc(sizeof *streams);
     streams->worker = worker;
+    streams->tails = log_tails_new();
     streams->check.fire = on_check;
     list_init(&streams->all);
     list_init(&streams->ready);
@@ -902,6 +959,7 @@ void streams_free(struct streams *streams)
         (void)stream_views_flush(&streams->views);
         buf_free(&streams->place);
         buf_free(&streams->out);
+        log_tails_free(streams->tails);
         memo_close(&streams->memo);
         free(streams);
     }

@@ -121,7 +121,7 @@ static const struct op channel_op = {.type = OP_STREAM,
 static void post_to(struct channel *channel)
 {
     channel->newest++;
-    watch_notice(&fixture.node, id_bytes(&channel->id));
+    watch_notice(&fixture.node, 1, id_bytes(&channel->id));
     watch_shown(&fixture.node);
 }
 

@@ -3,10 +3,11 @@
 #include <stdlib.h>
 
 #include "node/core/snapshot.h"
-#include "node/exec/reads/watch.h"
+#include "node/exec/reads/lines.h"
 
 struct watched {
-    struct watch watch;
+    struct watch watch; /* until it joins its line, which it does when it first sleeps */
+    struct line_member member;
     struct wait *wait;
     struct watched *next;
     struct id id;
@@ -27,9 +28,8 @@ static void on_time(struct timer *timer)
     wait->over(wait);
 }
 
-static void on_woken(struct watch *watch)
+static void wake(struct wait *wait, const struct watch *watch)
 {
-    struct wait *wait = container_of(watch, struct watched, watch)->wait;
     wait->touched = true;
     if (wait->waits && !watch_backs_off(wait->worker, watch)) {
         wait_cut_short(wait);
@@ -40,11 +40,21 @@ static void on_woken(struct watch *watch)
     }
 }
 
+static void on_woken(struct watch *watch)
+{
+    wake(container_of(watch, struct watched, watch)->wait, watch);
+}
+
+static void on_turn(struct line_member *member)
+{
+    wake(container_of(member, struct watched, member)->wait, line_watch(member->line));
+}
+
 void wait_watch(struct wait *wait, struct id id, struct arena *arena)
 {
     struct watched *added = arena_alloc(arena, sizeof *added);
     CHECK(wait->watched_len++ < LIMIT_WATCHES);
-    *added = (struct watched){{.woken = on_woken}, wait, wait->watched, id};
+    *added = (struct watched){{.woken = on_woken}, {.wake = on_turn}, wait, wait->watched, id};
     wait->watched = added;
     watch_add(wait->worker, &added->watch, id);
     /* The step's snapshot does not show commits since then, and the watch has not heard of them. */
@@ -72,6 +82,42 @@ void wait_stand_in_line(struct wait *wait, struct bytes line)
     wait->watched->line = line;
 }
 
+struct line_member *wait_next_member(const struct wait *wait, struct line_member *previous)
+{
+    if (wait->member != NULL) {
+        return previous == NULL ? wait->member : NULL;
+    }
+    struct watched *next = previous == NULL ? wait->watched : container_of(previous, struct watched, member)->next;
+    while (next != NULL && next->line.len == 0) {
+        next = next->next;
+    }
+    return next == NULL ? NULL : &next->member;
+}
+
+void wait_rest(struct wait *wait)
+{
+    const bool may_join = !wait->touched; /* else a turn could hide the partition of that touch */
+    for (struct watched *each = wait->watched; each != NULL; each = each->next) {
+        if (may_join && each->member.line == NULL && each->member.report.outcome == LINE_EMPTY) {
+            line_join(wait->worker, &each->member, each->id, each->line);
+            watch_remove(wait->worker, &each->watch);
+        }
+        if (each->member.line != NULL) {
+            line_rest(&each->member);
+        }
+    }
+}
+
+void wait_resume(struct wait *wait)
+{
+    for (struct watched *each = wait->watched; each != NULL; each = each->next) {
+        if (each->member.line != NULL && each->member.report.outcome == LINE_EMPTY) {
+            line_resume(&each->member);
+        }
+        each->member.report.outcome = LINE_UNKNOWN;
+    }
+}
+
 void wait_begin(struct wait *wait, int64_t ms)
 {
     wait->waits = true;
@@ -93,7 +139,11 @@ void wait_cut_short(struct wait *wait)
 void wait_close(struct wait *wait)
 {
     for (struct watched *each = wait->watched; each != NULL; each = each->next) {
-        watch_remove(wait->worker, &each->watch);
+        if (each->member.line != NULL) {
+            line_leave(&each->member);
+        } else {
+            watch_remove(wait->worker, &each->watch);
+        }
     }
     wait->watched = NULL;
     if (wait->waits) {
@@ -116,36 +166,27 @@ void waits_turn_end(struct node_worker *worker)
     }
 }
 
-/* NULL: the watch is not of a procedure that waits in a line for this id. */
-static struct watched *in_line(struct watch *watch, struct id id)
+static bool can_be_foretold(struct line_member *member)
 {
-    struct watched *watched = watch->woken == on_woken ? container_of(watch, struct watched, watch) : NULL;
-    bool waits = watched != NULL && watched->line.len > 0 && watched->wait->waits && watched->wait->foretold == 0;
-    return waits && id_eq(watched->id, id) ? watched : NULL;
+    return member->report.accepts_foretelling && container_of(member, struct watched, member)->wait->foretold == 0;
 }
 
 enum called { CALLED_NOBODY, CALLED_A_LAST_ONE, CALLED_AND_MORE_WAIT /* in each line */ };
 
 static enum called call_first(struct node_worker *worker, struct id id, unsigned partition)
 {
-    struct bytes lines[LIMIT_LINES];
-    bool spare[LIMIT_LINES] = {false};
     size_t len = 0, spares = 0;
     struct list *watches = watches_of(worker, id);
     list_each(link, watches)
     {
-        struct watched *watched = in_line(container_of(link, struct watch, link), id);
-        size_t at = 0;
-        while (watched != NULL && at < len && !bytes_eq(lines[at], watched->line)) {
-            at++;
-        }
-        if (watched != NULL && at < len) {
-            spares += !spare[at];
-            spare[at] = true;
-        } else if (watched != NULL && len < LIMIT_LINES) {
-            lines[len++] = watched->line;
-            watched->wait->foretold = partition;
-            wait_cut_short(watched->wait);
+        struct consumer_line *line = line_of_watch(container_of(link, struct watch, link), id);
+        struct line_member *first = line != NULL && len < LIMIT_LINES ? line_find_member(line, can_be_foretold) : NULL;
+        if (first != NULL) {
+            struct wait *wait = container_of(first, struct watched, member)->wait;
+            wait->foretold = partition;
+            wait_cut_short(wait);
+            len++;
+            spares += line_find_member(line, can_be_foretold) != NULL;
         }
     }
     return len == 0 ? CALLED_NOBODY : spares < len ? CALLED_A_LAST_ONE : CALLED_AND_MORE_WAIT;

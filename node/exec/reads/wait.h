@@ -12,7 +12,7 @@ struct wait {
     /* Set by the owner. */
     struct node_worker *worker;
     void (*over)(struct wait *wait); /* called when the wait is over, at the end of a turn or at its time */
-    struct line_member *member;      /* of the stream whose steps these are; else that of the line joined last */
+    struct line_member *member;      /* of the stream whose steps these are; else NULL */
     /* An id was touched, or something was applied while the watch began. The owner resets this. */
     bool touched;
     unsigned foretold; /* the partition that is about to touch the id of its line. The owner resets this, too. */

@@ -9,6 +9,26 @@
 
 enum { HASHES = WATCH_SLOTS, WORDS = HASHES / 64 };
 
+/* A mark sums up the touches of one slot: a hash in the low half, a partition above it, and these flags. 0: none. */
+enum { MARK_PARTITION_SHIFT = 32 };
+#define MARK_SET (1ULL << 61)
+#define MARK_ANY_PARTITION (1ULL << 62)
+#define MARK_ANY_HASH (1ULL << 63)
+#define MARK_ALL (MARK_SET | MARK_ANY_PARTITION | MARK_ANY_HASH)
+
+static uint64_t mark_of(uint32_t hash, unsigned partition)
+{
+    return MARK_SET | (uint64_t)partition << MARK_PARTITION_SHIFT | hash;
+}
+
+static uint64_t mark_merge(uint64_t mark, uint64_t added)
+{
+    if (mark == 0 || mark == added) {
+        return added;
+    }
+    return (uint32_t)mark == (uint32_t)added ? mark | added | MARK_ANY_PARTITION : MARK_ALL;
+}
+
 struct watches {
     struct list hashes[HASHES]; /* lists of struct watch */
     unsigned len;
@@ -17,15 +37,16 @@ struct watches {
     bool backoff[HASHES], in_vain[HASHES];
     int64_t got_ms[HASHES];
     /* The state writer writes these, and the worker takes them. */
-    atomic_uint_fast64_t touched[WORDS];
+    atomic_uint_fast64_t touched[WORDS], marks[HASHES];
     atomic_bool any;
     atomic_uint_fast64_t added[WORDS]; /* for watch_take_new_slots */
     uint64_t remote_wakes;
+    uint64_t partitions; /* of the touch that is being handled */
 };
 
 /* For the state writer only. */
 struct watch_marks {
-    uint64_t bits[WORDS];
+    uint64_t bits[WORDS], marks[HASHES];
     bool any;
 };
 
@@ -46,43 +67,50 @@ static unsigned hash_of(const struct node *node, struct bytes id)
 
 /* ---- commits ---- */
 
-void watch_notice(struct node *node, struct bytes ids)
+void watch_notice(struct node *node, unsigned partition, struct bytes ids)
 {
     struct watch_marks *marks = watch_marks_of(node);
     CHECK(ids.len % sizeof(struct id) == 0);
     for (size_t at = 0; at < ids.len; at += sizeof(struct id)) {
-        unsigned hash = hash_of(node, bytes_of(ids.ptr + at, sizeof(struct id)));
-        marks->bits[hash / 64] |= 1ULL << hash % 64;
+        uint32_t hash = watch_hash(node, bytes_of(ids.ptr + at, sizeof(struct id))), slot = hash % HASHES;
+        uint64_t earlier = (marks->bits[slot / 64] >> slot % 64 & 1) != 0 ? marks->marks[slot] : 0;
+        marks->marks[slot] = mark_merge(earlier, mark_of(hash, partition));
+        marks->bits[slot / 64] |= 1ULL << slot % 64;
         marks->any = true;
     }
 }
 
-/* The marks whose hashes this worker watches. */
-static uint64_t wanted(const struct watches *watches, size_t word, uint64_t marks)
+/* Returns false if the worker has no watch in the slot. */
+static bool give_mark(struct watches *watches, unsigned slot, uint64_t mark)
 {
-    uint64_t out = 0;
-    for (uint64_t left = marks; left != 0; left &= left - 1) {
-        unsigned bit = (unsigned)__builtin_ctzll(left);
-        if (atomic_load_explicit(&watches->here[word * 64 + bit], memory_order_relaxed) > 0) {
-            out |= 1ULL << bit;
-        }
+    if (atomic_load_explicit(&watches->here[slot], memory_order_relaxed) == 0) {
+        return false;
     }
-    return out;
+    uint_fast64_t earlier = 0;
+    while (!atomic_compare_exchange_weak(&watches->marks[slot], &earlier, mark_merge(earlier, mark))) {
+    }
+    atomic_fetch_or(&watches->touched[slot / 64], 1ULL << slot % 64);
+    return true;
 }
 
-static void tell(struct node_worker *worker, const uint64_t marks[WORDS])
+static void notify(struct node_worker *worker)
 {
-    struct watches *watches = worker->watches;
+    if (!atomic_exchange(&worker->watches->any, true)) {
+        worker_wake(&worker->worker);
+    }
+}
+
+static void tell(struct node_worker *worker, const struct watch_marks *marks)
+{
     bool told = false;
-    for (size_t w = 0; w < WORDS; w++) {
-        uint64_t bits = marks[w] == 0 ? 0 : wanted(watches, w, marks[w]);
-        if (bits != 0) {
-            atomic_fetch_or_explicit(&watches->touched[w], bits, memory_order_relaxed);
-            told = true;
+    for (unsigned w = 0; w < WORDS; w++) {
+        for (uint64_t bits = marks->bits[w]; bits != 0; bits &= bits - 1) {
+            unsigned slot = w * 64 + (unsigned)__builtin_ctzll(bits);
+            told |= give_mark(worker->watches, slot, marks->marks[slot]);
         }
     }
-    if (told && !atomic_exchange(&watches->any, true)) {
-        worker_wake(&worker->worker);
+    if (told) {
+        notify(worker);
     }
 }
 
@@ -95,30 +123,34 @@ void watch_shown(struct node *node)
     atomic_thread_fence(memory_order_seq_cst); /* watch_add does these steps in the other order */
     for (unsigned w = 0; w < node->workers_len; w++) {
         if (atomic_load_explicit(&node->workers[w].watches->count, memory_order_relaxed) > 0) {
-            tell(&node->workers[w], marks->bits);
+            tell(&node->workers[w], marks);
         }
     }
-    *marks = (struct watch_marks){0};
+    memset(marks->bits, 0, sizeof marks->bits);
+    marks->any = false;
+}
+
+static void tell_workers(struct node *node, unsigned slot, uint64_t mark)
+{
+    for (unsigned w = 0; w < node->workers_len; w++) {
+        if (give_mark(node->workers[w].watches, slot, mark)) {
+            notify(&node->workers[w]);
+        }
+    }
 }
 
 void watch_touch(struct node *node, struct id id)
 {
-    uint64_t marks[WORDS] = {0};
-    unsigned hash = hash_of(node, id_bytes(&id));
-    marks[hash / 64] = 1ULL << hash % 64;
+    uint32_t hash = watch_hash(node, id_bytes(&id));
     atomic_thread_fence(memory_order_seq_cst);
-    for (unsigned w = 0; w < node->workers_len; w++) {
-        tell(&node->workers[w], marks);
-    }
+    tell_workers(node, hash % HASHES, mark_of(hash, 0) | MARK_ANY_PARTITION);
 }
 
 void watch_wake_all(struct node *node)
 {
-    uint64_t all[WORDS];
-    memset(all, 0xff, sizeof all);
     atomic_thread_fence(memory_order_seq_cst);
-    for (unsigned w = 0; w < node->workers_len; w++) {
-        tell(&node->workers[w], all);
+    for (unsigned slot = 0; slot < HASHES; slot++) {
+        tell_workers(node, slot, MARK_ALL);
     }
 }
 
@@ -205,6 +237,24 @@ struct node_worker *watch_other_worker(struct node_worker *worker, struct id id)
     return NULL;
 }
 
+uint64_t watch_touched_partitions(const struct node_worker *worker)
+{
+    return worker->watches->partitions;
+}
+
+static void wake_slot(struct watches *watches, unsigned slot, uint64_t mark)
+{
+    watches->partitions =
+        (mark & MARK_ANY_PARTITION) != 0 ? UINT64_MAX : stream_partition_bit((uint16_t)(mark >> MARK_PARTITION_SHIFT));
+    list_each(link, &watches->hashes[slot])
+    {
+        struct watch *watch = container_of(link, struct watch, link);
+        if ((mark & MARK_ANY_HASH) != 0 || watch->hash == (uint32_t)mark) {
+            watch->woken(watch);
+        }
+    }
+}
+
 void watches_turn_end(struct node_worker *worker)
 {
     struct watches *watches = worker->watches;
@@ -212,12 +262,12 @@ void watches_turn_end(struct node_worker *worker)
         return;
     }
     for (size_t w = 0; w < WORDS; w++) {
-        uint64_t bits = atomic_exchange_explicit(&watches->touched[w], 0, memory_order_relaxed);
+        uint64_t bits = atomic_exchange_explicit(&watches->touched[w], 0, memory_order_acquire);
         for (; bits != 0; bits &= bits - 1) {
-            list_each(link, &watches->hashes[w * 64 + (unsigned)__builtin_ctzll(bits)])
-            {
-                struct watch *watch = container_of(link, struct watch, link);
-                watch->woken(watch);
+            unsigned slot = (unsigned)w * 64 + (unsigned)__builtin_ctzll(bits);
+            uint64_t mark = atomic_exchange(&watches->marks[slot], 0);
+            if (mark != 0) { /* else the turn before has taken it */
+                wake_slot(watches, slot, mark);
             }
         }
     }
@@ -250,31 +300,22 @@ void watch_take_new_slots(struct node *node, struct watch_slots *out)
 struct remote_wake {
     struct worker_message message;
     struct watch_slots slots;
-    size_t len;
-    uint8_t hashes[];
+    size_t len, partitions_len;
+    uint8_t hashes[]; /* then the partitions */
 };
 
-static void wake_slot(struct watches *watches, unsigned slot, const uint32_t *hash)
-{
-    list_each(link, &watches->hashes[slot])
-    {
-        struct watch *watch = container_of(link, struct watch, link);
-        if (hash == NULL || watch->hash == *hash) {
-            watch->woken(watch);
-        }
-    }
-}
-
-static void wake_remote(struct watches *watches, struct bytes hashes, const struct watch_slots *slots)
+static void wake_remote(struct watches *watches, struct bytes hashes, struct bytes partitions,
+                        const struct watch_slots *slots)
 {
     watches->remote_wakes++;
-    for (size_t at = 0; at + sizeof(uint32_t) <= hashes.len; at += sizeof(uint32_t)) {
-        uint32_t hash = (uint32_t)get_le(hashes.ptr + at, sizeof hash);
-        wake_slot(watches, hash % HASHES, &hash);
+    for (size_t i = 0; i < hashes.len / sizeof(uint32_t); i++) {
+        uint32_t hash = (uint32_t)get_le(hashes.ptr + i * sizeof hash, sizeof hash);
+        wake_slot(watches, hash % HASHES,
+                  i < partitions.len ? mark_of(hash, partitions.ptr[i]) : mark_of(hash, 0) | MARK_ANY_PARTITION);
     }
     for (size_t word = 0; word < WORDS; word++) {
         for (uint64_t bits = get_le(slots->bits + word * 8, 8); bits != 0; bits &= bits - 1) {
-            wake_slot(watches, (unsigned)word * 64 + (unsigned)__builtin_ctzll(bits), NULL);
+            wake_slot(watches, (unsigned)word * 64 + (unsigned)__builtin_ctzll(bits), MARK_ALL);
         }
     }
 }
@@ -282,25 +323,30 @@ static void wake_remote(struct watches *watches, struct bytes hashes, const stru
 static void run_remote_wake(struct worker *base, struct worker_message *message)
 {
     struct remote_wake *wake = container_of(message, struct remote_wake, message);
-    wake_remote(node_worker_of(base)->watches, bytes_of(wake->hashes, wake->len), &wake->slots);
+    wake_remote(node_worker_of(base)->watches, bytes_of(wake->hashes, wake->len),
+                bytes_of(wake->hashes + wake->len, wake->partitions_len), &wake->slots);
     free(wake);
 }
 
-void watch_wake_remote(struct node_worker *worker, struct bytes hashes, const struct watch_slots *slots)
+void watch_wake_remote(struct node_worker *worker, struct bytes hashes, struct bytes partitions,
+                       const struct watch_slots *slots)
 {
     struct watch_slots all;
     if (slots == NULL) {
         memset(all.bits, 0xff, sizeof all.bits);
         slots = &all;
     }
-    wake_remote(worker->watches, hashes, slots);
+    wake_remote(worker->watches, hashes, partitions, slots);
     for (unsigned w = 0; w < worker->node->workers_len; w++) {
         struct node_worker *other = &worker->node->workers[w];
         if (other != worker && atomic_load(&other->watches->count) > 0) {
-            struct remote_wake *wake = mem_alloc(sizeof *wake + hashes.len);
-            *wake = (struct remote_wake){{.run = run_remote_wake}, *slots, hashes.len};
+            struct remote_wake *wake = mem_alloc(sizeof *wake + hashes.len + partitions.len);
+            *wake = (struct remote_wake){{.run = run_remote_wake}, *slots, hashes.len, partitions.len};
             if (hashes.len > 0) {
                 memcpy(wake->hashes, hashes.ptr, hashes.len);
+            }
+            if (partitions.len > 0) {
+                memcpy(wake->hashes + hashes.len, partitions.ptr, partitions.len);
             }
             worker_post(&other->worker, &wake->message);
         }

@@ -1,8 +1,9 @@
 /* Wakes those who wait for a commit that changes something, for example an account's event log or a topic.
  *
  * A reducer touches ids (context_touch). The state writer marks the hashes of these ids. When readers can see the
- * changes, it gives the marks to the workers that watch an id with such a hash. All watches with the hash are woken, so
- * a watch may wake because of another id. Look at the state to find out what happened.
+ * changes, it gives the marks to the workers that watch an id with such a hash. If two hashes of one slot meet there,
+ * all watches of the slot are woken, so a watch may wake because of another id. Look at the state to find out what
+ * happened.
  *
  * A watch belongs to a worker. Add the watch first, and look at the state after that; then you miss nothing. */
 #ifndef BELFRY_WATCH_H
@@ -23,6 +24,9 @@ struct watch {
 /* The caller has set `woken`. */
 void watch_add(struct node_worker *worker, struct watch *watch, struct id id);
 void watch_remove(struct node_worker *worker, struct watch *watch);
+
+/* Within `woken`: the partitions in which the id may have been touched (stream_partition_bit). */
+uint64_t watch_touched_partitions(const struct node_worker *worker);
 
 /* If many procedures on several nodes wait for one thing, all but one ask in vain, and each question costs an entry in
  * the log. So a worker whose procedures have asked in vain backs off: after the next wake for that id, or for one with
@@ -46,7 +50,7 @@ void watches_turn_end(struct node_worker *worker);
 
 /* On the state writer's thread. watch_notice: a reducer has touched these ids (NOTICE_TOUCHED). watch_shown: their
  * changes can be read now. */
-void watch_notice(struct node *node, struct bytes ids);
+void watch_notice(struct node *node, unsigned partition, struct bytes ids);
 void watch_shown(struct node *node);
 /* Any thread: something has changed that no commit brings. */
 void watch_touch(struct node *node, struct id id);
@@ -64,8 +68,9 @@ uint32_t watch_hash(const struct node *node, struct bytes id);
 void watch_list_slots(struct node *node, struct watch_slots *out);
 void watch_take_new_slots(struct node *node, struct watch_slots *out);
 /* Wakes, on all workers, the watches with these hashes (4 bytes each, little endian) and those in these slots. NULL: in
- * all slots. */
-void watch_wake_remote(struct node_worker *worker, struct bytes hashes, const struct watch_slots *slots);
+ * all slots. `partitions` has a byte for each hash, its partition modulo 64, or is empty. */
+void watch_wake_remote(struct node_worker *worker, struct bytes hashes, struct bytes partitions,
+                       const struct watch_slots *slots);
 /* How often that has happened on this worker. */
 uint64_t watch_remote_wakes(const struct node_worker *worker);
 

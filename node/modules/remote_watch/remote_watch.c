@@ -19,7 +19,8 @@ const struct field subscribe_body_fields[] = {FIELD_BLOB(1, subscribe_body, part
                                               FIELDS_END};
 const struct field touched_body_fields[] = {FIELD_INT(1, touched_body, number, 0, INT64_MAX, 0),
                                             FIELD_BLOB(2, touched_body, hashes, INT32_MAX),
-                                            FIELD_BLOB(3, touched_body, slots, sizeof(struct watch_slots)), FIELDS_END};
+                                            FIELD_BLOB(3, touched_body, slots, sizeof(struct watch_slots)),
+                                            FIELD_BLOB(4, touched_body, partitions, INT32_MAX), FIELDS_END};
 
 /* Belongs to the first worker. */
 struct subscription {
@@ -125,7 +126,7 @@ static void remote_watch_tick(struct node_worker *worker)
         subscribe(worker, subscription);
     }
     if (changed) {
-        watch_wake_remote(worker, BYTES_NONE, NULL);
+        watch_wake_remote(worker, BYTES_NONE, BYTES_NONE, NULL);
     }
 }
 
@@ -155,9 +156,9 @@ static void take_touched(struct node_worker *worker, uint64_t by, struct bytes p
         memcpy(slots.bits, body.slots.ptr, body.slots.len);
     }
     if (!is_in_order(subscription_of(worker->node), by, body.number)) {
-        watch_wake_remote(worker, BYTES_NONE, NULL);
+        watch_wake_remote(worker, BYTES_NONE, BYTES_NONE, NULL);
     } else if (body.hashes.len > 0 || body.slots.len > 0) {
-        watch_wake_remote(worker, body.hashes, &slots);
+        watch_wake_remote(worker, body.hashes, body.partitions, &slots);
     }
 }
 

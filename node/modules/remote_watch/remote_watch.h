@@ -22,9 +22,10 @@ struct subscribe_body {
 };
 struct touched_body {
     struct fieldset set;
-    int64_t number;      /* one more than in the message before */
-    struct bytes hashes; /* 4 bytes each, little endian */
-    struct bytes slots;  /* whose watches are all to wake; may be empty */
+    int64_t number;          /* one more than in the message before */
+    struct bytes hashes;     /* 4 bytes each, little endian */
+    struct bytes slots;      /* whose watches are all to wake; may be empty */
+    struct bytes partitions; /* since protocol 5: a byte for each hash, its partition modulo 64 */
 };
 extern const struct field subscribe_body_fields[], touched_body_fields[];
 

@@ -45,11 +45,13 @@ static bool has_bit(const uint8_t *bits, unsigned number)
 }
 
 /* A message that cannot be sent leaves a gap in the numbers, by which the subscriber notices. */
-static void send_touched(struct node_worker *worker, struct subscriber *to, struct bytes hashes, struct bytes slots)
+static void send_touched(struct node_worker *worker, struct subscriber *to, struct bytes hashes,
+                         struct bytes partitions, struct bytes slots)
 {
     struct buf body = {0};
-    body_pack(&body, touched_body_fields,
-              &(struct touched_body){.number = ++to->number, .hashes = hashes, .slots = slots});
+    body_pack(
+        &body, touched_body_fields,
+        &(struct touched_body){.number = ++to->number, .hashes = hashes, .slots = slots, .partitions = partitions});
     (void)peers_send(worker, to->replica, PEER_TOUCHED, buf_bytes(&body));
     buf_free(&body);
 }
@@ -75,20 +77,22 @@ static void send_touches(struct worker *base, struct worker_message *message)
     struct node_worker *worker = node_worker_of(base);
     struct touch_feed *feed = feed_of(worker->node);
     const struct touch *touches = (const struct touch *)(const void *)shown->touches.ptr;
-    struct buf hashes = {0};
+    struct buf hashes = {0}, partitions = {0};
     for (struct subscriber *to = feed->subscribers; to < feed->subscribers + LIMIT_PEERS; to++) {
-        hashes.len = 0;
+        hashes.len = partitions.len = 0;
         for (size_t i = 0; to->replica != 0 && i < shown->touches.len / sizeof *touches; i++) {
             if (has_bit(to->partitions, touches[i].partition) &&
                 has_bit(to->slots.bits, touches[i].hash % WATCH_SLOTS)) {
                 buf_add_le(&hashes, sizeof touches[i].hash, touches[i].hash);
+                buf_add_le(&partitions, 1, touches[i].partition % 64);
             }
         }
         if (hashes.len > 0) {
-            send_touched(worker, to, buf_bytes(&hashes), BYTES_NONE);
+            send_touched(worker, to, buf_bytes(&hashes), buf_bytes(&partitions), BYTES_NONE);
         }
     }
     buf_free(&hashes);
+    buf_free(&partitions);
     buf_free(&shown->touches);
     free(shown);
 }
@@ -156,7 +160,8 @@ static void take_subscription(struct node_worker *worker, uint64_t by, struct by
         slots = subscriber->slots;
         has_new_slots = true;
     }
-    send_touched(worker, subscriber, BYTES_NONE, bytes_of(slots.bits, has_new_slots ? sizeof slots.bits : 0));
+    send_touched(worker, subscriber, BYTES_NONE, BYTES_NONE,
+                 bytes_of(slots.bits, has_new_slots ? sizeof slots.bits : 0));
 }
 
 static void on_subscribe(struct node_worker *worker, const struct link_hello *from, struct bytes body)

@@ -1,0 +1,81 @@
+/* What a consumer that waits in a line learns from it, and reports to it (node/exec/reads/lines.h).
+ *
+ * A touch gives one consumer of the line a turn. Only line_report_empty ends that turn: if the consumer ends, fails or
+ * waits without it, the next one gets the turn. Sets of partitions are made of stream_partition_bit. */
+#ifndef BELFRY_ACTORS_SERVICES_LINES_H
+#define BELFRY_ACTORS_SERVICES_LINES_H
+
+#include "actors/procedure.h"
+#include "node/base/endian.h"
+
+enum {
+    SERVICE_LINE_TURN = SERVICE_ID('l', 'n', 't', 'u'),
+    SERVICE_LINE_DEMAND = SERVICE_ID('l', 'n', 'd', 'e'),
+    SERVICE_LINE_REPORT = SERVICE_ID('l', 'n', 'r', 'e')
+};
+
+enum line_cause {
+    LINE_NO_TURN,
+    LINE_TOUCHED,
+    LINE_PASSED,   /* the previous consumer may have left something */
+    LINE_DEMANDED, /* another consumer has seen more than it can take */
+    LINE_RECHECK   /* the consumer was blocked, and no other one is free */
+};
+
+struct line_turn {
+    enum line_cause cause;
+    uint64_t partitions; /* the consumer need not check the others; all of them without a turn */
+};
+
+/* For a consumer in at most one line. */
+static inline struct line_turn line_get_turn(struct procedure *p)
+{
+    struct line_turn turn = {LINE_NO_TURN, UINT64_MAX};
+    procedure_ask(p, SERVICE_LINE_TURN, &turn);
+    return turn;
+}
+
+struct line_demand {
+    struct id id;
+    uint64_t consumers;
+};
+
+/* There is work for so many consumers of the id's line, this one included. They are woken together. */
+static inline void line_demand(struct procedure *p, struct id id, uint64_t consumers)
+{
+    procedure_ask(p, SERVICE_LINE_DEMAND, &(struct line_demand){id, consumers});
+}
+
+enum line_outcome { LINE_UNKNOWN, LINE_EMPTY, LINE_BLOCKED };
+
+struct line_report {
+    enum line_outcome outcome;
+    uint64_t unchecked; /* partitions that were down: the line tries them again */
+    /* When this node is about to propose a command that brings the id (struct op), the wait of the line's first
+     * consumer ends early, with p->foretold. Its command then follows that one in the log, and shares its sync. */
+    bool accepts_foretelling;
+};
+
+/* No consumer of the caller's lines could get anything. Call it after the step's reads, and then wait; a stream's steps
+ * end instead. */
+static inline void line_report_empty(struct procedure *p, struct line_report report)
+{
+    report.outcome = LINE_EMPTY;
+    procedure_ask(p, SERVICE_LINE_REPORT, &report);
+}
+
+/* This stream can take nothing until its line_unblock_id is touched. */
+static inline void line_report_blocked(struct procedure *p)
+{
+    procedure_ask(p, SERVICE_LINE_REPORT, &(struct line_report){.outcome = LINE_BLOCKED});
+}
+
+/* `stream` is that of struct procedure. */
+static inline struct id line_unblock_id(uint64_t stream)
+{
+    struct id id = {{'u', 'n', 'b', 'l', 'o', 'c', 'k'}};
+    put_le(id.b + sizeof id.b - sizeof stream, sizeof stream, stream);
+    return id;
+}
+
+#endif

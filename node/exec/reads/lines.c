@@ -1,0 +1,307 @@
+/* Gives out the turns of a line, and passes them on. */
+#include "node/exec/reads/lines.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum { TURN_MS_MAX = 64 * LINE_TURN_MS };
+
+struct consumer_line {
+    struct watch watch;
+    struct node_worker *worker;
+    struct id id;
+    void (*wake)(struct line_member *member);
+    struct list sleeping, with_turn, blocked; /* struct line_member */
+    size_t members, turns;
+    uint64_t pending;      /* partitions that wait for a member; 0 while one sleeps */
+    uint64_t unchecked;    /* partitions that the timer offers again */
+    bool needs_recheck;    /* the timer wakes a blocked member, if anything is still pending */
+    bool may_be_unblocked; /* the last recheck found its member no longer blocked, so the next need not wait */
+    uint64_t tickets, touches;
+    struct timer timer;
+    size_t name_len;
+    uint8_t name[];
+};
+
+static struct line_member *member_at(struct list *link)
+{
+    return container_of(link, struct line_member, link);
+}
+
+static void start_timer(struct consumer_line *line)
+{
+    if (line->timer.slot == 0) {
+        worker_timer(&line->worker->worker, &line->timer, LINE_TURN_MS);
+    }
+}
+
+static void make_active(struct line_member *member)
+{
+    member->line->turns -= member->state == MEMBER_HAS_TURN;
+    member->state = MEMBER_ACTIVE;
+    list_remove(&member->link);
+}
+
+/* ---- turns ---- */
+
+static void take_turn(struct line_member *member, struct line_turn turn, int64_t turn_ms)
+{
+    struct consumer_line *line = member->line;
+    make_active(member);
+    member->state = MEMBER_HAS_TURN;
+    member->turn = turn;
+    member->turn_ms = turn_ms;
+    member->overdue_ms = line->worker->worker.now_ms + turn_ms;
+    list_add_tail(&line->with_turn, &member->link);
+    line->turns++;
+    start_timer(line);
+}
+
+/* Returns false if no member sleeps, so that the partitions are pending. */
+static bool offer_turn(struct consumer_line *line, struct line_turn turn, int64_t turn_ms)
+{
+    if (list_empty(&line->sleeping)) {
+        line->pending |= turn.partitions;
+        return false;
+    }
+    struct line_member *first = member_at(line->sleeping.next);
+    take_turn(first, turn, turn_ms);
+    first->wake(first);
+    return true;
+}
+
+static void recheck_blocked(struct consumer_line *line)
+{
+    line->needs_recheck = false;
+    if (line->pending != 0 && !list_empty(&line->blocked)) {
+        struct line_member *first = member_at(line->blocked.next);
+        take_turn(first, (struct line_turn){LINE_RECHECK, UINT64_MAX}, LINE_TURN_MS);
+        first->wake(first);
+        worker_wake(&line->worker->worker);
+    }
+}
+
+static void recheck_later(struct consumer_line *line)
+{
+    if (line->pending != 0 && !list_empty(&line->blocked)) {
+        line->needs_recheck = true;
+        start_timer(line);
+    }
+}
+
+/* Makes the member active, and passes on its turn if it has one. */
+static void pass_turn(struct line_member *member, int64_t turn_ms)
+{
+    bool has_turn = member->state == MEMBER_HAS_TURN;
+    make_active(member);
+    if (has_turn && offer_turn(member->line, (struct line_turn){LINE_PASSED, member->turn.partitions}, turn_ms)) {
+        worker_wake(&member->line->worker->worker);
+    }
+}
+
+static void on_touched(struct watch *watch)
+{
+    struct consumer_line *line = container_of(watch, struct consumer_line, watch);
+    line->touches++;
+    if (!offer_turn(line, (struct line_turn){LINE_TOUCHED, watch_touched_partitions(line->worker)}, LINE_TURN_MS)) {
+        recheck_blocked(line);
+    }
+}
+
+/* The next member gets twice the time. Otherwise a turn would circle for ever where every check is slow. */
+static void pass_overdue_turns(struct consumer_line *line)
+{
+    struct list *link = line->with_turn.next;
+    while (link != &line->with_turn) {
+        struct line_member *member = member_at(link);
+        link = link->next;
+        if (member->overdue_ms <= line->worker->worker.now_ms) {
+            pass_turn(member, MIN(2 * member->turn_ms, TURN_MS_MAX));
+        }
+    }
+}
+
+static void on_timer(struct timer *timer)
+{
+    struct consumer_line *line = container_of(timer, struct consumer_line, timer);
+    pass_overdue_turns(line);
+    if (line->unchecked != 0) {
+        (void)offer_turn(line, (struct line_turn){LINE_PASSED, line->unchecked}, LINE_TURN_MS);
+        line->unchecked = 0;
+    }
+    if (line->needs_recheck) {
+        recheck_blocked(line);
+    }
+    if (line->turns > 0) {
+        start_timer(line);
+        worker_wake(&line->worker->worker);
+    }
+}
+
+/* A shared turn is not shared again: members could wake each other for ever over messages that none of them can get. */
+void line_share_turn(struct line_member *member, uint64_t count)
+{
+    struct consumer_line *line = member->line;
+    if (member->state != MEMBER_HAS_TURN || member->turn.cause == LINE_DEMANDED) {
+        return;
+    }
+    while (line->turns < count && !list_empty(&line->sleeping)) {
+        (void)offer_turn(line, (struct line_turn){LINE_DEMANDED, member->turn.partitions}, LINE_TURN_MS);
+        worker_wake(&line->worker->worker);
+    }
+}
+
+/* ---- a member's check ---- */
+
+void line_resume(struct line_member *member)
+{
+    struct consumer_line *line = member->line;
+    if (member->state == MEMBER_HAS_TURN) {
+        member->turn.partitions |= line->pending;
+    } else if (line->pending != 0) {
+        take_turn(member, (struct line_turn){LINE_PASSED, UINT64_MAX}, LINE_TURN_MS);
+    } else {
+        make_active(member);
+        member->turn = (struct line_turn){LINE_NO_TURN, UINT64_MAX};
+    }
+    line->pending = 0;
+    member->touches = line->touches;
+    member->report = (struct line_report){.outcome = LINE_UNKNOWN};
+}
+
+/* A member that has found nothing keeps its place, so the one that has waited for longest gets the next message. */
+static void make_sleeping(struct line_member *member)
+{
+    struct consumer_line *line = member->line;
+    struct list *successor = &line->sleeping;
+    make_active(member);
+    if (member->ticket == 0) {
+        member->ticket = ++line->tickets;
+    } else {
+        do {
+            successor = successor->next;
+        } while (successor != &line->sleeping && member_at(successor)->ticket < member->ticket);
+    }
+    member->state = MEMBER_SLEEPING;
+    list_add_tail(successor, &member->link);
+}
+
+static void rest_empty(struct line_member *member)
+{
+    struct consumer_line *line = member->line;
+    make_sleeping(member);
+    if (member->report.unchecked != 0) {
+        line->unchecked |= member->report.unchecked;
+        start_timer(line);
+    }
+    if (line->pending != 0) {
+        (void)offer_turn(line, (struct line_turn){LINE_TOUCHED, line->pending}, LINE_TURN_MS);
+        line->pending = 0;
+    }
+}
+
+void line_rest(struct line_member *member)
+{
+    struct consumer_line *line = member->line;
+    line->may_be_unblocked |= member->turn.cause == LINE_RECHECK;
+    if (member->report.outcome == LINE_EMPTY) {
+        rest_empty(member);
+        return;
+    }
+    pass_turn(member, LINE_TURN_MS);
+    member->ticket = 0;
+    if (member->report.outcome == LINE_BLOCKED) {
+        member->state = MEMBER_BLOCKED;
+        list_add_tail(&line->blocked, &member->link);
+    }
+    if (member->turn.cause == LINE_RECHECK && member->state == MEMBER_BLOCKED) {
+        line->may_be_unblocked = false;
+        if (member->touches != line->touches) {
+            recheck_later(line);
+        }
+    } else if (line->may_be_unblocked) {
+        recheck_blocked(line);
+    } else {
+        recheck_later(line);
+    }
+}
+
+/* ---- membership ---- */
+
+bool line_is_for(const struct consumer_line *line, struct id id)
+{
+    return id_eq(line->id, id);
+}
+
+const struct watch *line_watch(const struct consumer_line *line)
+{
+    return &line->watch;
+}
+
+struct consumer_line *line_of_watch(struct watch *watch, struct id id)
+{
+    struct consumer_line *line = watch->woken == on_touched ? container_of(watch, struct consumer_line, watch) : NULL;
+    return line != NULL && line_is_for(line, id) ? line : NULL;
+}
+
+static struct consumer_line *open_line(struct node_worker *worker, const struct line_member *member, struct id id,
+                                       struct bytes name)
+{
+    struct list *watches = watches_of(worker, id);
+    list_each(link, watches)
+    {
+        struct consumer_line *line = line_of_watch(container_of(link, struct watch, link), id);
+        if (line != NULL && line->wake == member->wake && bytes_eq(bytes_of(line->name, line->name_len), name)) {
+            return line;
+        }
+    }
+    struct consumer_line *line = mem_alloc(sizeof *line + name.len);
+    *line = (struct consumer_line){.watch.woken = on_touched,
+                                   .worker = worker,
+                                   .id = id,
+                                   .wake = member->wake,
+                                   .timer.fire = on_timer,
+                                   .name_len = name.len};
+    memcpy(line->name, name.ptr, name.len);
+    list_init(&line->sleeping);
+    list_init(&line->with_turn);
+    list_init(&line->blocked);
+    watch_add(worker, &line->watch, id);
+    return line;
+}
+
+void line_join(struct node_worker *worker, struct line_member *member, struct id id, struct bytes name)
+{
+    member->line = open_line(worker, member, id, name);
+    member->line->members++;
+    member->ticket = 0;
+    list_init(&member->link);
+}
+
+void line_leave(struct line_member *member)
+{
+    struct consumer_line *line = member->line;
+    pass_turn(member, LINE_TURN_MS);
+    member->line = NULL;
+    if (--line->members == 0) {
+        watch_remove(line->worker, &line->watch);
+        timers_clear(&line->worker->worker.timers, &line->timer);
+        free(line);
+    } else {
+        recheck_blocked(line); /* the topic may be gone */
+    }
+}
+
+struct line_member *line_find_member(struct consumer_line *line, bool (*matches)(struct line_member *member))
+{
+    struct list *lists[] = {&line->with_turn, &line->sleeping};
+    for (size_t i = 0; i < 2; i++) {
+        list_each(link, lists[i])
+        {
+            if (matches(member_at(link))) {
+                return member_at(link);
+            }
+        }
+    }
+    return NULL;
+}
