@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "actors/messages/log_filter.h"
+#include "actors/shared/part.h"
 #include "cluster/wire.h"
 #include "node/backup/backup_messages.h"
 #include "node/exec/balancing/handover.h"
@@ -61,7 +62,7 @@ extern const struct field *const peer_table_about,
                                                                                                             peer_table_status;
 extern const struct field *const peer_table_pause, *const peer_table_runs;
 extern const struct field *const peer_table_leaders;
-extern const struct field *const peer_table_query, *const peer_table_query_reply;
+extern const struct field *const peer_table_query, *const peer_table_query_reply, *const peer_table_merge_input;
 extern const struct field *const peer_table_snapshot_ask, *const peer_table_absence;
 
 /* ---- lines of the description ---- */
@@ -356,6 +357,8 @@ static void describe_fetch(struct buf *out)
     ADD_CONSTANT(out, QUESTION_SEEK_GE);
     ADD_CONSTANT(out, QUESTION_SEEK_LT);
     ADD_CONSTANT(out, QUESTION_PROBE);
+    ADD_CONSTANT(out, QUESTION_PART);
+    add_table(out, "part", part_request_fields);
 }
 
 static void describe_fetched(struct buf *out)
@@ -364,7 +367,9 @@ static void describe_fetched(struct buf *out)
     add_table(out, "query reply", peer_table_query_reply);
     view_record_add(&records, VIEW_ROW, BYTES_LIT("\24key\0"), BYTES_LIT("value"));
     view_record_add(&records, VIEW_RANGE, BYTES_LIT("\24a"), BYTES_LIT("\25"));
+    view_result_add(&records, &(struct question){QUESTION_PART, 20, 0, BYTES_LIT("args")}, BYTES_LIT("result"), 3);
     add_example(out, "records", &records);
+    add_table(out, "part of a sorted list", peer_table_merge_input);
 }
 
 /* With the scan of the message log that follows a touch of a channel. */

@@ -44,14 +44,30 @@ static bool go_on(struct place *place, unsigned partitions)
     return kinds[place->kind] != NULL;
 }
 
-static void add_cursor(const struct place *place, struct buf *out)
+/* The place after a row as a sort key. */
+static struct bytes place_key(const struct place *place, struct arena *arena)
+{
+    uint8_t *key = arena_alloc(arena, PLACE_BYTES + place->last.len);
+    key[0] = (uint8_t)place->kind;
+    key[1] = (uint8_t)place->part;
+    put_be(key + 2, 2, place->partition);
+    key[4] = place->begun ? 1 : 0;
+    if (place->last.len > 0) {
+        memcpy(key + PLACE_BYTES, place->last.ptr, place->last.len);
+    }
+    return bytes_of(key, PLACE_BYTES + place->last.len);
+}
+
+/* A cursor is that key with the kind's id, which is the same in every release. */
+static void add_cursor(struct bytes key, struct buf *out)
 {
     struct buf raw = {0};
-    buf_add_char(&raw, (char)kinds[place->kind]->id);
-    buf_add_char(&raw, (char)place->part);
-    buf_add_be(&raw, 2, place->partition);
-    buf_add_char(&raw, place->begun ? 1 : 0);
-    buf_add_bytes(&raw, place->last);
+    buf_add_bytes(&raw, key);
+    for (size_t i = 0; kinds[i] != NULL; i++) {
+        if (i == key.ptr[0]) {
+            raw.ptr[0] = kinds[i]->id;
+        }
+    }
     text_base64url_add(out, buf_bytes(&raw));
     buf_free(&raw);
 }
@@ -87,6 +103,8 @@ struct pack {
     struct place at;
     unsigned things, rows; /* that the page still takes, and that it still looks at */
     struct buf *out;
+    const struct reply *reply;
+    struct part_merge merge;
 };
 
 static bool is_full(const struct pack *pack)
@@ -103,11 +121,12 @@ static enum err add_row(struct pack *pack, const struct export_part *part, struc
         return err == ERR_NOT_FOUND ? OK : err;
     }
     pack->things--;
-    json_out_open(pack->out, NULL, '{');
+    buf_add_lit(pack->out, ",{"); /* `end` turns the first comma into a bracket */
     json_out_str(pack->out, "type", part->name);
     json_out_key(pack->out, "data");
     TRY(field_json_from_pack(pack->out, part->fields, thing));
     buf_add_char(pack->out, '}');
+    merge_note(&pack->merge, place_key(&pack->at, pack->ctx->arena), pack->reply);
     return OK;
 }
 
@@ -135,12 +154,17 @@ static enum err add_rows(struct pack *pack)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static void end(const struct pack *pack, struct reply *reply)
+static void end(const struct pack *pack, struct bytes stop, struct reply *reply)
 {
     struct buf cursor = {0};
+    if (reply->body.len > pack->merge.head_len) {
+        reply->body.ptr[pack->merge.head_len] = '[';
+    } else {
+        buf_add_char(&reply->body, '[');
+    }
     buf_add_char(&reply->body, ']');
-    if (is_full(pack)) {
-        add_cursor(&pack->at, &cursor);
+    if (stop.len > 0) {
+        add_cursor(stop, &cursor);
         json_out_text(&reply->body, "next_cursor", buf_bytes(&cursor));
         buf_add_lit(&reply->headers, "Link: </v1/users/me/export?cursor=");
         buf_add_bytes(&reply->headers, buf_bytes(&cursor));
@@ -155,11 +179,14 @@ static void end(const struct pack *pack, struct reply *reply)
 enum err export_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct export_in *in = raw;
+    unsigned limit = in->limit > 0 ? (unsigned)in->limit : LIMIT_PAGE_DEFAULT;
     struct pack pack = {.ctx = ctx,
                         .at = {.partition = 1},
-                        .things = in->limit > 0 ? (unsigned)in->limit : LIMIT_PAGE_DEFAULT,
+                        .things = limit,
                         .rows = LIMIT_SCAN_ROWS,
-                        .out = &reply->body};
+                        .out = &reply->body,
+                        .reply = reply,
+                        .merge = {.is_ascending = true, .continues_when_full = true}};
     TRY(id_is_placed(ctx->caller.account, ctx->partitions) ? OK : ERR_UNAUTHORIZED);
     while (!has_parts(kinds[pack.at.kind])) {
         pack.at.kind++;
@@ -167,10 +194,14 @@ enum err export_query(struct query_context *ctx, const void *raw, struct reply *
     TRY(in->cursor.len > 0 ? read_cursor(ctx, in->cursor, &pack.at) : OK);
     reply->type = "application/json";
     json_out_open(&reply->body, NULL, '{');
-    json_out_open(&reply->body, "items", '[');
+    json_out_key(&reply->body, "items");
+    pack.merge.head_len = reply->body.len;
+    TRY(merge_open_all(&pack.merge, ctx, BYTES_NONE));
     do {
-        TRY(add_rows(&pack));
+        TRY(merge_reads(&pack.merge, pack.at.partition) ? add_rows(&pack) : OK);
     } while (!is_full(&pack) && go_on(&pack.at, ctx->partitions));
-    end(&pack, reply);
+    struct bytes stop = is_full(&pack) ? place_key(&pack.at, ctx->arena) : BYTES_NONE;
+    TRY(merge_finish(&pack.merge, limit, LIMIT_PAGE_BYTES, reply, &stop));
+    end(&pack, stop, reply);
     return OK;
 }

@@ -307,6 +307,9 @@ bool messages_want_post(void *blocks, const struct page_row *row, struct bytes *
 enum err messages_add_position(struct query_context *ctx, struct reply *reply)
 {
     struct id account = ctx->caller.account;
+    if (ctx->part != NULL) {
+        return OK; /* the entry node reads it, from the same snapshots as the parts */
+    }
     if (!id_is_placed(account, ctx->partitions) || ctx->partitions > LIMIT_LIVE_CHANNELS) {
         return OK; /* nobody can listen from there, or the cursor would be too long */
     }

@@ -217,8 +217,9 @@ enum err messages_inbox_query(struct query_context *ctx, const void *raw, struct
     TRY(message_viewer_open(ctx, &inbox.viewer));
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     page_add_all(&page, TABLE_MENTION, id_bytes(&ctx->caller.account));
+    TRY(page_split(&page));
     for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
-        TRY(add_communities(&page, partition));
+        TRY(merge_reads(&page.merge, partition) ? add_communities(&page, partition) : OK);
     }
     return page_fill(&page, message_fields, want_mention, &inbox, reply);
 }

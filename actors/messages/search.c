@@ -3,6 +3,7 @@
 
 #include "actors/messages/search_query.h"
 #include "actors/messages/view.h"
+#include "actors/shared/merge.h"
 #include "actors/spaces/limits.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -41,6 +42,8 @@ struct search {
     struct buf all;       /* of struct place, while they are added */
     struct place *places; /* the same as a heap: the first one has the greatest `at` */
     size_t len;
+    struct part_merge merge; /* its count: the channels of all partitions */
+    bool has_in_filter;      /* "in:" names a channel, and is no text */
 };
 
 /* ---- one channel ---- */
@@ -238,6 +241,7 @@ static enum err fill(struct search *search, unsigned limit, struct reply *reply)
         struct place *first = &search->places[0];
         if (first->found.len > 0) {
             reply_item(reply, message_fields, first->found);
+            merge_note(&search->merge, id_bytes(&first->at), reply);
             first->found = BYTES_NONE;
             taken++;
         } else {
@@ -253,7 +257,7 @@ static enum err fill(struct search *search, unsigned limit, struct reply *reply)
         struct id before = first->found.len > 0 ? id_next(first->at) : first->at;
         text_base64url_add(&reply->cursor, id_bytes(&before));
     }
-    return OK;
+    return merge_page(&search->merge, limit, LIMIT_PAGE_BYTES, reply);
 }
 
 /* ---- where to search ---- */
@@ -325,7 +329,11 @@ static enum err add_all(struct search *search, struct id unused)
     struct query_context *ctx = search->ctx;
     (void)unused;
     TRY(id_is_placed(ctx->caller.account, ctx->partitions) ? OK : ERR_UNAUTHORIZED);
+    TRY(merge_open_all(&search->merge, ctx, search->has_in_filter ? BYTES_NONE : BYTES_LIT("in: is text")));
     for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
+        if (!merge_reads(&search->merge, partition)) {
+            continue;
+        }
         TRY(add_memberships(search, partition, TABLE_SPACE_BY_MEMBER, add_community));
         TRY(add_memberships(search, partition, TABLE_SPACE_DIRECT, add_channel));
     }
@@ -345,12 +353,18 @@ static enum err read_cursor(struct bytes cursor, struct id *out)
 
 static enum err search_in(struct query_context *ctx, const struct search_in *in, add_places add, struct reply *reply)
 {
-    struct search search = {.ctx = ctx, .texts = LIMIT_SEARCH_TEXTS, .blocks = LIMIT_SEARCH_BLOCKS};
-    TRY(search_query_parse(ctx, in, true, &search.query, reply));
+    struct search search = {.ctx = ctx,
+                            .texts = LIMIT_SEARCH_TEXTS,
+                            .blocks = LIMIT_SEARCH_BLOCKS,
+                            .merge.continues_when_full = true,
+                            .has_in_filter = ctx->part == NULL || ctx->part->args.len == 0};
+    TRY(search_query_parse(ctx, in, search.has_in_filter, &search.query, reply));
     TRY(read_cursor(in->cursor, &search.before));
     TRY(message_viewer_open(ctx, &search.viewer));
     enum err err = add(&search, in->id); /* last: what is wrong with the question is said first */
-    if (err == OK && search.len == 0 && search.query.filter.in_len > 0) { /* no channel has that name: "in:out" */
+    bool has_no_channel = ctx->part == NULL && search.len == 0 && search.merge.count == 0;
+    if (err == OK && has_no_channel && search.query.filter.in_len > 0) { /* no channel has that name: "in:out" */
+        search.has_in_filter = false;
         err = search_query_parse(ctx, in, false, &search.query, reply);
         err = err == OK ? add(&search, in->id) : err;
     }
@@ -358,7 +372,8 @@ static enum err search_in(struct query_context *ctx, const struct search_in *in,
         _Static_assert(LIMIT_SEARCH_IN == 8, "the detail names it");
         err = reply_invalid(reply, "?q", "too_many", "A query can name at most 8 channels");
     }
-    if (err == OK && search.len > LIMIT_SEARCH_CHANNELS) {
+    search.merge.count += (int64_t)search.len;
+    if (err == OK && search.merge.count > LIMIT_SEARCH_CHANNELS) {
         err = reply_limit(reply, ctx->arena, ERR_LIMIT_REACHED,
                           "A search can cover at most %d channels and conversations: search one community instead",
                           LIMIT_SEARCH_CHANNELS);

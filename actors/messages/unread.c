@@ -3,6 +3,7 @@
 #include "actors/features.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/live.h"
+#include "actors/shared/part.h"
 #include "actors/spaces/notify.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -239,8 +240,39 @@ struct tour {
     struct asker asker;
     struct stop at;
     struct reply *reply;
-    unsigned left; /* channels that the page still takes */
+    unsigned left;           /* channels that the page still takes */
+    struct buf *checkpoints; /* of a part; else NULL */
 };
+
+/* A part cannot know how much of the page the partitions before it have used. So it returns each point at which the
+ * page could end, and the entry node stops at the same one as a node with all data. */
+struct unread_checkpoint {
+    struct fieldset set;
+    struct id space, channel;
+    bool direct;
+    int64_t rows;      /* looked at in this partition so far */
+    struct bytes item; /* empty: nothing is unread there */
+};
+static const struct field checkpoint_fields[] = {
+    FIELD_ID(1, unread_checkpoint, space, 0),    FIELD_ID(2, unread_checkpoint, channel, 0),
+    FIELD_BOOL(3, unread_checkpoint, direct, 0), FIELD_INT(4, unread_checkpoint, rows, 0, INT32_MAX, 0),
+    FIELD_BLOB(5, unread_checkpoint, item, 0),   FIELDS_END};
+
+static void add_checkpoint(struct tour *tour, struct bytes item)
+{
+    if (tour->checkpoints != NULL) {
+        struct unread_checkpoint checkpoint = {.set.has = field_bit(ARRAY_LEN(checkpoint_fields) - 1) - 1,
+                                               .space = tour->at.space,
+                                               .channel = tour->at.channel,
+                                               .direct = tour->at.direct != 0,
+                                               .rows = tour->asker.rows,
+                                               .item = item};
+        field_objects_add(tour->checkpoints, checkpoint_fields, &checkpoint);
+    } else if (item.len > 0) {
+        reply_item(tour->reply, unread_channel_fields, item);
+    }
+    tour->left -= item.len > 0;
+}
 
 static bool is_over(const struct tour *tour)
 {
@@ -269,15 +301,12 @@ static enum err has_news(struct tour *tour, struct rows *rows, struct id channel
     return *out ? OK : has_more(tour, rows, TABLE_MENTION, channel, read->at, out);
 }
 
-static enum err visit(struct tour *tour, struct rows *rows, struct id space, struct id channel)
+static enum err pack_if_unread(struct tour *tour, struct rows *rows, struct id channel, struct buf *out)
 {
     struct marker read;
     struct unread unread;
     struct channel_access access;
-    struct buf packed = {0};
     bool news;
-    tour->at.space = space;
-    tour->at.channel = channel;
     TRY(marker_find(rows, tour->asker.caller->account, channel, &read));
     TRY(has_news(tour, rows, channel, &read, &news));
     if (!news) {
@@ -291,10 +320,18 @@ static enum err visit(struct tour *tour, struct rows *rows, struct id space, str
     if (unread.unread == 0 && unread.mentions == 0) {
         return OK;
     }
-    field_pack(&packed, unread_channel_fields, &unread);
-    reply_item(tour->reply, unread_channel_fields, buf_bytes(&packed));
+    field_pack(out, unread_channel_fields, &unread);
+    return OK;
+}
+
+static enum err visit(struct tour *tour, struct rows *rows, struct id space, struct id channel)
+{
+    struct buf packed = {0};
+    tour->at.space = space;
+    tour->at.channel = channel;
+    TRY(pack_if_unread(tour, rows, channel, &packed));
+    add_checkpoint(tour, buf_bytes(&packed));
     buf_free(&packed);
-    tour->left--;
     return OK;
 }
 
@@ -321,6 +358,7 @@ static enum err visit_community(struct tour *tour, struct rows *rows, struct id 
         TRY(visit(tour, rows, space, channel));
     }
     tour->asker.rows++;
+    add_checkpoint(tour, BYTES_NONE);
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
@@ -352,6 +390,46 @@ static enum err visit_conversations(struct tour *tour, struct rows *rows)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static enum err visit_partition(struct tour *tour, struct rows *rows)
+{
+    if (tour->at.direct == 0) {
+        TRY(visit_communities(tour, rows));
+        if (is_over(tour)) {
+            return OK;
+        }
+        tour->at = (struct stop){.direct = 1};
+    }
+    return visit_conversations(tour, rows);
+}
+
+static enum err compute_part(struct query_context *ctx, struct tour tour)
+{
+    struct buf checkpoints = {0};
+    unsigned limit = tour.left;
+    tour.checkpoints = &checkpoints;
+    if (id_partition(tour.at.space) != ctx->part->partition) {
+        tour.at = (struct stop){.direct = 0};
+    }
+    enum err err = visit_partition(&tour, ctx->rows(ctx, ctx->part->partition));
+    part_return(ctx, buf_bytes(&checkpoints), limit - tour.left);
+    buf_free(&checkpoints);
+    return err;
+}
+
+static enum err replay_part(struct tour *tour, struct bytes checkpoints)
+{
+    unsigned rows_before = tour->asker.rows;
+    struct bytes packed;
+    while (!is_over(tour) && field_objects_next(&checkpoints, &packed)) {
+        struct unread_checkpoint checkpoint = {0};
+        TRY(field_unpack(checkpoint_fields, packed, &checkpoint) == OK ? OK : ERR_INTERNAL);
+        tour->at = (struct stop){checkpoint.space, checkpoint.channel, checkpoint.direct};
+        tour->asker.rows = rows_before + (unsigned)checkpoint.rows;
+        add_checkpoint(tour, checkpoint.item);
+    }
+    return OK;
+}
+
 static enum err read_cursor(struct bytes cursor, unsigned partitions, struct stop *out)
 {
     size_t len;
@@ -374,16 +452,14 @@ enum err messages_unread_query(struct query_context *ctx, const void *raw, struc
     TRY(read_cursor(in->cursor, ctx->partitions, &tour.at));
     TRY(blocks_open(ctx, &tour.asker.blocks));
     reply->fields = unread_channel_fields;
-    for (unsigned p = in->cursor.len > 0 ? id_partition(tour.at.space) : 1; p <= ctx->partitions; p++) {
-        struct rows *rows = ctx->rows(ctx, p);
-        if (tour.at.direct == 0) {
-            TRY(visit_communities(&tour, rows));
-            if (is_over(&tour)) {
-                break;
-            }
-            tour.at = (struct stop){.direct = 1};
-        }
-        TRY(visit_conversations(&tour, rows));
+    if (ctx->part != NULL) {
+        return compute_part(ctx, tour);
+    }
+    unsigned first = in->cursor.len > 0 ? id_partition(tour.at.space) : 1;
+    struct bytes *parts;
+    TRY(part_fetch_all(ctx, first, &parts));
+    for (unsigned p = first; p <= ctx->partitions; p++) {
+        TRY(part_is_ready(parts, p) ? replay_part(&tour, parts[p]) : visit_partition(&tour, ctx->rows(ctx, p)));
         if (is_over(&tour)) {
             break;
         }

@@ -233,8 +233,9 @@ static enum err find_newest(struct candidates *candidates, struct page *page)
 static enum err fill_by_last_message(struct candidates *candidates, struct page *page, struct reply *reply)
 {
     memset(page->before.b, 0xff, sizeof page->before.b); /* a bound above the cursor may hide a message below it */
+    TRY(merge_open_all(&page->merge, page->ctx, BYTES_NONE));
     for (unsigned partition = 1; partition <= page->ctx->partitions; partition++) {
-        TRY(add_partition(candidates, page, partition));
+        TRY(merge_reads(&page->merge, partition) ? add_partition(candidates, page, partition) : OK);
     }
     TRY(page_begin(page));
     TRY(find_newest(candidates, page));
@@ -247,13 +248,14 @@ static enum err fill_by_last_message(struct candidates *candidates, struct page 
             reply_item(reply, conversation_fields, packed);
             taken++;
         }
+        merge_note(&page->merge, id_bytes(&activity.at), reply);
         TRY(find_newest(candidates, page));
         if (taken == page->limit && candidates->all.len > 0) {
             text_base64url_add(&reply->cursor, id_bytes(&activity.at));
             break;
         }
     }
-    return OK;
+    return merge_page(&page->merge, page->limit, SIZE_MAX, reply);
 }
 
 static enum err list_by_last_message(const struct own_list *list, struct page *page, struct reply *reply)

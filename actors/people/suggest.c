@@ -2,6 +2,7 @@
 #include "actors/auth/limits.h"
 #include "actors/people/inner.h"
 #include "actors/people/limits.h"
+#include "actors/shared/part.h"
 #include "actors/spaces/direct_index.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -133,6 +134,29 @@ static enum err take_partition(struct suggestions *list, unsigned partition)
     return home ? take_all(list, rows, TABLE_FOLLOW, take_follow) : OK;
 }
 
+static enum err compute_part(struct suggestions *list)
+{
+    struct buf talkers = {0};
+    TRY(take_partition(list, list->ctx->part->partition));
+    for (size_t i = 0; i < list->len; i++) {
+        talker_add(&talkers, list->best[i].account, list->best[i].username);
+    }
+    part_return(list->ctx, buf_bytes(&talkers), (unsigned)list->len);
+    buf_free(&talkers);
+    return OK;
+}
+
+static enum err take_part(struct suggestions *list, struct bytes talkers)
+{
+    struct bytes packed;
+    while (field_objects_next(&talkers, &packed)) {
+        struct talker talker = {0};
+        TRY(field_unpack(talker_fields, packed, &talker) == OK ? OK : ERR_INTERNAL);
+        TRY(offer(list, talker.id, talker.username));
+    }
+    return OK;
+}
+
 enum err suggest_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct suggest_in *in = raw;
@@ -141,8 +165,13 @@ enum err suggest_query(struct query_context *ctx, const void *raw, struct reply 
                                .limit = in->limit > 0 ? (size_t)in->limit : DEFAULT_SUGGESTIONS};
     TRY(id_is_placed(ctx->caller.account, ctx->partitions) ? OK : ERR_UNAUTHORIZED);
     TRY(blocks_open(ctx, &list.blocks));
+    if (ctx->part != NULL) {
+        return compute_part(&list);
+    }
+    struct bytes *parts;
+    TRY(part_fetch_all(ctx, 1, &parts));
     for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
-        TRY(take_partition(&list, partition));
+        TRY(part_is_ready(parts, partition) ? take_part(&list, parts[partition]) : take_partition(&list, partition));
     }
     reply->fields = talker_fields;
     for (size_t i = 0; i < list.len; i++) {

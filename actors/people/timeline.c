@@ -132,10 +132,59 @@ enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limi
     return page_fill(&page, message_fields, want_of_wall, &chosen, reply);
 }
 
+/* Sends each partition the followed walls that it has. The caller's own partition has the list. */
+static enum err fetch_parts(struct page *page, struct rows *rows, const struct id *me)
+{
+    struct query_context *ctx = page->ctx;
+    struct buf *walls = arena_zalloc(ctx->arena, (ctx->partitions + 1) * sizeof *walls);
+    struct walk walk = walk_of(rows, TABLE_FOLLOW, id_bytes(me));
+    struct bytes rest, value;
+    enum err err;
+    merge_fetch(&page->merge, id_partition(*me), BYTES_NONE);
+    while ((err = walk_next(&walk, &rest, &value)) == OK) {
+        struct id wall;
+        memcpy(wall.b, rest.ptr, sizeof wall.b);
+        if (id_is_placed(wall, ctx->partitions) && id_partition(wall) != id_partition(*me)) {
+            buf_add_bytes(&walls[id_partition(wall)], id_bytes(&wall));
+        }
+    }
+    for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
+        if (walls[partition].len > 0) {
+            merge_fetch(&page->merge, partition, buf_bytes(&walls[partition]));
+        }
+        buf_free(&walls[partition]);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* Always by wall, so that no strangers' posts are read. */
+static enum err fill_from_parts(struct query_context *ctx, const struct person_in *in, struct reply *reply)
+{
+    struct chosen chosen = {.rows = ctx->rows(ctx, id_partition(ctx->caller.account)), .me = ctx->caller.account};
+    struct bytes walls = ctx->part != NULL ? ctx->part->args : BYTES_NONE;
+    struct page page;
+    TRY(page_open(&page, ctx, in->limit, in->cursor));
+    TRY(message_viewer_open(ctx, &chosen.viewer));
+    page.runs_at_data = merge_open(&page.merge, ctx);
+    for (size_t at = 0; at + sizeof(struct id) <= walls.len; at += sizeof(struct id)) {
+        struct id wall;
+        memcpy(wall.b, walls.ptr + at, sizeof wall.b);
+        messages_add_wall(&page, &wall);
+    }
+    TRY(walls.len == 0 ? add_walls(&page, chosen.rows, &chosen.me) : OK);
+    TRY(ctx->part == NULL ? fetch_parts(&page, chosen.rows, &chosen.me) : OK);
+    TRY(page_split(&page));
+    page_hint(&page);
+    return page_fill(&page, message_fields, want_of_wall, &chosen, reply);
+}
+
 enum err timeline_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct person_in *in = raw;
     TRY(id_is_placed(ctx->caller.account, ctx->partitions) ? OK : ERR_UNAUTHORIZED); /* the operator has no account */
     TRY(messages_add_position(ctx, reply));
+    if (ctx->may_fetch_parts || ctx->part != NULL) {
+        return fill_from_parts(ctx, in, reply);
+    }
     return timeline_fill(ctx, ctx->caller.account, in->limit, in->cursor, NULL, reply);
 }

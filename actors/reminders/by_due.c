@@ -72,16 +72,18 @@ enum err reminders_page_by_due(struct page *page, enum reminder_sort sort, struc
     TRY(reminders_decode_cursor(cursor, &selection.after));
     selection.list = arena_alloc(page->ctx->arena, selection.cap * sizeof *selection.list);
     page->limit = LIMIT_SCAN_ROWS;
+    page->runs_at_data = false; /* the selection is merged, not the scan */
     do {
         reply->cursor.len = 0;
         TRY(page_fill(page, reminder_fields, consider, &selection, reply));
     } while (reply->cursor.len > 0 && decode(buf_bytes(&reply->cursor), page->before.b, sizeof page->before.b));
     size_t taken = 0;
     while (taken < selection.len && taken < limit && reply->body.len < page->bytes_max) {
-        reply_item(reply, reminder_fields, selection.list[taken++].packed);
+        reply_item(reply, reminder_fields, selection.list[taken].packed);
+        merge_note(&page->merge, bytes_of(&selection.list[taken++].rank, sizeof(struct reminder_rank)), reply);
     }
     if (taken < selection.len) {
         text_base64url_add(&reply->cursor, bytes_of(&selection.list[taken - 1].rank, sizeof(struct reminder_rank)));
     }
-    return OK;
+    return merge_page(&page->merge, limit, page->bytes_max, reply);
 }

@@ -31,11 +31,12 @@ static unsigned scopes_in(const struct query_context *ctx, const struct order_qu
     return partition == id_partition(ctx->caller.account) ? query->scopes : query->scopes & ~(1U << ORDER_OWN);
 }
 
-enum err order_page_is_possible(struct query_context *ctx, const struct order_query *query, bool *out)
+enum err order_page_is_possible(const struct page *page, const struct order_query *query, bool *out)
 {
+    struct query_context *ctx = page->ctx;
     *out = query->scopes != 0;
     for (unsigned partition = 1; partition <= ctx->partitions && *out; partition++) {
-        if (scopes_in(ctx, query, partition) != 0) {
+        if (scopes_in(ctx, query, partition) != 0 && merge_reads(&page->merge, partition)) {
             TRY(index_is_complete(ctx->rows(ctx, partition), &reminder_order, out));
         }
     }
@@ -203,10 +204,16 @@ static enum err fill(struct order_merge *merge, struct reply *reply)
         if (!is_full) {
             last = rank_in_page(merge, &first);
         }
+        if (query->sort == SORT_CREATED) {
+            struct id id = reminder_rank_id(&last);
+            merge_note(&merge->page->merge, id_bytes(&id), reply);
+        } else if (matches || query->sort != SORT_DUE) {
+            merge_note(&merge->page->merge, bytes_of(&last, sizeof last), reply);
+        }
         taken += matches;
         rejected += !matches;
     }
-    return missed > 0 ? ERR_NOT_FOUND : OK;
+    return missed > 0 ? ERR_NOT_FOUND : merge_page(&merge->page->merge, limit, merge->page->bytes_max, reply);
 }
 
 enum err order_page_fill(const struct page *page, const struct order_query *query, struct reply *reply)
@@ -217,7 +224,7 @@ enum err order_page_fill(const struct page *page, const struct order_query *quer
     TRY(query->sort != SORT_CREATED ? reminders_decode_cursor(query->cursor, &merge.after) : OK);
     merge.ranges = arena_alloc(ctx->arena, scopes * 3 * (DONE + 1) * sizeof *merge.ranges);
     for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
-        TRY(add_partition(&merge, partition));
+        TRY(merge_reads(&page->merge, partition) ? add_partition(&merge, partition) : OK);
     }
     reply->fields = reminder_fields;
     return fill(&merge, reply);

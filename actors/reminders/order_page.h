@@ -16,7 +16,7 @@ struct order_query {
 };
 
 /* Whether all partitions of the scopes have the complete index. */
-enum err order_page_is_possible(struct query_context *ctx, const struct order_query *query, bool *out) MUST_USE;
+enum err order_page_is_possible(const struct page *page, const struct order_query *query, bool *out) MUST_USE;
 /* Gives the items and cursors of page_fill or reminders_page_by_due. Errors: ERR_INVALID_CURSOR. */
 enum err order_page_fill(const struct page *page, const struct order_query *query, struct reply *reply) MUST_USE;
 

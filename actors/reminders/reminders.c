@@ -205,8 +205,12 @@ static enum err fill(struct page *page, struct filter *filter, struct reply *rep
 {
     struct order_query query = order_query_of(filter);
     bool uses_order = false;
+    page->ctx->reads_blocks = true;
+    page->runs_at_data = true;
+    page->merge.is_ascending = query.sort != SORT_CREATED;
+    TRY(page_split(page));
     if (query.sort != SORT_CREATED || query.statuses != ~0U || query.due_max != RANK_UNDATED) {
-        TRY(order_page_is_possible(page->ctx, &query, &uses_order));
+        TRY(order_page_is_possible(page, &query, &uses_order));
     }
     if (uses_order) {
         return order_page_fill(page, &query, reply);

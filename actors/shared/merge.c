@@ -66,7 +66,8 @@ void merge_fetch(struct part_merge *merge, unsigned partition, struct bytes args
 {
     struct merge_state *state = merge->state;
     struct bytes packed;
-    if (state->ctx->part != NULL || state->has_part[partition]) {
+    if (state->ctx->part != NULL || partition == 0 || partition > state->ctx->partitions ||
+        state->has_part[partition]) {
         return;
     }
     enum part_status status = part_fetch(state->ctx, partition, args, &packed);

@@ -69,6 +69,27 @@ void page_add_all(struct page *page, uint8_t table, struct bytes prefix)
     for (unsigned partition = 1; partition <= page->ctx->partitions; partition++) {
         page_add(page, partition, table, prefix);
     }
+    page->runs_at_data = true;
+}
+
+enum err page_split(struct page *page)
+{
+    if (page->merge.state == NULL) {
+        if (!merge_open(&page->merge, page->ctx)) {
+            return OK;
+        }
+        for (size_t i = 0; i < page->len; i++) {
+            merge_fetch(&page->merge, page->sources[i].partition, BYTES_NONE);
+        }
+    }
+    size_t len = 0;
+    for (size_t i = 0; i < page->len; i++) {
+        if (merge_reads(&page->merge, page->sources[i].partition)) {
+            page->sources[len++] = page->sources[i];
+        }
+    }
+    page->len = len;
+    return merge_ready(&page->merge);
 }
 
 void page_hint(struct page *page)
@@ -168,6 +189,8 @@ enum err page_fill(struct page *page, const struct field *fields,
                    bool (*want)(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err),
                    void *ctx, struct reply *reply)
 {
+    bool is_merged = page->runs_at_data && page->budget == NULL && fields != NULL;
+    TRY(is_merged ? page_split(page) : OK);
     unsigned taken = 0, scanned = 0, most = rows_left(page);
     reply->fields = fields;
     struct id id = {{0}};
@@ -198,6 +221,9 @@ enum err page_fill(struct page *page, const struct field *fields,
             return err;
         }
         scanned++;
+        if (is_merged) {
+            merge_note(&page->merge, id_bytes(&id), reply);
+        }
         TRY(page_pass(page, id));
         if (reply->body.len >= page->bytes_max) {
             break;
@@ -212,7 +238,7 @@ enum err page_fill(struct page *page, const struct field *fields,
     if (page->len > 0 && most > 0) {
         text_base64url_add(&reply->cursor, id_bytes(&id));
     }
-    return OK;
+    return is_merged ? merge_page(&page->merge, page->limit, page->bytes_max, reply) : OK;
 }
 
 bool page_want_all(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)

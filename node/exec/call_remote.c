@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "actors/registry/long_query.h"
 #include "node/base/empty_rows.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call_bulkhead.h"
@@ -65,13 +66,16 @@ static struct call_remote *remote_of(struct call *call)
 }
 
 /* An operation that a facade calls may have an input that its field table does not describe. It is still good enough
- * for a probe, which decides nothing. */
+ * for a probe, which decides nothing, but not for a part. */
 static void add_query_probe(struct call *call, struct views *views)
 {
     struct buf packed = {0};
     if (query_can_be_packed(call->kind, call->op) && fetches_are_possible(call->worker)) {
         query_pack(&packed, &(struct wire_query){call->kind, call->op, call->caller, call->in});
         views_set_query(views, packed, call->read.first, call->read.last);
+        if (call->facade == NULL && call->outer == NULL) {
+            views_allow_parts(views, query_is_long(call->op, call->in));
+        }
     }
 }
 

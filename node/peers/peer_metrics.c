@@ -57,6 +57,7 @@ static const char *const names[PEER_MESSAGE_TYPES] = {
     [PEER_QUERY] = "query",
     [PEER_QUERY_REPLY] = "query_reply",
     [PEER_QUERY_LOAD] = "query_load",
+    [160] = "fetch_batch", /* node/remote/fetch_batch.h */
 };
 
 static void write_by_type(struct buf *out, const char *metric, const char *help, const uint64_t *values)

@@ -11,6 +11,7 @@
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
 #include "node/peers/tickets.h"
+#include "node/remote/fetch_batch.h"
 
 enum {
     RESEND_LONG_MS = 3000,
@@ -78,7 +79,8 @@ bool fetch_send(struct node_worker *worker, uint64_t to, uint8_t type, const str
         worker_post(&worker->worker, &own->message);
         return true;
     }
-    bool sent = peers_send(worker, to, type, buf_bytes(&packed));
+    bool sent =
+        fetch_batch_add(worker, to, type, buf_bytes(&packed)) || peers_send(worker, to, type, buf_bytes(&packed));
     buf_free(&packed);
     return sent;
 }
@@ -247,7 +249,7 @@ static void add_metrics(struct node *node, struct buf *out)
                    "forwarded commands. Parallel ones count once.",
                    (double)atomic_load(&counters->round_trips));
     metrics_single(out, "belfry_remote_rows_total", "counter",
-                   "Rows fetched from other nodes, for partitions that this node does not hold.",
+                   "Rows and list items fetched from other nodes, for partitions that this node does not hold.",
                    (double)atomic_load(&counters->rows));
 }
 

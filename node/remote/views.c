@@ -9,6 +9,7 @@
 #include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/remote/fetch.h"
+#include "node/remote/fetch_batch.h"
 #include "node/remote/view.h"
 #include "storage/row.h"
 
@@ -362,10 +363,18 @@ static void start_fetch(struct source *source)
 
 void views_fetch(struct views *views)
 {
+    unsigned partition = 0;
+    bool is_batch = views_missed_partitions(views, &partition) > 1;
+    if (is_batch) {
+        fetch_batch_begin(views->worker);
+    }
     for (struct source *source = views->sources; source != NULL; source = source->next) {
         if (source->missing.len > 0 && !fetch_is_under_way(&source->fetch)) {
             start_fetch(source);
         }
+    }
+    if (is_batch) {
+        fetch_batch_end(views->worker);
     }
 }
 

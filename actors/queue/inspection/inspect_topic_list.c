@@ -6,6 +6,7 @@
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/shared/blocks.h"
+#include "actors/shared/merge.h"
 #include "node/base/limits.h"
 
 struct found_topic {
@@ -95,7 +96,7 @@ static enum err parse_topic_cursor(struct query_context *ctx, struct bytes curso
     struct topic topic;
     bool must_exist;
     TRY(inspect_parse_name_cursor(cursor, ctx->known, out, &must_exist));
-    if (!must_exist) {
+    if (!must_exist || ctx->part != NULL) { /* the entry node has checked it */
         return OK;
     }
     enum err err = topic_find(ctx->rows(ctx, partition_of_name(cursor, ctx->partitions)), cursor, &topic);
@@ -115,11 +116,13 @@ enum err list_topics_query(struct query_context *ctx, const void *raw, struct re
     struct blocks blocks;
     TRY(blocks_open(ctx, &blocks));
     TRY(parse_topic_cursor(ctx, in->cursor, &start));
+    struct part_merge merge = {.is_ascending = true};
+    TRY(merge_open_all(&merge, ctx, BYTES_NONE));
     reply->fields = topic_out_fields;
     for (unsigned p = 1; p <= ctx->partitions; p++) {
         struct bytes after = start;
         size_t looked = 0;
-        for (size_t n = 0; n <= limit;) {
+        for (size_t n = 0; n <= limit && merge_reads(&merge, p);) {
             if (looked++ == LIMIT_SCAN_ROWS) { /* of others nothing is known behind the first such place */
                 end = end.len == 0 || bytes_cmp(after, end) < 0 ? after : end;
                 break;
@@ -140,11 +143,17 @@ enum err list_topics_query(struct query_context *ctx, const void *raw, struct re
     for (size_t i = 0; i < len && i < limit && (end.len == 0 || bytes_cmp(all[i].name, end) <= 0); i++) {
         TRY(add_topic(ctx, &all[i], reply));
         last = all[i].name;
+        merge_note(&merge, last, reply);
     }
+    struct bytes stop = BYTES_NONE;
     if (end.len > 0 && (len <= limit || bytes_cmp(end, all[limit - 1].name) < 0)) {
-        inspect_add_name_cursor(&reply->cursor, end, ctx->known);
+        stop = end;
     } else if (len > limit) {
-        inspect_add_name_cursor(&reply->cursor, last, ctx->known);
+        stop = last;
+    }
+    TRY(merge_finish(&merge, limit, SIZE_MAX, reply, &stop));
+    if (stop.len > 0) {
+        inspect_add_name_cursor(&reply->cursor, stop, ctx->known);
     }
     return OK;
 }

@@ -9,6 +9,7 @@
 #include "node/exec/reads/leaderless.h"
 #include "node/exec/reads/query.h"
 #include "node/exec/reads/query_input.h"
+#include "node/partition/partition.h"
 #include "node/remote/views.h"
 
 struct long_query {
@@ -112,6 +113,11 @@ static enum err run(struct state_reader *reader, struct long_query *query)
     }
     if (ask->views != NULL) {
         views_begin(ask->views);
+        ctx.ctx.may_fetch_parts = partitions_any_remote(node_worker_of(ask->worker)->node);
+    }
+    struct state_partition metadata;
+    if (ask->needs_index && state_reader_partition(reader, ask->first, &metadata) == OK) {
+        query->reply.index = metadata.applied_index;
     }
     enum err err = query_guard_run(ask->op, &ctx.ctx, query->in, &query->reply);
     reader_load_end(ask->load, began_ns);

@@ -38,6 +38,7 @@ struct long_ask {
     struct reader_load *load; /* counts the query; may be NULL */
     struct bytes request_id;  /* for the log line of a fatal error; it is copied */
     const struct op *owner;   /* whose call asks, and is blamed for a crash; NULL: none */
+    bool needs_index;         /* reply.index starts as the applied index of partition `first` in the snapshot */
 };
 
 /* Errors: ERR_IO. */

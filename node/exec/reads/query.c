@@ -11,6 +11,7 @@
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/exec/reads/leaderless.h"
+#include "node/partition/partition.h"
 #include "node/time/stamp.h"
 
 struct worker_context {
@@ -58,6 +59,7 @@ enum err query_run(struct node_worker *worker, const struct op *op, const struct
 {
     struct worker_context ctx = context_of(worker, op, caller, arena, first, last, remote);
     TRY(snapshot_renew(worker));
+    ctx.ctx.may_fetch_parts = partitions_any_remote(worker->node);
     return query_guard_run(op, &ctx.ctx, in, reply);
 }
 

@@ -7,10 +7,12 @@
 #include "node/core/identity.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call.h"
+#include "node/modules/fetch_server/long_fetch.h"
 #include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/peers/messages.h"
 #include "node/remote/fetch.h"
+#include "node/remote/fetch_batch.h"
 #include "node/remote/query_wire.h"
 #include "node/remote/view_answer.h"
 #include "node/time/stamp.h"
@@ -35,6 +37,7 @@ struct fetch_server {
     struct list loading; /* struct loading_fetch */
     struct list queries; /* struct served_query */
     unsigned len;        /* of all three */
+    struct list long_fetches;
     bool stopped;
     unsigned pins_len;
     struct pin pins[PINS_OF_NODE];
@@ -163,7 +166,16 @@ static bool try_answer(struct node_worker *worker, uint64_t origin, const struct
     if (err == OK) {
         struct bytes earlier = index == (uint64_t)request->have ? BYTES_NONE : request->earlier;
         source.rows = cold_rows(worker, cold, source.partition, source.rows);
+        source.budget = request->pin || pin != NULL ? VIEW_BUDGET_FETCH : VIEW_BUDGET_WORKER;
         err = view_answer(&source, request->questions, earlier, &answer);
+        if (err == ERR_TOO_LARGE && !cold_has_missed(worker, cold)) {
+            buf_free(&answer);
+            if (long_fetch_start(worker, &server_of(worker)->long_fetches, origin, request)) {
+                return true;
+            }
+            source.budget = VIEW_BUDGET_FETCH;
+            err = view_answer(&source, request->questions, earlier, &answer);
+        }
     }
     if (cold_has_missed(worker, cold)) {
         buf_free(&answer);
@@ -259,6 +271,10 @@ static bool fetch_server_run(struct node_worker *worker)
 {
     struct fetch_server *server = server_of(worker);
     struct list again;
+    if (list_empty(&server->waiting)) {
+        return false;
+    }
+    fetch_batch_begin(worker);
     list_init(&again);
     list_splice(&again, &server->waiting);
     for (struct list *link = list_pop(&again); link != NULL; link = list_pop(&again)) {
@@ -274,6 +290,7 @@ static bool fetch_server_run(struct node_worker *worker)
         server->len--;
         free(waiting);
     }
+    fetch_batch_end(worker);
     return !list_empty(&server->waiting);
 }
 
@@ -373,6 +390,7 @@ static void *server_new(struct node_worker *worker)
     list_init(&server->waiting);
     list_init(&server->loading);
     list_init(&server->queries);
+    list_init(&server->long_fetches);
     server->pins_len = PINS_OF_NODE / worker->node->workers_len;
     server->pins_len = server->pins_len < 1 ? 1 : server->pins_len;
     return server;
@@ -382,6 +400,7 @@ static void server_stop(struct node_worker *worker)
 {
     struct fetch_server *server = server_of(worker);
     server->stopped = true;
+    long_fetch_abandon_all(&server->long_fetches);
     for (struct list *link = server->waiting.next, *next = NULL; link != &server->waiting; link = next) {
         next = link->next;
         free(container_of(link, struct waiting_fetch, link));
