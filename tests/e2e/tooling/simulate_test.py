@@ -11,6 +11,7 @@ import pytest
 from belfry import BINARY
 from harness import preload
 from releases import release_binary
+from rig.simulation.delivery.listeners import difference
 from rig.simulation.scenarios import SCENARIOS
 
 pytestmark = [pytest.mark.release, pytest.mark.simulated, pytest.mark.needs("simulation")]
@@ -86,6 +87,17 @@ def test_a_restore_returns_what_was_saved(simulate, events):
 @pytest.mark.parametrize("event", ["trial", "survivor", "date"])
 def test_the_backups_search_finds_a_bug_of_release_0_4_0(simulate, event):
     assert " lacks ['w" in simulate(f"--search backups --seed 1 --only {event}", release_binary("0.4.0")).stdout
+
+
+@pytest.mark.needs("history")
+def test_listeners_and_consumers_miss_nothing_during_an_upgrade(simulate):
+    done = simulate("--search delivery --seed 1 --nodes 3 --only upgrade,reset")
+    assert (done.returncode, "1 upgrades" in done.stdout) == (0, True)
+
+
+def test_a_listener_must_hear_exactly_the_history():
+    faults = [difference(list("abc"), list(heard)) for heard in ("abc", "ac", "abbc", "acb", "abcd")]
+    assert [fault and fault[0] for fault in faults] == [None, "lost", "duplicated", "inconsistent", "inconsistent"]
 
 
 @pytest.mark.parametrize("seed, nodes", [(17, 1), (30, 3)])

@@ -21,6 +21,7 @@ from rig import terminal
 from rig.scenarios.mishaps import MISHAPS
 from rig.simulation import overlap
 from rig.simulation.backups import search as backups
+from rig.simulation.delivery import search as delivery
 from rig.simulation.healing import events
 from rig.simulation.launcher import LIBRARY, MEMORY, Job, Launcher, Verdict, current_core, pin_to_core
 from rig.simulation.queue_model import search as queue
@@ -30,7 +31,7 @@ BUILD = Path(__file__).resolve().parents[4] / "build"
 RELEASE_BINARY = BUILD.parent / "tools/release-binary"
 MEMORY_PER_JOB = 1 << 30
 SEARCHES = {"overlap": list(overlap.KINDS), "healing": list(events.KINDS), "queue": queue.KINDS,
-            "backups": list(backups.EVENTS)}
+            "backups": list(backups.EVENTS), "delivery": list(delivery.KINDS)}
 DESCRIPTION = """Runs real nodes in virtual time, under the chaos drill's load and overlapping faults, and checks all
 data. The same seed and binary give the same run. It needs no root. The exit status is 1 if a run fails."""
 
@@ -49,7 +50,8 @@ def make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--search", choices=SEARCHES,
                         help="overlap (default): faults that end; healing: lasting faults, small disks and an "
                              "operator; queue: a model accounts for every message of every group; "
-                             "backups: restores after all that an operator and a store may do")
+                             "backups: restores after all that an operator and a store may do; "
+                             "delivery: listeners get every event in order, and waiting consumers get ready jobs")
     faults = parser.add_mutually_exclusive_group()
     faults.add_argument("--scenario", choices=SCENARIOS, metavar="NAME", help="run a script instead of random faults")
     faults.add_argument("--only", metavar="FAULT,...",
@@ -57,7 +59,7 @@ def make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--flags", help="more flags of belfry serve, as in --flags='--log-level debug'")
     parser.add_argument("--binary", help="a release or ASan build (build/belfry)")
     parser.add_argument("--old-binary", type=lambda path: str(Path(path).absolute()),
-                        help="what a healing run upgrades from; default: the last release, built from git history")
+                        help="what a run upgrades from; default: the last release, built from git history")
     parser.add_argument("--plant", metavar="BUG", help="run build/belfry_planted with a bug of tests/planted/bugs.c")
     parser.add_argument("--keep", action="store_true", help="keep the logs of runs that pass too")
     parser.add_argument("--trace", action="store_true", help="keep a log of every thread switch and every send")

@@ -14,6 +14,7 @@ from rig.result import Result
 from rig.runner import Run, node_flags, zones_for
 from rig.simulation import overlap, world
 from rig.simulation.backups import search as backups
+from rig.simulation.delivery import search as delivery
 from rig.simulation.healing import search
 from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, TRACE_FILE, VERDICT_FILE, Job, Verdict
@@ -26,8 +27,8 @@ from rig.workloads.sqs_fifo import SqsFifo
 
 
 def simulate(job: Job) -> Result:
-    if job.search == "healing":
-        return search.prepare(job).execute(lambda step: print(terminal.step_lines(step)), fail_fast=True)
+    if prepare := {"healing": search.prepare, "delivery": delivery.prepare}.get(job.search or ""):
+        return prepare(job).execute(lambda step: print(terminal.step_lines(step)), fail_fast=True)
     scenario = SCENARIOS.get(job.scenario or "")
     shape = scenario and scenario.shape or Shape.draw(random.Random(f"{job.seed} shape"))
     shape = dataclasses.replace(shape, nodes=job.nodes or shape.nodes)

@@ -89,10 +89,10 @@ def choose_faults(kinds: Sequence[str], chance: random.Random) -> list[Fault]:
     return chance.sample(faults, chance.randint(min(2, len(faults)), len(faults)))
 
 
-def overlap(stage: Stage, kinds: Sequence[str] = KINDS) -> None:
+def overlap(stage: Stage, kinds: Sequence[str] = KINDS, duration_s: float = DURATION_S) -> None:
     """Any number of nodes may be impaired, so only safety is checked until the faults end."""
     injector, faults = Injector(stage), choose_faults(kinds, stage.chance)
-    until, lanes = time.monotonic() + DURATION_S, stage.chance.randint(1, 4) if faults else 0
+    until, lanes = time.monotonic() + duration_s, stage.chance.randint(1, 4) if faults else 0
     with ThreadPoolExecutor(lanes + 2) as pool:
         tasks = [pool.submit(injector.inject_at_random, faults, until) for _ in range(lanes)]
         tasks += [pool.submit(change) for change in (injector.grow, injector.shrink)
