@@ -78,6 +78,8 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add("--check", action="store_true", help="also exit with 1 if a floor is missed")
     add("--publish", action="store_true",
         help="measure nothing, and write one build's results into " + " and ".join(publish.PAGES))
+    add("--publish-sizes", action="store_true",
+        help="measure nothing, and write the sizes that follow from `scale` into " + publish.SIZES_PAGE)
 
 
 def command_of(workload: str, flags: Sequence[argparse.Action], options: argparse.Namespace,
@@ -143,6 +145,12 @@ def write_pages(path: Path) -> None:
         progress(f"wrote {name}")
 
 
+def write_sizes(path: Path) -> None:
+    page = ROOT / publish.SIZES_PAGE
+    page.write_text(publish.sizes_page(page.read_text(), results.load(path)))
+    progress(f"wrote {publish.SIZES_PAGE}")
+
+
 def run(modules: dict[str, ModuleType], options: argparse.Namespace) -> bool:
     find_binaries(options, [name for module in modules.values() for name in getattr(module, "PROGRAMS", ())])
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that servers and cgroups are removed
@@ -161,6 +169,9 @@ def main(arguments: Sequence[str]) -> int:
     try:
         if options.publish:
             write_pages(options.results)
+        if options.publish_sizes:
+            write_sizes(options.results)
+        if options.publish or options.publish_sizes:
             return 0
         return 0 if run(modules, options) else 1
     except Failed as error:

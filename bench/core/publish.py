@@ -12,6 +12,7 @@ from core import Failed, chart, report
 from core.results import BASELINE, BELFRY, Measured
 
 PAGES, CHART = ("README.md", "docs/performance.md"), "docs/comparison.svg"
+SIZES_PAGE, SIZES_ROWS = "docs/operations/scaling.md", ("users", "idle_sockets")
 BLOCK = re.compile(r"^(<!-- bench/run (\w+) -->\n).*?^(<!-- end -->)$", re.M | re.S)
 COLUMNS = 120
 HEADLINE = ("durable writes with leader hints/s", "linearizable reads/s", "failover pause with a frozen node, ms",
@@ -60,6 +61,28 @@ def headline(found: Mapping[str, Measured]) -> list[str]:
             report.caption(list(found.values()))]
 
 
+def refuse(problems: Sequence[str]) -> None:
+    if problems:
+        raise Failed("nothing is published, because\n" + "\n".join("- " + problem for problem in problems))
+
+
+def filled(page: str, blocks: Mapping[str, Sequence[str]]) -> str:
+    def replace(block: re.Match[str]) -> str:
+        parts = [part if part.startswith("|") else textwrap.fill(part, COLUMNS, break_on_hyphens=False)
+                 for part in blocks[block[2]]]
+        return block[1] + "\n" + "\n\n".join([*parts, block[3]])
+    return BLOCK.sub(replace, page)
+
+
+def sizes_page(page: str, results: Mapping[str, Measured]) -> str:
+    """Its block `sizes` names its own build, so it needs no other results."""
+    named = {name: without_baseline(row) for name, row in results.items() if name in SIZES_ROWS}
+    refuse([*objections(named), *(f"the row {name} is not measured" for name in SIZES_ROWS if name not in named)])
+    rows = list(named.values())
+    commands = " and ".join(f"`{row.command} --rows {name}`" for name, row in named.items())
+    return filled(page, {"sizes": [*report.sizes(rows), f"{report.caption(rows)} Commands: {commands}."]})
+
+
 def files(pages: Mapping[str, str], results: Mapping[str, Measured]) -> dict[str, str]:
     """Takes the pages by path, and returns them rewritten, with their images."""
     named = {name: without_baseline(row) for name, row in results.items()}
@@ -72,19 +95,13 @@ def files(pages: Mapping[str, str], results: Mapping[str, Measured]) -> dict[str
                  if name not in (*workloads, "machine", "others", "headline")]
     problems += [f"the headline lacks a comparison of {figure}" for figure in HEADLINE
                  if "headline" in placed and not (figure in found and report.standing(found[figure], figure))]
-    if problems:
-        raise Failed("nothing is published, because\n" + "\n".join("- " + problem for problem in problems))
+    refuse(problems)
     blocks = {name: workload_block(own) for name, own in workloads.items()}
     blocks["others"] = [part for name in workloads if name not in placed
                         for part in (f"## `bench/run {name}`", *blocks[name])]
     blocks["headline"] = headline(found)
     blocks["machine"] = [f"All figures are of belfry {rows[0].versions[BELFRY]}, measured on {report.settings(rows)}."]
-
-    def replace(block: re.Match[str]) -> str:
-        parts = [part if part.startswith("|") else textwrap.fill(part, COLUMNS, break_on_hyphens=False)
-                 for part in blocks[block[2]]]
-        return block[1] + "\n" + "\n\n".join([*parts, block[3]])
     images = {f"docs/{row.workload}.svg": row.plot for row in rows if row.plot}
     if found:
         images[CHART] = chart.svg({figure: row.figures[figure] for figure, row in found.items()})
-    return {path: BLOCK.sub(replace, text) for path, text in pages.items()} | images
+    return {path: filled(text, blocks) for path, text in pages.items()} | images

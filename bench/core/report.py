@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 
 from core import chart
 from core.results import BASELINE, BELFRY, Measured, short
+from core.sizes import Sizes
 from core.targets import Judged, is_rate, judge
 
 COLUMN = " @ "
@@ -87,7 +88,7 @@ def columns_table(row: Measured) -> str:
     lines = [[line, title(system, [row]) if len(row.versions) > 1 else "",
               *(cell(row.figures.get(line + COLUMN + column, {}).get(system)) for column in columns)]
              for line in unique(line for line, _ in names) for system in row.versions]
-    return table([f"rounds: {rounds(row)}", "", *columns], lines)
+    return table([f"rounds: {rounds(row)}", "", *columns], [line for line in lines if any(line[2:])])
 
 
 def setups_table(rows: Sequence[Measured]) -> str:
@@ -121,12 +122,23 @@ def targets(rows: Sequence[Measured]) -> str:
     return table(["target", "divided by", "measured", "floor", "goal"], list(map(target_line, judge(rows))))
 
 
+def sizes(rows: Sequence[Measured]) -> list[str]:
+    """The paragraphs on what a number of users needs, if the rows have the figures for them."""
+    calculated = Sizes(rows)
+    if not calculated.is_measured:
+        return []
+    head, *lines = calculated.lines()
+    return [table(head, lines), calculated.explanation()]
+
+
 def by_workload(rows: Sequence[Measured]) -> dict[str, list[Measured]]:
     return {name: [row for row in rows if row.workload == name] for name in unique(row.workload for row in rows)}
 
 
 def markdown(rows: Sequence[Measured]) -> str:
     parts = [part for name, own in by_workload(rows).items() for part in (f"## {name}", caption(own), *figures(own))]
+    if calculated := sizes(rows):
+        parts += ["## Sizes", *calculated]
     if judged := targets(rows):
         parts += ["## Targets", judged]
     return "\n\n".join(parts) + "\n"

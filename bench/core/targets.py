@@ -6,7 +6,6 @@ from typing import NamedTuple
 from core.results import BASELINE, BELFRY, Measured
 
 NOISE = 0.1
-GAINS_OVER = "0.3.0"
 
 
 class Target(NamedTuple):
@@ -16,6 +15,7 @@ class Target(NamedTuple):
     floor: float | None = None
     goal: float | None = None
     more_is_better: bool = False  # for a figure that is no rate
+    gain_over: str = ""  # the floor is a gain over this release; any other baseline only must not be better
 
 
 def no_worse(*figures: str) -> list[Target]:
@@ -27,15 +27,20 @@ def is_rate(figure: str) -> bool:
 
 
 TARGETS = [
-    # These floors are gains over release GAINS_OVER. Any other baseline only must not be faster, beyond the noise.
-    Target("one node, 4 clients: writes/s", BASELINE, 1.5),
-    Target("JavaScript, concurrency 1: jobs/s", BASELINE, 1.5),
+    Target("one node, 4 clients: writes/s", BASELINE, 1.5, gain_over="0.3.0"),
+    Target("JavaScript, concurrency 1: jobs/s", BASELINE, 1.5, gain_over="0.3.0"),
 
     Target("durable writes with leader hints/s", "etcd", goal=3),
     Target("durable writes with leader hints/s", "PostgreSQL", goal=3),
     Target("messages *published*/s", "NATS", goal=1),
     Target("JavaScript, concurrency 1: jobs/s", "BullMQ", goal=1),
     Target("JavaScript, concurrency 100: jobs/s", "BullMQ", floor=1, goal=3),
+
+    Target("the build's own console: CPU of all nodes*, µs @ 12 nodes", BASELINE, 0.5, gain_over="0.4.0"),
+    Target("* consoles: CPU of all nodes*, µs @ 12 nodes", BASELINE),
+    Target("even: capacity over that of three nodes @ 12 nodes", goal=3.6, more_is_better=True),
+    Target("skewed: capacity over that of three nodes @ 12 nodes", goal=3, more_is_better=True),
+    Target("unheard message beside *: CPU over that without", floor=1.5),
 
     Target("CPU per write, four workers over one", floor=1.3),
     Target("CPU per message, SQS over /v1", floor=1.5),
@@ -91,8 +96,7 @@ def judge(rows: Sequence[Measured]) -> Iterator[Judged]:
                 if own is None or not other or (figure, target.over) in seen:
                     continue
                 seen.add((figure, target.over))
-                is_gain = target.over == BASELINE and is_rate(figure)
-                if is_gain and not row.versions[BASELINE].startswith(GAINS_OVER):
-                    yield Judged(figure, target._replace(floor=1 - NOISE), row, own / other)
+                if target.gain_over and not row.versions[BASELINE].startswith(target.gain_over):
+                    yield Judged(figure, no_worse(figure)[0], row, own / other)
                 else:
                     yield Judged(figure, target, row, own / other)

@@ -3,10 +3,14 @@
 One machine cannot run many nodes at full speed. So capacity is the inverse of the busiest node's CPU time per request,
 and of the bytes that the fullest node stores. --quota checks this against real throughput.
 
+The row `scale` sends one kind of request at a time. `users` is a realistic load, on three nodes and on the largest
+cluster. `idle_sockets` posts messages beside listeners of other channels.
+
 examples:
-  bench/run scale --nodes 3,9 --works writes
-  sudo bench/run scale --quota 0.1
-  bench/run scale --nodes 3 --rounds 5 --against old/belfry
+  bench/run scale --rows users --against 01af9b88
+  bench/run scale --rows scale --nodes 3,9 --works writes
+  sudo bench/run scale --rows scale --quota 0.1
+  bench/run scale --rows scale --nodes 3 --rounds 5 --against old/belfry
 """
 import collections
 import contextlib
@@ -21,6 +25,8 @@ from core.limits import PATIENT_FLAGS
 from core.servers import cpu_seconds
 from core.trial import Figures, Row, Trial
 from scale import plot
+from scale.idle_sockets import idle_sockets
+from scale.users import users
 from scale.works import WORKS, Works
 
 ALL_WORKS = (*WORKS, "bytes")
@@ -38,6 +44,9 @@ def add_flags(add: AddFlag) -> None:
         help="scales the data set of `bytes` (%(default)s)")
     add("--quota", type=positive_number, metavar="CORES",
         help="also measure throughput with each node held to this part of a core; needs root")
+    add("--accounts", type=positive, default=2000, metavar="N", help="of `users`; a fifth is online (%(default)s)")
+    add("--actions", type=positive, default=800, metavar="N", help="a second, of all those together (%(default)s)")
+    add("--idle-sockets", type=positive, default=3000, metavar="N", help="(%(default)s)")
     add("--plot", type=absolute, default=str(ROOT / "build/scale.svg"), metavar="FILE",
         help="the SVG to write (build/scale.svg)")
 
@@ -123,4 +132,5 @@ def scale(trial: Trial) -> Figures:
         progress(f"wrote {path}")
 
 
-ROWS = [Row("scale", scale, rounds=1, seconds=5)]
+ROWS = [Row("scale", scale, rounds=1, seconds=5), Row("users", users, rounds=3, seconds=4),
+        Row("idle_sockets", idle_sockets, rounds=3, seconds=20)]

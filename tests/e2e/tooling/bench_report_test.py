@@ -8,7 +8,7 @@ from belfry import BINARY
 from harness.settings import ROOT
 
 sys.path.append(str(ROOT / "bench"))
-from core import Failed, command, publish, report, results, servers
+from core import Failed, command, publish, report, results, servers, sizes
 from core.peers import Peer
 from core.results import Measured
 from core.session import Session
@@ -114,6 +114,25 @@ def test_publishing_writes_one_build_with_its_losses():
 def test_publishing_refuses(change, reason):
     with pytest.raises(Failed, match=reason):
         publish.files(PAGES, ROWS | {"large": dataclasses.replace(ROWS["large"], **change)})
+
+
+def test_sizes_are_calculated_from_the_medians():
+    users = measured(sizes.ACTION + " @ 4 nodes", belfry=[100, 300, 900])
+    users.figures[sizes.IDLE + " @ 4 nodes"] = {"belfry": [5]}
+    sockets = measured(sizes.SOCKET_CPU, belfry=[20])
+    sockets.figures[sizes.SOCKET_MEMORY] = {"belfry": [10.24]}
+    page = (ROOT / publish.SIZES_PAGE).read_text()
+    written = publish.sizes_page(page, ROWS | {"users": users, "idle_sockets": sockets})
+    # A million users: a core for 3,333 actions a second, one for 50,000 sockets, and the idle work, at half load.
+    assert "| 4 nodes: cores of each | 0.1 | 0.5 | 4.1 |" in written and "MiB | 5 | 50 | 500 |" in written
+    with pytest.raises(Failed, match="idle_sockets is not measured"):
+        publish.sizes_page(page, {"users": users})
+
+
+@pytest.mark.parametrize("release, verdict", [("0.4.0-dev", "≤ 0.5: **missed**"), ("0.5.0", "≤ 1.1: met")])
+def test_the_realistic_load_must_halve_only_the_cost_of_its_release(release, verdict):
+    row = measured("the build's own console: CPU of all nodes, µs @ 12 nodes", release, belfry=[6], baseline=[10])
+    assert verdict in report.targets([row])
 
 
 def test_a_write_that_is_not_stored_fails_its_round(monkeypatch):

@@ -52,9 +52,19 @@ def test_beep(bench):
 def test_scale(bench, tmp_path):
     plot = tmp_path / "scale.svg"
     _, report = bench("scale", "--plot", plot, "--nodes=1,3", "--seconds=1", "--connections=4", "--data-set=0.15",
-                      "--flags=--partitions 2", "--works=messages,bytes")
+                      "--flags=--partitions 2", "--works=messages,bytes", "--rows=scale")
     assert "| messages: capacity over that of three nodes |" in report
     assert plot.read_text().count("<polyline") == 2
+
+
+@pytest.mark.soak
+def test_the_realistic_load_gives_sizes(bench):
+    rows, report = bench("scale", "--rows=users,idle_sockets", "--nodes=3", "--rounds=1", "--seconds=1",
+                         "--accounts=100", "--actions=100", "--idle-sockets=50", "--flags=--partitions 2")
+    counting, reloading = (rows["users"]["figures"][f"{console} consoles: requests @ 3 nodes"]["belfry"][0]
+                           for console in ("counting", "reloading"))
+    assert counting < reloading
+    assert "| 3 nodes: cores of each |" in report
 
 
 @pytest.mark.soak

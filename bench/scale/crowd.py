@@ -1,0 +1,170 @@
+"""What online users do: their actions, at a fixed rate, and the requests that their consoles and workers add."""
+import asyncio
+import itertools
+import json
+import random
+import time
+from collections.abc import Awaitable, Callable, Coroutine
+from typing import Any
+
+from core import Failed
+from core.requests import VALUE, Request, post
+from scale.clients import Connections, Socket
+from scale.population import GROUP, TOPIC, Account, Community, Population
+from scale.works import TEXT
+
+WORKERS = 48  # long polls on the topic
+RELOAD_REST_S, DRAIN_S = 1, 60
+LISTS = ("/v1/unread?limit=200", "/v1/direct?sort=last_message&limit=200")
+
+
+def zipf(count: int, exponent: float) -> list[float]:
+    """Cumulative weights. With the exponent 0 they are even."""
+    return list(itertools.accumulate(rank ** -exponent for rank in range(1, count + 1)))
+
+
+class Coalesced:
+    """As in the console: runs the work soon, never twice concurrently, and once for all calls that come meanwhile."""
+
+    def __init__(self, work: Callable[[], Awaitable[None]]) -> None:
+        self.work, self.lock, self.is_queued = work, asyncio.Lock(), False
+
+    async def __call__(self) -> None:
+        if not self.is_queued:
+            self.is_queued = True
+            async with self.lock:
+                self.is_queued = False
+                await self.work()
+
+
+class Crowd:
+    def __init__(self, population: Population, has_baselines: bool) -> None:
+        self.recount_query = "?baseline=true" if has_baselines else ""
+        self.population = population
+        self.nodes = {port: Connections(port) for port in population.ports}
+        self.reloads = False  # whether consoles reload their lists after an event, as up to release 0.4.0
+        self.requests = self.events_due = self.jobs_due = 0
+        self.errors: list[BaseException] = []
+        self.pending: set[asyncio.Task[None]] = set()
+        self.lasting: set[asyncio.Task[None]] = set()
+        # In per cent. A message is posted in a community; the other actions are those of an account.
+        self.mix = {None: 25, self.message_directly: 5, self.read_channel: 15, self.mark_read: 10, self.load_lists: 5,
+                    self.create_reminder: 10, self.list_reminders: 20, self.publish: 10}
+
+    def _start(self, work: Coroutine[Any, Any, None], tasks: set[asyncio.Task[None]]) -> None:
+        def finish(task: asyncio.Task[None]) -> None:
+            tasks.remove(task)
+            if not task.cancelled() and (error := task.exception()):
+                self.errors.append(error)
+        tasks.add(task := asyncio.create_task(work))
+        task.add_done_callback(finish)
+
+    async def _send(self, port: int, request: Request) -> Any:
+        self.requests += 1
+        return await self.nodes[port].send(request)
+
+    async def _call(self, account: Account, method: str, path: str, **body: str) -> Any:
+        content = json.dumps(body).encode() if body else b""
+        return await self._send(account.port, Request(method, path, account.token, content))
+
+    # ---- actions ----
+
+    async def post_message(self, community: Community, author: Account, channel: str) -> None:
+        self.events_due += len(community.online)
+        message = await self._call(author, "POST", f"/v1/channels/{channel}/messages", text=TEXT)
+        self.population.newest[channel] = message["id"]
+
+    async def message_directly(self, account: Account, _: str) -> None:
+        await self._call(account, "POST", f"/v1/channels/{account.conversation}/messages", text=TEXT)
+
+    async def read_channel(self, account: Account, channel: str) -> None:
+        await self._call(account, "GET", f"/v1/channels/{channel}/messages?limit=50")
+
+    async def mark_read(self, account: Account, channel: str) -> None:
+        await self._call(account, "PUT", f"/v1/channels/{channel}/read", message=self.population.newest[channel])
+
+    async def load_lists(self, account: Account, _: str) -> None:
+        await asyncio.gather(*(self._call(account, "GET", path) for path in LISTS))
+
+    async def create_reminder(self, account: Account, _: str) -> None:
+        await self._call(account, "POST", "/v1/reminders", title=VALUE)
+
+    async def list_reminders(self, account: Account, _: str) -> None:
+        await self._call(account, "GET", "/v1/reminders?limit=50")
+
+    async def publish(self, account: Account, _: str) -> None:
+        self.jobs_due += 1
+        request = post(TOPIC + "/messages", self.population.owner, {"messages": [{"body": VALUE}]})
+        await self._send(account.port, request)
+
+    # ---- what waits for them ----
+
+    async def _recount(self, account: Account, channel: str) -> None:
+        await self._call(account, "GET", f"/v1/channels/{channel}/read" + self.recount_query)
+
+    async def _console(self, account: Account, socket: Socket) -> None:
+        """It has been open for a while, so a counting one knows its channels, and asks only when a read mark moves."""
+        async def load_and_rest() -> None:
+            await load()
+            await asyncio.sleep(RELOAD_REST_S)
+        load, load_rarely = Coalesced(lambda: self.load_lists(account, "")), Coalesced(load_and_rest)
+        try:
+            while True:
+                frame = await socket.receive()
+                event, data = frame["event"], frame.get("data")
+                is_message = event == "message.created"
+                if not is_message and (frame["source"] != "events" or event.startswith("stream.")):
+                    continue
+                self.events_due -= is_message and data["channel"] != account.conversation
+                if self.reloads:
+                    self._start(load_rarely() if is_message else load(), self.pending)
+                elif event == "channel.read" or is_message and data["author"] == account.name:
+                    self._start(self._recount(account, data["channel"]), self.pending)
+        finally:
+            socket.close()
+
+    async def _worker(self, port: int) -> None:
+        ack: dict[str, list[str]] = {}
+        while True:
+            request = post(GROUP + "/receive", self.population.owner, {"max": 1, "wait_ms": 30_000, **ack})
+            jobs = (await self._send(port, request))["messages"]
+            self.jobs_due -= len(jobs)
+            ack = {"ack": [job["receipt"] for job in jobs]} if jobs else {}
+
+    async def connect(self) -> None:
+        for account in self.population.online:
+            socket = await Socket.follow(account.port, account.token, [*account.channels, account.conversation])
+            self._start(self._console(account, socket), self.lasting)
+        for port in itertools.islice(itertools.cycle(self.nodes), WORKERS):
+            self._start(self._worker(port), self.lasting)
+
+    async def close(self) -> None:
+        for task in (tasks := self.lasting | self.pending):
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+        for node in self.nodes.values():
+            node.close()
+
+    # ---- the load ----
+
+    async def act(self, count: int, rate: int, skew: float) -> None:
+        """An open loop, with the same actions at each call. Returns when all events and jobs have arrived."""
+        chance, began, online = random.Random(1), time.monotonic(), self.population.online
+        communities = [community for community in self.population.communities if community.online]
+        chance.shuffle(communities)
+        drawn = zip(chance.choices(list(self.mix), list(self.mix.values()), k=count),
+                    chance.choices(online, cum_weights=zipf(len(online), skew), k=count),
+                    chance.choices(communities, cum_weights=zipf(len(communities), skew), k=count))
+        for number, (action, account, community) in enumerate(drawn):
+            await asyncio.sleep(began + number / rate - time.monotonic())
+            self._start(action(account, chance.choice(account.channels)) if action else
+                        self.post_message(community, chance.choice(community.online),
+                                          chance.choice(community.channels)), self.pending)
+        deadline = time.monotonic() + DRAIN_S
+        while (self.pending or self.events_due or self.jobs_due) and not self.errors:
+            if time.monotonic() > deadline:
+                raise Failed(f"{len(self.pending)} actions, {self.events_due} events and {self.jobs_due} jobs are "
+                             f"outstanding after {DRAIN_S} s")
+            await asyncio.sleep(0.02)
+        if self.errors:
+            raise Failed(repr(self.errors[0]))
