@@ -42,6 +42,8 @@ static void on_request(void *ctx, struct http_conn *conn, struct http_request *r
         on_settle(worker->node, conn, request->query);
     } else if (operator_post && bytes_is(request->path, "/test/rows")) {
         rows_respond(worker, conn);
+    } else if (operator_post && bytes_is(request->path, "/test/reads")) {
+        reads_respond(worker->node, conn);
     } else {
         product.request(ctx, conn, request);
     }

@@ -11,6 +11,9 @@ endforeach()
 target_sources(test_hooks PRIVATE hooks/failing_work.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=call_start)
 
+target_sources(test_hooks PRIVATE hooks/reads.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=mdb_get LINKER:--wrap=mdb_cursor_get)
+
 target_sources(test_hooks PRIVATE hooks/undeclared.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=completion_check)
 

@@ -3,6 +3,7 @@
  *   POST /test/advance              applies the clock offset in the file DATA.advanced
  *   POST /test/settle?timeout_ms=N  responds when the node is quiescent, or with 504 and what is still busy
  *   POST /test/rows                 lists all stored rows
+ *   POST /test/reads                returns metrics of local and remote reads, far more cheaply than /metrics
  *
  * The linker puts them between the product's modules (--wrap, in hooks.cmake), so the shipped binary has neither their
  * code nor a branch for them. */
@@ -27,6 +28,10 @@ void settle_forget(const struct http_conn *conn);
 void settle_stop(void);
 
 void rows_respond(struct node_worker *worker, struct http_conn *conn);
+
+void reads_respond(struct node *node, struct http_conn *conn);
+/* Set while a hook reads the state for itself. */
+extern _Thread_local bool reads_are_ignored;
 
 /* This thread is about to apply an entry with this payload (fault.c). */
 void fault_arm(struct bytes payload);

@@ -109,7 +109,9 @@ static void probe_partition(struct settle *settle, struct partition *partition)
         buf_printf(busy, "partition %u: the repair pass is running\n", number);
     }
     if (leads) {
+        reads_are_ignored = true;
         probe_alarms(partition, busy);
+        reads_are_ignored = false;
     }
     if (leads && number != 0) {
         if (settle->wake_jobs) {

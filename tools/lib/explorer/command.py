@@ -35,8 +35,9 @@ def parse() -> argparse.Namespace:
     add("--against", metavar="RELEASE", help="send each request to this build too, and compare the responses: a "
         "version such as 0.4.0, a commit, or a binary")
     add("--all-differences", action="store_true", help="with --against, report the expected differences too")
-    add("--search", choices=("interrupts", "races"), help="interrupt each operation after each of its commands, or "
-        "race pairs of operations; default: send unusual requests, without faults")
+    add("--search", choices=("interrupts", "races", "scale"), help="interrupt each operation after each of its "
+        "commands, race pairs of operations, or compare each one's cost beside few and many strangers; "
+        "default: send unusual requests, without faults")
     add("--nodes", type=int, choices=(1, 3, 6), default=1, help="6 needs --search")
     add("--requests", type=int,
         help=f"for each seed; default: {REQUESTS}, or without --minutes all that --search interrupts needs")
@@ -51,6 +52,8 @@ def parse() -> argparse.Namespace:
         parser.error("--search and --against exclude each other")
     if options.nodes == 6 and not options.search:
         parser.error("--nodes 6 needs --search")
+    if options.search == "scale" and options.nodes != 1:
+        parser.error("--search scale uses one node and a gateway: omit --nodes")
     if options.requests is None:
         is_whole_pass = options.search == "interrupts" and not options.minutes  # which ends a run only between seeds
         options.requests = INTERRUPTS_REQUESTS_MAX if is_whole_pass else REQUESTS

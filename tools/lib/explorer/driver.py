@@ -20,6 +20,7 @@ from explorer.job import Job, Outcome
 from explorer.lab import Lab
 from explorer.monitor import Monitor, RunEnded
 from explorer.operations import Operation, from_openapi
+from explorer.scale import search as scale_search
 from explorer.session import Session
 from rig.simulation import loopback, world
 from rig.simulation.launcher import BINARY, VERDICT_FILE, Verdict
@@ -103,7 +104,7 @@ def explore(job: Job, outcome: Outcome) -> None:
     require_isolation()
     mocks.start()
     if job.search:
-        search.run(job, outcome)
+        (scale_search if job.search == "scale" else search).run(job, outcome)
         return
     monitor, lab = start_nodes(job, outcome, partitions=rng.choice([1, 2, 4]))
     if not monitor.lab.checks_invariants:

@@ -59,6 +59,12 @@ class Monitor:
     def send(self, request: Request, credentials: dict[str, str], caller: str = "-") -> Response:
         return self.send_together([(request, credentials, caller)])[0]
 
+    def send_to(self, port: int, request: Request, credentials: dict[str, str], caller: str) -> Response:
+        message = encode(request, credentials, self.lab.now())
+        response = self.transport.exchange(port, message)
+        self._record(request, caller, message, response)
+        return response
+
     def send_together(self, calls: Sequence[tuple[Request, dict[str, str], str]]) -> list[Response]:
         """Sends each request to a random node, concurrently."""
         messages = [encode(request, credentials, self.lab.now()) for request, credentials, _ in calls]

@@ -34,6 +34,7 @@ part rewind release:belfry,simulation_shim rewind "increments under faults, and 
 part restores release:belfry,simulation_shim restores "restores return what was saved, whatever the operator did"
 part hung-store "$NODE" hung_store "a backup store that hangs for ten minutes"
 part healing release:belfry,simulation_shim healing "clusters in virtual time must repair themselves"
+part delivery release:belfry,simulation_shim delivery "listeners get every event, and waiting consumers every job"
 part repairs "$NODE,simulation_shim" repairs "removals, placement, and full and slow disks, in virtual time"
 part simulate-scripts release:belfry,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
     "the simulation's scenarios pass, and find planted bugs"
@@ -41,6 +42,7 @@ part explore "release:simulation_shim asan:belfry" explore "the stateful API fuz
 SEARCH=release:belfry_hooks,simulation_shim,cut_shim
 part explore-interrupts "$SEARCH" explore_interrupts "each operation is interrupted after each of its commands"
 part explore-races "$SEARCH" explore_races "pairs of operations race on three and six nodes"
+part explore-scale "$SEARCH" explore_scale "no operation costs more beside ten times the strangers"
 part explore-against release:belfry,simulation_shim explore_against "this build responds as release $LAST_RELEASE does"
 part coverage "release:simulation_shim coverage:belfry,belfry_next jmeter" coverage \
     "the lines of the cluster's code that the simulation reaches"
@@ -70,6 +72,8 @@ part proxies "$NODE" "soak_tests proxies" "Chromium, long polls and a canary thr
 part alerts "$NODE" "soak_tests monitoring" "Prometheus and Alertmanager report a lost quorum; the dashboard has data"
 part kubernetes "$NODE recipes kubernetes alone" "soak_tests control_plane" "the manifests under a real control plane"
 part ansible "$NODE recipes tree:recipes" "soak_tests three_hosts" "the playbook and fail2ban on three machines"
+part ansible-upgrade "$NODE recipes tree:recipes" "soak_tests playbook_upgrade" \
+    "the playbook upgrades release $LAST_RELEASE under writes"
 part saml "$NODE recipes" "soak_tests saml" "sign-in with SAML through a broker"
 part encrypted-volume "$NODE recipes" "soak_tests encrypted_volume" "a data directory under fscrypt"
 part sqs "$NODE jmeter" "soak_tests sqs_clients" "real SQS clients behind HAProxy, also while leaders are killed"
@@ -163,6 +167,10 @@ hung_store() {
     suite rewind_cluster::test_a_hung_store_fails_no_write_and_the_chain_goes_on HANG_S="$((70 + $(scaled 265)))"
 }
 
+delivery() {
+    step delivery tools/simulate --search delivery --seed "$SEED" --minutes "$(scaled 4)"
+}
+
 healing() {
     step healing tools/simulate --search healing --seed "$SEED" --minutes "$(scaled 4)"
 }
@@ -191,6 +199,13 @@ explore_interrupts() {
 explore_races() {
     explore_search races 3 20000
     explore_search races 6 10000
+}
+
+explore_scale() {
+    local seed
+    for seed in "$SEED" "$((SEED + 1))"; do # one partition, and two
+        step "explore scale $seed" tools/explore --binary build/belfry_hooks --seed "$seed" --keep-going --search scale
+    done
 }
 
 explore_against() {

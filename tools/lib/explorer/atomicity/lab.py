@@ -17,9 +17,9 @@ RECOVERY_S = 7  # alarms take over after five seconds
 
 
 class GatedLab(Lab):
-    def __init__(self, job: Job) -> None:
+    def __init__(self, job: Job, partitions: int = PARTITIONS) -> None:
         self.providers = Providers()
-        super().__init__(BINARY, job.nodes, PARTITIONS, FLAGS | self.providers.flags)
+        super().__init__(BINARY, job.nodes, partitions, FLAGS | self.providers.flags)
         self.gate = CommandGate(Path("cuts"))
         self.gateway_ports: dict[str, int] = {}
         os.symlink(Path(job.shims or "", CUT_LIBRARY), CUT_LIBRARY)
@@ -34,15 +34,16 @@ class GatedLab(Lab):
     def add_gateway(self) -> Node:
         """An entry node that can be paused without an election. Only `gateway_ports` lead to it."""
         first = self.nodes[0]
-        peer, *ports = free_ports(1 + len(self.ports))
+        peer_port, *ports = free_ports(1 + len(self.ports))
+        peer = f"{first.peer_listen.partition(':')[0]}:{peer_port}"
         self.gateway_ports = dict(zip(self.ports, ports))
         shared = [flag for before, flag in zip(["", *first.flags], first.flags)
                   if not {before, flag} & {"--join", "--listen"}]
-        node = Node(*shared, "--gateway", "--join", f"{first.peer_listen},127.0.0.1:{peer}", binary=self.binary)
+        node = Node(*shared, "--gateway", "--join", f"{first.peer_listen},{peer}", binary=self.binary)
         if os.path.exists(secret := f"{first.data}/secret"):
             node.flags += ["--secret-file", secret]
         node.data, node.log_path, node.port = "gateway", "gateway.log", self.gateway_ports[NATIVE]
-        node.listen, node.peer_listen = f"127.0.0.1:{node.port}", f"127.0.0.1:{peer}"
+        node.listen, node.peer_listen = f"127.0.0.1:{node.port}", peer
         for api, port in self.gateway_ports.items():
             node.flags += ["--listen", f"127.0.0.1:{port},facade={api}"] if api != NATIVE else []
         self.nodes.append(node)

@@ -24,7 +24,7 @@ class _UndeclaredCompletion(oracles.Oracle):
         yield from re.findall(r'"msg":"internal error in a procedure",?(.*)}', log)
 
 
-class _Monitor(Monitor):
+class SearchMonitor(Monitor):
     """Nearly all requests are the same few reads, whose schemas the default search checks."""
     oracle_types = [oracle for oracle in [*oracles.ORACLES, _UndeclaredCompletion]
                     if oracle is not oracles.ResponseSchema]
@@ -43,7 +43,7 @@ def run(job: Job, outcome: Outcome) -> None:
     chosen = [operation for operation in writes if re.search(job.only or "", operation.name)]
     if not chosen:
         raise ValueError(f"--only {job.only} matches no operation that writes")
-    monitor = _Monitor(job, lab, lab.document, outcome)
+    monitor = SearchMonitor(job, lab, lab.document, outcome)
     trials = Trials(Session(monitor, operations, rng), lab, rng)
     if gateway:
         races.run(trials, chosen, gateway)

@@ -1,0 +1,45 @@
+"""What an operation costs, and when that counts as growth."""
+import re
+from collections.abc import Iterable
+from typing import NamedTuple
+
+ROWS, ENTRIES, BYTES, READS = "rows", "entries", "bytes", "reads"
+Cost = dict[str, int]  # by counter
+
+# Two measurements differ by chance: caches expire, and heartbeats pass. Growth must exceed the slack plus the share.
+SLACK = {ROWS: 15, ENTRIES: 0, BYTES: 3000, READS: 40}
+SLACK_SHARE = 0.1
+# With several partitions, chance also decides whether an event needs the outbox.
+SLACK_OF_PLACEMENT = SLACK | {ENTRIES: 4}
+
+
+class Declaration(NamedTuple):
+    pattern: str  # of a case's name
+    counters: tuple[str, ...]
+    reason: str
+
+
+MUST_GROW: list[Declaration] = [
+]
+
+
+def declaration_for(case: str, counter: str) -> Declaration | None:
+    return next((entry for entry in MUST_GROW if counter in entry.counters and re.search(entry.pattern, case)), None)
+
+
+def grown(few: Cost, many: Cost, slack: Cost) -> list[str]:
+    """Returns the counters that are higher beside many strangers than chance explains."""
+    return [counter for counter in few if many[counter] - few[counter] > slack[counter] + SLACK_SHARE * few[counter]]
+
+
+def undeclared(case: str, few: Cost, many: Cost, slack: Cost) -> list[str]:
+    return [counter for counter in grown(few, many, slack) if declaration_for(case, counter) is None]
+
+
+def lowest(one: Cost, other: Cost) -> Cost:
+    """Background work only ever adds to a measurement, so the lower of two is closer to the truth."""
+    return {counter: min(one[counter], other[counter]) for counter in one}
+
+
+def describe(counters: Iterable[str], few: Cost, many: Cost) -> str:
+    return ", ".join(f"{counter} {few[counter]} -> {many[counter]}" for counter in counters)
