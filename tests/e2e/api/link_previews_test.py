@@ -1,6 +1,7 @@
 """A node fetches the preview of a message's first link, from allowed addresses only, and within its bounds."""
 import contextlib
 import gzip
+import json
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlsplit
@@ -174,3 +175,39 @@ def test_a_webhooks_message_has_none(node, ada, site):
     address = ada.call(201, "POST", f"/channels/{Community(ada).general}/webhooks", {"name": "ci"})["address"]
     message = node.client().post(urlsplit(address).path, {"text": site.add("<title>a</title>")}).json
     assert ada.get(path_of(message) + "/preview") == NONE
+
+
+def oembed_link(url, media="application/json+oembed"):
+    return f'<link rel="alternate" type="{media}" href="{url}">'
+
+
+def test_oembed_gives_title_author_and_image_but_no_html(ada, site):
+    document = {"type": "video", "title": "A <b>\nfilm", "author_name": "Zoé\u202e", "provider_name": "Films",
+                "thumbnail_url": "still.gif", "html": "<iframe>", "url": "/other", "id": 10 ** 20}
+    site.pages["/api/oembed?a=1&b=2"] = 200, {"Content-Type": "text/javascript"}, json.dumps(document).encode()
+    site.pages["/api/still.gif"] = 200, {}, GIF
+    url = site.add(meta(title="Site", description="About", image="/logo") + oembed_link("/xml", "text/xml+oembed") +
+                   "</head><body>" + oembed_link("/api/oembed?a=1&amp;b=2"))
+    path = path_for(ada, url)
+    assert ada.get(path) == {"status": "ok", "url": url, "title": "A <b> film", "author": "Zoé", "site_name": "Films",
+                             "description": "About", "has_image": True}
+    assert ada.client.get(f"/v1{path}/image").body == GIF
+    assert site.requests.count("/api/oembed?a=1&b=2") == 1
+
+
+def test_oembed_alone_makes_a_preview(ada, site):
+    for document, expected in (({"title": None, "author_name": "é" * 500}, {"author": "é" * 99 + "…"}),
+                               ({"type": "photo", "url": site.add(GIF).removeprefix("http:")}, {"has_image": True})):
+        url = site.add(oembed_link(site.add(json.dumps(document)), "text/json+oembed"))
+        assert preview(ada, url) == {"status": "ok", "url": url, "has_image": False, **expected}
+
+
+def test_unusable_oembed_leaves_the_pages_own_preview(ada, site, private_site):
+    private = private_site.add('{"title": "Secret"}')
+    bodies = ("[]", "<title>no</title>", '{"title": 1}', "[" * 60_000, json.dumps({"title": "a", "html": "x" * 70_000}))
+    for link in (*map(site.add, bodies), site.add('{"title": "Gone"}', status=404), private,
+                 site.add("", status=302, Location=private)):
+        assert preview(ada, site.add("<title>Own</title>" + oembed_link(link)))["title"] == "Own"
+    thumbnail = site.add(json.dumps({"thumbnail_url": private_site.add(GIF)}))
+    ada.call(404, "GET", path_for(ada, site.add(oembed_link(thumbnail))) + "/image")
+    assert private_site.requests == []
