@@ -1,5 +1,6 @@
 /* Posts: those of the people whom the user follows, everybody's, and one person's. */
 import { html, useEffect, useRef, useState } from "../preact.js"
+import { reloadChats } from "./account_events.js"
 import { backOff, call, isTransient, user } from "../net/api.js"
 import { draftOf, saveDraft } from "../offline/drafts.js"
 import { later } from "../ui/later.js"
@@ -105,7 +106,8 @@ function Person({ name }) {
   useEffect(() => { load() }, [name])
   const follow = () => call(about.followed ? "DELETE" : "PUT", path + "/follow").then(load, complain)
   const talk = () => call("POST", "/direct", { usernames: [name] }).then(made => go("talks", made.id), complain)
-  const block = () => call("PUT", path + "/block").then(() => tell(say("blocked", { name }), () => call("DELETE", path + "/block").then(load, complain)), complain).then(load)
+  const setBlock = method => call(method, path + "/block").then(() => { reloadChats() })
+  const block = () => setBlock("PUT").then(() => tell(say("blocked", { name }), () => setBlock("DELETE").then(load, complain)), complain).then(load)
   if (problem) return html`<${Empty} title=${problem.status === 404 ? say("noSuchUser") : explain(problem)} />`
   if (!about) return html`<${Waiting} />`
   return html`<${Banner} id=${about.id} /><header class="person"><${Face} name=${about.username} id=${about.id} />

@@ -6,14 +6,16 @@ import { inFull, past } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
 import { Icon } from "../ui/icons.js"
 import { later } from "../ui/later.js"
-import { listen } from "../net/live.js"
 import { NameField } from "../ui/name_field.js"
 import { isNamed, useDisplayNames, withNames } from "./names.js"
 import { Empty, Face, Name, Share, Waiting, complain, useOptions, useSubmit } from "../ui/parts.js"
 import { Offer } from "../notifications/ring.js"
 import { go, to } from "../ui/route.js"
 import { Preview } from "./text.js"
-import { Count, look, talks } from "./unread.js"
+import { usePresence } from "./presence.js"
+import { loadTalks } from "./talk_list.js"
+import { today } from "../ui/today.js"
+import { Count, talks } from "./unread.js"
 import { explain, list, say } from "../words.js"
 
 /* In place of a conversation's id: the panels below; and where a friend is led who was given the user's address. */
@@ -23,20 +25,12 @@ const NAMED = 40 // so many users of the latest chats are listed by their full n
 const others = talk => talk.members.filter(member => member.id !== user.get().id)
 export const title = talk => list(others(talk).map(member => member.username)) || user.get().username
 
-function useOnline(talk) {
-  const [online, setOnline] = useState(new Map()), ids = talk ? others(talk).map(member => member.id).join() : ""
-  useEffect(() => ids ? listen(`presence?space=${talk.id}&users=${ids}`, (event, said) => {
-    if (event === "presence") setOnline(now => new Map([...now, ...said.users.map(one => [one.id, one.state])]))
-  }) : undefined, [talk?.id, ids])
-  return [...online.values()].some(state => state === "online")
-}
-
 function Begin() {
   const [busy, problem, submit] = useSubmit(async ({ names }, form) => {
     const usernames = names.split(",").map(name => name.trim().replace(/^@/, "")).filter(Boolean)
     const talk = await call("POST", "/direct", { usernames })
     form.reset()
-    look()
+    loadTalks()
     go("talks", talk.id)
   })
   return html`<form class="begin" onSubmit=${submit}>
@@ -53,6 +47,7 @@ function previewOf(talk, nameOf) {
 }
 
 function List({ all, at }) {
+  today.use()
   const named = all.flatMap(others).slice(0, NAMED), names = useDisplayNames(named)
   const nameOf = member => names[named.findIndex(({ id }) => id === member.id)] ?? member.username
   return html`<ul class="choices chats">${all.map(talk => {
@@ -65,11 +60,11 @@ function List({ all, at }) {
 }
 
 function Talk({ id, talk, around }) {
-  const isOnline = useOnline(talk), back = to("talks")
+  const isOnline = [...usePresence(id, talk && others(talk)).values()].includes("online"), back = to("talks")
   const names = useDisplayNames(talk ? others(talk) : [])
   const people = async start => (await Promise.all(others(talk).map(one => withNames(one)))).filter(one => isNamed(one, start))
   const leave = () => confirmFirst({ title: say("leaveGroup"), text: say("leaveGroupText"),
-    act: () => call("DELETE", `/spaces/${id}/members/me`).then(look).then(() => go("talks")) })
+    act: () => call("DELETE", `/spaces/${id}/members/me`).then(loadTalks).then(() => go("talks")) })
   return html`<${Channel} channel=${{ id }} place=${["talks", id]} back=${back} around=${around} pins=${true} people=${talk && people}
     actions=${talk?.group ? [[say("leaveGroup"), leave]] : []}
     title=${talk && html`<${Name}>${list(names) || title(talk)}<//>`} about=${isOnline && html`<span class="online">${say("online")}</span>`} />`
@@ -85,7 +80,7 @@ function Invite() {
 
 /** It waits for a click: an address of another page must not begin a conversation. */
 function With({ name }) {
-  const begin = () => call("POST", "/direct", { usernames: [name] }).then(talk => look().then(() => go("talks", talk.id)), complain)
+  const begin = () => call("POST", "/direct", { usernames: [name] }).then(talk => loadTalks().then(() => go("talks", talk.id)), complain)
   return html`<section class="pane"><${Empty} title=${html`<${Name}>${name}<//>`}><p>${say("wantsToTalk")}</p><button type="button" onClick=${begin}>${say("chatTogether")}</button><//></section>`
 }
 
@@ -108,7 +103,7 @@ function Panel({ id, text }) {
 
 export function Talks({ at: [id, around] }) {
   const all = talks.use()
-  useEffect(() => { if (id && !PANELS.has(id) && !all?.some(talk => talk.id === id)) look() }, [id])
+  useEffect(() => { if (id && !PANELS.has(id) && all?.every(talk => talk.id !== id)) loadTalks() }, [id])
   return html`<div class=${"panes" + (id ? " chosen" : "")}>
     <aside>
       <h1>${say("talks")}</h1>

@@ -39,19 +39,18 @@ export function coalesced(work) {
   return run
 }
 
-export const look = coalesced(async () => {
-  const owner = user.get().id, read = mark?.channel // the cluster still counts what is read there
-  const [counts, conversations] = await Promise.all([allOf("/unread?limit=200"), call("GET", "/direct?sort=last_message&limit=200")])
-  if (owner !== user.get()?.id) return
-  unread.set(new Map(counts.filter(({ channel }) => ![read, mark?.channel, reading].includes(channel)).map(one => [one.channel, one])))
-  talks.set(conversations.items)
-})
+/** That of unread_counter.js, while a user is signed in. */
+export const counter = store(null)
+const recount = channel => counter.get()?.recount(channel)
+/** Such a channel shows no count, although the cluster may still have one. */
+export const isBeingRead = channel => channel === reading || channel === mark?.channel
 
 /** Forgets the user who has signed out. */
 export function reset() {
   mark = reading = null
   unread.set(new Map())
   talks.set(null)
+  counter.set(null)
 }
 
 /** {unread, mentions} of those channels that pass the test. */
@@ -78,7 +77,7 @@ export function setReading(channel, reads) {
   if (reads || reading !== channel) return
   reading = null
   storeMark()
-  look() // a message may have come that the page has not shown
+  recount(channel) // a message may have come that the page has not shown
 }
 
 /** Each mark is a write to the disks of the cluster. So the first is stored at once, and of those that follow it closely only the last. */
@@ -101,7 +100,7 @@ function storeMark() {
   own.sent = call("PUT", `/channels/${own.channel}/read`, { message: own.message }).catch(() => {}) // the next one marks it, too
     .then(() => {
       if (mark === own) mark = null
-      if (reading !== own.channel) look()
+      recount(own.channel)
     })
 }
 document.addEventListener("visibilitychange", () => document.hidden && storeMark())
@@ -111,5 +110,5 @@ export async function markUnread({ channel, id }) {
   setReading(channel, false)
   await mark?.sent
   await call("PUT", `/channels/${channel}/unread`, { message: id })
-  await look()
+  await recount(channel)
 }
