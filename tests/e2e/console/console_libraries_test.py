@@ -24,7 +24,7 @@ MARKDOWN = [
     (RAFT, f'<p><a href="{RAFT}">{RAFT}</a></p>'),
     ("(see https://example.org/a_b_c).",
      '<p>(see <a href="https://example.org/a_b_c">https://example.org/a_b_c</a>).</p>'),
-    ("```js\nlet a = *b*\n```", "<pre><code>let a = *b*</code></pre>"),
+    ("```js\nlet a = *b*\n```", "<pre><small>js\n</small><code>let a = *b*</code></pre>"),
     ("[text](https://example.org/)", '<p><a href="https://example.org/">text</a></p>'),
     ("- a\n- b", "<ul><li>a</li><li>b</li></ul>"),
     ("1. a\n2. b", '<ol start="1"><li>a</li><li>b</li></ol>'),
@@ -72,7 +72,7 @@ class Libraries(BrowserTest):
             const [{html, render}, {Preview}] = await Promise.all(["preact", "text"].map(%s))
             const box = document.createElement("div")
             render(html`<${Preview} text=${text} />`, box)
-            while (box.innerHTML === text) await new Promise(done => setTimeout(done, 20))
+            while (box.querySelector(".unparsed")) await new Promise(done => setTimeout(done, 20))
             return box.innerHTML
         }""" % LOAD, "**bold** _it_ 2*3*4\n- [a](https://example.org/)\n- `*b*`")
         self.assertEqual(shown, "bold it 2*3*4 a *b*")

@@ -31,7 +31,7 @@ function insert(field, write, piece, from = field.selectionStart, to = field.sel
 }
 
 /** Offers names behind an @, channels behind a #, and emoji behind a colon. people(start) finds those that begin so: [{id, username}]. */
-function useNames(field, text, write, people, channel) {
+function useNames(field, text, write, people, channel, id) {
   const [found, setFound] = useState({ names: [] }), [choice, setChoice] = useState({}), loading = useRef()
   const typed = /(?:^|\s)([@#][^\s@#]{0,64}|:[a-z+][\w+-]{1,30})$/.exec(text.slice(0, field.current?.selectionStart ?? text.length))?.[1]
   // Until the response is here, the earlier list is narrowed to what still fits.
@@ -58,7 +58,6 @@ function useNames(field, text, write, people, channel) {
   /** True: the key was meant for the list. */
   const key = event => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
-    if (event.isComposing) return false
     if (event.key === "Tab" && !event.shiftKey && typed && !isCurrent && !names.length) {
       const at = field.current.selectionStart
       loading.current?.then(([first]) => first && take(first, at))
@@ -72,11 +71,36 @@ function useNames(field, text, write, people, channel) {
     event.preventDefault()
     return true
   }
-  const list = names.length > 0 && html`<ul class="names" role="listbox" id="names" aria-label=${say(typed[0] === "@" ? "people" : typed[0] === "#" ? "channels" : "emoji")}>${names.map((name, i) => html`
-    <li key=${name.text + name.label} id=${"name-" + i} role="option" aria-selected=${String(i === chosen)} onPointerDown=${event => { event.preventDefault(); take(name) }}>
+  const list = names.length > 0 && html`<ul class="names" role="listbox" id=${id} aria-label=${say(typed[0] === "@" ? "people" : typed[0] === "#" ? "channels" : "emoji")}>${names.map((name, i) => html`
+    <li key=${name.text + name.label} id=${id + i} role="option" aria-selected=${String(i === chosen)} onPointerDown=${event => { event.preventDefault(); take(name) }}>
       ${name.person && html`<${Face} name=${name.label} id=${name.person.id} />`}<${Name}>${name.label}<//>
       ${name.person && name.label !== name.person.username && html`<small><${Name}>${name.text}<//></small>`}</li>`)}</ul>`
-  return [list, key, names.length > 0 ? "name-" + chosen : null]
+  return [list, key, names.length > 0 ? id + chosen : null]
+}
+
+const hasTouch = () => matchMedia("(pointer: coarse)").matches
+
+/** What the composer and a message's editor share: completions, a height that follows the text, and the keys. Enter
+ * submits, except on a phone. onKey gets the keys that the completions leave. Returns [their list, the field]. */
+export function useMessageField({ field, text, write, people, channel, listId, submit, onKey }, attributes) {
+  const [hasTyped, setTyped] = useState(false) // a text that merely ends with a name opens no list
+  const [names, nameKey, active] = useNames(field, hasTyped ? text : "", write, people, channel, listId)
+  useLayoutEffect(() => {
+    const box = field.current
+    box.style.height = "auto"
+    box.style.height = box.scrollHeight + box.offsetHeight - box.clientHeight + "px"
+  }, [text])
+  const input = event => {
+    setTyped(true)
+    write(event.target.value)
+  }
+  const key = event => {
+    if (event.isComposing || nameKey(event)) event.stopPropagation()
+    else if (event.key === "Enter" && !event.shiftKey && !hasTouch()) submit(event)
+    else onKey?.(event)
+  }
+  return [names, html`<textarea ref=${field} rows="1" dir="auto" value=${text} aria-controls=${names ? listId : null}
+    aria-activedescendant=${active} onInput=${input} onKeyDown=${key} ...${attributes}></textarea>`]
 }
 
 /** Office programs copy a text together with a picture of it. File managers copy files together with their names. */
@@ -102,7 +126,6 @@ export function Composer({ channel, handle, wrote, people, editLast }) {
       typing(channel)
     }
   }
-  const [names, nameKey, active] = useNames(field, text, write, people, channel)
   handle.current = {
     focus,
     reply: message => answer({ id: message.id, author: authorOf(message), text: plain(message).slice(0, QUOTED) }),
@@ -113,11 +136,7 @@ export function Composer({ channel, handle, wrote, people, editLast }) {
       focus()
     },
   }
-  useEffect(() => { if (!matchMedia("(pointer: coarse)").matches || answers) focus() }, [channel, answers])
-  useLayoutEffect(() => {
-    field.current.style.height = "auto"
-    field.current.style.height = field.current.scrollHeight + "px"
-  }, [text])
+  useEffect(() => { if (!hasTouch() || answers) focus() }, [channel, answers])
   const go = event => {
     event?.preventDefault()
     const typed = field.current.value
@@ -131,11 +150,10 @@ export function Composer({ channel, handle, wrote, people, editLast }) {
     write("")
     said.current = 0
     stopAnswering()
+    focus()
     wrote()
   }
   const key = event => {
-    if (nameKey(event)) return
-    if (event.key === "Enter" && !event.shiftKey && !event.isComposing && !matchMedia("(pointer: coarse)").matches) go(event)
     if (event.key === "Escape") stopAnswering()
     if (event.key === "ArrowUp" && !text && editLast()) event.preventDefault()
   }
@@ -145,16 +163,18 @@ export function Composer({ channel, handle, wrote, people, editLast }) {
     event.preventDefault()
     attach(channel, pasted)
   }
+  const [names, textarea] = useMessageField({ field, text, write, people, channel, listId: "names", submit: go, onKey: key },
+    { "aria-label": say("write"), placeholder: say("write"), onPaste: paste })
+  // Send never takes the focus, because that closes a phone's keyboard.
   return html`<form class="composer" onSubmit=${go}>${names}
     ${answers && html`<p class="answers"><${Icon} name="back" /><${Name}>${answers.author}<//>: <bdi><${Preview} text=${answers.text} /></bdi>
       <button type="button" class="quiet" aria-label=${say("cancel")} onClick=${stopAnswering}><${Icon} name="close" /></button></p>`}
     ${files.length > 0 && html`<${Attached} files=${files} isDraft=${true} />`}
     <label class="quiet button" title=${say("attach")}><${Icon} name="picture" /><span class="hidden">${say("attach")}</span>
       <input type="file" class="hidden" multiple onChange=${event => { attach(channel, event.target.files); event.target.value = "" }} /></label>
-    <textarea ref=${field} rows="1" dir="auto" value=${text} aria-label=${say("write")} placeholder=${say("write")} aria-controls=${names ? "names" : null}
-      aria-activedescendant=${active} onInput=${event => write(event.target.value)} onKeyDown=${key} onPaste=${paste}></textarea>
+    ${textarea}
     <button type="button" class="quiet emoji" aria-label=${say("emoji")} title=${say("emoji")}
       onClick=${() => openLater(import("./message_dialogs.js"), "pickEmoji", emoji => insert(field.current, write, emoji))}><${Icon} name="smile" /></button>
-    <button aria-label=${say("send")}><${Icon} name="send" /></button>
+    <button aria-label=${say("send")} onMouseDown=${event => event.preventDefault()}><${Icon} name="send" /></button>
   </form>`
 }

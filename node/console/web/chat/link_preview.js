@@ -41,6 +41,7 @@ export function LinkPreview({ message }) {
   return html`<a key=${key} class="link-preview" href=${preview.url} target="_blank" rel="noopener noreferrer nofollow">
     <span><small>${host}${preview.site_name && html` · <bdi>${preview.site_name}</bdi>`}</small>
       ${preview.title && html`<b dir="auto">${preview.title}</b>`}
+      ${preview.author && html`<small dir="auto">${preview.author}</small>`}
       ${preview.description && html`<span dir="auto">${preview.description}</span>`}</span>
     ${preview.has_image && html`<img src=${`/v1${path}/image`} alt="" loading="lazy" onError=${dropImage} />`}</a>`
 }

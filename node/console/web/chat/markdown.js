@@ -1,5 +1,6 @@
 /* Markdown as chats use it. markdown-it parses; its tokens become elements, so no HTML is ever made from a string. */
 import { html } from "../preact.js"
+import { withFencesOnOwnLines } from "./fences.js"
 import { dress } from "../ui/later.js"
 import { isEmphasis, parser } from "./markdown_syntax.js"
 
@@ -7,10 +8,12 @@ await dress("markdown.css")
 
 const DEEPEST = 20 // levels of elements; what is nested deeper is shown without its markup
 const CONTEXT = 16 // characters before a mark that decide whether it is one
+const HOST_CHARS = 253
 const EMPHASES = ["strong", "em", "s"]
 const ELEMENTS = [...EMPHASES, "p", "blockquote", "ul", "ol", "li", "a", "table", "thead", "tbody", "tr", "th", "td"]
 
-const linkTo = href => ({ href, title: href, target: "_blank", rel: "noopener noreferrer nofollow" })
+const linkTo = (href, title) =>
+  ({ href, title: title ? `${href}\n${title}` : href, target: "_blank", rel: "noopener noreferrer nofollow" })
 
 /** A list item has the number or sign that was typed. expected: the number that the browser would give it. */
 function itemAttributes({ info, markup }, expected) {
@@ -28,7 +31,7 @@ function attributes(token, parent) {
     parent.next = found.style ? NaN : Number(token.info) + 1
     return found
   }
-  return token.tag === "a" ? linkTo(token.attrGet("href")) : {}
+  return token.tag === "a" ? linkTo(token.attrGet("href"), token.attrGet("title")) : {}
 }
 
 /** Text in which www.example.org is a link. */
@@ -41,8 +44,10 @@ const withHosts = (text, words) => text.split(/(?<![^\s("'])(www\.[^\s.]+\.\S+)/
 function leaf(token, words, inLink) {
   if (token.type === "inline") return tree(token.children, words)
   if (token.type === "fence") {
-    const head = /^[\w+#-]{0,12}$/.test(token.info.trim()) ? "" : token.info + "\n" // it names no language
-    return html`<pre tabindex="0"><code>${words(head + token.content.replace(/\n$/, ""))}</code></pre>`
+    // One word after the fence may name a language, or be the code's first line. As a label it suits both.
+    const head = token.info.trim() && token.info + "\n", isLabel = /^[\w+#-]{1,12}$/.test(head.trim())
+    const code = (isLabel ? "" : head) + token.content.replace(/\n$/, "")
+    return html`<pre tabindex="0">${isLabel && html`<small>${words(head)}</small>`}<code>${words(code)}</code></pre>`
   }
   if (token.type === "code_inline") return html`<code>${words(token.content)}</code>`
   return inLink ? words(token.content) : withHosts(token.content, words)
@@ -65,27 +70,38 @@ function hidesTarget(label, href) {
   return !seen || words.some(word => isAddress(word) && !isTarget(word))
 }
 
-function element({ token, children, text }, depth, parent) {
+/** A link's label with the letters and dots that touch it: [bank](…)[.example](…) reads as one address. */
+function withNeighbours(line, from, to) {
+  const border = /[^\p{L}\p{N}\p{M}\p{Default_Ignorable_Code_Point}.-]/u
+  const split = (start, end) => line.substring(start, end).normalize("NFKC").split(border)
+  return split(from - HOST_CHARS, from).at(-1) + line.slice(from, to) + split(to, to + HOST_CHARS)[0]
+}
+
+/** line: the text of the whole paragraph, in which the element's begins at `from`. */
+function element({ token, children, text, from }, depth, parent, line) {
   if (token.hidden || depth > DEEPEST || !ELEMENTS.includes(token.tag)) return children.flat()
   const href = token.attrGet("href"), tag = token.tag === "th" && !text ? "td" : token.tag
   if (href === "") return ["[", children, "]()"] // handlers[name]()
-  if (href && !token.markup && hidesTarget(text, href)) {
-    return html`<bdi>${children}</bdi> (<a ...${linkTo(href)}>${href}</a>)`
+  const labels = href && !token.markup ? [text, withNeighbours(line, from, from + text.length)] : []
+  if (labels.some(label => hidesTarget(label, href))) {
+    return html`<bdi>${children}</bdi> (<a ...${attributes(token)}>${href}</a>)`
   }
   const drawn = html`<${tag} ...${attributes(token, parent)}>${token.meta?.indent}${children}<//>`
   return token.markup === "autolink" && href.startsWith("mailto:") ? ["<", drawn, ">"] : drawn
 }
 
 function tree(tokens, words) {
-  const open = [{ children: [], text: "" }]
+  const open = [{ children: [], text: "" }], line = tokens.map(token => token.content).join("")
+  let offset = 0
   tokens.forEach((token, at) => {
-    if (token.nesting > 0) return open.push({ token, at, children: [], text: "" })
+    offset += token.content.length
+    if (token.nesting > 0) return open.push({ token, at, from: offset, children: [], text: "" })
     const closed = token.nesting < 0 && open.pop(), parent = open.at(-1)
     parent.text += closed ? closed.text : token.content
     if (!closed) parent.children.push(leaf(token, words, open.some(one => one.token?.tag === "a")))
     else if (isLiteral(tokens, closed.at, at, closed.text)) {
       parent.children.push([token.markup, closed.children, token.markup])
-    } else parent.children.push(element(closed, open.length, parent))
+    } else parent.children.push(element(closed, open.length, parent, line))
   })
   return open[0].children
 }
@@ -93,7 +109,8 @@ function tree(tokens, words) {
 /** The elements of a text. words(text) draws what has no markup. isGenerated: a program has written it, so all of
  * Markdown's escapes apply. */
 export function draw(text, words, isGenerated) {
-  const tokens = parser.parse(text, { isGenerated }), lines = text.split(/\r\n?|\n/)
+  const source = withFencesOnOwnLines(text)
+  const tokens = parser.parse(source, { isGenerated }), lines = source.split(/\r\n?|\n/)
   for (const token of tokens) { // Markdown drops the indentation of a paragraph's first line
     if (token.type !== "paragraph_open" || token.level > 0) continue
     token.meta = { indent: /^\s+/.exec(lines[token.map[0]])?.[0] }
@@ -107,7 +124,7 @@ export function draw(text, words, isGenerated) {
 
 function textOf(node) {
   if (Array.isArray(node)) return node.map(textOf).join("")
-  return node?.props ? textOf(node.props.children) + (/^(?:p|li|pre|th|td)$/.test(node.type) ? " " : "") : (node ?? "")
+  return node?.props ? textOf(node.props.children) + (/^(?:p|li|pre|th|td)$/.test(node.type) ? " " : "") : (node || "")
 }
 
 /** What draw() shows, as a string. */

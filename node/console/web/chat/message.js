@@ -1,6 +1,7 @@
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js"
 import { call, user } from "../net/api.js"
 import { Attached, Files } from "../files/attachments.js"
+import { useMessageField } from "./composer.js"
 import { inFull, timeInWords } from "../ui/dates.js"
 import { confirmFirst, openLater } from "../ui/dialog.js"
 import { draftOf, saveDraft } from "../offline/drafts.js"
@@ -8,6 +9,7 @@ import { Icon } from "../ui/icons.js"
 import { useDisplayNames } from "./names.js"
 import { discard, entryOf } from "../offline/outbox.js"
 import { Face, Menu, Name, complain, copy } from "../ui/parts.js"
+import { useQuoted } from "./quoted.js"
 import { to } from "../ui/route.js"
 import { editMessage, useEdit } from "./sending.js"
 import { store } from "../ui/store.js"
@@ -21,16 +23,16 @@ const EMOJI = ["👍", "❤️", "😂", "🎉", "😮", "😢"]
 const draftName = message => `edit.${message.channel}.${message.nonce ?? message.id}`
 
 /** opened: {text, takesFocus}. A message that is scrolled away and back has its editor again, but leaves the focus alone. */
-function Change({ message, opened, close }) {
+function Change({ message, opened, close, people }) {
   const [text, setText] = useState(opened.text), field = useRef()
   useLayoutEffect(() => {
     if (!opened.takesFocus) return
     field.current.focus()
     field.current.setSelectionRange(text.length, text.length)
   }, [opened])
-  const write = event => {
-    setText(event.target.value)
-    saveDraft(draftName(message), event.target.value)
+  const write = next => {
+    setText(next)
+    saveDraft(draftName(message), next)
   }
   const save = event => {
     event.preventDefault()
@@ -41,12 +43,13 @@ function Change({ message, opened, close }) {
       complain(problem)
     }
   }
-  const key = event => {
-    if (event.key === "Escape") close()
-    if (event.key === "Enter" && !event.shiftKey && !event.isComposing && event.target.name) save(event)
-  }
-  return html`<form class="change" onSubmit=${save} onKeyDown=${key}>
-    <textarea name="text" aria-label=${say("edit")} dir="auto" value=${text} onInput=${write} ref=${field}></textarea>
+  const [names, textarea] = useMessageField({ field, text, write, people, channel: message.channel,
+    listId: "names." + draftName(message), submit: save }, { name: "text", "aria-label": say("edit") })
+  const form = useRef()
+  useLayoutEffect(() => {
+    if (document.activeElement === field.current) form.current.scrollIntoView({ block: "nearest" })
+  }, [text, !names])
+  return html`<form class="change" ref=${form} onSubmit=${save} onKeyDown=${event => event.key === "Escape" && close()}>${textarea}${names}
     <button>${say("save")}</button> <button type="button" class="second" onClick=${close}>${say("cancel")}</button></form>`
 }
 
@@ -117,7 +120,8 @@ function By({ message, waits, space }) {
       <time datetime=${message.created_at} title=${inFull(at)}>${timeInWords(at)}</time></p>`
 }
 
-function Answers({ message, answered, tools }) {
+function Answers({ message, known, tools }) {
+  const answered = useQuoted(message, known)
   const [name = say("deletedUser")] = useDisplayNames([{ id: answered?.author_id, username: answered?.author }], tools.space)
   const text = html`<${Icon} name="back" />${answered ? html`<${Name}>${authorOf(answered, name)}<//>: <bdi><${Preview} text=${plain(answered)} /></bdi>` : say("earlier")}`
   return tools.address ? html`<a class="answers" href=${tools.address(message.reply_to)}>${text}</a>` : html`<p class="answers">${text}</p>`
@@ -132,7 +136,7 @@ function LinkPreview({ message }) {
 }
 
 /** tools: {put, drop, isLive} of the list that it is in, and what the user may do there: {reply, pins, manages, unreadFrom}, and address(message): where one is shown;
- * space: its community; focus() and rewrite(entry): those of its composer. */
+ * space: its community; people(start), focus() and rewrite(entry): those of its composer. */
 export function Message({ message, first, answered, found, tools }) {
   const { entry } = message, waits = !message.id, mine = message.author_id === user.get().id
   const [editing, setEditing] = useState(() => mine && draftOf(draftName(message)) && { text: draftOf(draftName(message)) }), [whole, showWhole] = useState(false)
@@ -155,8 +159,8 @@ export function Message({ message, first, answered, found, tools }) {
   const marks = { first, waits, mine, found, amended, veiled: message.hidden }
   return html`<article class=${["message", ...Object.keys(marks).filter(mark => marks[mark])].join(" ")} onedit=${mine ? edit : null}>
     ${first && html`<${By} message=${message} waits=${waits} space=${tools.space} />`}
-    ${message.reply_to && html`<${Answers} message=${message} answered=${answered} tools=${tools} />`}
-    ${editing ? html`<${Change} message=${message} opened=${editing} close=${close} />` : html`<${Text} message=${shown} whole=${whole} showWhole=${() => showWhole(true)} />`}
+    ${message.reply_to && html`<${Answers} message=${message} known=${answered} tools=${tools} />`}
+    ${editing ? html`<${Change} message=${message} opened=${editing} close=${close} people=${tools.people} />` : html`<${Text} message=${shown} whole=${whole} showWhole=${() => showWhole(true)} />`}
     ${entry?.needs.length > 0 && html`<${Attached} files=${entry.needs.map(entryOf).filter(Boolean)} />`}
     ${!waits && !message.webhook && /https?:\/\//i.test(message.text) && html`<${LinkPreview} message=${message} />`}
     ${message.files && html`<${Files} files=${message.files} />`}

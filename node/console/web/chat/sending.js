@@ -16,8 +16,9 @@ const replaced = (text, pattern, replace) => !pattern.test(text) ? text : new Pr
   replace().then(done, () => done(text))
 })
 
-/** Replaces #channel, and :smile: and its like. */
-async function textOf(typed, channel) {
+/** Replaces #channel, and :smile: and its like. Before a mention, it ends a code block as the server expects. */
+async function textOf(raw, channel) {
+  const typed = await replaced(raw, /```[^]*[@＠]/, async () => (await import("./fences.js")).withFencesOnOwnLines(raw))
   const text = await replaced(typed, /#\S/, async () => (await import("./channel_tags.js")).withTags(typed, channel))
   return replaced(text, /:[\w+-]*[a-z+][\w+-]*:|:(?:-1|100):/, async () => (await import("./emoji.js")).withEmoji(text))
 }

@@ -44,7 +44,7 @@ export function Text({ message, whole, showWhole }) {
   const { text } = message, cut = !whole && text.length > LONG
   const shown = cut ? text.slice(0, LONG).replace(UNFINISHED, "") + "…" : text, markdown = parser.use(), marked = MARKUP.test(shown)
   if (marked) loadParser()
-  return html`<div class="text" dir="auto">${marked && markdown ? markdown.draw(shown, part => withNames(part, message), !!message.webhook) : withNames(shown, message)}
+  return html`<div class=${marked && !markdown ? "text unparsed" : "text"} dir="auto">${marked && markdown ? markdown.draw(shown, part => withNames(part, message), !!message.webhook) : withNames(shown, message)}
     ${cut && html`<button type="button" class="quiet wide" onClick=${showWhole}>${say("showAll")}</button>`}</div>`
 }
 
@@ -52,7 +52,8 @@ export function Text({ message, whole, showWhole }) {
 export function Preview({ text }) {
   const shown = text.slice(0, LONG), markdown = parser.use(), marked = MARKUP.test(shown)
   if (marked) loadParser()
-  return (marked && markdown ? markdown.withoutMarkup(shown) : shown).slice(0, 200)
+  if (marked && !markdown) return html`<span class="unparsed">${shown.slice(0, 200)}</span>`
+  return (marked ? markdown.withoutMarkup(shown) : shown).slice(0, 200)
 }
 
 /** The text as its author typed it, with names in place of ids. An editor keeps the tags that no name leads back to. */

@@ -13,6 +13,7 @@ import { useDisplayNames } from "./names.js"
 import { Empty, Waiting, complain } from "../ui/parts.js"
 import { go, to } from "../ui/route.js"
 import { lastSeen } from "./sending.js"
+import { today } from "../ui/today.js"
 import { markRead, markUnread, setReading } from "./unread.js"
 import { explain, list as listed, say } from "../words.js"
 
@@ -21,6 +22,8 @@ const MANAGES = 0x401      // rights to delete messages of others: that one, or 
 const FOCUS_EVENTS = ["focus", "blur", "visibilitychange"]
 const LOAD_ROWS = 50      // so close to what is loaded, more is loaded
 const SPARE_ROWS = 200    // so many are kept on each side of those that are drawn: more than LOAD_ROWS and a page
+
+const Day = ({ at }) => today.use() && html`<p class="day"><span>${dayInWords(at)}</span></p>`
 
 /** Draws only what is new: a message that is the same as before keeps its element. */
 function useRows(known, all, keys, { from, to }, around, firstUnread, tools) {
@@ -37,7 +40,7 @@ function useRows(known, all, keys, { from, to }, around, firstUnread, tools) {
     const answered = message.reply_to && find(message.reply_to), found = !!around && message.id === around
     if (old && old.message === message && old.tools === tools && old.found === found && old.newDay === newDay && old.isNew === isNew && old.first === first && old.answered === answered) return [key, old]
     return [key, { message, tools, found, newDay, isNew, first, answered, row: html`<li key=${key}>
-      ${newDay && html`<p class="day"><span>${dayInWords(at)}</span></p>`}${isNew && html`<p class="day new"><span>${say("new")}</span></p>`}
+      ${newDay && html`<${Day} at=${at} />`}${isNew && html`<p class="day new"><span>${say("new")}</span></p>`}
       <${Message} message=${message} first=${first} answered=${answered} found=${found} tools=${tools} /></li>` }]
   })
   drawn.current = new Map(rows)
@@ -141,8 +144,8 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
     held.current = true
     markUnread(message).catch(complain)
   }
-  const tools = useMemo(() => ({ put, drop, isLive: true, manages, unreadFrom, pins: pins || manages, space: channel.space, address: id => to(...place, id),
-    ...(mayWrite && { reply: message => composer.current.reply(message), rewrite: entry => composer.current.rewrite(entry), focus: () => composer.current.focus() }) }), [channel.id, manages, mayWrite])
+  const tools = useMemo(() => ({ put, drop, isLive: true, manages, unreadFrom, people, pins: pins || manages, space: channel.space, address: id => to(...place, id),
+    ...(mayWrite && { reply: message => composer.current.reply(message), rewrite: entry => composer.current.rewrite(entry), focus: () => composer.current.focus() }) }), [channel.id, manages, mayWrite, !people])
   const rows = useRows(known ?? [], all ?? [], keys, list, at, firstUnread, tools)
   useMore(list, keys.length, older, newer)
   useBound(list, known, keep)

@@ -5,12 +5,20 @@ import { confirmFirst, openDialog } from "../ui/dialog.js"
 import { displayName } from "../chat/names.js"
 import { Face, Name, Waiting, complain, tell, useLoaded } from "../ui/parts.js"
 import { VIEW } from "./permissions.js"
+import { usePresence } from "../chat/presence.js"
 import { go } from "../ui/route.js"
 import { communities } from "../chat/unread.js"
 import { explain, list, say } from "../words.js"
 import "./community_words.js"
 
 const MENTIONS_CHECKED = 10
+
+function Page({ space, members }) {
+  const states = usePresence(space, members)
+  return members.map(member => html`<li key=${member.id}><${Face} name=${member.username} id=${member.id} />
+    <div><${Name}>${displayName(member)}<//><p class="hint"><bdi>@${member.username}</bdi></p></div>
+    ${states.get(member.id) === "online" && html`<small class="online">${say("online")}</small>`}</li>`)
+}
 
 function Readers({ channel }) {
   const path = `/spaces/${channel.space}/members?names=true&limit=100&channel=${channel.id}`
@@ -19,9 +27,8 @@ function Readers({ channel }) {
   const pages = [first, ...rest], cursor = pages.at(-1).next_cursor
   const more = () => call("GET", `${path}&cursor=${encodeURIComponent(cursor)}`)
     .then(page => setRest([...rest, page]), complain)
-  return html`<ul class="found">${pages.flatMap(page => page.items).map(member => html`<li key=${member.id}>
-      <${Face} name=${member.username} id=${member.id} />
-      <div><${Name}>${displayName(member)}<//><p class="hint"><bdi>@${member.username}</bdi></p></div></li>`)}</ul>
+  return html`<ul class="found">${pages.map(page => html`<${Page} space=${channel.space} members=${page.items} />`)}
+    </ul>
     ${cursor && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
 }
 

@@ -1,9 +1,9 @@
 /* Who belongs to a community, and what those who look after it can do with a member. */
-import { html, useEffect, useMemo, useState } from "../preact.js"
+import { html, useMemo, useState } from "../preact.js"
 import { call, user } from "../net/api.js"
 import { ban, setNickname } from "./community_dialogs.js"
 import { confirmFirst } from "../ui/dialog.js"
-import { listen } from "../net/live.js"
+import { usePresence } from "../chat/presence.js"
 import { displayName } from "../chat/names.js"
 import { Face, Menu, Name, Waiting, complain, useLoaded } from "../ui/parts.js"
 import { go, to } from "../ui/route.js"
@@ -11,14 +11,6 @@ import { MANAGE_ROLES, NICKNAMES, OWN_NICKNAME, THROW_OUT, may } from "./permiss
 import { say } from "../words.js"
 
 const SHOWN = 100 // as many as one can be told of
-
-function useOnline(space, members) {
-  const [online, setOnline] = useState(new Map()), ids = members?.map(member => member.id).join()
-  useEffect(() => ids ? listen(`presence?space=${space}&users=${ids}`, (event, said) => {
-    if (event === "presence") setOnline(now => new Map([...now, ...said.users.map(one => [one.id, one.state])]))
-  }) : undefined, [space, ids])
-  return online
-}
 
 /** What the user may do with a member. */
 function actionsOf(space, member, roles, again) {
@@ -39,7 +31,7 @@ export function View({ space }) {
   const [asked, ask] = useState("")
   const [page, , again] = useLoaded(`/spaces/${space.id}/members?names=true&limit=${SHOWN}` + (asked && "&q=" + encodeURIComponent(asked)))
   const [roles] = useLoaded(`/spaces/${space.id}/roles`), names = useMemo(() => new Map(roles?.items.map(role => [role.id, role.name])), [roles])
-  const members = page?.items, online = useOnline(space.id, page?.items)
+  const members = page?.items, online = usePresence(space.id, page?.items)
   const about = member => [displayName(member) !== member.username && "@" + member.username,
     [member.owner && say("owner"), ...member.roles.map(id => names.get(id))].filter(Boolean).join(", "), member.status].filter(Boolean).join(" · ")
   return html`<input type="search" aria-label=${say("findMember")} placeholder=${say("findMember")} onInput=${event => ask(event.target.value.trim())} maxlength="100" />

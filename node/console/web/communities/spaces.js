@@ -90,7 +90,7 @@ const communityDialog = (name, ...more) => () => openLater(import("./community_d
 function channelActions(channel, folders, again) {
   const isFolder = channel.type === "folder", isClosed = isPrivate(channel) || isPrivate(folders.find(({ id }) => id === channel.parent))
   return [
-    ...(isClosed ? [[say("readers"), readersDialog("showReaders", channel)]] : []),
+    ...(isClosed || !isFolder ? [[say("readers"), readersDialog("showReaders", channel)]] : []),
     ...(isClosed && !may(channel, ALL) ? [[say(isFolder ? "leave" : "leaveChannel"), readersDialog("leaveChannel", channel, again)]] : []),
     ...(may(channel, CHANNELS) ? [[say(isFolder ? "editFolder" : "editChannel"), channelDialog("editChannel", channel, folders, again)]] : []),
     ...(may(channel, WEBHOOKS) && channel.type === "text" ? [[say("channelWebhooks"), channelDialog("showWebhooks", channel)]] : []),
@@ -139,7 +139,7 @@ function Space({ id, at, around }) {
     <${Icon} name=${icon} />${say(name)}</a></li>`
   const back = html`<a class="back quiet button" href=${to("spaces", id)} aria-label=${say("back")}><${Icon} name="back" /></a>`
   return html`<div class=${"panes" + (at ? " chosen" : "")}>
-    <aside><header><a class="quiet button" href=${to("spaces")} aria-label=${say("spaces")}><${Icon} name="back" /></a><${Face} name=${space.name} id=${id} /><h1><${Name}>${space.name}<//></h1>
+    <aside><header><a class="quiet button" href=${to("spaces")} aria-label=${say("spaces")}><${Icon} name="back" /></a><${Face} name=${space.name} id=${id} /><h1 title=${space.name}><${Name}>${space.name}<//></h1>
         <${Menu} label=${say("more")} icon="more" actions=${actions} /></header>
       ${may(space, INVITE) && html`<p class="begin"><button type="button" class="second" onClick=${communityDialog("invite", space)}><${Icon} name="plus" />${say("invite")}</button></p>`}
       <${ChannelList} channels=${readable} folders=${folders} current=${channel} again=${again} />
