@@ -41,7 +41,7 @@ def block(page, *urls):
 
 def test_signing_out_needs_no_node_and_ends_the_session_later(server, tab):
     ada, bob = User(server, "ada"), User(server, "bob")
-    page = tab(ada, "me")
+    page = tab(ada, "me/security")
     page.has(".sessions")
     block(page, "*/v1/*")
     page.choose(".account", "Sign out")
@@ -61,7 +61,7 @@ def test_signing_out_needs_no_node_and_ends_the_session_later(server, tab):
 
 def test_quiet_hours_and_deleting_with_the_password(server, tab):
     ada = User(server, "ada")
-    page = tab(ada, "me")
+    page = tab(ada, "me/notifications")
     page.push("", ".account .menu > button")
     page.check("[role=menu]")
     page.push("Daily quiet hours", "[role=menuitem]")
@@ -69,6 +69,7 @@ def test_quiet_hours_and_deleting_with_the_password(server, tab):
     page.submit(start="21:30")
     page.has(".do-not-disturb", "from 21:30 to 07:00")
     page.lacks("dialog")
+    page.push("Privacy", ".tabs a")
     page.push("Delete my account")
     page.submit(password="wrong")
     page.has("dialog .error")

@@ -59,7 +59,7 @@ def test_requests_get_a_toast_and_a_badge_that_outlasts_a_reload(node, page, ada
 
 
 def test_do_not_disturb_is_set_for_a_time_and_keeps_badges_but_no_toasts(node, page, ada):
-    page.go("me")
+    page.go("me/notifications")
     page.check(".do-not-disturb")
     began = time.time()
     page.fill(duration=HOUR_MS, reminders=True)

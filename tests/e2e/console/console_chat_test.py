@@ -353,12 +353,15 @@ def test_account_settings_and_friends(tab, server, ada, bob):
     page.push("Remove", ".picture button")
     bob.until("/pictures/" + ada.id, lambda pictures: pictures == {})
 
+    page.go("me/notifications")
     page.fill(text="Back on Monday")
     page.push("Start auto-reply")
     page.has(".auto-reply", "On:")
     assert ada.call("GET", "/users/me/auto-reply")["text"] == "Back on Monday"
+    page.go("me/privacy")
     page.fill(direct_messages="friends")
     ada.until("/users/me/privacy", lambda privacy: privacy["direct_messages"] == "friends")
+    page.go("me")
     page.push("Change username")
     page.submit(username=bob.name)
     page.has("dialog .error", "This username is taken.")

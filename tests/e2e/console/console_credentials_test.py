@@ -36,16 +36,20 @@ def test_a_user_gets_their_account_back():
             page.press("Enter")
         page.has("nav")
 
-        page.go("me")
+        page.go("me/apps")
         page.has(".card", "stolen key")
+        page.go("me/security")
         page.has(".card", "squatter")
         page.push("Revoke all other access")
         page.has("dialog [name=password]")
         page.type("dialog [name=password]", PASSWORD)
         page.press("Enter")
         page.sees("All other access is revoked.")
-        page.lacks(".card", "stolen key")
         page.lacks(".card", "squatter")
+        page.go("me/apps")
+        page.has(".keys")
+        page.lacks(".waiting")
+        page.lacks(".card", "stolen key")
         assert site.status_of(key) == site.status_of(ada.client.token) == 401
 
         ada.client.token = site.post("login", login=ada.name, password=PASSWORD, code=recovery[1]).json["access_token"]

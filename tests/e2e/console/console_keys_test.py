@@ -43,7 +43,7 @@ def revoke(page, server, key):
 def test_a_user_creates_uses_and_revokes_a_key(server, tab):
     ada = User(server, "ada")
     ada.call("PUT", "/topics/orders", {})
-    page = tab(ada, "me")
+    page = tab(ada, "me/apps")
     page.push("New API key")
     page.fill(key_name="shop", days="30")
     page.push("Create", ".new-key button")
@@ -64,7 +64,7 @@ def test_a_user_creates_uses_and_revokes_a_key(server, tab):
     ada.until("/api-keys", lambda keys: "used_at" in keys["items"][0])
     page.go("reminders")
     page.lacks(".keys")
-    page.go("me")
+    page.go("me/apps")
     page.has(".keys li", "last used")
     revoke(page, server, key)
 

@@ -65,7 +65,7 @@ class User:
         self.page = browser.page()
         self.page.call("Page.addScriptToEvaluateOnNewDocument",
                        source=PUSH_MANAGER % json.dumps(self.service.subscription()))
-        self.page.open(self.origin + "/#/me")
+        self.page.open(self.origin + "/#/me/notifications")
         self.module("api", "enter('login', {login: '%s', password: 'correct horse'})" % self.name)
         self.page.wait("document.querySelector('nav') !== null")
 

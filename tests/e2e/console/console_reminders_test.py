@@ -308,7 +308,7 @@ def test_operate_and_sessions(server, mail_server, tab):
     assert len(mail_server.to("ada@example.org")) == 1
     look(page, "operate-settings")
 
-    page.go("me")
+    page.go("me/security")
     page.has(".session", "Chrome on Linux")
     assert ["this device" in text for text in page.texts(".session")].count(True) == 1
     page.js("document.querySelector('.session').scrollIntoView()")

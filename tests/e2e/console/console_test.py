@@ -16,7 +16,7 @@ from harness.cli import succeeds
 from other_site import Elsewhere
 
 pytestmark = pytest.mark.needs("browser")
-VIEWS = ("reminders", "talks", "home", "home/*", "spaces", "me")
+VIEWS = ("reminders", "talks", "home", "home/*", "spaces", "me", "me/notifications", "me/privacy", "me/security", "me/apps")
 LONG = "w" * 10000
 HOSTILE = "<img src=x onerror=window.ran=1>"  # a good username, too
 TALK = ".choices a:has(.name)"
@@ -190,7 +190,7 @@ class Console(BrowserTest):
 
     def test_somebody_turns_on_the_second_factor(self):
         page = self.enter("careful")
-        self.go(page, "me")
+        self.go(page, "me/security")
         self.push(page, "Turn on")
         page.type(".proof [name=password]", "correct horse")
         page.press("Enter")
@@ -421,7 +421,7 @@ class Console(BrowserTest):
         self.expect_errors("status of 422 .*/scripts/incoming$")
         page, bob = self.enter("author"), self.cluster.nodes[0].signup("reader")
         stored = lambda: page.js("fetch('/v1/users/me/scripts').then(answer => answer.json())")["items"]
-        self.go(page, "me")
+        self.go(page, "me/apps")
         page.click("a[href='#/me/scripts']")
         page.click("a[href='#/me/scripts/incoming']")
         page.type("[name=source]", "log(1)\nif then")

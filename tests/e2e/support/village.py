@@ -194,6 +194,7 @@ class Village(Cluster):
             ("communities", "/#/spaces", None), ("community", "/#/spaces/%s/%s" % (self.space, self.channel), None),
             *[("community-" + view, "/#/spaces/%s/%s" % (self.space, view), None) for view in ("members", "settings")],
             ("account", "/#/me", None), ("scripts", "/#/me/scripts", None), ("script", "/#/me/scripts/incoming", (".trial button:enabled", ".trial [role=status] > *")),
+            *[("account-" + view, "/#/me/" + view, None) for view in ("notifications", "privacy", "security", "apps")],
             *[("operate-" + view, "/#/operate/" + view, None) for view in ("cluster", "load", "queues", "accounts", "invitations", "communities", "logs", "settings", "drill")],
             ("operate-topic", "/#/operate/queues/photos", None), ("operate-group", "/#/operate/queues/photos/workers", None),
             ("api", "/docs", None), ("api-call", "/docs#/listReminders", (".try > .buttons button", ".answer:not(:has(button))")),

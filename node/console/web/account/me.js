@@ -1,6 +1,7 @@
 /* The own account. */
 import { html, useEffect, useState } from "../preact.js"
 import { AutoReply, Privacy, changeUsername } from "./account_chat.js"
+import { reloadChats } from "../chat/account_events.js"
 import { AccountMenu } from "./account_menu.js"
 import { View as Banner } from "./banner.js"
 import { call, forget, user } from "../net/api.js"
@@ -101,7 +102,7 @@ function Calendar() {
 
 function Blocked() {
   const [all, , again] = useLoaded("/friends?state=blocked&limit=200")
-  const free = one => call("DELETE", `/users/${encodeURIComponent(one.username)}/block`).then(again, complain)
+  const free = one => call("DELETE", `/users/${encodeURIComponent(one.username)}/block`).then(() => Promise.all([again(), reloadChats()]), complain)
   return all?.items.length > 0 && html`<section class="card"><h2>${say("blockedPeople")}</h2><ul class="sessions">${all.items.map(one => html`<li key=${one.id}><${Name}>${one.username}<//>
     <time datetime=${one.since} title=${inFull(new Date(one.since))}>${past(new Date(one.since))}</time>
     <button type="button" class="second" onClick=${() => free(one)}>${say("unblock")}</button></li>`)}</ul></section>`
@@ -136,17 +137,30 @@ export function Data() {
       <button type="button" class="second bad" onClick=${remove}>${say("endAccount")}</button></p></section>`
 }
 
+const Language = () => html`<section class="card"><h2>${say("language")}</h2><p class="buttons">${Object.entries(LANGUAGES).map(([code, name]) => html`
+  <button type="button" lang=${code} class=${code === language ? "" : "second"} aria-pressed=${String(code === language)} onClick=${() => speak(code)}>${name}</button>`)}</p></section>`
+
+const Automation = () => html`<p class="buttons"><a class="second button" href=${to("me", "scripts")}>${say("programs")}</a>
+  <a class="second button" href=${to("me", "topics")}>${say("ownTopics")}</a></p>`
+
+/* The cards of each tab, by its place in the address. */
+const SECTIONS = new Map([
+  ["profile", [Profile, Email, Language]],
+  ["notifications", [Notifications, AutoReply]],
+  ["privacy", [Privacy, Blocked, Data]],
+  ["security", [Password, SecondFactor, Identities, Sessions, RevokeAccess]],
+  ["apps", [Automation, ApiKeys, AppPasswords, Calendar]],
+])
+
 export function View({ at: [part, event] }) {
   const [revocations, setRevocations] = useState(0) // as a key, it reloads what a revocation changes
   if (part === "topics") return html`<${Topics} />`
   if (part === "scripts") return html`<${Scripts} event=${event} />`
-  return html`<div class="column" key=${revocations}><div class="account"><h1>${say("me")}</h1><${AccountMenu} /></div>
-    <${Profile} /><p class="buttons"><a class="second button" href=${to("me", "scripts")}>${say("programs")}</a>
-      <a class="second button" href=${to("me", "topics")}>${say("ownTopics")}</a></p>
-    <${Notifications} /><${Privacy} /><${AutoReply} />
-    <${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${ApiKeys} /><${Identities} /><${Sessions} />
-    <${RevokeAccess} onRevoked=${() => setRevocations(revocations + 1)} /><${Calendar} /><${Blocked} /><${Data} />
-    <section class="card"><h2>${say("language")}</h2><p class="buttons">${Object.entries(LANGUAGES).map(([code, name]) => html`
-      <button type="button" lang=${code} class=${code === language ? "" : "second"} aria-pressed=${String(code === language)} onClick=${() => speak(code)}>${name}</button>`)}</p></section>
+  const current = SECTIONS.has(part) ? part : "profile"
+  return html`<div class="column" key=${revocations}><div class="account"><h1>${say("me")}</h1>
+      <button type="button" class="quiet" onClick=${() => signOut(false)}>${say("signOut")}</button><${AccountMenu} /></div>
+    <div class="tabs buttons">${[...SECTIONS.keys()].map(name => html`
+      <a href=${to("me", name)} aria-current=${name === current ? "page" : null}>${say("accountTab_" + name)}</a>`)}</div>
+    ${SECTIONS.get(current).map(Card => html`<${Card} onRevoked=${() => setRevocations(revocations + 1)} />`)}
   </div>`
 }

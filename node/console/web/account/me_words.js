@@ -2,6 +2,11 @@
 import { learn } from "../words.js"
 
 learn({
+  accountTab_profile: ["Profile", "Profil"],
+  accountTab_notifications: ["Notifications", "Notifications"],
+  accountTab_privacy: ["Privacy", "Confidentialité"],
+  accountTab_security: ["Security", "Sécurité"],
+  accountTab_apps: ["Apps", "Applications"],
   unblock: ["Unblock", "Débloquer"],
   blockedPeople: ["Blocked users", "Utilisateurs bloqués"],
   myPosts: ["my posts", "mes messages"],

@@ -47,7 +47,7 @@ export function Offer({ text, otherwise }) {
   const chosen = choice.use(), fails = pushFails.use()
   if (chosen === false) return null
   if (fails || permission() !== "granted" && (chosen || permission() !== "default")) {
-    return otherwise && html`<p class="hint"><a href="#/me">${otherwise}</a></p>`
+    return otherwise && html`<p class="hint"><a href="#/me/notifications">${otherwise}</a></p>`
   }
   if (chosen) return null
   return html`<p class="offer">${text}

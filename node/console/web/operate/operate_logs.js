@@ -1,6 +1,6 @@
 /* What all nodes have written into their logs: a search, and from one line to all lines of its request. */
 import { html, useEffect, useState } from "../preact.js"
-import { call } from "../net/api.js"
+import { call, user } from "../net/api.js"
 import { dayInWords, inFull, midnight } from "../ui/dates.js"
 import { count } from "./operate_parts.js"
 import { Empty, Waiting, complain } from "../ui/parts.js"
@@ -9,6 +9,8 @@ import { explain, locale, say } from "../words.js"
 
 const PAGE = 100, FOLLOW_MS = 2000, LONG = 200
 const SINCE = ["15m", "1h", "1d", "7d", ""]
+// What a console requests without naming its user.
+const WITHOUT_CONSOLE = "route!=/ route!=/console/* route!=/favicon.ico route!=/v1/auth/cookie route!=/v1/auth/options route!=/v1/auth/providers status!=101"
 const EXAMPLES = ["level>=warn", "status>=500", "duration_ms>=1000", "msg=audit"]
 
 // ---- searches (docs/operations/logs.md) ----
@@ -95,7 +97,7 @@ function useLines(query, since, follow) {
 
 export function Logs({ at: [query = ""] }) {
   const [since, setSince] = useState("1d"), [follow, setFollow] = useState(false)
-  const { lines, silent, cursor, problem, more } = useLines(query, since, follow)
+  const { lines, silent, cursor, problem, more } = useLines(query || `user!=${user.get().id} ${WITHOUT_CONSOLE}`, since, follow)
   const search = event => {
     event.preventDefault()
     const text = event.target.elements.q.value.trim()
@@ -108,6 +110,7 @@ export function Logs({ at: [query = ""] }) {
       <button>${say("search")}</button>
       <label class="choice"><input type="checkbox" checked=${follow} onChange=${event => setFollow(event.target.checked)} /> ${say("followLogs")}</label></form>
     <p class="examples">${EXAMPLES.map(example => html`<a class="code" href=${to("operate", "logs", example)}>${example}</a> `)}</p>
+    ${!query && html`<p class="hint">${say("ownLinesHidden")} <a href=${to("operate", "logs", "level>=debug")}>${say("allLines")}</a></p>`}
     ${silent?.length > 0 && html`<p class="error">${say("silentNodes", { n: silent.length })}</p>`}
     ${problem ? html`<p class="error" role="alert">${problem.errors?.[0]?.detail ?? explain(problem)}</p>` : !lines ? html`<${Waiting} />`
       : lines.length === 0 && !cursor ? html`<${Empty} title=${say("noLines")}><p>${say("noLinesNext")}</p><//>`

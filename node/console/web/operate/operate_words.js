@@ -469,6 +469,8 @@ const WORDS = {
   since_1d: ["last day", "dernier jour"],
   since_7d: ["last week", "dernière semaine"],
   since_: ["all time", "tout l’historique"],
+  ownLinesHidden: ["Your own requests and those that load the console are hidden.", "Vos propres requêtes et celles qui chargent la console sont masquées."],
+  allLines: ["Show all lines", "Afficher toutes les lignes"],
   followLogs: ["Follow", "Suivre"],
   silentNodes: ["{n} node is not responding: its logs are missing.|{n} nodes are not responding: their logs are missing.",
     "{n} nœud ne répond pas : ses journaux manquent.|{n} nœuds ne répondent pas : leurs journaux manquent."],
