@@ -125,7 +125,7 @@ static const struct table tables[] = {
     {TABLE_ACTIVITY_HEAD, "activity_head", false, .bound = "one row"},
     {0}};
 static const struct op ops[] = {
-    {RELAY, OP_PROCEDURE, .name = "relay", .state_size = sizeof(struct relay_state), .steps = relay_steps},
+    {RELAY, OP_PROCEDURE, .name = "relay", .state_size = sizeof(struct outbox_round), .steps = relay_steps},
     {WEBHOOK_SET, OP_PROCEDURE, OP_TAGGED | OP_SECRET, ROLE_USER, 200, "put_event_webhook", METHOD_PUT,
      "/v1/users/me/webhook", "Create or update your event webhook", .in = event_webhook_in_fields,
      .in_size = sizeof(struct event_webhook_in), .state_size = sizeof(struct event_webhook_state),
@@ -147,15 +147,15 @@ static const struct op ops[] = {
      .in_size = sizeof(struct relay_delivered), .reduce = relay_delivered_reduce},
     {FOLLOW_UPS_DELIVER, OP_PROCEDURE, .name = "deliver_follow_ups", .state_size = sizeof(struct follow_up_delivery),
      .steps = follow_ups_deliver_steps, .completion = COMPLETION_BY_ALARM, .since = FOLLOW_UPS_SINCE},
-    {FOLLOW_UPS_RESUME, OP_PROCEDURE, .name = "resume_follow_ups", .state_size = sizeof(struct follow_up_delivery),
+    {FOLLOW_UPS_RESUME, OP_PROCEDURE, .name = "resume_follow_ups", .state_size = sizeof(struct outbox_round),
      .steps = follow_ups_resume_steps, .since = FOLLOW_UPS_SINCE},
-    {LATE_AUDIT_WRITE, OP_PROCEDURE, .name = "write_late_audit", .state_size = sizeof(struct follow_up_receipt),
+    {LATE_AUDIT_WRITE, OP_PROCEDURE, .name = "write_late_audit", .state_size = sizeof(struct outbox_receipt),
      .steps = late_audit_steps, .since = FOLLOW_UPS_SINCE},
     {FOLLOW_UPS_APPLY, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "apply_follow_ups", .in = follow_up_batch_fields,
      .in_size = sizeof(struct follow_up_batch), .reduce = follow_ups_apply_reduce, .is_idempotent = true,
      .ends_access = true, .since = FOLLOW_UPS_SINCE},
-    {FOLLOW_UPS_ERASE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "erase_follow_ups", .in = follow_up_receipt_fields,
-     .in_size = sizeof(struct follow_up_receipt), .reduce = follow_ups_erase_reduce, .is_idempotent = true,
+    {OUTBOX_ERASE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "erase_outbox", .in = outbox_receipt_fields,
+     .in_size = sizeof(struct outbox_receipt), .reduce = outbox_erase_reduce, .is_idempotent = true,
      .since = FOLLOW_UPS_SINCE},
     {0}};
 static const struct parcel_type parcels[] = {{PARCEL_ACTIVITIES, "activities", activities_take}, {0}};

@@ -7,6 +7,7 @@
 #include "actors/reminders/limits.h"
 #include "actors/reminders/record.h"
 #include "actors/services/leaders.h"
+#include "actors/services/outbox_sender.h"
 #include "node/base/event_list.h"
 #include "node/base/limits.h"
 #include "tests/support/model_rows.h"
@@ -282,7 +283,7 @@ static void test_one_command_tells_a_thousand(void **state)
 static struct {
     struct world *world;
     uint64_t chance;
-    unsigned down, target; /* down: a bit for each partition */
+    unsigned down, busy, acknowledged, sent, erased; /* a bit for each partition */
 } relay;
 
 static struct rows *relay_rows(struct procedure *p, unsigned partition)
@@ -299,30 +300,49 @@ static void relay_random(struct procedure *p, void *to, size_t len)
 
 static void relay_ask(struct procedure *p, uint32_t service, void *raw)
 {
-    struct unreachable_request *request = raw;
     (void)p;
-    assert_int_equal(service, SERVICE_UNREACHABLE);
-    request->is_unreachable = (relay.down >> request->partition & 1) != 0;
+    if (service == SERVICE_UNREACHABLE) {
+        struct unreachable_request *request = raw;
+        request->is_unreachable = (relay.down >> request->partition & 1) != 0;
+    } else if (service == SERVICE_OUTBOX_TARGET) {
+        struct outbox_target *target = raw;
+        target->is_busy = (relay.busy >> target->partition & 1) != 0;
+        target->acknowledged = (relay.acknowledged >> target->partition & 1) != 0 ? INT64_MAX : 0;
+    } else if (service == SERVICE_OUTBOX_SEND) {
+        const struct outbox_batches *batches = raw;
+        for (size_t i = 0; i < batches->commands.len; i++) {
+            relay.sent |= 1U << batches->commands.list[i].partition;
+        }
+    } else {
+        const struct parallel_commands *commands = raw;
+        assert_true(service == SERVICE_PARALLEL_COMMANDS && commands->op == RELAY_DELIVERED);
+        for (size_t i = 0; i < commands->len; i++) {
+            relay.erased |= 1U << ((const struct relay_delivered *)commands->list[i].in)->target;
+        }
+    }
 }
 
-static void relay_command(struct procedure *p, uint8_t kind, uint8_t op, struct address address, const void *in,
-                          bool main)
+static void relay_read(struct procedure *p, unsigned partition)
 {
     (void)p;
-    (void)in;
-    assert_true(kind == KIND_EVENTS && op == RELAY_DELIVER && !main);
-    relay.target = address.partition;
+    assert_int_equal(partition, HOME);
 }
 
+/* No target responds within the round, so it erases only what was acknowledged before. */
 static void test_the_relay_passes_over_targets_without_a_leader(void **state)
 {
     static const struct procedure_services services = {
-        .rows = relay_rows, .random = relay_random, .ask = relay_ask, .command = relay_command};
+        .rows = relay_rows, .random = relay_random, .ask = relay_ask, .read = relay_read};
+    enum { FIRST = 1 << HOME, SECOND = 1 << AWAY, BOTH = FIRST | SECOND };
     static const struct {
-        uint64_t chance;
-        unsigned down, target;
-    } cases[] = {{0, 0, HOME},         {1, 0, AWAY},         {0, 1 << HOME, AWAY},
-                 {1, 1 << HOME, AWAY}, {1, 1 << AWAY, HOME}, {1, 1 << HOME | 1 << AWAY, 0}};
+        unsigned down, busy, acknowledged, sent;
+    } cases[] = {{.sent = BOTH},
+                 {.down = FIRST, .sent = SECOND},
+                 {.down = SECOND, .sent = FIRST},
+                 {.down = BOTH},
+                 {.busy = FIRST, .sent = SECOND},
+                 {.acknowledged = FIRST, .sent = SECOND},
+                 {.down = BOTH, .acknowledged = BOTH}};
     struct world world;
     (void)state;
     world_open(&world);
@@ -331,15 +351,21 @@ static void test_the_relay_passes_over_targets_without_a_leader(void **state)
     assert_int_equal(relay_send(&ctx, id_make(1000, AWAY, 1), EVENT_REMINDER_FIRED, BYTES_NONE), OK);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct alarm_in in = {.partition = HOME};
-        struct relay_state relay_state = {0};
+        struct outbox_round relay_state = {0};
         struct procedure p = {
             .arena = &world.arena, .partitions = 2, .in = &in, .state = &relay_state, .services = &services};
         relay.world = &world;
-        relay.chance = cases[i].chance;
+        relay.chance = i;
         relay.down = cases[i].down;
-        relay.target = 0;
-        assert_int_equal(relay_steps[1].run(&p), cases[i].target == 0 ? ERR_NO_QUORUM : OK);
-        assert_int_equal(relay.target, cases[i].target);
+        relay.busy = cases[i].busy;
+        relay.acknowledged = cases[i].acknowledged;
+        relay.sent = relay.erased = 0;
+        procedure_chain(&p, relay_steps);
+        while (procedure_next_step(&p) != NULL) {
+            assert_int_equal(p.steps[p.next++].run(&p), OK);
+        }
+        assert_int_equal(relay.sent, cases[i].sent);
+        assert_int_equal(relay.erased, cases[i].acknowledged);
     }
     world_close(&world);
 }

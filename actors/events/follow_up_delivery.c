@@ -3,9 +3,7 @@
 
 #include <sys/param.h>
 
-#include "actors/services/leaders.h"
 #include "actors/shared/audit_lines.h"
-#include "actors/shared/steps.h"
 
 enum {
     BATCH_ROWS = 16, /* few, because each has the budget of a command */
@@ -15,12 +13,12 @@ enum {
     RESUME_AFTER_MS = 250 /* until then the alarm would usually repeat the request's work */
 };
 
+static const char actor_key[] = "follow-ups";
+
 const struct field follow_up_batch_fields[] = {FIELD_INT(1, follow_up_batch, source, 0, ID_PARTITION_MAX, 0),
                                                {FIELD_AT(TYPE_OBJECTS, 2, follow_up_batch, follow_ups, 0),
                                                 .sub = follow_up_fields, .sub_size = sizeof(struct follow_up)},
                                                FIELDS_END};
-const struct field follow_up_receipt_fields[] = {FIELD_BLOB(1, follow_up_receipt, delivered, 0),
-                                                 FIELD_BLOB(2, follow_up_receipt, logged, 0), FIELDS_END};
 
 /* ---- reducers ---- */
 
@@ -39,22 +37,6 @@ enum err follow_ups_apply_reduce(struct command_context *ctx, const void *raw, s
             TRY(follow_up_apply(ctx, &row));
             TRY(inbox_store(ctx->rows, prefix, last));
         }
-    }
-    return OK;
-}
-
-enum err follow_ups_erase_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
-{
-    const struct follow_up_receipt *in = raw;
-    const size_t size = sizeof(struct outbox_key);
-    (void)reply;
-    for (size_t at = 0; at + size <= in->delivered.len; at += size) {
-        struct bytes key = bytes_of(in->delivered.ptr + at, size);
-        TRY(outbox_erase(ctx->rows, outbox_key_prefix(key), outbox_key_number(key)));
-    }
-    for (size_t at = 0; at + size <= in->logged.len; at += size) {
-        enum err err = rows_del(ctx->rows, TABLE_OUTBOX, bytes_of(in->logged.ptr + at, size));
-        TRY(err == ERR_NOT_FOUND ? OK : err);
     }
     return OK;
 }
@@ -98,19 +80,25 @@ static enum err find_last_of_entry(struct rows *rows, unsigned target, uint64_t 
     return OK;
 }
 
-/* Adds a batch with the target's oldest follow-ups, up to the number `last`. */
-static enum err add_batch(struct procedure *p, struct rows *rows, unsigned target, uint64_t last)
+/* The follow-ups of a pair of partitions, up to the number `last`. */
+struct follow_up_span {
+    unsigned source, target;
+    uint64_t last;
+};
+
+/* Gathers the oldest of them. Sets *has_more if some do not fit. */
+static enum err gather_batch(struct procedure *p, struct follow_up_span span, struct outbox_batch *out, bool *has_more)
 {
-    struct follow_up_delivery *st = p->state;
+    struct rows *rows = procedure_rows(p, span.source);
     struct buf objects = {0};
     struct bytes value;
     uint64_t number = 0;
     unsigned count = 0;
     enum err err;
-    while ((err = outbox_seek(rows, OUTBOX_FOLLOW_UPS + target, &number, &value)) == OK && number <= last) {
+    while ((err = outbox_seek(rows, OUTBOX_FOLLOW_UPS + span.target, &number, &value)) == OK && number <= span.last) {
         struct follow_up row = {0};
         if (count++ == BATCH_ROWS || objects.len >= BATCH_BYTES) {
-            st->has_more = true;
+            *has_more = true;
             break;
         }
         err = field_unpack(follow_up_fields, value, &row);
@@ -118,16 +106,30 @@ static enum err add_batch(struct procedure *p, struct rows *rows, unsigned targe
             break;
         }
         field_objects_add(&objects, follow_up_fields, &row);
-        st->last_keys[st->len] = outbox_key(OUTBOX_FOLLOW_UPS + target, number++);
+        out->last_number = number++;
     }
     if (objects.len > 0) {
-        struct follow_up_batch *batch = &st->batches[st->len++];
-        FIELD_SET(follow_up_batch_fields, batch, struct follow_up_batch, source, st->request.source);
+        struct follow_up_batch *batch = arena_zalloc(p->arena, sizeof *batch);
+        out->in = batch;
+        out->bytes = objects.len;
+        FIELD_SET(follow_up_batch_fields, batch, struct follow_up_batch, source, span.source);
         FIELD_SET(follow_up_batch_fields, batch, struct follow_up_batch, follow_ups,
                   arena_copy(p->arena, buf_bytes(&objects)));
     }
     buf_free(&objects);
     return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err add_batch(struct procedure *p, unsigned target, uint64_t last)
+{
+    struct follow_up_delivery *st = p->state;
+    struct outbox_batch batch = {0};
+    TRY(gather_batch(p, (struct follow_up_span){st->request.source, target, last}, &batch, &st->has_more));
+    if (batch.in != NULL) {
+        st->batches[st->len] = (struct parallel_command){.partition = target, .in = batch.in};
+        st->last_keys[st->len++] = outbox_key(OUTBOX_FOLLOW_UPS + target, batch.last_number);
+    }
+    return OK;
 }
 
 static enum err add_batches_of_entry(struct procedure *p, struct rows *rows, uint64_t index)
@@ -139,7 +141,7 @@ static enum err add_batches_of_entry(struct procedure *p, struct rows *rows, uin
         err = find_last_of_entry(rows, target, index, &last);
         if (err != ERR_NOT_FOUND) {
             TRY(err);
-            TRY(add_batch(p, rows, target, last));
+            TRY(add_batch(p, target, last));
         }
     }
     return err == ERR_NOT_FOUND ? OK : err;
@@ -171,49 +173,53 @@ static enum err gather(struct procedure *p)
     st->has_more = false;
     st->system_index = 0;
     if (st->request.index == 0) {
-        return add_batch(p, rows, st->request.target, UINT64_MAX);
+        return add_batch(p, st->request.target, UINT64_MAX);
     }
     return add_batches_of_entry(p, rows, st->request.index);
 }
 
-static unsigned current_target(const struct follow_up_delivery *st)
+/* A single batch is an ordinary command, so that admission control sees which partition the request waits for. */
+static enum err send_batches(struct procedure *p)
 {
-    return outbox_key_prefix(outbox_key_bytes(&st->last_keys[st->delivered])) - OUTBOX_FOLLOW_UPS;
-}
-
-static enum err send_batch(struct procedure *p)
-{
-    struct follow_up_delivery *st = p->state;
-    if (st->delivered == st->len) {
-        procedure_goto(p, STEP_AWAIT_SYSTEM);
-        return OK;
+    const struct follow_up_delivery *st = p->state;
+    struct bytes key = bytes_str(actor_key);
+    if (st->len == 1) {
+        procedure_command(p, KIND_EVENTS, FOLLOW_UPS_APPLY, (struct address){st->batches->partition, key},
+                          st->batches->in, false);
+    } else if (st->len > 1) {
+        procedure_commands(p, (struct parallel_commands){KIND_EVENTS, FOLLOW_UPS_APPLY, key, st->batches, st->len});
     }
-    procedure_command(p, KIND_EVENTS, FOLLOW_UPS_APPLY, (struct address){current_target(st), BYTES_LIT("follow-ups")},
-                      &st->batches[st->delivered], false);
     return OK;
 }
 
 static enum err sent(struct procedure *p)
 {
     struct follow_up_delivery *st = p->state;
-    st->failure = p->err;
-    if (p->err != OK) {
-        procedure_goto(p, STEP_FLUSH);
-        return OK;
+    if (st->len == 1) {
+        st->batches->err = p->err;
+        st->batches->index = p->answer.index;
     }
-    if (current_target(st) == 0) {
-        st->system_index = p->answer.index;
+    for (unsigned i = 0; i < st->len; i++) {
+        const struct parallel_command *batch = &st->batches[i];
+        if (batch->err != OK) {
+            st->failure = batch->err;
+            procedure_goto(p, STEP_FLUSH);
+            continue;
+        }
+        if (batch->partition == 0) {
+            st->system_index = batch->index;
+        }
+        st->last_keys[st->delivered++] = st->last_keys[i];
     }
-    st->delivered++;
-    procedure_goto(p, STEP_SEND);
     return OK;
 }
 
-/* A node checks tokens against its own replica of the system partition. */
+/* A node checks tokens against its own replica of the system partition. An ordinary command to that partition waits for
+ * the replica by itself where it must; a parallel one does not. */
 static enum err await_system(struct procedure *p)
 {
     const struct follow_up_delivery *st = p->state;
-    if (st->request.awaits_system) {
+    if (st->request.awaits_system || (st->len > 1 && st->system_index != 0)) {
         procedure_applied(p, 0, st->system_index);
     }
     return OK;
@@ -234,18 +240,17 @@ static enum err erase(struct procedure *p)
     if (st->failure == OK && !st->has_more) {
         p->reply->status = FOLLOW_UPS_APPLIED;
     }
-    st->receipt = (struct follow_up_receipt){0};
+    st->receipt = (struct outbox_receipt){0};
     if (st->delivered > 0) {
-        FIELD_SET(follow_up_receipt_fields, &st->receipt, struct follow_up_receipt, delivered,
+        FIELD_SET(outbox_receipt_fields, &st->receipt, struct outbox_receipt, delivered,
                   bytes_of(st->last_keys, st->delivered * sizeof *st->last_keys));
     }
     if (st->request.erases_audit) {
         st->audit_key = outbox_key(OUTBOX_AUDIT, st->request.index);
-        FIELD_SET(follow_up_receipt_fields, &st->receipt, struct follow_up_receipt, logged,
-                  outbox_key_bytes(&st->audit_key));
+        FIELD_SET(outbox_receipt_fields, &st->receipt, struct outbox_receipt, logged, outbox_key_bytes(&st->audit_key));
     }
     if (st->delivered > 0 || st->request.erases_audit) {
-        procedure_command(p, KIND_EVENTS, FOLLOW_UPS_ERASE, (struct address){st->request.source, BYTES_LIT("outbox")},
+        procedure_command(p, KIND_EVENTS, OUTBOX_ERASE, (struct address){st->request.source, BYTES_LIT("outbox")},
                           &st->receipt, false);
     }
     return OK;
@@ -267,7 +272,7 @@ static enum err erased(struct procedure *p)
 
 const struct step follow_ups_deliver_steps[] = {[STEP_BEGIN] = {"begin", begin, false},
                                                 [STEP_GATHER] = {"gather", gather, false},
-                                                [STEP_SEND] = {"send", send_batch, false},
+                                                [STEP_SEND] = {"send", send_batches, false},
                                                 [STEP_SENT] = {"sent", sent, true},
                                                 [STEP_AWAIT_SYSTEM] = {"await_system", await_system, false},
                                                 [STEP_FLUSH] = {"flush", flush_audit, false},
@@ -287,31 +292,23 @@ int64_t follow_ups_due(struct rows *rows)
     return due_ms;
 }
 
-/* Each run serves one target, chosen at random (reservoir sampling), so that one which fails starves no other. */
-static enum err choose_target(struct procedure *p)
+/* Leaves a target to its request while all of its follow-ups are new. */
+static enum err gather_overdue(struct procedure *p, struct rows *rows, unsigned target, struct outbox_batch *out)
 {
     const struct alarm_in *in = p->in;
-    struct follow_up_delivery *st = p->state;
-    struct rows *rows = procedure_rows(p, in->partition);
     struct follow_up oldest;
-    unsigned candidates = 0;
-    bool has_unreachable = false;
-    for (unsigned target = 0; next_target(rows, &target, &oldest) == OK; target++) {
-        uint32_t chance = 0;
-        p->services->random(p, &chance, sizeof chance);
-        if (procedure_is_unreachable(p, target)) {
-            has_unreachable = true;
-        } else if (chance % ++candidates == 0) {
-            st->request = (struct follow_up_request){.source = in->partition, .target = target};
-        }
+    bool has_more = false;
+    TRY(next_target(rows, &target, &oldest));
+    if (p->now_ms < oldest.stored_ms + RESUME_AFTER_MS) {
+        return OK;
     }
-    if (candidates == 0) {
-        return has_unreachable ? ERR_NO_QUORUM : OK; /* after an error the alarm pauses */
-    }
-    procedure_chain(p, follow_ups_deliver_steps);
-    procedure_goto(p, STEP_GATHER);
-    return OK;
+    return gather_batch(p, (struct follow_up_span){in->partition, target, UINT64_MAX}, out, &has_more);
 }
 
-const struct step follow_ups_resume_steps[] = {
-    {"read", step_read_alarm_partition, false}, {"choose", choose_target, false}, {0}};
+static enum err begin_round(struct procedure *p)
+{
+    static const struct outbox_delivery follow_ups = {OUTBOX_FOLLOW_UPS, FOLLOW_UPS_APPLY, actor_key, gather_overdue};
+    return outbox_round_begin(p, &follow_ups);
+}
+
+const struct step follow_ups_resume_steps[] = {{"begin", begin_round, false}, {0}};

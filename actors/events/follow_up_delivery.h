@@ -5,10 +5,11 @@
 #ifndef BELFRY_ACTORS_EVENTS_FOLLOW_UP_DELIVERY_H
 #define BELFRY_ACTORS_EVENTS_FOLLOW_UP_DELIVERY_H
 
-#include "actors/kind.h"
+#include "actors/events/outbox_round.h"
+#include "actors/services/parallel_commands.h"
 #include "actors/shared/follow_up_row.h"
 
-enum { FOLLOW_UPS_RESUME = 8, FOLLOW_UPS_APPLY = 35, FOLLOW_UPS_ERASE = 36 };
+enum { FOLLOW_UPS_RESUME = 8, FOLLOW_UPS_APPLY = 35 };
 
 /* The input of FOLLOW_UPS_APPLY, at the target. */
 struct follow_up_batch {
@@ -16,27 +17,20 @@ struct follow_up_batch {
     int64_t source;
     struct bytes follow_ups; /* objects: struct follow_up */
 };
-/* The input of FOLLOW_UPS_ERASE, at the source. */
-struct follow_up_receipt {
-    struct fieldset set;
-    struct bytes delivered; /* outbox keys, one after another: each goes, with the earlier ones for its target */
-    struct bytes logged;    /* outbox keys of audit records */
-};
-extern const struct field follow_up_batch_fields[], follow_up_receipt_fields[];
+extern const struct field follow_up_batch_fields[];
 enum err follow_ups_apply_reduce(struct command_context *ctx, const void *in, struct reply *reply);
-enum err follow_ups_erase_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 
 struct follow_up_delivery {
     struct follow_up_request request;
-    /* One round: a batch for each target, and the key of its last row. */
-    struct follow_up_batch *batches;
+    /* One round: a batch for each target, and the key of its last row. Those delivered move to the front. */
+    struct parallel_command *batches;
     struct outbox_key *last_keys;
     unsigned len, delivered, rounds;
     bool has_more;
     enum err failure;
     uint64_t system_index; /* the entry that has applied the batch for the system partition; 0: none */
     struct outbox_key audit_key;
-    struct follow_up_receipt receipt;
+    struct outbox_receipt receipt;
 };
 extern const struct step follow_ups_deliver_steps[], follow_ups_resume_steps[];
 int64_t follow_ups_due(struct rows *rows);

@@ -1,7 +1,7 @@
 /* Writes overdue audit records to the leader's log, and erases them. */
 #include "actors/events/late_audit.h"
 
-#include "actors/events/follow_up_delivery.h"
+#include "actors/events/outbox_round.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/steps.h"
 
@@ -29,13 +29,13 @@ static struct address outbox_address(const struct procedure *p)
 
 static enum err erase(struct procedure *p)
 {
-    procedure_command(p, KIND_EVENTS, FOLLOW_UPS_ERASE, outbox_address(p), p->state, false);
+    procedure_command(p, KIND_EVENTS, OUTBOX_ERASE, outbox_address(p), p->state, false);
     return OK;
 }
 
 static enum err write_overdue(struct procedure *p)
 {
-    struct follow_up_receipt *receipt = p->state;
+    struct outbox_receipt *receipt = p->state;
     struct rows *rows = procedure_rows(p, outbox_address(p).partition);
     struct audit_record records[BATCH_RECORDS];
     struct outbox_key *keys = arena_alloc(p->arena, BATCH_RECORDS * sizeof *keys);
@@ -48,7 +48,7 @@ static enum err write_overdue(struct procedure *p)
     for (size_t i = 0; i < len; i++) {
         procedure_ask(p, SERVICE_AUDIT_RECORD, &records[i]);
     }
-    FIELD_SET(follow_up_receipt_fields, receipt, struct follow_up_receipt, logged, bytes_of(keys, len * sizeof *keys));
+    FIELD_SET(outbox_receipt_fields, receipt, struct outbox_receipt, logged, bytes_of(keys, len * sizeof *keys));
     procedure_ask(p, SERVICE_AUDIT_FLUSH, NULL);
     return OK;
 }

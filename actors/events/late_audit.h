@@ -5,7 +5,7 @@
 #include "actors/kind.h"
 
 enum { LATE_AUDIT_WRITE = 9 };
-/* Their state is a struct follow_up_receipt. */
+/* Their state is a struct outbox_receipt. */
 extern const struct step late_audit_steps[];
 int64_t late_audit_due(struct rows *rows);
 

@@ -2,10 +2,8 @@
 
 #include "actors/events/limits.h"
 #include "actors/events/log.h"
-#include "actors/services/leaders.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/follow_up_row.h"
-#include "actors/shared/steps.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
 
@@ -24,8 +22,6 @@ static const struct field parcel_fields[] = {FIELD_ID(1, parcel, account, 0), FI
 const struct field relay_deliver_fields[] = {FIELD_INT(1, relay_deliver, source, 1, ID_PARTITION_MAX, 0),
                                              FIELD_INT(2, relay_deliver, last, 1, INT64_MAX, 0),
                                              FIELD_BLOB(3, relay_deliver, rows, 8 * LIMIT_BODY_BYTES), FIELDS_END};
-const struct field relay_delivered_fields[] = {FIELD_INT(1, relay_delivered, target, 1, ID_PARTITION_MAX, 0),
-                                               FIELD_INT(2, relay_delivered, last, 1, INT64_MAX, 0), FIELDS_END};
 
 static enum err put(struct command_context *ctx, uint64_t number, struct id account, uint8_t type, struct bytes data)
 {
@@ -96,103 +92,40 @@ int64_t relay_due(struct rows *rows)
 
 /* ---- the procedure ---- */
 
-enum { STEP_DELIVER = 1 };
-
-/* Gathers what the first target from that key on is to get. */
-static enum err gather(struct procedure *p, struct rows *rows, struct bytes from, struct buf *out)
+/* Gathers the target's oldest parcels. */
+static enum err gather(struct procedure *p, struct rows *rows, unsigned target, struct outbox_batch *out)
 {
-    struct relay_state *st = p->state;
-    struct bytes key, value;
-    struct outbox_key next;
+    const struct alarm_in *alarm = p->in;
+    struct relay_deliver *in = arena_zalloc(p->arena, sizeof *in);
+    struct buf parcels = {0};
+    struct bytes value;
+    uint64_t number = 0;
     enum err err = OK;
-    for (unsigned n = 0; n < LIMIT_RELAY_BATCH && out->len < RELAY_BYTES; n++) {
-        err = rows_seek_ge(rows, TABLE_OUTBOX, from, &key, &value);
-        if (err != OK || (n > 0 && outbox_key_prefix(key) != st->target)) {
+    for (unsigned n = 0; n < LIMIT_RELAY_BATCH && parcels.len < RELAY_BYTES; n++, number++) {
+        err = outbox_seek(rows, target, &number, &value);
+        if (err != OK) {
             break;
         }
-        uint64_t number = outbox_key_number(key);
         uint32_t len = (uint32_t)value.len;
-        st->target = outbox_key_prefix(key);
-        FIELD_SET(relay_deliver_fields, &st->deliver, struct relay_deliver, last, (int64_t)number);
-        buf_add(out, &number, sizeof number);
-        buf_add(out, &len, sizeof len);
-        buf_add_bytes(out, value);
-        next = outbox_key(st->target, number + 1);
-        from = outbox_key_bytes(&next);
+        buf_add(&parcels, &number, sizeof number);
+        buf_add(&parcels, &len, sizeof len);
+        buf_add_bytes(&parcels, value);
+        *out = (struct outbox_batch){in, number, parcels.len};
     }
+    FIELD_SET(relay_deliver_fields, in, struct relay_deliver, source, (int64_t)alarm->partition);
+    FIELD_SET(relay_deliver_fields, in, struct relay_deliver, last, (int64_t)out->last_number);
+    FIELD_SET(relay_deliver_fields, in, struct relay_deliver, rows, arena_copy(p->arena, buf_bytes(&parcels)));
+    buf_free(&parcels);
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-/* Finds the first target from that one on which has rows and a leader. Errors: ERR_NOT_FOUND; *out_passed says then
- * whether targets without a leader have rows. */
-static enum err find_target(struct procedure *p, struct rows *rows, unsigned *target, bool *out_passed)
+static enum err begin_round(struct procedure *p)
 {
-    for (;; ++*target) {
-        struct bytes key, value;
-        struct outbox_key from = outbox_key(*target, 0);
-        TRY(rows_seek_ge(rows, TABLE_OUTBOX, outbox_key_bytes(&from), &key, &value));
-        *target = outbox_key_prefix(key);
-        if (*target >= OUTBOX_FOLLOW_UPS) {
-            return ERR_NOT_FOUND;
-        }
-        if (!procedure_is_unreachable(p, *target)) {
-            return OK;
-        }
-        *out_passed = true;
-    }
+    static const struct outbox_delivery parcels = {OUTBOX_PARCELS, RELAY_DELIVER, "inbox", gather};
+    return outbox_round_begin(p, &parcels);
 }
 
-static enum err deliver(struct procedure *p)
-{
-    const struct alarm_in *in = p->in;
-    struct relay_state *st = p->state;
-    struct buf rows = {0};
-    uint64_t chance;
-    p->services->random(p, &chance, sizeof chance);
-    /* From any target on: one that takes nothing at the moment does not hold up the others. The run goes on with the
-     * later ones. */
-    bool goes_on = st->target != 0;
-    unsigned target = goes_on ? st->target + 1 : 1 + (unsigned)(chance % p->partitions);
-    struct rows *outbox = procedure_rows(p, in->partition);
-    bool passed = false;
-    enum err err = find_target(p, outbox, &target, &passed);
-    if (err == ERR_NOT_FOUND && goes_on) {
-        return procedure_done(p);
-    }
-    if (err == ERR_NOT_FOUND) {
-        target = 0;
-        err = find_target(p, outbox, &target, &passed);
-    }
-    if (err == ERR_NOT_FOUND) {
-        return passed ? ERR_NO_QUORUM : procedure_done(p); /* after an error the alarm pauses */
-    }
-    TRY(err);
-    struct outbox_key start = outbox_key(target, 0);
-    err = gather(p, outbox, outbox_key_bytes(&start), &rows);
-    struct bytes copy = arena_copy(p->arena, buf_bytes(&rows));
-    buf_free(&rows);
-    TRY(err);
-    FIELD_SET(relay_deliver_fields, &st->deliver, struct relay_deliver, source, (int64_t)in->partition);
-    FIELD_SET(relay_deliver_fields, &st->deliver, struct relay_deliver, rows, copy);
-    procedure_command(p, KIND_EVENTS, RELAY_DELIVER, (struct address){st->target, BYTES_LIT("inbox")}, &st->deliver,
-                      false);
-    return OK;
-}
-
-static enum err delivered(struct procedure *p)
-{
-    const struct alarm_in *in = p->in;
-    struct relay_state *st = p->state;
-    FIELD_SET(relay_delivered_fields, &st->delivered, struct relay_delivered, target, (int64_t)st->target);
-    FIELD_SET(relay_delivered_fields, &st->delivered, struct relay_delivered, last, st->deliver.last);
-    procedure_command(p, KIND_EVENTS, RELAY_DELIVERED, (struct address){in->partition, BYTES_LIT("outbox")},
-                      &st->delivered, false);
-    procedure_goto(p, STEP_DELIVER);
-    return OK;
-}
-
-const struct step relay_steps[] = {
-    {"look", step_read_alarm_partition, false}, {"deliver", deliver, false}, {"delivered", delivered, false}, {0}};
+const struct step relay_steps[] = {{"begin", begin_round, false}, {0}};
 
 /* ---- at the target ---- */
 
@@ -257,15 +190,6 @@ enum err relay_deliver_reduce(struct command_context *ctx, const void *raw, stru
         return OK;
     }
     return inbox_store(ctx->rows, (unsigned)in->source, (uint64_t)in->last);
-}
-
-/* ---- at the source again ---- */
-
-enum err relay_delivered_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
-{
-    const struct relay_delivered *in = raw;
-    (void)reply;
-    return outbox_erase(ctx->rows, (unsigned)in->target, (uint64_t)in->last);
 }
 
 /* ---- invariants ---- */

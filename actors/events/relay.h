@@ -5,8 +5,9 @@
 #define BELFRY_ACTORS_EVENTS_RELAY_H
 
 #include "actors/events/events.h"
+#include "actors/events/outbox_round.h"
 
-enum { RELAY_DELIVER = 32, RELAY_DELIVERED = 33, EVENT_DO_WEBHOOK = 34 };
+enum { RELAY_DELIVER = 32, EVENT_DO_WEBHOOK = 34 };
 
 /* In a reducer: into the outbox. The partition is that of the account; for parcels any id of it. What goes to a
  * partition that does not exist is dropped, as what goes to an account that does not exist. type: of a struct
@@ -30,20 +31,9 @@ struct relay_deliver {
     int64_t source, last;
     struct bytes rows;
 };
-/* To the source: taken up to last. */
-struct relay_delivered {
-    struct fieldset set;
-    int64_t target, last;
-};
-extern const struct field relay_deliver_fields[], relay_delivered_fields[];
+extern const struct field relay_deliver_fields[];
 enum err relay_deliver_reduce(struct command_context *ctx, const void *in, struct reply *reply);
-enum err relay_delivered_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 
-struct relay_state {
-    struct relay_deliver deliver;
-    struct relay_delivered delivered;
-    unsigned target;
-};
 extern const struct step relay_steps[];
 
 enum err relay_check(struct rows *rows) MUST_USE;
