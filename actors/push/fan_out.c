@@ -1,8 +1,18 @@
 /* The background job of a mention of roles, such as @everyone. The command that posts it writes nothing for each
- * member. Each run goes through some subscriptions of its partition, and queues the notification for the accounts that
- * it reaches. */
+ * member. Each run finds some members who have a subscription in its partition, and queues the notification for those
+ * that it reaches.
+ *
+ * Either list may be far longer than the other, and the members may be on another node. So the search alternates: it
+ * reads a page of members and looks up their subscriptions, then a page of subscribers and looks up their memberships.
+ * Both pages advance one position, and the end of either list ends the search. It therefore reads about twice as many
+ * pages as the shorter list has, and accounts that are in only one list cost no command. */
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
+#include "actors/spaces/spaces.h"
+#include "node/base/walk.h"
+
+enum { STEP_READ, STEP_SEARCH, STEP_SELECT, STEP_APPLIED };
+enum { PAGE_ACCOUNTS = 100 };
 
 const struct field push_batch_fields[] = {FIELD_ID(1, push_batch, after, 0), FIELD_ID(2, push_batch, last, 0),
                                           FIELD_BLOB(3, push_batch, accounts, 0), FIELDS_END};
@@ -39,8 +49,14 @@ enum err push_fan_out_reduce(struct command_context *ctx, const void *raw, struc
 static enum err read_message(struct procedure *p)
 {
     const struct errand_in *errand = p->in;
+    struct push_fan_out *run = p->state;
+    struct push_batch *batch = &run->batch;
     struct push_notification notification;
     TRY(load(procedure_rows(p, errand->partition), errand->key, &notification));
+    BATCH_SET(after, notification.after);
+    run->position = notification.after;
+    run->space = notification.space;
+    run->found = arena_alloc(p->arena, LIMIT_PUSH_FAN_OUT * sizeof *run->found);
     procedure_read(p, id_partition(notification.about));
     return OK;
 }
@@ -58,30 +74,83 @@ static enum err next_subscriber(struct rows *rows, struct id *account)
     return OK;
 }
 
+/* `lookup` is the result of looking for the current account in the other list. */
+static enum err add_if_found(struct push_fan_out *run, enum err lookup)
+{
+    if (lookup == OK) {
+        run->found[run->found_len++] = run->position;
+    }
+    return lookup == ERR_NOT_FOUND ? OK : lookup;
+}
+
+/* Errors: ERR_NOT_FOUND at the end of the members. */
+static enum err search_members(struct procedure *p, unsigned partition)
+{
+    struct push_fan_out *run = p->state;
+    struct walk members =
+        walk_of(procedure_rows(p, id_partition(run->space)), TABLE_SPACE_MEMBER, id_bytes(&run->space));
+    struct id from = id_next(run->position);
+    walk_begin(&members, id_bytes(&from));
+    for (int i = 0; i < PAGE_ACCOUNTS && run->found_len < LIMIT_PUSH_FAN_OUT; i++) {
+        struct bytes account, value;
+        TRY(walk_next(&members, &account, &value));
+        TRY(account.len == sizeof run->position.b ? OK : ERR_CORRUPT);
+        memcpy(run->position.b, account.ptr, account.len);
+        if (id_partition(run->position) == partition) {
+            TRY(add_if_found(run, walk_end_value(procedure_rows(p, partition), TABLE_PUSH_SUBSCRIPTION, run->position,
+                                                 false, &value)));
+        }
+    }
+    return OK;
+}
+
+/* Errors: ERR_NOT_FOUND at the end of the subscribers. */
+static enum err search_subscribers(struct procedure *p, unsigned partition)
+{
+    struct push_fan_out *run = p->state;
+    for (int i = 0; i < PAGE_ACCOUNTS && run->found_len < LIMIT_PUSH_FAN_OUT; i++) {
+        TRY(next_subscriber(procedure_rows(p, partition), &run->position));
+        struct id_pair key = id_pair(run->space, run->position);
+        struct bytes value;
+        TRY(add_if_found(run, rows_get(procedure_rows(p, id_partition(run->space)), TABLE_SPACE_MEMBER,
+                                       id_pair_bytes(&key), &value)));
+    }
+    return OK;
+}
+
+static enum err search(struct procedure *p)
+{
+    const struct errand_in *errand = p->in;
+    struct push_fan_out *run = p->state;
+    enum err err =
+        run->pages++ % 2 == 0 ? search_members(p, errand->partition) : search_subscribers(p, errand->partition);
+    if (err == OK && run->found_len < LIMIT_PUSH_FAN_OUT) {
+        procedure_goto(p, STEP_SEARCH);
+        procedure_wait(p, 1); /* lets the worker serve others, and frees the remote rows */
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 static enum err select_accounts(struct procedure *p)
 {
     const struct errand_in *errand = p->in;
-    struct rows *rows = procedure_rows(p, errand->partition);
-    struct push_batch *batch = p->state;
+    struct push_fan_out *run = p->state;
+    struct push_batch *batch = &run->batch;
     struct push_notification notification;
     struct id *reached = arena_alloc(p->arena, LIMIT_PUSH_FAN_OUT * sizeof *reached);
     size_t len = 0;
-    TRY(load(rows, errand->key, &notification));
-    struct id account = notification.after;
-    enum err err = OK;
-    for (int i = 0; i < LIMIT_PUSH_FAN_OUT && (err = next_subscriber(rows, &account)) == OK; i++) {
+    TRY(load(procedure_rows(p, errand->partition), errand->key, &notification));
+    for (size_t i = 0; i < run->found_len; i++) {
         struct push_payload payload;
-        enum err found = push_payload_read(p, account, &notification, &payload);
+        enum err found = push_payload_read(p, run->found[i], &notification, &payload);
         TRY(found == ERR_NOT_FOUND ? OK : found);
         if (found == OK) {
-            reached[len++] = account;
+            reached[len++] = run->found[i];
         }
     }
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    BATCH_SET(after, notification.after);
     BATCH_SET(accounts, bytes_of(reached, len * sizeof *reached));
-    if (err == OK) {
-        BATCH_SET(last, account);
+    if (run->found_len == LIMIT_PUSH_FAN_OUT) {
+        BATCH_SET(last, run->position);
     }
     procedure_command(p, KIND_PUSH, PUSH_DO_FAN_OUT, (struct address){errand->partition, errand->key}, batch, false);
     return OK;
@@ -93,5 +162,8 @@ enum err push_await_rows(struct procedure *p)
     return procedure_done(p);
 }
 
-const struct step push_fan_out_steps[] = {
-    {"read", read_message, false}, {"select", select_accounts, false}, {"applied", push_await_rows, false}, {0}};
+const struct step push_fan_out_steps[] = {[STEP_READ] = {"read", read_message, false},
+                                          [STEP_SEARCH] = {"search", search, false},
+                                          [STEP_SELECT] = {"select", select_accounts, false},
+                                          [STEP_APPLIED] = {"applied", push_await_rows, false},
+                                          {0}};

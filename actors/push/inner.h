@@ -114,6 +114,13 @@ struct push_batch {
 };
 extern const struct field push_batch_fields[];
 enum err push_fan_out_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+struct push_fan_out {
+    struct push_batch batch;
+    struct id space, position; /* the accounts up to `position` were searched */
+    struct id *found;          /* members with a subscription */
+    size_t found_len;
+    unsigned pages;
+};
 extern const struct step push_fan_out_steps[];
 /* A job's last step. Its next run must find what this one has written, or it would do the same work again. */
 enum err push_await_rows(struct procedure *p);

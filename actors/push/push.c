@@ -81,7 +81,7 @@ static const struct op ops[] = {
      .scope = NEEDS_CHANNELS_READ},
     {PUSH_CHANNEL, OP_PROCEDURE, .name = "channel", .steps = push_channel_steps, .since = PUSH_NOTIFY_SINCE},
     {PUSH_SEND, OP_PROCEDURE, .name = "send", STEPS(push_send_steps, push_run)},
-    {PUSH_FAN_OUT, OP_PROCEDURE, .name = "fan_out", STEPS(push_fan_out_steps, push_batch)},
+    {PUSH_FAN_OUT, OP_PROCEDURE, .name = "fan_out", STEPS(push_fan_out_steps, push_fan_out)},
     {PUSH_DO_KEY, OP_COMMAND, .name = "do_key", IN(push_key_change_fields, push_key_change), .out = push_key_fields,
      REDUCE(push_key_reduce)},
     {PUSH_DO_SUBSCRIBE, OP_COMMAND, .name = "do_subscribe", IN(push_subscription_fields, push_subscription),
