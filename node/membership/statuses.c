@@ -32,6 +32,7 @@ enum {
 };
 
 enum { WEIGHT_NUMBER_BYTES = 6, WEIGHT_BYTES = 4 * WEIGHT_NUMBER_BYTES };
+enum { LISTED_BYTES = 2, LISTED_PROTOCOL = 5 /* the first peer protocol with `listed` */ };
 
 #define NOT_HELD UINT64_MAX /* in the place of a partition's number of rows */
 
@@ -64,7 +65,7 @@ struct statuses {
 
 /* The body of PEER_STATUS. `applied` and `verified` have 8 bytes for each partition. So has `rows`, or it is empty, and
  * the node holds all partitions. `weights` has the four numbers of struct replica_weight for each, in 6 bytes, big
- * endian. */
+ * endian. If `listed` is not empty, these four have only its partitions: their numbers, in 2 bytes each, big endian. */
 struct status_message {
     struct fieldset set;
     int64_t started_ms, cpu_permille, memory_bytes;
@@ -82,6 +83,7 @@ struct status_message {
     int64_t health_state, health_reason, stall_ms, delay_ms, sync_us; /* struct health_report */
     bool storage_full, storage_failed;
     bool zone_is_default, avoids_leadership;
+    struct bytes listed;
 };
 static const struct field status_fields[] = {
     FIELD_INT(1, status_message, started_ms, 0, INT64_MAX, 0),
@@ -115,6 +117,7 @@ static const struct field status_fields[] = {
     FIELD_BOOL(38, status_message, zone_is_default, 0),
     FIELD_INT(50, status_message, sync_us, 0, INT64_MAX, 0),
     FIELD_BOOL(51, status_message, avoids_leadership, 0),
+    FIELD_BLOB(52, status_message, listed, 0),
     FIELDS_END};
 FIELDS_FOR_PEERS(status, status_fields);
 
@@ -276,20 +279,84 @@ static void encode_weights(const struct replica_weight *weights, unsigned partit
     }
 }
 
-static void decode_weights(const struct status_message *message, unsigned partitions, struct status *out)
+static size_t count_listed(const struct status_message *message, unsigned partitions)
 {
-    const size_t width = WEIGHT_NUMBER_BYTES;
-    out->reports_weights = message->weights.len == (size_t)partitions * WEIGHT_BYTES;
+    return message->listed.len > 0 ? message->listed.len / LISTED_BYTES : partitions;
+}
+
+static size_t listed_partition(const struct status_message *message, size_t i)
+{
+    return message->listed.len > 0 ? get_be(message->listed.ptr + i * LISTED_BYTES, LISTED_BYTES) : i;
+}
+
+/* Returns 0 if the sender has left the column out. */
+static uint64_t number_at(struct bytes column, size_t i)
+{
+    uint64_t number = 0;
+    if ((i + 1) * sizeof number <= column.len) {
+        memcpy(&number, column.ptr + i * sizeof number, sizeof number);
+    }
+    return number;
+}
+
+static void decode_partitions(const struct status_message *message, unsigned partitions, struct status *out)
+{
+    const size_t width = WEIGHT_NUMBER_BYTES, len = count_listed(message, partitions);
+    out->reports_weights = message->weights.len == len * WEIGHT_BYTES;
     out->copy_room =
         (struct node_room){(uint64_t)message->copy_room, (uint64_t)message->row_room, (uint64_t)message->file_room};
     memset(out->weights, 0, partitions * sizeof *out->weights);
-    for (size_t p = 0; p < partitions && out->reports_weights; p++) {
-        const uint8_t *at = message->weights.ptr + p * WEIGHT_BYTES;
-        out->weights[p] = (struct replica_weight){.row_bytes = get_be(at, width),
-                                                  .file_bytes = get_be(at + width, width),
-                                                  .staged_bytes = get_be(at + 2 * width, width),
-                                                  .load = get_be(at + 3 * width, width)};
+    for (size_t p = 0; p < partitions; p++) {
+        out->applied[p] = out->verified[p] = 0;
+        out->rows[p] = NOT_HELD;
     }
+    for (size_t i = 0; i < len && listed_partition(message, i) < partitions; i++) {
+        size_t p = listed_partition(message, i);
+        out->applied[p] = number_at(message->applied, i);
+        out->rows[p] = number_at(message->rows, i);
+        out->verified[p] = number_at(message->verified, i);
+        if (out->reports_weights) {
+            const uint8_t *at = message->weights.ptr + i * WEIGHT_BYTES;
+            out->weights[p] = (struct replica_weight){.row_bytes = get_be(at, width),
+                                                      .file_bytes = get_be(at + width, width),
+                                                      .staged_bytes = get_be(at + 2 * width, width),
+                                                      .load = get_be(at + 3 * width, width)};
+        }
+    }
+}
+
+/* A replica that is arriving or leaving is not held, but has bytes or files that its leader must hear of. */
+static bool has_part_of(const struct status *self, unsigned partition)
+{
+    const struct replica_weight *weight = &self->weights[partition];
+    return self->rows[partition] != NOT_HELD || self->verified[partition] != 0 ||
+           (weight->row_bytes | weight->file_bytes | weight->staged_bytes | weight->load) != 0;
+}
+
+/* Packs the message without the partitions of which this node has nothing. It always has the system partition. */
+static void pack_listed(const struct status *self, unsigned partitions, struct status_message message, struct buf *out)
+{
+    struct bytes *columns[] = {&message.applied, &message.rows, &message.verified, &message.weights};
+    struct buf listed = {0}, kept[ARRAY_LEN(columns)] = {0};
+    for (unsigned p = 0; p < partitions; p++) {
+        if (!has_part_of(self, p)) {
+            continue;
+        }
+        buf_add_be(&listed, LISTED_BYTES, p);
+        for (size_t c = 0; c < ARRAY_LEN(columns); c++) {
+            size_t width = columns[c]->len / partitions;
+            buf_add(&kept[c], columns[c]->ptr + p * width, width);
+        }
+    }
+    message.listed = buf_bytes(&listed);
+    for (size_t c = 0; c < ARRAY_LEN(columns); c++) {
+        *columns[c] = buf_bytes(&kept[c]);
+    }
+    field_pack(out, status_fields, &message);
+    for (size_t c = 0; c < ARRAY_LEN(columns); c++) {
+        buf_free(&kept[c]);
+    }
+    buf_free(&listed);
 }
 
 static void note_self(struct node *node, struct status *self, uint64_t memory_bytes, int64_t now_ns)
@@ -321,7 +388,8 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     node->statuses->is_verified_new = false;
 }
 
-static void pack_self(struct node *node, struct buf *out)
+/* *out_listed stays empty unless the cluster is sharded, or this node is a gateway. */
+static void pack_self(struct node *node, struct buf *out, struct buf *out_listed)
 {
     struct statuses *statuses = node->statuses;
     uint64_t memory_bytes = own_memory();
@@ -371,13 +439,16 @@ static void pack_self(struct node *node, struct buf *out)
                                      .verified =
                                          bytes_of(self->verified, statuses->partitions * sizeof *self->verified)};
     field_pack(out, status_fields, &message);
+    if (rows_len > 0) {
+        pack_listed(self, statuses->partitions, message, out_listed);
+    }
     buf_free(&weights);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
 }
 
 void statuses_tend(struct node_worker *worker)
 {
-    struct buf body = {0};
+    struct buf body = {0}, listed = {0};
     struct node *node = worker->node;
     struct status last;
     uint64_t up[LIMIT_PEERS];
@@ -397,8 +468,12 @@ void statuses_tend(struct node_worker *worker)
         return;
     }
     node->statuses->reached = reached;
-    pack_self(node, &body);
-    peers_broadcast(worker, PEER_STATUS, buf_bytes(&body));
+    pack_self(node, &body, &listed);
+    for (size_t i = 0; i < reached; i++) {
+        bool takes_listed = listed.len > 0 && peers_protocol(node->peers, up[i]) >= LISTED_PROTOCOL;
+        (void)peers_send(worker, up[i], PEER_STATUS, buf_bytes(takes_listed ? &listed : &body));
+    }
+    buf_free(&listed);
     buf_free(&body);
 }
 
@@ -407,7 +482,7 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     struct statuses *statuses = worker->node->statuses;
     struct status_message message = {0};
     if (field_unpack(status_fields, body, &message) != OK ||
-        message.applied.len != statuses->partitions * sizeof(uint64_t)) {
+        message.applied.len != count_listed(&message, statuses->partitions) * sizeof(uint64_t)) {
         return;
     }
     CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
@@ -431,7 +506,6 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     status->files = (struct file_status){.missing = (uint64_t)message.files_missing,
                                          .lost = (uint64_t)message.files_lost,
                                          .is_pending = message.files_pending};
-    memcpy(status->applied, message.applied.ptr, message.applied.len);
     (void)snprintf(status->zone, sizeof status->zone, "%.*s", (int)message.zone.len,
                    message.zone.len > 0 ? (const char *)message.zone.ptr : "");
     status->zone_is_default = message.zone_is_default;
@@ -439,15 +513,7 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     status->avoids_leadership = message.avoids_leadership;
     status->disk_bytes = (uint64_t)message.disk_bytes;
     status->state_bytes = (uint64_t)message.state_bytes;
-    decode_weights(&message, statuses->partitions, status);
-    memset(status->rows, 0, message.applied.len);
-    if (message.rows.len == message.applied.len) {
-        memcpy(status->rows, message.rows.ptr, message.rows.len);
-    }
-    memset(status->verified, 0, message.applied.len);
-    if (message.verified.len == message.applied.len) {
-        memcpy(status->verified, message.verified.ptr, message.verified.len);
-    }
+    decode_partitions(&message, statuses->partitions, status);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
 }
 
