@@ -265,9 +265,7 @@ static void add_answer(struct buf *out, const struct op *op, int status)
     if ((op->flags & OP_PAGE) != 0) {
         openapi_parts_header(out, "Link", "Link");
     }
-    if (op->method != METHOD_GET) {
-        openapi_parts_header(out, "X-Belfry-Leader", "Leader");
-    }
+    openapi_parts_header(out, "X-Belfry-Leader", "Leader");
     openapi_parts_refer(out);
     buf_add_char(out, '}');
     if (status != 204 && status != 304) {

@@ -34,7 +34,7 @@ static const struct {
 } headers[] = {{"RequestId", "X-Request-Id", "The request's id in the logs: the client's own, or generated", true},
                {"NodeId", "X-Belfry-Node", "The node that served the request", true},
                {"Leader", "X-Belfry-Leader",
-                "After a forwarded write: the leader's URLs of /v1/nodes, separated by commas", false},
+                "After a forwarded request: the leader's URLs of /v1/nodes, separated by commas", false},
                {"ETag", "ETag", "For If-Match and If-None-Match", false},
                {"Location", "Location", "The URL of the created resource", false},
                {"Link", "Link", "rel=next: the next page", false},

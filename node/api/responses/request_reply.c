@@ -3,6 +3,7 @@
 #include "node/api/responses/node_urls.h"
 #include "node/core/metrics.h"
 #include "node/http/cors.h"
+#include "node/partition/partition.h"
 #include "node/peers/peers.h"
 
 /* Names the node that did the work: the one that computed the hash, or that carried out the command. */
@@ -19,13 +20,43 @@ static void add_node(struct request *request)
     buf_add_lit(&request->headers, "\r\n");
 }
 
-/* Names the leader that a write was forwarded to. Only listeners that serve /v1/nodes do. */
+/* Clients keep a hint for each topic, channel and community, and take that of any other path for their account's. */
+static bool is_subject_of_hint(const struct request *request, unsigned partition)
+{
+    static const char *const prefixes[] = {"/v1/topics/{", "/v1/channels/{", "/v1/spaces/{"};
+    const char *path = request->call.op->path;
+    for (size_t i = 0; i < ARRAY_LEN(prefixes) && path != NULL; i++) {
+        if (strncmp(path, prefixes[i], strlen(prefixes[i])) == 0) {
+            return true;
+        }
+    }
+    return partition == id_partition(request->call.caller.account);
+}
+
+/* Returns 0 unless the request has read one partition, which this node does not hold. */
+static uint64_t leader_of_remote_read(const struct request *request)
+{
+    const struct call *call = &request->call;
+    const struct node *node = node_of(request);
+    unsigned number = call->read.first;
+    if (number != call->read.last || number >= node->partitions_len ||
+        !partition_is_remote(&node->partitions[number]) || call->local || call->err != OK ||
+        !is_subject_of_hint(request, number)) {
+        return 0;
+    }
+    return atomic_load(&node->partitions[number].leader_replica);
+}
+
+/* Names the leader that a write or a read was forwarded to. Only listeners that serve /v1/nodes do. */
 static void add_leader_hint(struct request *request)
 {
     const struct call *call = &request->call;
-    bool is_forwarded = call->by != 0 && call->by != node_of(request)->replica && !call->hashed;
-    if (is_forwarded && request->api->hints_leaders && call->op->method != METHOD_GET) {
-        node_urls_add_hint(request->worker, call->by, &request->headers);
+    if (!request->api->hints_leaders || call->op == NULL || call->hashed) {
+        return;
+    }
+    uint64_t leader = call->op->method == METHOD_GET ? leader_of_remote_read(request) : call->by;
+    if (leader != 0 && leader != node_of(request)->replica) {
+        node_urls_add_hint(request->worker, leader, &request->headers);
     }
 }
 
