@@ -18,7 +18,7 @@
 #include "node/base/parts.h"
 #include "node/core/identity.h"
 #include "node/loop/worker.h"
-#include "node/peers/peer_metrics.h"
+#include "node/peers/peer_counter.h"
 #include "node/peers/refusals.h"
 #include "node/peers/resolver.h"
 

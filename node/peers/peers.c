@@ -8,6 +8,7 @@
 #include "node/core/sealed.h"
 #include "node/peers/detour.h"
 #include "node/peers/own_address.h"
+#include "node/peers/peer_metrics.h"
 #include "node/peers/runs.h"
 
 enum {
