@@ -65,9 +65,12 @@ static void write_by_type(struct buf *out, const char *metric, const char *help,
     metrics_head(out, metric, "counter", help);
     for (unsigned type = 0; type < PEER_MESSAGE_TYPES; type++) {
         unsigned long long value = values[type];
-        if (value > 0 && names[type] != NULL) {
+        if (value == 0 && type != PEER_GROUP) { /* a node without peers has one series, which shows the label */
+            continue;
+        }
+        if (names[type] != NULL) {
             buf_printf(out, "%s{type=\"%s\"} %llu\n", metric, names[type], value);
-        } else if (value > 0) {
+        } else {
             buf_printf(out, "%s{type=\"%u\"} %llu\n", metric, type, value);
         }
     }
