@@ -933,6 +933,33 @@ export interface components {
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
     };
+    ReminderList: {
+      /** Format: uuid */
+      id: string;
+      name: string;
+      owner: string;
+      /** @enum {string} */
+      role: "invited" | "member" | "owner";
+      members: components["schemas"]["ListMember"][];
+      /** Format: date-time */
+      created_at?: string;
+      /** Format: date-time */
+      updated_at?: string;
+    };
+    ReminderListPage: {
+      items: components["schemas"]["ReminderList"][];
+      /** @description Cursor of the next page; null on the last page */
+      next_cursor: string | null;
+      /** @description For messages: subscribe from this cursor to miss no event */
+      position?: string;
+    };
+    ListMember: {
+      /** Format: uuid */
+      id: string;
+      username: string;
+      /** @enum {string} */
+      status: "invited" | "member";
+    };
     Mail: {
       /** Format: uuid */
       id: string;
@@ -1020,6 +1047,11 @@ export interface components {
       time_zone?: string | null;
       /** @description At most 8192 bytes in UTF-8 */
       recurrence?: string | null;
+      /** Format: int64 */
+      alert_before_ms?: number | null;
+      /** Format: uuid */
+      list?: string | null;
+      steps?: components["schemas"]["NewReminderStep"][] | null;
       readonly id?: unknown;
       readonly created_by?: unknown;
       readonly created_at?: unknown;
@@ -1027,6 +1059,13 @@ export interface components {
       readonly snoozed_until?: unknown;
       readonly fired_at?: unknown;
       readonly occurrence_at?: unknown;
+      readonly completed_at?: unknown;
+      readonly completed_by?: unknown;
+    };
+    NewReminderStep: {
+      id?: string;
+      text: string;
+      done?: boolean;
     };
     Reminder: {
       /** Format: uuid */
@@ -1052,6 +1091,14 @@ export interface components {
       fired_at?: string;
       /** Format: date-time */
       occurrence_at?: string;
+      /** Format: date-time */
+      completed_at?: string;
+      completed_by?: string;
+      /** Format: int64 */
+      alert_before_ms?: number;
+      /** Format: uuid */
+      list?: string;
+      steps?: components["schemas"]["ReminderStep"][];
     };
     ReminderPage: {
       items: components["schemas"]["Reminder"][];
@@ -1060,6 +1107,11 @@ export interface components {
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
     };
+    ReminderStep: {
+      id: string;
+      text: string;
+      done: boolean;
+    };
     FeedAddress: {
       token: string;
       url: string;
@@ -1067,6 +1119,18 @@ export interface components {
     Feed: {
       /** Format: date-time */
       created_at: string;
+    };
+    ReminderNotifications: {
+      email_assigned: boolean;
+      email_details: boolean;
+      push_completed: boolean;
+      push_declined: boolean;
+    };
+    ReminderNotificationsPatch: {
+      email_assigned?: boolean;
+      email_details?: boolean;
+      push_completed?: boolean;
+      push_declined?: boolean;
     };
     NewSpace: {
       name: string;
@@ -1554,6 +1618,9 @@ export interface components {
       mentions: number;
       /** Format: uuid */
       first_unread?: string;
+      /** Format: uuid */
+      counted_to?: string;
+      notifications?: components["schemas"]["Notifications"];
     };
     NewChannelWebhook: {
       name: string;
@@ -2279,6 +2346,11 @@ export interface components {
       /** @description At most 8192 bytes in UTF-8 */
       recurrence?: string | null;
       whole_series?: boolean;
+      /** Format: int64 */
+      alert_before_ms?: number | null;
+      /** Format: uuid */
+      list?: string | null;
+      steps?: components["schemas"]["NewReminderStep"][] | null;
       readonly id?: unknown;
       readonly created_by?: unknown;
       readonly created_at?: unknown;
@@ -2286,6 +2358,8 @@ export interface components {
       readonly snoozed_until?: unknown;
       readonly fired_at?: unknown;
       readonly occurrence_at?: unknown;
+      readonly completed_at?: unknown;
+      readonly completed_by?: unknown;
     };
     ReminderPatch: {
       title?: string;
@@ -2302,6 +2376,11 @@ export interface components {
       /** @description At most 8192 bytes in UTF-8 */
       recurrence?: string | null;
       whole_series?: boolean;
+      /** Format: int64 */
+      alert_before_ms?: number | null;
+      /** Format: uuid */
+      list?: string | null;
+      steps?: components["schemas"]["NewReminderStep"][] | null;
     };
     SpacePatch: {
       name?: string;
@@ -2994,6 +3073,7 @@ export interface components {
       description?: string;
       site_name?: string;
       has_image?: boolean;
+      author?: string;
     };
     Reaction: {
       /** @description At most 64 bytes in UTF-8 */
@@ -3465,6 +3545,11 @@ export interface components {
       data: components["schemas"]["Reminder"];
     } | {
       /** @enum {string} */
+      event: "reminder.upcoming";
+      id?: string;
+      data: components["schemas"]["Reminder"];
+    } | {
+      /** @enum {string} */
       event: "reminder.changed";
       id?: string;
       data: components["schemas"]["Reminder"];
@@ -3488,6 +3573,16 @@ export interface components {
       event: "reminder.dismissed";
       id?: string;
       data: components["schemas"]["Reminder"];
+    } | {
+      /** @enum {string} */
+      event: "list.changed";
+      id?: string;
+      data: {
+        /** Format: uuid */
+        list: string;
+        /** Format: uuid */
+        reminder?: string;
+      };
     } | {
       /** @enum {string} */
       event: "friend.asked";
@@ -3651,6 +3746,14 @@ export interface components {
       };
     } | {
       /** @enum {string} */
+      event: "notifications.changed";
+      id?: string;
+      data: {
+        /** Format: uuid */
+        id: string;
+      };
+    } | {
+      /** @enum {string} */
       event: "space.left";
       id?: string;
       data: {
@@ -3781,7 +3884,7 @@ export interface components {
     RequestId: string;
     /** @description The node that served the request */
     NodeId: string;
-    /** @description After a forwarded write: the leader's URLs of /v1/nodes, separated by commas */
+    /** @description After a forwarded request: the leader's URLs of /v1/nodes, separated by commas */
     Leader: string;
     /** @description For If-Match and If-None-Match */
     ETag: string;
@@ -5817,6 +5920,8 @@ export interface operations {
          * @example 0194b701-9d18-8005-8000-00046b29f0d3
          */
         channels?: string;
+        /** @description Also send `notifications.changed` */
+        notifications?: boolean;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -6060,6 +6165,109 @@ export interface operations {
            *   }
            */
           "application/json": components["schemas"]["ReceivedInvitationPage"];
+        };
+      };
+    };
+  };
+  listLists: {
+    parameters: {
+      query?: {
+        /**
+         * @description The most items in a page
+         * @example 20
+         */
+        limit?: number;
+        /** @description The `next_cursor` of the previous page */
+        cursor?: string;
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "items": [
+           *     {
+           *       "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *       "name": "Garden",
+           *       "owner": "ada",
+           *       "role": "owner",
+           *       "members": [
+           *       {
+           *         "id": "0194b6f3-77a0-800b-8000-00022e8d41b7",
+           *         "username": "bob",
+           *         "status": "member"
+           *       }
+           *       ],
+           *       "created_at": "2030-01-30T09:00:00.000Z",
+           *       "updated_at": "2030-01-30T09:00:00.000Z"
+           *     }
+           *     ],
+           *     "next_cursor": null
+           *   }
+           */
+          "application/json": components["schemas"]["ReminderListPage"];
+        };
+      };
+    };
+  };
+  createList: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description A retry with the same key returns the first response and has no second effect */
+        "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+      };
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "name": "Garden"
+         *   }
+         */
+        "application/json": {
+          name: string;
+          readonly id?: unknown;
+          readonly owner?: unknown;
+          readonly role?: unknown;
+          readonly members?: unknown;
+          readonly created_at?: unknown;
+          readonly updated_at?: unknown;
+        };
+      };
+    };
+    responses: {
+      /** @description Created */
+      201: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "name": "Garden",
+           *     "owner": "ada",
+           *     "role": "owner",
+           *     "members": [
+           *     {
+           *       "id": "0194b6f3-77a0-800b-8000-00022e8d41b7",
+           *       "username": "bob",
+           *       "status": "member"
+           *     }
+           *     ],
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["ReminderList"];
         };
       };
     };
@@ -6411,7 +6619,7 @@ export interface operations {
         /** @description The `next_cursor` of the previous page */
         cursor?: string;
         /**
-         * @description Words that must all occur in the title or content, ignoring case and accents. Quote a phrase
+         * @description Words that must all occur in the title, content or steps, ignoring case and accents. Quote a phrase
          * @example tomato
          */
         q?: string;
@@ -6424,7 +6632,9 @@ export interface operations {
         /** @description Inclusive */
         due_after?: string;
         /** @example due */
-        sort?: "created" | "due";
+        sort?: "created" | "due" | "completed";
+        /** @description Only the reminders of this list. Without `scope`, all of them */
+        list?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -6649,6 +6859,76 @@ export interface operations {
            *   data: {"id":"0194b705-46f8-8005-8000-00087c12e93f","title":"Water the tomatoes",…}
            */
           "text/event-stream": string;
+        };
+      };
+    };
+  };
+  getReminderNotifications: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "email_assigned": true,
+           *     "email_details": false,
+           *     "push_completed": true,
+           *     "push_declined": false
+           *   }
+           */
+          "application/json": components["schemas"]["ReminderNotifications"];
+        };
+      };
+    };
+  };
+  patchReminderNotifications: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: {
+      content: {
+        /**
+         * @example {
+         *     "email_assigned": true,
+         *     "push_completed": true
+         *   }
+         */
+        "application/json": components["schemas"]["ReminderNotificationsPatch"];
+        /**
+         * @example {
+         *     "email_assigned": true,
+         *     "push_completed": true
+         *   }
+         */
+        "application/merge-patch+json": components["schemas"]["ReminderNotificationsPatch"];
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "email_assigned": true,
+           *     "email_details": false,
+           *     "push_completed": true,
+           *     "push_declined": false
+           *   }
+           */
+          "application/json": components["schemas"]["ReminderNotifications"];
         };
       };
     };
@@ -8821,6 +9101,8 @@ export interface operations {
       query?: {
         /** @description Also return `first_unread`: the oldest unread message, if any, even in a muted channel */
         first_unread?: boolean;
+        /** @description Also return `notifications`, the level that applies, and `counted_to`: messages with a greater id are not in these counts, so a client can add them from its events */
+        baseline?: boolean;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -9958,6 +10240,135 @@ export interface operations {
       };
     };
   };
+  getList: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "name": "Garden",
+           *     "owner": "ada",
+           *     "role": "owner",
+           *     "members": [
+           *     {
+           *       "id": "0194b6f3-77a0-800b-8000-00022e8d41b7",
+           *       "username": "bob",
+           *       "status": "member"
+           *     }
+           *     ],
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["ReminderList"];
+        };
+      };
+    };
+  };
+  deleteList: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
+      };
+    };
+  };
+  patchList: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "name": "Allotment"
+         *   }
+         */
+        "application/json": {
+          name: string;
+        };
+        /**
+         * @example {
+         *     "name": "Allotment"
+         *   }
+         */
+        "application/merge-patch+json": {
+          name: string;
+        };
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "name": "Garden",
+           *     "owner": "ada",
+           *     "role": "owner",
+           *     "members": [
+           *     {
+           *       "id": "0194b6f3-77a0-800b-8000-00022e8d41b7",
+           *       "username": "bob",
+           *       "status": "member"
+           *     }
+           *     ],
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["ReminderList"];
+        };
+      };
+    };
+  };
   getPictures: {
     parameters: {
       query?: {
@@ -10290,6 +10701,45 @@ export interface operations {
         };
       };
     };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "title": "Water the tomatoes",
+           *     "content": "",
+           *     "due_at": "2030-01-31T09:00:00.000Z",
+           *     "public": false,
+           *     "status": "todo",
+           *     "completed": false,
+           *     "created_by": "ada",
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["Reminder"];
+        };
+      };
+    };
+  };
+  cancelReminderSnooze: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
     responses: {
       /** @description OK */
       200: {
@@ -13255,6 +13705,75 @@ export interface operations {
       };
     };
   };
+  putListMember: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+        /** @example bob */
+        username: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "name": "Garden",
+           *     "owner": "ada",
+           *     "role": "owner",
+           *     "members": [
+           *     {
+           *       "id": "0194b6f3-77a0-800b-8000-00022e8d41b7",
+           *       "username": "bob",
+           *       "status": "member"
+           *     }
+           *     ],
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["ReminderList"];
+        };
+      };
+    };
+  };
+  deleteListMember: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+        /** @example bob */
+        username: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
+      };
+    };
+  };
   getPicture: {
     parameters: {
       query?: {
@@ -13287,6 +13806,125 @@ export interface operations {
       206: {
         content: {
           "*/*": unknown;
+        };
+      };
+    };
+  };
+  putReminderStep: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+        /**
+         * @description An id of your choice: ASCII letters, digits, hyphens and underscores
+         * @example north-bed
+         */
+        step: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: {
+      content: {
+        /**
+         * @example {
+         *     "text": "North bed",
+         *     "done": true
+         *   }
+         */
+        "application/json": {
+          text?: string;
+          done?: boolean;
+          due_at?: string | unknown | unknown;
+          readonly id?: unknown;
+          readonly title?: unknown;
+          readonly content?: unknown;
+          readonly public?: unknown;
+          readonly status?: unknown;
+          readonly completed?: unknown;
+          readonly assignee?: unknown;
+          readonly created_by?: unknown;
+          readonly created_at?: unknown;
+          readonly updated_at?: unknown;
+          readonly time_zone?: unknown;
+          readonly recurrence?: unknown;
+          readonly snoozed_until?: unknown;
+          readonly fired_at?: unknown;
+          readonly occurrence_at?: unknown;
+          readonly completed_at?: unknown;
+          readonly completed_by?: unknown;
+          readonly alert_before_ms?: unknown;
+          readonly list?: unknown;
+          readonly steps?: unknown;
+        };
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "title": "Water the tomatoes",
+           *     "content": "",
+           *     "due_at": "2030-01-31T09:00:00.000Z",
+           *     "public": false,
+           *     "status": "todo",
+           *     "completed": false,
+           *     "created_by": "ada",
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["Reminder"];
+        };
+      };
+    };
+  };
+  deleteReminderStep: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+        /** @example north-bed */
+        step: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "title": "Water the tomatoes",
+           *     "content": "",
+           *     "due_at": "2030-01-31T09:00:00.000Z",
+           *     "public": false,
+           *     "status": "todo",
+           *     "completed": false,
+           *     "created_by": "ada",
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["Reminder"];
         };
       };
     };

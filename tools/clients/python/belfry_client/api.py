@@ -637,6 +637,25 @@ ReceivedInvitationPage = TypedDict('ReceivedInvitationPage', {
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
 })
+ReminderList = TypedDict('ReminderList', {
+    'id': 'str',
+    'name': 'str',
+    'owner': 'str',
+    'role': "Literal['invited', 'member', 'owner']",
+    'members': 'list[ListMember]',
+    'created_at': NotRequired['str'],
+    'updated_at': NotRequired['str'],
+})
+ReminderListPage = TypedDict('ReminderListPage', {
+    'items': 'list[ReminderList]',
+    'next_cursor': 'str | None',
+    'position': NotRequired['str'],
+})
+ListMember = TypedDict('ListMember', {
+    'id': 'str',
+    'username': 'str',
+    'status': "Literal['invited', 'member']",
+})
 Mail = TypedDict('Mail', {
     'id': 'str',
     'account': 'str',
@@ -698,6 +717,9 @@ NewReminder = TypedDict('NewReminder', {
     'assignee': NotRequired['str | None'],
     'time_zone': NotRequired['str | None'],
     'recurrence': NotRequired['str | None'],
+    'alert_before_ms': NotRequired['int | None'],
+    'list': NotRequired['str | None'],
+    'steps': NotRequired['list[NewReminderStep] | None'],
     'id': NotRequired['Any'],
     'created_by': NotRequired['Any'],
     'created_at': NotRequired['Any'],
@@ -705,6 +727,13 @@ NewReminder = TypedDict('NewReminder', {
     'snoozed_until': NotRequired['Any'],
     'fired_at': NotRequired['Any'],
     'occurrence_at': NotRequired['Any'],
+    'completed_at': NotRequired['Any'],
+    'completed_by': NotRequired['Any'],
+})
+NewReminderStep = TypedDict('NewReminderStep', {
+    'id': NotRequired['str'],
+    'text': 'str',
+    'done': NotRequired['bool'],
 })
 Reminder = TypedDict('Reminder', {
     'id': 'str',
@@ -723,11 +752,21 @@ Reminder = TypedDict('Reminder', {
     'snoozed_until': NotRequired['str'],
     'fired_at': NotRequired['str'],
     'occurrence_at': NotRequired['str'],
+    'completed_at': NotRequired['str'],
+    'completed_by': NotRequired['str'],
+    'alert_before_ms': NotRequired['int'],
+    'list': NotRequired['str'],
+    'steps': NotRequired['list[ReminderStep]'],
 })
 ReminderPage = TypedDict('ReminderPage', {
     'items': 'list[Reminder]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
+})
+ReminderStep = TypedDict('ReminderStep', {
+    'id': 'str',
+    'text': 'str',
+    'done': 'bool',
 })
 FeedAddress = TypedDict('FeedAddress', {
     'token': 'str',
@@ -735,6 +774,18 @@ FeedAddress = TypedDict('FeedAddress', {
 })
 Feed = TypedDict('Feed', {
     'created_at': 'str',
+})
+ReminderNotifications = TypedDict('ReminderNotifications', {
+    'email_assigned': 'bool',
+    'email_details': 'bool',
+    'push_completed': 'bool',
+    'push_declined': 'bool',
+})
+ReminderNotificationsPatch = TypedDict('ReminderNotificationsPatch', {
+    'email_assigned': NotRequired['bool'],
+    'email_details': NotRequired['bool'],
+    'push_completed': NotRequired['bool'],
+    'push_declined': NotRequired['bool'],
 })
 NewSpace = TypedDict('NewSpace', {
     'name': 'str',
@@ -1075,6 +1126,8 @@ Unread = TypedDict('Unread', {
     'unread': 'int',
     'mentions': 'int',
     'first_unread': NotRequired['str'],
+    'counted_to': NotRequired['str'],
+    'notifications': NotRequired['Notifications'],
 })
 NewChannelWebhook = TypedDict('NewChannelWebhook', {
     'name': 'str',
@@ -1264,6 +1317,9 @@ WholeReminder = TypedDict('WholeReminder', {
     'time_zone': NotRequired['str | None'],
     'recurrence': NotRequired['str | None'],
     'whole_series': NotRequired['bool'],
+    'alert_before_ms': NotRequired['int | None'],
+    'list': NotRequired['str | None'],
+    'steps': NotRequired['list[NewReminderStep] | None'],
     'id': NotRequired['Any'],
     'created_by': NotRequired['Any'],
     'created_at': NotRequired['Any'],
@@ -1271,6 +1327,8 @@ WholeReminder = TypedDict('WholeReminder', {
     'snoozed_until': NotRequired['Any'],
     'fired_at': NotRequired['Any'],
     'occurrence_at': NotRequired['Any'],
+    'completed_at': NotRequired['Any'],
+    'completed_by': NotRequired['Any'],
 })
 ReminderPatch = TypedDict('ReminderPatch', {
     'title': NotRequired['str'],
@@ -1283,6 +1341,9 @@ ReminderPatch = TypedDict('ReminderPatch', {
     'time_zone': NotRequired['str | None'],
     'recurrence': NotRequired['str | None'],
     'whole_series': NotRequired['bool'],
+    'alert_before_ms': NotRequired['int | None'],
+    'list': NotRequired['str | None'],
+    'steps': NotRequired['list[NewReminderStep] | None'],
 })
 SpacePatch = TypedDict('SpacePatch', {
     'name': NotRequired['str'],
@@ -1763,6 +1824,7 @@ LinkPreview = TypedDict('LinkPreview', {
     'description': NotRequired['str'],
     'site_name': NotRequired['str'],
     'has_image': NotRequired['bool'],
+    'author': NotRequired['str'],
 })
 Reaction = TypedDict('Reaction', {
     'emoji': 'str',
@@ -2085,7 +2147,7 @@ JobState = TypedDict('JobState', {
     'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'webhook_paused', 'webhook_backoff', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
     'finished': NotRequired['bool'],
 })
-AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValueInvitationReceived | AccountEventValueInvitationEnded | AccountEventValueDoNotDisturbChanged'
+AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValueReminderUpcoming | AccountEventValueListChanged | AccountEventValueInvitationReceived | AccountEventValueInvitationEnded | AccountEventValueDoNotDisturbChanged | AccountEventValueNotificationsChanged'
 ReminderEvent: TypeAlias = 'ReminderEventValue | ReminderEventValue_'
 PresenceEvent: TypeAlias = 'PresenceEventValue | PresenceEventValue_ | PresenceEventValue__'
 QueueEvent: TypeAlias = 'QueueEventValue | QueueEventValue_'
@@ -2750,6 +2812,20 @@ AccountEventValue_____________________________ = TypedDict('AccountEventValue___
 AccountEventValue_____________________________Data = TypedDict('AccountEventValue_____________________________Data', {
     'reason': 'str',
 })
+AccountEventValueReminderUpcoming = TypedDict('AccountEventValueReminderUpcoming', {
+    'event': "Literal['reminder.upcoming']",
+    'id': NotRequired['str'],
+    'data': 'Reminder',
+})
+AccountEventValueListChanged = TypedDict('AccountEventValueListChanged', {
+    'event': "Literal['list.changed']",
+    'id': NotRequired['str'],
+    'data': 'AccountEventValueListChangedData',
+})
+AccountEventValueListChangedData = TypedDict('AccountEventValueListChangedData', {
+    'list': 'str',
+    'reminder': NotRequired['str'],
+})
 AccountEventValueInvitationReceived = TypedDict('AccountEventValueInvitationReceived', {
     'event': "Literal['invitation.received']",
     'id': NotRequired['str'],
@@ -2768,6 +2844,14 @@ AccountEventValueDoNotDisturbChanged = TypedDict('AccountEventValueDoNotDisturbC
     'event': "Literal['do_not_disturb.changed']",
     'id': NotRequired['str'],
     'data': 'DoNotDisturb',
+})
+AccountEventValueNotificationsChanged = TypedDict('AccountEventValueNotificationsChanged', {
+    'event': "Literal['notifications.changed']",
+    'id': NotRequired['str'],
+    'data': 'AccountEventValueNotificationsChangedData',
+})
+AccountEventValueNotificationsChangedData = TypedDict('AccountEventValueNotificationsChangedData', {
+    'id': 'str',
 })
 ReminderEventValue = TypedDict('ReminderEventValue', {
     'event': "Literal['reminder.created']",
@@ -2856,6 +2940,15 @@ SetCopiesBody = TypedDict('SetCopiesBody', {
 BeginDirectBody = TypedDict('BeginDirectBody', {
     'usernames': 'list[str]',
 })
+CreateListBody = TypedDict('CreateListBody', {
+    'name': 'str',
+    'id': NotRequired['Any'],
+    'owner': NotRequired['Any'],
+    'role': NotRequired['Any'],
+    'members': NotRequired['Any'],
+    'created_at': NotRequired['Any'],
+    'updated_at': NotRequired['Any'],
+})
 MakeAppPasswordBody = TypedDict('MakeAppPasswordBody', {
     'name': 'str',
     'password': 'str',
@@ -2914,6 +3007,9 @@ ImportTopicBody = TypedDict('ImportTopicBody', {
     'export_id': 'int',
     'messages': 'list[ImportedMessage]',
 })
+PatchListBody = TypedDict('PatchListBody', {
+    'name': 'str',
+})
 SnoozeReminderBody = TypedDict('SnoozeReminderBody', {
     'until': NotRequired['str'],
     'for_ms': NotRequired['int'],
@@ -2947,6 +3043,31 @@ PutUserUsernameBody = TypedDict('PutUserUsernameBody', {
     'biography': NotRequired['Any'],
     'claims': NotRequired['Any'],
     'external_id': NotRequired['Any'],
+})
+PutReminderStepBody = TypedDict('PutReminderStepBody', {
+    'text': NotRequired['str'],
+    'done': NotRequired['bool'],
+    'due_at': NotRequired['str'],
+    'id': NotRequired['Any'],
+    'title': NotRequired['Any'],
+    'content': NotRequired['Any'],
+    'public': NotRequired['Any'],
+    'status': NotRequired['Any'],
+    'completed': NotRequired['Any'],
+    'assignee': NotRequired['Any'],
+    'created_by': NotRequired['Any'],
+    'created_at': NotRequired['Any'],
+    'updated_at': NotRequired['Any'],
+    'time_zone': NotRequired['Any'],
+    'recurrence': NotRequired['Any'],
+    'snoozed_until': NotRequired['Any'],
+    'fired_at': NotRequired['Any'],
+    'occurrence_at': NotRequired['Any'],
+    'completed_at': NotRequired['Any'],
+    'completed_by': NotRequired['Any'],
+    'alert_before_ms': NotRequired['Any'],
+    'list': NotRequired['Any'],
+    'steps': NotRequired['Any'],
 })
 AckMessagesBody = TypedDict('AckMessagesBody', {
     'receipts': NotRequired['list[str]'],
@@ -3082,6 +3203,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'import_users': ('POST', '/v1/imported-users', 'once', 'application/json', True),
     'list_inbox': ('GET', '/v1/inbox', 'safe', None, True),
     'list_received_invitations': ('GET', '/v1/invitations', 'safe', None, True),
+    'list_lists': ('GET', '/v1/lists', 'safe', None, True),
+    'create_list': ('POST', '/v1/lists', 'key', 'application/json', True),
     'search_logs': ('GET', '/v1/logs', 'safe', None, False),
     'list_mails': ('GET', '/v1/mails', 'safe', None, True),
     'send_test_mail': ('POST', '/v1/mails/test', 'key', 'application/json', True),
@@ -3097,6 +3220,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_feed': ('GET', '/v1/reminders/feed', 'safe', None, True),
     'make_feed': ('POST', '/v1/reminders/feed', 'once', None, True),
     'delete_feed': ('DELETE', '/v1/reminders/feed', 'delete', None, False),
+    'get_reminder_notifications': ('GET', '/v1/reminders/notifications', 'safe', None, True),
+    'patch_reminder_notifications': ('PATCH', '/v1/reminders/notifications', 'safe', 'application/json', True),
     'search_messages': ('GET', '/v1/search', 'safe', None, True),
     'list_spaces': ('GET', '/v1/spaces', 'safe', None, True),
     'create_space': ('POST', '/v1/spaces', 'key', 'application/json', True),
@@ -3190,6 +3315,9 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_imported_user': ('GET', '/v1/imported-users/{external_id}', 'safe', None, True),
     'get_invitation': ('GET', '/v1/invitations/{code}', 'safe', None, True),
     'accept_invitation': ('POST', '/v1/invitations/{code}', 'key', None, True),
+    'get_list': ('GET', '/v1/lists/{id}', 'safe', None, True),
+    'patch_list': ('PATCH', '/v1/lists/{id}', 'edit', 'application/json', True),
+    'delete_list': ('DELETE', '/v1/lists/{id}', 'delete', None, False),
     'get_pictures': ('GET', '/v1/pictures/{id}', 'safe', None, True),
     'get_push_subscription': ('GET', '/v1/push/subscriptions/{id}', 'safe', None, True),
     'delete_push_subscription': ('DELETE', '/v1/push/subscriptions/{id}', 'delete', None, False),
@@ -3200,6 +3328,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'decline_reminder': ('POST', '/v1/reminders/{id}/decline', 'key', None, False),
     'dismiss_reminder': ('POST', '/v1/reminders/{id}/dismiss', 'key', None, False),
     'snooze_reminder': ('POST', '/v1/reminders/{id}/snooze', 'key', 'application/json', True),
+    'cancel_reminder_snooze': ('DELETE', '/v1/reminders/{id}/snooze', 'safe', None, True),
     'undo_reminder_completion': ('POST', '/v1/reminders/{id}/undo', 'key', None, True),
     'get_space': ('GET', '/v1/spaces/{id}', 'safe', None, True),
     'patch_space': ('PATCH', '/v1/spaces/{id}', 'edit', 'application/json', True),
@@ -3278,7 +3407,11 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'patch_channel_webhook': ('PATCH', '/v1/channels/{id}/webhooks/{webhook}', 'safe', 'application/json', True),
     'delete_channel_webhook': ('DELETE', '/v1/channels/{id}/webhooks/{webhook}', 'delete', None, False),
     'export_space_file': ('GET', '/v1/cluster/spaces/{id}/files/{file}', 'safe', None, False),
+    'put_list_member': ('PUT', '/v1/lists/{id}/members/{username}', 'safe', None, True),
+    'delete_list_member': ('DELETE', '/v1/lists/{id}/members/{username}', 'delete', None, False),
     'get_picture': ('GET', '/v1/pictures/{id}/{picture}', 'safe', None, False),
+    'put_reminder_step': ('PUT', '/v1/reminders/{id}/steps/{step}', 'safe', 'application/json', True),
+    'delete_reminder_step': ('DELETE', '/v1/reminders/{id}/steps/{step}', 'safe', None, True),
     'ban_member': ('PUT', '/v1/spaces/{id}/bans/{member}', 'safe', 'application/json', False),
     'unban_member': ('DELETE', '/v1/spaces/{id}/bans/{member}', 'delete', None, False),
     'delete_banned_messages': ('DELETE', '/v1/spaces/{id}/bans/{member}/messages', 'safe', None, True),
@@ -3601,6 +3734,14 @@ class Api:
         'List the invitations that you have received, newest first (GET /v1/invitations)'
         return cast('ReceivedInvitationPage', self._call('list_received_invitations', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    def list_lists(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderListPage:
+        'List your own lists, those that you have joined, and invitations (GET /v1/lists)'
+        return cast('ReminderListPage', self._call('list_lists', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
+    def create_list(self, body: CreateListBody, *, headers: Mapping[str, str] | None = None) -> ReminderList:
+        'Create a list of reminders (POST /v1/lists)'
+        return cast('ReminderList', self._call('create_list', {}, body, headers))
+
     def search_logs(self, *, q: str | None = None, since: str | None = None, until: str | None = None, limit: int | None = None, cursor: str | None = None, after: str | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Search the logs of all nodes, newest first (GET /v1/logs)'
         return cast('bytes', self._call('search_logs', {'q': q, 'since': since, 'until': until, 'limit': limit, 'cursor': cursor, 'after': after}, None, headers))
@@ -3637,9 +3778,9 @@ class Api:
         'Subscribe this session to Web Push notifications (POST /v1/push/subscriptions)'
         return cast('PushSubscription', self._call('create_push_subscription', {}, body, headers))
 
-    def list_reminders(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, scope: Literal['mine', 'public', 'assigned', 'all', 'ringing'] | None = None, status: Literal['todo', 'doing', 'done'] | None = None, completed: bool | None = None, due_before: str | None = None, due_after: str | None = None, sort: Literal['created', 'due'] | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderPage:
+    def list_reminders(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, scope: Literal['mine', 'public', 'assigned', 'all', 'ringing'] | None = None, status: Literal['todo', 'doing', 'done'] | None = None, completed: bool | None = None, due_before: str | None = None, due_after: str | None = None, sort: Literal['created', 'due', 'completed'] | None = None, list: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderPage:
         'List reminders, newest first or by due time (GET /v1/reminders)'
-        return cast('ReminderPage', self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'consistency': consistency}, None, headers))
+        return cast('ReminderPage', self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'list': list, 'consistency': consistency}, None, headers))
 
     def create_reminder(self, body: NewReminder, *, entered_at: str | None = None, headers: Mapping[str, str] | None = None) -> Reminder:
         'Create a reminder (POST /v1/reminders)'
@@ -3660,6 +3801,14 @@ class Api:
     def delete_feed(self, *, headers: Mapping[str, str] | None = None) -> None:
         'Revoke your calendar feed URL (DELETE /v1/reminders/feed)'
         self._call('delete_feed', {}, None, headers)
+
+    def get_reminder_notifications(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderNotifications:
+        'Get your notification settings for reminders (GET /v1/reminders/notifications)'
+        return cast('ReminderNotifications', self._call('get_reminder_notifications', {'consistency': consistency}, None, headers))
+
+    def patch_reminder_notifications(self, body: ReminderNotificationsPatch | None = None, *, headers: Mapping[str, str] | None = None) -> ReminderNotifications:
+        'Update your notification settings for reminders (PATCH /v1/reminders/notifications)'
+        return cast('ReminderNotifications', self._call('patch_reminder_notifications', {}, body, headers))
 
     def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         'Search all your communities and conversations, newest first (GET /v1/search)'
@@ -3901,9 +4050,9 @@ class Api:
         "List a channel's pinned messages, newest first (GET /v1/channels/{id}/pins)"
         return cast('ChannelMessagePage', self._call('list_pins', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def get_unread(self, id: str, *, first_unread: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Unread:
+    def get_unread(self, id: str, *, first_unread: bool | None = None, baseline: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Unread:
         "Get a channel's unread count (GET /v1/channels/{id}/read)"
-        return cast('Unread', self._call('get_unread', {'id': id, 'first_unread': first_unread, 'consistency': consistency}, None, headers))
+        return cast('Unread', self._call('get_unread', {'id': id, 'first_unread': first_unread, 'baseline': baseline, 'consistency': consistency}, None, headers))
 
     def mark_read(self, id: str, body: ReadMark, *, headers: Mapping[str, str] | None = None) -> None:
         'Mark a channel as read up to a message (PUT /v1/channels/{id}/read)'
@@ -4033,6 +4182,18 @@ class Api:
         'Accept an invitation (POST /v1/invitations/{code})'
         return cast('Space', self._call('accept_invitation', {'code': code}, None, headers))
 
+    def get_list(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderList:
+        'Get a list with its members (GET /v1/lists/{id})'
+        return cast('ReminderList', self._call('get_list', {'id': id, 'consistency': consistency}, None, headers))
+
+    def patch_list(self, id: str, body: PatchListBody, *, headers: Mapping[str, str] | None = None) -> ReminderList:
+        'Rename a list (PATCH /v1/lists/{id})'
+        return cast('ReminderList', self._call('patch_list', {'id': id}, body, headers))
+
+    def delete_list(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
+        'Delete a list, and keep its reminders (DELETE /v1/lists/{id})'
+        self._call('delete_list', {'id': id}, None, headers)
+
     def get_pictures(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Pictures:
         'Get the file ids of the images that an account, a community or a webhook has (GET /v1/pictures/{id})'
         return cast('Pictures', self._call('get_pictures', {'id': id, 'consistency': consistency}, None, headers))
@@ -4072,6 +4233,10 @@ class Api:
     def snooze_reminder(self, id: str, body: SnoozeReminderBody | None = None, *, headers: Mapping[str, str] | None = None) -> Reminder:
         'Snooze a reminder (POST /v1/reminders/{id}/snooze)'
         return cast('Reminder', self._call('snooze_reminder', {'id': id}, body, headers))
+
+    def cancel_reminder_snooze(self, id: str, *, headers: Mapping[str, str] | None = None) -> Reminder:
+        "Cancel a reminder's snooze (DELETE /v1/reminders/{id}/snooze)"
+        return cast('Reminder', self._call('cancel_reminder_snooze', {'id': id}, None, headers))
 
     def undo_reminder_completion(self, id: str, *, headers: Mapping[str, str] | None = None) -> Reminder:
         'Undo the last completion of a reminder (POST /v1/reminders/{id}/undo)'
@@ -4385,9 +4550,25 @@ class Api:
         "Download a file of a community's export, or a byte range (GET /v1/cluster/spaces/{id}/files/{file})"
         return cast('bytes', self._call('export_space_file', {'id': id, 'file': file, 'consistency': consistency}, None, headers))
 
+    def put_list_member(self, id: str, username: str, *, headers: Mapping[str, str] | None = None) -> ReminderList:
+        'Invite a user to a list, or accept your invitation (PUT /v1/lists/{id}/members/{username})'
+        return cast('ReminderList', self._call('put_list_member', {'id': id, 'username': username}, None, headers))
+
+    def delete_list_member(self, id: str, username: str, *, headers: Mapping[str, str] | None = None) -> None:
+        'Remove a user from a list, or leave it (DELETE /v1/lists/{id}/members/{username})'
+        self._call('delete_list_member', {'id': id, 'username': username}, None, headers)
+
     def get_picture(self, id: str, picture: Literal['profile', 'icon', 'banner', 'webhook'], *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Get the image of an account, a community or a webhook (GET /v1/pictures/{id}/{picture})'
         return cast('bytes', self._call('get_picture', {'id': id, 'picture': picture, 'consistency': consistency}, None, headers))
+
+    def put_reminder_step(self, id: str, step: str, body: PutReminderStepBody | None = None, *, headers: Mapping[str, str] | None = None) -> Reminder:
+        'Add, change or tick one step of a reminder (PUT /v1/reminders/{id}/steps/{step})'
+        return cast('Reminder', self._call('put_reminder_step', {'id': id, 'step': step}, body, headers))
+
+    def delete_reminder_step(self, id: str, step: str, *, headers: Mapping[str, str] | None = None) -> Reminder:
+        'Delete one step of a reminder (DELETE /v1/reminders/{id}/steps/{step})'
+        return cast('Reminder', self._call('delete_reminder_step', {'id': id, 'step': step}, None, headers))
 
     def ban_member(self, id: str, member: str, body: BanPut | None = None, *, headers: Mapping[str, str] | None = None) -> None:
         'Ban a user (PUT /v1/spaces/{id}/bans/{member})'
@@ -4676,6 +4857,10 @@ class Lists:
         'List the invitations that you have received, newest first (GET /v1/invitations)'
         return cast('Iterator[ReceivedInvitation]', self._call('list_received_invitations', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    def list_lists(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ReminderList]:
+        'List your own lists, those that you have joined, and invitations (GET /v1/lists)'
+        return cast('Iterator[ReminderList]', self._call('list_lists', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
     def list_mails(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Mail]:
         'List pending and failed emails with their errors, newest first (GET /v1/mails)'
         return cast('Iterator[Mail]', self._call('list_mails', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -4688,9 +4873,9 @@ class Lists:
         'List your push subscriptions (GET /v1/push/subscriptions)'
         return cast('Iterator[PushSubscription]', self._call('list_push_subscriptions', {'consistency': consistency}, None, headers))
 
-    def list_reminders(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, scope: Literal['mine', 'public', 'assigned', 'all', 'ringing'] | None = None, status: Literal['todo', 'doing', 'done'] | None = None, completed: bool | None = None, due_before: str | None = None, due_after: str | None = None, sort: Literal['created', 'due'] | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Reminder]:
+    def list_reminders(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, scope: Literal['mine', 'public', 'assigned', 'all', 'ringing'] | None = None, status: Literal['todo', 'doing', 'done'] | None = None, completed: bool | None = None, due_before: str | None = None, due_after: str | None = None, sort: Literal['created', 'due', 'completed'] | None = None, list: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Reminder]:
         'List reminders, newest first or by due time (GET /v1/reminders)'
-        return cast('Iterator[Reminder]', self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'consistency': consistency}, None, headers))
+        return cast('Iterator[Reminder]', self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'list': list, 'consistency': consistency}, None, headers))
 
     def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ChannelMessage]:
         'Search all your communities and conversations, newest first (GET /v1/search)'
@@ -5135,6 +5320,14 @@ class AsyncApi:
         'List the invitations that you have received, newest first (GET /v1/invitations)'
         return cast('ReceivedInvitationPage', await self._call('list_received_invitations', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    async def list_lists(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderListPage:
+        'List your own lists, those that you have joined, and invitations (GET /v1/lists)'
+        return cast('ReminderListPage', await self._call('list_lists', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
+    async def create_list(self, body: CreateListBody, *, headers: Mapping[str, str] | None = None) -> ReminderList:
+        'Create a list of reminders (POST /v1/lists)'
+        return cast('ReminderList', await self._call('create_list', {}, body, headers))
+
     async def search_logs(self, *, q: str | None = None, since: str | None = None, until: str | None = None, limit: int | None = None, cursor: str | None = None, after: str | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Search the logs of all nodes, newest first (GET /v1/logs)'
         return cast('bytes', await self._call('search_logs', {'q': q, 'since': since, 'until': until, 'limit': limit, 'cursor': cursor, 'after': after}, None, headers))
@@ -5171,9 +5364,9 @@ class AsyncApi:
         'Subscribe this session to Web Push notifications (POST /v1/push/subscriptions)'
         return cast('PushSubscription', await self._call('create_push_subscription', {}, body, headers))
 
-    async def list_reminders(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, scope: Literal['mine', 'public', 'assigned', 'all', 'ringing'] | None = None, status: Literal['todo', 'doing', 'done'] | None = None, completed: bool | None = None, due_before: str | None = None, due_after: str | None = None, sort: Literal['created', 'due'] | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderPage:
+    async def list_reminders(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, scope: Literal['mine', 'public', 'assigned', 'all', 'ringing'] | None = None, status: Literal['todo', 'doing', 'done'] | None = None, completed: bool | None = None, due_before: str | None = None, due_after: str | None = None, sort: Literal['created', 'due', 'completed'] | None = None, list: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderPage:
         'List reminders, newest first or by due time (GET /v1/reminders)'
-        return cast('ReminderPage', await self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'consistency': consistency}, None, headers))
+        return cast('ReminderPage', await self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'list': list, 'consistency': consistency}, None, headers))
 
     async def create_reminder(self, body: NewReminder, *, entered_at: str | None = None, headers: Mapping[str, str] | None = None) -> Reminder:
         'Create a reminder (POST /v1/reminders)'
@@ -5194,6 +5387,14 @@ class AsyncApi:
     async def delete_feed(self, *, headers: Mapping[str, str] | None = None) -> None:
         'Revoke your calendar feed URL (DELETE /v1/reminders/feed)'
         await self._call('delete_feed', {}, None, headers)
+
+    async def get_reminder_notifications(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderNotifications:
+        'Get your notification settings for reminders (GET /v1/reminders/notifications)'
+        return cast('ReminderNotifications', await self._call('get_reminder_notifications', {'consistency': consistency}, None, headers))
+
+    async def patch_reminder_notifications(self, body: ReminderNotificationsPatch | None = None, *, headers: Mapping[str, str] | None = None) -> ReminderNotifications:
+        'Update your notification settings for reminders (PATCH /v1/reminders/notifications)'
+        return cast('ReminderNotifications', await self._call('patch_reminder_notifications', {}, body, headers))
 
     async def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         'Search all your communities and conversations, newest first (GET /v1/search)'
@@ -5435,9 +5636,9 @@ class AsyncApi:
         "List a channel's pinned messages, newest first (GET /v1/channels/{id}/pins)"
         return cast('ChannelMessagePage', await self._call('list_pins', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    async def get_unread(self, id: str, *, first_unread: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Unread:
+    async def get_unread(self, id: str, *, first_unread: bool | None = None, baseline: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Unread:
         "Get a channel's unread count (GET /v1/channels/{id}/read)"
-        return cast('Unread', await self._call('get_unread', {'id': id, 'first_unread': first_unread, 'consistency': consistency}, None, headers))
+        return cast('Unread', await self._call('get_unread', {'id': id, 'first_unread': first_unread, 'baseline': baseline, 'consistency': consistency}, None, headers))
 
     async def mark_read(self, id: str, body: ReadMark, *, headers: Mapping[str, str] | None = None) -> None:
         'Mark a channel as read up to a message (PUT /v1/channels/{id}/read)'
@@ -5567,6 +5768,18 @@ class AsyncApi:
         'Accept an invitation (POST /v1/invitations/{code})'
         return cast('Space', await self._call('accept_invitation', {'code': code}, None, headers))
 
+    async def get_list(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReminderList:
+        'Get a list with its members (GET /v1/lists/{id})'
+        return cast('ReminderList', await self._call('get_list', {'id': id, 'consistency': consistency}, None, headers))
+
+    async def patch_list(self, id: str, body: PatchListBody, *, headers: Mapping[str, str] | None = None) -> ReminderList:
+        'Rename a list (PATCH /v1/lists/{id})'
+        return cast('ReminderList', await self._call('patch_list', {'id': id}, body, headers))
+
+    async def delete_list(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
+        'Delete a list, and keep its reminders (DELETE /v1/lists/{id})'
+        await self._call('delete_list', {'id': id}, None, headers)
+
     async def get_pictures(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Pictures:
         'Get the file ids of the images that an account, a community or a webhook has (GET /v1/pictures/{id})'
         return cast('Pictures', await self._call('get_pictures', {'id': id, 'consistency': consistency}, None, headers))
@@ -5606,6 +5819,10 @@ class AsyncApi:
     async def snooze_reminder(self, id: str, body: SnoozeReminderBody | None = None, *, headers: Mapping[str, str] | None = None) -> Reminder:
         'Snooze a reminder (POST /v1/reminders/{id}/snooze)'
         return cast('Reminder', await self._call('snooze_reminder', {'id': id}, body, headers))
+
+    async def cancel_reminder_snooze(self, id: str, *, headers: Mapping[str, str] | None = None) -> Reminder:
+        "Cancel a reminder's snooze (DELETE /v1/reminders/{id}/snooze)"
+        return cast('Reminder', await self._call('cancel_reminder_snooze', {'id': id}, None, headers))
 
     async def undo_reminder_completion(self, id: str, *, headers: Mapping[str, str] | None = None) -> Reminder:
         'Undo the last completion of a reminder (POST /v1/reminders/{id}/undo)'
@@ -5919,9 +6136,25 @@ class AsyncApi:
         "Download a file of a community's export, or a byte range (GET /v1/cluster/spaces/{id}/files/{file})"
         return cast('bytes', await self._call('export_space_file', {'id': id, 'file': file, 'consistency': consistency}, None, headers))
 
+    async def put_list_member(self, id: str, username: str, *, headers: Mapping[str, str] | None = None) -> ReminderList:
+        'Invite a user to a list, or accept your invitation (PUT /v1/lists/{id}/members/{username})'
+        return cast('ReminderList', await self._call('put_list_member', {'id': id, 'username': username}, None, headers))
+
+    async def delete_list_member(self, id: str, username: str, *, headers: Mapping[str, str] | None = None) -> None:
+        'Remove a user from a list, or leave it (DELETE /v1/lists/{id}/members/{username})'
+        await self._call('delete_list_member', {'id': id, 'username': username}, None, headers)
+
     async def get_picture(self, id: str, picture: Literal['profile', 'icon', 'banner', 'webhook'], *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Get the image of an account, a community or a webhook (GET /v1/pictures/{id}/{picture})'
         return cast('bytes', await self._call('get_picture', {'id': id, 'picture': picture, 'consistency': consistency}, None, headers))
+
+    async def put_reminder_step(self, id: str, step: str, body: PutReminderStepBody | None = None, *, headers: Mapping[str, str] | None = None) -> Reminder:
+        'Add, change or tick one step of a reminder (PUT /v1/reminders/{id}/steps/{step})'
+        return cast('Reminder', await self._call('put_reminder_step', {'id': id, 'step': step}, body, headers))
+
+    async def delete_reminder_step(self, id: str, step: str, *, headers: Mapping[str, str] | None = None) -> Reminder:
+        'Delete one step of a reminder (DELETE /v1/reminders/{id}/steps/{step})'
+        return cast('Reminder', await self._call('delete_reminder_step', {'id': id, 'step': step}, None, headers))
 
     async def ban_member(self, id: str, member: str, body: BanPut | None = None, *, headers: Mapping[str, str] | None = None) -> None:
         'Ban a user (PUT /v1/spaces/{id}/bans/{member})'
@@ -6210,6 +6443,10 @@ class AsyncLists:
         'List the invitations that you have received, newest first (GET /v1/invitations)'
         return cast('AsyncIterator[ReceivedInvitation]', self._call('list_received_invitations', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    def list_lists(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ReminderList]:
+        'List your own lists, those that you have joined, and invitations (GET /v1/lists)'
+        return cast('AsyncIterator[ReminderList]', self._call('list_lists', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
     def list_mails(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Mail]:
         'List pending and failed emails with their errors, newest first (GET /v1/mails)'
         return cast('AsyncIterator[Mail]', self._call('list_mails', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -6222,9 +6459,9 @@ class AsyncLists:
         'List your push subscriptions (GET /v1/push/subscriptions)'
         return cast('AsyncIterator[PushSubscription]', self._call('list_push_subscriptions', {'consistency': consistency}, None, headers))
 
-    def list_reminders(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, scope: Literal['mine', 'public', 'assigned', 'all', 'ringing'] | None = None, status: Literal['todo', 'doing', 'done'] | None = None, completed: bool | None = None, due_before: str | None = None, due_after: str | None = None, sort: Literal['created', 'due'] | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Reminder]:
+    def list_reminders(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, scope: Literal['mine', 'public', 'assigned', 'all', 'ringing'] | None = None, status: Literal['todo', 'doing', 'done'] | None = None, completed: bool | None = None, due_before: str | None = None, due_after: str | None = None, sort: Literal['created', 'due', 'completed'] | None = None, list: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Reminder]:
         'List reminders, newest first or by due time (GET /v1/reminders)'
-        return cast('AsyncIterator[Reminder]', self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[Reminder]', self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'list': list, 'consistency': consistency}, None, headers))
 
     def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ChannelMessage]:
         'Search all your communities and conversations, newest first (GET /v1/search)'
