@@ -93,14 +93,14 @@ enum err push_next(struct walk *outbox, struct id *out_id, struct push_notificat
     return field_unpack(push_notification_fields, packed, out);
 }
 
-/* Finds the waiting notification of that reminder. Errors: ERR_NOT_FOUND. */
-static enum err find_reminder(struct rows *rows, struct bytes key, struct id reminder, struct id *out)
+/* Finds the waiting notification of that type and reminder. Errors: ERR_NOT_FOUND. */
+static enum err find_reminder(struct rows *rows, struct bytes key, const struct push_notification *like, struct id *out)
 {
     struct walk outbox = walk_of(rows, TABLE_PUSH_OUTBOX, key);
     struct push_notification waiting;
     do {
         TRY(push_next(&outbox, out, &waiting));
-    } while (waiting.type != PUSH_REMINDER || !id_eq(waiting.about, reminder));
+    } while (waiting.type != like->type || !id_eq(waiting.about, like->about));
     return OK;
 }
 
@@ -131,8 +131,9 @@ static enum err enqueue(struct command_context *ctx, struct bytes key, struct id
     struct id displaced;
     enum err found = ERR_NOT_FOUND;
     TRY(unless_missing(push_queue_find(rows, key, &queue)));
-    if (ctx->known >= PUSH_NOTIFY_SINCE && notification->type == PUSH_REMINDER) {
-        found = find_reminder(rows, key, notification->about, &displaced);
+    if (ctx->known >= PUSH_NOTIFY_SINCE &&
+        (notification->type == PUSH_REMINDER || notification->type == PUSH_REMINDER_UPCOMING)) {
+        found = find_reminder(rows, key, notification, &displaced);
     }
     if (found == ERR_NOT_FOUND && queue.waiting >= LIMIT_PUSH_WAITING) {
         found = find_dispensable(ctx, key, &displaced);

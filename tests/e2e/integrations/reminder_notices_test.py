@@ -110,4 +110,19 @@ def test_waiting_pushes_that_are_no_longer_true_are_dropped(node, pair):
     ada.call("PATCH", path, {"completed": False, "due_at": "2099-01-01"})
     advance(node, hours=1)
     ada.remind("last")
+    settle(node)
     assert "Dentist" not in ada.wait_for("last")
+
+
+def test_waiting_alerts_of_a_series_do_not_pile_up(node, pair):
+    ada, _ = pair
+    ada.service.replies.append(reply(429, Retry_After=4200))
+    ada.remind("pause")
+    wait("the pause is noted", ada.failure)
+    ada.remind("Pills", in_s=2100, recurrence="FREQ=HOURLY", alert_before_ms=1_800_000)
+    for minutes in (6, 30, 30, 10):
+        advance(node, minutes=minutes)
+        settle(node)
+    ada.remind("last")
+    ada.wait_for("last")
+    assert [post.json["type"] for post in ada.service.posts].count("reminder_upcoming") == 1

@@ -19,7 +19,8 @@ def search(node, *words):
 
 def line_of(node, response, msg="request"):
     settle(node)
-    return wait("the line is logged", lambda: search(node, f"msg={msg} request_id={response.headers['X-Request-Id']}"))[0]
+    query = f"msg={msg} request_id={response.headers['X-Request-Id']}"
+    return wait("the line is logged", lambda: search(node, query))[0]
 
 
 def test_a_trace_is_shown_across_nodes_without_a_collector():
@@ -39,7 +40,7 @@ def test_a_trace_is_shown_across_nodes_without_a_collector():
             assert lines["command"]["parent_span_id"] == lines["POST"]["span_id"]
             node_counts.add((path, len({line["node"] for line in lines.values()})))
         assert node_counts >= {(path, 2) for path, _ in requests}
-        assert "32 lowercase" in cli.fails("logs", "--data", first.data, "--trace", "abc")
+        assert "32 lowercase" in cli.belfry("logs", "--data", first.data, "--trace", "abc", status=2).stderr
         assert "Pills" not in first.log_text()
 
 
@@ -62,12 +63,14 @@ def test_only_valid_bodies_of_the_named_operations_are_logged(node):
     *(([name], "carries credentials") for name in ("create_reminder,log_in", "import_users", "create_api_key")),
     (["tasks.login"], "not an operation"), (["*", "--log-mask", "mask"], "cannot be masked")])
 def test_the_setting_is_refused(tmp_path, flags, reason):
-    assert reason in cli.fails("serve", "--data", tmp_path, "--check-config", "--log-bodies", *flags)
+    done = cli.belfry("serve", "--data", tmp_path, "--check-config", "--log-bodies", *flags)
+    assert done.returncode != 0 and reason in done.stderr
 
 
 def test_an_unknown_method_is_the_clients_error(node):
     def classes():
-        return [node.metrics().total("belfry_http_request_duration_seconds_count", status=name) for name in ("4xx", "5xx")]
+        return [node.metrics().total("belfry_http_request_duration_seconds_count", status=name)
+                for name in ("4xx", "5xx")]
     before = classes()
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.port)) as connection:
         connection.request("PROPFIND", "/")
