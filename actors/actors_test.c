@@ -63,6 +63,7 @@ static void random_body(struct world *world, struct reminder_body *body)
     body->title = BYTES_LIT("title");
     body->content = BYTES_LIT("content");
     body->due_at = test_wall(world->now) + (int64_t)below(&world->random, 20);
+    body->alert_before_ms = 1 + (int64_t)below(&world->random, 10);
     body->public = below(&world->random, 2) == 0;
     body->status = (int)below(&world->random, 3);
     body->completed = below(&world->random, 2) == 0;
@@ -76,7 +77,7 @@ static void random_body(struct world *world, struct reminder_body *body)
         body->set.has |= BODY_BIT(assignee) | BODY_BIT(assignee_id);
     }
     body->set.null = below(&world->random, 4) == 0 ? BODY_BIT(due_at) | BODY_BIT(recurrence) : 0;
-    body->set.has &= ~body->set.null & ~BODY_BIT(times) & ~BODY_BIT(based_on);
+    body->set.has &= ~body->set.null & ~BODY_BIT(times) & ~BODY_BIT(based_on) & ~BODY_BIT(list);
 }
 
 static void snooze_some(struct world *world)
@@ -89,7 +90,7 @@ static void snooze_some(struct world *world)
     for (int tries = 0; tries < 5 && id_is_none(r.owner); tries++) {
         in.id = some_reminder(world);
         if (reminder_load(&world->replicas[0].rows.rows, in.id, &r, &packed) == OK) {
-            caller = r.owner;
+            caller = id_is_none(r.assignee_id) || below(&world->random, 2) == 0 ? r.owner : r.assignee_id;
         }
     }
     if (below(&world->random, 4) == 0) { /* until a time that is over */

@@ -8,6 +8,7 @@
 #include "actors/events/log.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/reminders.h"
+#include "actors/reminders/role.h"
 #include "tests/support/model_rows.h"
 #include "tests/support/test.h"
 
@@ -677,6 +678,11 @@ static void test_random_edits_against_the_model(void **state)
         world_close();
     }
     assert_true(tally.rings > 100 * end && tally.edits > 200 * end && tally.copies > 50 * end);
+}
+
+static bool reminder_may_see(const struct reminder *r, const struct caller *caller)
+{
+    return reminder_role(NULL, r, caller->account) != REMINDER_STRANGER;
 }
 
 /* Nobody has the id that an unassigned reminder has for its assignee. */
