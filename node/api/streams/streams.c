@@ -433,12 +433,12 @@ void stream_close(struct stream *stream)
     }
     stream->open = false;
     list_remove(&stream->link);
-    list_remove(&stream->ready);
     set_count(stream->worker->streams, -1);
     stream_hub_leave(stream->worker->node, stream->claims.account);
     for (struct list *link = list_pop(&stream->sources); link != NULL; link = list_pop(&stream->sources)) {
         source_free(container_of(link, struct stream_source, link), stream->reason == NULL);
     }
+    list_remove(&stream->ready); /* last: a source that leaves its line may wake another one of this stream */
 }
 
 size_t stream_pending(const struct stream *stream)

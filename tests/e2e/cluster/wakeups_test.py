@@ -219,6 +219,17 @@ def test_streams_without_credit_notice_a_seek_and_a_deletion(gateway, jobs_of):
     assert all("stream.end" in consumer.text() for consumer in jobs.consumers)
 
 
+def test_a_socket_closes_with_several_subscriptions_in_one_line(gateway, jobs_of):
+    jobs = jobs_of("socket", 1)
+    with contextlib.closing(Socket(gateway.port, token=jobs.user.client.token)) as client:
+        for credit in (1, 2):
+            assert client.ask(type="subscribe", source=f"{jobs.group[1:]}/stream?credit={credit}")["type"] == "ok"
+        published = jobs.publish(4)
+        time.sleep(0.6)
+    jobs.add(gateway, 4)
+    assert jobs.taken(3) == published
+
+
 # ---- listeners ----
 
 def listen(stack, node, user, channels, cursor=None):
