@@ -95,7 +95,7 @@ const struct parcel_type *parcel_type_find(int64_t id)
 const struct field *op_passes_over(const struct op *op)
 {
     bool whole = op->method == METHOD_PUT || op->success == 201;
-    return whole && (op->flags & OP_SECRET) == 0 ? op->out : NULL;
+    return whole && (op->flags & (OP_SECRET | OP_MERGE_PATCH)) == 0 ? op->out : NULL;
 }
 
 void reply_close(struct reply *reply)

@@ -384,7 +384,7 @@ static const struct op ops[] = {
      .etag = feed_tag, .reduce = feed_put_reduce},
     {FEED_DO_DROP, OP_COMMAND, OP_WHEN_FULL, .name = "do_drop_feed", .in = feed_none_fields,
      .in_size = sizeof(struct feed_none), .etag = feed_tag, .reduce = feed_drop_reduce},
-    {CHECKLIST_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_reminder_step", METHOD_PUT,
+    {CHECKLIST_PUT, OP_PROCEDURE, OP_MERGE_PATCH | OP_TAGGED, ROLE_USER, 200, "put_reminder_step", METHOD_PUT,
      "/v1/reminders/{id}/steps/{step}", "Add, change or tick one step of a reminder",
      IN(checklist_put_in, checklist_change), STATE, .steps = checklist_put_steps, .since = REMINDER_LISTS_SINCE,
      .scope = NEEDS_REMINDERS_BOTH},

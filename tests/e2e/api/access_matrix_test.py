@@ -507,7 +507,8 @@ def list_events(s):
 @access("push of a list's reminder", SESSION | LIST)
 def list_push(s):
     s.schedule("listed", list=s.list)
-    return delivers(lambda word: None, posted(s.push_service(s.here.client(s.token))), "listed")
+    phone = posted(s.push_service(s.here.client(s.new_session()["access_token"])))
+    return delivers(lambda word: None, phone, "listed")
 
 
 @access("email of a list's reminder", ACCOUNT | LIST)

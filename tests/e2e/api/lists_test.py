@@ -82,6 +82,7 @@ def test_ticks_merge_and_retries_are_harmless(ada, bob):
     ada.call(404, "PUT", path + "/steps/a", {"done": True})  # a late tick brings no step back
     assert ada.invalid("PATCH", path, {"steps": STEPS * 2}) == ("/steps", "duplicate")
     assert ada.invalid("PUT", path + "/steps/a%2Fb", {"text": "x"})[1] == "not_a_step_id"
+    assert ada.invalid("PUT", f"{path}/steps/{second}", {"completed": False})[0] == "/completed"
     for nothing in [], None:
         assert "steps" not in ada.call(200, "PATCH", ada.add(steps=STEPS), {"steps": nothing})
 

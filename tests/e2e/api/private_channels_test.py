@@ -171,7 +171,6 @@ HARMLESS = set("""
     biography channels invitee invitee_id moved started_at total daily_active daily_changes_at history_hidden
     acked active_at busy_id busy_key dead_letters delivered depth died expired group in_flight oldest_age_ms oldest_at
     oldest_id parked paused_until redelivered waiting last_at last_id next_at skipped problem status
-    assignee completed content list public recurrence steps time_zone title alert_before_ms
     duplicates edited_at email event failed_at failure files fired_at first_name groups id ids last_name members
     mentions messages minitwit name owner parent pinned position provider published reactions reply_to role
     occurrence_at second_factor snoozed_until space topic type updated_at username webhook""".split())

@@ -41,7 +41,7 @@ UPLOAD, INVITE, REMIND = "POST /v1/files", "POST /v1/spaces/{id}/invitations", "
 VERIFY = [Step("PUT /v1/users/me/email", email="{own_email}"), Step("POST /v1/auth/email")]
 LIST, LIST_MEMBER = ["POST /v1/lists"], "PUT /v1/lists/{id}/members/{username}"
 SHARE = [Step(LIST_MEMBER), Step(LIST_MEMBER, by_guest=True),
-         Step(REMIND, by_guest=True, list="{list}", assignee="{username}", due_at="{date}")]
+         Step(REMIND, by_guest=True, list="{list}", assignee="{username}", due_at="{date}", public=False)]
 SQS_QUEUE, SQS_SEND = ["sqs POST CreateQueue", "PUT /v1/topics/{topic}"], Step("sqs POST SendMessage")
 
 # The first pattern that matches an operation's name counts.
