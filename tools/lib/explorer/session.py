@@ -65,7 +65,8 @@ class Session:
         fields = fields or {}
         if operation.needs_admin or fields.get("by_admin"):
             return self.accounts.admin
-        return context.guest if fields.get("by_guest") or dependencies.BY_GUEST.search(operation.name) else context.owner
+        is_by_guest = fields.get("by_guest") or dependencies.BY_GUEST.search(operation.name)
+        return context.guest if is_by_guest else context.owner
 
     def call(self, request: Request, context: Context, user: User | None = None) -> tuple[Response, Context | None]:
         """Returns the response, and the new context after a success."""
