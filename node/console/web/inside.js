@@ -2,9 +2,8 @@
 import { html, useEffect, useErrorBoundary, useLayoutEffect } from "./preact.js"
 import { needsEmail, user } from "./net/api.js"
 import { Reminders } from "./reminders/reminders.js"
+import { watchLists } from "./reminders/lists.js"
 import { Talks } from "./chat/talks.js"
-import { Home } from "./chat/home.js"
-import { Spaces } from "./communities/spaces.js"
 import { watchAccount } from "./chat/account_events.js"
 import { renewCopies } from "./offline/copies.js"
 import { Dialogs } from "./ui/dialog.js"
@@ -27,12 +26,16 @@ const SHELL_MS = 3000 // the first view has the network to itself for so long
 const Quiet = () => quiet.use().enabled &&
   html`<b class="count moon" role="img" aria-label=${say("doNotDisturb")} title=${say("doNotDisturb")}><${Icon} name="moon" /></b>`
 
+/* These load right after the first view, which does not wait for them. */
+const loadHome = () => import("./chat/home.js").then(({ Home }) => ({ View: Home }))
+const loadSpaces = () => import("./communities/spaces.js").then(({ Spaces }) => ({ View: Spaces }))
+
 /* [first part of the address, icon, name, view, whether a channel counts for its number, a mark beside the name] */
 const PLACES = [
   ["reminders", "bell", "reminders", Reminders],
   ["talks", "talk", "talks", Talks, channel => !channel.space],
-  ["home", "home", "home", Home],
-  ["spaces", "people", "spaces", Spaces, channel => channel.space],
+  ["home", "home", "home", later(loadHome)],
+  ["spaces", "people", "spaces", later(loadSpaces), channel => channel.space],
   ["me", "person", "me", later(() => import("./account/me.js")), undefined, Quiet],
 ]
 
@@ -99,8 +102,10 @@ function Frame() {
   const [, , name, View] = placeOf(place)
   useEffect(() => keepTitle(name), [name])
   useLayoutEffect(runOutbox, [])
+  useEffect(() => { Promise.allSettled([loadHome(), loadSpaces()]) }, [])
   useEffect(keepShellSoon, [])
   useEffect(watchAccount, [])
+  useEffect(watchLists, [])
   useEffect(renewCopies, [])
   useEffect(askForOperators, [])
   useEffect(ring, [])

@@ -3,6 +3,7 @@ import { html, useEffect, useRef, useState } from "./preact.js"
 import { dueInWords, dueOf } from "./ui/dates.js"
 import { Icon } from "./ui/icons.js"
 import { complain, tell } from "./ui/parts.js"
+import { usableLists } from "./reminders/lists.js"
 import { createReminder } from "./reminders/reminder_writes.js"
 import { go } from "./ui/route.js"
 import { placeOfMessage, title } from "./chat/talks.js"
@@ -14,7 +15,7 @@ const SHOWN = 8, MESSAGES = 4
 const PAUSE_MS = 250 // in typing, before messages are searched
 
 async function remind(text) {
-  const { bodyOf, understand } = await import("./reminders/quick.js"), reminder = understand(text)
+  const { bodyOf, understandWithList } = await import("./reminders/quick.js"), reminder = understandWithList(text, usableLists())
   createReminder(bodyOf(reminder), text)
   tell(reminder.unclear || reminder.offer ? say("savedWithoutDate") : say("reminderMade", { title: reminder.title }) + (reminder.due_at ? " · " + dueInWords(dueOf(reminder)) : ""))
 }
@@ -25,6 +26,7 @@ function choices(places, spaces, messages, typed) {
     .map(channel => [channel.type === "voice" ? "voice" : "hash", `${channel.name} · ${space.name}`, () => go("spaces", space.id, channel.id)])
   const all = [
     ...places.map(([place, icon, name]) => [icon, say(name), () => go(place)]),
+    ...usableLists().map(list => ["list", list.name, () => go("reminders", "list", list.id)]),
     ...(talks.get() ?? []).map(talk => ["talk", title(talk), () => go("talks", talk.id)]),
     ...spaces.map(space => ["people", space.name, () => go("spaces", space.id)]),
     ...spaces.flatMap(channels),

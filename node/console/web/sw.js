@@ -7,17 +7,22 @@ const TEXTS = {
   en: { done: "Done", snooze: "Snooze 10 min", due: "Due now.", mention: "{name} mentioned you",
     friend_request: "{name} sent you a friend request", assignment: "{name} assigned you a reminder",
     invitation: "{name} invited you to a community",
+    reminder_completed: "{name} completed a reminder", reminder_declined: "{name} declined a reminder",
+    upcoming: "Due {when}",
     stopped: "Notifications have stopped", resume: "Open belfry and sign in to get your reminders again.",
     failed: "That did not work. Try again, or open belfry." },
   fr: { done: "Terminé", snooze: "Reporter de 10 min", due: "C’est l’heure.", mention: "Mention de {name}",
     friend_request: "{name} vous a envoyé une demande d’ami", assignment: "{name} vous a attribué un rappel",
     invitation: "{name} vous invite dans une communauté",
+    reminder_completed: "{name} a terminé un rappel", reminder_declined: "{name} a refusé un rappel",
+    upcoming: "Échéance : {when}",
     stopped: "Notifications interrompues", resume: "Ouvrez belfry et connectez-vous pour recevoir vos rappels.",
     failed: "Cela a échoué. Réessayez, ou ouvrez belfry." },
 }[LANGUAGE]
 const FILES = "/console/current/" // redirects to the node's version
-/** The types of requests, as in requests.js, and where a click leads. TEXTS has their titles. */
-const REQUESTS = { friend_request: "#/talks/friends", assignment: "#/reminders", invitation: "#/spaces" }
+/** The types of requests, as in requests.js, and of answers, and where a click leads. TEXTS has their titles. */
+const REQUESTS = { friend_request: "#/talks/friends", assignment: "#/reminders", invitation: "#/spaces",
+  reminder_completed: "#/reminders", reminder_declined: "#/reminders" }
 const SNOOZE_MS = 600000, RETRY_MS = [250, 1000, 3000], TIMEOUT_MS = 10000
 
 /* Code, addresses, paths and escapes, whose content stays as it is; then links, and emphasis. markdown.js is exact, but
@@ -43,7 +48,8 @@ async function display(note) {
     lang: LANGUAGE,
     icon: FILES + "icon-192.png",
     badge: FILES + "badge.png",
-    renotify: !note.id || shown?.data.id !== note.id || shown.data.due_at !== note.due_at,
+    renotify: !note.id || shown?.data.id !== note.id || shown.data.due_at !== note.due_at ||
+      isReminder && shown.data.type !== note.type,
     requireInteraction: isReminder,
     actions: isReminder ? ["done", "snooze"].map(action => ({ action, title: TEXTS[action] })) : [],
   })
@@ -57,6 +63,14 @@ const show = note => displaying = displaying.catch(() => {}).then(() => display(
 const consoles = async () => (await self.clients.matchAll({ type: "window", includeUncontrolled: true }))
   .filter(page => new URL(page.url).pathname === "/")
 
+/** An early alert has no actions, and the reminder's own notification replaces it. */
+function showUpcoming({ type, id, title, due_at }) {
+  const format = due_at.includes("T") ? { timeStyle: "short" } : { timeZone: "UTC" }
+  const when = new Date(due_at).toLocaleString(LANGUAGE, { dateStyle: "medium", ...format })
+  const body = TEXTS.upcoming.replace("{when}", when)
+  return show({ type, id, title, due_at, body, tag: id, address: "#/reminders" })
+}
+
 /** payload: see docs/reference/push.md. */
 async function receive(payload) {
   const { type, id, channel, space } = payload
@@ -64,6 +78,7 @@ async function receive(payload) {
     const subscription = await self.registration.pushManager.getSubscription()
     if (!subscription?.endpoint.includes(".push.apple.com/")) return // Safari ends silent subscriptions
   }
+  if (type === "reminder_upcoming") return showUpcoming(payload)
   if (type in REQUESTS) {
     const title = TEXTS[type].replace("{name}", () => payload.from ?? payload.title)
     return show({ id, title, body: payload.from && payload.title, tag: type + id, address: REQUESTS[type] })

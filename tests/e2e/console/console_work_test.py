@@ -114,7 +114,7 @@ class OneNode(Work):
                                                                   "due_at": "2099-01-01"}), 201)
         page.sees("by boss")
         self.assertEqual(page.js("[...document.querySelectorAll('.reminders .menu > button')].map(one => one.title)"),
-                         ["Snooze"])
+                         ["Snooze", "More"])
         self.expect(api().post("/v1/reminders", {"title": "Mine"}), 201)
         page.click("[aria-labelledby=group-noDate] .what")
         self.send(page, ".editing form", assignee="nobody")
@@ -132,8 +132,10 @@ class OneNode(Work):
         self.expect(self.node.client(boss).post("/v1/reminders", chore), 201)
         page.sees("by pushy")
         self.look(page, "reminder-assigned")
-        page.click(".reminders [name=decline]")
+        page.click(".reminders [title=More]")
+        page.click("[role=menuitem]")
         self.shows(page, ".reminders .title", [])
+        page.click(".news .quiet")
         wait_until("it is declined", lambda: api().get("/v1/reminders?scope=assigned").json["items"] == [])
 
     def test_an_owner_who_is_no_administrator_manages_a_topic(self):

@@ -11,6 +11,7 @@ import pytest
 from dateutil.rrule import rrulestr
 
 from belfry import Node
+from console_modules import download
 from harness.hooks import advance, now_ms, settle
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("node")]
@@ -64,15 +65,7 @@ def node(binary_with_hooks):
 @pytest.fixture(scope="module")
 def modules(node, tmp_path_factory):
     """A folder with quick.js and all that it imports."""
-    folder, left, client = tmp_path_factory.mktemp("console"), ["quick.js"], node.client()
-    (folder / "package.json").write_text('{"type": "module"}')
-    while left:
-        name = left.pop()
-        if not (folder / name).exists():
-            source = client.get(client.get("/console/any/" + name).headers["Location"]).body
-            (folder / name).write_bytes(source)
-            left += re.findall(r'\bfrom "\./([\w.]+)"', source.decode())
-    return folder
+    return download(node, tmp_path_factory.mktemp("console"), "quick.js")
 
 
 PHRASES = read_phrases(HERE / "quick_phrases.txt")

@@ -12,6 +12,13 @@ window.Date = class extends Date {
     constructor(...given) { super(...given.length ? given : [Date.now()]) }
     static now() { return super.now() + skew }
 }"""
+# A notice does not fade, so its Undo waits for a slow machine.
+KEEP_NOTICES = "(real => { window.setTimeout = (...given) => given[1] === 8000 ? 0 : real(...given) })(setTimeout)"
+PASTE = """(selector, text) => {
+    const clipboardData = new DataTransfer()
+    clipboardData.setData("text", text)
+    document.querySelector(selector).dispatchEvent(new ClipboardEvent("paste", {clipboardData, cancelable: true}))
+}"""
 
 
 class OfflineTab(Tab):
@@ -24,7 +31,7 @@ class OfflineTab(Tab):
 
     def open_as_stranger(self, url: str) -> Any:
         self.call("Emulation.setTimezoneOverride", timezoneId=self.zone)
-        self.call("Page.addScriptToEvaluateOnNewDocument", source=CLOCK)
+        self.call("Page.addScriptToEvaluateOnNewDocument", source=f"{CLOCK};{KEEP_NOTICES}")
         return super().open_as_stranger(url)
 
     def module(self, name: str, expression: str) -> Any:
@@ -42,6 +49,18 @@ class OfflineTab(Tab):
     def in_row(self, title: str, selector: str) -> None:
         """Activates a button in a reminder's row."""
         self.push("", f".reminders li:has(.tick[aria-label*='{title}']) {selector}")
+
+    def in_menu(self, title: str, choice: str, menu: str = "More") -> None:
+        self.in_row(title, f"[title={menu}]")
+        self.push(choice, "[role=menuitem]")
+
+    def undo(self, notice: str) -> None:
+        self.has(".news", notice)
+        self.push("Undo", ".news button")
+
+    def paste(self, selector: str, text: str) -> None:
+        self.has(selector)
+        self.js(PASTE, selector, text)
 
     def edit(self, row: str, **fields: str | bool) -> None:
         self.in_row(row, ".summary > button")

@@ -110,6 +110,8 @@ class Village(Cluster):
             self.ask(client, "PATCH", "/users/me", {"first_name": first, "last_name": last})
         for reminder in REMINDERS:
             self.remind(*reminder)
+        self.shopping = self.ask(self.people["ada"], "POST", "/lists", {"name": "Shopping"})["id"]
+        self.remind("For the cake", None, None, {"list": self.shopping, "steps": [{"text": "Flour", "done": True}, {"text": "Eggs"}]})
         for name in ("bob", "cleo", "dan"):
             self.ask(self.people["ada"], "PUT", "/users/%s/follow" % name)
             self.ask(self.people[name], "PUT", "/users/ada/follow")
@@ -188,6 +190,7 @@ class Village(Cluster):
         """(name, address, click) of all that somebody with a session can look at. click: None, or (what to click there, what appears then)."""
         return [
             ("reminders", "/#/reminders", None), ("reminder", "/#/reminders", (".what", ".reminders form")),
+            ("reminder-list", "/#/reminders/list/" + self.shopping, ("[name=steps]", ".checklist")),
             ("conversations", "/#/talks", None), ("conversation", "/#/talks/" + self.talk, None),
             ("mentions", "/#/talks/mentions", None), ("search", "/#/talks/search/tomato", None), ("friends", "/#/talks/friends", None),
             ("home", "/#/home", None), ("person", "/#/home/bob", None),

@@ -11,6 +11,7 @@ import { confirmFirst } from "../ui/dialog.js"
 import { later } from "../ui/later.js"
 import { Field, Name, Waiting, complain, isDeliverable, tell, useEmailDelivery, useLoaded, useSubmit } from "../ui/parts.js"
 import { PictureField } from "../ui/picture_field.js"
+import { SharedListsWarning } from "../reminders/reminder_settings.js"
 import { to } from "../ui/route.js"
 import { AppPasswords, Proof, SecondFactor } from "./second_factor.js"
 import { Identities, RevokeAccess } from "./revoke_access.js"
@@ -131,7 +132,7 @@ export function Data() {
   const act = ({ password }) => call("POST", "/users/me/deletion", { password })
     .then(forget, problem => { throw problem.code === "invalid_credentials" ? new Error(say("wrongPassword")) : problem })
   const remove = () => confirmFirst({ title: say("endAccount"), text: say("deletingAccount"), act,
-    children: html`<${Field} name="password" type="password" label=${say("password")} hint=${say("passwordIfAny")} autocomplete="current-password" />` })
+    children: html`<${SharedListsWarning} /><${Field} name="password" type="password" label=${say("password")} hint=${say("passwordIfAny")} autocomplete="current-password" />` })
   return html`<section class="card"><h2>${say("yourData")}</h2><p class="hint">${say("yourDataHint")}</p>
     <p class="buttons"><button type="button" class="second" disabled=${busy} onClick=${take}>${say("takeAlong")}</button>
       <button type="button" class="second bad" onClick=${remove}>${say("endAccount")}</button></p></section>`

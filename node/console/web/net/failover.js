@@ -46,7 +46,8 @@ export async function learnNodes() {
   if (others.length === 0) return
   failover.look = look
   // Modules come from the page's own node only.
-  for (const name of ["quick", "reminder_editor", "markdown", "ringing", "notifications"]) {
+  for (const name of ["quick", "reminder_editor", "steps", "list_dialogs", "list_move", "paste_dialog",
+    "markdown", "ringing", "notifications"]) {
     import(`./${name}.js`).catch(() => {})
   }
 }

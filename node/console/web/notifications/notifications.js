@@ -6,6 +6,7 @@ import { past } from "../ui/dates.js"
 import { DurationField, untilOf, withEnd } from "../ui/duration_field.js"
 import { complain, useLoaded, useSubmit } from "../ui/parts.js"
 import { subscription } from "./push.js"
+import { ReminderNotifications } from "../reminders/reminder_settings.js"
 import { choice, choose, loadQuiet, permission, quiet } from "./ring.js"
 import { explain, say } from "../words.js"
 import "./ring_words.js"
@@ -38,7 +39,7 @@ function DoNotDisturb() {
   </form>`
 }
 
-export const View = () => html`<${DoNotDisturb} /><${Devices} />`
+export const View = () => html`<${DoNotDisturb} /><${Devices} /><${ReminderNotifications} />`
 
 function Devices() {
   const own = subscription.use(), isOn = choice.use() === true && permission() === "granted"

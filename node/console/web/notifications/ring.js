@@ -3,8 +3,9 @@
  * (ringing.js) are loaded when they are needed. */
 import { html } from "../preact.js"
 import { call, reached, user } from "../net/api.js"
+import { dueInWords, dueOf } from "../ui/dates.js"
 import { listen } from "../net/live.js"
-import { tell } from "../ui/parts.js"
+import { interject, tell } from "../ui/parts.js"
 import { store } from "../ui/store.js"
 import { say } from "../words.js"
 
@@ -68,7 +69,7 @@ function setQuiet(setting) {
   if (ends.length > 0) quietEnds = setInterval(() => Math.min(...ends) <= Date.now() && loadQuiet(), QUIET_CHECK_MS)
 }
 export const loadQuiet = () => call("GET", "/users/me/do-not-disturb").then(setQuiet, () => {})
-const isSilenced = type => quiet.get().enabled && !(type === "reminder" && quiet.get().allow_reminders)
+const isSilenced = type => quiet.get().enabled && !(type?.startsWith("reminder") && quiet.get().allow_reminders)
 
 function show(note) {
   if (isSilenced(note.type) || document.hasFocus() || permission() !== "granted" || choice.get() === false) return
@@ -116,6 +117,14 @@ export function announce({ id, title, content, due_at }) {
   show({ type: "reminder", id, title, body: content, due_at, tag: id, address: "#/reminders" })
 }
 
+export function announceUpcoming({ id, title, due_at }) {
+  const type = "reminder_upcoming", body = say("dueSoon", { when: dueInWords(dueOf({ due_at })) })
+  if (!isSilenced(type)) {
+    view().then(module => module ? module.showUpcoming({ id, title, due_at }) : interject(`${title} · ${body}`))
+  }
+  show({ type, id, title, body, due_at, tag: id, address: "#/reminders" })
+}
+
 /** Keeps `ringing` up to date and on the screen, until the function that it returns is called. */
 export function ring() {
   let meanwhile = null // the events since the list was asked for
@@ -135,6 +144,8 @@ export function ring() {
   const stop = listen("events", (event, reminder) => {
     if (event === "do_not_disturb.changed") loadQuiet() // a replayed event may be out of date
     if (event === "stream.gap") return Promise.all([load(), loadQuiet()])
+    if (event === "reminder.upcoming") return announceUpcoming(reminder)
+    if (event === "list.changed" && !reminder.reminder && ringing.get().size > 0) load() // the user may have left it
     if (!event.startsWith("reminder.")) return
     const map = new Map(ringing.get())
     meanwhile?.push([event, reminder])

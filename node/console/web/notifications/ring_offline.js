@@ -1,17 +1,17 @@
 /* Rings reminders from this browser's copies and its outbox, while no node responds. */
-import { call, reached } from "../net/api.js"
+import { call, reached, user } from "../net/api.js"
 import { isoDay, later } from "../ui/dates.js"
-import { listen } from "../net/live.js"
-import { onSent, outbox } from "../offline/outbox.js"
+import { allSources, listOf, storedLists } from "../reminders/lists.js"
+import { outbox } from "../offline/outbox.js"
 import { clockIn, momentIn } from "../reminders/quick_zones.js"
+import { followReminders } from "../reminders/reminder_pages.js"
 import { withUnsent } from "../reminders/reminder_writes.js"
 import { occursOn, repeatOf } from "../reminders/repeat_rule.js"
-import { announce, replace, ringing } from "./ring.js"
+import { announce, announceUpcoming, replace, ringing } from "./ring.js"
 import "./ringing.js" // it could not be loaded later
 
 const CHECK_MS = 2000, MISSED_DAYS = 7
 const LATE_MS = 60000, DAY_RINGS_AT = "T09:00" // as in actors/reminders/schedule.c
-const GONE = ["reminder.deleted", "reminder.unassigned"]
 
 const momentOf = (due_at, zone) =>
   due_at.includes("T") ? new Date(due_at) : momentIn(zone, new Date(due_at + DAY_RINGS_AT))
@@ -40,24 +40,23 @@ export function asDue(reminder, now) {
   return { ...reminder, ...isNext && { due_at: next, snoozed_until: null }, completed: false, ringsAt: at.getTime() }
 }
 
-/** Follows the user's next reminders: [a function that returns them by id, functions that stop it]. */
-function followReminders() {
-  let listed = null, changes = new Map()
-  const load = async () => {
-    const before = new Map(changes), pages = await Promise.all(["mine", "assigned"].map(scope =>
-      call("GET", `/reminders?limit=100&scope=${scope}&completed=false&sort=due`))).catch(() => null)
-    if (!pages || listed && !reached.get()) return // a copy is no newer
-    listed = pages.flatMap(page => page.items).map(one => [one.id, one])
-    changes = new Map([...changes].filter(([id, one]) => before.get(id) !== one))
-  }
-  const hear = (event, one) => {
-    if (event === "stream.gap") load()
-    else if (event.startsWith("reminder.")) changes.set(one.id, GONE.includes(event) || one.completed ? {} : one)
-  }
-  load()
-  return [() => new Map([...listed ?? [], ...changes]), [listen("events", hear), listen("reminders/new", hear),
-    onSent((entry, one) => entry.kind === "reminder" && one && !changes.has(one.id) && hear("reminder.changed", one))]]
+/** A listed reminder rings for its author and its assignee, and for the list's owner once the author has left. */
+function ringsHere({ list: id, isNew, created_by, assignee }) {
+  const list = listOf(id)
+  return !list || isNew || [created_by, assignee].includes(user.get()?.username) ||
+    list.role === "owner" && !list.members?.some(one => one.username === created_by && one.status === "member")
 }
+
+/** Whether the early alert of the open occurrence lies between these times. */
+function alertsBetween({ due_at, time_zone, alert_before_ms, completed, snoozed_until }, since, now) {
+  if (!due_at || !alert_before_ms || completed || snoozed_until) return false
+  const due = momentOf(due_at, time_zone ?? "UTC"), at = due - alert_before_ms
+  return since < at && at <= now && now < due
+}
+
+/** A node that responds sends the alert itself. */
+const alertIfOffline = reminder => call("GET", "/users/me", undefined, {}, { mayRepeat: () => false })
+  .catch(() => user.get() && announceUpcoming(reminder))
 
 /** Whether an entry of the outbox ends the ringing. */
 const isHandled = ({ id }) => outbox.get().some(({ reminder, problem, expected }) => reminder === id && !problem &&
@@ -65,10 +64,15 @@ const isHandled = ({ id }) => outbox.get().some(({ reminder, problem, expected }
 
 /** Runs until the function that it returns is called. reload() asks the server what rings. */
 export function ringOffline(reload) {
-  const [known, stops] = followReminders(), keyOf = one => one.id + one.ringsAt
-  let probed = "", hasDiverged = false
+  const known = followReminders({ completed: false }), keyOf = one => one.id + one.ringsAt
+  const follow = () => known.setSources(allSources()), stops = [known.stop, storedLists.hear(follow)]
+  follow()
+  let probed = "", hasDiverged = false, checkedAt = Date.now()
   const check = () => {
-    const due = withUnsent(known()).map(one => asDue(one, Date.now())).filter(Boolean), before = ringing.get()
+    const own = withUnsent(known.get()).filter(ringsHere), since = checkedAt
+    checkedAt = Date.now()
+    for (const one of own.filter(one => alertsBetween(one, since, checkedAt))) alertIfOffline(one)
+    const due = own.map(one => asDue(one, Date.now())).filter(Boolean), before = ringing.get()
     if (reached.get()) { // only a call finds out that the network has gone
       const overdue = due.filter(one => one.ringsAt < Date.now() - CHECK_MS).map(keyOf).join()
       if (overdue && overdue !== probed) call("GET", "/users/me").catch(() => {})

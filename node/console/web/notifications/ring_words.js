@@ -8,6 +8,7 @@ learn({
   ringingDone: ["Done", "Terminé"],
   ringingSnooze: ["Snooze 10 min", "Reporter de 10 min"],
   ringingDismiss: ["Dismiss", "Ignorer"],
+  ringingDismissed: ["Dismissed.", "Ignoré."],
   pushTitle: ["Notifications", "Notifications"],
   pushSwitch: ["Notify me on this device of reminders, messages and requests",
     "M’avertir sur cet appareil des rappels, des messages et des demandes"],

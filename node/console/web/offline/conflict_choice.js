@@ -1,16 +1,16 @@
 /* Shows both sides of an outbox entry's conflict (conflicts.js), and lets the user choose. */
 import { html } from "../preact.js"
 import { dueInWords, dueOf, repeatInWords } from "../ui/dates.js"
+import { listOf } from "../reminders/lists.js"
 import { discard, retry, update } from "./outbox.js"
 import { say } from "../words.js"
 import "./outbox_words.js"
 import "../reminders/reminder_words.js"
+import { alertInWords, labelOf } from "../reminders/reminder_text.js"
 
 const TEXTS = ["text", "title", "content"], SCHEDULE = ["due_at", "recurrence", "time_zone", "whole_series"]
-const LABELS = { text: "conflictText", title: "what", content: "note", due_at: "day", recurrence: "repeat",
-  time_zone: "seriesZone", assignee: "assignTo", status: "reminderStatus" }
 const IN_WORDS = { due_at: due_at => dueInWords(dueOf({ due_at })), recurrence: repeatInWords,
-  status: status => say("reminderStatus_" + status) }
+  status: status => say("reminderStatus_" + status), list: id => listOf(id)?.name, alert_before_ms: alertInWords }
 
 const inWords = (name, value) => value ? IN_WORDS[name]?.(value) ?? value : "—"
 const without = (record, names) => Object.fromEntries(Object.entries(record).filter(([name]) => !names.includes(name)))
@@ -35,7 +35,7 @@ export function ConflictChoice({ entry }) {
   const button = (name, text, act) =>
     html`<button type="button" name=${name} class="second" onClick=${act}>${text}</button>`
   const side = (name, whose, value) =>
-    html`<dt>${say(LABELS[name])} · ${whose}</dt><dd dir="auto">${inWords(name, value)}</dd>`
+    html`<dt>${labelOf(name)} · ${whose}</dt><dd dir="auto">${inWords(name, value)}</dd>`
   return html`<dl class="conflict">${names.map(name => [side(name, say("conflictTheirs"), theirs[name]),
       side(name, say(isEdit ? "conflictMine" : "conflictSeen"), (isEdit ? mine : seen)[name])])}</dl>
     <p class="buttons">

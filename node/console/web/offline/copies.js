@@ -4,7 +4,8 @@ import { listen, refresh } from "../net/live.js"
 import { table } from "./local.js"
 import { onSent } from "./outbox.js"
 
-const SAVED = /^\/(direct\?|unread\?|spaces(\?|\/[\w-]{36}(\/channels)?$)|reminders\?limit=\d+&scope=(mine|assigned))/
+const SAVED = /^\/(direct\?|unread\?|spaces(\?|\/[\w-]{36}(\/channels)?$)|lists\?)/
+const SAVED_REMINDERS = /^\/reminders\?limit=\d+&(scope=(mine|assigned)|list=)/
 const COPIES_MAX = 300, COUNT_EVERY = 20, PROBE_MS = 1000, RENEW_MS = 3000
 const copies = table("copies")
 const reminderLists = new Set() // the paths of those that this page has loaded
@@ -16,6 +17,15 @@ export const findCopy = name => copies.get(name).catch(() => null)
 export function saveCopy(name, content) {
   if (saved++ % COUNT_EVERY === 0) copies.count().then(count => count > COPIES_MAX && copies.clear()).catch(() => {})
   copies.put(name, content).catch(() => {})
+}
+
+const listIn = path => /&list=([\w-]+)/.exec(path)?.[1]
+
+/** Drops the copies of all lists of reminders but these. */
+export function keepListCopies(ids) {
+  const isLost = path => listIn(path) && !ids.includes(listIn(path))
+  reminderLists.forEach(path => isLost(path) && reminderLists.delete(path))
+  copies.names().then(names => copies.remove(names.filter(isLost))).catch(() => {})
 }
 
 /** Makes the views load again as soon as a node responds. */
@@ -50,15 +60,22 @@ const readOrRecall = (path, reading) => new Promise((done, failed) => {
 /** Events change the reminders in their view, but not in the copies. So these are loaded again a little later, until
  * the function that it returns is called. */
 export function renewCopies() {
+  const stale = new Set() // ids of lists, and undefined for the scopes
   let timer = null
   const renew = () => {
     timer = null
-    if (reached.get()) reminderLists.forEach(path => call("GET", path).catch(() => {}))
+    if (reached.get()) reminderLists.forEach(path => stale.has(listIn(path)) && call("GET", path).catch(() => {}))
+    stale.clear()
   }
-  const changed = name => { if (name.startsWith("reminder")) timer ??= setTimeout(renew, RENEW_MS) }
+  const changed = (name, data) => {
+    if (!/^(reminder|list)/.test(name)) return
+    stale.add(undefined).add(data?.list)
+    timer ??= setTimeout(renew, RENEW_MS)
+  }
   const stops = [listen("events", changed), listen("reminders/new", changed), onSent(entry => changed(entry.kind)),
     () => clearTimeout(timer)]
   return () => stops.forEach(stop => stop())
 }
 
-offline.read = (path, reading) => SAVED.test(path) && !/&(q|cursor)=/.test(path) ? readOrRecall(path, reading) : reading
+offline.read = (path, reading) =>
+  (SAVED.test(path) || SAVED_REMINDERS.test(path)) && !/&(q|cursor)=/.test(path) ? readOrRecall(path, reading) : reading

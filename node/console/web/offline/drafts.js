@@ -20,6 +20,15 @@ export function saveDraft(name, text) {
   }
 }
 
+/** Replaces an id in the names and texts of the drafts about reminders. */
+export function renameDrafts(before, after) {
+  for (const key of Object.keys(localStorage).filter(key => key.startsWith(keyOf("reminder.")))) {
+    const name = key.slice(keyOf("").length), text = draftOf(name)
+    saveDraft(name, "")
+    saveDraft(name.replace(before, after), text.replaceAll(before, after))
+  }
+}
+
 function prune() {
   const account = keeper()
   if (account === null) return

@@ -40,8 +40,9 @@ export const onSent = hear => delivered.hear(() => hear(...delivered.get()))
 
 function change(list, ids, writing) {
   writes++
-  writing.then(() => tabs.postMessage({}), () => ids.forEach(id => unsaved.add(id)))
+  const written = writing.then(() => tabs.postMessage({}), () => ids.forEach(id => unsaved.add(id)))
   outbox.set(list)
+  return written
 }
 
 async function reload() {
@@ -77,6 +78,7 @@ export function enqueue(fields, blob) {
   return entry
 }
 
+/** Takes effect immediately. Its promise ends when the browser has stored it, or failed to. */
 export const update = (id, fields) =>
   change(outbox.get().map(one => one.id === id ? { ...one, ...fields } : one), [id], entries.update(id, fields))
 

@@ -5,6 +5,7 @@ import { isoDay, zone } from "../ui/dates.js"
 import { DAY, MONTH, PART, daysAndTimes, without } from "./quick_pieces.js"
 import { repetitions } from "./quick_repeats.js"
 import { DAY_FIELDS, has, merged, schedule, withRoles } from "./quick_schedule.js"
+import { LINKS, findList, titleAndNote } from "./quick_text.js"
 
 const words = (pattern, before = "(?:^|[^\\p{L}\\d])", after = "(?![\\p{L}\\d])") =>
   new RegExp(`${before}(${pattern})${after}`, "iu")
@@ -81,6 +82,7 @@ const SCHEDULES = words(
     "(?:by|before|after|until|avant|apres) (?:christmas|xmas|easter|thanksgiving|halloween|noel|paques)(?= *$)|" +
     `(?:in|en|until|before|early|mid|late|next|fin|debut|mi)[ -]${MONTH}|by (?!jan\\b)${MONTH}`,
 )
+const PARSED_MAX = 4000 // characters: the text is read at each key
 const DAY_RINGS_HOUR = 9 // when a reminder without a time rings (docs/reference/reminders.md)
 
 /** A word, and each word that has one letter less. Two words that differ by one slip of the hand share one of these. */
@@ -103,6 +105,7 @@ const hasMisspeltDay = text =>
 const simplified = text =>
   text
     .replace(QUOTED, all => "¤".repeat(all.length))
+    .replace(LINKS, all => "¤".repeat(all.length))
     .replace(NAMES, all => "¤".repeat(all.length))
     .replace(COUNTS, all => "¤".repeat(all.length))
     .replace(/\s/g, " ")
@@ -214,6 +217,7 @@ function isPartial(found, rest, others) {
 export function understand(typed, now = new Date(), isEager = false) {
   const quoted = typed.match(QUOTED)?.[0] === typed.trim() && typed.trim().slice(1, -1).trim()
   if (quoted) return { title: quoted }
+  if (typed.length > PARSED_MAX) return { title: typed.trim(), unclear: true }
   const text = simplified(typed),
     all = piecesOf(text, now),
     pieces = all.filter((one, i) => counts(one, i, all, text) || (isEager && mayCount(one, text)))
@@ -249,9 +253,27 @@ export function understand(typed, now = new Date(), isEager = false) {
   }
 }
 
+/** As understand(), with the id of the `list` that the text names as "#name". */
+export function understandWithList(typed, lists, now = new Date()) {
+  const tag = findList(typed.replace(QUOTED, all => "¤".repeat(all.length)), lists)
+  const rest = tag && without(typed, [tag], " ")
+  if (!rest?.trim()) return understand(typed, now)
+  const listed = found => ({
+    ...found,
+    ...(found.offer && { offer: listed(found.offer) }),
+    title: found.title.replace(/\s+/g, " "),
+    list: tag.list,
+    spans: [...(found.spans ?? []), tag]
+      .sort((a, b) => a.start - b.start)
+      .filter((span, i, all) => !(span.start < all[i - 1]?.end)),
+  })
+  return listed(understand(rest, now))
+}
+
 /** The body for POST /reminders, from what understand() returns. */
-export const bodyOf = ({ title, due_at, recurrence, time_zone = zone }) => ({
-  title,
+export const bodyOf = ({ title, due_at, recurrence, list, time_zone = zone }) => ({
+  ...titleAndNote(title),
+  ...(list && { list }),
   ...(due_at && { due_at, time_zone }),
   ...(recurrence && { recurrence }),
 })

@@ -2,14 +2,13 @@
  *
  * Its pieces (see quick_pieces.js) have: every ({unit, interval}), days (weekdays), nth (of the month; -1: the last),
  * except (weekdays), count (of occurrences), lasts ({count, unit}). */
-import { WEEKDAYS, isoDay, later, midnight, monthlyOn } from "../ui/dates.js"
+import { WEEKDAYS, isoDay, later, midnight } from "../ui/dates.js"
 import {
   DAY,
   MONTH,
   NUMBER,
   PART,
   find,
-  lastDay,
   longest,
   numberOf,
   partOf,
@@ -17,6 +16,7 @@ import {
   weekdayOf,
   which,
 } from "./quick_pieces.js"
+import { fitsDay, ruleOf } from "./repeat_rule.js"
 
 /* [words, frequency, how many of that] */
 const UNITS = [
@@ -146,13 +146,10 @@ export function repetitions(text, now) {
   return longest(found.some(one => one.every || one.recurs) ? [...found, ...find(ENDS, text, now)] : found)
 }
 
-/** Whether a series has this day. */
-function fits(date, { days, nth, monthday }) {
-  const day = date.getDate(),
-    last = lastDay(date.getFullYear(), date.getMonth())
-  if (days && !days.includes(date.getDay())) return false
-  if (nth) return nth < 0 ? day + 7 > last : Math.ceil(day / 7) === nth
-  return !monthday || day === (monthday < 0 ? last : Math.min(monthday, last))
+/** A pattern() in the terms of repeat_rule.js. */
+function asRepeat({ unit, interval, days, nth, monthday }) {
+  const weekdays = days?.map(day => WEEKDAYS[day]), dates = String(monthday < 0 ? 31 : monthday || "")
+  return { frequency: unit, interval, weekdays, nth, among: weekdays?.join(), dates, isClamped: true }
 }
 
 const ALLOWED = {
@@ -231,26 +228,21 @@ export function series(found, now, onDay) {
   )
     return null
   if (found.time?.hour === 24 && shape.unit !== "DAILY") return null // the night before that day, or after it?
-  const { unit, interval, days, nth, monthday } = shape,
+  const { unit, interval, days, monthday } = shape,
+    repeat = asRepeat(shape),
     hourly = unit === "HOURLY"
-  if ((hourly && (found.isRange || (from && !onDay))) || (found.day && !fits(found.day, shape))) return null
+  if ((hourly && (found.isRange || (from && !onDay))) || (found.day && !fitsDay(repeat, found.day))) return null
   let first = hourly && !onDay ? new Date(now.getTime() + interval * 3600000) : null
   for (let i = 0; !first && i < 70; i++) {
     const day = later(midnight(from ?? now), i),
       due = onDay?.(day) ?? day
-    if (fits(day, shape) && (!onDay || due > now)) first = due
+    if (fitsDay(repeat, day) && (!onDay || due > now)) first = due
     // its time is over today: which day is meant?
     else if (!days && !monthday && ["WEEKLY", "MONTHLY", "YEARLY"].includes(unit)) return null
   }
   const timed = hourly || Boolean(onDay),
     end = first && endOf(found, shape, first, timed)
   if (end === null) return null
-  const on = days
-    ? ";BYDAY=" + days.map(day => (nth ?? "") + WEEKDAYS[day])
-    : unit === "MONTHLY"
-      ? monthlyOn(monthday ?? first.getDate())
-      : unit === "YEARLY" && first.getMonth() === 1 && first.getDate() === 29
-        ? ";BYMONTH=2;BYMONTHDAY=-1"
-        : ""
-  return { first, timed, rule: `FREQ=${unit}${interval > 1 ? ";INTERVAL=" + interval : ""}${on}${end}` }
+  const date = repeat.dates || String(first.getDate()) // one that every month has goes without saying
+  return { first, timed, rule: ruleOf({ ...repeat, dates: date > 28 ? date : "" }, first) + end }
 }

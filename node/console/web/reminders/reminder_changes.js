@@ -1,6 +1,9 @@
 /* Turns the fields of the reminder editor into the body of a PATCH. */
 import { WEEKDAYS, dayFrom, isoDay, isoTime, later, monthlyOn, zone } from "../ui/dates.js"
 import { clockIn, momentIn } from "./quick_zones.js"
+import { daysAfter, firstDayOf, repeatOf, yearlyOn } from "./repeat_rule.js"
+
+const SCHEDULE = ["due_at", "recurrence", "time_zone", "whole_series"], PREVIEW_DAYS = 3
 
 /** A series is edited in its own time zone, where its weekdays count. */
 export const zoneOf = ({ recurrence, time_zone }) => recurrence ? time_zone ?? "UTC" : zone
@@ -12,17 +15,17 @@ export function fieldsOf(reminder, due_at = reminder.due_at) {
   return { day: isoDay(clock), time: isoTime(clock) }
 }
 
-/** The first day from today on that has this time ahead, and is one of the rule's weekdays. */
-function nextDay(time, rule, now) {
-  const weekdays = /BYDAY=([A-Z,]+)(?:;|$)/.exec(rule)?.[1] ?? WEEKDAYS.join()
-  const fits = day => weekdays.includes(WEEKDAYS[day.getDay()]) && (!time || new Date(isoDay(day) + "T" + time) > now)
-  return isoDay(Array.from({ length: 8 }, (_, days) => later(now, days)).find(fits) ?? now)
-}
+/** The first day that has this time ahead. */
+const nextDay = (time, now) => isoDay(later(now, time && new Date(isoDay(now) + "T" + time) <= now ? 1 : 0))
 
 /** A rule that names one day of its week or month follows the series to its new day. */
-function ruleOn(rule, date) {
+export function ruleOn(rule, date) {
   const weekday = WEEKDAYS[date.getDay()], nth = Math.ceil(date.getDate() / 7)
   if (/^FREQ=WEEKLY\b/.test(rule)) return rule.replace(/BYDAY=[A-Z]{2}(?=;|$)/, "BYDAY=" + weekday)
+  if (/^FREQ=YEARLY\b.*$/.test(rule)) {
+    const plain = rule.replace(";BYMONTH=2;BYMONTHDAY=-1", "")
+    return /;BY/.test(plain) ? rule : plain + yearlyOn(date)
+  }
   if (!/^FREQ=MONTHLY\b/.test(rule) || rule.includes("\n")) return rule
   if (rule.includes("BYDAY")) {
     const isLast = later(date, 7).getMonth() !== date.getMonth()
@@ -42,6 +45,9 @@ function detailsOf(reminder, fields) {
   for (const name of ["public", "status"]) {
     if (name in fields && fields[name] !== reminder[name]) body[name] = fields[name]
   }
+  for (const [name, value] of [["list", fields.list], ["alert_before_ms", Number(fields.alert_before_ms)]]) {
+    if (name in fields && (value || null) !== (reminder[name] ?? null)) body[name] = value || null
+  }
   return body
 }
 
@@ -52,7 +58,7 @@ export function changesOf(reminder, fields, now = new Date()) {
   const { time, recurrence, isCustom, time_zone = zoneOf(reminder) } = fields
   const before = fieldsOf(reminder), rule = reminder.recurrence ?? "", body = detailsOf(reminder, fields)
   const needsDay = (time && time !== before.time) || (recurrence && recurrence !== rule)
-  const day = fields.day || needsDay && nextDay(time, recurrence, clockIn(time_zone, now))
+  const day = fields.day || needsDay && nextDay(time, clockIn(time_zone, now))
   if (!day) return { all: before.day ? { ...body, due_at: null, time_zone: null, recurrence: null } : body }
   const isAsBefore = (day, time) => day === before.day && time === before.time && time_zone === zoneOf(reminder)
   const dueAt = (day, time) => isAsBefore(day, time) ? reminder.due_at // with its seconds
@@ -64,13 +70,45 @@ export function changesOf(reminder, fields, now = new Date()) {
 
   // What was not touched stays as the series has it, wherever the open occurrence was moved.
   const usual = fieldsOf(reminder, reminder.occurrence_at), firstDay = day === before.day ? usual.day : day
-  const start = dueAt(firstDay, time === before.time ? usual.time : time)
-  const next = isCustom || recurrence === rule && day === before.day ? recurrence
-    : ruleOn(recurrence, dayFrom(firstDay))
+  const keepsDays = recurrence === rule && day === before.day
+  const next = isCustom || keepsDays ? recurrence : ruleOn(recurrence, dayFrom(firstDay))
+  const startDay = keepsDays ? firstDay : isoDay(firstDayOf(next, dayFrom(firstDay), time_zone))
+  const startTime = time === before.time ? usual.time : time, start = dueAt(startDay, startTime)
+  const staysMoved = dueAt(firstDay, startTime) !== due_at && startDay === firstDay
   const all = { ...body, ...zoned, due_at: start, ...rule && { whole_series: true },
     ...next !== rule && { recurrence: next } }
-  const changes = { all, ...start !== due_at && { afterAll: { due_at } } }
+  const changes = { all, ...staysMoved && { afterAll: { due_at } } }
   if (recurrence !== rule || zoned) return changes
   // A series has times or days, never both.
   return { ...changes, asks: true, one: !time === !before.time ? { ...body, due_at } : undefined }
+}
+
+/** The names of the members of a body that all occurrences share. */
+export const sharedMembersOf = body => Object.keys(body).filter(name => ![...SCHEDULE, "status"].includes(name))
+
+const countOf = rule => Number(/COUNT=(\d+)/i.exec(rule)?.[1] ?? 0)
+
+/** How many occurrences follow, if the body makes a series with a count begin again. Otherwise 0. */
+export const restartedCount = (reminder, body) =>
+  body.whole_series && countOf(reminder.recurrence) ? countOf(body.recurrence ?? reminder.recurrence) : 0
+
+/** The next three days of a series after these changesOf(), or fewer if it ends. null if only the server can tell. */
+export function previewOf(reminder, { all, afterAll }, now = new Date()) {
+  const series = { ...reminder, ...all.due_at && { occurrence_at: undefined }, ...all }, timeZone = zoneOf(series)
+  if (!series.recurrence || !all.due_at && countOf(series.recurrence)) return null // how many are left is unknown
+  const [start, open] = [series.occurrence_at, afterAll?.due_at].map(at => dayFrom(fieldsOf(series, at).day))
+  const clock = clockIn(timeZone, now), passed = later(dayFrom(nextDay(fieldsOf(series).time, clock)), -1)
+  const after = Math.max(open, passed)
+  const following = daysAfter(repeatOf(series.recurrence, start, timeZone), start, after, PREVIEW_DAYS - 1)
+  return following && [open, ...following]
+}
+
+/** The bodies that take back an edit, in order. null if none can: the server alone knew the rest of a count. */
+export function inverseOf(reminder, body) {
+  const before = names => Object.fromEntries(names.map(name => [name, reminder[name] ?? null]))
+  const names = Object.keys(body).filter(name => name !== "whole_series"), { due_at, occurrence_at } = reminder
+  if (!reminder.recurrence || !body.whole_series && !("recurrence" in body)) return [before(names)]
+  if (countOf(reminder.recurrence)) return null
+  const series = { ...before(names), due_at: (occurrence_at ?? due_at).slice(0, due_at.length), whole_series: true }
+  return occurrence_at ? [series, { due_at }] : [series]
 }

@@ -1,94 +1,180 @@
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js"
 import { Problem } from "../net/api.js"
-import { dayFrom, repeatInWords, zone } from "../ui/dates.js"
+import { dayFrom, dueInWords, dueOf, repeatInWords, zone } from "../ui/dates.js"
 import { openDialog } from "../ui/dialog.js"
+import { draftOf, saveDraft } from "../offline/drafts.js"
+import { listOf, usableLists } from "./lists.js"
+import { onSent } from "../offline/outbox.js"
 import { Field, useSubmit } from "../ui/parts.js"
-import { changesOf, fieldsOf, zoneOf } from "./reminder_changes.js"
-import { changeReminder, outcomeOf } from "./reminder_writes.js"
+import { attempt, offerUndo, restoreSnooze, unsnooze } from "./reminder_actions.js"
+import { changesOf, fieldsOf, inverseOf, previewOf, restartedCount, ruleOn, sharedMembersOf, zoneOf } from "./reminder_changes.js"
+import { alertInWords, labelOf } from "./reminder_text.js"
+import { EDIT_DRAFT, changeReminder, outcomeOf, storedId } from "./reminder_writes.js"
 import { RepeatForm } from "./repeat_form.js"
 import { repeatOf, ruleOf } from "./repeat_rule.js"
 import { showOutbox } from "../offline/unsent.js"
-import { explain, explainField, say } from "../words.js"
+import { explain, explainField, list, locale, say } from "../words.js"
 import "./reminder_words.js"
 
 const RULES = ["FREQ=DAILY", "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR", "FREQ=WEEKLY", "FREQ=WEEKLY;INTERVAL=2", "FREQ=MONTHLY", "FREQ=YEARLY"]
+const ALERTS_MS = [5, 15, 30, 60, 120, 1440, 2880, 10080].map(minutes => minutes * 60000)
+const previewDay = new Intl.DateTimeFormat(locale, { weekday: "short", day: "numeric", month: "short", year: "numeric" })
 
 /** Calls chosen() when the dialog closes, with the body to send, or without if the user cancels. */
-function WhichOccurrences({ one, all, count, chosen, close }) {
-  const choice = useRef()
+function WhichOccurrences({ one, all, asks, count, chosen, close }) {
+  const choice = useRef(), shared = sharedMembersOf(one ?? {})
   useLayoutEffect(() => () => chosen(choice.current), [])
   const button = (name, body, text) => html`<button type="button" name=${name}
     onClick=${() => { choice.current = body; close() }}>${text}</button>`
-  return html`<p>${say(one ? "whichOccurrences" : "onlyWholeSeries")}</p>
-    ${count > 1 && html`<p class="hint">${say("countRestarts", { n: count })}</p>`}
-    <p class="buttons">${one && button("one", one, say("thisOccurrence"))}${button("all", all, say("allOccurrences"))}
+  return html`<p>${say(one ? "whichOccurrences" : asks ? "onlyWholeSeries" : "countBeginsAgain", { n: count })}</p>
+    ${shared.length > 0 && html`<p><strong>${say("sharedByAll", { names: list(shared.map(labelOf)) })}</strong></p>`}
+    ${asks && count > 1 && html`<p class="hint">${say("countRestarts", { n: count })}</p>`}
+    <p class="buttons">${one && button("one", one, say("thisOccurrence"))}${button("all", all, say(asks ? "allOccurrences" : "save"))}
       <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p>`
+}
+
+/** The owner of a list, unless that is the user. */
+const otherOwnerOf = id => listOf(id)?.role === "member" ? listOf(id).owner : null
+
+/** Puts edits into the outbox, each after the one before it. Returns the entries, and the reminder as they will leave it. */
+function write(reminder, bodies) {
+  const entries = []
+  const add = (body, more) => {
+    const { whole_series, ...expected } = body
+    if (Object.keys(body).length === 0) return
+    entries.push(changeReminder(reminder, "PATCH", "", body, expected, { ...entries.length > 0 && { amends: entries[0].id }, ...more }))
+    reminder = { ...reminder, ...expected }
+  }
+  const [{ list: target = reminder.list, assignee = reminder.assignee, ...rest }, ...others] = bodies
+  const movesByCopy = otherOwnerOf(target) !== otherOwnerOf(reminder.list)
+  for (const body of movesByCopy ? [rest, ...others] : bodies) add(body)
+  if (movesByCopy) add({ list: target, assignee }, { movesByCopy })
+  return [entries, reminder]
 }
 
 /** Returns false if the user cancels. */
 async function save(reminder, fields) {
-  const { one, all, afterAll, asks } = changesOf(reminder, fields), count = /COUNT=(\d+)/.exec(reminder.recurrence)?.[1]
-  const body = asks ? await new Promise(chosen => openDialog(say("changeSeries"), WhichOccurrences, { one, all, count, chosen })) : all
+  const { one, all, afterAll, asks } = changesOf(reminder, fields), count = restartedCount(reminder, all)
+  const body = asks || count > 1 ? await new Promise(chosen => openDialog(say("changeSeries"), WhichOccurrences, { one, all, asks, count, chosen })) : all
   if (!body || Object.keys(body).length === 0) return Boolean(body)
-  const { whole_series, ...expected } = body, entry = changeReminder(reminder, "PATCH", "", body, expected)
-  if (whole_series && afterAll) changeReminder({ ...reminder, ...expected }, "PATCH", "", afterAll, afterAll, { amends: entry.id })
-  if (await outcomeOf(entry)) showOutbox()
+  const [entries, expected] = write(reminder, body.whole_series && afterAll ? [body, afterAll] : [body]), last = entries.at(-1)
+  let stored
+  const stop = onSent(({ id }, response) => { if (id === last.id) stored = response }), inverse = inverseOf(reminder, body)
+  try {
+    for (const entry of entries) {
+      if (!await outcomeOf(entry)) continue
+      showOutbox()
+      return true
+    }
+  } finally {
+    stop()
+  }
+  const undo = now => {
+    const [, restored] = write(now, inverse)
+    if (reminder.snoozed_until && "due_at" in body) restoreSnooze(restored, reminder)
+  }
+  if (inverse) offerUndo(stored ?? expected, { id: last.id }, say("saved"), undo)
   return true
 }
 
-function ZoneField({ own, error }) {
-  const names = [...new Set([own, zone, "UTC", ...Intl.supportedValuesOf("timeZone")])]
-  return html`<${Field} as="select" name="time_zone" label=${say("seriesZone")} error=${error}>
-    ${names.map(name => html`<option value=${name}>${name}</option>`)}<//>`
+function Preview({ reminder, fields }) {
+  if (fields.day.length > 10 || fields.day && fields.day < "1900") return null // the year is being typed
+  const changes = changesOf(reminder, fields), days = previewOf(reminder, changes)
+  return html`<p class="hint next-dates" aria-live="polite">${changes.all.recurrence === null ? "" : !days ? say("noPreview")
+    : say(days.length < 3 ? "lastDates" : "nextDates", { dates: days.map(day => previewDay.format(day)).join(" · ") })}</p>`
 }
 
-export function View({ reminder, close }) {
-  const form = useRef(), { day, time } = fieldsOf(reminder)
-  const [rule, setRule] = useState(reminder.recurrence ?? ""), [custom, setCustom] = useState(null)
-  const [busy, problem, submit] = useSubmit(async (fields, { elements }) => {
+/** options: [[value, text], …] */
+const Select = ({ options, chosen, ...field }) => html`<${Field} as="select" ...${field}>
+  ${options.map(([value, text]) => html`<option key=${value} value=${value} defaultSelected=${String(value) === chosen}>${text}</option>`)}<//>`
+
+let zones
+const zonesWith = own => [...new Set([own, zone, "UTC", ...zones ??= Intl.supportedValuesOf("timeZone")])].map(name => [name, name])
+
+/** The editor's state for a reminder that has no draft. */
+const stateOf = reminder => ({ rule: reminder.recurrence ?? "", custom: null, fields: {
+  ...fieldsOf(reminder), title: reminder.title, content: reminder.content, assignee: reminder.assignee ?? "", public: reminder.public,
+  status: reminder.status, time_zone: zoneOf(reminder), list: reminder.list ?? "", alert_before_ms: String(reminder.alert_before_ms ?? "") } })
+
+/** A draft keeps the reminder as its author saw it, so that a later Save finds what has changed since. */
+export function View({ reminder: opened, close: leave }) {
+  const form = useRef(), draft = () => EDIT_DRAFT + storedId(opened.id), [isUnsnoozed, setUnsnoozed] = useState(false)
+  const reminder = { ...opened, list: storedId(opened.list), ...isUnsnoozed && { snoozed_until: null } }, { day } = fieldsOf(reminder)
+  const [first] = useState(() => JSON.parse(draftOf(draft()) || null) ?? stateOf(reminder)), initial = first.fields
+  const [fields, setFields] = useState(initial), [rule, setRule] = useState(first.rule), [custom, setCustom] = useState(first.custom)
+  const read = () => ({ ...fields, time_zone: zoneOf(reminder), ...Object.fromEntries(new FormData(form.current)), public: form.current.elements.public.checked })
+  const withRule = typed => ({ ...typed, recurrence: rule, isCustom: Boolean(custom) })
+  useLayoutEffect(() => {
+    const clean = stateOf(reminder), isDirty = rule !== clean.rule || Object.keys(clean.fields).some(name => fields[name] !== clean.fields[name])
+    saveDraft(draft(), isDirty && JSON.stringify({ reminder: { ...reminder, id: storedId(reminder.id) }, fields, rule, custom }))
+  }, [fields, rule, custom])
+  const close = () => {
+    saveDraft(draft(), "")
+    leave()
+  }
+  const [busy, problem, submit] = useSubmit(async (_, { elements }) => {
     if (elements.day.validity.badInput || elements.time.validity.badInput) throw new Problem({ detail: say("incompleteDate") })
     if (custom && !form.current.reportValidity()) return
-    if (await save(reminder, { ...fields, public: "public" in fields, recurrence: rule, isCustom: Boolean(custom) })) close()
+    if (await save(reminder, withRule(read()))) close()
   })
+  const firstDay = fields.day === day ? fieldsOf(reminder, reminder.occurrence_at).day : fields.day, start = firstDay ? dayFrom(firstDay) : new Date()
   const customize = repeat => {
     setCustom(repeat)
-    setRule(ruleOf(repeat))
+    setRule(ruleOf(repeat, start))
   }
   const chooseRule = ({ target: { value } }) => {
     if (value !== "custom") {
       setCustom(null)
       return setRule(value)
     }
-    const typed = form.current.elements.day.value, start = typed === day ? fieldsOf(reminder, reminder.occurrence_at).day : typed
-    const repeat = repeatOf(rule, start ? dayFrom(start) : new Date(), zoneOf(reminder))
-    return rule ? setCustom(repeat) : customize(repeat) // opening the form changes no rule
+    // Opening the form changes no rule: it shows the one that Save would have stored.
+    const shown = rule === reminder.recurrence && fields.day === day ? rule : ruleOn(rule, start), repeat = repeatOf(shown, start, zoneOf(reminder))
+    setCustom(repeat)
+    setRule(shown || ruleOf(repeat, start))
   }
+  const cancelSnooze = attempt(() => {
+    unsnooze(reminder)
+    setUnsnoozed(true)
+  })
+  const select = (name, options, more) =>
+    html`<${Select} name=${name} label=${labelOf(name)} options=${options} chosen=${storedId(fields[name])} error=${explainField(problem, name)} ...${more} />`
+  const alerts = [...new Set([...ALERTS_MS, reminder.alert_before_ms].filter(Boolean))].sort((a, b) => a - b)
+  const lists = usableLists(), shared = listOf(fields.list), hasMembers = shared?.members?.length > 0
+  const movesByCopy = otherOwnerOf(fields.list) !== otherOwnerOf(reminder.list)
   const rules = reminder.recurrence && !RULES.includes(reminder.recurrence) ? [reminder.recurrence, ...RULES] : RULES
-  useEffect(() => form.current.elements.title.focus(), [])
+  useEffect(() => { if (!first.reminder) form.current.elements.title.focus() }, []) // a draft opens by itself
   const key = event => event.key === "Escape" && close()
-  return html`<form ref=${form} onSubmit=${submit} onKeyDown=${key} novalidate>
-    <${Field} name="title" label=${say("what")} defaultValue=${reminder.title} maxlength="200" error=${explainField(problem, "title")} />
+  return html`<form ref=${form} onSubmit=${submit} onInput=${() => setFields(read())} onKeyDown=${key} novalidate>
+    <${Field} name="title" label=${say("what")} defaultValue=${initial.title} error=${explainField(problem, "title")} />
     <div class="row">
-      <${Field} name="day" type="date" label=${say("day")} defaultValue=${day} error=${explainField(problem, "due_at")} />
-      <${Field} name="time" type="time" label=${say("time")} defaultValue=${time} />
-      <${Field} as="select" name="recurrence" value=${custom ? "custom" : rule} onChange=${chooseRule}
+      <${Field} name="day" type="date" label=${say("day")} defaultValue=${initial.day} error=${explainField(problem, "due_at")} />
+      <${Field} name="time" type="time" label=${say("time")} defaultValue=${initial.time} />
+      <${Field} as="select" name="recurrence" value=${custom ? "custom" : rule} onInput=${chooseRule}
         label=${say("repeat")} error=${explainField(problem, "recurrence")}>
         <option value="">${say("never")}</option>
         ${rules.map(rule => html`<option value=${rule}>${repeatInWords(rule)}</option>`)}
         <option value="custom">${say("repeatCustom")}</option>
       <//>
     </div>
+    ${reminder.snoozed_until && html`<p class="offer">${say("snoozedUntil", { when: dueInWords(dueOf(reminder)) })}
+      <button type="button" class="second" onClick=${cancelSnooze}>${say("cancelSnooze")}</button></p>`}
     ${custom && html`<${RepeatForm} repeat=${custom} setRepeat=${customize} />`}
-    ${(rule || reminder.recurrence) && html`<${ZoneField} own=${zoneOf(reminder)} error=${explainField(problem, "time_zone")} />`}
+    ${rule && html`<${Preview} reminder=${reminder} fields=${withRule(fields)} />`}
+    ${(rule || reminder.recurrence) && select("time_zone", zonesWith(zoneOf(reminder)))}
     <div class="row">
-      <${Field} name="assignee" label=${say("assignTo")} placeholder=${say("username")} defaultValue=${reminder.assignee} autocomplete="off" autocapitalize="none"
-        error=${explainField(problem, "assignee")} />
-      ${!reminder.completed && html`<${Field} as="select" name="status" label=${say("reminderStatus")}>
-        ${["todo", "doing"].map(one => html`<option value=${one} defaultSelected=${one === reminder.status}>${say("reminderStatus_" + one)}</option>`)}
-      <//>`}
+      ${lists.length > 0 && select("list", [[listOf(reminder.list) ? "" : reminder.list ?? "", say("noList")], ...lists.map(one => [one.id, one.name])],
+        { hint: movesByCopy ? say("movesByCopy") : null })}
+      ${(fields.day || fields.time || rule) && select("alert_before_ms", [["", say("noAlert")], ...alerts.map(ms => [ms, alertInWords(ms)])])}
     </div>
-    <${Field} as="textarea" name="content" label=${say("note")} rows="3" dir="auto" defaultValue=${reminder.content} />
-    <label class="choice"><input type="checkbox" name="public" defaultChecked=${reminder.public} /> ${say("publicReminder")}</label>
+    <div class="row">
+      <${Field} name="assignee" label=${say("assignTo")} placeholder=${say("username")} defaultValue=${initial.assignee} autocomplete="off" autocapitalize="none"
+        list=${"members-" + reminder.id} error=${explainField(problem, "assignee")} />
+      <datalist id=${"members-" + reminder.id}>${hasMembers && [shared.owner, ...shared.members.filter(one => one.status === "member").map(one => one.username)]
+        .map(name => html`<option value=${name} />`)}</datalist>
+      ${!reminder.completed && select("status", ["todo", "doing"].map(one => [one, say("reminderStatus_" + one)]))}
+    </div>
+    <${Field} as="textarea" name="content" label=${say("note")} rows="3" dir="auto" defaultValue=${initial.content} error=${explainField(problem, "content")} />
+    <label class="choice"><input type="checkbox" name="public" defaultChecked=${initial.public} disabled=${movesByCopy || Boolean(otherOwnerOf(reminder.list))} /> ${say("publicReminder")}</label>
     ${problem && !problem.errors && html`<p class="error" role="alert">${explain(problem)}</p>`}
     <p class="buttons"><button disabled=${busy}>${say("save")}</button>
       <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p>

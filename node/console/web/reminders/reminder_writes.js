@@ -1,19 +1,27 @@
 /* Changes of reminders. They go through the outbox, in one lane, so they outlast a reload and keep their order. */
-import { call, random, reached } from "../net/api.js"
+import { Problem, call, random, reached, user } from "../net/api.js"
 import { checkSeen, isSame, isTooNew, membersOf, readAndWrite } from "../offline/conflicts.js"
+import { renameDrafts } from "../offline/drafts.js"
 import { discard, enqueue, entryOf, kinds, onSent, outbox, request, update } from "../offline/outbox.js"
-import { tell } from "../ui/parts.js"
+import { complain, tell } from "../ui/parts.js"
+import { labelOf } from "./reminder_text.js"
 import { route } from "../ui/route.js"
 import { store } from "../ui/store.js"
-import { say } from "../words.js"
+import { list, say } from "../words.js"
 
 const SKEW_MS = 60000
+/** With a reminder's id, the name of its editor's draft: the JSON of {reminder, fields, rule, custom}. */
+export const EDIT_DRAFT = "reminder.edit."
 
-/** The ids of stored reminders, by the id of the entry that created them, which stood in for it. */
+/** The ids of stored reminders and lists, by the id of the entry that created them, which stood in for it. */
 const storedIds = new Map()
-const storedId = id => storedIds.get(id) ?? id
+export const storedId = id => storedIds.get(id) ?? id
 const pathOf = id => "/reminders/" + storedId(id)
-onSent(({ id, kind, reminder }, one) => kind === "reminder" && !reminder && storedIds.set(id, one.id))
+onSent(({ id, path }, one) => {
+  if (path !== "/reminders" && path !== "/lists") return
+  storedIds.set(id, one.id)
+  renameDrafts(id, one.id)
+})
 
 /** The same before and after the reminder is stored. */
 export const keyOf = ({ id }) => [...storedIds].find(([, stored]) => stored === id)?.[0] ?? id
@@ -43,7 +51,7 @@ function sendAsEntered(entry, options) {
 /** Whether the occurrence, the snooze or the ringing that the entry is about is over. Then it does nothing. */
 const isObsolete = ({ occurrence, seen, expected }, found) => occurrence && (found.completed ||
   ![found.due_at, found.occurrence_at].map(Date.parse).includes(occurrence) || found.fired_at > expected.fired_at ||
-  expected.snoozed_until && found.snoozed_until && found.snoozed_until !== seen.snoozed_until)
+  "snoozed_until" in expected && found.snoozed_until && found.snoozed_until !== seen.snoozed_until)
 
 /** Later entries have seen what this one was expected to do. Tells them what the server has made of it. */
 function rebase(entry, stored) {
@@ -56,13 +64,31 @@ function rebase(entry, stored) {
   return stored
 }
 
+/** The members of an edit that the stored reminder lacks. The server may spell a rule or a username differently. */
+export function droppedOf(body, stored) {
+  const essence = (name, value) => !value ? null : name === "due_at" ? Date.parse(value)
+    : ["recurrence", "assignee", "time_zone"].includes(name) || String(value).trim()
+  return "completed" in body ? [] : Object.keys(body)
+    .filter(name => name !== "whole_series" && essence(name, body[name]) !== essence(name, stored[name]))
+}
+
+/** A step needs no condition. A tick or a deletion does nothing if its step or its occurrence is gone. */
+const sendStep = (entry, options) => request.send(entry, options)
+  .catch(problem => !entry.step.text && [404, 409].includes(problem.status) ? null : Promise.reject(problem))
+
 async function send(entry, options) {
+  if (entry.step) return sendStep(entry, options)
+  if (entry.movesByCopy) return rebase(entry, await (await import("./list_move.js")).sendMove(entry, options))
   if (!entry.reminder) return rebase(entry, await sendAsEntered(entry, options))
   return readAndWrite(pathOf(entry.reminder), options, async (found, headers) => {
     if (isObsolete(entry, found)) return found
+    if (entry.path.endsWith("/decline") && !found.assignee) return null // a closing page has sent it
     if (!entry.occurrence) checkSeen(entry, found)
     const path = entry.path.replace(entry.reminder, found.id)
-    return rebase(entry, await sendAsEntered({ ...entry, path, headers }, options))
+    const stored = rebase(entry, await sendAsEntered({ ...entry, path, headers }, options))
+    const dropped = entry.method === "PATCH" ? droppedOf(entry.body, stored) : []
+    if (dropped.length > 0) throw new Problem({ detail: say("storedOtherwise", { names: list(dropped.map(labelOf)) }) })
+    return stored
   })
 }
 
@@ -76,21 +102,42 @@ kinds.reminder = {
   }),
 }
 
-const write = (label, fields) => enqueue({ kind: "reminder", lane: "reminders", label, ...fields })
+/** Later entries name a new list by the id of the entry that creates it, until it has its own. */
+kinds.list = {
+  ...request,
+  async send(entry, options) {
+    const stored = await request.send(entry, options).catch(problem => {
+      if (problem.status === 404 && entry.method === "DELETE") return null
+      throw problem.code === "upgrading" ? Object.assign(problem, { retryable: false }) : problem
+    })
+    for (const one of outbox.get().filter(one => !entry.list && one.id !== entry.id)) {
+      const text = JSON.stringify(one)
+      if (text.includes(entry.id)) update(one.id, JSON.parse(text.replaceAll(entry.id, stored.id)))
+    }
+    return stored
+  },
+}
 
-export const createReminder = (body, typed = body.title) => write(typed, { path: "/reminders", body })
+const withStoredList = fields => fields?.list ? { ...fields, list: storedId(fields.list) } : fields
+
+const entryFor = (label, fields) => ({ kind: "reminder", lane: "reminders", label, ...fields,
+  body: withStoredList(fields.body), seen: withStoredList(fields.seen) })
+
+export const createReminder = (body, typed = body.title) => enqueue(entryFor(typed, { path: "/reminders", body }))
 
 const essentialsOf = reminder => ["title", "content", reminder.recurrence ? "recurrence" : "due_at"]
 
-/** `expected` has the members that the list shows while the request waits. An edit depends on the members that it
- * changes; finishing and deleting depend on the texts and the time. */
-export function changeReminder(reminder, method, action, body, expected = body, more) {
+/** An entry for the outbox. `expected` has the members that the list shows while it waits. An edit depends on the
+ * members that it changes; finishing and deleting depend on the texts and the time. */
+export function changeOf(reminder, method, action, body, expected = body, more) {
   const names = !expected.isGone && !expected.completed ? Object.keys(expected) : essentialsOf(reminder)
-  return write([body?.title ?? reminder.title, body?.content].filter(Boolean).join("\n"), {
+  return entryFor([body?.title ?? reminder.title, body?.content].filter(Boolean).join("\n"), {
     method, path: pathOf(reminder.id) + action, body, expected, seen: membersOf(reminder, names),
     reminder: storedId(reminder.id), amends: reminder.isNew && reminder.id, ...more,
   })
 }
+
+export const changeReminder = (...change) => enqueue(changeOf(...change))
 
 const ofOccurrence = ({ due_at }) => ({ occurrence: Date.parse(due_at) })
 
@@ -100,8 +147,11 @@ export const finishReminder = reminder => changeReminder(reminder, "PATCH", "", 
 export const snoozeReminder = (reminder, body) => changeReminder(reminder, "POST", "/snooze", body,
   { snoozed_until: body.until ?? new Date(Date.now() + body.for_ms).toISOString() }, ofOccurrence(reminder))
 
+export const cancelSnooze = reminder =>
+  changeReminder(reminder, "DELETE", "/snooze", undefined, { snoozed_until: null }, ofOccurrence(reminder))
+
 /** One that rings offline (ring_offline.js) has fired at the server by now. */
-export const dismissReminder = reminder => changeReminder(reminder, "POST", "/dismiss", undefined,
+export const dismissalOf = reminder => changeOf(reminder, "POST", "/dismiss", undefined,
   { fired_at: reminder.ringsAt ? new Date().toISOString() : reminder.fired_at }, ofOccurrence(reminder))
 
 /** reminder: as finishing has left it, if that is known. */
@@ -125,48 +175,66 @@ export const outcomeOf = ({ id }) => new Promise((done, failed) => {
   look()
 })
 
-const deleting = store(null)
-route.hear(() => deleting.get() && tell(say("deleted"))) // ends the offer, before the user can sign out
-/** Nothing is sent while Undo is offered, so Undo loses nothing. A closing page sends it by itself, if it has
- * the tag of what the user saw. Otherwise the outbox does at the next visit. */
-export function deleteReminder(reminder) {
+/** The entry that waits while Undo is offered. Views show it as done. */
+export const postponed = store(null)
+let notice = ""
+route.hear(() => postponed.get() && tell(notice)) // ends the offer, before the user can sign out
+
+/** For what the server cannot take back: nothing is sent while Undo is offered. A closing page sends the request by
+ * itself, if it has the tag of what the user saw. Otherwise the outbox does at the next visit.
+ * makeEntry() is called again at the end, because a new reminder may have got its id by then. */
+export function postpone(text, makeEntry) {
+  const entry = makeEntry()
   let condition
-  if (!reminder.isNew && reached.get()) {
-    readAndWrite(pathOf(reminder.id), {}, async (found, headers) => {
-      checkSeen({ seen: membersOf(reminder, essentialsOf(reminder)) }, found)
+  if (!entry.amends && reached.get()) {
+    readAndWrite(pathOf(entry.reminder), {}, async (found, headers) => {
+      checkSeen(entry, found)
       condition = headers
     }).catch(() => {})
   }
-  tell(say("deleted"), () => deleting.set(null), isClosing => {
-    deleting.set(null)
+  tell(text, () => postponed.set(null), isClosing => {
     if (isClosing && condition && reached.get()) {
-      call("DELETE", pathOf(reminder.id), undefined, condition, { keepalive: true }).catch(() => {})
+      call(entry.method, entry.path, undefined, condition, { keepalive: true }).catch(() => {})
     }
-    changeReminder(reminder, "DELETE", "", undefined, { isGone: true })
+    try {
+      if (user.get()) enqueue(makeEntry())
+    } catch (problem) {
+      setTimeout(complain, 0, problem) // after the notice that has ended this one
+    }
+    postponed.set(null)
   })
-  deleting.set(reminder.id)
+  notice = text
+  postponed.set(entry)
+}
+
+function withStep(steps, step) {
+  if (!steps.some(one => one.id === step.id)) return step.text ? [...steps, step] : steps
+  return steps.map(one => one.id === step.id ? { ...one, ...step } : one).filter(one => !one.isGone)
 }
 
 /** The reminders as they will be once the outbox is empty. Those that have no id of the server yet are `isNew`. */
 export function withUnsent(reminders) {
   const all = new Map(reminders)
-  for (const { id, kind, problem, reminder, body, expected, created_at, tried_at } of outbox.get()) {
+  for (const entry of outbox.get().concat(postponed.get() ?? [])) {
+    const { id, kind, problem, body, expected, step, created_at, tried_at } = entry, reminder = storedId(entry.reminder)
     if (kind !== "reminder" || problem) continue
-    const isIt = one => !one.isNew && one.title === body.title && Date.parse(one.created_at) > tried_at - SKEW_MS
-    const moved = body?.due_at !== undefined && { snoozed_until: null, updated_at: created_at }
-    if (all.has(reminder)) all.set(reminder, { ...all.get(reminder), ...moved, ...expected, isUnsent: true })
+    const isIt = one => !one.isNew && one.title === body.title && isSame(one.list, body.list) &&
+      Date.parse(one.created_at) > tried_at - SKEW_MS
+    const effects = step ? { steps: withStep(all.get(reminder)?.steps ?? [], step) }
+      : body?.due_at !== undefined && { snoozed_until: null, updated_at: created_at }
+    if (all.has(reminder)) all.set(reminder, { ...all.get(reminder), ...effects, ...expected, isUnsent: true })
     else if (!reminder) {
       // Its event may come before the response.
       all.delete(reached.get() && [...all.values()].findLast(isIt)?.id)
-      all.set(id, { content: "", completed: false, status: "todo", public: false, created_at, ...moved, ...body, id,
+      all.set(id, { content: "", completed: false, status: "todo", public: false, created_at, ...effects, ...body, id,
         isNew: true, isUnsent: true })
     }
   }
-  return [...all.values()].filter(one => !one.isGone && one.id !== storedId(deleting.get()))
+  return [...all.values()].filter(one => !one.isGone)
 }
 
 export function useWithUnsent(reminders) {
-  deleting.use()
+  postponed.use()
   outbox.use()
   return withUnsent(reminders)
 }

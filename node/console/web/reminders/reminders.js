@@ -1,138 +1,106 @@
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js"
-import { call, reached, user } from "../net/api.js"
-import { dueInWords, dueOf, isOverdue, later, midnight, timeInWords, zone } from "../ui/dates.js"
+import { reached, user } from "../net/api.js"
+import { dueInWords, dueOf, isOverdue, isoDay, later, midnight, timeInWords, zone } from "../ui/dates.js"
+import { draftOf, draftsLike } from "../offline/drafts.js"
 import { Icon } from "../ui/icons.js"
 import { later as onDemand } from "../ui/later.js"
-import { listen } from "../net/live.js"
-import { onSent } from "../offline/outbox.js"
-import { Empty, Menu, Waiting, complain, tell } from "../ui/parts.js"
+import { ListLinks, ListMenu, ListsButton, VIEWS } from "./list_links.js"
+import { allSources, listOf, storedLists, useLists } from "./lists.js"
+import { Empty, Menu, Waiting, complain } from "../ui/parts.js"
 import { QuickEntry, When } from "./quick_entry.js"
+import { attempt, decline, finish, remove, reopen, snooze, unsnooze } from "./reminder_actions.js"
+import { followReminders, owned } from "./reminder_pages.js"
 import { Links, contains, isOnlyMessageLink, marked } from "./reminder_text.js"
-import { changeReminder, deleteReminder, finishReminder, keyOf, snoozeReminder, undoFinish, useWithUnsent } from "./reminder_writes.js"
+import { EDIT_DRAFT, keyOf, storedId, useWithUnsent } from "./reminder_writes.js"
 import { Offer } from "../notifications/ring.js"
+import { to } from "../ui/route.js"
 import { store } from "../ui/store.js"
 import { say } from "../words.js"
 
-const Editor = onDemand(() => import("./reminder_editor.js"))
+const Editor = onDemand(() => import("./reminder_editor.js")), Steps = onDemand(() => import("./steps.js"))
+const Public = onDemand(() => import("./public_reminders.js"))
 const SNOOZES = [
   ["in10Minutes", now => new Date(now.getTime() + 600000)],
   ["in1Hour", now => new Date(now.getTime() + 3600000)],
   ["tomorrowMorning", now => new Date(midnight(later(now, 1)).setHours(9))],
   ["inAWeek", now => later(now, 7)],
 ]
-const SEARCH_PAUSE_MS = 250
-const GONE = ["reminder.deleted", "reminder.unassigned"]
+const SEARCH_PAUSE_MS = 250, TICKED_MS = 700
 const byDue = (a, b) => (dueOf(a)?.at ?? Infinity) - (dueOf(b)?.at ?? Infinity) || (a.created_at < b.created_at ? 1 : -1)
+const byCompletion = (a, b) => Boolean(b.isUnsent) - Boolean(a.isUnsent) || (b.completed_at ?? "").localeCompare(a.completed_at ?? "")
 
-/** The ids of reminders that the user has created: created_by is the username of that time. */
-const created = new Set()
 /** Whether someone else has assigned it. Then the user can only finish, snooze and decline it. */
-const isAssigned = one => Boolean(one.assignee) && !one.isNew && one.created_by !== user.get().username && !created.has(one.id)
+const isAssigned = one => Boolean(one.assignee) && !one.isNew && one.created_by !== user.get().username && !owned.has(one.id) && !listOf(one.list)
 
 /** The reminders whose editors are open, as they were then. A change must not move the row: that would close the editor. */
 const edited = store([])
 
-/** A new map of these entries, after the changes. */
-function changed(entries, changes) {
-  const map = new Map(entries)
-  changes.forEach(how => how(map))
-  return map
+/** Those that were just ticked, as they were before. No row moves until the user pauses, or the next click would hit another. */
+const ticked = store([])
+let tickedTimer = 0
+
+function tick(reminder) {
+  reminder.completed ? reopen(reminder) : finish(reminder)
+  ticked.set([...ticked.get(), { ...reminder, isTicked: true }])
+  clearTimeout(tickedTimer)
+  tickedTimer = setTimeout(() => ticked.set([]), TICKED_MS)
 }
 
-/** The open reminders, or those that are done, with these words, as they change: [list, more]. */
-function useReminders(completed, typed) {
+/** What an address shows: {name, title, sources, has(reminder), list?, defaults?: the members of a reminder that is added there}. */
+function viewOf([name = "", id]) {
+  const view = { name, title: say(name && VIEWS[name]?.[1] || "reminders"), sources: allSources(), has: () => true }
+  if (name === "list") {
+    const list = listOf(id), isStored = list && storedLists.get()?.some(one => one.id === list.id && one.role !== "invited")
+    return { name, list, title: list?.name ?? view.title, sources: isStored ? ["list=" + list.id] : [],
+      has: one => storedId(one.list) === storedId(id), defaults: list && { list: list.id } }
+  }
+  if (name === "today") {
+    const now = new Date(), has = one => one.completed ? one.isUnsent || new Date(one.completed_at) >= midnight(now) : dueOf(one)?.at < midnight(later(now, 1))
+    return { ...view, has, defaults: { due_at: isoDay(now), time_zone: zone } }
+  }
+  if (name === "assigned") return { ...view, sources: ["scope=assigned"], has: one => isAssigned(one) || one.assignee === user.get().username }
+  return { ...view, defaults: name !== "public" && {} }
+}
+
+/** A view's open reminders, or those that are done, with these words, as they change: [list, more]. */
+function useReminders(view, completed, typed) {
   // Without a node, this page searches the copy.
-  const words = reached.use() ? typed : ""
-  const [all, setAll] = useState(null), cursors = useRef({})
-  const meanwhile = useRef(null) // the changes since the list was asked for: its answer may be older than they are
-  const change = how => {
-    meanwhile.current?.push(how)
-    setAll(now => changed(now, [how]))
-  }
-  const put = one => change(map => map.set(one.id, one)), drop = id => change(map => map.delete(id))
-  const update = one => change(map => contains(one, words) || map.get(one.id)?.title === one.title ? map.set(one.id, one) : map.delete(one.id))
-  const page = async scope => {
-    const after = cursors.current[scope] ? "&cursor=" + encodeURIComponent(cursors.current[scope]) : ""
-    const known = cursors.current, which = (completed && !words ? "" : "&sort=due") + (words && "&q=" + encodeURIComponent(words))
-    const { items, next_cursor } = await call("GET", `/reminders?limit=100&scope=${scope}&completed=${completed}${which}${after}`)
-    known[scope] = next_cursor
-    if (scope === "mine") items.forEach(one => created.add(one.id))
-    return items
-  }
-  const load = () => {
-    cursors.current = {}
-    const changes = meanwhile.current = []
-    return Promise.all(["mine", "assigned"].map(page))
-      .then(lists => meanwhile.current === changes && setAll(changed(lists.flat().map(one => [one.id, one]), changes)), complain)
-      .finally(() => { if (meanwhile.current === changes) meanwhile.current = null })
-  }
-  const next = Object.keys(cursors.current).filter(scope => cursors.current[scope])
-  const more = next.length > 0 && (() => Promise.all(next.map(page)).then(lists => lists.flat().forEach(put), complain))
-  useEffect(() => {
-    load()
-    let asked = 0
-    const hear = (event, one) => {
-      clearTimeout(event === "stream.gap" && asked)
-      if (event === "stream.gap") asked = setTimeout(load, 50) // both streams may say so
-      else if (event.startsWith("reminder.")) GONE.includes(event) || one.completed !== completed ? drop(one.id) : update(one)
-    }
-    const sent = (entry, one) => entry.kind === "reminder" && (one ? hear("reminder.changed", one) : entry.expected.isGone && drop(entry.reminder))
-    const stops = [listen("events", hear), listen("reminders/new", hear), onSent(sent)]
-    return () => {
-      clearTimeout(asked)
-      stops.forEach(stop => stop())
-    }
+  const isReached = reached.use(), words = isReached ? typed : ""
+  const [, redraw] = useState(), follower = useRef(), loaded = useRef(), sources = [...allSources(), ...view.sources]
+  useLayoutEffect(() => {
+    follower.current = followReminders({ completed, words }, () => redraw({}), problem => problem.status && complain(problem))
+    return follower.current.stop
   }, [words])
-  const found = useWithUnsent(all).filter(one => words && !one.isNew || contains(one, typed))
-  const shown = [...new Map([...found, ...edited.use()].map(one => [keyOf(one), one])).values()].filter(one => one.completed === completed)
-  return [(all || shown.length > 0) && shown, more]
+  useLayoutEffect(() => follower.current.setSources(sources), [words, sources.join()])
+  // The rows of the last search stay until those of the next have come.
+  if (!loaded.current || follower.current.hasLoaded(sources[0])) loaded.current = follower.current
+  const pages = loaded.current, isLoaded = (isReached ? view.sources : [sources[0]]).every(source => pages?.hasLoaded(source))
+  const found = useWithUnsent(pages?.get()).filter(one => words && !one.isNew || contains(one, typed))
+  // A draft stays within reach, even if its reminder is gone.
+  const drafts = typed ? [] : draftsLike(EDIT_DRAFT).map(text => JSON.parse(text).reminder)
+  const shown = [...new Map([...found, ...drafts, ...edited.use(), ...ticked.use()].map(one => [keyOf(one), one])).values()]
+    .filter(one => one.completed === completed && view.has(one))
+  const endsToday = view.name === "today" && (last => !view.has({ ...last, snoozed_until: null }))
+  return [(isLoaded || shown.length > 0) && shown, pages?.nextOf(view.sources, endsToday)]
 }
 
-/** Runs an action. It fails only if the outbox is full. */
-const attempt = act => () => {
-  try {
-    act()
-  } catch (problem) {
-    complain(problem)
-  }
-}
-
-function finish(reminder) {
-  const entry = finishReminder(reminder)
-  const stop = onSent(({ id }, now) => {
-    if (id !== entry.id || !now) return
-    reminder = now
-    if (!now.completed && now.due_at) tell(say("doneNext", { when: dueInWords(dueOf(now)) }), undo)
-  })
-  const undo = attempt(() => {
-    stop()
-    undoFinish(reminder)
-  })
-  tell(say("done"), undo, stop)
-}
-
-function decline(reminder) {
-  changeReminder(reminder, "POST", "/decline", undefined, { isGone: true })
-  tell(say("declinedReminder"))
-}
-
-const putOff = (reminder, until) => reminder.due_at
-  ? snoozeReminder(reminder, { until })
-  : changeReminder(reminder, "PATCH", "", { due_at: until, time_zone: zone })
-
-function Summary({ reminder, words, assigned }) {
-  const { title, content, assignee, created_by, isUnsent } = reminder
+function Summary({ reminder, words, assigned, view }) {
+  const { title, content, assignee, created_by, completed, completed_at, completed_by, isUnsent } = reminder, list = !view.list && listOf(reminder.list)
   return html`<span class="title" dir="auto">${marked(title, words)}</span>
     ${content && !isOnlyMessageLink(content) && html`<span class="note" dir="auto">${marked(content, words)}</span>`}
     <span class="when"><${When} reminder=${reminder} />
+      ${list && html`<bdi><${Icon} name="list" />${list.name}</bdi>`}
       ${assignee && html`<span><${Icon} name="person" />${say(assigned ? "assignedBy" : "assignedTo")} <bdi>${assigned ? created_by : assignee}</bdi></span>`}
+      ${completed_at && html`<span>${say(completed ? "doneAt" : "lastDoneAt", { when: dueInWords({ at: new Date(completed_at) }) })}
+        ${completed_by && completed_by !== user.get().username && html` · <bdi>${completed_by}</bdi>`}</span>`}
       ${reminder.status === "doing" && html`<span>${say("reminderStatus_doing")}</span>`}
       ${isUnsent && html`<span class="not-saved">${say("notSavedYet")}</span>`}</span>`
 }
 
-function Reminder({ reminder, words }) {
-  const [editing, setEditing] = useState(false), assigned = isAssigned(reminder)
-  const summary = html`<${Summary} reminder=${reminder} words=${words} assigned=${assigned} />`
+function Reminder({ reminder, words, view }) {
+  const hasDraft = Boolean(draftOf(EDIT_DRAFT + storedId(reminder.id))), assigned = !hasDraft && isAssigned(reminder)
+  const [editing, setEditing] = useState(hasDraft), [showsSteps, setShowsSteps] = useState(false), { steps, isTicked = false } = reminder
+  useLayoutEffect(() => { if (hasDraft) setEditing(true) }, [hasDraft]) // another tab may begin one
   useLayoutEffect(() => {
     if (!editing || assigned) return
     edited.set([...edited.get(), reminder])
@@ -142,17 +110,24 @@ function Reminder({ reminder, words }) {
   const puts = SNOOZES.map(([name, when]) => {
     const until = when(new Date())
     return [name === "in10Minutes" || name === "in1Hour" ? say(name) : say(name) + " " + timeInWords(until),
-      attempt(() => putOff(reminder, when(new Date()).toISOString()))]
+      attempt(() => snooze(reminder, { until: when(new Date()).toISOString() }))]
   })
-  const tick = () => reminder.completed ? changeReminder(reminder, "PATCH", "", { completed: false }) : finish(reminder)
-  return html`<li>
-    <button type="button" class="tick" role="checkbox" aria-checked=${String(reminder.completed)} aria-label=${say("finish", { title: reminder.title })}
-      onClick=${attempt(tick)}><${Icon} name="check" /></button>
-    <div class="summary"><button type="button" class=${reminder.isNew ? "new-reminder" : "what"} aria-expanded=${assigned ? String(editing) : null} onClick=${() => setEditing(!editing)}>
-      ${summary}</button><${Links} note=${reminder.content} /></div>
-    ${assigned && html`<button type="button" name="decline" class="second" onClick=${attempt(() => decline(reminder))}>${say("declineReminder")}</button>`}
+  if (reminder.snoozed_until) puts.push([say("cancelSnooze"), attempt(() => unsnooze(reminder))])
+  const me = user.get().username, toggleSteps = () => setShowsSteps(!showsSteps)
+  const actions = assigned ? [] : [[say("edit"), () => setEditing(true)], [say("steps"), toggleSteps], [say("delete"), () => remove(reminder)]]
+  if (assigned || reminder.assignee === me && reminder.created_by !== me) actions.push([say("declineReminder"), () => decline(reminder)])
+  const progress = steps?.length > 0 && `${steps.filter(one => one.done).length}/${steps.length}`
+  return html`<li class=${isTicked ? "ticked" : ""} inert=${isTicked}>
+    <button type="button" class="tick" role="checkbox" aria-checked=${String(reminder.completed !== isTicked)} aria-label=${say("finish", { title: reminder.title })}
+      disabled=${isTicked} onClick=${attempt(() => tick(reminder))}><${Icon} name="check" /></button>
+    <div class="summary"><button type="button" class=${reminder.isNew ? "new-reminder" : "what"} aria-expanded=${assigned ? String(editing) : null}
+        disabled=${isTicked} onClick=${() => setEditing(!editing)}>
+      <${Summary} reminder=${reminder} words=${words} assigned=${assigned} view=${view} /></button><${Links} note=${reminder.title + " " + reminder.content} /></div>
+    ${progress && html`<button type="button" name="steps" class="quiet" aria-expanded=${String(showsSteps)} aria-label=${`${say("steps")} ${progress}`}
+      onClick=${toggleSteps}>${progress}</button>`}
     ${!reminder.completed && (reminder.due_at || !assigned) && html`<${Menu} label=${say("putOff")} icon="clock" actions=${puts} />`}
-    ${!assigned && html`<${Menu} label=${say("more")} icon="more" actions=${[[say("edit"), () => setEditing(true)], [say("delete"), () => deleteReminder(reminder)]]} />`}
+    <${Menu} label=${say("more")} icon="more" actions=${actions} />
+    ${showsSteps && html`<${Steps} reminder=${reminder} mayEdit=${!assigned} />`}
   </li>`
 }
 
@@ -177,36 +152,44 @@ function useMinutes() {
   }, [])
 }
 
-function Done({ words }) {
-  const [all, more] = useReminders(true, words)
+function Done({ words, view }) {
+  const [all, more] = useReminders(view, true, words)
   if (!all) return html`<${Waiting} />`
-  return html`<ul class="reminders done">${all.map(one => html`<${Reminder} key=${keyOf(one)} reminder=${one} words=${words} />`)}</ul>
+  return html`<ul class="reminders done">${all.sort(byCompletion).map(one => html`<${Reminder} key=${keyOf(one)} view=${view} reminder=${one} words=${words} />`)}</ul>
     ${all.length === 0 && html`<p class="hint">${say(words ? "nothingFound" : "nothingDone")}</p>`}
     ${more && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
 }
 
-export function Reminders() {
-  const [words, setWords] = useState(""), typing = useRef(0), [showDone, setShowDone] = useState(false)
-  const [list, more] = useReminders(false, words)
-  const search = ({ target }) => {
-    clearTimeout(typing.current)
-    typing.current = setTimeout(() => setWords(target.value.trim()), SEARCH_PAUSE_MS)
-  }
-  useMinutes()
-  return html`<div class="column">
-    <div class="heading" role="search"><h1>${say("reminders")}</h1>
-      <input type="search" aria-label=${say("searchReminders")} placeholder=${say("search")} maxlength="100" onInput=${search} /></div>
-    <${QuickEntry} />
-    ${!list ? html`<${Waiting} />` : list.length === 0 && (words ? html`<${Empty} title=${say("nothingFound")} />`
-      : html`<${Empty} title=${say("noReminders")}><p>${say("noRemindersNext")}</p><//>`)}
+function Rows({ view, words }) {
+  const [list, more] = useReminders(view, false, words), [showDone, setShowDone] = useState(false)
+  return html`${!list ? html`<${Waiting} />` : list.length === 0 && (words ? html`<${Empty} title=${say("nothingFound")} />`
+      : html`<${Empty} title=${say("noReminders")}>${view.defaults && html`<p>${say("noRemindersNext")}</p>`}<//>`)}
     ${list && groups(list).map(([name, members]) => html`<section key=${name} aria-labelledby=${"group-" + name}>
       <h2 id=${"group-" + name} class=${name}>${say(name)}</h2>
-      <ul class="reminders">${members.map(one => html`<${Reminder} key=${keyOf(one)} reminder=${one} words=${words} />`)}</ul>
+      <ul class="reminders">${members.map(one => html`<${Reminder} key=${keyOf(one)} view=${view} reminder=${one} words=${words} />`)}</ul>
     </section>`)}
     ${more && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}
     ${list && list.some(one => one.due_at) && html`<${Offer} text=${say("mayRing")} otherwise=${say("cannotPush")} />`}
     <p><button type="button" class="quiet wide" aria-expanded=${String(showDone)} onClick=${() => setShowDone(!showDone)}>
       ${say(showDone ? "hideDone" : "showDone")}</button></p>
-    ${showDone && html`<${Done} words=${words} />`}
-  </div>`
+    ${showDone && html`<${Done} view=${view} words=${words} />`}`
+}
+
+export function Reminders({ at }) {
+  useLists()
+  useMinutes()
+  const [words, setWords] = useState(""), typing = useRef(0), view = viewOf(at), { name, list } = view
+  const search = ({ target }) => {
+    clearTimeout(typing.current)
+    typing.current = setTimeout(() => setWords(target.value.trim()), SEARCH_PAUSE_MS)
+  }
+  useEffect(() => { if (list && list.id !== at[1]) history.replaceState(null, "", to("reminders", "list", list.id)) }, [list?.id]) // a new list has got its id
+  return html`<div class="with-lists"><div role="navigation" aria-label=${say("lists")}><${ListLinks} current=${list?.id ?? name} /></div><div class="column">
+    <div class="heading" role="search"><${ListsButton} current=${list?.id ?? name} /><h1><bdi>${view.title}</bdi></h1>
+      <input type="search" aria-label=${say("searchReminders")} placeholder=${say("search")} maxlength="100" onInput=${search} />
+      ${list && html`<${ListMenu} list=${list} />`}</div>
+    ${view.defaults && html`<${QuickEntry} defaults=${view.defaults} />`}
+    ${name === "list" && !list ? html`<${storedLists.get() ? Empty : Waiting} title=${say("listGone")} />`
+      : html`<${name === "public" ? Public : Rows} view=${view} words=${words} />`}
+  </div></div>`
 }

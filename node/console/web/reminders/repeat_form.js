@@ -2,7 +2,7 @@
 import { html } from "../preact.js"
 import { dayName } from "../ui/dates.js"
 import { Field } from "../ui/parts.js"
-import { ALL_DAYS, FREQUENCIES, WORKING_DAYS } from "./repeat_rule.js"
+import { ALL_DAYS, FREQUENCIES, WORKING_DAYS, skipsShortMonths } from "./repeat_rule.js"
 import { say } from "../words.js"
 
 const DATE = "(0?[1-9]|[12][0-9]|3[01])", DAYS = ALL_DAYS.split(",")
@@ -10,7 +10,7 @@ const DATE = "(0?[1-9]|[12][0-9]|3[01])", DAYS = ALL_DAYS.split(",")
 /** repeat: as repeatOf() gives it. The fields have constraints, for reportValidity(). */
 export function RepeatForm({ repeat, setRepeat }) {
   const { frequency, weekdays, nth, end } = repeat
-  const set = (name, value) => setRepeat({ ...repeat, [name]: value, ...name === "dates" && { isClamped: false } })
+  const set = (name, value) => setRepeat({ ...repeat, [name]: value, ...name === "dates" && { isClamped: true } })
   const bound = name => ({ name, value: repeat[name], onInput: ({ target }) => set(name, target.value) })
   const select = (name, label, options) => html`<${Field} key=${name} as="select" label=${label} ...${bound(name)}>
     ${options.map(([value, text]) => html`<option value=${value}>${text}</option>`)}<//>`
@@ -18,7 +18,7 @@ export function RepeatForm({ repeat, setRepeat }) {
     html`<${Field} type="number" min="1" max="999" required label=${label} ...${bound(name)} />`
   const weekday = day => html`<label class="choice"><input type="checkbox" name=${day}
     checked=${weekdays.includes(day)} required=${weekdays.length === 0}
-    onChange=${({ target }) => set("weekdays",
+    onInput=${({ target }) => set("weekdays",
       DAYS.filter(one => one === day ? target.checked : weekdays.includes(one)))}
     /> ${dayName(day)}</label>`
   const positions = [...say("ordinals").split(" "), say("repeatLast")]
@@ -34,7 +34,7 @@ export function RepeatForm({ repeat, setRepeat }) {
     ${frequency === "MONTHLY" && html`<div class="row">
       ${select("nth", say("repeatOn"), [["", say("repeatOnDates")], ...positions])}
       ${nth ? select("among", say("repeatDay"), kindsOfDay) : html`<${Field} label=${say("repeatDates")} required
-        pattern=${` *${DATE}([ ,]+${DATE})* *`} hint=${!repeat.isClamped && say("repeatDatesHint") || null}
+        pattern=${` *${DATE}([ ,]+${DATE})* *`} hint=${skipsShortMonths(repeat) && say("repeatDatesHint") || null}
         ...${bound("dates")} />`}</div>`}
     <div class="row">
       ${select("end", say("repeatEnds"),
