@@ -1,12 +1,12 @@
 """The console's chat modules, as a node serves them, in Node.js against that node."""
 import contextlib
 import os
-import re
 import subprocess
 from pathlib import Path
 
 import pytest
 
+from console_modules import download
 from harness import Node
 from harness.hooks import advance
 from harness.settings import ROOT
@@ -24,14 +24,7 @@ def node(binary_with_hooks):
 
 @pytest.fixture(scope="module")
 def command(node, tmp_path_factory):
-    folder, left, client = tmp_path_factory.mktemp("console"), ["account_events.js", "markdown.js"], node.client()
-    (folder / "package.json").write_text('{"type": "module"}')
-    while left:
-        name = left.pop()
-        if not (folder / name).exists():
-            source = client.get(client.get("/console/any/" + name).headers["Location"]).body
-            (folder / name).write_bytes(source)
-            left += re.findall(r'\b(?:from|import) "\./([\w.]+)"', source.decode())
+    folder = download(node, tmp_path_factory.mktemp("console"), "account_events.js", "markdown.js")
     packages = subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip()
     return lambda script, scenario="", seed=SEED: ["node", Path(__file__).with_name(script), folder,
                                                    f"http://127.0.0.1:{node.port}", packages, str(seed), scenario]
