@@ -38,7 +38,7 @@ ROWS = {
     "former usernames of an account": "FORMER_NAMES",
     "users that an account follows": "FOLLOWS",
     "events of an account": "EVENTS EVENTS_BYTES EVENTS_MS",
-    "reminder": "1 TITLE_CHARS CONTENT_BYTES RECURRENCE_INPUT_BYTES RECURRENCE_BYTES SNOOZE_MS",
+    "reminder": "1 TITLE_CHARS CONTENT_BYTES RECURRENCE_INPUT_BYTES RECURRENCE_BYTES SNOOZE_MS ALERT_MS",
     "lists of reminders": "LISTS LIST_MEMBERS LIST_NAME_CHARS",
     "steps of a reminder": "REMINDER_STEPS STEP_CHARS STEP_ID_CHARS",
     "calendar feed": "FEED_EVENTS FEED_BYTES FEED_DESCRIPTION_BYTES",
