@@ -173,13 +173,13 @@ static enum err advance(struct merge_input *input)
     return OK;
 }
 
-/* Moves all inputs past the key of `*item`, and replaces it by the next item. */
+/* Moves all inputs past the key of `*item`, or at first to their start, and replaces it by the next item. */
 static enum err next_item(const struct part_merge *merge, struct merge_item *item)
 {
     struct merge_item next = {0};
     for (size_t i = 0; i < merge->state->inputs_len; i++) {
         struct merge_input *input = &merge->state->inputs[i];
-        if (bytes_eq(input->head.key, item->key)) {
+        if (item->key.ptr == NULL || bytes_eq(input->head.key, item->key)) {
             TRY(advance(input));
         }
         if (is_before(merge, input->head.key, next.key)) {

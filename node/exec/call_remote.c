@@ -314,6 +314,9 @@ void call_query_begin(struct call *call)
 bool call_query_end(struct call *call)
 {
     if (LIKELY(!call_has_missed(call))) {
+        if (existing_views(call) != NULL && views_had_long_fetch(existing_views(call))) {
+            cold_count_moved(call->worker->node);
+        }
         cold_unguard(call->worker, &call->cold);
         return false;
     }

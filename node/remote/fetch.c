@@ -33,6 +33,7 @@ const struct field fetch_response_fields[] = {FIELD_INT(1, fetch_response, ticke
                                               FIELD_INT(3, fetch_response, index, 0, INT64_MAX, 0),
                                               FIELD_BOOL(4, fetch_response, pinned, 0),
                                               FIELD_BLOB(5, fetch_response, answer, 0),
+                                              FIELD_BOOL(6, fetch_response, was_long, 0),
                                               FIELDS_END};
 
 struct fetch_counters {

@@ -26,6 +26,7 @@ struct fetch_response {
     int64_t index;
     bool pinned;
     struct bytes answer; /* records (view.h), or a query's reply; empty for a query that cannot travel */
+    bool was_long;       /* a reader thread has computed it */
 };
 extern const struct field fetch_response_fields[];
 

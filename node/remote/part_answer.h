@@ -3,7 +3,8 @@
 #define BELFRY_PART_ANSWER_H
 
 #include "actors/hint.h"
-#include "node/remote/view_answer.h"
+#include "node/remote/view.h"
+#include "node/remote/view_source.h"
 
 /* Fills an empty result, which the caller frees in any case. `shipped`: as in struct probe. Errors: ERR_TOO_LARGE, it
  * has spent more than `budget` (node/base/read_budget.h); any other if there is no result for another reason. */

@@ -65,7 +65,7 @@ struct views {
     unsigned fresh_first, fresh_last;
     struct buf query;
     unsigned query_first, query_last;
-    bool allows_parts, has_long_parts;
+    bool allows_parts, has_long_parts, had_long_fetch;
     struct buf forgotten; /* pointers to views */
     struct source *by_partition[];
 };
@@ -314,6 +314,7 @@ static enum err take_answer(struct source *source, const struct fetch_response *
     source->was_reset = source->was_reset || (source->view != NULL && base == NULL);
     source->pinned = response->pinned;
     source->least = index;
+    views->had_long_fetch = views->had_long_fetch || response->was_long;
     view_release(source->view);
     source->view = view;
     if (views->options.cached && !views->options.stale && !response->pinned && view->bytes <= CACHE_VIEW_BYTES) {
@@ -517,6 +518,11 @@ void views_allow_parts(struct views *views, bool is_long)
 {
     views->allows_parts = true;
     views->has_long_parts = is_long;
+}
+
+bool views_had_long_fetch(const struct views *views)
+{
+    return views->had_long_fetch;
 }
 
 struct module views_module = {.size = (ID_PARTITION_MAX + 1) * sizeof(atomic_uint_fast64_t),

@@ -49,6 +49,8 @@ void views_set_remote(struct views *views, unsigned partition, bool remote);
 void views_set_query(struct views *views, struct buf query, unsigned first, unsigned last);
 /* The reader may also ask for that query's parts (actors/shared/part.h). `is_long`: as in struct fetch. */
 void views_allow_parts(struct views *views, bool is_long);
+/* Whether a leader has moved a part to a reader thread. */
+bool views_had_long_fetch(const struct views *views);
 
 /* The partition has changed, and this node knows it: no view from before is taken from a cache. Any thread. */
 void views_note_change(struct node *node, unsigned partition);

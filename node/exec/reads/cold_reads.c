@@ -152,6 +152,11 @@ void cold_budget_begin(struct cold_read *read)
     read_budget_begin(read->rounds == 0 ? READ_BUDGET_QUERY : read->left);
 }
 
+void cold_count_moved(struct node *node)
+{
+    atomic_fetch_add_explicit(&reads_of(node)->moved, 1, memory_order_relaxed);
+}
+
 bool cold_budget_end(struct node_worker *worker, struct cold_read *read)
 {
     read->left = read_budget.limit > read_budget.spent ? read_budget.limit - read_budget.spent : 0;
@@ -159,7 +164,7 @@ bool cold_budget_end(struct node_worker *worker, struct cold_read *read)
         return false;
     }
     cold_unguard(worker, read);
-    atomic_fetch_add_explicit(&reads_of(worker->node)->moved, 1, memory_order_relaxed);
+    cold_count_moved(worker->node);
     return true;
 }
 

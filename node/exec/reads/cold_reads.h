@@ -36,6 +36,8 @@ void cold_cancel(struct cold_read *read);
 void cold_budget_begin(struct cold_read *read);
 /* Returns true if that was not enough. The run has then ended, and the query belongs on a reader thread. */
 bool cold_budget_end(struct node_worker *worker, struct cold_read *read);
+/* Counts a query that has moved to a reader thread, of this node or of a leader that ran its part. */
+void cold_count_moved(struct node *node);
 
 extern struct module cold_reads_module;
 

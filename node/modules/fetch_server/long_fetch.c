@@ -9,6 +9,7 @@
 #include "node/peers/messages.h"
 #include "node/remote/part_answer.h"
 #include "node/remote/query_wire.h"
+#include "node/remote/view_answer.h"
 #include "node/time/stamp.h"
 
 struct long_fetch {
@@ -45,7 +46,7 @@ static const struct op answer_op = {.type = OP_QUERY,
 static void respond(void *data, enum err err, struct reply reply)
 {
     struct long_fetch *fetch = data;
-    struct fetch_response response = {.ticket = fetch->ticket, .index = (int64_t)reply.index};
+    struct fetch_response response = {.ticket = fetch->ticket, .index = (int64_t)reply.index, .was_long = true};
     response.refused =
         err != OK || reply.index == 0 || partition_is_remote(&fetch->worker->node->partitions[fetch->partition]);
     if (!response.refused) {
