@@ -212,6 +212,8 @@ struct change_state {
     struct end_session end;
     struct auth_forget forget;
     unsigned partition;
+    struct parallel_command *sweeps; /* the last round of revoke_delegations.c; arena memory */
+    size_t sweeps_len;
 };
 
 #endif

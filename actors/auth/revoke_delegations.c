@@ -4,6 +4,7 @@
 #include "actors/auth/ask.h"
 #include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
+#include "actors/services/parallel_commands.h"
 #include "actors/shared/follow_up.h"
 #include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
@@ -103,44 +104,60 @@ enum err delegation_sweep_continue(struct command_context *ctx, const void *in, 
 
 /* ---- the request ---- */
 
-enum { STEP_WAIT, STEP_SEND, STEP_NEXT };
+enum { STEP_WAIT, STEP_SEND, STEP_CHECK };
 
 static enum err await_revocation(struct procedure *p)
 {
     struct change_state *st = p->state;
-    st->partition = 1;
+    st->sweeps = arena_alloc(p->arena, p->partitions * sizeof *st->sweeps);
+    st->sweeps_len = p->partitions;
+    for (unsigned i = 0; i < p->partitions; i++) {
+        st->sweeps[i] = (struct parallel_command){.partition = i + 1, .in = &no_input};
+    }
     if (!p->draining) {
         procedure_wait(p, REVOCATION_SPREAD_MS);
     }
     return OK;
 }
 
-static enum err send_sweep(struct procedure *p)
+static enum err send_sweeps(struct procedure *p)
 {
     const struct change_state *st = p->state;
-    procedure_command(p, KIND_AUTH, AUTH_SWEEP, (struct address){st->partition, id_bytes(&st->account)}, &no_input,
-                      false);
+    procedure_commands(p, (struct parallel_commands){.kind = KIND_AUTH,
+                                                     .op = AUTH_SWEEP,
+                                                     .key = id_bytes(&st->account),
+                                                     .list = st->sweeps,
+                                                     .len = st->sweeps_len});
     return OK;
 }
 
-static enum err next_sweep(struct procedure *p)
+/* Keeps the partitions that have more to sweep. It reads no rows, so it is never undone. */
+static enum err check_sweeps(struct procedure *p)
 {
     struct change_state *st = p->state;
-    struct auth_forgot swept = {0};
-    if (p->err != OK) {
-        return reply_limit(p->reply, p->arena, ERR_TIMEOUT,
-                           "The change is stored, but has not reached all partitions yet: it will, without a retry");
+    size_t len = 0;
+    for (size_t i = 0; i < st->sweeps_len; i++) {
+        struct auth_forgot swept = {0};
+        if (p->err != OK || st->sweeps[i].err != OK) {
+            return reply_limit(
+                p->reply, p->arena, ERR_TIMEOUT,
+                "The change is stored, but has not reached all partitions yet: it will, without a retry");
+        }
+        TRY(field_unpack(auth_forgot_fields, st->sweeps[i].body, &swept));
+        if (swept.more) {
+            st->sweeps[len++] = st->sweeps[i];
+        }
     }
-    TRY(field_unpack(auth_forgot_fields, buf_bytes(&p->answer.body), &swept));
-    if (swept.more || ++st->partition <= p->partitions) {
+    st->sweeps_len = len;
+    if (len > 0) {
         procedure_goto(p, STEP_SEND);
     }
     return OK;
 }
 
 const struct step sweep_delegations_steps[] = {[STEP_WAIT] = {"wait", await_revocation, false},
-                                               [STEP_SEND] = {"sweep", send_sweep, false},
-                                               [STEP_NEXT] = {"next", next_sweep, true},
+                                               [STEP_SEND] = {"sweep", send_sweeps, false},
+                                               [STEP_CHECK] = {"check", check_sweeps, true},
                                                {0}};
 
 /* ---- the alarm ---- */
@@ -179,7 +196,11 @@ static enum err finish_read(struct procedure *p)
 static enum err finish_send(struct procedure *p)
 {
     struct change_state *st = p->state;
-    return find_oldest(procedure_rows(p, st->partition), &st->account) <= p->now_ms ? send_sweep(p) : OK;
+    if (find_oldest(procedure_rows(p, st->partition), &st->account) <= p->now_ms) {
+        procedure_command(p, KIND_AUTH, AUTH_SWEEP, (struct address){st->partition, id_bytes(&st->account)}, &no_input,
+                          false);
+    }
+    return OK;
 }
 
 const struct step finish_sweep_steps[] = {{"read", finish_read, false}, {"sweep", finish_send, false}, {0}};

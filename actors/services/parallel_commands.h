@@ -10,8 +10,9 @@ enum { SERVICE_PARALLEL_COMMANDS = SERVICE_ID('p', 'c', 'm', 'd') };
 struct parallel_command {
     unsigned partition;
     const void *in;
-    enum err err;   /* the result; ERR_TIMEOUT if there was none in time */
-    uint64_t index; /* of the log entry, if it has succeeded */
+    enum err err;      /* the result; ERR_TIMEOUT if there was none in time */
+    uint64_t index;    /* of the log entry, if it has succeeded */
+    struct bytes body; /* of its response, likewise; arena memory */
 };
 
 struct parallel_commands {

@@ -59,6 +59,8 @@ static void on_ended(struct submission *submission)
         struct parallel_command *command = &group->commands.list[sent - group->sent];
         command->err = err;
         command->index = err == OK ? submission->outcome->reply.index : 0;
+        command->body =
+            err == OK ? arena_copy(group->call->arena, buf_bytes(&submission->outcome->reply.body)) : BYTES_NONE;
     }
     if (submission->by != 0 && submission->by != node->replica) {
         group->was_forwarded = true;

@@ -196,6 +196,17 @@ def test_errors_are_those_of_the_holder(gateway, readers, path):
     assert here.status == there.status >= 400 and here.json["detail"] == there.json["detail"]
 
 
+def test_revoking_credentials_sweeps_all_partitions_at_once(gateway):
+    user = gateway.storage.signup("hal", PASSWORD)
+    path = f"spaces/{community(user, [], [])[0]}/invitations"
+    call(user, "POST", path, {})
+    before = gateway.metric("belfry_peer_round_trips_total")
+    call(gateway.client(user.token), "PUT", "users/me/password",
+         {"old": PASSWORD, "new": PASSWORD * 2, "revoke_credentials": True})
+    assert gateway.metric("belfry_peer_round_trips_total") - before <= PARTITIONS
+    assert call(gateway.storage.login("hal", PASSWORD * 2), "GET", path)["items"] == []
+
+
 def outline(node, user, path):
     """Each page's size and cursor. A cursor holds its last item's key."""
     return [(len(page["items"]), page.get("next_cursor")) for page in pages(node, user, path, 8)]
