@@ -74,7 +74,8 @@ function showUpcoming({ type, id, title, due_at }) {
 /** payload: see docs/reference/push.md. */
 async function receive(payload) {
   const { type, id, channel, space } = payload
-  if ((await consoles()).some(page => page.focused)) { // the page shows it
+  const pageShowsIt = type !== "reminder_completed" && type !== "reminder_declined"
+  if ((await consoles()).some(page => page.focused) && pageShowsIt) {
     const subscription = await self.registration.pushManager.getSubscription()
     if (!subscription?.endpoint.includes(".push.apple.com/")) return // Safari ends silent subscriptions
   }

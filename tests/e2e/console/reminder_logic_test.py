@@ -25,10 +25,11 @@ EDIT = """(stored, typed, form) => {
 }""" % NOW
 ENTER = "(text, names = []) => bodyOf(understandWithList(text, names.map(id => ({id, name: id})), new Date('%s')))"
 PUSH = """
-const [, file, payloads] = process.argv, listeners = {}, shown = []
+const [, file, payloads, focused] = process.argv, listeners = {}, shown = []
 require("vm").runInNewContext(require("fs").readFileSync(file, "utf8"), {
   URL, location: { href: "https://belfry.example/sw.js" }, addEventListener: (name, act) => { listeners[name] = act },
-  self: { clients: { matchAll: async () => [] }, registration: {
+  self: { clients: { matchAll: async () => [{ url: "https://belfry.example/", focused }] }, registration: {
+    pushManager: { getSubscription() {} },
     getNotifications: async ({ tag }) => shown.filter(one => one.tag === tag),
     showNotification: (title, options) => shown.push({ title, ...options }) } },
 })
@@ -133,3 +134,5 @@ def test_pushes_about_a_reminder_each_sound_and_lead_to_it(modules):
         ("Rent", "Due Jul 1, 2058"), ("Rent", "Due now."), ("bob completed a reminder", "Rent"),
         ("bob declined a reminder", "Rent")]
     assert {(one["renotify"], one["data"]["address"]) for one in shown} == {(True, "#/reminders")}
+    beside_page = subprocess.check_output(["node", "-e", PUSH, modules / "sw.js", json.dumps(payloads), "focused"])
+    assert json.loads(beside_page) == shown[2:], "a page shows the others itself"
