@@ -13842,26 +13842,17 @@ export interface operations {
           text?: string;
           done?: boolean;
           due_at?: string | unknown | unknown;
-          readonly id?: unknown;
-          readonly title?: unknown;
-          readonly content?: unknown;
-          readonly public?: unknown;
-          readonly status?: unknown;
-          readonly completed?: unknown;
-          readonly assignee?: unknown;
-          readonly created_by?: unknown;
-          readonly created_at?: unknown;
-          readonly updated_at?: unknown;
-          readonly time_zone?: unknown;
-          readonly recurrence?: unknown;
-          readonly snoozed_until?: unknown;
-          readonly fired_at?: unknown;
-          readonly occurrence_at?: unknown;
-          readonly completed_at?: unknown;
-          readonly completed_by?: unknown;
-          readonly alert_before_ms?: unknown;
-          readonly list?: unknown;
-          readonly steps?: unknown;
+        };
+        /**
+         * @example {
+         *     "text": "North bed",
+         *     "done": true
+         *   }
+         */
+        "application/merge-patch+json": {
+          text?: string;
+          done?: boolean;
+          due_at?: string | unknown | unknown;
         };
       };
     };
