@@ -109,9 +109,7 @@ static void probe_partition(struct settle *settle, struct partition *partition)
         buf_printf(busy, "partition %u: the repair pass is running\n", number);
     }
     if (leads) {
-        reads_are_ignored = true;
         probe_alarms(partition, busy);
-        reads_are_ignored = false;
     }
     if (leads && number != 0) {
         if (settle->wake_jobs) {
@@ -142,7 +140,9 @@ static void probe_worker(struct timer *timer)
     if (worker->node->durable != NULL) { /* a node that started with corrupt data has no partitions running */
         list_each(link, &worker->partitions)
         {
+            reads_are_ignored = true;
             probe_partition(settle, container_of(link, struct partition, link));
+            reads_are_ignored = false;
         }
     }
     if (detached_requests_count(worker) > 0) {

@@ -100,3 +100,13 @@ def test_disturbed_requests_end_whole(explore, search, only, requests, operation
     output = explore("--binary", Path(BINARY).with_name("belfry_hooks"), "--seed=1", f"--search={search}",
                      f"--only={only}", f"--requests={requests}", status=0)
     assert f" trials of {operations} operations" in output
+
+
+@pytest.mark.release
+@pytest.mark.timeout(1800)
+def test_no_operation_costs_more_beside_ten_times_the_strangers(explore):
+    """docs/internals/scale-search.md explains a finding."""
+    output = explore("--binary", Path(BINARY).with_name("belfry_hooks"), "--seed=1", "--search=scale",
+                     r"--only=^\S+ /v1/", "--keep-going", status=0)
+    assert int(re.search(r"operations succeeded \((\d+) %\)", output)[1]) >= 95
+    assert "note: GET /v1/spaces/discover [q]: reads" in output, "it notices growth"

@@ -202,9 +202,9 @@ explore_races() {
 }
 
 explore_scale() {
-    local seed
-    for seed in "$SEED" "$((SEED + 1))"; do # one partition, and two
-        step "explore scale $seed" tools/explore --binary build/belfry_hooks --seed "$seed" --keep-going --search scale
+    local each
+    for each in "$SEED" "$((SEED + 1))"; do # one partition, and two
+        step "explore scale $each" tools/explore --binary build/belfry_hooks --seed "$each" --keep-going --search scale
     done
 }
 

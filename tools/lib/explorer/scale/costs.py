@@ -19,7 +19,12 @@ class Declaration(NamedTuple):
     reason: str
 
 
-MUST_GROW: list[Declaration] = [
+MUST_GROW = [
+    Declaration(r"/discover \[(q|query)", (READS,), "it searches the public communities of all users"),
+    Declaration(r"^GET /v1/events \[channels\]: resume", (READS,),
+                "the leader filters its partition's changes since the cursor, which are kept for ten minutes"),
+    Declaration(r"/credentials/revoke|revoke_credentials=True", (READS, ENTRIES),
+                "what acts for an account has no index by account, so this rare request sweeps those tables"),
 ]
 
 

@@ -9,10 +9,11 @@ from explorer.scale.listener import Listener
 from explorer.session import Session
 
 # These would lock a resident out, part them from their guest, or take the jobs that their stream waits for. An outgoing
-# webhook would post each of their events, which makes a run much slower.
-NOT_FURNITURE = re.compile(r"second-factor|/auth/|/identities/|/bans/|/block$|/moves$|/webhook$")
+# webhook would post each of their events, which makes a run much slower. And each settle() would retry all push
+# notifications that do-not-disturb holds back.
+NOT_FURNITURE = re.compile(r"second-factor|/auth/|/identities/|/bans/|/block$|/moves$|/webhook$|/do-not-disturb")
 # What residents do all day. Each stream must get an event from one of these.
-ACTIVITY = {
+ACTIVITY: dict[str, dict[str, str]] = {
     "POST /v1/channels/{id}/typing": {}, "POST /v1/channels/{id}/messages": {},
     "POST /v1/reminders": {"due_at": "{now}"}, "POST /v1/topics/{topic}/messages": {},
 }

@@ -1,6 +1,7 @@
 """One run: measures every operation beside a few strangers, and then beside ten times as many."""
 import random
 import re
+import time
 
 from explorer import facades
 from explorer.atomicity.search import CLUSTER_WIDE, SearchMonitor
@@ -13,7 +14,7 @@ from explorer.scale.trials import Trials
 from explorer.session import Session
 
 FEW, MANY = 11, 110
-REPEATS = 2  # of an operation that seems to grow
+REPEATS = 4  # of an operation that seems to grow
 COSTS_FILE = "costs.log"
 
 
@@ -23,6 +24,7 @@ def _measure_beside_many(trials: Trials, operation: Operation, few: dict[str, Co
         many |= {case: costs.lowest(cost, many.get(case, cost)) for case, cost in trials.measure(operation).items()}
         if all(case in many and not costs.undeclared(case, few[case], many[case], slack) for case in few):
             break
+        time.sleep(random.uniform(0, 0.3))  # or periodic work could hit the same case each time
     return many
 
 

@@ -76,8 +76,8 @@ class Consumers(Workload):
     def _publish(self, count: int, rng: random.Random) -> set[str]:
         """Keys spread a batch over the partitions."""
         bodies, style = [self.unique() for _ in range(count)], rng.choice(["plain", "keyed", "delayed"])
-        messages = [{"body": body, **({"key": body} if style == "keyed" else {}),
-                     **({"delay_ms": DELAY_MS} if style == "delayed" else {})} for body in bodies]
+        delay: dict[str, Any] = {"delay_ms": DELAY_MS} if style == "delayed" else {}
+        messages = [{"body": body, **({"key": body} if style == "keyed" else delay)} for body in bodies]
         if not self.api.send(self.users[0], "POST", TOPIC + "/messages", {"messages": messages}).ok:
             return set()
         self.published.update(bodies)
@@ -93,7 +93,7 @@ class Consumers(Workload):
         for group, delivered in self.delivered.items():
             shown = self.api.require(self.users[0], "GET", f"{TOPIC}/groups/{group}")
             if shown["depth"] or shown["in_flight"] or shown["waiting"]:
-                yield Finding("unavailable", self.kind, f"group {group} does not finish its jobs: {shown}")
+                yield Finding("stale", self.kind, f"group {group} does not finish its jobs: {shown}")
             elif missing := sorted(self.published - delivered):
                 yield Finding("lost", self.kind, f"group {group} never got {missing[:3]}")
 
@@ -102,7 +102,7 @@ class Consumers(Workload):
             wait("the jobs are delivered", lambda: len(jobs - self.delivered[group]) <= excused, PROMPT_S, 0.02)
         except WaitTimeout:
             detail = f"consumers of {group} wait beside the ready jobs {sorted(jobs - self.delivered[group])}"
-            self.ledger.report(Finding("unavailable", self.kind, detail), once=group)
+            self.ledger.report(Finding("stale", self.kind, detail), once=group)
 
     def _burst(self, rng: random.Random) -> None:
         """A consumer who leaves at that moment may take one job along, until its lease ends."""

@@ -10,7 +10,7 @@ from harness import wait
 from rig.simulation.delivery.connection import Connection
 from rig.workloads.api import Address, Api, User
 from rig.workloads.base import Workload
-from rig.workloads.ledger import Finding, Window
+from rig.workloads.ledger import Category, Finding, Window
 
 COMMUNITIES, LISTENERS, FOLLOWED = 3, 9, 3
 AWAY_S_MAX = 1.5
@@ -18,7 +18,7 @@ PROMPT_S = 2  # far below the 15 s after which a stream reads its log without a 
 CREATED, DIRECT, MENTIONED = "message.created", "message.direct", "message.mentioned"
 
 
-def difference(expected: Sequence[str], heard: Sequence[str]) -> tuple[str, str] | None:
+def difference(expected: Sequence[str], heard: Sequence[str]) -> tuple[Category, str] | None:
     """Returns the category and the description of a fault."""
     if repeated := [text for text, count in collections.Counter(heard).items() if count > 1]:
         return "duplicated", f"{repeated[:3]} came twice"
