@@ -2,6 +2,7 @@
 #include "node/remote/view_answer.h"
 
 #include "actors/registry/probes.h"
+#include "actors/table.h"
 #include "node/base/empty_rows.h"
 #include "node/base/map.h"
 #include "node/base/read_budget.h"
@@ -148,14 +149,35 @@ static const struct rows_ops recording_ops = {.get = record_get, .seek_ge = reco
 
 /* ---- questions ---- */
 
+static bool is_keyed_by_topic(uint8_t id)
+{
+    struct table_cursor cursor = {0};
+    for (const struct table *table; (table = table_next(&cursor)) != NULL;) {
+        if (table->id == id) {
+            const struct table_parent *parent = &table->parent;
+            return parent->type == PARENT_TOPIC && parent->place == PARENT_IN_KEY && parent->offset == 0;
+        }
+    }
+    return false;
+}
+
+/* Returns how many bytes of the sought key name its owner. The first read-ahead ends where another's rows begin. */
+static size_t owner_len(const struct question *question)
+{
+    const size_t topic_len = sizeof(uint64_t);
+    if (question->data.len >= OWNER_BYTES) {
+        return OWNER_BYTES;
+    }
+    return question->data.len >= topic_len && is_keyed_by_topic(question->of) ? topic_len : 0;
+}
+
 static void answer_seek(struct recorder *recorder, const struct question *question)
 {
     bool back = question->type == QUESTION_SEEK_LT;
     unsigned level = question->ahead < AHEAD_LEVELS ? question->ahead : AHEAD_LEVELS;
     size_t scale = level == 0 ? 0 : (size_t)1 << 2 * (level - 1);
     size_t until = recorder->out->len + (scale * AHEAD_BYTES < AHEAD_BYTES_MAX ? scale * AHEAD_BYTES : AHEAD_BYTES_MAX);
-    struct bytes owner =
-        bytes_of(question->data.ptr, level == 1 && question->data.len >= OWNER_BYTES ? OWNER_BYTES : 0);
+    struct bytes owner = bytes_of(question->data.ptr, level == 1 ? owner_len(question) : 0);
     struct bytes from = question->data, key = BYTES_NONE, value = BYTES_NONE;
     struct whole_key next;
     for (size_t left = scale * AHEAD_ROWS; record_seek(recorder, back, question->of, from, &key, &value) == OK;
