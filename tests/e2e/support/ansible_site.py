@@ -31,7 +31,7 @@ class Site:
 
     def play(self, *options: str, **settings: object) -> tuple[int, dict[str, int]]:
         """Returns the exit status, and the number of changed tasks by host."""
-        variables = {"belfry_package": str(self.package), "belfry_settings": {"partitions": 2, **settings},
+        variables = {"belfry_package": str(self.package), "belfry_settings": {"partitions": 2} | settings,
                      "ansible_python_interpreter": "/usr/bin/python3", "ansible_user": "root"}
         done = subprocess.run(
             ["ansible-playbook", "-i", "inventory.ini", "playbook.yml", "-e", json.dumps(variables), *options],

@@ -51,6 +51,9 @@ class Resident(Scene):
 
     def furnish(self) -> "Resident":
         for operation in furniture(self.session):
+            for step in self.session.plans[operation].steps:
+                if step.fields or step.name not in self.produced:
+                    self.produce(self.session.operations[step.name], step.fields)
             self.produce(operation, {})
         return self
 
