@@ -20,11 +20,17 @@ class Declaration(NamedTuple):
 
 
 MUST_GROW = [
-    Declaration(r"/discover \[(q|query)", (READS,), "it searches the public communities of all users"),
+    Declaration(r"^GET /v1/spaces/discover \[q", (READS,), "it searches the public communities of all users"),
     Declaration(r"^GET /v1/events \[channels\]: resume", (READS,),
                 "the leader filters its partition's changes since the cursor, which are kept for ten minutes"),
     Declaration(r"/credentials/revoke|revoke_credentials=True", (READS, ENTRIES),
                 "what acts for an account has no index by account, so this rare request sweeps those tables"),
+    Declaration(r"^(chat|tasks) GET /(users|tasks)$|^remindme GET /api/(reminder|task-list)/$", (ROWS, BYTES, READS),
+                "the original product returns all users or public tasks, without pages"),
+    Declaration(r"^beep GET /servers/discover", (ROWS, BYTES, READS),
+                "its numbered pages need the total of all public communities"),
+    Declaration(r"^minitwit(-api)? GET /(public|msgs)( |$)", (ROWS, BYTES, READS),
+                "the public timeline skips the posts of all users who have not opted in to this facade"),
 ]
 
 
