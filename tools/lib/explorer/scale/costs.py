@@ -28,7 +28,7 @@ MUST_GROW = [
     Declaration(r"^(chat|tasks) GET /(users|tasks)$|^remindme GET /api/(reminder|task-list)/$", (ROWS, BYTES, READS),
                 "the original product returns all users or public tasks, without pages"),
     Declaration(r"^beep GET /servers/discover", (ROWS, BYTES, READS),
-                "its numbered pages need the total of all public communities"),
+                "the facade cuts its numbered pages from the list of public communities"),
     Declaration(r"^minitwit(-api)? GET /(public|msgs)( |$)", (ROWS, BYTES, READS),
                 "the public timeline skips the posts of all users who have not opted in to this facade"),
 ]
