@@ -32,7 +32,8 @@ enum err responses_count_keys(struct rows *rows, struct bytes account, int64_t b
     return err == OK ? rows_del(rows, TABLE_IDEM_COUNT, account) : OK;
 }
 
-/* Keys of TABLE_IDEM_TIME: kept_at | account | key digest. The part after kept_at is the key of TABLE_IDEM. */
+/* Keys of TABLE_IDEM_TIME: kept_at | the key of TABLE_IDEM. That is account | key digest, after the time of an ordered
+ * key (ordered_key.h). */
 static int64_t key_expires_ms(struct bytes key)
 {
     return (int64_t)key_u64(key) + LIMIT_IDEMPOTENCY_MS;
@@ -48,7 +49,8 @@ static enum err erase_key(struct rows *rows, struct bytes by_time, size_t *bytes
         *bytes += value.len;
         TRY(rows_del(rows, TABLE_IDEM, key));
     }
-    return responses_count_keys(rows, bytes_of(key.ptr, sizeof(struct id)), -1);
+    const size_t account_at = key.len == TIME_BYTES + sizeof(struct id) + DIGEST_BYTES ? TIME_BYTES : 0;
+    return responses_count_keys(rows, bytes_of(key.ptr + account_at, sizeof(struct id)), -1);
 }
 
 const struct expiring expiring_idempotency_keys = {.index = TABLE_IDEM_TIME,

@@ -107,7 +107,8 @@ enum queue_op {
     QUEUE_DO_TENANT,
     QUEUE_TENANTS = 90,
     QUEUE_DO_PUBLISH_SURVEYED = 100,
-    QUEUE_DO_SHRINK
+    QUEUE_DO_SHRINK,
+    QUEUE_DO_PUBLISH_ORDERED
 };
 
 /* ---- what coalesced commands hold (actors/shared/coalesced.h) ---- */
@@ -127,6 +128,11 @@ struct publish_once {
 struct publish_canonical {
     struct publish_once once;
     struct digest messages;
+};
+/* DO_PUBLISH_ORDERED: this, then an item of either of those two. */
+struct publish_ordered {
+    int64_t time; /* of the key (actors/shared/ordered_key.h) */
+    int64_t op;
 };
 /* Since SQS_DELIVERY_SINCE (receive_options.h). */
 enum receive_option {
@@ -204,6 +210,7 @@ enum err publish_reduce(struct command_context *ctx, const void *in, struct repl
 /* One item of DO_PUBLISH; appends its answer. queue NULL: the topic does not exist. */
 enum err publish_messages(struct queue *queue, const struct caller *caller, struct bytes all, struct buf *out) MUST_USE;
 enum err publish_canonical_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+enum err publish_ordered_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 /* What the group would get next: nothing is written, but the open group's cursor may come further. Number 0: there is
  * too much to look at. Errors: ERR_NOT_FOUND: nothing. */

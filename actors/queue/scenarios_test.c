@@ -1,11 +1,13 @@
 /* Scenarios that random commands rarely reach: limits, costs, poison messages and wrong clocks. */
 #include "actors/features.h"
+#include "actors/shared/ordered_key.h"
 #include "tests/queue_model/model.h"
 
 static const struct queue_message usual = {.priority = PRIORITY_DEFAULT};
 
 /* Publishes with digests that consist of these bytes. Without `messages`, as a node that knows only version 3. */
-static bool is_replayed(struct world *world, uint8_t key, uint8_t body, uint8_t messages)
+static enum err publish_with_key(struct world *world, int64_t time, uint8_t key, uint8_t body, uint8_t messages,
+                                 bool *out_replayed)
 {
     struct caller caller = caller_of(ADMIN);
     struct publish_canonical head = {.once.key.b[0] = key};
@@ -15,19 +17,60 @@ static bool is_replayed(struct world *world, uint8_t key, uint8_t body, uint8_t 
     enum err err;
     memset(&head.once.body, body, sizeof head.once.body);
     memset(&head.messages, messages, sizeof head.messages);
+    uint8_t op = messages != 0 ? QUEUE_DO_PUBLISH_CANONICAL : QUEUE_DO_PUBLISH_ONCE;
+    if (time != KEY_TIME_UNKNOWN) {
+        buf_add(&item, &(struct publish_ordered){time, op}, sizeof(struct publish_ordered));
+        op = QUEUE_DO_PUBLISH_ORDERED;
+    }
     buf_add(&item, &head, messages != 0 ? sizeof head : sizeof head.once);
     publish_add(&item, world->known, (struct publish_head){0}, &usual);
     coalesced_add(&items, &caller, buf_bytes(&item));
-    uint8_t op = messages != 0 ? QUEUE_DO_PUBLISH_CANONICAL : QUEUE_DO_PUBLISH_ONCE;
     assert_int_equal(run_coalesced(world, op, RICH, &items, &reply), OK);
     rest = buf_bytes(&reply.body);
     assert_true(coalesced_part(&rest, &err, &part));
-    assert_int_equal(err, OK);
-    bool replayed = part.ptr[0] != 0;
+    *out_replayed = err == OK && part.ptr[0] != 0;
     reply_close(&reply);
     buf_free(&item);
     buf_free(&items);
+    return err;
+}
+
+static bool is_replayed_at(struct world *world, int64_t time, uint8_t key, uint8_t body, uint8_t messages)
+{
+    bool replayed;
+    assert_int_equal(publish_with_key(world, time, key, body, messages, &replayed), OK);
     return replayed;
+}
+
+static bool is_replayed(struct world *world, uint8_t key, uint8_t body, uint8_t messages)
+{
+    return is_replayed_at(world, KEY_TIME_UNKNOWN, key, body, messages);
+}
+
+static void test_an_ordered_key_is_found_by_a_node_that_sends_no_time(void **state)
+{
+    (void)state;
+    struct world *world = large_world(&large);
+    bool replayed;
+    world->known = PUBLISH_CANONICAL_SINCE;
+    assert_false(is_replayed(world, 1, 'a', 'A'));
+    world->known = ORDERED_KEYS_SINCE;
+    assert_true(is_replayed_at(world, 7, 1, 'a', 'A'));
+    for (uint8_t reuse = 1; reuse < 3; reuse++) {
+        for (uint8_t key = 1; key <= 2; key++) {
+            assert_false(is_replayed_at(world, 7, key, 'a' + reuse, 'A' + reuse));
+            assert_true(is_replayed_at(world, 7, key, 'a' + reuse, 0));
+            assert_true(is_replayed(world, key, 'x' + reuse, 'A' + reuse));
+        }
+    }
+    assert_false(is_replayed(world, 3, 'a', 'A'));
+    assert_true(is_replayed_at(world, 7, 3, 'a', 'A'));
+    for (int64_t time = 1; time <= ORDERED_KEY_SEARCH_ROWS; time++) {
+        assert_false(is_replayed_at(world, time, 4, 'a', 'A'));
+    }
+    assert_int_equal(publish_with_key(world, KEY_TIME_UNKNOWN, 5, 'a', 'A', &replayed), ERR_OVERLOADED);
+    assert_false(is_replayed_at(world, KEY_TIME_NONE, 5, 'a', 'A'));
+    queue_world_close(world);
 }
 
 static void test_a_retry_is_known_on_both_sides_of_an_upgrade(void **state)
@@ -649,6 +692,7 @@ static void test_revoked_receipts_are_bounded_and_stay_gone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_retry_is_known_on_both_sides_of_an_upgrade),
+                                       cmocka_unit_test(test_an_ordered_key_is_found_by_a_node_that_sends_no_time),
                                        cmocka_unit_test(test_a_receive_looks_at_so_many_messages),
                                        cmocka_unit_test(test_parked_messages_are_freed),
                                        cmocka_unit_test(test_a_crowd_does_not_keep_others_waiting),

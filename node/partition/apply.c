@@ -4,6 +4,7 @@
 
 #include "actors/features.h"
 #include "actors/shared/audit_lines.h"
+#include "actors/shared/ordered_key.h"
 #include "actors/system/skips.h"
 #include "actors/system/system.h"
 #include "cluster/raft_group.h"
@@ -138,18 +139,28 @@ struct bytes apply_idempotency_row(struct id account, struct bytes digest, struc
     return out;
 }
 
-static struct bytes idem_key(const struct command *command, struct arena *arena)
+static enum err find_idem_row(struct rows *rows, const struct command *command, struct arena *arena,
+                              struct ordered_key *out_key, struct bytes *out_value)
 {
-    return apply_idempotency_row(command->account, command->idem_key, arena);
+    struct bytes digest = command->idem_key;
+    const int64_t time = ordered_key_take_time(&digest);
+    const struct ordered_lookup lookup = {
+        rows, TABLE_IDEM, BYTES_NONE, apply_idempotency_row(command->account, digest, arena), time, command->version};
+    return ordered_key_find(&lookup, out_key, out_value);
 }
 
 /* Finds the answer for this Idempotency-Key, or a reason to refuse. ERR_NOT_FOUND: carry out the command. */
-static enum err idem_find(struct rows *rows, const struct command *command, const struct op *op, struct outcome *out)
+static enum err idem_find(struct rows *rows, const struct command *command, const struct op *op,
+                          struct ordered_key *out_key, struct outcome *out)
 {
     struct answer kept = {0};
     struct bytes value;
     int64_t count;
-    enum err err = rows_get(rows, TABLE_IDEM, idem_key(command, &out->arena), &value);
+    enum err err = find_idem_row(rows, command, &out->arena, out_key, &value);
+    if (err == ERR_OVERLOADED || err == ERR_BAD_REQUEST) {
+        out->err = err;
+        return OK;
+    }
     if (err == OK) {
         TRY(field_unpack(answer_fields, value, &kept));
         if (!bytes_eq(kept.digest, command->idem_body)) {
@@ -187,10 +198,10 @@ static struct bytes idem_time_key(int64_t kept_at, struct bytes key, struct aren
     return out;
 }
 
-static enum err idem_keep(struct rows *rows, const struct command *command, struct outcome *out)
+static enum err idem_keep(struct rows *rows, const struct command *command, struct bytes key, struct outcome *out)
 {
     struct answer answer = {0}, old = {0};
-    struct bytes key = idem_key(command, &out->arena), value;
+    struct bytes value;
     enum err err = rows_get(rows, TABLE_IDEM, key, &value);
     bool replaces = err == OK; /* an answer that is older than a day and was not erased yet */
     if (replaces) {
@@ -332,10 +343,12 @@ static enum err run_command(struct state *state, unsigned partitions, uint16_t g
                             const struct command *command, const struct op *op, struct outcome *out)
 {
     struct rows *rows = state_rows(state, group);
+    struct ordered_key idem_key;
+    idem_key.len = 0;
     bool idem = command->idem_key.len > 0;
     if (idem) {
         TRY(expiring_erase(&expiring_idempotency_keys, rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
-        enum err err = idem_find(rows, command, op, out);
+        enum err err = idem_find(rows, command, op, &idem_key, out);
         if (err != ERR_NOT_FOUND) {
             return err;
         }
@@ -365,7 +378,7 @@ static enum err run_command(struct state *state, unsigned partitions, uint16_t g
     }
     /* A command whose preconditions failed has done nothing, and may come again with others. */
     bool keeps = err_status(out->err) < 500 && out->err != ERR_PRECONDITION_FAILED && (op->flags & OP_SECRET) == 0;
-    return idem && keeps ? idem_keep(rows, command, out) : OK;
+    return idem && keeps ? idem_keep(rows, command, bytes_of(idem_key.b, idem_key.len), out) : OK;
 }
 
 static enum err apply_command(struct state *state, unsigned partitions, uint16_t group, const struct apply_entry *entry,

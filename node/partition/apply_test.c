@@ -9,6 +9,7 @@
 #include "actors/messages/messages.h"
 #include "actors/people/people.h"
 #include "actors/shared/coalesced.h"
+#include "actors/shared/ordered_key.h"
 #include "actors/versions.h"
 #include "cluster/raft_group.h"
 #include "node/base/limits.h"
@@ -192,6 +193,58 @@ static void test_an_idempotency_key_lives_for_a_day(void **state)
     const struct state_partition *metadata = state_partition(world->state, 1);
     assert_int_equal(metadata->counts[TABLE_IDEM], metadata->counts[TABLE_IDEM_TIME]);
     assert_int_equal(metadata->counts[TABLE_IDEM_COUNT], 1); /* the second account's count went with its key */
+}
+
+/* The same command from a node that knows ordered keys. */
+static struct bytes with_key_time(struct bytes payload, int64_t time)
+{
+    struct command command;
+    uint8_t key[DIGEST_BYTES + KEY_TIME_BYTES];
+    assert_int_equal(command_decode(payload, &command), OK);
+    memcpy(key, command.idem_key.ptr, DIGEST_BYTES);
+    memcpy(key + DIGEST_BYTES, &time, sizeof time);
+    command.idem_key = bytes_of(key, sizeof key);
+    command.version = ORDERED_KEYS_SINCE;
+    struct bytes timed = command_encode(&command);
+    command_stamp(timed, command.stamp, command.order_ms);
+    free((void *)(uintptr_t)payload.ptr);
+    return timed;
+}
+
+static void test_an_ordered_key_is_found_without_its_time_and_expires_by_cluster_time(void **state)
+{
+    struct world *world = *state;
+    struct id account = account_of(1), other = account_of(2);
+    int64_t now = NOW;
+    expect(world, reserve(account, id_make(now, 1, 1), now, "old", "body"), OK, false);
+    expect(world, with_key_time(reserve(account, id_make(now, 1, 2), now, "old", "body"), 1), OK, true);
+    expect(world, with_key_time(reserve(other, id_make(now, 1, 3), now, "new", "body"), 1), ERR_USERNAME_TAKEN, false);
+    now += LIMIT_IDEMPOTENCY_MS - 1;
+    expect(world, reserve(other, id_make(now, 1, 4), now, "new", "body"), ERR_USERNAME_TAKEN, true);
+    now += 2;
+    expect(world, reserve(account_of(3), id_make(now, 1, 5), now, "new", "body"), ERR_USERNAME_TAKEN, false);
+    const struct state_partition *metadata = state_partition(world->state, 1);
+    assert_int_equal(metadata->counts[TABLE_IDEM], 1);
+    assert_int_equal(metadata->counts[TABLE_IDEM_COUNT], 1);
+}
+
+static void test_the_time_of_each_form_of_key(void **state)
+{
+    (void)state;
+    const struct {
+        const char *key;
+        int64_t time;
+    } forms[] = {{"017F22E2-79B0-7CC3-98C4-DC0C0C07398F", 1645557742000}, /* RFC 9562, A.6 */
+                 {"\"017f22e2-79b0-7cc3-98c4-dc0c0c07398f\"", 1645557742000},
+                 {"0000010z-abc-def", 1331},
+                 {"919108f7-52d1-4320-9bac-f847db4148a8", KEY_TIME_NONE},
+                 {"017f22e2-79bx-7cc3-98c4-dc0c0c07398f", KEY_TIME_NONE},
+                 {"order_17-1", KEY_TIME_NONE},
+                 {"0000010z", KEY_TIME_NONE},
+                 {"\"", KEY_TIME_NONE}};
+    for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
+        assert_int_equal(ordered_key_time(bytes_str(forms[i].key)), forms[i].time);
+    }
 }
 
 /* A command that changes the account's first name. */
@@ -426,6 +479,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_an_answer_names_its_entry, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_a_request_id_older_than_the_window_is_refused, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_idempotency_key_lives_for_a_day, open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_an_ordered_key_is_found_without_its_time_and_expires_by_cluster_time,
+                                        open_world, close_world),
+        cmocka_unit_test(test_the_time_of_each_form_of_key),
         cmocka_unit_test_setup_teardown(test_expiry_is_bounded_never_early_and_leaves_no_response, open_world,
                                         close_world),
         cmocka_unit_test_setup_teardown(test_preconditions_are_part_of_the_entry, open_world, close_world),

@@ -241,6 +241,8 @@ static const struct {
                MEMBER(delivery_entry, priority),
                MEMBER(run_marks, erased),
                MEMBER(run_marks, split_at),
+               MEMBER(publish_ordered, time),
+               MEMBER(publish_ordered, op),
                MEMBER(publish_head, len),
                MEMBER(publish_head, has_dedup),
                MEMBER(publish_head, delay_ms),

@@ -77,15 +77,24 @@ static struct bytes join_items(struct procedure *p)
     return bytes_of(all, size);
 }
 
+static enum queue_op sent_op(const struct procedure *p)
+{
+    const struct queue_publish *st = p->state;
+    return st->op != QUEUE_DO_PUBLISH && p->known >= ORDERED_KEYS_SINCE ? QUEUE_DO_PUBLISH_ORDERED : st->op;
+}
+
 static struct bytes with_key(struct procedure *p, struct bytes messages)
 {
     const struct queue_publish *st = p->state;
     const struct publish_canonical head = {{st->request.key->key, st->request.key->body}, st->digest};
     size_t head_len = st->op == QUEUE_DO_PUBLISH_CANONICAL ? sizeof head : sizeof head.once;
-    uint8_t *item = arena_alloc(p->arena, head_len + messages.len);
-    memcpy(item, &head, head_len);
-    memcpy(item + head_len, messages.ptr, messages.len);
-    return bytes_of(item, head_len + messages.len);
+    const struct publish_ordered ordered = {st->request.key->time, st->op};
+    const size_t head_at = sent_op(p) == QUEUE_DO_PUBLISH_ORDERED ? sizeof ordered : 0;
+    uint8_t *item = arena_alloc(p->arena, head_at + head_len + messages.len);
+    memcpy(item, &ordered, head_at);
+    memcpy(item + head_at, &head, head_len);
+    memcpy(item + head_at + head_len, messages.ptr, messages.len);
+    return bytes_of(item, head_at + head_len + messages.len);
 }
 
 static struct bytes with_survey(struct procedure *p, struct bytes item)
@@ -95,7 +104,7 @@ static struct bytes with_survey(struct procedure *p, struct bytes item)
     struct buf packed = {0};
     SURVEYED_SET(&surveyed, survey, st->survey);
     SURVEYED_SET(&surveyed, item, item);
-    SURVEYED_SET(&surveyed, op, st->op);
+    SURVEYED_SET(&surveyed, op, sent_op(p));
     field_pack(&packed, surveyed_fields, &surveyed);
     const struct bytes copy = arena_copy(p->arena, buf_bytes(&packed));
     buf_free(&packed);
@@ -123,7 +132,7 @@ static enum err publish_send(struct procedure *p)
             if (st->survey.len > 0) {
                 procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_PUBLISH_SURVEYED, address, with_survey(p, item));
             } else {
-                procedure_coalesce(p, KIND_QUEUE, (uint8_t)st->op, address, item);
+                procedure_coalesce(p, KIND_QUEUE, (uint8_t)sent_op(p), address, item);
             }
             return OK;
         }

@@ -20,16 +20,29 @@ size_t publish_canonical_size(struct bytes item)
     return size_with_head(item, sizeof(struct publish_canonical));
 }
 
+size_t publish_ordered_size(struct bytes item)
+{
+    struct publish_ordered head;
+    if (item.len < sizeof head) {
+        return item.len;
+    }
+    memcpy(&head, item.ptr, sizeof head);
+    item = bytes_of(item.ptr + sizeof head, item.len - sizeof head);
+    return head.op == QUEUE_DO_PUBLISH_ONCE ? publish_once_size(item) : publish_canonical_size(item);
+}
+
 size_t publish_surveyed_size(struct bytes item)
 {
     struct surveyed in = {0};
     if (field_unpack(surveyed_fields, item, &in) != OK) {
         return item.len;
     }
-    if (in.op == QUEUE_DO_PUBLISH) {
-        return publish_long_bytes(in.item);
+    switch (in.op) {
+    case QUEUE_DO_PUBLISH: return publish_long_bytes(in.item);
+    case QUEUE_DO_PUBLISH_ONCE: return publish_once_size(in.item);
+    case QUEUE_DO_PUBLISH_CANONICAL: return publish_canonical_size(in.item);
+    default: return publish_ordered_size(in.item);
     }
-    return in.op == QUEUE_DO_PUBLISH_ONCE ? publish_once_size(in.item) : publish_canonical_size(in.item);
 }
 
 int64_t settle_growth(const void *in, size_t size)

@@ -7,6 +7,7 @@
 /* Published messages count as in their long form. */
 size_t publish_once_size(struct bytes item);
 size_t publish_canonical_size(struct bytes item);
+size_t publish_ordered_size(struct bytes item);
 /* The bytes of results and progress. */
 int64_t settle_growth(const void *in, size_t size);
 

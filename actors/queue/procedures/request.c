@@ -3,6 +3,7 @@
 
 #include "actors/features.h"
 #include "actors/queue/interface/operations.h"
+#include "actors/shared/ordered_key.h"
 #include "node/codec/field_any.h"
 
 static unsigned version_of_bodies(const struct field *fields, size_t offset, struct bytes items)
@@ -24,6 +25,8 @@ unsigned ack_values_since(const void *in)
 
 void publish_key_init(struct publish_key *out, const struct idempotency_key *key)
 {
+    struct bytes digest = key->key;
+    out->time = ordered_key_take_time(&digest);
     out->use = key->known < PUBLISH_ONCE_SINCE ? PUBLISH_KEY_OF_MESSAGES : PUBLISH_KEY_OF_REQUEST;
     memcpy(out->key.b, key->key.ptr, sizeof out->key.b);
     memcpy(out->body.b, key->body.ptr, sizeof out->body.b);

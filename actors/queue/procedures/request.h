@@ -17,6 +17,7 @@ struct publish_key {
         PUBLISH_KEY_OF_MESSAGES /* a member lacks that command: each message gets a deduplication id from the key */
     } use;
     struct digest key, body; /* the first of path, key and account */
+    int64_t time;            /* ordered_key.h */
 };
 void publish_key_init(struct publish_key *out, const struct idempotency_key *key);
 /* For struct op.take_idempotency_key. */

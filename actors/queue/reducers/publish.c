@@ -11,6 +11,7 @@
 #include "actors/queue/reducers/unique.h"
 #include "actors/queue/reducers/unique_hold.h"
 #include "actors/queue/tenants/tenant_backlog.h"
+#include "actors/shared/ordered_key.h"
 
 /* ---- deduplication ---- */
 
@@ -89,34 +90,40 @@ static enum err find_duplicate(struct queue *queue, struct unique_cache *cache, 
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static struct queue_key dedup_time_key(const struct queue *queue, int64_t at, const uint8_t digest[16])
+static struct queue_key dedup_time_key(const struct queue *queue, int64_t at, struct bytes row_key)
 {
     struct queue_key key = queue_key(queue->tid, ROW_DEDUP_TIME);
+    const struct bytes name = bytes_of(row_key.ptr + key.len, row_key.len - key.len);
     key_u64_add(&key, (uint64_t)at);
-    key_bytes_add(&key, bytes_of(digest, 16));
+    key_bytes_add(&key, name);
     return key;
 }
 
 /* whole: the row, which begins with a struct dedup_row of that time. */
-static enum err keep_dedup(struct queue *queue, const uint8_t digest[16], int64_t at, struct bytes whole)
+static enum err keep_dedup_row(struct queue *queue, struct bytes key, int64_t at, struct bytes whole)
 {
-    struct queue_key key = dedup_key(queue, digest);
     struct dedup_row old;
     struct bytes value;
-    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
+    enum err err = rows_get(queue->rows, TABLE_QUEUE, key, &value);
     if (err == OK) { /* its window is over, and it was not erased yet */
         TRY(value.len >= sizeof old ? OK : ERR_CORRUPT);
         memcpy(&old, value.ptr, sizeof old);
-        struct queue_key time = dedup_time_key(queue, old.at, digest);
+        struct queue_key time = dedup_time_key(queue, old.at, key);
         TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&time)));
     } else if (err == ERR_NOT_FOUND) {
         TRY(queue->state.dedups++ == 0 ? queue_dedup_at(queue, at + queue->topic.dedup_window_ms) : OK);
     } else {
         return err;
     }
-    struct queue_key time = dedup_time_key(queue, at, digest);
-    TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), whole));
+    struct queue_key time = dedup_time_key(queue, at, key);
+    TRY(rows_put(queue->rows, TABLE_QUEUE, key, whole));
     return rows_put(queue->rows, TABLE_QUEUE, key_of(&time), BYTES_NONE);
+}
+
+static enum err keep_dedup(struct queue *queue, const uint8_t digest[16], int64_t at, struct bytes whole)
+{
+    const struct queue_key key = dedup_key(queue, digest);
+    return keep_dedup_row(queue, key_of(&key), at, whole);
 }
 
 static enum err release_dedups(struct queue *queue, uint64_t under, uint64_t id)
@@ -386,15 +393,29 @@ static struct digest key_with(struct digest key, const struct digest *request)
     return key;
 }
 
+/* A row that may hold a request's response. */
+struct answer_row {
+    struct publish_once once;
+    int64_t time;
+    struct ordered_key key; /* set by find_first_answer */
+};
+
 /* The runs of ids that the key's first request got; empty: there was none. Errors: ERR_IDEMPOTENCY_KEY_REUSE. */
-static enum err find_first_answer(struct queue *queue, const struct publish_once *once, struct bytes *out)
+static enum err find_first_answer(struct queue *queue, struct answer_row *answer, struct bytes *out)
 {
-    struct queue_key key = dedup_key(queue, once->key.b);
+    const struct publish_once *once = &answer->once;
+    const struct queue_key prefix = queue_key(queue->tid, ROW_DEDUP);
+    const struct ordered_lookup lookup = {.rows = queue->rows,
+                                          .table = TABLE_QUEUE,
+                                          .prefix = key_of(&prefix),
+                                          .name = digest_bytes(&once->key),
+                                          .time = answer->time,
+                                          .known = queue->ctx->known};
     struct dedup_row row;
     struct bytes value;
     const size_t head = sizeof row + sizeof once->body;
     *out = BYTES_NONE;
-    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
+    enum err err = ordered_key_find(&lookup, &answer->key, &value);
     if (err != OK || value.len <= head) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
@@ -408,27 +429,27 @@ static enum err find_first_answer(struct queue *queue, const struct publish_once
 
 /* Since command version 3 the body is part of the key, so a reused key loses no message. The plain key still finds a
  * request from before the upgrade. */
-static enum err find_repeat(struct queue *queue, struct publish_once *once, struct bytes *out)
+static enum err find_repeat(struct queue *queue, struct answer_row *row, struct bytes *out)
 {
-    enum err err = find_first_answer(queue, once, out);
+    enum err err = find_first_answer(queue, row, out);
     if (queue->ctx->known < PUBLISH_KEY_REUSE_SINCE || (err == OK ? out->len > 0 : err != ERR_IDEMPOTENCY_KEY_REUSE)) {
         return err;
     }
-    once->key = key_with(once->key, &once->body);
-    return find_first_answer(queue, once, out);
+    row->once.key = key_with(row->once.key, &row->once.body);
+    return find_first_answer(queue, row, out);
 }
 
 /* If the topic's window is too short, the row is dated ahead. */
-static enum err keep_answer(struct queue *queue, const struct publish_once *once, struct bytes runs)
+static enum err keep_answer(struct queue *queue, const struct answer_row *answer, struct bytes runs)
 {
     int64_t ahead_ms = LIMIT_PUBLISH_KEY_MS - queue->topic.dedup_window_ms;
     const struct dedup_row row = {queue->ctx->now_ms + (ahead_ms > 0 ? ahead_ms : 0), queue->state.next - 1};
     struct buf whole = {0};
     buf_add(&whole, &row, sizeof row);
-    buf_add(&whole, &once->body, sizeof once->body);
+    buf_add(&whole, &answer->once.body, sizeof answer->once.body);
     buf_add_bytes(&whole, runs);
     queue->changed = true;
-    enum err err = keep_dedup(queue, once->key.b, row.at, buf_bytes(&whole));
+    enum err err = keep_dedup_row(queue, bytes_of(answer->key.b, answer->key.len), row.at, buf_bytes(&whole));
     buf_free(&whole);
     return err;
 }
@@ -459,7 +480,7 @@ static enum err take_key_head(struct queue *queue, const struct caller *caller, 
 
 /* Repeats the `first` answer. If there is none, publishes, and keeps the answer in these rows. */
 static enum err repeat_or_publish(struct queue *queue, const struct caller *caller, struct bytes item,
-                                  struct bytes first, const struct publish_once *rows, size_t rows_len, struct buf *out)
+                                  struct bytes first, const struct answer_row *rows, size_t rows_len, struct buf *out)
 {
     buf_add_char(out, (char)(first.len > 0));
     if (first.len > 0) {
@@ -474,18 +495,20 @@ static enum err repeat_or_publish(struct queue *queue, const struct caller *call
     return OK;
 }
 
-static enum err publish_once(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+static enum err publish_once_at(struct queue *queue, const struct caller *caller, struct bytes item, int64_t time,
+                                struct buf *out)
 {
-    struct publish_once once;
+    struct answer_row row = {.time = time};
     struct bytes first;
-    TRY(take_key_head(queue, caller, &item, &once, sizeof once, out));
-    TRY(find_repeat(queue, &once, &first));
-    return repeat_or_publish(queue, caller, item, first, &once, 1, out);
+    TRY(take_key_head(queue, caller, &item, &row.once, sizeof row.once, out));
+    TRY(find_repeat(queue, &row, &first));
+    return repeat_or_publish(queue, caller, item, first, &row, 1, out);
 }
 
 /* A key's first request has one row, at the plain key. A request that reuses the key has two: by its bytes, where
  * DO_PUBLISH_ONCE reads and writes, and by its messages. */
-static enum err publish_canonical(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+static enum err publish_canonical_at(struct queue *queue, const struct caller *caller, struct bytes item, int64_t time,
+                                     struct buf *out)
 {
     struct publish_canonical head;
     struct bytes first = BYTES_NONE;
@@ -493,8 +516,9 @@ static enum err publish_canonical(struct queue *queue, const struct caller *call
     TRY(take_key_head(queue, caller, &item, &head, sizeof head, out));
     struct digest key = head.once.key, halves = head.messages;
     memcpy(halves.b, head.once.body.b, HALF_DIGEST);
-    const struct publish_once rows[] = {
-        {key, halves}, {key_with(key, &head.once.body), halves}, {key_with(key, &head.messages), halves}};
+    struct answer_row rows[] = {{.once = {key, halves}, .time = time},
+                                {.once = {key_with(key, &head.once.body), halves}, .time = time},
+                                {.once = {key_with(key, &head.messages), halves}, .time = time}};
     for (size_t i = 0; i < ARRAY_LEN(rows) && first.len == 0; i++) {
         enum err err = find_first_answer(queue, &rows[i], &first);
         if (err == ERR_IDEMPOTENCY_KEY_REUSE) {
@@ -505,6 +529,29 @@ static enum err publish_canonical(struct queue *queue, const struct caller *call
         }
     }
     return repeat_or_publish(queue, caller, item, first, is_reused ? rows + 1 : rows, is_reused ? 2 : 1, out);
+}
+
+static enum err publish_once(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    return publish_once_at(queue, caller, item, KEY_TIME_UNKNOWN, out);
+}
+
+static enum err publish_canonical(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    return publish_canonical_at(queue, caller, item, KEY_TIME_UNKNOWN, out);
+}
+
+static enum err publish_ordered(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct publish_ordered head;
+    TRY(take_key_head(queue, caller, &item, &head, sizeof head, out));
+    return head.op == QUEUE_DO_PUBLISH_ONCE ? publish_once_at(queue, caller, item, head.time, out)
+                                            : publish_canonical_at(queue, caller, item, head.time, out);
+}
+
+enum err publish_ordered_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, publish_ordered, reply);
 }
 
 enum err publish_canonical_reduce(struct command_context *ctx, const void *in, struct reply *reply)
@@ -525,6 +572,7 @@ static enum err publish_as(struct queue *queue, const struct caller *caller, con
     case QUEUE_DO_PUBLISH: return publish_messages(queue, caller, in->item, out);
     case QUEUE_DO_PUBLISH_ONCE: return publish_once(queue, caller, in->item, out);
     case QUEUE_DO_PUBLISH_CANONICAL: return publish_canonical(queue, caller, in->item, out);
+    case QUEUE_DO_PUBLISH_ORDERED: return publish_ordered(queue, caller, in->item, out);
     default: return ERR_BAD_REQUEST;
     }
 }

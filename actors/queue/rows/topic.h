@@ -155,7 +155,7 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_KEYED = 'k',      /* key hash, number: the messages of a key */
                  ROW_DELAYED = 'd',    /* id -> the message */
                  ROW_MOVED = 'm',      /* id -> number, where they differ */
-                 ROW_DEDUP = 'u',      /* digest -> struct dedup_row */
+                 ROW_DEDUP = 'u',      /* digest, also as an ordered key -> struct dedup_row */
                  ROW_DEDUP_TIME = 't', /* time, digest */
                  ROW_IMPORT = 'I',     /* id of an export (import_progress.h) */
                  ROW_IMPORTED = 'B',   /* id of an export, block -> a bit for each of its messages */

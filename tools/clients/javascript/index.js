@@ -18,7 +18,10 @@ let decoder;
 
 /** Unique, not secret. Node 18 and pages without TLS have no crypto.randomUUID. */
 function uniqueKey() {
-  return [Date.now(), Math.random() * 2 ** 52, Math.random() * 2 ** 52].map(n => Math.floor(n).toString(36)).join("-");
+  const hex = (value, digits) => Math.floor(value).toString(16).padStart(digits, "0"), time = hex(Date.now(), 12);
+  const random = (digits, base, range) => hex(base + Math.random() * range, digits);
+  return [time.slice(0, 8), time.slice(8), random(4, 0x7000, 0x1000), random(4, 0x8000, 0x4000), random(12, 0, 2 ** 48)]
+    .join("-"); // a UUIDv7, which belfry stores at less cost
 }
 
 /** FNV-1a of 64 bits. Node 18 and pages without TLS have no crypto.subtle. */

@@ -20,6 +20,11 @@ from belfry_client.transport import Request, Response, Transport
 KEYLESS_S, JOB_POLL_S = 60, 20
 
 
+def uuid7() -> str:
+    """A key that begins with the time, which belfry stores at less cost. The standard library has it from 3.14 on."""
+    return str(uuid.UUID(f"{time.time_ns() // 1_000_000:012x}7{uuid.uuid4().hex[13:]}"))
+
+
 def is_out_of_keys(error: BelfryError) -> bool:
     return error.code == "limit_reached" and not error.uncertain and "Idempotency-Key" in error.problem["detail"]
 
@@ -89,7 +94,7 @@ class Caller:
     async def _send_with_key(self, name: str, request: Request) -> Response:
         """A refused key costs the cluster a write, so the refusal is remembered."""
         if time.monotonic() >= self.keyless_until.get(name, -math.inf):
-            headers = {**request.headers, "idempotency-key": str(uuid.uuid4())}
+            headers = {**request.headers, "idempotency-key": uuid7()}
             try:
                 return await self._attempt(dataclasses.replace(request, headers=headers))
             except BelfryError as error:
