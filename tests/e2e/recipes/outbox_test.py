@@ -116,3 +116,21 @@ def test_two_relays_pass_a_refused_row_and_publish_it_later(shop):
     shop.column("UPDATE outbox SET due_at = due_at - 30")
     assert completes(start("relay.py", "--once"))
     assert ([message["body"] for message in shop.owner.items("/v1/topics/later/messages")], shop.errors()) == ([7], [])
+
+
+def test_a_full_topic_is_tried_once_for_all_its_rows(shop, monkeypatch, tmp_path):
+    client = importlib.import_module("belfry_client").Belfry
+    send = client.send
+
+    def send_once(self, name, parameters, body):
+        with open("requests", "a") as log:
+            print(parameters["topic"], file=log)
+        return send(self, name, parameters, body, retry_for=0)
+    monkeypatch.setattr(client, "send", send_once)
+    expect(shop.owner.put("/v1/topics/full", {"max_messages": 1}), 201)
+    for n in range(5):
+        shop.column(f"INSERT INTO outbox (dedup_id, topic, body, due_at) VALUES ('{n}', 'full', '7', 0)")
+    shop.place_orders(1)
+    assert completes(start("relay.py", "--once"))
+    assert (tmp_path / "requests").read_text().split() == ["full", "full", "receipts"]
+    assert (shop.jobs(), [error[:3] for error in shop.errors()]) == (shop.orders(), ["409"] * 4)
