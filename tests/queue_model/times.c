@@ -124,7 +124,7 @@ static void m_lease_ends(const struct m_event *event, int64_t now, unsigned know
             struct m_place *place = &group->places[i];
             if (place->where == FLIGHT && place->delivery == event->c && place->smallest == event->b &&
                 place->until <= event->at) {
-                if (place->consumer % 2 == 1 && known >= JOB_PROGRESS_SINCE) { /* a stream */
+                if (place->consumer % 2 == 1 && place->crashes < 2 && known >= JOB_PROGRESS_SINCE) { /* a stream */
                     place->crashes = 0;
                 }
                 m_retry(event->topic, group, place, now, 0, JOB_EVENT_TIMEOUT);

@@ -69,3 +69,13 @@ def test_a_job_that_freezes_its_consumer_leaves_another_its_last_attempt(owner):
             take(messages, "freezes", attempt)
             take(messages, "good", attempt)
         assert expect(owner.get(GROUP), 200)["in_flight"] == 1
+
+
+def test_a_suspect_stays_isolated_when_it_freezes_the_restarted_consumer(owner):
+    """A watchdog kills the frozen client, first during its second lease and then during its seventh."""
+    publish(owner, "freezes", "good")
+    for leases in 1.5, 6.5:
+        with stream(owner):
+            time.sleep(leases * LEASE_S)
+        time.sleep(1)
+    assert [letter["body"] for letter in owner.items(GROUP + "/dead-letters")] == ["freezes"]
