@@ -118,13 +118,14 @@ def test_the_nodes_see_the_clients_address_whatever_it_claims(proxy, ada, cluste
     assert json.loads(logged[0])["remote"].partition(":")[0] == "127.0.0.9"
 
 
-def test_a_session_stays_at_one_node_and_an_api_key_does_not(proxy, ada):
-    client = proxy.client()
+def test_a_session_stays_at_one_node_only_behind_health_checks(request, proxy, ada):
+    """Without them, every retry would return to a node that is cut off from its peers."""
+    client, has_health_checks = proxy.client(), request.node.callspec.params["proxy"] != "nginx"
 
     def nodes(headers):
         return {client.exchange("GET", "/livez", None, headers).headers["X-Belfry-Node"] for _ in range(20)}
-    assert len(nodes({"Authorization": f"Bearer {ada.token}"})) == 1
-    assert len(nodes({"Cookie": f"theme=dark; belfry_session={ada.token}"})) == 1
+    assert (len(nodes({"Authorization": f"Bearer {ada.token}"})) == 1) == has_health_checks
+    assert (len(nodes({"Cookie": f"theme=dark; belfry_session={ada.token}"})) == 1) == has_health_checks
     assert len(nodes({"Authorization": "Bearer " + ada.call("POST", "/api-keys", {"name": "backend"})["key"]})) > 1
 
 
