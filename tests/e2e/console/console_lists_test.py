@@ -167,7 +167,7 @@ def test_ticks_belong_to_one_occurrence_and_a_member_can_undo(owner, member, sha
 
 
 def test_an_interrupted_move_to_another_owner_leaves_one_whole_reminder(owner, member, shared):
-    path = create(member, "Pie", steps=STEPS, due_at="2099-01-05", recurrence="FREQ=WEEKLY")
+    path = create(member, "Pie", steps=STEPS, due_at="2099-01-05", recurrence="FREQ=WEEKLY", public=True)
     member.user.call("PATCH", path, {"due_at": "2099-01-06"})
     member.go("reminders")
     member.has(".what", "moved from")
@@ -180,6 +180,7 @@ def test_an_interrupted_move_to_another_owner_leaves_one_whole_reminder(owner, m
     assert (contents(member, "scope=mine"), contents(member, "list=" + shared)) == ([], whole)
     member.undo("Pie · Saved")
     assert (contents(member, "scope=mine"), contents(member, "list=" + shared)) == (whole, [])
+    assert member.user.call("GET", "/reminders?scope=mine")["items"][0]["public"]
     wait("it shows once", lambda: member.texts(".title") == ["Pie"])
     member.has(".what", "moved from")
 

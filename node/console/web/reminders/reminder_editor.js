@@ -70,7 +70,9 @@ async function save(reminder, fields) {
     stop()
   }
   const undo = now => {
-    const [, restored] = write(now, inverse)
+    // A copy is private, and only its owner can publish it. So that follows the move back.
+    const [, restored] = write(now, last.movesByCopy ? inverse.map(({ public: _, ...rest }) => rest) : inverse)
+    if (last.movesByCopy && reminder.public && !otherOwnerOf(reminder.list)) write({ ...restored, public: false }, [{ public: true }])
     if (reminder.snoozed_until && "due_at" in body) restoreSnooze(restored, reminder)
   }
   if (inverse) offerUndo(stored ?? expected, { id: last.id }, say("saved"), undo)
