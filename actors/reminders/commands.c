@@ -194,7 +194,7 @@ enum err reminder_create_as(struct command_context *ctx, const struct reminder_b
     TRY(set_all(ctx, &r, in, reply));
     TRY(listed_apply(ctx, in, NULL, &r, reply));
     SET(&r, id, id_is_none(id) ? context_new_id(ctx) : id);
-    if (r.completed && created_at == ctx->wall_ms) { /* an import does not say when it was done */
+    if (r.completed && id_is_none(id)) { /* an import does not say when it was done */
         TRY(completion_set(ctx, in, &r));
     }
     TRY(order_add(ctx->rows, &r, id_is_none(id)));

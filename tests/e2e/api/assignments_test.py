@@ -206,6 +206,16 @@ def test_an_import_leaves_out_an_assignee_who_refuses(node):
         assert user.get("/v1/reminders?scope=assigned").json["items"] == []
 
 
+def test_an_import_does_not_guess_who_completed_a_reminder_or_when(node):
+    root = admin(node)
+    for record in ({"type": "account", "id": "finisher", "username": "finisher"},
+                   {"type": "reminder", "id": "done", "owner": "finisher", "title": "imported as done",
+                    "status": "done", "public": True, "created_at": "2022-02-02T00:00:00Z"}):
+        root.call(200, "POST", "/cluster/products/minitwit/records", {"records": [record]})
+    imported, = root.items("/reminders?scope=public&q=imported+as+done")
+    assert imported["completed"] and not imported.keys() & {"completed_at", "completed_by"}
+
+
 @pytest.mark.needs("history")
 def test_a_block_of_an_earlier_release_ends_a_series():
     with contextlib.closing(Node("--partitions", "2", binary=release_binary("0.2.0"))) as node:
