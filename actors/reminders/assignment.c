@@ -79,7 +79,8 @@ enum err assignment_admit(struct procedure *p, struct id author, const struct re
                            (int)body->assignee.len, (const char *)body->assignee.ptr);
     }
     TRY(err);
-    err = check_block(p, assignee, author);
+    /* A block between two members of a list ends no assignment. */
+    err = is_new || !reminder_is_listed(before) ? check_block(p, assignee, author) : OK;
     if (err == OK && before != NULL) {
         err = check_block(p, assignee, before->owner);
     }

@@ -263,6 +263,15 @@ def test_new_usernames_and_a_block_reach_all_lists(node, ada, bob):
     assert bob.items("/lists") == []
 
 
+def test_a_block_between_members_prevents_only_new_assignments(node, ada, bob, cy):
+    shopping = ada.share(bob, cy)
+    path = ada.add(list=shopping, assignee=bob.name)
+    bob.call(204, "PUT", f"/users/{cy.name}/block")
+    settle(node)
+    assert cy.call(200, "PUT", path, cy.get(path) | {"title": "oat milk"}).get("assignee") == bob.name
+    assert "assignee" not in cy.get(cy.add(list=shopping, assignee=bob.name))
+
+
 # ---- leaving ----
 
 def test_a_removed_user_gets_no_more_emails(node, ada, bob):

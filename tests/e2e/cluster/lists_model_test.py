@@ -188,7 +188,8 @@ class Model:
 
     def assign(self, user, item):
         named = self.rng.choice(self.users)
-        assignee = None if {(named, user), (named, item.owner)} & set(self.blocks) else named
+        assigner = item.owner if named is item.assignee else user
+        assignee = None if {(named, assigner), (named, item.owner)} & set(self.blocks) else named
         is_valid = assignee in (None, item.assignee, *item.editors()) or len(item.editors()) == 1
         if self.patch(user, item, {"assignee": named.name}, is_valid):
             item.assignee = assignee
