@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "actors/registry/long_query.h"
 #include "node/base/empty_rows.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call_bulkhead.h"
@@ -74,7 +73,7 @@ static void add_query_probe(struct call *call, struct views *views)
         query_pack(&packed, &(struct wire_query){call->kind, call->op, call->caller, call->in});
         views_set_query(views, packed, call->read.first, call->read.last);
         if (call->facade == NULL && call->outer == NULL) {
-            views_allow_parts(views, query_is_long(call->op, call->in));
+            views_allow_parts(views);
         }
     }
 }

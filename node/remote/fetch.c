@@ -34,6 +34,7 @@ const struct field fetch_response_fields[] = {FIELD_INT(1, fetch_response, ticke
                                               FIELD_BOOL(4, fetch_response, pinned, 0),
                                               FIELD_BLOB(5, fetch_response, answer, 0),
                                               FIELD_BOOL(6, fetch_response, was_long, 0),
+                                              FIELD_BOOL(7, fetch_response, is_pending, 0),
                                               FIELDS_END};
 
 struct fetch_counters {
@@ -157,6 +158,11 @@ void fetch_cancel(struct fetch *fetch)
     }
 }
 
+bool fetch_was_too_slow(const struct fetch *fetch, int64_t now_ms)
+{
+    return fetch->is_long && now_ms >= fetch->give_up_ms + LIMIT_LONG_QUERY_MS;
+}
+
 static bool is_target_gone(const struct fetch *fetch)
 {
     uint64_t leader = leader_of(fetch);
@@ -208,6 +214,9 @@ static void take_response(struct node_worker *worker, uint64_t by, struct bytes 
     struct fetch *fetch = tickets == NULL ? NULL : tickets_find(tickets, (uint64_t)response.ticket);
     if (fetch != NULL && response.refused) {
         fetch->target = fetch->target == by ? 0 : fetch->target; /* the next tick tries again */
+    } else if (fetch != NULL && response.is_pending) {
+        fetch->is_long = true;
+        fetch->resend_ms = worker->worker.now_ms + RESEND_LONG_MS;
     } else if (fetch != NULL) {
         fetch_cancel(fetch);
         fetch->target = by;

@@ -27,6 +27,7 @@ struct fetch_response {
     bool pinned;
     struct bytes answer; /* records (view.h), or a query's reply; empty for a query that cannot travel */
     bool was_long;       /* a reader thread has computed it */
+    bool is_pending;     /* no answer yet: the fetch has moved to a reader thread, and another response follows */
 };
 extern const struct field fetch_response_fields[];
 
@@ -53,6 +54,8 @@ static inline bool fetch_is_under_way(const struct fetch *fetch)
 {
     return fetch->worker != NULL;
 }
+/* In `done`, without a response: whether the leader was there, but its reader threads took too long. */
+bool fetch_was_too_slow(const struct fetch *fetch, int64_t now_ms);
 
 /* Whether this worker may have to read any partition remotely. Ask after snapshot_renew: if it is false, the snapshot
  * has all partitions. */

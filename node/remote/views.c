@@ -65,7 +65,7 @@ struct views {
     unsigned fresh_first, fresh_last;
     struct buf query;
     unsigned query_first, query_last;
-    bool allows_parts, has_long_parts, had_long_fetch;
+    bool allows_parts, had_long_fetch;
     struct buf forgotten; /* pointers to views */
     struct source *by_partition[];
 };
@@ -330,12 +330,27 @@ static void on_fetched(struct fetch *fetch, const struct fetch_response *respons
     struct views *views = source->views;
     const struct partition *partition = &views->worker->node->partitions[fetch->request.partition];
     enum err err = response == NULL ? halt_or_no_quorum(partition) : take_answer(source, response);
+    if (response == NULL && fetch_was_too_slow(fetch, clock_boot_ms(views->worker->node->clock))) {
+        err = ERR_TIMEOUT;
+    }
     source->sent.len = source->missing.len = 0; /* whoever has missed meanwhile runs again, and misses again */
     source->is_probing = false;
     map_close(&source->asked);
     map_init(&source->asked, is_any);
     views->fetching--;
     views->options.arrived(views->options.data, err);
+}
+
+/* A part cannot move to a reader thread with a pinned snapshot, and its rows would cost more than the view. */
+static bool needs_pin(const struct source *source)
+{
+    struct bytes list = buf_bytes(&source->sent);
+    struct question question;
+    bool is_large = source->view->bytes > PIN_BYTES;
+    while (is_large && question_next(&list, &question)) {
+        is_large = question.type != QUESTION_PART || question.of != 0;
+    }
+    return source->was_reset || is_large;
 }
 
 static void start_fetch(struct source *source)
@@ -350,12 +365,12 @@ static void start_fetch(struct source *source)
         .changes = atomic_load_explicit(changes_of(views->worker->node, source->partition), memory_order_relaxed),
         .asked_ms = clock_boot_ms(views->worker->node->clock)};
     source->fetch.done = on_fetched;
-    source->fetch.is_long = views->has_long_parts && !views->options.stale;
+    source->fetch.is_long = false; /* until the leader says so */
     source->fetch.request =
         (struct fetch_request){.partition = source->partition,
                                .stale = views->options.stale,
                                .have = view == NULL ? 0 : (int64_t)view->index,
-                               .pin = view != NULL && (source->was_reset || view->bytes > PIN_BYTES),
+                               .pin = view != NULL && needs_pin(source),
                                .questions = buf_bytes(&source->sent),
                                .earlier = view == NULL || source->pinned ? BYTES_NONE : buf_bytes(&view->asked)};
     views->fetching++;
@@ -514,10 +529,9 @@ void views_set_query(struct views *views, struct buf query, unsigned first, unsi
     views->query_last = last;
 }
 
-void views_allow_parts(struct views *views, bool is_long)
+void views_allow_parts(struct views *views)
 {
     views->allows_parts = true;
-    views->has_long_parts = is_long;
 }
 
 bool views_had_long_fetch(const struct views *views)

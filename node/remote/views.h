@@ -47,8 +47,8 @@ void views_set_remote(struct views *views, unsigned partition, bool remote);
 /* Each of these partitions' leaders runs the packed query as a probe with the first fetch. The views take the buffer.
  */
 void views_set_query(struct views *views, struct buf query, unsigned first, unsigned last);
-/* The reader may also ask for that query's parts (actors/shared/part.h). `is_long`: as in struct fetch. */
-void views_allow_parts(struct views *views, bool is_long);
+/* The reader may also ask for that query's parts (actors/shared/part.h). */
+void views_allow_parts(struct views *views);
 /* Whether a leader has moved a part to a reader thread. */
 bool views_had_long_fetch(const struct views *views);
 

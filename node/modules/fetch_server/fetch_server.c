@@ -374,9 +374,10 @@ static void on_fetch(struct node_worker *worker, const struct link_hello *from, 
     }
 }
 
-static void expire_pins(struct node_worker *worker)
+static void server_tick(struct node_worker *worker)
 {
     struct fetch_server *server = server_of(worker);
+    long_fetch_expire(&server->long_fetches, worker->worker.now_ms);
     for (unsigned i = 0; i < server->pins_len; i++) {
         if (worker->worker.now_ms - server->pins[i].used_ms >= PIN_MS) {
             unpin(&server->pins[i]);
@@ -400,7 +401,7 @@ static void server_stop(struct node_worker *worker)
 {
     struct fetch_server *server = server_of(worker);
     server->stopped = true;
-    long_fetch_abandon_all(&server->long_fetches);
+    long_fetch_expire(&server->long_fetches, INT64_MAX);
     for (struct list *link = server->waiting.next, *next = NULL; link != &server->waiting; link = next) {
         next = link->next;
         free(container_of(link, struct waiting_fetch, link));
@@ -429,6 +430,6 @@ static const struct module_message messages[] = {{PEER_FETCH, on_fetch}, {0}};
 
 struct module fetch_server_module = {.worker_create = server_new,
                                      .worker_stop = server_stop,
-                                     .worker_tick = expire_pins,
+                                     .worker_tick = server_tick,
                                      .resume_reads = fetch_server_run,
                                      .messages = messages};

@@ -17,7 +17,7 @@ struct long_fetch {
     struct node_worker *worker;
     struct long_query *query;
     uint64_t origin;
-    int64_t ticket;
+    int64_t ticket, until_ms;
     unsigned partition;
 };
 
@@ -100,17 +100,23 @@ bool long_fetch_start(struct node_worker *worker, struct list *running, uint64_t
         free(fetch);
         return false;
     }
+    fetch->until_ms = worker->worker.now_ms + LIMIT_READ_MS + LIMIT_LONG_QUERY_MS;
     list_add_tail(running, &fetch->link);
+    (void)fetch_send(worker, origin, PEER_FETCHED, fetch_response_fields,
+                     &(struct fetch_response){.ticket = request->ticket, .is_pending = true});
     return true;
 }
 
-void long_fetch_abandon_all(struct list *running)
+void long_fetch_expire(struct list *running, int64_t now_ms)
 {
     for (struct list *link = running->next, *next = NULL; link != running; link = next) {
         struct long_fetch *fetch = container_of(link, struct long_fetch, link);
+        if (now_ms < fetch->until_ms) {
+            return;
+        }
         next = link->next;
+        list_remove(link);
         long_query_abandon(fetch->query);
         free(fetch);
     }
-    list_init(running);
 }

@@ -9,6 +9,7 @@
  * false if the queue refuses it. */
 bool long_fetch_start(struct node_worker *worker, struct list *running, uint64_t origin,
                       const struct fetch_request *request);
-void long_fetch_abandon_all(struct list *running);
+/* Abandons the fetches whose senders have given up by this time; INT64_MAX: all. */
+void long_fetch_expire(struct list *running, int64_t now_ms);
 
 #endif

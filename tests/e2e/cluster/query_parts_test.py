@@ -2,6 +2,7 @@
 import contextlib
 import json
 import random
+from concurrent import futures
 from urllib.parse import quote
 
 import pytest
@@ -174,6 +175,31 @@ def test_part_that_is_too_long_for_a_worker(gateway):
         call(user, "POST", "reminders", {"title": title, "content": "É" * 2000})
     page, rows, messages = cost(gateway, user, "reminders?q=needle")
     assert ([item["title"] for item in page["items"]], rows, messages) == (["needle"], 1, 1)
+
+
+def test_large_part_is_computed_again_for_a_caller_with_blocks(gateway):
+    author, reader, _ = (gateway.storage.signup(f"ivy{i}", PASSWORD) for i in range(3))
+    for title in ["thorn"] * 10 + ["hay"] * 40:
+        call(author, "POST", "reminders", {"title": title, "content": "𐐀" * 2000, "assignee": "ivy1"})
+    call(reader, "PUT", "users/ivy2/block")
+    settle(gateway)
+    page, rows, _ = cost(gateway, reader, "reminders?scope=assigned&q=thorn")
+    assert len(page["items"]) == 10 and rows <= 2 * 10 + SLACK
+
+
+def test_part_waits_for_busy_reader_threads(tmp_path):
+    """The entry node cannot foresee that this query is long. It must not report a lost quorum after 1.8 seconds."""
+    with contextlib.closing(GatewayNode("--workers", "1", "--partitions", "2")) as node:
+        node.prefix = ["env", f"HOLD={tmp_path}"]
+        user = node.start().signup("ada", PASSWORD)
+        for name in ["needle"] + ["hay"] * 40:
+            call(user, "POST", "spaces", {"name": name, "public": True, "description": "𐐀" * 1000})
+        (tmp_path / "readers").touch()
+        with futures.ThreadPoolExecutor() as pool:
+            page = pool.submit(call, user, "GET", "spaces/discover?q=needle")
+            finished_early = futures.wait([page], 2.5).done
+            (tmp_path / "readers").unlink()
+            assert [item["name"] for item in page.result()["items"]] == ["needle"] and not finished_early
 
 
 def test_each_write_shows_in_the_next_list(gateway):
