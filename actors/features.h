@@ -126,7 +126,6 @@ enum {
     EARLY_ALERT_SINCE = 5,    /* a reminder may ring once more, before it is due */
     EMAIL_SIGN_IN_SINCE = 5,  /* sign-in with a code by email */
     EXACT_IMPORT_SINCE = 5,   /* a topic stores which messages of an export it has imported */
-    FIRE_WORK_SINCE = 5,      /* a firing series spends what its rule costs */
     FOLLOW_UPS_SINCE = 5,     /* a command records what must follow in other partitions, and the outbox delivers it */
     GROUP_ACTIVITY_SINCE = 5, /* a group's work in one partition counts in all partitions of its topic */
     JOB_ENDS_SINCE = 5,       /* a job's end is recorded, and outlasts its message */
