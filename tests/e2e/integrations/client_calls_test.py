@@ -3,6 +3,7 @@ import base64
 import contextlib
 import itertools
 import json
+import uuid
 
 import pytest
 
@@ -364,3 +365,4 @@ def test_a_client_remembers_that_its_keys_are_used_up_but_publishes_with_one(app
         belfry.publish("t", 1)
         """)
     assert ["Idempotency-Key" in seen.headers for seen in server.seen] == [True, False, False, True, False, True]
+    assert uuid.UUID(server.seen[0].headers["Idempotency-Key"]).version == 7

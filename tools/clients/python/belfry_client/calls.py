@@ -16,13 +16,9 @@ from belfry_client.deadlines import require_seconds
 from belfry_client.edits import send_edit
 from belfry_client.errors import BelfryError
 from belfry_client.transport import Request, Response, Transport
+from belfry_client.uuids import uuid7
 
 KEYLESS_S, JOB_POLL_S = 60, 20
-
-
-def uuid7() -> str:
-    """A key that begins with the time, which belfry stores at less cost. The standard library has it from 3.14 on."""
-    return str(uuid.UUID(f"{time.time_ns() // 1_000_000:012x}7{uuid.uuid4().hex[13:]}"))
 
 
 def is_out_of_keys(error: BelfryError) -> bool:
