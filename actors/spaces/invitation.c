@@ -54,15 +54,6 @@ enum err invitation_erase(struct rows *rows, struct id space, const struct invit
     return rows_del(rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key));
 }
 
-enum err invitation_revoke(struct command_context *ctx, struct bytes key, struct bytes value)
-{
-    struct invitation invitation = {0};
-    struct id space;
-    memcpy(space.b, key.ptr, sizeof space.b);
-    TRY(field_unpack(invitation_fields, value, &invitation));
-    return invitation_erase(ctx->rows, space, &invitation);
-}
-
 enum err invitation_end(struct command_context *ctx, struct standing *who, const struct invitation *invitation)
 {
     TRY(invitation_erase(ctx->rows, who->space, invitation));
@@ -210,6 +201,17 @@ static enum err decline(struct command_context *ctx, struct id space, const stru
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, &who.state));
     TRY(invitation_end(ctx, &who, invitation));
     return standing_save(ctx, &who, false);
+}
+
+enum err invitation_revoke(struct command_context *ctx, struct bytes key, struct bytes value)
+{
+    struct invitation invitation = {0};
+    struct id space;
+    memcpy(space.b, key.ptr, sizeof space.b);
+    TRY(field_unpack(invitation_fields, value, &invitation));
+    const enum err err = decline(ctx, space, &invitation);
+    /* A community that is being erased has no state that counts its invitations. */
+    return err == ERR_NOT_FOUND ? invitation_erase(ctx->rows, space, &invitation) : err;
 }
 
 /* Its maker may end it, its invitee, and who manages the space. */

@@ -85,6 +85,8 @@ def test_a_sweep_of_several_commands_spares_other_users(site):
     ada.call(204, "PUT", "/users/me/password", {"old": PASSWORD, "new": NEW_PASSWORD, "revoke_credentials": True})
     assert [one for garden in gardens for one in ada.items(garden.path + "/invitations")] == []
     assert bob.items(bobs) == before
+    for _ in range(11):  # the revoked ones no longer count toward the limit of 100
+        ada.call(201, "POST", gardens[0].path + "/invitations", {})
 
 
 def test_an_alarm_finishes_the_sweep_after_a_crash(site):
