@@ -75,9 +75,9 @@ def test_a_request_that_has_taken_effect_succeeds_although_its_token_is_revoked(
 
 def test_a_sweep_of_several_commands_spares_other_users(site):
     ada, bob = Owner(site, verifies=False), Owner(site, verifies=False)
-    gardens = [Community(ada) for _ in range(12)]
-    for garden in gardens:
-        for _ in range(90):
+    gardens = [Community(ada) for _ in range(5)]
+    for garden, count in zip(gardens, [1000, 20, 20, 20, 20]):
+        for _ in range(count):
             ada.call(201, "POST", garden.path + "/invitations", {})
     bobs = Community(bob).path + "/invitations"
     bob.call(201, "POST", bobs, {})
@@ -85,8 +85,7 @@ def test_a_sweep_of_several_commands_spares_other_users(site):
     ada.call(204, "PUT", "/users/me/password", {"old": PASSWORD, "new": NEW_PASSWORD, "revoke_credentials": True})
     assert [one for garden in gardens for one in ada.items(garden.path + "/invitations")] == []
     assert bob.items(bobs) == before
-    for _ in range(11):  # the revoked ones no longer count toward the limit of 100
-        ada.call(201, "POST", gardens[0].path + "/invitations", {})
+    ada.call(201, "POST", gardens[0].path + "/invitations", {})  # the revoked ones no longer fill its limit
 
 
 def test_an_alarm_finishes_the_sweep_after_a_crash(site):
