@@ -71,6 +71,8 @@ class Aliases:
         return text
 
     def _translate_word(self, found: re.Match[str]) -> str:
+        if found[0].isupper() and found[0].lower() in self.words:  # a recovery code works in capitals too
+            return self.words[found[0].lower()].upper()
         return self.words.get(found[0], found[0])
 
     def _translate_id(self, found: re.Match[str]) -> str:
