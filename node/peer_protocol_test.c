@@ -367,8 +367,10 @@ static void describe_fetched(struct buf *out)
     add_table(out, "query reply", peer_table_query_reply);
     view_record_add(&records, VIEW_ROW, BYTES_LIT("\24key\0"), BYTES_LIT("value"));
     view_record_add(&records, VIEW_RANGE, BYTES_LIT("\24a"), BYTES_LIT("\25"));
-    view_result_add(&records, &(struct question){QUESTION_PART, 20, 0, BYTES_LIT("args")}, BYTES_LIT("result"), 3);
     add_example(out, "records", &records);
+    struct buf result = {0};
+    view_result_add(&result, &(struct question){QUESTION_PART, 20, 0, BYTES_LIT("args")}, BYTES_LIT("result"), 3);
+    add_example(out, "result of a part", &result);
     add_table(out, "part of a sorted list", peer_table_merge_input);
 }
 
