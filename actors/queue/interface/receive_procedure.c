@@ -287,9 +287,9 @@ static enum err begin_round(struct procedure *p)
 {
     struct queue_receive *st = p->state;
     st->max = st->request.max;
-    TRY(is_repeatable(&st->request)
-            ? OK
-            : shard_choose(p, st->request.handle, st->request.group, st->partitions, &st->first, &st->max));
+    TRY(is_repeatable(&st->request) ? OK
+                                    : shard_choose(p, st->request.handle, st->request.group, st->partitions,
+                                                   st->request.acks == NULL, &st->first, &st->max));
     st->shard = st->first;
     return OK;
 }

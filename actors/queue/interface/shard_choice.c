@@ -1,6 +1,7 @@
 /* Compares what the shards of a topic offer a group. */
 #include "actors/queue/interface/shard_choice.h"
 
+#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/queue.h"
@@ -53,6 +54,7 @@ struct shard_comparison {
     /* The results. */
     unsigned best;
     unsigned rivals;         /* shards that offer a message */
+    unsigned *offering;      /* optional: gets those shards */
     struct shard_offer all;  /* with the priority of `best` */
     struct shard_offer last; /* of the shard before `first` */
     bool has_skipped_remote;
@@ -89,6 +91,9 @@ static enum err compare(struct procedure *p, const struct topic_handle *handle, 
             result->all.priority = offer->priority;
             result->all.load = offer->load;
         }
+        if (result->offering != NULL) {
+            result->offering[result->rivals] = shard;
+        }
         result->rivals += offer->has_messages;
         result->all.orders_by_load |= offer->orders_by_load;
         result->all.has_messages |= offer->has_messages;
@@ -99,15 +104,24 @@ static enum err compare(struct procedure *p, const struct topic_handle *handle, 
 }
 
 enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint64_t partitions,
-                      unsigned *shard, uint32_t *max)
+                      bool is_random, unsigned *shard, uint32_t *max)
 {
-    struct shard_comparison result = {.first = *shard, .reads_remote = true, .ignored = ~partitions};
+    unsigned offering[ID_PARTITION_MAX + 1];
+    struct shard_comparison result = {
+        .first = *shard, .reads_remote = true, .ignored = ~partitions, .offering = offering};
     TRY(compare(p, handle, group, &result));
     if (result.all.orders_by_load && result.rivals > 1) {
         *max = (*max + result.rivals - 1) / result.rivals;
     }
     if (result.all.has_priorities || result.all.orders_by_load) {
         *shard = result.best;
+    } else if (is_random && result.rivals > 1 && result.best != *shard && p->known >= TOPIC_VERSIONS_SINCE) {
+        /* Each shard with messages gets the same chance. Otherwise one would also get the turns of all empty shards
+         * before it, and a job that keeps failing there would take most receives. Before that version, a shard may
+         * only look empty because it lacks the group. */
+        uint16_t chance;
+        p->services->random(p, &chance, sizeof chance);
+        *shard = result.offering[chance % result.rivals];
     }
     return OK;
 }

@@ -19,9 +19,9 @@ enum err shard_offer_find(struct command_context *reader, struct bytes topic, st
 
 /* Moves *shard on to the first one with the most urgent message, and among those the least load. A batch comes from one
  * shard, so with an order by load *max is cut to that shard's part. Only shards in `partitions` are compared
- * (stream_partition_bit). */
+ * (stream_partition_bit). is_random: *shard was drawn by chance, and is drawn again if it has no message. */
 enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint64_t partitions,
-                      unsigned *shard, uint32_t *max) MUST_USE;
+                      bool is_random, unsigned *shard, uint32_t *max) MUST_USE;
 /* The same for a consumer whose last batch came from *shard. To stay there saves it a command. */
 enum err shard_choose_next(struct procedure *p, const struct topic_handle *handle, struct bytes group,
                            unsigned *shard) MUST_USE;
