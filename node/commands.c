@@ -40,7 +40,7 @@ static const char topic_settings[] =
     "Durations and sizes take units, like retention_ms=14d or max_bytes=2GiB. The settings are:\n"
     "  Delivery:    visibility_ms, delay_ms, wait_ms, keep_metadata\n"
     "  Retries:     max_attempts, backoff_ms, backoff_max_ms, backoff_jitter_percent, batch_retries,\n"
-    "               retry_last_after\n"
+    "               retry_last_after, tolerate_hanging_jobs\n"
     "  Retention:   retention_ms, retain_acked, result_retention_ms, idle_group_ms\n"
     "  Size:        max_messages, max_bytes, max_message_bytes, overflow (reject or drop_oldest)\n"
     "  Duplicates:  dedup_window_ms, dedup_by_body, dedup_per_key\n"

@@ -40,6 +40,7 @@ void step_settings(struct ledger *ledger, int topic)
     SETTING(batch_retries, applies(ledger, F_BATCH_RETRIES, 1));
     SETTING(result_retention_ms, applies(ledger, F_RESULTS, 1) ? 1 + draw(ledger, 3000) : 0);
     SETTING(retry_last_after, wish.visibility_ms % 3);
+    SETTING(tolerate_hanging_jobs, wish.visibility_ms % 2 == 1);
     field_pack(&packed, topic_fields, &wish);
     run_command(ledger, QUEUE_DO_PUT, topic, &(struct put_topic){.topic = buf_bytes(&packed)});
     buf_free(&packed);

@@ -1,4 +1,5 @@
 /* Random changes of topics and groups, and their model. */
+#include "actors/features.h"
 #include "tests/queue_model/model.h"
 
 void random_settings(struct world *world, int t, struct m_topic *out)
@@ -16,6 +17,7 @@ void random_settings(struct world *world, int t, struct m_topic *out)
     out->drop_oldest = chance(world, 2);
     out->jitter_percent = world->known >= 3 && chance(world, 2) ? (int64_t)below(&world->random, 101) : 0;
     out->retain_acked = t == 3 ? chance(world, 5) : !chance(world, 6);
+    out->tolerate_hanging_jobs = world->known >= JOB_PROGRESS_SINCE && out->visibility_ms % 2 == 1;
     out->publish_all = chance(world, 6);
     out->consume_all = chance(world, 6);
     for (int n = 0; n < USERS; n++) {
@@ -59,6 +61,7 @@ static void pack_settings(const struct m_topic *wish, const char *name, int owne
     SETTING(overflow, wish->drop_oldest ? OVERFLOW_DROP_OLDEST : OVERFLOW_REJECT);
     SETTING(dedup_window_ms, wish->dedup_window_ms);
     SETTING(retain_acked, wish->retain_acked);
+    SETTING(tolerate_hanging_jobs, wish->tolerate_hanging_jobs);
     SETTING(idle_group_ms, wish->idle_group_ms);
     SETTING(partitions, 1);
     SETTING(max_bytes, (int64_t)wish->max_bytes);
@@ -113,6 +116,7 @@ static enum err m_put(struct world *world, struct m_topic *topic, const struct m
     topic->shrinks = world->known >= 3 && m_is_over(topic);
     topic->drop_oldest = wish->drop_oldest;
     topic->retain_acked = wish->retain_acked;
+    topic->tolerate_hanging_jobs = wish->tolerate_hanging_jobs;
     topic->publish_all = wish->publish_all;
     topic->consume_all = wish->consume_all;
     memcpy(topic->publish, wish->publish, sizeof topic->publish);

@@ -115,7 +115,7 @@ struct m_topic {
     int64_t jitter_percent;
     uint64_t uniques[UNIQUES]; /* the last id with each unique_id */
     bool shrinks;              /* with the next command that runs what is due */
-    bool drop_oldest, retain_acked;
+    bool drop_oldest, retain_acked, tolerate_hanging_jobs;
     int owner, payer; /* -1: nobody */
     bool publish[USERS], consume[USERS], publish_all, consume_all;
     struct m_message messages[MESSAGES], delayed[MESSAGES]; /* delayed: available_at says when */

@@ -1,5 +1,4 @@
 /* Models what is due: leases, delays and retention. */
-#include "actors/features.h"
 #include "tests/queue_model/model.h"
 
 struct m_event {
@@ -115,7 +114,7 @@ static struct m_event m_first_event(struct world *world, bool dates)
     return best;
 }
 
-static void m_lease_ends(const struct m_event *event, int64_t now, unsigned known)
+static void m_lease_ends(const struct m_event *event, int64_t now)
 {
     struct m_group *group = event->group;
     for (bool again = true; again;) {
@@ -124,7 +123,7 @@ static void m_lease_ends(const struct m_event *event, int64_t now, unsigned know
             struct m_place *place = &group->places[i];
             if (place->where == FLIGHT && place->delivery == event->c && place->smallest == event->b &&
                 place->until <= event->at) {
-                if (place->consumer % 2 == 1 && place->crashes < 2 && known >= JOB_PROGRESS_SINCE) { /* a stream */
+                if (event->topic->tolerate_hanging_jobs && place->consumer % 2 == 1 && place->crashes < 2) {
                     place->crashes = 0;
                 }
                 m_retry(event->topic, group, place, now, 0, JOB_EVENT_TIMEOUT);
@@ -233,7 +232,7 @@ void m_run_due(struct world *world, bool dates)
     struct m_event event;
     while ((event = m_first_event(world, dates)).topic != NULL && event.at <= world->now + (dates ? ahead : 0)) {
         switch (event.type) {
-        case TIME_LEASE: m_lease_ends(&event, world->now, world->known); break;
+        case TIME_LEASE: m_lease_ends(&event, world->now); break;
         case TIME_WAIT: m_place(event.group, event.b)->where = READY; break;
         case TIME_DELAYED: m_delay_ends(&event, world->now); break;
         case TIME_RETAIN: m_retention_ends(event.topic, world->now); break;

@@ -154,13 +154,16 @@ static enum err must(enum err err)
 /* A stream whose client crashes disconnects, and DO_LEFT returns its messages. So a lease that expires there points to
  * a job that hangs, and isolating that would stop the stream for every remaining attempt. But the client may be frozen
  * or unreachable, so such expiries together count as one crash: enough to isolate the last attempt, and no other.
- * A message with two crashes stays a suspect: a watchdog may have killed the client that it froze. */
+ * A message with two crashes stays a suspect: a watchdog may have killed the client that it froze.
+ *
+ * The topic must ask for this. Only a further delivery tells a frozen client from a job that hangs, and at a frozen
+ * client it costs a healthy message an attempt. */
 static struct taken taken_at_expiry(const struct queue *queue, const struct delivery *delivery,
                                     const struct delivery_entry *entry)
 {
     struct taken taken = delivery_taken_back(delivery, entry);
     const bool is_stream = delivery->consumer % 2 == 1;
-    if (is_stream && taken.crashes < 2 && queue->ctx->known >= JOB_PROGRESS_SINCE) {
+    if (queue->topic.tolerate_hanging_jobs && is_stream && taken.crashes < 2) {
         taken.crashes = 0; /* queue_group_retry adds this one */
     }
     return taken;

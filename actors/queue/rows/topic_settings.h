@@ -47,7 +47,8 @@
     X(scope_by_tenant, BOOL, IF_SET, 0, TENANT_CONTROL_SINCE, 51, 51, 51, )                                 \
     X(max_schedules, INT, IF_SET, 0, TENANT_CONTROL_SINCE, 52, 52, 52, .max = LIMIT_MAX_SCHEDULES)          \
     X(result_retention_ms, INT, IF_SET, 0, JOB_ENDS_SINCE, 40, 40, 40, .max = LIMIT_RETENTION_MS)           \
-    X(retry_last_after, INT, IF_SET, 0, JOB_PROGRESS_SINCE, 60, 60, 60, .max = LIMIT_ATTEMPTS)
+    X(retry_last_after, INT, IF_SET, 0, JOB_PROGRESS_SINCE, 60, 60, 60, .max = LIMIT_ATTEMPTS)              \
+    X(tolerate_hanging_jobs, BOOL, IF_SET, 0, JOB_PROGRESS_SINCE, 61, 61, 61, )
 
 #define TOPIC_SETTINGS(X)        \
     TOPIC_SETTINGS_FIRST(X)      \

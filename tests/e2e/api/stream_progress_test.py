@@ -1,4 +1,4 @@
-"""A stream isolates a job that crashes it, and keeps moving beside one that hangs. The suite runs in virtual time."""
+"""A stream isolates a job that crashes it, and can keep moving beside one that hangs. It runs in virtual time."""
 import contextlib
 import http.client
 import time
@@ -22,6 +22,11 @@ def owner():
         yield user
 
 
+@pytest.fixture
+def tolerant(owner):
+    expect(owner.patch(TOPIC, {"tolerate_hanging_jobs": True}), 200)
+
+
 @contextlib.contextmanager
 def stream(owner):
     with contextlib.closing(http.client.HTTPConnection(owner.host, owner.port, timeout=2 * LEASE_S)) as connection:
@@ -40,6 +45,7 @@ def take(messages, body, attempt):
     return message
 
 
+@pytest.mark.usefixtures("tolerant")
 def test_a_hanging_job_is_isolated_only_on_its_last_attempt(owner):
     publish(owner, "hangs")
     with stream(owner) as messages:
@@ -51,6 +57,7 @@ def test_a_hanging_job_is_isolated_only_on_its_last_attempt(owner):
             expect(owner.post(GROUP + "/ack", {"receipts": [good["receipt"]]}), 200)
 
 
+@pytest.mark.usefixtures("tolerant")
 def test_a_job_that_crashes_its_consumer_costs_another_only_two_attempts(owner):
     publish(owner, "crashes", "good")
     for attempt in range(1, ATTEMPTS + 1):
@@ -62,6 +69,7 @@ def test_a_job_that_crashes_its_consumer_costs_another_only_two_attempts(owner):
         take(messages, "good", 3)
 
 
+@pytest.mark.usefixtures("tolerant")
 def test_a_job_that_freezes_its_consumer_leaves_another_its_last_attempt(owner):
     publish(owner, "freezes", "good")
     with stream(owner) as messages:
@@ -71,6 +79,7 @@ def test_a_job_that_freezes_its_consumer_leaves_another_its_last_attempt(owner):
         assert expect(owner.get(GROUP), 200)["in_flight"] == 1
 
 
+@pytest.mark.usefixtures("tolerant")
 def test_a_suspect_stays_isolated_when_it_freezes_the_restarted_consumer(owner):
     """A watchdog kills the frozen client, first during its second lease and then during its seventh."""
     publish(owner, "freezes", "good")
@@ -79,3 +88,16 @@ def test_a_suspect_stays_isolated_when_it_freezes_the_restarted_consumer(owner):
             time.sleep(leases * LEASE_S)
         time.sleep(1)
     assert [letter["body"] for letter in owner.items(GROUP + "/dead-letters")] == ["freezes"]
+
+
+def test_by_default_a_frozen_consumer_uses_up_the_attempts_of_one_message_at_a_time(owner):
+    publish(owner, "first", "second")
+    with stream(owner) as messages:
+        for attempt in 1, 2:
+            take(messages, "first", attempt)
+            take(messages, "second", attempt)
+        for body in "first", "second":
+            for attempt in range(3, ATTEMPTS + 1):
+                assert take(messages, body, attempt).get("alone")
+                publish(owner, "later")
+        take(messages, "later", 1)

@@ -56,6 +56,8 @@ class Plan:
             settings[KEEP_ENDS] = HOUR_MS
         if isinstance(self.worker, StreamWorker):
             settings["batch_retries"] = chance.random() < 0.5
+            if self.supports("tolerate_hanging_jobs"):
+                settings["tolerate_hanging_jobs"] = True
         if self.has_tenants and chance.random() < 0.3 and self.supports("tenant_max_backlog"):
             settings["tenant_max_backlog"] = 10
         return settings
