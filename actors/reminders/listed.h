@@ -40,7 +40,8 @@ enum err listed_detach(struct command_context *ctx, const struct reminder *befor
 bool listed_awaits_cleanup(struct rows *rows, const struct reminder *r);
 /* reminder_update without a response. With two equal records, it makes just that change. */
 enum err listed_store(struct command_context *ctx, const struct reminder *before, struct reminder after) MUST_USE;
-/* Call it for each change: it updates TABLE_LIST_ITEM, and sends `list.changed`. Either record may be NULL. */
+/* Call it for each change: it updates TABLE_LIST_ITEM and the attributions, and sends `list.changed`.
+ * Either record may be NULL. */
 enum err listed_update(struct command_context *ctx, const struct reminder *before,
                        const struct reminder *after) MUST_USE;
 

@@ -43,6 +43,8 @@ struct reminder {
     struct id list;
     struct id author_id; /* the member of that list who created it; none for the owner, or once they have left */
     struct bytes steps;  /* checklist.h */
+    /* See attribution.h. */
+    struct id created_by_id, completed_by_id;
 };
 
 extern const struct field reminder_fields[];
