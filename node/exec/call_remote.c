@@ -64,17 +64,13 @@ static struct call_remote *remote_of(struct call *call)
     return call->remote_reads;
 }
 
-/* An operation that a facade calls may have an input that its field table does not describe. It is still good enough
- * for a probe, which decides nothing, but not for a part. */
+/* A leader gets only the input that the field table describes, so a procedure that calls a query must use FIELD_SET. */
 static void add_query_probe(struct call *call, struct views *views)
 {
     struct buf packed = {0};
     if (query_can_be_packed(call->kind, call->op) && fetches_are_possible(call->worker)) {
         query_pack(&packed, &(struct wire_query){call->kind, call->op, call->caller, call->in});
         views_set_query(views, packed, call->read.first, call->read.last);
-        if (call->facade == NULL && call->outer == NULL) {
-            views_allow_parts(views);
-        }
     }
 }
 

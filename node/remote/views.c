@@ -65,7 +65,7 @@ struct views {
     unsigned fresh_first, fresh_last;
     struct buf query;
     unsigned query_first, query_last;
-    bool allows_parts, had_long_fetch;
+    bool had_long_fetch;
     struct buf forgotten; /* pointers to views */
     struct source *by_partition[];
 };
@@ -259,7 +259,7 @@ static enum part_status source_compute(struct rows *rows, uint8_t probe, struct 
     if (probe != 0) {
         return find_result(source, &(struct question){QUESTION_PART, probe, 0, args}, out);
     }
-    if (!source->views->allows_parts) {
+    if (source->views->query.len == 0) {
         return PART_BY_ROWS;
     }
     struct buf data = {0}; /* it names the caller, so no other reader of a cached view can find the result */
@@ -527,11 +527,6 @@ void views_set_query(struct views *views, struct buf query, unsigned first, unsi
     views->query = query;
     views->query_first = first;
     views->query_last = last;
-}
-
-void views_allow_parts(struct views *views)
-{
-    views->allows_parts = true;
 }
 
 bool views_had_long_fetch(const struct views *views)

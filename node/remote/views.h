@@ -45,10 +45,8 @@ void views_forget(struct views *views, unsigned first, unsigned last, bool fresh
 /* After a read barrier: whether it has skipped the partition, or has brought the local replica up to date. */
 void views_set_remote(struct views *views, unsigned partition, bool remote);
 /* Each of these partitions' leaders runs the packed query as a probe with the first fetch. The views take the buffer.
- */
+ * The reader may also ask for that query's parts (actors/shared/part.h). */
 void views_set_query(struct views *views, struct buf query, unsigned first, unsigned last);
-/* The reader may also ask for that query's parts (actors/shared/part.h). */
-void views_allow_parts(struct views *views);
 /* Whether a leader has moved a part to a reader thread. */
 bool views_had_long_fetch(const struct views *views);
 
