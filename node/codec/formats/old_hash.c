@@ -47,9 +47,10 @@ static bool take_key(struct bytes text, enum coding coding, struct old_hash *out
 static bool take_salt(struct bytes *text, struct old_hash *out)
 {
     struct bytes salt = bytes_cut(text, '$');
-    for (; out->salt_len < salt.len; out->salt_len++) {
+    out->has_long_salt = salt.len > sizeof out->salt;
+    for (; out->salt_len < salt.len && !out->has_long_salt; out->salt_len++) {
         uint8_t c = salt.ptr[out->salt_len];
-        if (out->salt_len == sizeof out->salt || c <= ' ' || c > '~') {
+        if (c <= ' ' || c > '~') {
             return false;
         }
         out->salt[out->salt_len] = c;
@@ -59,7 +60,9 @@ static bool take_salt(struct bytes *text, struct old_hash *out)
 
 static bool take_base64_salt(struct bytes *text, struct old_hash *out)
 {
-    return decode(bytes_cut(text, '$'), BASE64, out->salt, sizeof out->salt, &out->salt_len);
+    struct bytes salt = bytes_cut(text, '$'), padded = salt;
+    out->has_long_salt = bytes_cut(&padded, '=').len * 3 / 4 > sizeof out->salt;
+    return out->has_long_salt || decode(salt, BASE64, out->salt, sizeof out->salt, &out->salt_len);
 }
 
 static bool take_pbkdf2(struct bytes text, char behind_digest, enum coding coding, struct old_hash *out)
@@ -193,6 +196,9 @@ const char *old_hash_read(struct bytes text, struct old_hash *out)
 {
     if (!take_basic(text, out) && !take_extended(text, out)) {
         return "The password hash is incomplete, or is no supported form of bcrypt, PBKDF2, scrypt or Argon2";
+    }
+    if (out->has_long_salt) {
+        return "The salt of the password hash is too long: PBKDF2 and scrypt may have 32 bytes";
     }
     if (out->type == OLD_HASH_SCRYPT && out->cost * out->r * out->p > OLD_HASH_SCRYPT_BLOCKS) {
         out->is_extended = true;

@@ -41,6 +41,7 @@ struct old_hash {
     char bcrypt[OLD_HASH_BCRYPT_BYTES + 1]; /* the whole text */
     char argon2[LIMIT_PHC_BYTES];           /* the PHC string */
     bool is_extended;
+    bool has_long_salt; /* and so is refused */
 };
 
 /* Returns NULL, or a sentence that says why the hash is refused. */

@@ -210,6 +210,8 @@ BAD_LINES = {
     f"x,x,,{BCRYPT[:-1]},": "incomplete",
     f"x,x,,{BCRYPT.replace('$05', '$15')},": "cost 14",
     f"x,x,,{HASH.replace(':1$', ':2000001$')},": "2,000,000 iterations",
+    f"x,x,,{HASH.replace('salt', 's' * 33)},": "may have 32 bytes",
+    f"x,x,,$pbkdf2-sha256$i=1${'A' * 44}${'A' * 43},": "may have 32 bytes",
     f"x,x,,scrypt$16384$salt$8$9${'A' * 44},": "N*r*p up to 2^20",
     f'x,x,,"$argon2id$v=19$m=131073,t=1,p=1${"A" * 22}${"A" * 43}",': "128 MiB",
     f'x,x,,"$argon2id$v=19$m=65536,t=9,p=1${"A" * 22}${"A" * 43}",': "512 MiB",
