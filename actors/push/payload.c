@@ -52,6 +52,15 @@ static void set_texts(struct arena *arena, struct bytes title, struct bytes body
     }
 }
 
+static void set_reminder(struct arena *arena, const struct reminder *reminder, struct push_payload *out)
+{
+    set_texts(arena, reminder->title, reminder->content, out);
+    if (REMINDER_HAS(reminder, due_at)) {
+        PAYLOAD_SET(due_at, reminder->due_at);
+        out->all_day = reminder->all_day;
+    }
+}
+
 static enum err read_reminder(struct procedure *p, struct id account, const struct push_notification *notification,
                               struct push_payload *out)
 {
@@ -64,9 +73,7 @@ static enum err read_reminder(struct procedure *p, struct id account, const stru
     TRY(rings); /* only now, so that remote rows share a round trip */
     struct procedure_context context;
     TRY(assignment_check_ringing(procedure_context(&context, p), &reminder, account));
-    set_texts(p->arena, reminder.title, reminder.content, out);
-    PAYLOAD_SET(due_at, reminder.due_at);
-    out->all_day = reminder.all_day;
+    set_reminder(p->arena, &reminder, out);
     return OK;
 }
 
@@ -84,12 +91,8 @@ static enum err read_assignment(struct procedure *p, struct id account, const st
         return ERR_NOT_FOUND;
     }
     TRY(assignment_check_ringing(procedure_context(&context, p), &reminder, account));
-    set_texts(p->arena, reminder.title, reminder.content, out);
+    set_reminder(p->arena, &reminder, out);
     PAYLOAD_SET(from, arena_copy(p->arena, cut(reminder.created_by, NAME_CHARS)));
-    if (REMINDER_HAS(&reminder, due_at)) {
-        PAYLOAD_SET(due_at, reminder.due_at);
-        out->all_day = reminder.all_day;
-    }
     return OK;
 }
 
@@ -108,9 +111,7 @@ static enum err read_upcoming(struct procedure *p, struct id account, const stru
     if (!alert_show_upcoming(&reminder, p->wall_ms)) {
         return ERR_NOT_FOUND;
     }
-    set_texts(p->arena, reminder.title, reminder.content, out);
-    PAYLOAD_SET(due_at, reminder.due_at);
-    out->all_day = reminder.all_day;
+    set_reminder(p->arena, &reminder, out);
     return OK;
 }
 
