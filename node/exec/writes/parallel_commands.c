@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "node/core/module.h"
 #include "node/exec/call_remote.h"
 #include "node/exec/writes/completion.h"
 #include "node/partition/forward.h"
@@ -10,12 +11,15 @@
 #include "node/remote/fetch.h"
 #include "node/remote/views.h"
 
+extern struct module parallel_commands_module;
+
 struct group_command {
-    struct command_group *group;
+    struct command_group *group; /* NULL: it has ended */
     struct command_options options;
 };
 
 struct command_group {
+    struct list link;  /* in the worker's groups */
     struct call *call; /* NULL: it waits no more, and `commands` may be gone */
     struct parallel_commands commands;
     struct timer deadline;
@@ -48,9 +52,17 @@ static void on_deadline(struct timer *timer)
     resume_call(container_of(timer, struct command_group, deadline));
 }
 
+static void end_command(struct group_command *sent, enum err err)
+{
+    sent->group = NULL;
+    if (sent->options.ended != NULL) {
+        sent->options.ended(sent->options.data, err);
+    }
+}
+
 static void on_ended(struct submission *submission)
 {
-    const struct group_command *sent = submission->data;
+    struct group_command *sent = submission->data;
     struct command_group *group = sent->group;
     struct node *node = submission->partition->node;
     enum err err = submission->err != OK ? submission->err : submission->outcome->err;
@@ -66,13 +78,12 @@ static void on_ended(struct submission *submission)
         group->was_forwarded = true;
     }
     submission_free(submission);
-    if (sent->options.ended != NULL) {
-        sent->options.ended(sent->options.data, err);
-    }
+    end_command(sent, err);
     if (sent->options.is_awaited && --group->awaited == 0 && group->call != NULL) {
         resume_call(group);
     }
     if (--group->in_flight == 0) {
+        list_remove(&group->link);
         free(group);
     }
 }
@@ -81,6 +92,7 @@ struct command_group *command_group_new(struct call *call, const struct parallel
 {
     CHECK(commands->len > 0);
     struct command_group *group = mem_zalloc(sizeof *group + commands->len * sizeof *group->sent);
+    list_add_tail(module_worker_state(call->worker, &parallel_commands_module), &group->link);
     group->call = call;
     group->commands = *commands;
     group->in_flight = commands->len;
@@ -132,6 +144,29 @@ static void serve(struct call *call, void *request)
     command_group_await(group, LIMIT_COMMIT_MS);
 }
 
+static void *create(struct node_worker *worker)
+{
+    struct list *groups = mem_alloc(sizeof *groups);
+    (void)worker;
+    list_init(groups);
+    return groups;
+}
+
+/* A stopping node drops submissions that are not yet applied, without a callback. Their groups end here. */
+static void destroy(void *groups)
+{
+    for (struct list *link = list_pop(groups); link != NULL; link = list_pop(groups)) {
+        struct command_group *group = container_of(link, struct command_group, link);
+        for (size_t i = 0; i < group->commands.len; i++) {
+            if (group->sent[i].group != NULL) {
+                end_command(&group->sent[i], ERR_SHUTTING_DOWN);
+            }
+        }
+        free(group);
+    }
+    free(groups);
+}
+
 static const struct module_service services[] = {{SERVICE_PARALLEL_COMMANDS, serve, false}, {0}};
 
-struct module parallel_commands_module = {.services = services};
+struct module parallel_commands_module = {.worker_create = create, .worker_destroy = destroy, .services = services};
