@@ -153,10 +153,12 @@ static void *create(struct node_worker *worker)
 }
 
 /* A stopping node drops submissions that are not yet applied, without a callback. Their groups end here. */
-static void destroy(void *groups)
+static void destroy(void *state)
 {
-    for (struct list *link = list_pop(groups); link != NULL; link = list_pop(groups)) {
+    struct list *groups = state;
+    for (struct list *link = groups->next, *next = NULL; link != groups; link = next) {
         struct command_group *group = container_of(link, struct command_group, link);
+        next = link->next;
         for (size_t i = 0; i < group->commands.len; i++) {
             if (group->sent[i].group != NULL) {
                 end_command(&group->sent[i], ERR_SHUTTING_DOWN);
