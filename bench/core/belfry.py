@@ -1,8 +1,10 @@
 """A belfry cluster under test. It has default settings, except that rate limits are off and hashes are cheap."""
 import collections
 import contextlib
+import dataclasses
 import json
 import os
+import random
 import re
 import subprocess
 import time
@@ -11,12 +13,13 @@ from pathlib import Path
 from typing import Any
 
 from core import Failed
-from core.requests import VALUE, Request, post, send, sign_in, sign_up
+from core.requests import DATE, KEY, VALUE, Request, post, send, sign_in, sign_up
 from core.servers import Store
 import harness
-from harness.client import ok
+from harness.client import Response, ok
 
-ACCOUNTS = 32
+ACCOUNTS, DATED_ACCOUNTS = 32, 10_000
+KEY_LIFETIME_S = 120  # of a publish's idempotency key
 TOKEN_AGE_MAX_S = 300  # a token lives for 15 minutes
 # Leaders begin to spread 3 s after a start, and after 1 s of imbalance. Shorter calm proves nothing.
 CALM_S = 1.5
@@ -46,8 +49,8 @@ class Belfry(Store):
         self.binary, self.cluster = binary, harness.Cluster(count, start=False)
         self.nodes = self.cluster.nodes
         self.ports = [node.port for node in self.nodes]
-        self._tokens: list[str] = []
-        self._signed_in_at = 0.0
+        self._tokens: dict[int, list[str]] = {}  # by the number of accounts
+        self._signed_in_at: dict[int, float] = {}
         for node, limits in zip(self.nodes, self.limits):
             node.binary, node.before_exec = binary, limits.enter
             node.listen += ",url=http://" + node.listen  # for leader hints
@@ -125,6 +128,15 @@ class Belfry(Store):
     def state_file(self, i: int = 0) -> Path:
         return Path(self.nodes[i].data, "state", "data.mdb")
 
+    def state_written_bytes(self) -> int:
+        """What the threads that write the state files have passed to the kernel."""
+        total = 0
+        for thread in (thread for pid in self.main_pids() for thread in Path(f"/proc/{pid}/task").iterdir()):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has just exited
+                if (thread / "comm").read_text() == "state\n":
+                    total += int((thread / "io").read_text().partition("wchar:")[2].split()[0])
+        return total
+
     def evict_state(self, i: int = 0) -> None:
         """Drops the state file from the page cache. The kernel keeps the pages that a running node has mapped."""
         with open(self.state_file(i), "rb") as state:
@@ -133,13 +145,28 @@ class Belfry(Store):
 
     # ---- accounts and requests ----
 
-    def tokens(self) -> list[str]:
-        """Signs the accounts up at the first call, and in again when their tokens are old."""
-        if not self._tokens or time.monotonic() > self._signed_in_at + TOKEN_AGE_MAX_S:
-            request, self._signed_in_at = sign_in if self._tokens else sign_up, time.monotonic()
-            sessions = send(self.ports, [request(f"bench{n}") for n in range(ACCOUNTS)])
-            self._tokens = [session["access_token"] for session in sessions]
-        return self._tokens
+    def tokens(self, count: int = ACCOUNTS) -> list[str]:
+        """Signs so many accounts up at the first call, and in again when their tokens are old."""
+        if count not in self._tokens or time.monotonic() > self._signed_in_at[count] + TOKEN_AGE_MAX_S:
+            request, self._signed_in_at[count] = sign_in if count in self._tokens else sign_up, time.monotonic()
+            suffix = "" if count == ACCOUNTS else f"of{count}"
+            sessions = send(self.ports, [request(f"bench{n}{suffix}") for n in range(count)])
+            self._tokens[count] = [session["access_token"] for session in sessions]
+        return self._tokens[count]
+
+    def topic_leader_port(self, topic: str) -> int:
+        """Follows the hint in the response to a publish, and consumes that message."""
+        path = "/v1/topics/" + topic
+        with contextlib.closing(self.nodes[0].client(self.tokens()[0])) as client:
+            response = client.post(path + "/messages", {"messages": [{"body": ""}]})
+            ok(response)
+            (message,) = ok(client.post(path + "/groups/workers/receive", {"wait_ms": 10_000}))["messages"]
+            ok(client.post(path + "/groups/workers/ack", {"receipts": [message["receipt"]]}))
+        return self._hinted_port(response)
+
+    def _hinted_port(self, response: Response) -> int:
+        """For a response of the first node."""
+        return int(response.headers.get("X-Belfry-Leader", self.nodes[0].listen).split(":")[-1])
 
     def queue_flags(self) -> list[str]:
         return ["--token=" + self.tokens()[0]]
@@ -155,6 +182,11 @@ class Belfry(Store):
     def writes(self) -> list[Request]:
         return [post("/v1/reminders", token, {"title": VALUE}) for token in self.tokens()]
 
+    def dated_writes(self, accounts: int) -> list[Request]:
+        write = post("/v1/reminders", "", {"title": VALUE, "due_at": DATE})
+        return [dataclasses.replace(write, token=token, idempotency_key=KEY)
+                for token in random.sample(self.tokens(accounts), accounts)]
+
     def reads(self) -> list[Request]:
         writes = self.writes()
         return [Request("GET", "/v1/reminders/" + reminder["id"], write.token)
@@ -168,7 +200,7 @@ class Belfry(Store):
                 request = write.filled()
                 response = client.exchange(request.method, request.path, request.body, request.headers())
                 ok(response)
-                routes[int(response.headers.get("X-Belfry-Leader", self.nodes[0].listen).split(":")[-1])].append(write)
+                routes[self._hinted_port(response)].append(write)
         return routes if set(routes) != {self.ports[0]} else None
 
     def busiest_leader(self) -> int:

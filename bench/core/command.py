@@ -22,6 +22,7 @@ from pathlib import Path
 from types import ModuleType
 
 from core import ROOT, Failed, programs, progress, publish, report, results, targets
+from core.belfry import DATED_ACCOUNTS, KEY_LIFETIME_S
 from core.flags import absolute, executable, natural, positive, positive_number, positives, some_of, variable
 from core.session import Session
 
@@ -63,6 +64,10 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add = parser.add_argument_group("conditions").add_argument
     add("--flags", type=shlex.split, default=[], help="for every belfry node, like --flags='--workers 2'")
     add("--no-wrap", dest="wrap", action="store_false", help="do not fill the logs first: quick, but no steady state")
+    add("--age-seconds", type=natural, default=KEY_LIFETIME_S, metavar="S",
+        help="of publishes before those with a key are measured; with less, no key expires (%(default)s)")
+    add("--dated-accounts", type=positive, default=DATED_ACCOUNTS, metavar="N",
+        help="that get reminders with a date and a key (%(default)s)")
     add("--share", type=positive_number, default=variable("SHARE"), metavar="CORES", help="of each server; needs root")
     add("--disk", type=positives, default=variable("DISK"), metavar="WRITES,MB",
         help="a second, for each server; needs root")

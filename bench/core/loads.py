@@ -1,6 +1,7 @@
 """Load generators. Each ends by itself, and fails if a request does."""
 import collections
 import contextlib
+import functools
 import itertools
 import json
 import random
@@ -14,7 +15,7 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from core import Failed, programs
-from core.requests import CONTENT_LENGTH, PLACEHOLDER, VALUE_BYTES, Request, fill, random_text
+from core.requests import CONTENT_LENGTH, DATE, KEY, PLACEHOLDER, VALUE_BYTES, Request, fill, random_text
 from core.servers import Servers, check_stored
 
 CONNECTIONS = 64
@@ -112,6 +113,7 @@ def wrk(routes: Routes, seconds: int, connections: int = CONNECTIONS, may_fail: 
 
 # ---- HTTP, gRPC and RESP ----
 
+@functools.cache
 def template(protocol: str, port: int, request: Request) -> list[int | str]:
     """A request may have one placeholder of each kind."""
     text = request.filled().head() + request.body if protocol == "http" else request.body
@@ -122,15 +124,17 @@ def template(protocol: str, port: int, request: Request) -> list[int | str]:
             random_at, random_length = offset, int(found[1])
         else:
             number_at = offset
-    return [port, request.path, fill(text).hex(), number_at, random_at, random_length]
+    text = fill(text)
+    key_at, date_at = (max(text.find(placeholder.encode()), 0) for placeholder in (KEY, DATE))
+    return [port, request.path, text.hex(), number_at, random_at, random_length, key_at, date_at]
 
 
 def generate(binary: str, protocol: str, routes: Routes, seconds: float, clients: int, rate: int = 0,
-             retry_ms: int = 0) -> Result:
+             retry_ms: int = 0, in_bursts: bool = False) -> Result:
     """Runs bench_store_load in a closed loop, or at `rate`, where latency counts from when a request was due. With
     `retry_ms`, a client sends a new request after a failure or that time, and pauses 10 ms between requests."""
     plan = {"protocol": protocol, "seconds": seconds, "clients": clients, "rate": rate, "retry_ms": retry_ms,
-            "number": next(_first_numbers), "pool": _pool,
+            "number": next(_first_numbers), "pool": _pool, "in_bursts": in_bursts,
             "templates": [template(protocol, port, request) for port in routes for request in routes[port]]}
     return Result(**json.loads(programs.run(programs.built("bench_store_load", binary), stdin=json.dumps(plan))))
 
@@ -184,6 +188,8 @@ class Queue:
 
     def __init__(self, servers: Servers, binary: str) -> None:
         self.servers, self.name = servers, f"q{next(self._numbers)}-"
+        self.full_name = self.name + "0"  # the program numbers its queues
+        self.confirmed = 0
         self.program = programs.built("bench_queue_load", binary)
         self.load("declare")
         servers.drain()
@@ -191,13 +197,23 @@ class Queue:
     def load(self, mode: str, **flags: float | str) -> dict[str, float]:
         """Returns the program's counts. `messages` and `seconds` leave out the warm-up."""
         flags.setdefault("size", VALUE_BYTES)
+        flags.setdefault("ports", ",".join(map(str, self.servers.ports)))
         words = (f"--{name.replace('_', '-')}={value}" for name, value in flags.items())
         output = programs.run(self.program, self.servers.protocol, mode, "--queue=" + self.name, *words,
-                              "--ports=" + ",".join(map(str, self.servers.ports)), *self.servers.queue_flags())
-        return dict(json.loads(output or "{}"))
+                              *self.servers.queue_flags())
+        counts = dict(json.loads(output or "{}"))
+        self.confirmed += counts.get("confirmed", 0)
+        return counts
 
-    def check_stored(self, confirmed: float) -> None:
-        check_stored(confirmed, lambda: self.servers.stored_messages(self.name + "0"))
+    def deliver(self, **flags: float | str) -> dict[str, float]:
+        """Its latencies run from when a message is due to be published until a waiting consumer has it."""
+        result = self.load("latency", batch=100, **flags)
+        if result["issued"] != result["received"]:
+            raise Failed("{issued} messages were published, and {received} received".format(**result))
+        return result
+
+    def check_stored(self) -> None:
+        check_stored(self.confirmed, lambda: self.servers.stored_messages(self.full_name))
 
     def store(self, mib: int) -> None:
         """Publishes large messages, which is the fastest way to fill a log."""

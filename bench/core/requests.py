@@ -16,6 +16,8 @@ PASSWORD = "correct horse"
 # Placeholders in a body. Loads replace them in each request: by twelve digits that never repeat, and by random text.
 NUMBER, VALUE = "<number>", f"<random:{VALUE_BYTES}>"
 PLACEHOLDER = re.compile(rb"<number>|<random:(\d+)>")
+# loads.generate() also replaces these: by a new UUIDv7, and by a random minute of that year.
+KEY, DATE = "00000000-0000-7000-8000-000000000000", "2099-01-01T00:00:00Z"
 CONTENT_LENGTH = re.compile(rb"\r\ncontent-length: *(\d+)", re.I)
 CONNECTIONS, ATTEMPTS = 32, 20
 _numbers = itertools.count(10**11)
@@ -41,7 +43,7 @@ class Request:
     body: bytes = b""
     content_type: str = "application/json"
     cookie: str = ""
-    idempotency_key: str = ""  # for loads.generate(), it may be NUMBER
+    idempotency_key: str = ""
 
     def headers(self) -> dict[str, str]:
         headers = {"Authorization": self.token and "Bearer " + self.token, "Cookie": self.cookie,

@@ -59,6 +59,7 @@ class Servers:
     """Set `limits`, call open(), and close() it even if that fails."""
     name = ""
     protocol = ""  # of the load generators
+    deduplicates = True  # it remembers the keys of published messages
 
     def __init__(self, count: int = 3) -> None:
         self.count = count
@@ -146,6 +147,10 @@ class Store(Servers):
     """Servers that store values."""
 
     def writes(self) -> list[Request]:
+        raise NotImplementedError
+
+    def dated_writes(self, accounts: int) -> list[Request]:
+        """Each has a random date and an idempotency key, and the accounts come in random order."""
         raise NotImplementedError
 
     def reads(self) -> list[Request]:

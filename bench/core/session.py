@@ -1,5 +1,6 @@
-"""Measures rows in alternating rounds, and saves the results after each row."""
+"""Measures rows in rounds, and saves the results after each row."""
 import argparse
+import concurrent.futures
 import contextlib
 import math
 import os
@@ -14,9 +15,10 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from core import GIB, Failed, programs, progress, results
-from core.belfry import Belfry
+from core.belfry import DATED_ACCOUNTS, KEY_LIFETIME_S, Belfry
+from core.partners import Partners
 from core.results import BASELINE, BELFRY, Measured, short
-from core.trial import Pool, Row, System, Trial
+from core.trial import Order, Pool, Row, System, Trial
 
 FAILURES_MAX = 2  # of a system in a row; then its other rounds are skipped
 FREE_GIB_MIN = 2
@@ -32,6 +34,8 @@ def setting(options: argparse.Namespace) -> str:
              options.share and f"{options.share:g} of a core for each server",
              options.disk and "{} writes and {} MB a second for each server".format(*options.disk),
              options.neighbour and "beside a noisy neighbour", not options.wrap and "with a log that has not wrapped",
+             options.age_seconds < KEY_LIFETIME_S and "before keys expire",
+             options.dated_accounts != DATED_ACCOUNTS and f"with dated reminders in {options.dated_accounts} accounts",
              options.flags and f"with `{shlex.join(options.flags)}`"]
     return ", ".join(str(part) for part in parts if part)
 
@@ -72,10 +76,10 @@ class Session:
             return min(rounds, self.options.peer_rounds or rounds), min(seconds, self.options.peer_seconds or seconds)
         return rounds, seconds
 
-    def run_round(self, row: Row, system: System, measured: Measured) -> bool:
+    def run_round(self, row: Row, system: System, measured: Measured, partners: Partners) -> bool:
         if free_gib() < FREE_GIB_MIN and any(servers.is_wrapped for servers in self.pool.servers.values()):
             raise Failed(f"less than {FREE_GIB_MIN} GiB are free in {tempfile.gettempdir()}: set TMPDIR")
-        trial = Trial(self.options, system, measured.seconds[system.name], self.pool)
+        trial = Trial(self.options, system, measured.seconds[system.name], self.pool, partners)
         try:
             for figure, value in row.measure(trial):
                 if not math.isnan(value):
@@ -93,6 +97,29 @@ class Session:
             return False
         return True
 
+    def run_together(self, row: Row, systems: Sequence[System], measured: Measured) -> bool:
+        partners = Partners(len(systems))
+        with concurrent.futures.ThreadPoolExecutor(len(systems)) as threads:
+            try:
+                rounds = [threads.submit(self.run_round, row, system, measured, partners) for system in systems]
+                return all(done.result() for done in concurrent.futures.as_completed(rounds))
+            finally:
+                partners.abort()
+
+    def run_rounds(self, row: Row, systems: Sequence[System], measured: Measured) -> None:
+        failures = dict.fromkeys(systems, 0)
+        for number in range(self.options.rounds or row.rounds):
+            progress(f"{row.name}, round {number + 1}, at {time.monotonic() - self.began:.0f} s")
+            if row.order is Order.TOGETHER and len(systems) > 1:
+                if not self.run_together(row, systems, measured):
+                    return
+                continue
+            for system in reversed(systems) if number % 2 else systems:
+                if number < self.size(row, system)[0] and failures[system] < FAILURES_MAX:
+                    failures[system] += not self.run_round(row, system, measured, Partners())
+        if row.order is Order.CONSECUTIVE:
+            self.pool.close(lambda key: key[0] == systems[0].name)
+
     def measure(self, workload: str, row: Row) -> Measured:
         systems = self.systems(row)
         self.pool.close(lambda key: key[0] not in [system.name for system in systems])
@@ -103,12 +130,8 @@ class Session:
                             {system.name: self.size(row, system)[1] for system in systems},
                             setups={system.name: (system.peer or Belfry).setup() for system in systems},
                             command=self.options.commands.get(workload, ""))
-        failures = dict.fromkeys(systems, 0)
-        for number in range(self.options.rounds or row.rounds):
-            progress(f"{row.name}, round {number + 1}, at {time.monotonic() - self.began:.0f} s")
-            for system in reversed(systems) if number % 2 else systems:
-                if number < self.size(row, system)[0] and failures[system] < FAILURES_MAX:
-                    failures[system] += not self.run_round(row, system, measured)
+        for group in [[system] for system in systems] if row.order is Order.CONSECUTIVE else [systems]:
+            self.run_rounds(row, group, measured)
         return measured
 
     def is_current(self, row: Measured | None) -> bool:

@@ -2,6 +2,7 @@
 import argparse
 import contextlib
 import dataclasses
+import enum
 import functools
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from typing import TypeVar
@@ -10,6 +11,7 @@ from core import Failed, progress
 from core.belfry import Belfry
 from core.limits import PATIENT_FLAGS
 from core.loads import Queue
+from core.partners import Partners
 from core.peers import Peer
 from core.results import BELFRY
 from core.servers import Servers, data_device
@@ -20,14 +22,22 @@ S = TypeVar("S", bound=Servers)
 Figures = Iterator[tuple[str, float]]
 
 
+class Order(enum.Enum):
+    """Of the systems' rounds."""
+    ALTERNATING = enum.auto()
+    TOGETHER = enum.auto()  # at the same time, so that whatever else the machine does hits them alike
+    CONSECUTIVE = enum.auto()  # all rounds of one system, whose servers then stop: for loads that leave work behind
+
+
 @dataclasses.dataclass(frozen=True)
 class Row:
-    """A measurement that is repeated in rounds, for belfry, the baseline and the peers in alternating order."""
+    """A measurement that is repeated in rounds, for belfry, the baseline and the peers."""
     name: str
     measure: Callable[["Trial"], Figures]
     peers: Sequence[type[Peer]] = ()
     rounds: int = 5
     seconds: int = 10
+    order: Order = Order.ALTERNATING
 
 
 @dataclasses.dataclass(frozen=True)
@@ -62,6 +72,7 @@ class Trial:
     system: System
     seconds: int
     pool: Pool
+    partners: Partners
     # A workload may set these.
     plot: str = ""  # an SVG image
     shortfalls: Sequence[str] = ()  # sentences on requirements that a valid measurement has missed
@@ -114,13 +125,17 @@ class Trial:
         if len(servers.main_pids()) < count:
             self.pool.servers.pop(key).close()
             raise Failed("a server has exited")
-        if wrapped and self.options.wrap and not servers.is_wrapped:
+        if wrapped:
+            self.wrap(servers)
+        return servers
+
+    def wrap(self, servers: Servers) -> None:
+        if self.options.wrap and not servers.is_wrapped:
             progress(f"  wrapping the log of {self.system.name}")
             queue = functools.cache(lambda: self.queue(servers))
             servers.wrap(lambda mib: queue().store(mib))
             servers.drain()
             servers.is_wrapped = True
-        return servers
 
     def queue(self, servers: Servers) -> Queue:
         return Queue(servers, self.options.binary)

@@ -16,7 +16,9 @@ NOBODY, OWNERS = 65534, 32
 CONNECT_S = 1  # pgbench's duration includes the time to connect, and its rate does not
 SETTINGS = ["listen_addresses=127.0.0.1", "unix_socket_directories=", "shared_buffers=1GB", "max_wal_size=4GB"]
 TABLES = """CREATE TABLE reminders (id uuid PRIMARY KEY DEFAULT uuidv7(), owner int NOT NULL, title text NOT NULL);
-            CREATE INDEX ON reminders (owner, id)"""
+            CREATE INDEX ON reminders (owner, id);
+            CREATE TABLE dated (LIKE reminders INCLUDING ALL, due_at timestamptz, key uuid, UNIQUE (owner, key));
+            CREATE INDEX ON dated (due_at)"""
 
 
 class Postgresql(Peer, Store):
@@ -75,12 +77,18 @@ class Postgresql(Peer, Store):
     def writes(self) -> list[Request]:
         return [Request("SQL", "", body=f"INSERT INTO reminders (owner, title) VALUES (:owner, '{VALUE}')".encode())]
 
+    def dated_writes(self, accounts: int) -> list[Request]:
+        """pgbench cannot make a UUID, so the server does."""
+        return [Request("SQL", "", body=f"""INSERT INTO dated (owner, title, due_at, key)
+            VALUES (random(1, {accounts}), '{VALUE}', timestamptz '2099-01-01' + random(0, 525599) * interval '1 min',
+                    uuidv7()) ON CONFLICT (owner, key) DO NOTHING""".encode())]
+
     def reads(self) -> list[Request]:
         key = self.sql(self.writes()[0].filled().body.decode().replace(":owner", "1") + " RETURNING id")
         return [Request("SQL", "", body=f"SELECT * FROM reminders WHERE id = '{key}'".encode())]
 
     def stored_writes(self) -> int:
-        return int(self.sql("SELECT count(*) FROM reminders"))
+        return int(self.sql("SELECT (SELECT count(*) FROM reminders) + (SELECT count(*) FROM dated)"))
 
     def pgbench(self, request: Request, seconds: int, clients: int, rate: int) -> loads.Result:
         with tempfile.TemporaryDirectory(dir=self.dir) as folder:

@@ -8,6 +8,7 @@ from core.requests import random_text
 
 class Rabbitmq(Peer):
     name, program, package, protocol, wrap_mib = "RabbitMQ", "rabbitmq-server", "rabbitmq-server", "amqp", 528
+    deduplicates = False
     port_mapper: subprocess.Popen[bytes] | None = None
 
     @classmethod

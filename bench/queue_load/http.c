@@ -1,12 +1,18 @@
 /* belfry: a request a batch, and an answer before the next one. */
 #include "bench/queue_load/answer.h"
+#include "bench/uuid7.h"
 
 static void add_head(struct conn *conn, const char *method, const char *tail, size_t body_len)
 {
     buf_printf(&conn->out,
                "%s /v1/topics/%s%s HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer %s\r\n"
-               "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n",
+               "Content-Type: application/json\r\nContent-Length: %zu\r\n",
                method, conn->queue, tail, conn->options->token, body_len);
+    if (conn->options->keys != 0) {
+        const struct uuid7 key = uuid7_next();
+        buf_printf(&conn->out, "Idempotency-Key: %s\r\n", key.text);
+    }
+    buf_add_lit(&conn->out, "\r\n");
 }
 
 static void add_request(struct conn *conn, const char *method, const char *tail, struct bytes body)
@@ -47,13 +53,16 @@ static void open_conn(struct conn *conn)
 /* The bodies are copied once, as for the other protocols. */
 static void publish(struct conn *conn, unsigned count)
 {
-    size_t message_len = strlen(",{\"body\":\"\"}") + conn->options->size;
+    const char *quote = conn->options->body == BODY_TEXT ? "\"" : "";
+    size_t message_len = strlen(",{\"body\":}") + 2 * strlen(quote) + conn->options->size;
     add_head(conn, "POST", "/messages", strlen("{\"messages\":[]}") + count * message_len - 1);
     buf_add_lit(&conn->out, "{\"messages\":[");
     for (unsigned i = 0; i < count; i++) {
-        buf_add_str(&conn->out, i == 0 ? "{\"body\":\"" : ",{\"body\":\"");
+        buf_add_str(&conn->out, i == 0 ? "{\"body\":" : ",{\"body\":");
+        buf_add_str(&conn->out, quote);
         buf_add_bytes(&conn->out, load_body(conn->load));
-        buf_add_lit(&conn->out, "\"}");
+        buf_add_str(&conn->out, quote);
+        buf_add_char(&conn->out, '}');
     }
     buf_add_lit(&conn->out, "]}");
 }

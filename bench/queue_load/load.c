@@ -10,7 +10,7 @@
 #include "bench/queue_load/run.h"
 #include "node/base/clock.h"
 
-enum { EVENTS = 64, TICK_MS = 10, DRAIN_SECONDS = 10, POOL_BYTES = 4 << 20 };
+enum { EVENTS = 64, TICK_MS = 10, DRAIN_SECONDS = 10 };
 
 /* What was counted at a time. */
 struct counts {
@@ -31,14 +31,13 @@ struct load {
     uint64_t issued; /* messages published, confirmed or not */
     struct counts counts, begin, end;
     struct buf samples; /* uint32_t microseconds, of what began and ended in MEASURE */
-    struct buf body;
-    uint8_t *pool; /* random letters and digits; a body is a random slice of them */
-    unsigned seed;
+    struct bodies bodies;
+    uint64_t paced;     /* requests that were sent at a fixed rate */
     int64_t stamp;      /* of the next bodies */
-    int64_t next_due;   /* LATENCY: when the next message is to be published */
-    struct conn **idle; /* LATENCY: publishers that wait for their turn, in turn (a ring of conn_count) */
+    int64_t next_due;   /* paced: when the next message is to be published */
+    struct conn **idle; /* paced: publishers that wait for their turn, in turn (a ring of conn_count) */
     unsigned idle_first, idle_count;
-    uint64_t late; /* LATENCY: messages that found no idle publisher */
+    uint64_t late; /* paced: messages that found no idle publisher */
 };
 
 _Noreturn void load_fail(const char *fmt, ...)
@@ -74,12 +73,12 @@ static struct counts count_now(struct load *load)
 
 struct bytes load_body(struct load *load)
 {
-    memcpy(load->body.ptr, load->pool + rand_r(&load->seed) % POOL_BYTES, load->body.len);
+    bodies_next(&load->bodies);
     int64_t left = load->stamp;
-    for (unsigned i = STAMP_DIGITS; i-- > 0; left /= 10) {
-        load->body.ptr[i] = (uint8_t)('0' + left % 10);
+    for (unsigned i = STAMP_DIGITS; load->options->body == BODY_TEXT && i-- > 0; left /= 10) {
+        load->bodies.body.ptr[i] = (uint8_t)('0' + left % 10);
     }
-    return buf_bytes(&load->body);
+    return buf_bytes(&load->bodies.body);
 }
 
 static int64_t stamp_of(struct bytes body)
@@ -121,17 +120,27 @@ static void publish_batch(struct conn *conn)
     }
 }
 
+static bool is_paced(const struct load *load)
+{
+    return load->options->workload == LATENCY || load->options->burst > 0;
+}
+
+static void flush(struct conn *conn);
+
 /* Every message has its time, also those that find no idle publisher: they wait, and that counts. */
 static void publish_due(struct load *load)
 {
+    const unsigned burst = load->options->burst > 0 ? load->options->burst : 1;
     int64_t now = now_ns();
     while (load->phase != DRAIN && load->next_due <= now && load->idle_count > 0) {
         struct conn *conn = load->idle[load->idle_first];
         load->idle_first = (load->idle_first + 1) % load->conn_count;
         load->idle_count--;
-        publish(conn, load->next_due, 1);
-        (void)conn_flush(conn);
-        load->next_due += 1000000000 / load->options->rate;
+        publish(conn, load->next_due, load->options->workload == LATENCY ? 1 : load->options->batch);
+        flush(conn);
+        if (++load->paced % burst == 0) {
+            load->next_due += INT64_C(1000000000) * burst / load->options->rate;
+        }
     }
     load->late += load->next_due <= now;
     int64_t at = load->next_due <= now ? now + 1000000 : load->next_due;
@@ -142,7 +151,7 @@ static void publish_due(struct load *load)
 static void publisher_is_free(struct conn *conn)
 {
     struct load *load = conn->load;
-    if (load->options->workload == LATENCY) {
+    if (is_paced(load)) {
         load->idle[(load->idle_first + load->idle_count++) % load->conn_count] = conn;
     } else {
         publish_batch(conn);
@@ -266,7 +275,7 @@ static void turn(struct load *load)
         }
         flush(conn);
     }
-    if (load->options->workload == LATENCY && load->idle_count > 0 && load->next_due <= now_ns()) {
+    if (is_paced(load) && load->idle_count > 0 && load->next_due <= now_ns()) {
         publish_due(load);
     }
 }
@@ -305,7 +314,7 @@ static void start(struct load *load)
         }
         flush(conn);
     }
-    if (load->options->workload == LATENCY) {
+    if (is_paced(load)) {
         publish_due(load);
     }
 }
@@ -357,19 +366,6 @@ static void declare_queues(struct load *load)
     }
 }
 
-static void prepare_bodies(struct load *load)
-{
-    static const char alphabet[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-    size_t size = load->options->size;
-    (void)buf_room(&load->body, size);
-    load->body.len = size;
-    load->seed = (unsigned)now_ns();
-    load->pool = mem_zalloc(POOL_BYTES + size);
-    for (size_t i = 0; i < POOL_BYTES + size; i++) {
-        load->pool[i] = (uint8_t)alphabet[(unsigned)rand_r(&load->seed) % (sizeof alphabet - 1)];
-    }
-}
-
 void load_run(const struct options *options)
 {
     struct load load = {.options = options};
@@ -377,7 +373,8 @@ void load_run(const struct options *options)
         declare_queues(&load);
         return;
     }
-    prepare_bodies(&load);
+    srandom((unsigned)now_ns());
+    bodies_init(&load.bodies, options->body, options->size);
     unsigned publishers = options->workload == RECEIVE ? 0 : options->publishers;
     unsigned consumers = options->workload == PUBLISH ? 0 : options->consumers;
     load.conn_count = publishers + consumers;
@@ -395,8 +392,7 @@ void load_run(const struct options *options)
         conn_close(&load.conns[i]);
     }
     buf_free(&load.samples);
-    buf_free(&load.body);
-    free(load.pool);
+    bodies_close(&load.bodies);
     free(load.idle);
     free(load.conns);
     (void)close(load.epoll);

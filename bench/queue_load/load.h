@@ -3,7 +3,7 @@
 #ifndef BELFRY_BENCH_QUEUE_LOAD_H
 #define BELFRY_BENCH_QUEUE_LOAD_H
 
-#include "node/base/bytes.h"
+#include "bench/queue_load/bodies.h"
 
 enum workload { DECLARE, PUBLISH, RECEIVE, LATENCY };
 enum role { PUBLISHER, CONSUMER };
@@ -39,6 +39,9 @@ struct options {
     uint64_t count;   /* messages to publish or to receive; 0: until the time is over */
     double warm_up, seconds;
     enum ack_mode ack;
+    enum body_form body;
+    unsigned keys;  /* not 0: belfry gets an Idempotency-Key, and NATS a message id */
+    unsigned burst; /* PUBLISH: so many requests are due together, at `rate`; 0: a closed loop */
 };
 
 /* One client. */
@@ -64,7 +67,7 @@ struct conn {
 
 extern const struct protocol protocol_http, protocol_amqp, protocol_nats, protocol_sqs;
 
-/* The next body: the digits of its time, then random text. Valid until the next call. */
+/* The next body: an object, or the digits of its time and random text. Valid until the next call. */
 struct bytes load_body(struct load *load);
 /* So many messages of a publisher are confirmed. */
 void load_confirmed(struct conn *conn, unsigned count);

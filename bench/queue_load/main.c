@@ -8,12 +8,14 @@
 static const struct protocol *const protocols[] = {&protocol_http, &protocol_amqp, &protocol_nats, &protocol_sqs};
 static const char *const workloads[] = {"declare", "publish", "receive", "latency"};
 static const char *const ack_modes[] = {"each", "all", "awaited"};
+static const char *const body_forms[] = {"text", "object", "spaced"};
 
 _Noreturn static void usage(void)
 {
     load_fail("usage: bench_queue_load http|amqp|nats|sqs declare|publish|receive|latency --ports=A,B,C\n"
               "  [--queue=NAME] [--queues=1] [--publishers=8] [--consumers=8] [--batch=1] [--size=200] [--rate=500]\n"
-              "  [--count=N] [--warm-up=1] [--seconds=5] [--token=T] [--ack=each|all|awaited] [--pending=N]");
+              "  [--count=N] [--warm-up=1] [--seconds=5] [--token=T] [--ack=each|all|awaited] [--pending=N]\n"
+              "  only for publish: [--body=text|object|spaced] [--keys=1] [--burst=N]");
 }
 
 static unsigned index_of(const char *const *names, unsigned count, const char *name)
@@ -59,7 +61,8 @@ static void set(struct options *options, const char *name, const char *value)
     } numbers[] = {{"queues", &options->queues},       {"publishers", &options->publishers},
                    {"consumers", &options->consumers}, {"batch", &options->batch},
                    {"size", &options->size},           {"rate", &options->rate},
-                   {"pending", &options->pending}};
+                   {"pending", &options->pending},     {"keys", &options->keys},
+                   {"burst", &options->burst}};
     for (unsigned i = 0; i < ARRAY_LEN(numbers); i++) {
         if (strcmp(numbers[i].name, name) == 0) {
             *numbers[i].to = (unsigned)strtoul(value, NULL, 10);
@@ -78,6 +81,8 @@ static void set(struct options *options, const char *name, const char *value)
         options->warm_up = strtod(value, NULL);
     } else if (strcmp(name, "seconds") == 0) {
         options->seconds = strtod(value, NULL);
+    } else if (strcmp(name, "body") == 0) {
+        options->body = (enum body_form)index_of(body_forms, ARRAY_LEN(body_forms), value);
     } else {
         options->ack = (enum ack_mode)index_of(ack_modes, ARRAY_LEN(ack_modes), value);
     }
@@ -89,7 +94,8 @@ int main(int argc, char **argv)
                                           {"token", 1, NULL, 0}, {"publishers", 1, NULL, 0}, {"consumers", 1, NULL, 0},
                                           {"batch", 1, NULL, 0}, {"size", 1, NULL, 0},       {"rate", 1, NULL, 0},
                                           {"count", 1, NULL, 0}, {"warm-up", 1, NULL, 0},    {"seconds", 1, NULL, 0},
-                                          {"ack", 1, NULL, 0},   {"pending", 1, NULL, 0},    {NULL, 0, NULL, 0}};
+                                          {"ack", 1, NULL, 0},   {"pending", 1, NULL, 0},    {"body", 1, NULL, 0},
+                                          {"keys", 1, NULL, 0},  {"burst", 1, NULL, 0},      {NULL, 0, NULL, 0}};
     struct options options = {.queue = "q",
                               .token = "",
                               .queues = 1,
@@ -113,7 +119,7 @@ int main(int argc, char **argv)
     options.protocol = protocol_of(argv[optind]);
     options.workload = (enum workload)index_of(workloads, ARRAY_LEN(workloads), argv[optind + 1]);
     if (options.nodes == 0 || options.queues == 0 || options.batch == 0 || options.rate == 0 ||
-        options.size < STAMP_DIGITS) {
+        options.size < STAMP_DIGITS || (options.body != BODY_TEXT && options.size < BODY_OBJECT_BYTES_MIN)) {
         usage();
     }
     load_run(&options);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "bench/queue_load/load.h"
+#include "bench/uuid7.h"
 
 enum { SID_REPLY = 1, SID_MESSAGES, SID_ACKED }; /* what a connection subscribes to, each to an inbox of its own */
 enum { FIELDS = 8 };
@@ -171,10 +172,27 @@ static void declare(struct conn *conn)
     buf_free(&payload);
 }
 
+/* The stream remembers the id for two minutes, as belfry does a key. */
+static void add_with_id(struct conn *conn, struct bytes payload)
+{
+    static const char before[] = "NATS/1.0\r\nNats-Msg-Id: ", after[] = "\r\n\r\n";
+    const size_t head_len = strlen(before) + UUID7_CHARS + strlen(after);
+    const struct uuid7 id = uuid7_next();
+    buf_printf(&conn->out, "HPUB %s ", conn->queue);
+    add_inbox(conn, &conn->out, SID_REPLY);
+    buf_printf(&conn->out, " %zu %zu\r\n%s%s%s", head_len, head_len + payload.len, before, id.text, after);
+    buf_add_bytes(&conn->out, payload);
+    buf_add_lit(&conn->out, "\r\n");
+}
+
 static void publish(struct conn *conn, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
-        add_request(conn, bytes_str(conn->queue), SID_REPLY, load_body(conn->load));
+        if (conn->options->keys != 0) {
+            add_with_id(conn, load_body(conn->load));
+        } else {
+            add_request(conn, bytes_str(conn->queue), SID_REPLY, load_body(conn->load));
+        }
     }
 }
 

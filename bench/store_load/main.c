@@ -9,16 +9,17 @@
 #include <unistd.h>
 
 #include "bench/store_load/load.h"
+#include "bench/uuid7.h"
 #include "node/base/clock.h"
 #include "node/bench/bench_latency.h"
 
-enum { CLIENTS_MAX = 256, TEMPLATES_MAX = 1024, REQUEST_BYTES = 4096, READ_BYTES = 65536, NUMBER_DIGITS = 12 };
+enum { CLIENTS_MAX = 256, TEMPLATES_MAX = 16384, REQUEST_BYTES = 4096, READ_BYTES = 65536, NUMBER_DIGITS = 12 };
 #define MS INT64_C(1000000)
 #define RETRYING_PAUSE_NS (10 * MS)
 #define OVERTIME_MAX_NS (60000 * MS)
 
 struct request_template {
-    int port, number_at, random_at, random_len; /* an offset of 0: there is no such part */
+    int port, number_at, random_at, random_len, key_at, date_at; /* an offset of 0: there is no such part */
     const char *path;
     size_t len;
     uint8_t bytes[REQUEST_BYTES];
@@ -29,6 +30,7 @@ static struct {
     struct request_template templates[TEMPLATES_MAX];
     size_t templates_len, links_len;
     int clients_len, rate, retry_ms; /* without retries, a failure is fatal */
+    int in_bursts;                   /* at a fixed rate, all clients are due together */
     json_int_t number;
     struct bytes pool; /* of random text */
     struct store_client clients[CLIENTS_MAX];
@@ -44,9 +46,10 @@ static double read_plan(void)
     const char *protocol = "", *pool = "", *hex = "";
     json_t *templates = NULL;
     double seconds = 0;
-    bool is_valid = json_unpack(json_loadf(stdin, 0, NULL), "{ss sF si si si sI ss so}", "protocol", &protocol,
-                                "seconds", &seconds, "clients", &load.clients_len, "rate", &load.rate, "retry_ms",
-                                &load.retry_ms, "number", &load.number, "pool", &pool, "templates", &templates) == 0;
+    bool is_valid =
+        json_unpack(json_loadf(stdin, 0, NULL), "{ss sF si si si sI ss so sb}", "protocol", &protocol, "seconds",
+                    &seconds, "clients", &load.clients_len, "rate", &load.rate, "retry_ms", &load.retry_ms, "number",
+                    &load.number, "pool", &pool, "templates", &templates, "in_bursts", &load.in_bursts) == 0;
     for (size_t i = 0; i < ARRAY_LEN(protocols); i++) {
         if (strcmp(protocols[i]->name, protocol) == 0) {
             load.protocol = protocols[i];
@@ -58,8 +61,8 @@ static double read_plan(void)
                load.templates_len > 0 && load.templates_len <= TEMPLATES_MAX && load.pool.len > REQUEST_BYTES;
     for (size_t i = 0; is_valid && i < load.templates_len; i++) {
         struct request_template *one = &load.templates[i];
-        is_valid = json_unpack(json_array_get(templates, i), "[issiii]", &one->port, &one->path, &hex, &one->number_at,
-                               &one->random_at, &one->random_len) == 0 &&
+        is_valid = json_unpack(json_array_get(templates, i), "[issiiiii]", &one->port, &one->path, &hex,
+                               &one->number_at, &one->random_at, &one->random_len, &one->key_at, &one->date_at) == 0 &&
                    sodium_hex2bin(one->bytes, sizeof one->bytes, hex, strlen(hex), NULL, &one->len, NULL) == 0;
     }
     if (!is_valid) {
@@ -97,6 +100,15 @@ static void connect_clients(void)
     }
 }
 
+/* Overwrites a time in RFC 3339 form with a random minute of its year. */
+static void randomise_date(uint8_t *date)
+{
+    char text[32];
+    const int len = snprintf(text, sizeof text, "%02ld-%02ldT%02ld:%02ld", 1 + random() % 12, 1 + random() % 28,
+                             random() % 24, random() % 60);
+    memcpy(date + strlen("2099-"), text, (size_t)len);
+}
+
 static void send_next(struct store_client *client)
 {
     const struct request_template *next = &load.templates[client->turn];
@@ -107,6 +119,13 @@ static void send_next(struct store_client *client)
     memcpy(client->request.ptr + next->random_at, load.pool.ptr + from, (size_t)next->random_len);
     for (int i = NUMBER_DIGITS; next->number_at > 0 && i-- > 0; number /= 10) {
         client->request.ptr[next->number_at + i] = (uint8_t)('0' + number % 10);
+    }
+    if (next->key_at > 0) {
+        const struct uuid7 key = uuid7_next();
+        memcpy(client->request.ptr + next->key_at, key.text, UUID7_CHARS);
+    }
+    if (next->date_at > 0) {
+        randomise_date(client->request.ptr + next->date_at);
     }
     client->is_busy = true;
     load.protocol->send(client, next->path);
@@ -197,10 +216,11 @@ int main(void)
     const double seconds = read_plan();
     connect_clients();
     const int64_t began_ns = load.now_ns = clock_boot_ns(clock_system());
+    srandom((unsigned)began_ns);
     load.end_ns = began_ns + (int64_t)(seconds * 1e9);
     for (int i = 0; i < load.clients_len; i++) {
         load.clients[i].succeeded_ns = began_ns;
-        load.clients[i].due_ns = began_ns + (load.rate > 0 ? 1000 * MS * i / load.rate : 0);
+        load.clients[i].due_ns = began_ns + (load.rate > 0 && !load.in_bursts ? 1000 * MS * i / load.rate : 0);
     }
     for (;;) {
         int64_t next_ns = INT64_MAX;

@@ -1,13 +1,15 @@
 """Publishes, receives and delivery latency of a queue with three replicas, beside RabbitMQ and NATS.
 
-Each round has a new topic. Its clients are spread over the nodes, and bodies are random."""
+Each round has a new topic. Its clients are spread over the nodes, and bodies are random. JSON objects have a UUIDv7
+as their idempotency key or NATS message id; RabbitMQ has no such feature."""
 import functools
 
-from core import Failed
+from core.belfry import Belfry
 from core.flags import AddFlag, positive, variable
+from core.loads import Queue
 from core.requests import VALUE_BYTES
 from core.servers import Servers
-from core.trial import Figures, Row, Trial
+from core.trial import Figures, Order, Row, Trial
 from peers.nats import Nats, SyncedNats
 from peers.rabbitmq import Rabbitmq
 
@@ -27,14 +29,16 @@ def delivery(trial: Trial) -> Figures:
     """From when a message is due to be published until a waiting consumer has it."""
     servers = trial.kept(Servers)
     queue = trial.queue(servers)
+    flags = {"publishers": 16, "consumers": 8, "rate": RATE, "warm_up": WARM_UP_S, "seconds": trial.seconds}
     with servers.metered() as usage:
-        result = queue.load("latency", batch=100, publishers=16, consumers=8, rate=RATE, warm_up=WARM_UP_S,
-                            seconds=trial.seconds)
-    if result["issued"] != result["received"]:
-        raise Failed("{issued} messages were published, and {received} received".format(**result))
+        result = queue.deliver(**flags)
     yield f"delivery latency at {RATE}/s: p50, ms", result["p50_ms"]
     yield f"delivery latency at {RATE}/s: p99, ms", result["p99_ms"]
     yield f"delivery at {RATE}/s: CPU, µs", 1e6 * usage.cpu_seconds / result["issued"]
+    if isinstance(servers, Belfry):  # for a system without hints, the load above counts for both
+        queue = trial.queue(servers)
+        result = queue.deliver(ports=servers.topic_leader_port(queue.full_name), **flags)
+    yield f"delivery latency with leader hints at {RATE}/s: p50, ms", result["p50_ms"]
 
 
 def receive(how: str, batch: int, consumers: int, trial: Trial) -> Figures:
@@ -42,7 +46,7 @@ def receive(how: str, batch: int, consumers: int, trial: Trial) -> Figures:
     servers = trial.kept(Servers)
     queue, count = trial.queue(servers), min(trial.options.fill, SINGLE_RECEIVES_MAX_PER_S * batch * trial.seconds)
     count = queue.load("publish", batch=100, count=count, warm_up=0, seconds=trial.seconds)["confirmed"]
-    queue.check_stored(count)
+    queue.check_stored()
     servers.drain()
     with servers.metered() as usage:
         result = queue.load("receive", batch=batch, consumers=consumers, count=count, warm_up=RECEIVE_WARM_UP_S,
@@ -57,12 +61,37 @@ def publish(rate_name: str, name: str, batch: int, size: int, publishers: int, t
     with servers.metered() as usage:
         result = queue.load("publish", batch=batch, size=size, publishers=publishers, warm_up=WARM_UP_S,
                             seconds=trial.seconds)
-    queue.check_stored(result["confirmed"])
+    queue.check_stored()
     yield f"messages {rate_name}/s", result["messages"] / result["seconds"]
     yield f"publish {name}: CPU, µs", 1e6 * usage.cpu_seconds / result["confirmed"]
     yield f"publish {name}: disk bytes per byte", usage.written_bytes / result["confirmed"] / size
     if batch > 1:
         yield "memory of a server with a backlog, MiB", servers.memory_mib()
+
+
+def publish_objects(name: str, size: int, publishers: int, trial: Trial, aged: Queue | None = None) -> Figures:
+    queue = aged or trial.queue(trial.kept(Servers))
+    with queue.servers.metered() as usage:
+        result = queue.load("publish", body="object", keys=1, size=size, publishers=publishers, warm_up=WARM_UP_S,
+                            seconds=trial.seconds)
+    queue.check_stored()
+    yield f"JSON objects of {name} published with a key/s", result["messages"] / result["seconds"]
+    yield f"object of {name} with a key: CPU, µs", 1e6 * usage.cpu_seconds / result["confirmed"]
+    yield f"object of {name} with a key: disk bytes per byte", usage.written_bytes / result["confirmed"] / size
+
+
+@functools.cache
+def aged_queue(servers: Servers, binary: str, seconds: int) -> Queue:
+    """Publishes at full speed until the first keys expire."""
+    queue = Queue(servers, binary)
+    if servers.deduplicates:
+        queue.load("publish", body="object", keys=1, publishers=64, warm_up=0, seconds=seconds)
+    return queue
+
+
+def publish_while_keys_expire(trial: Trial) -> Figures:
+    queue = aged_queue(trial.kept(Servers), trial.options.binary, trial.options.age_seconds)
+    return publish_objects(f"{VALUE_BYTES} bytes", VALUE_BYTES, 64, trial, queue)
 
 
 # The rows that store most come last, so that the others find their state in memory.
@@ -76,4 +105,7 @@ ROWS = [Row("delivery", delivery, PEERS, seconds=3),
         Row("publish_4k", functools.partial(publish, "of 4 KiB published", "4 KiB", 1, 4096, 32), PEERS,
             seconds=5),
         Row("publish_64k", functools.partial(publish, "of 64 KiB published", "64 KiB", 1, 65536, 32), PEERS,
-            seconds=5)]
+            seconds=5),
+        Row("keyed_4k", functools.partial(publish_objects, "4 KiB", 4096, 32), PEERS, seconds=5),
+        Row("keyed_64k", functools.partial(publish_objects, "64 KiB", 65536, 32), PEERS, seconds=5),
+        Row("keyed_1", publish_while_keys_expire, PEERS, seconds=5, order=Order.CONSECUTIVE)]

@@ -4,16 +4,14 @@ A write creates a reminder, a key or a row with 200 random bytes. 64 clients are
 hints, each account's writes go to the node that belfry names, and all of etcd's to its leader. PostgreSQL's clients
 always use its primary."""
 import concurrent.futures
-import dataclasses
 import functools
 import os
 import signal
 import time
 
 from core import loads
-from core.belfry import ACCOUNTS, Belfry
 from core.flags import AddFlag, natural, variable
-from core.requests import NUMBER, VALUE, VALUE_BYTES, post, random_text, send, sign_up
+from core.requests import VALUE_BYTES
 from core.servers import Store, Usage, check_stored
 from core.trial import Figures, Row, Trial
 from peers.etcd import Etcd, QuickEtcd
@@ -98,15 +96,13 @@ def write(trial: Trial) -> Figures:
 
 
 def write_keyed(trial: Trial) -> Figures:
-    """An account has a limited number of idempotency keys, so each round has new accounts."""
-    cluster = trial.kept(Belfry)
-    sessions = send(cluster.ports, [sign_up("keyed" + random_text(12).lower()) for _ in range(ACCOUNTS)])
-    body = {"title": VALUE, "due_at": "2099-01-01T09:00:00Z"}
-    writes = [dataclasses.replace(post("/v1/reminders", session["access_token"], body), idempotency_key=NUMBER)
-              for session in sessions]
-    result, usage = counted_load(trial, cluster, loads.spread(cluster.ports, writes))
-    yield "durable writes with a date and an idempotency key/s", result.rate
-    yield "write with a date and an idempotency key: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
+    """Reminders with random dates and idempotency keys, in many accounts. Each account stays at one node."""
+    store = trial.kept(Store)
+    writes = store.dated_writes(trial.options.dated_accounts)
+    result, usage = counted_load(trial, store, {port: writes[i::store.count] for i, port in enumerate(store.ports)})
+    yield "reminders created with a date and a key/s", result.rate
+    yield "reminder with a date and a key: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
+    yield "reminder with a date and a key: disk bytes per byte", usage.written_bytes / result.succeeded / VALUE_BYTES
 
 
 def write_alone(trial: Trial) -> Figures:
@@ -131,4 +127,4 @@ ROWS = [Row("write_alone", write_alone, [Postgresql, Valkey], seconds=3),
         Row("write_latency", write_latency, CLUSTERS, seconds=3),
         Row("few", functools.partial(few_clients, "three nodes with hints", 3), CLUSTERS, seconds=2),
         Row("write", write, CLUSTERS, seconds=5),
-        Row("write_keyed", write_keyed, seconds=3)]
+        Row("write_keyed", write_keyed, [Postgresql], seconds=5)]

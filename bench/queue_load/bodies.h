@@ -1,0 +1,25 @@
+/* Message bodies of one size. Each is cut from a random place in a pool, so that it costs the generator one copy. */
+#ifndef BELFRY_BENCH_QUEUE_BODIES_H
+#define BELFRY_BENCH_QUEUE_BODIES_H
+
+#include "node/base/bytes.h"
+
+enum body_form {
+    BODY_TEXT,   /* letters and digits */
+    BODY_OBJECT, /* {"items":[{"sku":"h3Jk9QzP","price":19.99,"quantity":3},...],"note":"..."} */
+    BODY_SPACED, /* the same, with a space after each comma and colon of an item */
+};
+enum { BODY_OBJECT_BYTES_MIN = 80 };
+
+struct bodies {
+    struct buf pool, body;
+    size_t unit;                /* a slice begins at a multiple of it */
+    size_t slice_at, slice_len; /* the part of the body that comes from the pool */
+};
+
+void bodies_init(struct bodies *bodies, enum body_form form, size_t size);
+/* Puts another one into `body`. */
+void bodies_next(struct bodies *bodies);
+void bodies_close(struct bodies *bodies);
+
+#endif

@@ -1,0 +1,157 @@
+"""What realistic requests cost at a fixed rate. With --against, both builds run at the same time.
+
+The figures are CPU time, bytes and counts, so a busy machine changes them little. Requests come in bursts, which share
+a sync as they do on a loaded node. The rows `follower` and `timeouts` need root.
+
+examples:
+  sudo bench/run costs --against 01af9b88 --check
+  bench/run costs --against 01af9b88 --rows objects_4k --age-seconds 0 --no-wrap   # a quick look
+"""
+import contextlib
+import functools
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Generator
+from typing import NamedTuple
+
+from core import loads
+from core.belfry import CHECKPOINT_S, Belfry
+from core.flags import AddFlag, natural, positive
+from core.limits import PATIENT_FLAGS
+from core.requests import VALUE_BYTES
+from core.servers import cpu_seconds
+from core.trial import Figures, Order, Row, Trial
+from rig.real import sync_gate
+from overload import peaks
+from overload.generator import TIMED_OUT, Phase, goodput, open_loop
+from overload.works import WORKS
+
+PROGRAMS = ["bench_queue_load", "bench_store_load"]
+BURST = 32
+SLOW_SYNC_S, DELIVERY_RATE = 0.05, 3
+HEAVY_ACCOUNTS, CAPACITY_S = 4, 4
+
+
+class Publishes(NamedTuple):
+    name: str
+    size: int
+    rate: int
+    burst: int = BURST
+    batch: int = 1
+
+
+def add_flags(add: AddFlag) -> None:
+    add("--reminders", type=natural, default=30_000, metavar="N", help="dated: stored beforehand (%(default)s)")
+    add("--reminder-rate", type=positive, default=1000, metavar="N", help="dated: writes a second (%(default)s)")
+
+
+def costs(trial: Trial, name: str, node: Belfry,
+          load: Callable[[], loads.Result]) -> Generator[tuple[str, float], None, float]:
+    """Yields the figures for one request, and returns its CPU time. The caller runs a like load just before: what that
+    leaves for the next checkpoint makes up for what this one leaves."""
+    trial.partners.wait()
+    cpu_before, bytes_before = node.total(cpu_seconds), node.state_written_bytes()
+    result = load()
+    cpu_us = 1e6 * (node.total(cpu_seconds) - cpu_before) / result.succeeded
+    yield f"{name} @ CPU, µs", cpu_us
+    yield f"{name} @ state bytes", (node.state_written_bytes() - bytes_before) / result.succeeded
+    yield f"{name} @ p99, ms", result.p99_ms
+    yield f"{name} @ requests/s", result.rate
+    return cpu_us
+
+
+def publishes(plan: Publishes, trial: Trial) -> Figures:
+    """Small messages age the topic, so that keys expire as fast as the measured requests add them."""
+    with trial.started(trial.belfry(1)) as node:
+        trial.wrap(node)
+        queue = trial.queue(node)
+
+        def load(body: str, seconds: float = trial.seconds, shape: Publishes = plan) -> loads.Result:
+            counts = queue.load("publish", body=body, keys=int(body != "text"), size=shape.size, batch=shape.batch,
+                                rate=plan.rate, burst=plan.burst, publishers=4 * plan.burst, warm_up=0, seconds=seconds)
+            return loads.Result(int(counts["confirmed"]) // shape.batch, seconds, counts["p50_ms"], counts["p99_ms"])
+        trial.partners.wait()
+        load("text", CHECKPOINT_S)
+        plain_us = yield from costs(trial, f"{plan.name}, string without a key", node, lambda: load("text"))
+        load("object", trial.options.age_seconds, plan._replace(size=VALUE_BYTES, batch=1))
+        load("object", CHECKPOINT_S)
+        for body, form in ("object", "object with a key"), ("spaced", "object with spaces and a key"):
+            own_us = yield from costs(trial, f"{plan.name}, {form}", node, functools.partial(load, body))
+            yield f"{plan.name}, {form} @ CPU over a string's", own_us / plain_us
+
+
+def dated(trial: Trial) -> Figures:
+    """These keys last for a day, so none expires."""
+    options = trial.options
+    with trial.started(trial.belfry(1)) as node:
+        trial.wrap(node)
+
+        def load(seconds: float) -> loads.Result:
+            return loads.generate(options.binary, "http", {node.ports[0]: node.dated_writes(options.dated_accounts)},
+                                  seconds, BURST, options.reminder_rate, in_bursts=True)
+        node.tokens(options.dated_accounts)
+        trial.partners.wait()
+        load(options.reminders / options.reminder_rate)
+        yield from costs(trial, f"dated reminder with a key, {options.dated_accounts:,} accounts", node,
+                         lambda: load(trial.seconds))
+
+
+def follower(trial: Trial) -> Figures:
+    """A publisher and a waiting consumer use the same node, and each sync takes 50 ms longer."""
+    cluster = trial.belfry(3, *PATIENT_FLAGS)
+    with tempfile.NamedTemporaryFile(prefix="belfry-bench-", buffering=0) as gate:
+        def delay_syncs(seconds: float) -> None:
+            gate.seek(0)
+            gate.write(sync_gate.STATE.pack(seconds, False, False))
+        delay_syncs(0)
+        for node in cluster.nodes:
+            node.prefix = [sys.executable, "-I", sync_gate.__file__, gate.name]
+        with trial.started(cluster):
+            queue, p50_ms = trial.queue(cluster), []
+            leader = cluster.topic_leader_port(queue.full_name)
+            delay_syncs(SLOW_SYNC_S)
+            for where, port in ("the leader", leader), ("a follower", min(set(cluster.ports) - {leader})):
+                trial.partners.wait()
+                p50_ms.append(queue.deliver(ports=port, publishers=1, consumers=1, rate=DELIVERY_RATE, warm_up=1,
+                                            seconds=trial.seconds)["p50_ms"])
+                yield f"delivery on a slow disk, at {where}: p50, ms", p50_ms[-1]
+            yield "delivery on a slow disk, at a follower over the leader", p50_ms[1] / p50_ms[0]
+
+
+def peak(work_name: str, trial: Trial) -> Figures:
+    """One throttled node, as in `bench/run overload`. Both builds get three times their mean capacity."""
+    work, node = WORKS[work_name], trial.belfry(1, *PATIENT_FLAGS)
+    limits = node.limits[0]
+    with contextlib.closing(node), contextlib.ExitStack() as stack:
+        limits.cpu(1)
+        limits.memory(peaks.MEMORY_MIB)
+        node.open()
+        requests = work.requests(node.ports[0], HEAVY_ACCOUNTS)
+        time.sleep(CHECKPOINT_S)  # or the quota would pay for the setup's background work
+        trial.partners.wait()
+        limits.cpu(work.cores)
+        stack.callback(limits.cpu, 1)  # exiting takes CPU time too
+        capacity, _ = peaks.measure_capacity(node.ports, requests, work.clients, CAPACITY_S)
+        rate = peaks.REQUIRED_MULTIPLE * trial.partners.mean(capacity)
+        samples = open_loop(node.ports, requests, time.monotonic(), [Phase(0, trial.seconds, rate)])
+    name = f"{work_name} at three times capacity"
+    yield f"{name} @ offered", len(samples)
+    yield f"{name} @ goodput/s", goodput(samples, 0, trial.seconds)
+    for column, outcome in ("refused", 503), ("timeouts", TIMED_OUT):
+        yield f"{name} @ {column}", sum(sample.outcome == outcome for sample in samples)
+
+
+def timeouts(trial: Trial) -> Figures:
+    yield from peak("publishes", trial)
+    yield from peak("writes", trial)
+
+
+PLANS = {"keys": Publishes("200 bytes", VALUE_BYTES, 2000), "objects_4k": Publishes("4 KiB", 4096, 500),
+         "objects_64k": Publishes("64 KiB", 65536, 50, burst=8),
+         "objects_100": Publishes("100 × 200 bytes", VALUE_BYTES, 100, burst=8, batch=100)}
+ROWS = [*(Row(name, functools.partial(publishes, plan), rounds=1, order=Order.TOGETHER)
+          for name, plan in PLANS.items()),
+        Row("dated", dated, rounds=1, seconds=20, order=Order.TOGETHER),
+        Row("follower", follower, rounds=1, order=Order.TOGETHER),
+        Row("timeouts", timeouts, rounds=3, order=Order.TOGETHER)]
