@@ -12,4 +12,4 @@ class Failed(Exception):
 
 
 def progress(text: str) -> None:
-    print(text, file=sys.stderr, flush=True)
+    print(text + "\n", end="", file=sys.stderr, flush=True)  # one write, since threads may call it

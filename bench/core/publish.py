@@ -1,7 +1,7 @@
 """Writes one build's results into the documentation, between the lines `<!-- bench/run NAME -->` and `<!-- end -->`.
 
-NAME is a workload, `machine`, `headline`, or `others` for the workloads that have no block of their own. Baselines and
-targets stay in the report.
+NAME is a workload, `machine`, `headline`, `summary`, or `others` for the workloads that have no block of their own.
+Baselines and targets stay in the report.
 """
 import dataclasses
 import re
@@ -9,14 +9,25 @@ import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 
 from core import Failed, chart, report
+from core.belfry import DATED_ACCOUNTS
 from core.results import BASELINE, BELFRY, Measured
 
 PAGES, CHART = ("README.md", "docs/performance.md"), "docs/comparison.svg"
 SIZES_PAGE, SIZES_ROWS = "docs/operations/scaling.md", ("users", "idle_sockets")
 BLOCK = re.compile(r"^(<!-- bench/run (\w+) -->\n).*?^(<!-- end -->)$", re.M | re.S)
 COLUMNS = 120
-HEADLINE = ("durable writes with leader hints/s", "linearizable reads/s", "failover pause with a frozen node, ms",
-            "messages published singly/s", "messages of 64 KiB published/s", "durable writes of a single node/s")
+# The README's figures are what a plain HTTP client gets, without leader hints. The summary adds further ones.
+HEADLINE = ("reminders created with a date and a key/s", "linearizable reads/s",
+            "JSON objects of 200 bytes published with a key/s", "JSON objects of 64 KiB published with a key/s",
+            "delivery latency at 500/s: p50, ms", "failover pause with a frozen node, ms",
+            "one node, 1 client: writes/s")
+SUMMARY = ("durable writes/s", "durable writes of a single node/s", "messages published by 100/s",
+           "messages received by 100/s", "GETs/s", "JavaScript, concurrency 1: jobs/s",
+           "JavaScript, concurrency 100: jobs/s")
+# What these tables say under them, if they have the figure.
+NOTES = {HEADLINE[0]: f"The reminders have random dates, and go to {DATED_ACCOUNTS:,} accounts. A key is an "
+                      "`Idempotency-Key`, as the official clients send it: PostgreSQL gets a unique column for it, "
+                      "NATS a message id, and RabbitMQ nothing."}
 
 
 def without_baseline(row: Measured) -> Measured:
@@ -48,16 +59,33 @@ def objections(rows: Mapping[str, Measured]) -> Iterator[str]:
     yield from mixed("several machines or conditions", {name: row.conditions for name, row in rows.items()})
 
 
+def rounded(row: Measured) -> Measured:
+    """A single round does not justify a third digit."""
+    if row.rounds(BELFRY) > 1:
+        return row
+    return dataclasses.replace(row, figures={
+        figure: {system: [float(f"{value:.2g}") for value in values] for system, values in systems.items()}
+        for figure, systems in row.figures.items()})
+
+
 def workload_block(rows: Sequence[Measured]) -> list[str]:
     commands = " and ".join(f"`{command}`" for command in report.unique(row.command for row in rows))
     plots = [f"![The results of bench/run {row.workload}]({row.workload}.svg)" for row in rows if row.plot]
-    return [f"Command: {commands}.", *report.figures(rows), *plots]
+    return [f"Command: {commands}.", *report.figures(list(map(rounded, rows))), *plots]
+
+
+def rows_of(figures: Sequence[str], rows: Sequence[Measured]) -> dict[str, Measured]:
+    return {figure: row for figure in figures for row in rows if figure in row.figures}
+
+
+def standings(found: Mapping[str, Measured]) -> list[str]:
+    lines = [[figure, report.cell(row.figures[figure][BELFRY], False), report.standing(row, figure)]
+             for figure, row in found.items()]
+    return [report.table(["", "belfry", "belfry is"], lines), *(NOTES[figure] for figure in found if figure in NOTES)]
 
 
 def headline(found: Mapping[str, Measured]) -> list[str]:
-    lines = [[figure, report.cell(row.figures[figure][BELFRY], False), report.standing(row, figure)]
-             for figure, row in found.items()]
-    return [report.table(["", "belfry", "belfry is"], lines), f"![The same figures, with the other systems']({CHART})",
+    return [*standings(found), f"![The same figures, with the other systems']({CHART})",
             report.caption(list(found.values()))]
 
 
@@ -88,11 +116,11 @@ def files(pages: Mapping[str, str], results: Mapping[str, Measured]) -> dict[str
     named = {name: without_baseline(row) for name, row in results.items()}
     rows = list(named.values())
     workloads = report.by_workload(rows)
-    found = {figure: row for figure in HEADLINE for row in rows if figure in row.figures}
+    found = rows_of(HEADLINE, rows)
     placed = [block[2] for text in pages.values() for block in BLOCK.finditer(text)]
     problems = report.unique(objections(named))
     problems += [f"the block {name} would keep older figures: measure it, or remove it from the page" for name in placed
-                 if name not in (*workloads, "machine", "others", "headline")]
+                 if name not in (*workloads, "machine", "others", "headline", "summary")]
     problems += [f"the headline lacks a comparison of {figure}" for figure in HEADLINE
                  if "headline" in placed and not (figure in found and report.standing(found[figure], figure))]
     refuse(problems)
@@ -100,6 +128,7 @@ def files(pages: Mapping[str, str], results: Mapping[str, Measured]) -> dict[str
     blocks["others"] = [part for name in workloads if name not in placed
                         for part in (f"## `bench/run {name}`", *blocks[name])]
     blocks["headline"] = headline(found)
+    blocks["summary"] = standings(found | rows_of(SUMMARY, rows))
     blocks["machine"] = [f"All figures are of belfry {rows[0].versions[BELFRY]}, measured on {report.settings(rows)}."]
     images = {f"docs/{row.workload}.svg": row.plot for row in rows if row.plot}
     if found:

@@ -98,14 +98,22 @@ def setups_table(rows: Sequence[Measured]) -> str:
     return table(["system", "version", "protocol", "durability", "timeouts"], list(lines)) if len(lines) > 1 else ""
 
 
+def shortfalls(rows: Sequence[Measured]) -> str:
+    """States each once. Of those in the form "STATEMENT: CASE", it lists the cases after their statement."""
+    cases: dict[str, list[str]] = {}
+    for shortfall in unique(shortfall for row in rows for shortfall in row.shortfalls):
+        statement, _, case = shortfall.partition(": ")
+        cases.setdefault(statement, []).append(case)
+    return " ".join(f"{statement} ({'; '.join(own)})." if any(own) else statement for statement, own in cases.items())
+
+
 def figures(rows: Sequence[Measured]) -> list[str]:
     """The paragraphs for one workload."""
     failures = ["FAILED: " + failure.split("\n")[0] for row in rows for failure in row.failures]
-    shortfalls = " ".join(unique(shortfall for row in rows for shortfall in row.shortfalls))
     has_ratios = any(" over " in figure for row in rows for figure in row.figures)
     ratios = 'A figure with "over" is the median of the rounds\' own ratios.' if has_ratios else ""
-    return list(filter(None, [systems_table(rows), *map(columns_table, rows), setups_table(rows), ratios, shortfalls,
-                              *failures]))
+    return list(filter(None, [systems_table(rows), *map(columns_table, rows), setups_table(rows), ratios,
+                              shortfalls(rows), *failures]))
 
 
 def target_line(judged: Judged) -> list[str]:

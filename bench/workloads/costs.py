@@ -132,12 +132,14 @@ def peak(work_name: str, trial: Trial) -> Figures:
         trial.partners.wait()
         limits.cpu(work.cores)
         stack.callback(limits.cpu, 1)  # exiting takes CPU time too
-        capacity, _ = peaks.measure_capacity(node.ports, requests, work.clients, CAPACITY_S)
-        rate = peaks.REQUIRED_MULTIPLE * trial.partners.mean(capacity)
-        samples = open_loop(node.ports, requests, time.monotonic(), [Phase(0, trial.seconds, rate)])
+        capacity = trial.partners.mean(peaks.measure_capacity(node.ports, requests, work.clients, CAPACITY_S)[0])
+        start, end = peaks.BEFORE_PEAK_S, peaks.BEFORE_PEAK_S + trial.seconds
+        phases = [Phase(0, start, peaks.NORMAL_MULTIPLE * capacity),
+                  Phase(start, end, peaks.REQUIRED_MULTIPLE * capacity)]
+        samples = peaks.begun(open_loop(node.ports, requests, time.monotonic(), phases), start, end)
     name = f"{work_name} at three times capacity"
     yield f"{name} @ offered", len(samples)
-    yield f"{name} @ goodput/s", goodput(samples, 0, trial.seconds)
+    yield f"{name} @ goodput/s", goodput(samples, start, end)
     for column, outcome in ("refused", 503), ("timeouts", TIMED_OUT):
         yield f"{name} @ {column}", sum(sample.outcome == outcome for sample in samples)
 

@@ -12,7 +12,7 @@ from core import Failed, command, publish, report, results, servers, sizes
 from core.peers import Peer
 from core.results import Measured
 from core.session import Session
-from core.trial import Row
+from core.trial import Order, Row
 
 
 class Other(Peer):
@@ -45,6 +45,30 @@ def test_systems_alternate_and_peers_may_have_fewer_rounds(tmp_path):
         report.markdown([row]))
 
 
+def test_consecutive_rounds_finish_one_system_first(tmp_path):
+    order = []
+
+    def measure(trial):
+        order.append(trial.system.name)
+        yield "things/s", 1
+    run(tmp_path, [Row("a", measure, [Other], rounds=2, order=Order.CONSECUTIVE)])
+    assert order == ["belfry", "belfry", "Other", "Other"]
+
+
+def test_builds_that_run_together_share_a_rate_and_a_failure(tmp_path):
+    def measure(trial):
+        yield "offered", trial.partners.mean(10 if trial.is_subject else 30)
+
+    def fail(trial):
+        if not trial.is_subject:
+            raise Failed("refused")
+        yield from measure(trial)
+    rows = [Row(one.__name__, one, rounds=2, order=Order.TOGETHER) for one in (measure, fail)]
+    shared, failed = run(tmp_path, rows, "--against", BINARY)
+    assert shared.figures == {"offered": {"belfry": [20, 20], "baseline": [20, 20]}}
+    assert failed.failures == ["fail, baseline: refused", "fail, belfry: the other build has failed"]
+
+
 def test_resume_repeats_only_failed_and_unfinished_rows(tmp_path):
     calls = []
 
@@ -69,13 +93,15 @@ def test_resume_repeats_only_failed_and_unfinished_rows(tmp_path):
     (measured("one node, 4 clients: writes/s", "0.4.0", belfry=[95], baseline=[100]), "| 0.95 | ≥ 0.9: met |"),
     (measured("failover pause after kill -9, ms", belfry=[120], baseline=[100]), "| 1.2 | ≤ 1.1: **missed** |"),
     (measured("writes, 3 nodes @ 3x: light, %", belfry=[80], baseline=[100]), "| 0.8 | ≥ 0.9: **missed** |"),
+    (measured("200 bytes, object with a key @ CPU, µs", "0.4.0", belfry=[8], baseline=[10]), "| 0.8 | ≤ 0.85: met |"),
+    (measured("4 KiB, object with a key @ CPU, µs", "0.4.0", belfry=[8], baseline=[10]), "| 0.8 | ≤ 0.6: **missed** |"),
     (measured("publish by 100: disk bytes per byte", belfry=[8]), "| 8 | ≤ 9: met |")])
 def test_targets_are_judged_by_medians(row, line):
     assert report.targets([row]).endswith(line)
 
 
 PAGES = {page: "".join(f"<!-- bench/run {name} -->\nold\n<!-- end -->\n" for name in names)
-         for page, names in {"readme": ["headline"], "page": ["machine", "queue", "others"]}.items()}
+         for page, names in {"readme": ["headline"], "page": ["summary", "machine", "queue", "others"]}.items()}
 ROWS = {"large": measured("messages of 64 KiB published/s", belfry=[500], baseline=[432], NATS=[1000], RabbitMQ=[510]),
         "new": dataclasses.replace(measured("things/s", workload="new", belfry=[7]), plot="<svg/>",
                                    setting="the next day, 2 cores", shortfalls=["It missed a requirement."])}
@@ -93,12 +119,19 @@ def test_a_failure_of_the_baseline_is_left_out_with_its_figures():
 
 def test_publishing_writes_one_build_with_its_losses():
     files = publish.files(PAGES, ROWS)
-    assert "| 500 | **2.0× behind NATS**, level with RabbitMQ |" in files["readme"]
+    assert all("| 500 | **2.0× behind NATS**, level with RabbitMQ |" in files[page] for page in PAGES)
     for text in "| NATS | 1 | TCP | synced | none |", "`bench/run queue`", "It missed a requirement.", "(new.svg)":
         assert files["page"].count(text) == 1
     assert not any(text in files[page] for page in PAGES for text in ("old", "432", "0.3.0", "floor"))
     assert files["docs/new.svg"] == "<svg/>" and "RabbitMQ" in files[publish.CHART]
     assert publish.files({page: files[page] for page in PAGES}, ROWS) == files
+
+
+def test_a_page_states_a_shortfall_once_and_one_round_to_two_digits():
+    row = measured("things/s", workload="new", belfry=[1234])
+    row.shortfalls = ["It is slow: a", "It is slow: b", "It is slow: a"]
+    page = publish.files(PAGES, ROWS | {"new": row})["page"]
+    assert "\nIt is slow (a; b).\n" in page and "| things/s | 1,200 |" in page
 
 
 @pytest.mark.parametrize("change, reason", [

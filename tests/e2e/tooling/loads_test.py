@@ -72,8 +72,16 @@ def test_the_realistic_load_gives_sizes(bench):
 def test_two_binaries_give_a_figure_for_each_target(bench):
     """The sizes are set as in release 0.2.0."""
     _, report = bench("get", "writes", "queue", "cores", "checkpoint", "--against", BINARY, "--no-wrap",
-                      ROUNDS="1", SECONDS_EACH="1", KINDS="belfry")
+                      "--age-seconds=0", "--dated-accounts=100", ROUNDS="1", SECONDS_EACH="1", KINDS="belfry")
     judged = report.split("## Targets")[1].splitlines()[4:]
-    for figure in "one node, 4 clients", "frozen node", "64 KiB published", "GETs/s", "idempotency key", "p99":
+    for figure in "one node, 4 clients", "frozen node", "64 KiB published", "GETs/s", "a date and a key", "p99":
         assert any(figure in line and "| belfry 0." in line for line in judged), report
     assert sum("| belfry 0." not in line for line in judged) == 3, report
+
+
+@pytest.mark.soak
+def test_two_binaries_get_realistic_requests_together(bench):
+    _, report = bench("costs", "--rows=keys,dated", "--against", BINARY, "--no-wrap", "--age-seconds=0", "--seconds=3",
+                      "--dated-accounts=100", "--reminders=1000")
+    for figure in "object with spaces and a key, CPU", "object with a key, state bytes", "100 accounts, state bytes":
+        assert figure in report.split("## Targets")[1]
