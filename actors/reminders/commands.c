@@ -5,6 +5,7 @@
 #include "actors/features.h"
 #include "actors/reminders/alert.h"
 #include "actors/reminders/assignment.h"
+#include "actors/reminders/attribution.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/checklist.h"
 #include "actors/reminders/completion.h"
@@ -334,6 +335,7 @@ static enum err unassign(struct command_context *ctx, struct reminder *r)
     TRY(alert_update(ctx->rows, &before, r, ctx->wall_ms));
     TRY(order_update(ctx->rows, &before, r));
     TRY(ringing_update(ctx->rows, &before, r));
+    TRY(attribution_update(ctx->rows, &before, r));
     TRY(reminder_index(ctx->rows, r));
     enum err err = reminder_store(ctx, r, &unused);
     err = err == OK ? event_add(ctx, r->owner, EVENT_REMINDER_CHANGED, buf_bytes(&unused.body)) : err;
@@ -375,11 +377,10 @@ enum err reminders_forget(struct command_context *ctx, struct id account, unsign
             err = next;
             break;
         }
-        if (bytes_eq(r.completed_by, r.assignee)) {
-            CLEAR(&r, completed_by);
-        }
         TRY(unassign(ctx, &r));
         (*out_erased)++;
     }
-    return err == ERR_NOT_FOUND || err == OK ? feed_forget(ctx, account, limit, out_erased) : err;
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(attribution_forget(ctx, account, limit, out_erased)); /* last: by now the account can complete nothing */
+    return feed_forget(ctx, account, limit, out_erased);
 }

@@ -32,6 +32,8 @@ static void clear(struct reminder *r)
 {
     CLEAR(r, completed_at);
     CLEAR(r, completed_by);
+    CLEAR(r, completed_by_id);
+    r->completed_by_id = (struct id){{0}};
 }
 
 enum err completion_set(struct command_context *ctx, const struct reminder_body *in, struct reminder *r)
@@ -48,6 +50,9 @@ enum err completion_set(struct command_context *ctx, const struct reminder_body 
     SET(r, completed_at, is_late ? in->entered_at : ctx->wall_ms);
     if (name.len > 0) {
         SET(r, completed_by, name);
+        if (!id_eq(ctx->caller.account, r->owner)) {
+            SET(r, completed_by_id, ctx->caller.account);
+        }
     }
     return OK;
 }
@@ -75,5 +80,8 @@ void completion_copy(struct reminder *to, const struct reminder *from)
     }
     if (REMINDER_HAS(from, completed_by)) {
         SET(to, completed_by, from->completed_by);
+    }
+    if (!id_is_none(from->completed_by_id)) {
+        SET(to, completed_by_id, from->completed_by_id);
     }
 }

@@ -1,8 +1,10 @@
 /* Checks and repairs the tables that are derived from the records of lists and reminders. */
+#include "actors/reminders/attribution.h"
 #include "actors/reminders/listed.h"
 #include "node/base/walk.h"
 
-static const uint8_t indexes[] = {TABLE_LIST_BY_OWNER, TABLE_LIST_BY_MEMBER, TABLE_LIST_ITEM};
+static const uint8_t indexes[] = {TABLE_LIST_BY_OWNER, TABLE_LIST_BY_MEMBER, TABLE_LIST_ITEM,
+                                  TABLE_REMINDER_ATTRIBUTION};
 
 struct list_audit {
     struct rows *rows;
@@ -45,6 +47,10 @@ static enum err audit_reminder(struct list_audit *audit, struct bytes packed)
     struct reminder r = {0};
     struct reminder_list list;
     TRY(field_unpack(reminder_fields, packed, &r));
+    const struct attributions named = attributions_of(&r);
+    for (size_t i = 0; i < named.len; i++) {
+        TRY(require_pair(audit, TABLE_REMINDER_ATTRIBUTION, id_pair(named.accounts[i], r.id), BYTES_NONE));
+    }
     if (!reminder_is_listed(&r)) {
         return id_is_none(r.author_id) ? OK : ERR_CORRUPT;
     }

@@ -2,6 +2,7 @@
 #include "actors/reminders/listed.h"
 
 #include "actors/auth/delegation.h"
+#include "actors/reminders/attribution.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/role.h"
 #include "actors/reminders/snooze.h"
@@ -73,6 +74,7 @@ static enum err notify(struct command_context *ctx, const struct reminder *r)
 enum err listed_update(struct command_context *ctx, const struct reminder *before, const struct reminder *after)
 {
     bool was_listed = reminder_is_listed(before), is_listed = reminder_is_listed(after);
+    TRY(attribution_update(ctx->rows, before, after));
     if (!was_listed && !is_listed) {
         return OK;
     }
@@ -135,6 +137,7 @@ enum err listed_begin(struct command_context *ctx, struct id list, struct remind
     if (list_find_member(&target, ctx->caller.account, &member)) {
         SET(r, author_id, member.id);
         SET(r, created_by, member.username);
+        SET(r, created_by_id, member.id);
     }
     return OK;
 }

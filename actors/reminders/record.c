@@ -48,6 +48,8 @@ const struct field reminder_fields[] = {
     {FIELD_AT(TYPE_ID, 60, reminder, list, 0), .since = REMINDER_LISTS_SINCE},
     CHECKLIST_FIELD(61, reminder, reminder_step_fields, 0),
     {FIELD_AT(TYPE_ID, 62, reminder, author_id, FIELD_HIDDEN), .since = REMINDER_LISTS_SINCE},
+    {FIELD_AT(TYPE_ID, 63, reminder, created_by_id, FIELD_HIDDEN), .since = REMINDER_LISTS_SINCE},
+    {FIELD_AT(TYPE_ID, 64, reminder, completed_by_id, FIELD_HIDDEN), .since = COMPLETION_SINCE},
     FIELDS_NAMED("Reminder")};
 
 enum err reminder_load(struct rows *rows, struct id id, struct reminder *out, struct bytes *out_packed)

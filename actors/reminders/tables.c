@@ -59,4 +59,6 @@ const struct table reminders_tables[] = {
      .parent = {KEY_PARENT(ACCOUNT, 0)}, .contents = "memberships of lists", .acts = &memberships},
     {TABLE_LIST_ITEM, "list_items", false, .follows = TABLE_REMINDER, .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_LIST_CLEANUP, "list_cleanups", false, .follows = TABLE_LIST_ITEM, .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_REMINDER_ATTRIBUTION, "reminder_attributions", false, .follows = TABLE_REMINDER,
+     .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {0}};

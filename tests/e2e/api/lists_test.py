@@ -340,6 +340,28 @@ def test_export_and_erasure(node, ada, bob, cy):
         assert leftovers.faults(audit.read_rows(node.holder)) == []
 
 
+def test_a_deleted_account_leaves_its_name_in_no_reminder(node, ada, bob, cy):
+    joined, left, deleted = (ada.share(bob, cy) for _ in range(3))
+    paths = [bob.add(list=one, completed=True) for one in (joined, left, deleted)]
+    ticked, assigned = ada.add(list=joined), ada.add(assignee=bob.name)
+    series = ada.add(list=joined, due_at="2099-01-01", recurrence="FREQ=DAILY")
+    for path in ticked, assigned, series:
+        assert bob.call(200, "PATCH", path, {"completed": True})["completed_by"] == bob.name
+    assert cy.call(200, "PATCH", series, {"completed": True, "due_at": "2099-01-02"})["completed_by"] == cy.name
+    others = cy.add(list=joined, completed=True)
+    ada.call(200, "PATCH", assigned, {"assignee": None})
+    ada.call(204, "DELETE", "/lists/" + deleted)
+    bob.call(204, "DELETE", f"/lists/{left}/members/{bob.name}")
+    bob.call(200, "PUT", "/users/me/username", {"username": bob.name + "x"})
+    assert {ada.get(path)["created_by"] for path in paths} == {bob.name}
+    bob.delete_account()
+    settle(node)
+    ada.call(200, "POST", series + "/undo")
+    for reminder in map(ada.get, [*paths, ticked, assigned, series]):
+        assert (reminder["created_by"], reminder.get("completed_by")) == (ada.name, None) and reminder["completed_at"]
+    assert (ada.get(others)["created_by"], ada.get(others)["completed_by"]) == (cy.name, cy.name)
+
+
 # ---- limits ----
 
 def test_each_limit_is_named(node, ada):
@@ -355,6 +377,7 @@ def test_each_limit_is_named(node, ada):
                                ("limit_reached.* 100 steps", "PUT", path + "/steps/x", {"text": "x"}),
                                ("at most 100$", "PATCH", path, {"steps": [{"text": "x"}] * 101}),
                                ("200 characters", "PUT", path + "/steps/x", {"text": "x" * 201}),
+                               ("200 characters", "PATCH", path, {"steps": [{"text": "x" * 201}]}),
                                ("100 characters", "POST", "/lists", {"name": "x" * 101})]:
         assert re.search(expected, refusal(*request))
 
