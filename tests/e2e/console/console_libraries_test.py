@@ -77,6 +77,18 @@ class Libraries(BrowserTest):
         }""" % LOAD, "**bold** _it_ 2*3*4\n- [a](https://example.org/)\n- `*b*`")
         self.assertEqual(shown, "bold it 2*3*4 a *b*")
 
+    def test_markup_is_invisible_until_its_parser_has_loaded(self):
+        shown = self.door().js("""async () => {
+            const [{html, render}, {Text}] = await Promise.all(["preact", "text"].map(%s))
+            const box = document.body.appendChild(document.createElement("div"))
+            const look = () => [...box.children].map(one => [one.textContent.trim(), getComputedStyle(one).opacity])
+            render(["**bold**", "plain"].map(text => html`<${Text} message=${{text}} />`), box)
+            const first = look()
+            while (box.querySelector(".unparsed")) await new Promise(done => setTimeout(done, 20))
+            return [first, look()]
+        }""" % LOAD, None)
+        self.assertEqual(shown, [[["**bold**", "0"], ["plain", "1"]], [["bold", "1"], ["plain", "1"]]])
+
     def test_short_codes(self):
         page, same = self.door(), "`:smile:` https://example.org/:smile: 10:100:00 :no_such_emoji:"
         emoji = "(%s)('emoji')" % LOAD

@@ -313,3 +313,16 @@ def test_operate_and_sessions(server, mail_server, tab):
     assert ["this device" in text for text in page.texts(".session")].count(True) == 1
     page.js("document.querySelector('.session').scrollIntoView()")
     look(page, "sessions")
+
+
+def test_account_has_the_choices_about_emails(server, tab):
+    ada = User(server, "ada")
+    page = tab(ada, "me/notifications")
+    for name, wanted in (("email_assigned", (True, False)), ("email_details", (True, True)),
+                         ("email_assigned", (False, True))):
+        page.has(f"[name={name}]")
+        page.click(f"[name={name}]")
+        ada.until("/reminders/notifications", lambda found: (found["email_assigned"], found["email_details"]) == wanted)
+    page.reload()
+    page.has("[name=email_details]:checked")
+    page.has("[name=email_assigned]:not(:checked)")

@@ -131,6 +131,18 @@ def test_logs_open_without_own_requests_and_fit_a_phone(node, phone, ada):
     phone.has(".entries li", "/privacy")
 
 
+def test_check_boxes_and_links_to_groups_have_the_accent_colour(page, ada):
+    def style(selector, name):
+        page.has(selector)
+        return page.js("(selector, name) => getComputedStyle(document.querySelector(selector))[name]", selector, name)
+    ada.call("PUT", "/topics/mails", {})
+    ada.call("PUT", "/topics/mails/groups/senders", {})
+    page.go("me/notifications")
+    accent = style("[name=push_declined]", "accentColor")
+    page.go("me/topics/mails")
+    assert style("a[href$=senders] .gist", "color") == accent != style("body", "color")
+
+
 def test_today_ends_at_midnight(page, ada):
     ada.write(enter(page, ada)[1], "good night")
     page.has(".day", "today")
