@@ -91,12 +91,17 @@ bool query_has_remote_rows(struct query_context *ctx)
     return false;
 }
 
+/* A result has only what follows the prefix in each key (actors/shared/id_list.h). */
 enum err probe_prefix(const struct probe *probe, const struct hint *hint)
 {
     struct walk walk = walk_of(probe->rows, (uint8_t)hint->table, id_bytes(&hint->id));
     struct bytes rest, value;
-    for (int64_t i = 0; i <= hint->limit; i++) {
-        TRY(walk_next(&walk, &rest, &value));
+    enum err err = OK;
+    for (int64_t i = 0; i <= hint->limit && (err = walk_next(&walk, &rest, &value)) == OK; i++) {
+        if (probe->result != NULL) {
+            buf_add_bytes(&probe->result->bytes, rest);
+            probe->result->items = 1;
+        }
     }
-    return OK;
+    return err == ERR_NOT_FOUND ? OK : err;
 }

@@ -4,22 +4,24 @@
 #include "actors/messages/view.h"
 #include "actors/people/inner.h"
 #include "actors/people/limits.h"
-#include "node/base/walk.h"
+#include "actors/shared/id_list.h"
 
-/* By wall. */
-static enum err add_walls(struct page *page, struct rows *rows, const struct id *me)
+static void add_listed_walls(struct page *page, const struct id_list *walls)
 {
-    struct walk walk = walk_of(rows, TABLE_FOLLOW, id_bytes(me));
-    struct bytes rest, value;
-    enum err err;
-    HINT(rows, PROBE_PREFIX, .table = TABLE_FOLLOW, .id = *me, .limit = LIMIT_FOLLOWS);
-    messages_add_wall(page, me);
-    while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        struct id wall;
-        memcpy(wall.b, rest.ptr, sizeof wall.b);
+    for (size_t i = 0; i < id_list_len(walls); i++) {
+        struct id wall = id_list_at(walls, i);
         messages_add_wall(page, &wall);
     }
-    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* By wall. */
+static enum err add_walls(struct page *page, struct rows *rows, const struct id *me, struct id_list *out_follows)
+{
+    *out_follows = (struct id_list){.table = TABLE_FOLLOW, .owner = *me, .max = INT32_MAX};
+    TRY(id_list_load(rows, page->ctx->arena, out_follows));
+    messages_add_wall(page, me);
+    add_listed_walls(page, out_follows);
+    return OK;
 }
 
 /* What is wanted of a page. */
@@ -114,6 +116,7 @@ enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limi
 {
     struct chosen chosen = {.rows = ctx->rows(ctx, id_partition(reader)), .me = reader, .shows = shows};
     struct follow_counts counts;
+    struct id_list follows;
     struct page page;
     bool done = false;
     TRY(open_page(&page, ctx, &chosen, limit, cursor));
@@ -125,7 +128,7 @@ enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limi
     if (done) {
         return OK;
     }
-    TRY(add_walls(&page, chosen.rows, &chosen.me));
+    TRY(add_walls(&page, chosen.rows, &chosen.me, &follows));
     if (query_has_remote_rows(ctx)) {
         page_hint(&page);
     }
@@ -133,18 +136,15 @@ enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limi
 }
 
 /* Sends each partition the followed walls that it has. The caller's own partition has the list. */
-static enum err fetch_parts(struct page *page, struct rows *rows, const struct id *me)
+static void fetch_parts(struct page *page, const struct id_list *follows)
 {
     struct query_context *ctx = page->ctx;
     struct buf *walls = arena_zalloc(ctx->arena, (ctx->partitions + 1) * sizeof *walls);
-    struct walk walk = walk_of(rows, TABLE_FOLLOW, id_bytes(me));
-    struct bytes rest, value;
-    enum err err;
-    merge_fetch(&page->merge, id_partition(*me), BYTES_NONE);
-    while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        struct id wall;
-        memcpy(wall.b, rest.ptr, sizeof wall.b);
-        if (id_is_placed(wall, ctx->partitions) && id_partition(wall) != id_partition(*me)) {
+    const unsigned home = id_partition(follows->owner);
+    merge_fetch(&page->merge, home, BYTES_NONE);
+    for (size_t i = 0; i < id_list_len(follows); i++) {
+        struct id wall = id_list_at(follows, i);
+        if (id_is_placed(wall, ctx->partitions) && id_partition(wall) != home) {
             buf_add_bytes(&walls[id_partition(wall)], id_bytes(&wall));
         }
     }
@@ -154,25 +154,25 @@ static enum err fetch_parts(struct page *page, struct rows *rows, const struct i
         }
         buf_free(&walls[partition]);
     }
-    return err == ERR_NOT_FOUND ? OK : err;
 }
 
 /* Always by wall, so that no strangers' posts are read. */
 static enum err fill_from_parts(struct query_context *ctx, const struct person_in *in, struct reply *reply)
 {
     struct chosen chosen = {.rows = ctx->rows(ctx, id_partition(ctx->caller.account)), .me = ctx->caller.account};
-    struct bytes walls = ctx->part != NULL ? ctx->part->args : BYTES_NONE;
+    struct id_list walls = {.ids = ctx->part != NULL ? ctx->part->args : BYTES_NONE};
     struct page page;
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     TRY(message_viewer_open(ctx, &chosen.viewer));
     page.runs_at_data = merge_open(&page.merge, ctx);
-    for (size_t at = 0; at + sizeof(struct id) <= walls.len; at += sizeof(struct id)) {
-        struct id wall;
-        memcpy(wall.b, walls.ptr + at, sizeof wall.b);
-        messages_add_wall(&page, &wall);
+    if (walls.ids.len > 0) {
+        add_listed_walls(&page, &walls);
+    } else {
+        TRY(add_walls(&page, chosen.rows, &chosen.me, &walls));
     }
-    TRY(walls.len == 0 ? add_walls(&page, chosen.rows, &chosen.me) : OK);
-    TRY(ctx->part == NULL ? fetch_parts(&page, chosen.rows, &chosen.me) : OK);
+    if (ctx->part == NULL) {
+        fetch_parts(&page, &walls);
+    }
     TRY(page_split(&page));
     page_hint(&page);
     return page_fill(&page, message_fields, want_of_wall, &chosen, reply);

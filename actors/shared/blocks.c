@@ -1,6 +1,6 @@
 #include "actors/shared/blocks.h"
 
-#include "actors/hint.h"
+#include "actors/shared/id_list.h"
 #include "node/base/map.h"
 #include "node/base/walk.h"
 
@@ -18,6 +18,26 @@ enum err contact_blocks(struct rows *rows, struct id account, struct id other, b
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static struct id_list list_of(struct id account)
+{
+    return (struct id_list){.table = TABLE_BLOCKED, .owner = account, .max = BLOCKS_FETCHED};
+}
+
+/* Uses the list that the query's parts need anyway. Returns false if the rows must be read. */
+static bool open_fetched(struct query_context *ctx, struct rows *rows, struct blocks *out)
+{
+    struct id_list list = list_of(out->account);
+    if (id_list_fetch(rows, &list) != PART_READY || id_list_len(&list) > BLOCKS_FETCHED) {
+        return false;
+    }
+    if (id_list_len(&list) > 0) {
+        struct id_list *kept = arena_alloc(ctx->arena, sizeof *kept);
+        *kept = list;
+        out->rows = id_list_rows_init(arena_alloc(ctx->arena, sizeof(struct id_list_rows)), kept);
+    }
+    return true;
+}
+
 /* Most people block nobody: then no list asks for each author. */
 enum err blocks_open(struct query_context *ctx, struct blocks *out)
 {
@@ -28,6 +48,9 @@ enum err blocks_open(struct query_context *ctx, struct blocks *out)
     }
     ctx->reads_blocks = true;
     struct rows *rows = ctx->rows(ctx, id_partition(out->account));
+    if (ctx->may_fetch_parts && open_fetched(ctx, rows, out)) {
+        return OK;
+    }
     struct walk walk = walk_of(rows, TABLE_BLOCKED, id_bytes(&out->account));
     enum err err = walk_next(&walk, &rest, &value);
     out->rows = err == OK ? rows : NULL;
@@ -45,22 +68,10 @@ enum err blocks_has(const struct blocks *blocks, struct id account, bool *out)
 
 enum err blocks_list(struct query_context *ctx, struct bytes *out)
 {
-    struct id account = ctx->caller.account;
-    struct rows *rows = ctx->rows(ctx, id_partition(account));
-    struct walk walk = walk_of(rows, TABLE_BLOCKED, id_bytes(&account));
-    struct bytes other, value;
-    struct buf ids = {0};
-    enum err err = OK;
-    HINT(rows, PROBE_PREFIX, .table = TABLE_BLOCKED, .id = account, .limit = BLOCKS_FETCHED);
-    for (int i = 0; i <= BLOCKS_FETCHED && (err = walk_next(&walk, &other, &value)) == OK; i++) {
-        buf_add_bytes(&ids, other);
-    }
-    *out = arena_copy(ctx->arena, buf_bytes(&ids));
-    buf_free(&ids);
-    if (err == OK) {
-        return ERR_TOO_LARGE;
-    }
-    return err == ERR_NOT_FOUND ? OK : err;
+    struct id_list list = list_of(ctx->caller.account);
+    TRY(id_list_load(ctx->rows(ctx, id_partition(list.owner)), ctx->arena, &list));
+    *out = list.ids;
+    return id_list_len(&list) > BLOCKS_FETCHED ? ERR_TOO_LARGE : OK;
 }
 
 static uint64_t filter_bit(struct id account)

@@ -7,6 +7,7 @@
 #include "actors/shared/blocks.h"
 #include "actors/shared/packed_row.h"
 #include "actors/shared/page.h"
+#include "actors/shared/part_lookup.h"
 #include "actors/shared/privacy.h"
 #include "node/base/walk.h"
 
@@ -169,6 +170,7 @@ enum err invitee_forget(struct command_context *ctx, struct id account)
 struct invitee_page {
     struct query_context *ctx;
     struct blocks blocks;
+    bool defers_creators; /* their accounts are checked after the merge */
 };
 
 /* Errors: ERR_NOT_FOUND, it cannot be accepted now, or the caller blocks its creator. */
@@ -188,7 +190,9 @@ static enum err list_one(struct invitee_page *page, const struct page_row *row, 
     if (ban != ERR_NOT_FOUND || is_blocked) {
         return ban == OK || is_blocked ? ERR_NOT_FOUND : ban;
     }
-    TRY(account_find_enabled(ctx->rows(ctx, id_partition(invitation.by)), invitation.by, &account));
+    if (!page->defers_creators) {
+        TRY(account_find_enabled(ctx->rows(ctx, id_partition(invitation.by)), invitation.by, &account));
+    }
     return show(row->rows, ctx->arena, &creator, &invitation, out);
 }
 
@@ -212,15 +216,67 @@ enum err received_invitation_find(struct query_context *ctx, struct id id, struc
     return field_unpack(received_invitation_fields, packed, out);
 }
 
-enum err invitee_list_query(struct query_context *ctx, const void *raw, struct reply *reply)
+static enum err fill_page(struct query_context *ctx, const struct list_spaces_in *in, struct reply *reply)
 {
-    const struct list_spaces_in *in = raw;
-    struct invitee_page list = {.ctx = ctx};
+    struct invitee_page list = {.ctx = ctx, .defers_creators = ctx->may_fetch_parts || ctx->part != NULL};
     struct page page;
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     TRY(blocks_open(ctx, &list.blocks));
     page_add_all(&page, TABLE_SPACE_INVITEE, id_bytes(&ctx->caller.account));
     return page_fill(&page, received_invitation_fields, want_received, &list, reply);
+}
+
+/* Only an account that is disabled or deleted has a value. */
+static enum err look_up_disabled(struct rows *rows, struct bytes key, struct buf *out)
+{
+    struct account account;
+    struct id id;
+    TRY(read_id(key, &id));
+    enum err err = account_find_enabled(rows, id, &account);
+    if (err != ERR_NOT_FOUND) {
+        return err;
+    }
+    buf_add_char(out, 1);
+    return OK;
+}
+
+static enum err find_disabled_creator(struct query_context *ctx, struct bytes items, bool *out_found)
+{
+    struct part_lookup lookup = lookup_open(ctx, look_up_disabled);
+    const struct bytes *disabled[LIMIT_PAGE];
+    size_t len = 0;
+    for (; items.len > 0; len++) {
+        struct received_invitation item = {0};
+        TRY(lookup_next_item(&items, received_invitation_fields, &item));
+        if (len == LIMIT_PAGE || !id_is_placed(item.by_id, ctx->partitions)) {
+            return ERR_INTERNAL;
+        }
+        disabled[len] = lookup_add(&lookup, id_partition(item.by_id), arena_copy(ctx->arena, id_bytes(&item.by_id)));
+    }
+    TRY(lookup_run(&lookup));
+    for (size_t i = 0; i < len; i++) {
+        *out_found |= disabled[i]->len > 0;
+    }
+    return OK;
+}
+
+/* Parts assume that all creators are enabled. If one on the merged page is not, the page is read again from rows. */
+enum err invitee_list_query(struct query_context *ctx, const void *in, struct reply *reply)
+{
+    if (lookup_is_requested(ctx)) {
+        return lookup_respond(ctx, look_up_disabled);
+    }
+    if (ctx->may_fetch_parts) {
+        bool has_disabled = false;
+        TRY(fill_page(ctx, in, reply));
+        TRY(find_disabled_creator(ctx, buf_bytes(&reply->body), &has_disabled));
+        if (!has_disabled) {
+            return OK;
+        }
+        reply->body.len = reply->cursor.len = 0;
+        ctx->may_fetch_parts = false;
+    }
+    return fill_page(ctx, in, reply);
 }
 
 /* ---- inviting ---- */

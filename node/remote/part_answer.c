@@ -3,6 +3,7 @@
 
 #include "actors/registry/probes.h"
 #include "actors/shared/blocks.h"
+#include "actors/shared/id_list.h"
 #include "actors/shared/part.h"
 #include "actors/versions.h"
 #include "node/base/read_budget.h"
@@ -12,12 +13,13 @@
 
 struct part_reader {
     struct query_context ctx;
-    struct rows own, others;
+    struct rows own;
+    struct id_list blocked;
+    struct id_list_rows others; /* of other partitions, only the caller's blocks are known */
     const struct view_source *source;
     struct part_request request;
     uint64_t spent_before, budget;
-    enum err failed;      /* kept here, because a query may ignore the error of a read */
-    struct id_pair found; /* the key of the last seek among the blocks */
+    enum err failed; /* kept here, because a query may ignore the error of a read */
 };
 
 /* ---- the part's partition ---- */
@@ -53,67 +55,12 @@ static enum err own_seek_lt(struct rows *rows, uint8_t table, struct bytes befor
     return rows_seek_lt(reader->source->rows, table, before, out_key, out_value);
 }
 
-/* ---- other partitions: only the caller's blocks are known ---- */
-
-static enum err refuse_seek(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out_key,
-                            struct bytes *out_value)
-{
-    (void)table;
-    (void)key;
-    (void)out_key;
-    (void)out_value;
-    container_of(rows, struct part_reader, others)->failed = ERR_NOT_LEADER;
-    return ERR_NOT_LEADER;
-}
-
-static enum err others_seek_ge(struct rows *rows, uint8_t table, struct bytes from, struct bytes *out_key,
-                               struct bytes *out_value)
-{
-    const size_t size = sizeof(struct id);
-    struct part_reader *reader = container_of(rows, struct part_reader, others);
-    const struct id *account = &reader->ctx.caller.account;
-    if (table != TABLE_BLOCKED || !reader->request.has_blocked || !bytes_start_with(from, id_bytes(account))) {
-        return refuse_seek(rows, table, from, out_key, out_value);
-    }
-    struct bytes ids = reader->request.blocked, wanted = bytes_of(from.ptr + size, from.len - size);
-    size_t low = 0;
-    for (size_t high = ids.len / size; low < high;) {
-        size_t middle = low + (high - low) / 2;
-        if (bytes_cmp(bytes_of(ids.ptr + middle * size, size), wanted) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    if (low == ids.len / size) {
-        return ERR_NOT_FOUND;
-    }
-    memcpy(reader->found.b, account->b, size);
-    memcpy(reader->found.b + size, ids.ptr + low * size, size);
-    *out_key = id_pair_bytes(&reader->found);
-    *out_value = BYTES_NONE;
-    return OK;
-}
-
-static enum err others_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
-{
-    struct part_reader *reader = container_of(rows, struct part_reader, others);
-    struct id_pair earlier = reader->found; /* a seek's key outlives a get */
-    struct bytes found;
-    TRY(others_seek_ge(rows, table, key, &found, out));
-    bool is_equal = bytes_eq(found, key);
-    reader->found = earlier;
-    return is_equal ? OK : ERR_NOT_FOUND;
-}
-
-static const struct rows_ops others_ops = {.get = others_get, .seek_ge = others_seek_ge, .seek_lt = refuse_seek};
-
 /* ---- running ---- */
 
 static struct rows *context_rows(struct query_context *ctx, unsigned partition)
 {
     struct part_reader *reader = container_of(ctx, struct part_reader, ctx);
-    return partition == reader->source->partition ? &reader->own : &reader->others;
+    return partition == reader->source->partition ? &reader->own : &reader->others.rows;
 }
 
 static enum err run_query(struct part_reader *reader, struct arena *arena, struct bytes packed, struct part_result *out)
@@ -137,6 +84,9 @@ static enum err run_query(struct part_reader *reader, struct arena *arena, struc
                                          .rows = context_rows,
                                          .known = (unsigned)reader->request.known,
                                          .part = &part};
+    reader->blocked =
+        (struct id_list){.table = TABLE_BLOCKED, .owner = query.caller.account, .ids = reader->request.blocked};
+    (void)id_list_rows_init(&reader->others, reader->request.has_blocked ? &reader->blocked : NULL);
     activity_enter(&activity);
     enum err err = query_guard_run(query.op, &reader->ctx, query.in, &reply);
     activity_leave(&activity);
@@ -161,11 +111,8 @@ enum err part_answer(const struct view_source *source, const struct question *qu
 {
     const struct rows_ops own_ops = {
         .get = own_get, .seek_ge = own_seek_ge, .seek_lt = own_seek_lt, .is_cold = source->rows->ops->is_cold};
-    struct part_reader reader = {.own = {&own_ops},
-                                 .others = {&others_ops},
-                                 .source = source,
-                                 .spent_before = read_budget.spent,
-                                 .budget = budget};
+    struct part_reader reader = {
+        .own = {&own_ops}, .source = source, .spent_before = read_budget.spent, .budget = budget};
     struct arena arena = {0};
     struct bytes query, request;
     enum err err = ERR_BAD_REQUEST;
@@ -182,5 +129,8 @@ enum err part_answer(const struct view_source *source, const struct question *qu
         err = run_query(&reader, &arena, query, out);
     }
     arena_close(&arena);
+    if (reader.others.has_refused) {
+        return ERR_NOT_LEADER;
+    }
     return reader.failed != OK ? reader.failed : err;
 }

@@ -7,6 +7,8 @@
 #include "actors/queue/reducers/ownership.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/merge.h"
+#include "actors/shared/packed_row.h"
+#include "actors/shared/part_lookup.h"
 #include "node/base/limits.h"
 
 struct found_topic {
@@ -62,32 +64,93 @@ static enum err check_listed(struct query_context *ctx, const struct blocks *blo
     return OK;
 }
 
+static unsigned partition_of_shard(const struct query_context *ctx, unsigned home, unsigned shard)
+{
+    return (home - 1 + shard) % ctx->partitions + 1;
+}
+
+/* Gives the row with a shard's counters. It is empty if the shard does not exist yet. */
+static enum err find_state_row(struct rows *rows, struct bytes name, struct bytes *out)
+{
+    struct topic topic;
+    enum err err = topic_find(rows, name, &topic);
+    if (err == OK) {
+        struct queue_key key = queue_key((uint64_t)topic.tid, ROW_STATE);
+        err = rows_get(rows, TABLE_QUEUE, key_of(&key), out);
+    }
+    if (err != OK) {
+        *out = BYTES_NONE;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err add_state_row(const struct query_context *ctx, struct bytes row, struct topic_out *out)
+{
+    struct topic_state state;
+    struct bytes name;
+    if (row.len > 0) {
+        TRY(state_row_read(row, &state, sizeof state, &name) ? OK : ERR_CORRUPT);
+        inspect_add_numbers(out, &state, ctx->known);
+    }
+    return OK;
+}
+
+/* In a merged list an item has the counters of its home only, until add_other_shards. */
 static enum err add_topic(struct query_context *ctx, const struct found_topic *found, struct reply *reply)
 {
     struct topic topic;
     struct topic_out out = {0};
     struct buf packed = {0};
     TRY(topic_find(ctx->rows(ctx, found->partition), found->name, &topic));
-    for (unsigned shard = 0; shard < (unsigned)topic.partitions; shard++) {
-        unsigned partition = (found->partition - 1 + shard) % ctx->partitions + 1;
-        struct topic of_shard;
-        struct topic_state state;
-        struct bytes name;
-        enum err err = topic_find(ctx->rows(ctx, partition), found->name, &of_shard);
-        if (err == OK) {
-            err = topic_state_find(ctx->rows(ctx, partition), (uint64_t)of_shard.tid, &state, &name);
-        }
-        if (err == OK) {
-            inspect_add_numbers(&out, &state, ctx->known);
-        } else if (err != ERR_NOT_FOUND) {
-            return err;
-        }
+    const unsigned shards = ctx->may_fetch_parts || ctx->part != NULL ? 1 : (unsigned)topic.partitions;
+    for (unsigned shard = 0; shard < shards; shard++) {
+        struct bytes row;
+        TRY(find_state_row(ctx->rows(ctx, partition_of_shard(ctx, found->partition, shard)), found->name, &row));
+        TRY(add_state_row(ctx, row, &out));
     }
     TRY(topic_find(ctx->rows(ctx, found->partition), found->name, &topic));
     client_settings(&out, &topic);
     field_pack(&packed, topic_out_fields, &out);
     reply_item(reply, topic_out_fields, buf_bytes(&packed));
     buf_free(&packed);
+    return OK;
+}
+
+static enum err look_up_shard(struct rows *rows, struct bytes name, struct buf *out)
+{
+    struct bytes row;
+    TRY(find_state_row(rows, name, &row));
+    buf_add_bytes(out, row);
+    return OK;
+}
+
+struct merged_topic {
+    struct topic_out out;
+    const struct bytes **state_rows; /* by shard */
+};
+
+static enum err add_other_shards(struct query_context *ctx, size_t limit, struct reply *reply)
+{
+    struct part_lookup lookup = lookup_open(ctx, look_up_shard);
+    struct merged_topic *topics = arena_zalloc(ctx->arena, limit * sizeof *topics), *end = topics;
+    struct bytes items = arena_copy(ctx->arena, buf_bytes(&reply->body));
+    for (; items.len > 0 && end < topics + limit; end++) {
+        TRY(lookup_next_item(&items, topic_out_fields, &end->out));
+        TRY(end->out.partitions >= 1 && end->out.partitions <= ID_PARTITION_MAX ? OK : ERR_CORRUPT);
+        const unsigned home = partition_of_name(end->out.name, ctx->partitions);
+        end->state_rows = arena_alloc(ctx->arena, (size_t)end->out.partitions * sizeof(struct bytes *));
+        for (unsigned shard = 1; shard < end->out.partitions; shard++) {
+            end->state_rows[shard] = lookup_add(&lookup, partition_of_shard(ctx, home, shard), end->out.name);
+        }
+    }
+    TRY(lookup_run(&lookup));
+    reply->body.len = 0;
+    for (struct merged_topic *topic = topics; topic < end; topic++) {
+        for (unsigned shard = 1; shard < topic->out.partitions; shard++) {
+            TRY(add_state_row(ctx, *topic->state_rows[shard], &topic->out));
+        }
+        reply_item(reply, topic_out_fields, record_pack(ctx->arena, topic_out_fields, &topic->out));
+    }
     return OK;
 }
 
@@ -108,7 +171,11 @@ static enum err parse_topic_cursor(struct query_context *ctx, struct bytes curso
 
 enum err list_topics_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
+    if (lookup_is_requested(ctx)) {
+        return lookup_respond(ctx, look_up_shard);
+    }
     const struct list_topics *in = raw;
+    const bool is_merged = ctx->may_fetch_parts;
     size_t limit = in->limit > 0 ? (size_t)in->limit : LIMIT_PAGE_DEFAULT, len = 0;
     struct found_topic *all = arena_alloc(ctx->arena, ctx->partitions * (limit + 1) * sizeof *all);
     struct bytes end = BYTES_NONE, last = BYTES_NONE; /* end: where a partition was not looked through */
@@ -155,5 +222,5 @@ enum err list_topics_query(struct query_context *ctx, const void *raw, struct re
     if (stop.len > 0) {
         inspect_add_name_cursor(&reply->cursor, stop, ctx->known);
     }
-    return OK;
+    return is_merged ? add_other_shards(ctx, limit, reply) : OK;
 }

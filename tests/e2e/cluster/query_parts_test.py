@@ -25,7 +25,7 @@ LISTS = ["unread?", "inbox?", "direct?", "direct?sort=last_message", "timeline?"
          *("search?q=" + quote(q) for q in ("rose", "rose in:only3", "in:out", "from:user2")),
          *("reminders?" + q for q in ("q=rose", "scope=all", "scope=all&sort=due", "scope=public&q=rose",
                                       "scope=assigned&completed=false", "scope=all&sort=due&q=rose"))]
-BY_ROWS = ["topics?", "invitations?"]  # some items need a second partition
+WITH_LOOKUPS = ["topics?", "invitations?"]  # some items need a second partition
 NEW = ["reminders?scope=all&sort=completed", "lists?"]
 OF_ADMINISTRATORS = ["users?q=user", "cluster/spaces?"]
 
@@ -129,7 +129,7 @@ def readers(gateway):
     return users
 
 
-@pytest.mark.parametrize("path", LISTS + BY_ROWS + NEW)
+@pytest.mark.parametrize("path", LISTS + WITH_LOOKUPS + NEW)
 def test_gateway_gives_the_pages_of_the_holder(gateway, readers, path):
     for user in readers:
         for limit in (3, 20):
@@ -238,7 +238,7 @@ def outline(node, user, path):
     return [(len(page["items"]), page.get("next_cursor")) for page in pages(node, user, path, 8)]
 
 
-STABLE = [path for path in LISTS + BY_ROWS if "export" not in path]  # an export has events, which arrive later
+STABLE = [path for path in LISTS + WITH_LOOKUPS if "export" not in path]  # an export has events, which arrive later
 
 
 def test_nodes_that_hold_half_of_the_partitions():

@@ -24,7 +24,8 @@ MUST_GROW = [
     Declaration(r"^GET /v1/events \[channels\]: resume", (READS,),
                 "the leader filters its partition's changes since the cursor, which are kept for ten minutes"),
     Declaration(r"/credentials/revoke|revoke_credentials=True", (READS, ENTRIES),
-                "what acts for an account has no index by account, so this rare request sweeps those tables"),
+                "a webhook's account may follow from its topic's owner or the audit log, so an index by account could "
+                "miss a credential; this rare request sweeps the tables instead, at 500 rows an entry"),
     Declaration(r"^(chat|tasks) GET /(users|tasks)$|^remindme GET /api/(reminder|task-list)/$", (ROWS, BYTES, READS),
                 "the original product returns all users or public tasks, without pages"),
     Declaration(r"^beep GET /servers/discover", (ROWS, BYTES, READS),
