@@ -11,6 +11,7 @@
 #include "node/base/cond.h"
 #include "node/base/crc32c.h"
 #include "storage/compaction_files.h"
+#include "storage/write_back.h"
 
 enum { FILE_MAX = 1 << 20, MAGIC_BYTES = 8 };
 static const char magic[] = "BLFRYDP1";
@@ -177,6 +178,12 @@ enum err durable_save(struct disk *disk, const char *dir, const char *name, unsi
     return err;
 }
 
+static enum err sync_state(struct state_pin *pin, const struct state_pin *previous)
+{
+    TRY(state_write_back(state_pin_state(pin), previous));
+    return state_pin_sync(pin);
+}
+
 enum err durable_save_state(struct disk *disk, const char *dir, const char *state_dir, const char *name,
                             unsigned partitions, struct state *state)
 {
@@ -184,7 +191,7 @@ enum err durable_save_state(struct disk *disk, const char *dir, const char *stat
     char path[PATH_MAX];
     disk_path(dir, state_dir, path);
     TRY(state_pin(state, &pin));
-    enum err err = state_pin_sync(pin);
+    enum err err = sync_state(pin, NULL);
     err = err == OK ? disk->sync_dir(disk, path) : err;
     err = err == OK ? durable_save(disk, dir, name, partitions, pin) : err;
     state_pin_free(pin);
@@ -212,7 +219,7 @@ static enum err take_point(struct durable *durable)
     }
     enum err err = durable->any ? OK : sync_directories(durable);
     if (err == OK) {
-        err = state_pin_sync(pin);
+        err = sync_state(pin, durable->pin);
     }
     if (err == OK) {
         err = durable_save(durable->disk, durable->dir, "durable", durable->partitions, pin);

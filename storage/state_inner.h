@@ -52,7 +52,6 @@ struct state {
     uint8_t *slots, *committed_slots; /* as the row of ROW_SLOTS */
     bool switched;                    /* in this transaction */
     atomic_uint_fast64_t switch_txn;  /* the newest transaction that switched, set before it commits; 0: none */
-    uint64_t written_at_pass;         /* of the thread that takes checkpoints: see write_back */
     pthread_mutex_t mutex;            /* held while `shown` changes, and by a reader that takes it */
     _Atomic(struct overlay *) shown;  /* since the last commit; NULL: nothing */
 };
@@ -62,6 +61,14 @@ struct state_reader {
     bool open;
     struct state *state;
     uint64_t slots_of; /* its views are right as long as this is state->switch_txn */
+};
+
+struct state_pin {
+    struct state *state;
+    MDB_txn *txn;
+    uint64_t *applied, bytes;
+    uint64_t pages; /* that LMDB had allocated, free ones included */
+    uint8_t meta[STATE_META_BYTES];
 };
 
 enum err state_err_of(int rc);

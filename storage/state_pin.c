@@ -5,7 +5,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,13 +17,6 @@
  * transaction id (8). LMDB 0.9, mdb.c "struct MDB_meta". */
 
 enum { META_TXN_AT = 144 };
-
-struct state_pin {
-    struct state *state;
-    MDB_txn *txn;
-    uint64_t *applied, bytes;
-    uint8_t meta[STATE_META_BYTES];
-};
 
 enum err state_pin(struct state *state, struct state_pin **out)
 {
@@ -39,6 +31,7 @@ enum err state_pin(struct state *state, struct state_pin **out)
     }
     CHECK(mdb_env_info(state->env, &info) == 0 && mdb_env_stat(state->env, &stat) == 0);
     CHECK(stat.ms_psize == STATE_META_BYTES);
+    pin->pages = (uint64_t)info.me_last_pgno + 1;
     size_t id = mdb_txn_id(pin->txn);
     int fd;
     CHECK(mdb_env_get_fd(state->env, &fd) == 0);
@@ -70,49 +63,10 @@ void state_pin_free(struct state_pin *pin)
     }
 }
 
-/* An upper bound of the pages that became dirty since the last call: the kernel counts them for the whole process. */
-static uint64_t take_dirtied_pages(struct state *state)
-{
-    enum { BLOCK_BYTES = 512 };
-    struct rusage usage;
-    CHECK(getrusage(RUSAGE_SELF, &usage) == 0);
-    uint64_t before = state->written_at_pass;
-    state->written_at_pass = (uint64_t)usage.ru_oublock * BLOCK_BYTES;
-    return (state->written_at_pass - before) / STATE_META_BYTES;
-}
-
-/* Writes what is dirty, piece by piece, each waited for. A call costs the same for any length of clean pages, so the
- * number of pieces follows the dirty pages, not the file's size. Large pieces thus come only with few dirty pages: in a
- * file of 100 GiB, one call writes about 7 MiB at most. */
-static enum err write_back(int fd, uint64_t dirty_pages)
-{
-    enum { PIECE_BYTES_MIN = 256 * 1024, PIECES_MIN = 1024, PIECES_PER_PAGE = 8 };
-    struct stat st;
-    if (fstat(fd, &st) != 0) {
-        return ERR_IO;
-    }
-    off_t pieces = PIECES_MIN + (off_t)dirty_pages * PIECES_PER_PAGE;
-    off_t piece_bytes = (st.st_size / pieces / PIECE_BYTES_MIN + 1) * PIECE_BYTES_MIN;
-    for (off_t at = 0; at < st.st_size; at += piece_bytes) {
-        unsigned how = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-        if (sync_file_range(fd, at, piece_bytes, how) != 0) {
-            return ERR_IO;
-        }
-    }
-    return OK;
-}
-
-/* A sync of a whole large file would hold up the log's own small syncs for as long as it takes. So most of
- * it is written back before, in passes: each covers what became dirty during the one before, and the
- * fdatasync at the end, which alone counts, finds little to do. */
 enum err state_pin_sync(struct state_pin *pin)
 {
-    enum { PASSES = 3 };
     int fd;
     CHECK(mdb_env_get_fd(pin->state->env, &fd) == 0);
-    for (int pass = 0; pass < PASSES; pass++) {
-        TRY(write_back(fd, take_dirtied_pages(pin->state)));
-    }
     struct stat st;
     if (fstat(fd, &st) != 0 || fdatasync(fd) != 0) { /* in this order: what is written meanwhile may not be on disk */
         return ERR_IO;
