@@ -298,11 +298,11 @@ static void test_flood_slows_accepts_only_while_it_lasts(void **state)
     int64_t now_ms = SECOND;
     (void)state;
     for (unsigned i = 0; i < 4 * SECOND; i++) {
-        assert_false(flood_count_refusal(&flood, now_ms + i / 4));
+        assert_false(flood_count_refusal(&flood, REFUSED_CHEAP_WORK, now_ms + i / 4));
     }
     now_ms += SECOND;
     for (unsigned i = 0; i < 50 * SECOND; i++) {
-        closed += flood_count_refusal(&flood, now_ms + i / 50);
+        closed += flood_count_refusal(&flood, REFUSED_CHEAP_WORK, now_ms + i / 50);
         accepted += closed > 0 && flood_may_accept(&flood, true, now_ms + i / 50);
     }
     assert_in_range(closed, 45 * SECOND, 50 * SECOND);
@@ -310,7 +310,29 @@ static void test_flood_slows_accepts_only_while_it_lasts(void **state)
     for (unsigned i = 0; i < 10000; i++) { /* clients without keep-alive need a connection for each request */
         assert_true(flood_may_accept(&flood, false, now_ms + 1200));
     }
-    assert_false(flood_count_refusal(&flood, now_ms + 4000));
+    assert_false(flood_count_refusal(&flood, REFUSED_CHEAP_WORK, now_ms + 4000));
+}
+
+/* Returns the connections that a twentieth of a core closes in ten seconds of refusals. */
+static unsigned closed_when_throttled(enum refused_work work, unsigned per_second)
+{
+    struct flood flood = {0};
+    unsigned closed = 0;
+    flood_set_worker_millicores(50);
+    for (unsigned i = 0; i < 10 * per_second; i++) {
+        closed += flood_count_refusal(&flood, work, SECOND + i * SECOND / per_second);
+    }
+    flood_set_worker_millicores(0);
+    return closed;
+}
+
+static void test_refusals_of_costly_work_have_a_higher_rate(void **state)
+{
+    (void)state;
+    assert_int_equal(closed_when_throttled(REFUSED_CHEAP_WORK, 200), 0);
+    assert_int_not_equal(closed_when_throttled(REFUSED_CHEAP_WORK, 220), 0);
+    assert_int_equal(closed_when_throttled(REFUSED_COSTLY_WORK, 500), 0);
+    assert_int_not_equal(closed_when_throttled(REFUSED_COSTLY_WORK, 550), 0);
 }
 
 int main(void)
@@ -327,6 +349,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_no_wait_is_endless, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_each_owner_leaves_memory_for_others, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_only_sleeping_work_returns_its_memory, set_up, tear_down),
+        cmocka_unit_test(test_refusals_of_costly_work_have_a_higher_rate),
         cmocka_unit_test_setup_teardown(test_flood_slows_accepts_only_while_it_lasts, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 enum { CORE = 1000 };
 /* Of a whole core: about ten times what a refusal and a refused connection cost. */
 enum { REFUSAL_US = 250, CONNECTION_US = 800 };
+enum { COSTLY_WORK_REFUSAL_US = 100 };
 enum { BURST_US = 300000, RECENT_MS = 100, CALM_MS = 2000 };
 
 static atomic_uint worker_millicores = CORE;
@@ -39,8 +40,9 @@ bool flood_may_accept(struct flood *flood, bool is_busy, int64_t now_ms)
            can_afford(flood, CONNECTION_US, now_ms);
 }
 
-bool flood_count_refusal(struct flood *flood, int64_t now_ms)
+bool flood_count_refusal(struct flood *flood, enum refused_work work, int64_t now_ms)
 {
+    int64_t cost_us = work == REFUSED_COSTLY_WORK ? COSTLY_WORK_REFUSAL_US : REFUSAL_US;
     flood->refused_ms = now_ms;
-    return now_ms < flood->flooded_until_ms || !can_afford(flood, REFUSAL_US, now_ms);
+    return now_ms < flood->flooded_until_ms || !can_afford(flood, cost_us, now_ms);
 }

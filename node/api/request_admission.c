@@ -1,13 +1,16 @@
 /* Chooses a request's lane and owner, and estimates the size of its response. */
 #include "node/api/request_admission.h"
 
+#include "actors/registry/long_query.h"
 #include "node/api/responses/request_reply.h"
 #include "node/api/routing/hosts.h"
 #include "node/core/revocations.h"
+#include "node/net/costly_refusal.h"
 
 enum { ESTIMATES = 1024, ESTIMATE_DECAY = 8 };
 
 enum { REFUSALS_LOGGED_PER_S = 20 };
+enum { COSTLY_BODY_BYTES = 4096 };
 
 struct request_admission {
     /* A decaying maximum of the sizes of recent large responses to reads, by a hash of owner and route. */
@@ -150,6 +153,31 @@ void request_drop_if_abandoned(struct request *request)
         admission_end(&request->ticket);
         flow_resume(&request->flow, &request->worker->resumed, ERR_OVERLOADED);
     }
+}
+
+/* Whether serving the request costs much more than refusing it. Its input is known only if its call has begun. */
+static bool is_costly(const struct request *request)
+{
+    const struct route *route = request->match.route;
+    const struct call *call = &request->call;
+    if (route == NULL || route->op == NULL) {
+        return false;
+    }
+    if (request->http->body.len >= COSTLY_BODY_BYTES || (route->op->flags & (OP_HASHES | OP_LONG)) != 0) {
+        return true;
+    }
+    if (call->op != NULL) {
+        return query_is_long(call->op, call->in);
+    }
+    return request->ticket.output.bytes > 0; /* a large response was expected, and has not been built */
+}
+
+bool request_count_overload(const struct request *request)
+{
+    if (request->conn == NULL || http_conn_is_multiplexed(request->conn)) {
+        return false;
+    }
+    return is_costly(request) ? conn_count_costly_refusal(request->base) : conn_count_refusal(request->base);
 }
 
 bool request_samples_refusal(const struct request *request)

@@ -10,6 +10,8 @@ enum flow_next request_queue(struct flow *flow);
 enum flow_next request_fit_response(struct flow *flow);
 /* The client has closed its side. If it has given up waiting, the request's work is dropped, and it ends with 503. */
 void request_drop_if_abandoned(struct request *request);
+/* Counts a refusal for overload. Returns whether to close its connection (node/admission/flood.h). */
+bool request_count_overload(const struct request *request);
 /* Whether to log this refusal for overload. Only a sample is, because a line costs more than the refusal. */
 bool request_samples_refusal(const struct request *request);
 

@@ -346,8 +346,7 @@ enum flow_next request_finish(struct flow *flow)
     }
     struct http_reply reply = request_reply(request);
     reply.owner = reply.body.len > MEMORY_SMALL_BYTES ? request_owner(request) : 0;
-    reply.close = flow->err == ERR_OVERLOADED && conn != NULL && !http_conn_is_multiplexed(conn) &&
-                  conn_count_refusal(request->base);
+    reply.close = flow->err == ERR_OVERLOADED && request_count_overload(request);
     reply.streams = flow->err == OK && request->status == 200 && is_stream(request);
     note_end(request);
     send_answer(request, &reply);

@@ -28,7 +28,7 @@ static void test_a_throttled_worker_keeps_no_more_connections_waiting_than_it_so
     struct accept_queue queue = {0};
     int64_t accepted = 0;
     flood_set_worker_millicores(50);
-    while (!flood_count_refusal(&queue.flood, SECOND)) {
+    while (!flood_count_refusal(&queue.flood, REFUSED_CHEAP_WORK, SECOND)) {
     }
     for (int ms = SECOND; ms < (1 + FLOOD_S) * SECOND; ms++) {
         while (accept_queue_admits(&queue, true, ms)) {
