@@ -96,6 +96,7 @@ class Generator:
             self.samples.append(Sample(began, self.now(), outcome))
         if outcome < 0 or connection.closes or connection.unsent:
             self.idle[connection.port].pop(connection.fd, None)
+            self.epoll.unregister(connection.fd)  # closing does not, while another thread's fork has a copy
             self.connections.pop(connection.fd).socket.close()
         else:
             self.idle[connection.port][connection.fd] = connection
