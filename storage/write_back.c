@@ -14,7 +14,7 @@
 #include "storage/state_inner.h"
 
 enum { FREE_LIST_DBI = 0, PASSES_MAX = 3 };
-enum { CHUNK_PAGES = WRITE_BACK_BATCH_PAGES, CHUNK_BYTES = CHUNK_PAGES * STATE_META_BYTES };
+enum { CHUNK_PAGES = WRITE_BACK_CHUNK_PAGES, CHUNK_BYTES = CHUNK_PAGES * STATE_META_BYTES };
 
 struct file_snapshot {
     MDB_txn *txn; /* NULL: an empty file */
@@ -87,7 +87,7 @@ static enum err write_batches(int fd, struct dirty_chunks dirty, bool *out_has_w
     unsigned pages = 0;
     for (size_t chunk = 0; chunk < dirty.len; chunk++) {
         pages += dirty.pages[chunk];
-        if (pages >= WRITE_BACK_BATCH_PAGES) {
+        if (pages >= WRITE_BACK_BATCH_PAGES_MIN) {
             off_t end = (off_t)(chunk + 1) * CHUNK_BYTES;
             if (sync_file_range(fd, begin, end - begin, how) != 0) {
                 return ERR_IO;

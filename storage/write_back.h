@@ -10,8 +10,9 @@
 
 #include "storage/state.h"
 
-/* A batch has at least so many dirty pages, and fewer than twice as many. What fills no batch is left to the sync. */
-enum { WRITE_BACK_BATCH_PAGES = 64 };
+/* A batch takes whole chunks of the file until it has the minimum of dirty pages. That is small because each scattered
+ * page is a write of its own: at 3,000 writes a second, 16 take 5 ms. What fills no batch is left to the sync. */
+enum { WRITE_BACK_CHUNK_PAGES = 64, WRITE_BACK_BATCH_PAGES_MIN = 16 };
 
 /* Writes the pages of all commits after `synced`, or with NULL those of the whole state. Any thread.
  * Errors: ERR_IO, which counts as a failed sync, because the kernel reports a failed write only once. */

@@ -13,8 +13,9 @@
 #include "storage/durable.h"
 #include "tests/support/test.h"
 
-enum { TABLE = 1, PAGE = STATE_META_BYTES, META_PAGES = 2, BATCH = WRITE_BACK_BATCH_PAGES };
-enum { ROWS = 40 * BATCH, SMALL = 1000, LARGE = 8 * PAGE, MAP_BYTES = 1 << 28 };
+enum { TABLE = 1, PAGE = STATE_META_BYTES, META_PAGES = 2 };
+enum { CHUNK = WRITE_BACK_CHUNK_PAGES, BATCH = WRITE_BACK_BATCH_PAGES_MIN };
+enum { ROWS = 40 * CHUNK, SMALL = 1000, LARGE = 8 * PAGE, MAP_BYTES = 1 << 28 };
 
 static struct {
     char dir[32];
@@ -104,7 +105,7 @@ static int set_up(void **unused)
     assert_true(world.fd >= 0);
     commit_random_rows(2 * ROWS, SMALL);
     assert_in_range(checkpoint(), 0, BATCH - 1);
-    assert_int_equal(world.largest, BATCH);
+    assert_int_equal(world.largest, CHUNK);
     return 0;
 }
 
@@ -123,7 +124,7 @@ static void test_batches_are_sized_by_their_dirty_pages(void **unused)
 {
     static const struct {
         unsigned rounds, commits, rows, len;
-    } loads[] = {{6, 3, BATCH, SMALL}, {4, 2, BATCH / 4, LARGE}, {1, 400, 1, SMALL}, {6, 2, BATCH, SMALL}};
+    } loads[] = {{6, 3, CHUNK, SMALL}, {4, 2, CHUNK / 4, LARGE}, {1, 400, 1, SMALL}, {6, 2, CHUNK, SMALL}};
     (void)unused;
     for (size_t i = 0; i < sizeof loads / sizeof *loads; i++) {
         for (unsigned round = 0; round < loads[i].rounds; round++) {
@@ -131,8 +132,8 @@ static void test_batches_are_sized_by_their_dirty_pages(void **unused)
                 commit_random_rows(loads[i].rows, loads[i].len);
             }
             assert_in_range(checkpoint(), 0, BATCH - 1);
-            assert_in_range(world.smallest, BATCH, 2 * BATCH - 1);
-            assert_in_range(world.largest, BATCH, 2 * BATCH - 1);
+            assert_in_range(world.smallest, BATCH, BATCH - 1 + CHUNK);
+            assert_in_range(world.largest, BATCH, BATCH - 1 + CHUNK);
         }
     }
 }
@@ -150,15 +151,15 @@ static void test_further_passes_write_what_was_committed_meanwhile(void **unused
 {
     (void)unused;
     commit_random_rows(ROWS, SMALL);
-    world.rows_per_batch = BATCH / 8;
-    assert_in_range(checkpoint(), 0, 2 * BATCH);
+    world.rows_per_batch = 1;
+    assert_in_range(checkpoint(), 0, CHUNK);
 }
 
 static void test_it_ends_although_commits_outpace_it(void **unused)
 {
     (void)unused;
-    commit_random_rows(2 * BATCH, SMALL);
-    world.rows_per_batch = 2 * BATCH;
+    commit_random_rows(CHUNK, SMALL);
+    world.rows_per_batch = CHUNK;
     assert_true(checkpoint() > BATCH);
 }
 
