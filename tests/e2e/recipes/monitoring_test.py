@@ -122,6 +122,7 @@ def test_the_dashboard_has_data_and_a_lost_quorum_is_posted_to_another_belfry(no
         cluster.kill(1)
         cluster.kill(2)
         wait("the alert is posted", lambda: posted("FIRING: BelfryPartitionWithoutLeader main"), 90, 1)
-        assert posted("Partition 0 has no leader: its writes fail.")
+        # Partitions lose their leaders at different scrapes, and a later one waits for the group's next notification.
+        wait("it names the partition", lambda: posted("Partition 0 has no leader: its writes fail."), 90, 1)
         cluster.start()
         wait("its end is posted", lambda: posted("RESOLVED: BelfryPartitionWithoutLeader main"), 120, 1)
