@@ -185,7 +185,7 @@ class Belfry(Store):
     def dated_writes(self, accounts: int) -> list[Request]:
         write = post("/v1/reminders", "", {"title": VALUE, "due_at": DATE})
         return [dataclasses.replace(write, token=token, idempotency_key=KEY)
-                for token in random.sample(self.tokens(accounts), accounts)]
+                for token in random.Random(1).sample(self.tokens(accounts), accounts)]
 
     def reads(self) -> list[Request]:
         writes = self.writes()

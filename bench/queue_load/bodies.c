@@ -40,7 +40,7 @@ static void init_objects(struct bodies *bodies, const char *space, size_t size)
     buf_add_str(&bodies->body, tail);
 }
 
-void bodies_init(struct bodies *bodies, enum body_form form, size_t size)
+void bodies_init(struct bodies *bodies, enum bodies_form form, size_t size)
 {
     *bodies = (struct bodies){.unit = 1, .slice_len = size};
     if (form == BODY_TEXT) {

@@ -4,7 +4,7 @@
 
 #include "node/base/bytes.h"
 
-enum body_form {
+enum bodies_form {
     BODY_TEXT,   /* letters and digits */
     BODY_OBJECT, /* {"items":[{"sku":"h3Jk9QzP","price":19.99,"quantity":3},...],"note":"..."} */
     BODY_SPACED, /* the same, with a space after each comma and colon of an item */
@@ -17,7 +17,7 @@ struct bodies {
     size_t slice_at, slice_len; /* the part of the body that comes from the pool */
 };
 
-void bodies_init(struct bodies *bodies, enum body_form form, size_t size);
+void bodies_init(struct bodies *bodies, enum bodies_form form, size_t size);
 /* Puts another one into `body`. */
 void bodies_next(struct bodies *bodies);
 void bodies_close(struct bodies *bodies);

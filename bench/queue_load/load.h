@@ -39,7 +39,7 @@ struct options {
     uint64_t count;   /* messages to publish or to receive; 0: until the time is over */
     double warm_up, seconds;
     enum ack_mode ack;
-    enum body_form body;
+    enum bodies_form body;
     unsigned keys;  /* not 0: belfry gets an Idempotency-Key, and NATS a message id */
     unsigned burst; /* PUBLISH: so many requests are due together, at `rate`; 0: a closed loop */
 };

@@ -82,7 +82,7 @@ static void set(struct options *options, const char *name, const char *value)
     } else if (strcmp(name, "seconds") == 0) {
         options->seconds = strtod(value, NULL);
     } else if (strcmp(name, "body") == 0) {
-        options->body = (enum body_form)index_of(body_forms, ARRAY_LEN(body_forms), value);
+        options->body = (enum bodies_form)index_of(body_forms, ARRAY_LEN(body_forms), value);
     } else {
         options->ack = (enum ack_mode)index_of(ack_modes, ARRAY_LEN(ack_modes), value);
     }

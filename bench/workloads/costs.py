@@ -86,11 +86,10 @@ def dated(trial: Trial) -> Figures:
     options = trial.options
     with trial.started(trial.belfry(1)) as node:
         trial.wrap(node)
+        routes = {node.ports[0]: node.dated_writes(options.dated_accounts)}
 
         def load(seconds: float) -> loads.Result:
-            return loads.generate(options.binary, "http", {node.ports[0]: node.dated_writes(options.dated_accounts)},
-                                  seconds, BURST, options.reminder_rate, in_bursts=True)
-        node.tokens(options.dated_accounts)
+            return loads.generate(options.binary, "http", routes, seconds, BURST, options.reminder_rate, in_bursts=True)
         trial.partners.wait()
         load(options.reminders / options.reminder_rate)
         yield from costs(trial, f"dated reminder with a key, {options.dated_accounts:,} accounts", node,

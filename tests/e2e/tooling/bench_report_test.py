@@ -59,14 +59,14 @@ def test_builds_that_run_together_share_a_rate_and_a_failure(tmp_path):
     def measure(trial):
         yield "offered", trial.partners.mean(10 if trial.is_subject else 30)
 
-    def fail(trial):
+    def broken(trial):
         if not trial.is_subject:
             raise Failed("refused")
         yield from measure(trial)
-    rows = [Row(one.__name__, one, rounds=2, order=Order.TOGETHER) for one in (measure, fail)]
+    rows = [Row(one.__name__, one, rounds=2, order=Order.TOGETHER) for one in (measure, broken)]
     shared, failed = run(tmp_path, rows, "--against", BINARY)
     assert shared.figures == {"offered": {"belfry": [20, 20], "baseline": [20, 20]}}
-    assert failed.failures == ["fail, baseline: refused", "fail, belfry: the other build has failed"]
+    assert failed.failures == ["broken, baseline: refused", "broken, belfry: the other build has failed"]
 
 
 def test_resume_repeats_only_failed_and_unfinished_rows(tmp_path):
