@@ -3,6 +3,7 @@ import base64
 import contextlib
 import json
 import re
+import uuid
 
 import pytest
 
@@ -192,6 +193,25 @@ def test_messages_leave_a_frozen_node_and_arrive_once(tab, site, ada, bob):
     site.link.mend()  # the first request arrives now
     page.send("four")
     arrive(ada, chat, ["one", "two", "three", "four"])
+
+
+def test_idempotency_keys_are_uuids_that_begin_with_the_time(tab, ada):
+    page = tab(ada, "reminders")
+    page.has(".empty", "No reminders.")
+    before = page.js("""() => {
+        const real = fetch
+        window.fetch = (url, options) => {
+            if (options.method === "POST" && url.includes("/reminders")) window.sent = options.headers
+            return real(url, options)
+        }
+        return Date.now()
+    }""", None)
+    page.js(MODULE % "outbox" + """.then(({enqueue}) =>
+        enqueue({kind: "reminder", lane: "reminders", path: "/reminders", body: {title: "Tea"}}))""")
+    page.wait("window.sent")
+    text = page.js("new Headers(sent).get('Idempotency-Key')")
+    key = uuid.UUID(text)
+    assert (str(key), key.version) == (text, 7) and before <= key.int >> 80 <= page.js("Date.now()")
 
 
 def test_a_request_without_a_response_is_repeated(tab, ada, bob):

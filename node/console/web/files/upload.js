@@ -1,6 +1,6 @@
 /* Sends the outbox's files one after another, in parts whose size follows the speed of the link. An entry's `upload` is
  * how far it has come, so it continues after a reload. */
-import { Problem, backOff, call, isTransient, random } from "../net/api.js"
+import { Problem, backOff, call, isTransient, newKey } from "../net/api.js"
 import { blobOf, kinds, update } from "../offline/outbox.js"
 import { thumbnailOf } from "./thumbnail.js"
 import { say } from "../words.js"
@@ -20,9 +20,10 @@ function resize(bytes) {
 const nameOf = label => label.replace(/\p{C}/gu, "").replace(/^(.{50}).*(.{10})$/u, "$1…$2") || "file"
 
 async function sendPart(method, path, rest, signal) {
-  const key = random(), options = { signal, timeoutMs: STALLED_MS, mayRepeat: () => false }
+  const keyBySize = {}, options = { signal, timeoutMs: STALLED_MS, mayRepeat: () => false }
   for (let failures = 0; ; failures++) {
-    const part = rest.slice(0, partBytes), headers = method === "POST" ? { "Idempotency-Key": key + part.size } : {}
+    const part = rest.slice(0, partBytes)
+    const headers = method === "POST" ? { "Idempotency-Key": keyBySize[part.size] ??= newKey() } : {}
     try {
       const began = performance.now(), sent = await call(method, path, part, headers, options)
       if (part.size >= PART_BYTES_MIN) resize(part.size * PART_MS / (performance.now() - began))

@@ -33,8 +33,11 @@ export class Problem extends Error {
   }
 }
 
-/** For nonces and idempotency keys. crypto.randomUUID is missing on pages without TLS. */
+/** For nonces and passwords. crypto.randomUUID is missing on pages without TLS. */
 export const random = () => [...crypto.getRandomValues(new Uint8Array(16))].map(byte => byte.toString(16).padStart(2, "0")).join("")
+/** An idempotency key. It is a UUIDv7, which the server stores at less cost. */
+export const newKey = () => (Date.now().toString(16).padStart(12, "0") + random())
+  .replace(/(.{8})(.{4})(.{3})(.{3})(.{12}).*/, "$1-$2-7$3-8$4-$5")
 
 /** Whether the same request may succeed later. A response that is not belfry's comes from a proxy or a captive portal. */
 export const isTransient = ({ retryable, status, code }) => retryable || status === 401 || code === "email_unverified" || code === "unreachable" && status !== 413
@@ -250,7 +253,7 @@ addEventListener("storage", ({ key }) => {
 export const call = (method, path, ...more) => method === "GET" ? offline.read(path, request(method, path, ...more)) : request(method, path, ...more)
 
 async function request(method, path, body, headers, { mayRepeat, ...options } = {}) {
-  const key = method === "POST" ? { "Idempotency-Key": random() } : {}, account = user.get()?.id
+  const key = method === "POST" ? { "Idempotency-Key": newKey() } : {}, account = user.get()?.id
   const once = async () => {
     await renewAs(account)
     return send(method, path, body, { ...key, ...headers }, options)

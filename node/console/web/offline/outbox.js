@@ -1,7 +1,7 @@
 /* The outbox: what the user has sent and no node has confirmed. All tabs share it, and it outlasts them.
  * The entries of a lane go in order. Any tab may send one, and a request may be repeated, so each has a nonce or an
  * idempotency key. Locks only save work: pages without TLS have none. */
-import { Problem, backOff, call, isTransient, owner, random, reached, user, verified } from "../net/api.js"
+import { Problem, backOff, call, isTransient, newKey, owner, random, reached, user, verified } from "../net/api.js"
 import { draftsLike, saveDraft } from "./drafts.js"
 import { table } from "./local.js"
 import { store } from "../ui/store.js"
@@ -69,7 +69,7 @@ export function enqueue(fields, blob) {
     throw new Problem(size > BYTES_MAX ? { code: "too_large" } : { detail: say("outboxFull") })
   }
   const order = Math.max(Date.now(), (list.at(-1)?.order ?? 0) + 1)
-  const entry = { ...fields, id: random(), order, size, created_at: new Date().toISOString() }
+  const entry = { ...fields, id: random(), key: newKey(), order, size, created_at: new Date().toISOString() }
   if (blob) {
     unsavedBlobs.set(entry.id, blob)
     blobs.put(entry.id, blob).then(() => unsavedBlobs.delete(entry.id), () => {})
@@ -102,7 +102,7 @@ export function discard(id) {
 
 /** Sends a refused entry again. It needs a new key, because the server replays the refusal for the old one. */
 export function retry(id) {
-  for (const one of [...entryOf(id)?.needs ?? [], id]) update(one, { problem: null, tried_at: null, key: random() })
+  for (const one of [...entryOf(id)?.needs ?? [], id]) update(one, { problem: null, tried_at: null, key: newKey() })
 }
 
 // ---- sending ----

@@ -1,7 +1,7 @@
 /* Moves a reminder to a list of another owner. Its id names the owner's partition, so that takes a copy and a deletion.
  * The original is deleted only after the copy exists, and only in the version that was copied. The outbox entry records
  * each stage, so a move that is interrupted goes on without a second copy. */
-import { call, random } from "../net/api.js"
+import { call, newKey } from "../net/api.js"
 import { readAndWrite } from "../offline/conflicts.js"
 import { update } from "../offline/outbox.js"
 
@@ -32,7 +32,7 @@ export async function sendMove({ id, key = id, path, body, original, copy }, opt
     // The original has changed: begin again. A copy that somebody has edited by now stays.
     await readAndWrite(copy.path, options, async (found, headers) =>
       found.updated_at === copy.updated_at && send("DELETE", copy.path, undefined, headers)).catch(unless(404))
-    await update(id, { original: null, copy: null, key: random() })
+    await update(id, { original: null, copy: null, key: newKey() })
     throw Object.assign(problem, { retryable: true })
   }
   const { occurrence_at, due_at, snoozed_until: until } = original.found

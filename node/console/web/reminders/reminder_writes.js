@@ -1,5 +1,5 @@
 /* Changes of reminders. They go through the outbox, in one lane, so they outlast a reload and keep their order. */
-import { Problem, call, random, reached, user } from "../net/api.js"
+import { Problem, call, newKey, reached, user } from "../net/api.js"
 import { checkSeen, isSame, isTooNew, membersOf, readAndWrite } from "../offline/conflicts.js"
 import { renameDrafts } from "../offline/drafts.js"
 import { discard, enqueue, entryOf, kinds, onSent, outbox, request, update } from "../offline/outbox.js"
@@ -29,7 +29,7 @@ export const keyOf = ({ id }) => [...storedIds].find(([, stored]) => stored === 
 /** A snooze counts from the click, and rings on arrival if it is over. Its body varies, so its key must too. */
 function sendSnooze(entry, options) {
   const left = Date.parse(entry.expected.snoozed_until) - Date.now()
-  const snooze = body => request.send({ ...entry, body, key: random() }, options)
+  const snooze = body => request.send({ ...entry, body, key: newKey() }, options)
   const forRest = () => snooze({ for_ms: Math.max(1, left) })
   return entry.body.for_ms ? forRest() : snooze(entry.body).catch(problem => {
     if (problem.status !== 422) throw problem
