@@ -136,6 +136,7 @@ static void check_parsers_agree(const struct field *fields, size_t size, struct 
     void *expected_out = arena_zalloc(&arena, size);
     bool valid = json_tree_parse(&slow, input, &arena, &expected.json_detail);
     CHECK(!json_tree_scan(&fast, input) || (valid && json_trees_equal(&fast, &slow)));
+    valid = valid || (field_any_is_in(fields) && json_parse_masked(&slow, input, &arena, &expected.json_detail));
     CHECK(!valid || (json_matches_reference(&slow, 0) && json_matches_reference(&slow, 1 + input.len % 4)));
     CHECK(err == (valid ? field_decode_tree(fields, NULL, &slow, &arena, expected_out, &expected) : ERR_INVALID_JSON));
     json_tree_close(&fast);

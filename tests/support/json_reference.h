@@ -137,6 +137,19 @@ static inline bool reference_add_next(struct buf *out, struct bytes *rest)
     return true;
 }
 
+/* Follows a failed json_tree_parse, for a table that takes any value. */
+static inline bool json_parse_masked(struct json_tree *tree, struct bytes text, struct arena *arena,
+                                     const char **out_detail)
+{
+    if (!tree->has_overflow) {
+        return false;
+    }
+    *out_detail = NULL;
+    const bool is_valid = json_tree_parse(tree, field_any_mask_numbers(text, arena), arena, out_detail);
+    tree->text = text;
+    return is_valid;
+}
+
 /* Whether the product gives the reference's bytes for all values from node `first` on that are in no earlier one. */
 static inline bool json_matches_reference(const struct json_tree *tree, size_t first)
 {
