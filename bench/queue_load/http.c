@@ -121,6 +121,10 @@ static size_t take(struct conn *conn, struct bytes in)
     if (used == 0) {
         return 0;
     }
+    if (answer.status == 503 && conn->options->burst > 0) {
+        load_refused(conn);
+        return used;
+    }
     if (conn->role == PUBLISHER) {
         expect(&answer, 201, "publish");
         load_confirmed(conn, conn->waiting);

@@ -171,6 +171,13 @@ void load_confirmed(struct conn *conn, unsigned count)
     }
 }
 
+void load_refused(struct conn *conn)
+{
+    conn->load->issued -= conn->waiting;
+    conn->waiting = 0;
+    publisher_is_free(conn);
+}
+
 void load_received(struct conn *conn, struct bytes body)
 {
     int64_t stamp = stamp_of(body);

@@ -71,6 +71,8 @@ extern const struct protocol protocol_http, protocol_amqp, protocol_nats, protoc
 struct bytes load_body(struct load *load);
 /* So many messages of a publisher are confirmed. */
 void load_confirmed(struct conn *conn, unsigned count);
+/* A publish at a fixed rate was refused. It does not count, so the achieved rate falls. */
+void load_refused(struct conn *conn);
 /* A consumer has received a message with that body. */
 void load_received(struct conn *conn, struct bytes body);
 /* So many messages are acknowledged. */

@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable, Generator
 from typing import NamedTuple
 
-from core import loads
+from core import Failed, loads
 from core.belfry import CHECKPOINT_S, Belfry
 from core.flags import AddFlag, natural, positive
 from core.limits import PATIENT_FLAGS
@@ -53,6 +53,8 @@ def costs(trial: Trial, name: str, node: Belfry,
     trial.partners.wait()
     cpu_before, bytes_before = node.total(cpu_seconds), node.state_written_bytes()
     result = load()
+    if not result.succeeded:
+        raise Failed("the node has refused every request")
     cpu_us = 1e6 * (node.total(cpu_seconds) - cpu_before) / result.succeeded
     yield f"{name} @ CPU, µs", cpu_us
     yield f"{name} @ state bytes", (node.state_written_bytes() - bytes_before) / result.succeeded
