@@ -10,12 +10,17 @@
 #include "node/base/endian.h"
 #include "node/base/parts.h"
 
-enum { NONCE_BYTES = 12 };
+/* Most frames are heartbeats and other short messages. For those, OpenSSL's five calls cost more than the cipher, so
+ * libsodium does them where it can. Both give the same bytes. */
+enum { NONCE_BYTES = 12, SMALL_FRAME_BYTES = 1024 };
 
 struct link_gcm {
     EVP_CIPHER_CTX *cipher;
     uint64_t frames, bytes; /* under the present key */
     uint8_t key[LINK_GCM_KEY_SIZE];
+    uint8_t nonce[NONCE_BYTES]; /* of the present frame */
+    bool has_sodium;
+    crypto_aead_aes256gcm_state sodium;
 };
 
 bool link_gcm_in_hardware(void)
@@ -27,13 +32,21 @@ bool link_gcm_in_hardware(void)
 #endif
 }
 
+static void expand_key(struct link_gcm *gcm)
+{
+    CHECK(EVP_CipherInit_ex(gcm->cipher, NULL, NULL, gcm->key, NULL, -1) == 1);
+    CHECK(!gcm->has_sodium || crypto_aead_aes256gcm_beforenm(&gcm->sodium, gcm->key) == 0);
+}
+
 struct link_gcm *link_gcm_new(const uint8_t key[LINK_GCM_KEY_SIZE], bool encrypts)
 {
     struct link_gcm *gcm = mem_zalloc(sizeof *gcm);
     memcpy(gcm->key, key, sizeof gcm->key);
     gcm->cipher = EVP_CIPHER_CTX_new();
     CHECK(gcm->cipher != NULL);
-    CHECK(EVP_CipherInit_ex(gcm->cipher, EVP_aes_256_gcm(), NULL, key, NULL, encrypts ? 1 : 0) == 1);
+    CHECK(EVP_CipherInit_ex(gcm->cipher, EVP_aes_256_gcm(), NULL, NULL, NULL, encrypts ? 1 : 0) == 1);
+    gcm->has_sodium = crypto_aead_aes256gcm_is_available() == 1;
+    expand_key(gcm);
     return gcm;
 }
 
@@ -53,24 +66,46 @@ static void change_key(struct link_gcm *gcm)
     CHECK(crypto_generichash(next, sizeof next, (const uint8_t *)label, sizeof label - 1, gcm->key, sizeof next) == 0);
     memcpy(gcm->key, next, sizeof next);
     sodium_memzero(next, sizeof next);
-    CHECK(EVP_CipherInit_ex(gcm->cipher, NULL, NULL, gcm->key, NULL, -1) == 1);
+    expand_key(gcm);
     gcm->frames = 0;
     gcm->bytes = 0;
 }
 
 /* Starts the next frame, whose plaintext has this size. */
-static void begin_frame(struct link_gcm *gcm, const uint8_t *head, size_t size)
+static void begin_frame(struct link_gcm *gcm, size_t size)
 {
-    uint8_t nonce[NONCE_BYTES] = {0};
-    int len = 0;
     CHECK(size <= INT_MAX);
     if (gcm->frames == LINK_GCM_KEY_FRAMES || gcm->bytes >= LINK_GCM_KEY_BYTES) {
         change_key(gcm);
     }
-    put_le(nonce, 8, gcm->frames);
+    put_le(gcm->nonce, 8, gcm->frames);
     gcm->frames++;
     gcm->bytes += size;
-    CHECK(EVP_CipherInit_ex(gcm->cipher, NULL, NULL, NULL, nonce, -1) == 1);
+}
+
+static bool uses_sodium(const struct link_gcm *gcm, size_t size)
+{
+    return gcm->has_sodium && size <= SMALL_FRAME_BYTES;
+}
+
+static void encrypt_with_sodium(const struct link_gcm *gcm, const uint8_t *head, const struct bytes *pieces,
+                                size_t pieces_len, uint8_t *out)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < pieces_len; i++) {
+        if (pieces[i].len > 0) {
+            memcpy(out + size, pieces[i].ptr, pieces[i].len);
+            size += pieces[i].len;
+        }
+    }
+    CHECK(crypto_aead_aes256gcm_encrypt_afternm(out, NULL, out, size, head, LINK_GCM_HEAD_BYTES, NULL, gcm->nonce,
+                                                &gcm->sodium) == 0);
+}
+
+static void begin_openssl(struct link_gcm *gcm, const uint8_t *head)
+{
+    int len = 0;
+    CHECK(EVP_CipherInit_ex(gcm->cipher, NULL, NULL, NULL, gcm->nonce, -1) == 1);
     CHECK(EVP_CipherUpdate(gcm->cipher, NULL, &len, head, LINK_GCM_HEAD_BYTES) == 1);
 }
 
@@ -87,7 +122,13 @@ void link_gcm_encrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYT
                       size_t pieces_len, uint8_t *out)
 {
     int len = 0;
-    begin_frame(gcm, head, pieces_size(pieces, pieces_len));
+    size_t size = pieces_size(pieces, pieces_len);
+    begin_frame(gcm, size);
+    if (uses_sodium(gcm, size)) {
+        encrypt_with_sodium(gcm, head, pieces, pieces_len, out);
+        return;
+    }
+    begin_openssl(gcm, head);
     for (size_t i = 0; i < pieces_len; i++) {
         transform(gcm, pieces[i], out);
         out += pieces[i].len;
@@ -96,18 +137,28 @@ void link_gcm_encrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYT
     CHECK(EVP_CIPHER_CTX_ctrl(gcm->cipher, EVP_CTRL_AEAD_GET_TAG, LINK_GCM_TAG_BYTES, out) == 1);
 }
 
-bool link_gcm_decrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], struct bytes sealed, uint8_t *out)
+static bool decrypt(struct link_gcm *gcm, const uint8_t *head, struct bytes sealed, uint8_t *out)
 {
     uint8_t tag[LINK_GCM_TAG_BYTES];
     int len = 0;
-    CHECK(sealed.len >= sizeof tag);
     size_t size = sealed.len - sizeof tag;
+    begin_frame(gcm, size);
+    if (uses_sodium(gcm, size)) {
+        return crypto_aead_aes256gcm_decrypt_afternm(out, NULL, NULL, sealed.ptr, sealed.len, head, LINK_GCM_HEAD_BYTES,
+                                                     gcm->nonce, &gcm->sodium) == 0;
+    }
     memcpy(tag, sealed.ptr + size, sizeof tag);
-    begin_frame(gcm, head, size);
+    begin_openssl(gcm, head);
     transform(gcm, bytes_of(sealed.ptr, size), out);
     CHECK(EVP_CIPHER_CTX_ctrl(gcm->cipher, EVP_CTRL_AEAD_SET_TAG, LINK_GCM_TAG_BYTES, tag) == 1);
-    if (EVP_CipherFinal_ex(gcm->cipher, out + size, &len) != 1) {
-        sodium_memzero(out, size);
+    return EVP_CipherFinal_ex(gcm->cipher, out + size, &len) == 1;
+}
+
+bool link_gcm_decrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], struct bytes sealed, uint8_t *out)
+{
+    CHECK(sealed.len >= LINK_GCM_TAG_BYTES);
+    if (!decrypt(gcm, head, sealed, out)) {
+        sodium_memzero(out, sealed.len - LINK_GCM_TAG_BYTES);
         return false;
     }
     return true;

@@ -1,4 +1,4 @@
-/* Encrypts one direction of a link with AES-256-GCM (OpenSSL, which is faster at it than libsodium).
+/* Encrypts one direction of a link with AES-256-GCM (libsodium for small frames, OpenSSL for large ones).
  *
  * A frame is: length (4) | kind (1) | ciphertext | tag (16). Length and kind are the additional data. The nonce is the
  * frame's number under the present key (little endian) and is not sent, so a frame decrypts only in its own place.

@@ -46,6 +46,33 @@ static void test_key_changes_after_its_frames_or_its_bytes(void **state)
     expect_key_change(1 << 18, LINK_GCM_KEY_BYTES >> 18);
 }
 
+/* Small and large frames take different libraries, which must share the key and the count of frames. */
+static void test_frames_of_all_sizes_follow_each_other(void **state)
+{
+    enum { SIZE_MAX_BYTES = 2100 };
+    (void)state;
+    uint8_t key[LINK_GCM_KEY_SIZE] = {7}, head[LINK_GCM_HEAD_BYTES] = {1}, plain[SIZE_MAX_BYTES];
+    uint8_t sealed[SIZE_MAX_BYTES + LINK_GCM_TAG_BYTES], expected[sizeof sealed];
+    struct link_gcm *sender = link_gcm_new(key, true), *receiver = link_gcm_new(key, false);
+    memset(plain, 'x', sizeof plain);
+    for (size_t size = 0; size <= SIZE_MAX_BYTES; size++) {
+        uint8_t nonce[12] = {0};
+        put_le(nonce, 8, size);
+        const struct bytes piece = bytes_of(plain, size), frame = bytes_of(sealed, size + LINK_GCM_TAG_BYTES);
+        link_gcm_encrypt(sender, head, &piece, 1, sealed);
+        if (crypto_aead_aes256gcm_is_available() == 1) {
+            crypto_aead_aes256gcm_encrypt(expected, NULL, plain, size, head, sizeof head, NULL, nonce, key);
+            assert_true(memcmp(sealed, expected, frame.len) == 0);
+        }
+        bool is_corrupt = size % 3 == 1;
+        sealed[size / 2] ^= is_corrupt;
+        assert_int_equal(link_gcm_decrypt(receiver, head, frame, sealed), !is_corrupt);
+        assert_true(is_corrupt ? sodium_is_zero(sealed, size) == 1 : memcmp(sealed, plain, size) == 0);
+    }
+    link_gcm_free(sender);
+    link_gcm_free(receiver);
+}
+
 struct pair {
     struct link *dialer, *acceptor;
     struct buf got;
@@ -194,6 +221,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_key_changes_after_its_frames_or_its_bytes),
+        cmocka_unit_test(test_frames_of_all_sizes_follow_each_other),
         cmocka_unit_test(test_gcm_is_used_only_if_both_sides_offer_it),
         cmocka_unit_test(test_offer_changed_in_transit_is_refused),
         cmocka_unit_test(test_changed_or_repeated_frame_ends_the_link),
