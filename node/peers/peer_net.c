@@ -24,22 +24,25 @@ static atomic_uint_fast64_t changes = 1;
 enum dial_state { DIAL_RESTS, DIAL_CONNECTS, DIAL_SPEAKS, DIAL_CLOSES };
 
 struct peer_dial {
+    /* Walks over all dials read only the members before `net`, so those stay together. */
     struct list link;
-    struct peer_net *net;
-    uint64_t replica, answered;
-    char address[LINK_ADDRESS_BYTES];
+    uint64_t replica;
+    struct link *wire; /* NULL while there is no connection */
     enum dial_state state;
+    bool unwanted;   /* it is freed when it has closed */
+    bool has_output; /* a message was added since dial_flush */
+    struct peer_net *net;
+    uint64_t answered;
+    char address[LINK_ADDRESS_BYTES];
     uv_tcp_t tcp;
     uv_connect_t connect;
-    struct link *wire; /* NULL while there is no connection */
-    struct buf frame;  /* the messages of this turn */
-    int64_t next_ms;   /* time to dial again, or to stop trying to connect */
-    int64_t up_ms;     /* the time at which the link came up */
+    struct buf frame; /* the messages of this turn */
+    int64_t next_ms;  /* time to dial again, or to stop trying to connect */
+    int64_t up_ms;    /* the time at which the link came up */
     unsigned failures;
     struct peer_dial *control; /* of a link that is up; NULL: it has none */
     struct peer_dial *owner;   /* of a control dial; NULL once that has closed */
     bool is_control;
-    bool unwanted;                  /* it is freed when it has closed */
     char reason[LINK_REASON_BYTES]; /* the last one logged */
 };
 
@@ -65,6 +68,15 @@ static void on_alloc(uv_handle_t *handle, size_t size, uv_buf_t *out)
     struct worker *worker = handle->loop->data;
     (void)size;
     *out = uv_buf_init((char *)worker->read_buffer, sizeof worker->read_buffer);
+}
+
+/* While all connections are up, the tick only trims buffers, once in TRIM_MS. Whatever gives it other work calls this.
+ */
+static void resume_ticks(struct peer_net *net)
+{
+    if (net->tick.slot != 0 && net->tick.due_ms > clock_boot_ms(net->worker->clock) + TICK_MS) {
+        worker_timer(net->worker, &net->tick, TICK_MS);
+    }
 }
 
 /* ---- dialing ---- */
@@ -131,6 +143,7 @@ static void close_connection(struct peer_dial *dial)
         atomic_fetch_add(&changes, 1);
     }
     dial->state = DIAL_CLOSES;
+    resume_ticks(dial->net);
     frame_wipe(dial);
     uv_close((uv_handle_t *)&dial->tcp, on_dial_closed);
 }
@@ -272,6 +285,7 @@ void peer_net_dial(struct peer_net *net, uint64_t replica, const char *address)
         dial->net = net;
         dial->replica = replica;
         list_add_tail(&net->dials, &dial->link);
+        resume_ticks(net);
     }
     if (strcmp(dial->address, address) != 0) {
         (void)snprintf(dial->address, sizeof dial->address, "%s", address);
@@ -369,6 +383,7 @@ const char *peer_dial_reason(const struct peer_dial *dial)
 void peer_dial_keep(struct peer_dial *dial, uint64_t replica)
 {
     dial->replica = replica;
+    resume_ticks(dial->net); /* it needs a control connection now */
 }
 
 const struct link_hello *peer_dial_peer(const struct peer_dial *dial)
@@ -393,6 +408,10 @@ void peer_net_note_change(void)
 
 static void dial_flush(struct peer_dial *dial)
 {
+    if (!dial->has_output) {
+        return;
+    }
+    dial->has_output = false;
     if (peer_dial_is_up(dial)) {
         if (dial->frame.len > 0) {
             link_send(dial->wire, buf_bytes(&dial->frame));
@@ -441,6 +460,7 @@ bool peer_net_send(struct peer_net *net, struct peer_dial *dial, uint8_t type, s
     protocol_v1_downgrade(peer_dial_peer(dial)->protocol, &type, &body, &old_form);
     frame_room(dial, body.len + MESSAGE_HEAD_MAX);
     wire_add(&dial->frame, type, body);
+    dial->has_output = true;
     peer_counter_add(&dial->net->sent[type], body.len);
     buf_free(&old_form);
     flush_if_full(dial);
@@ -456,6 +476,7 @@ bool peer_net_send_parts(struct peer_dial *dial, uint8_t type, const struct part
     frame_room(dial, MESSAGE_HEAD_MAX);
     size_t size = parts_size(body);
     wire_add_head(&dial->frame, type, size);
+    dial->has_output = true;
     peer_counter_add(&dial->net->sent[type], size);
     pieces[0] = buf_bytes(&dial->frame);
     link_send_pieces(dial->wire, pieces, 1 + parts_list(body, pieces + 1));
@@ -610,6 +631,7 @@ static struct incoming *incoming_new(struct peer_net *net)
     CHECK(uv_tcp_init(&net->worker->loop, &incoming->tcp) == 0);
     incoming->tcp.data = incoming;
     list_add_tail(&net->incoming, &incoming->link);
+    resume_ticks(net);
     return incoming;
 }
 
@@ -767,8 +789,10 @@ void peer_net_meet_again(struct peer_net *net)
 
 /* ---- begin and end ---- */
 
-static void tick_dials(struct list *dials, int64_t now_ms, bool trims)
+/* Returns true if all of them are up. */
+static bool tick_dials(struct list *dials, int64_t now_ms, bool trims)
 {
+    bool are_up = true;
     struct list *next;
     for (struct list *link = dials->next; link != dials; link = next) {
         struct peer_dial *dial = peer_dial_of(link);
@@ -777,6 +801,7 @@ static void tick_dials(struct list *dials, int64_t now_ms, bool trims)
             link_trim(dial->wire);
         }
         add_control(dial);
+        are_up = are_up && peer_dial_is_up(dial);
         if (dial->state == DIAL_RESTS && dial->unwanted) { /* a control dial whose link has closed */
             dial_free(dial);
         } else if (now_ms < dial->next_ms) {
@@ -787,6 +812,7 @@ static void tick_dials(struct list *dials, int64_t now_ms, bool trims)
             dial_close(dial, "no response");
         }
     }
+    return are_up;
 }
 
 static void on_tick(struct timer *timer)
@@ -798,19 +824,20 @@ static void on_tick(struct timer *timer)
     if (trims) {
         net->trim_ms = now_ms + TRIM_MS;
     }
-    tick_dials(&net->dials, now_ms, trims);
-    tick_dials(&net->control_dials, now_ms, trims);
+    bool are_up = tick_dials(&net->dials, now_ms, trims);
+    are_up = tick_dials(&net->control_dials, now_ms, trims) && are_up;
     for (struct list *link = net->incoming.next; link != &net->incoming; link = next) {
         struct incoming *incoming = container_of(link, struct incoming, link);
         next = link->next;
         if (trims && incoming->wire != NULL) {
             link_trim(incoming->wire);
         }
+        are_up = are_up && incoming->met;
         if (!incoming->met && now_ms >= incoming->until_ms) {
             incoming_close(incoming, "handshake timed out");
         }
     }
-    worker_timer(net->worker, &net->tick, TICK_MS);
+    worker_timer(net->worker, &net->tick, are_up ? net->trim_ms - now_ms : TICK_MS);
 }
 
 void peer_net_init(struct peer_net *net, struct worker *worker, const struct link_hello *hello,
