@@ -21,12 +21,12 @@
 #include "node/membership/health_text.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
+#include "node/peers/renewals.h"
 #include "node/time/clocks.h"
 
 enum {
-    TELL_EVERY = 5, /* calls of statuses_tend */
-    MEASURE_EVERY = 20,
-    LISTEN_MS = 1000, /* after a pause of its own, a node has heard all others within this time */
+    MEASURE_EVERY = 20, /* calls of statuses_tend */
+    LISTEN_MS = 1000,   /* after a pause of its own, a node has heard all others within this time */
     FRESH_MS = 3000,
     UNLINKED_MS = 1500 /* if the link to the node is broken, which is probably down */
 };
@@ -464,7 +464,8 @@ void statuses_tend(struct node_worker *worker)
     bool told = last.draining == atomic_load(&node->draining) && last.ready == atomic_load(&node->ready) &&
                 last.files.is_pending == statuses_own_files(node->statuses).is_pending &&
                 !node->statuses->is_verified_new && !is_health_news(&last.health, statuses_health(node, node->replica));
-    if (node->statuses->calls++ % TELL_EVERY != 0 && told && reached == node->statuses->reached) {
+    node->statuses->calls++;
+    if (!renewals_are_due(worker) && told && reached == node->statuses->reached) {
         return;
     }
     node->statuses->reached = reached;

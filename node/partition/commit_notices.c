@@ -8,8 +8,9 @@
 #include "node/partition/forward.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
+#include "node/peers/renewals.h"
 
-enum { SAY_MS = 500, BELIEVE_MS = 2000 };
+enum { SAY_MS = 500, OVERDUE_MS = SAY_MS * 3 / 2, BELIEVE_MS = 2000 };
 
 struct listener {
     uint64_t replica;
@@ -20,7 +21,8 @@ struct commit_notices {
     pthread_mutex_t lock;
     struct listener list[LIMIT_PEERS];
     size_t len;
-    atomic_int_fast64_t until_ms; /* the latest time of all; nobody listens after it */
+    atomic_int_fast64_t until_ms;           /* the latest time of all; nobody listens after it */
+    atomic_int_fast64_t wanted_ms, sent_ms; /* when a worker of this node last wanted notices, and sent PEER_WATCH */
 };
 
 static struct commit_notices *commit_notices_of(const struct node *node)
@@ -45,6 +47,21 @@ static void commit_notices_free(void *state)
 
 /* ---- on the node that watches ---- */
 
+static void request_notices(struct node_worker *worker, int64_t now_ms)
+{
+    atomic_store(&commit_notices_of(worker->node)->sent_ms, now_ms);
+    peers_broadcast(worker, PEER_WATCH, BYTES_NONE);
+}
+
+/* A leader remembers nodes, so the first worker renews the request for all workers. */
+static void renew_request(struct node_worker *worker)
+{
+    int64_t now_ms = worker->worker.now_ms;
+    if (renewals_are_due(worker) && now_ms - atomic_load(&commit_notices_of(worker->node)->wanted_ms) < OVERDUE_MS) {
+        request_notices(worker, now_ms);
+    }
+}
+
 void commit_notices_want(struct node_worker *worker)
 {
     int64_t now_ms = clock_boot_ms(worker->node->clock);
@@ -52,7 +69,11 @@ void commit_notices_want(struct node_worker *worker)
         return;
     }
     worker->commit_notices_said_ms = now_ms;
-    peers_broadcast(worker, PEER_WATCH, BYTES_NONE);
+    struct commit_notices *commit_notices = commit_notices_of(worker->node);
+    atomic_store(&commit_notices->wanted_ms, now_ms);
+    if (now_ms - atomic_load(&commit_notices->sent_ms) >= OVERDUE_MS) {
+        request_notices(worker, now_ms);
+    }
     for (unsigned p = 1; p < worker->node->partitions_len; p++) {
         apply_pace_hurry(&worker->node->partitions[p], worker);
     }
@@ -145,5 +166,6 @@ static const struct module_message messages[] = {{PEER_WATCH, commit_notices_on_
 
 struct module commit_notices_module = {.create = commit_notices_new,
                                        .destroy = commit_notices_free,
+                                       .tick = renew_request,
                                        .turn_end = {[TURN_BEFORE_FLUSH] = commit_notices_turn_end},
                                        .messages = messages};

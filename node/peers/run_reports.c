@@ -102,7 +102,14 @@ static void send_reports(struct node_worker *worker, struct bytes reports)
         .start = (int64_t)progress.start, .progress = (int64_t)progress.now, .reports = reports};
     struct buf body = {0};
     body_pack(&body, runs_body_fields, &message);
-    peers_broadcast(worker, PEER_RUNS, buf_bytes(&body));
+    if (reports.len > 0) {
+        peers_broadcast(worker, PEER_RUNS, buf_bytes(&body));
+    } else { /* progress alone is small and needs no order, so it shares a frame with the clocks */
+        uint64_t up[LIMIT_PEERS];
+        for (size_t len = peers_list_up(worker, up), i = 0; i < len; i++) {
+            (void)peers_send_urgent(worker, up[i], PEER_RUNS, buf_bytes(&body));
+        }
+    }
     buf_free(&body);
 }
 
@@ -110,7 +117,8 @@ static void report(struct node_worker *worker, bool is_due)
 {
     struct buf reports = {0};
     note_links(worker);
-    if (worker->slow_ticks > 0) { /* before that, the address book lacks the members */
+    /* Before the first slow tick, the address book lacks the members. */
+    if (worker->slow_ticks > 0 && runs_has_unconfirmed_claim(worker->node->runs, clock_boot_ms(worker->node->clock))) {
         confirm(worker);
     }
     bool has_news = runs_reports(worker->node->runs, clock_boot_ms(worker->node->clock), add_report, &reports);

@@ -408,6 +408,17 @@ static bool is_answering(const struct runs *runs, uint64_t replica)
     return false;
 }
 
+bool runs_has_unconfirmed_claim(struct runs *runs, int64_t now_ms)
+{
+    bool found = false;
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    for (size_t i = 0; i < runs->len && !found; i++) {
+        found = !runs->list[i].claim.is_confirmed && is_credible(&runs->list[i], now_ms);
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+    return found;
+}
+
 void runs_confirm(struct runs *runs, const uint64_t *witnesses, size_t len, int64_t now_ms)
 {
     CHECK(pthread_mutex_lock(&runs->lock) == 0);

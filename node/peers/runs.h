@@ -78,6 +78,7 @@ void runs_hear(struct runs *runs, uint64_t from, const struct run_report *report
 void runs_link(struct runs *runs, const struct run_link *links, size_t len, int64_t now_ms);
 /* Call this every 100 ms. */
 void runs_tick(struct runs *runs);
+bool runs_has_unconfirmed_claim(struct runs *runs, int64_t now_ms);
 /* Confirms the claims that all these witnesses have named. It waits about a second for one that does not answer. */
 void runs_confirm(struct runs *runs, const uint64_t *witnesses, size_t len, int64_t now_ms);
 /* Calls `each`, under the lock, for every report that this node has to make. Returns true if there is news since the

@@ -58,7 +58,7 @@ void balance_reports_send(struct node_worker *worker, struct balance *balance, u
                                        .stopping = load.stopping};
         struct buf body = {0};
         body_pack(&body, load_message_fields, &message);
-        (void)peers_send(worker, up[i], type, buf_bytes(&body));
+        (void)peers_send_urgent(worker, up[i], type, buf_bytes(&body)); /* in one frame with the clocks */
         buf_free(&body);
     }
 }

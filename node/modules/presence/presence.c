@@ -10,12 +10,14 @@
 #include "node/modules/presence/roll.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
+#include "node/peers/renewals.h"
 
 struct presence {
     struct present view;
     struct clock *clock;
     pthread_mutex_t lock; /* of the roll */
     struct roll *roll;
+    struct buf unsent; /* repetitions that wait for a change or the next renewal; for the first worker only */
 };
 
 static struct presence *presence_of(const struct node *node)
@@ -68,6 +70,7 @@ static void presence_free(void *state)
 {
     struct presence *presence = state;
     roll_free(presence->roll);
+    buf_free(&presence->unsent);
     (void)pthread_mutex_destroy(&presence->lock);
     free(presence);
 }
@@ -110,14 +113,18 @@ static void presence_tend(struct node_worker *worker)
     struct buf told = {0};
     struct id channel;
     int64_t now_ms = begin(presence);
-    roll_tell(presence->roll, now_ms, &told);
+    bool has_changes = roll_tell(presence->roll, now_ms, &told);
     roll_hear(presence->roll, node->replica, buf_bytes(&told), now_ms);
     while (roll_typing_ends(presence->roll, now_ms, &channel)) {
         watch_touch(node, presence_typing_id(channel));
     }
     end(presence);
     if (told.len > 0) {
-        peers_broadcast(worker, PEER_PRESENT, buf_bytes(&told));
+        buf_add_bytes(&presence->unsent, buf_bytes(&told));
+    }
+    if (presence->unsent.len > 0 && (has_changes || renewals_are_due(worker))) {
+        peers_broadcast(worker, PEER_PRESENT, buf_bytes(&presence->unsent));
+        buf_free(&presence->unsent);
     }
     buf_free(&told);
 }

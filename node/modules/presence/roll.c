@@ -176,9 +176,10 @@ static void tell_of_absent(struct roll *roll, int64_t now_ms, unsigned *left, st
     }
 }
 
-void roll_tell(struct roll *roll, int64_t now_ms, struct buf *out)
+bool roll_tell(struct roll *roll, int64_t now_ms, struct buf *out)
 {
     unsigned left = ROLL_CHANGES;
+    size_t len_before = out->len;
     tell_of_absent(roll, now_ms, &left, out);
     for (; left > 0 && !list_empty(&roll->changed); left--) {
         struct guest *guest = container_of(list_pop(&roll->changed), struct guest, changed);
@@ -186,6 +187,7 @@ void roll_tell(struct roll *roll, int64_t now_ms, struct buf *out)
         list_remove(&guest->round);
         list_add_tail(&roll->round, &guest->round);
     }
+    bool has_changes = out->len > len_before;
     for (size_t part = (roll->guests.len + ROLL_TELLS - 1) / ROLL_TELLS; part > 0; part--) {
         struct guest *guest = container_of(list_pop(&roll->round), struct guest, round);
         list_add_tail(&roll->round, &guest->round);
@@ -193,6 +195,7 @@ void roll_tell(struct roll *roll, int64_t now_ms, struct buf *out)
             tell(guest, guest->told, out);
         }
     }
+    return has_changes;
 }
 
 /* ---- all people ---- */

@@ -18,8 +18,9 @@ void roll_free(struct roll *roll);
  * it is now; PRESENCE_OFFLINE: it is not open. Who has no socket left is offline after LIMIT_ABSENT_MS. */
 void roll_move(struct roll *roll, struct id account, enum presence_state from, enum presence_state to, int64_t now_ms);
 /* Appends what this node has to tell all nodes, itself included: first what has changed, up to ROLL_CHANGES accounts,
- * then a part of the others. Whoever calls it ten times a second tells of everybody once in LIMIT_PRESENT_ROUND_MS. */
-void roll_tell(struct roll *roll, int64_t now_ms, struct buf *out);
+ * then a part of the others. Whoever calls it ten times a second tells of everybody once in LIMIT_PRESENT_ROUND_MS.
+ * Returns true if anything has changed. */
+bool roll_tell(struct roll *roll, int64_t now_ms, struct buf *out);
 enum { ROLL_ITEM_BYTES = sizeof(struct id) + 1, ROLL_CHANGES = 512, ROLL_TELLS = LIMIT_PRESENT_ROUND_MS / 100 };
 
 /* ---- all people ---- */

@@ -6,10 +6,10 @@
 #include "node/partition/partition.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
+#include "node/peers/renewals.h"
 #include "node/peers/tickets.h"
 
 enum {
-    RENEW_MS = 500,
     SWEEP_MS = 5000, /* a slot stays subscribed for one or two such periods after its last watch */
     PARTITION_SET_BYTES = (ID_PARTITION_MAX + 1) / 8
 };
@@ -26,7 +26,7 @@ const struct field touched_body_fields[] = {FIELD_INT(1, touched_body, number, 0
 struct subscription {
     bool is_active;
     struct watch_slots slots, recent; /* recent: watched since the last sweep */
-    int64_t renewed_ms, swept_ms;
+    int64_t swept_ms;
     struct {
         uint64_t replica;
         int64_t number;
@@ -121,12 +121,19 @@ static void remote_watch_tick(struct node_worker *worker)
     bool was_active = subscription->is_active, changed = note_leaders(node, subscription);
     bool sweeps = !was_active || now_ms - subscription->swept_ms >= SWEEP_MS;
     subscription->swept_ms = sweeps ? now_ms : subscription->swept_ms;
-    if (note_slots(node, subscription, sweeps) || changed || now_ms - subscription->renewed_ms >= RENEW_MS) {
-        subscription->renewed_ms = now_ms;
+    if (note_slots(node, subscription, sweeps) || changed) {
         subscribe(worker, subscription);
     }
     if (changed) {
         watch_wake_remote(worker, BYTES_NONE, BYTES_NONE, NULL);
+    }
+}
+
+static void renew_subscription(struct node_worker *worker)
+{
+    const struct subscription *subscription = subscription_of(worker->node);
+    if (subscription->is_active && renewals_are_due(worker)) {
+        subscribe(worker, subscription);
     }
 }
 
@@ -169,5 +176,7 @@ static void on_touched(struct node_worker *worker, const struct link_hello *from
 
 static const struct module_message messages[] = {{PEER_TOUCHED, on_touched}, {0}};
 
-struct module remote_watch_module = {
-    .size = sizeof(struct subscription), .fast_tick = remote_watch_tick, .messages = messages};
+struct module remote_watch_module = {.size = sizeof(struct subscription),
+                                     .tick = renew_subscription,
+                                     .fast_tick = remote_watch_tick,
+                                     .messages = messages};
