@@ -1,4 +1,6 @@
 /* DO_PUBLISH: messages of many publishers, each request all or nothing. */
+#include "actors/queue/reducers/publish.h"
+
 #include "actors/features.h"
 #include "actors/queue/activity/survey.h"
 #include "actors/queue/control/withdrawal.h"
@@ -11,7 +13,6 @@
 #include "actors/queue/reducers/unique.h"
 #include "actors/queue/reducers/unique_hold.h"
 #include "actors/queue/tenants/tenant_backlog.h"
-#include "actors/shared/ordered_key.h"
 
 /* ---- deduplication ---- */
 
@@ -99,8 +100,7 @@ static struct queue_key dedup_time_key(const struct queue *queue, int64_t at, st
     return key;
 }
 
-/* whole: the row, which begins with a struct dedup_row of that time. */
-static enum err keep_dedup_row(struct queue *queue, struct bytes key, int64_t at, struct bytes whole)
+enum err publish_keep_dedup_row(struct queue *queue, struct bytes key, int64_t at, struct bytes whole)
 {
     struct dedup_row old;
     struct bytes value;
@@ -123,7 +123,7 @@ static enum err keep_dedup_row(struct queue *queue, struct bytes key, int64_t at
 static enum err keep_dedup(struct queue *queue, const uint8_t digest[16], int64_t at, struct bytes whole)
 {
     const struct queue_key key = dedup_key(queue, digest);
-    return keep_dedup_row(queue, key_of(&key), at, whole);
+    return publish_keep_dedup_row(queue, key_of(&key), at, whole);
 }
 
 static enum err release_dedups(struct queue *queue, uint64_t under, uint64_t id)
@@ -324,8 +324,7 @@ static void add_run(struct id_run *run, struct id_run one, struct buf *out)
     *run = one;
 }
 
-/* Whether the command only goes on making room for its item, which it lacks. */
-static bool is_room_step(const struct queue *queue, struct bytes item)
+bool publish_is_room_step(const struct queue *queue, struct bytes item)
 {
     return item.len == 0 && queue->continuation.len > 0;
 }
@@ -343,7 +342,7 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
         return ERR_FORBIDDEN;
     }
     TRY(withdrawal_check_unsealed(queue));
-    if (is_room_step(queue, all)) {
+    if (publish_is_room_step(queue, all)) {
         return queue_resume_room(queue, out);
     }
     if (!publish_check(all, queue->ctx->known)) {
@@ -370,223 +369,4 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
     return queue_reduce_joined(ctx, in, publish_messages, reply);
-}
-
-/* ---- with an Idempotency-Key ---- */
-
-enum { HALF_DIGEST = DIGEST_BYTES / 2 };
-
-/* DO_PUBLISH_CANONICAL keeps half of the digest of the request's bytes, and half of that of its messages. So its row
- * also answers a retry at a node that has not learned of the upgrade yet. */
-static bool is_same_request(const struct queue *queue, const uint8_t *kept, const struct digest *body)
-{
-    bool first = memcmp(kept, body->b, HALF_DIGEST) == 0;
-    bool second = memcmp(kept + HALF_DIGEST, body->b + HALF_DIGEST, HALF_DIGEST) == 0;
-    return queue->ctx->known >= PUBLISH_CANONICAL_SINCE ? first || second : first && second;
-}
-
-static struct digest key_with(struct digest key, const struct digest *request)
-{
-    for (size_t i = 0; i < sizeof key.b; i++) {
-        key.b[i] ^= request->b[i];
-    }
-    return key;
-}
-
-/* A row that may hold a request's response. */
-struct answer_row {
-    struct publish_once once;
-    int64_t time;
-    struct ordered_key key; /* set by find_first_answer */
-};
-
-/* The runs of ids that the key's first request got; empty: there was none. Errors: ERR_IDEMPOTENCY_KEY_REUSE. */
-static enum err find_first_answer(struct queue *queue, struct answer_row *answer, struct bytes *out)
-{
-    const struct publish_once *once = &answer->once;
-    const struct queue_key prefix = queue_key(queue->tid, ROW_DEDUP);
-    const struct ordered_lookup lookup = {.rows = queue->rows,
-                                          .table = TABLE_QUEUE,
-                                          .prefix = key_of(&prefix),
-                                          .name = digest_bytes(&once->key),
-                                          .time = answer->time,
-                                          .known = queue->ctx->known};
-    struct dedup_row row;
-    struct bytes value;
-    const size_t head = sizeof row + sizeof once->body;
-    *out = BYTES_NONE;
-    enum err err = ordered_key_find(&lookup, &answer->key, &value);
-    if (err != OK || value.len <= head) {
-        return err == ERR_NOT_FOUND ? OK : err;
-    }
-    memcpy(&row, value.ptr, sizeof row);
-    if (row.at + queue->topic.dedup_window_ms <= queue->ctx->now_ms) {
-        return OK;
-    }
-    *out = bytes_of(value.ptr + head, value.len - head);
-    return is_same_request(queue, value.ptr + sizeof row, &once->body) ? OK : ERR_IDEMPOTENCY_KEY_REUSE;
-}
-
-/* Since command version 3 the body is part of the key, so a reused key loses no message. The plain key still finds a
- * request from before the upgrade. */
-static enum err find_repeat(struct queue *queue, struct answer_row *row, struct bytes *out)
-{
-    enum err err = find_first_answer(queue, row, out);
-    if (queue->ctx->known < PUBLISH_KEY_REUSE_SINCE || (err == OK ? out->len > 0 : err != ERR_IDEMPOTENCY_KEY_REUSE)) {
-        return err;
-    }
-    row->once.key = key_with(row->once.key, &row->once.body);
-    return find_first_answer(queue, row, out);
-}
-
-/* If the topic's window is too short, the row is dated ahead. */
-static enum err keep_answer(struct queue *queue, const struct answer_row *answer, struct bytes runs)
-{
-    int64_t ahead_ms = LIMIT_PUBLISH_KEY_MS - queue->topic.dedup_window_ms;
-    const struct dedup_row row = {queue->ctx->now_ms + (ahead_ms > 0 ? ahead_ms : 0), queue->state.next - 1};
-    struct buf whole = {0};
-    buf_add(&whole, &row, sizeof row);
-    buf_add(&whole, &answer->once.body, sizeof answer->once.body);
-    buf_add_bytes(&whole, runs);
-    queue->changed = true;
-    enum err err = keep_dedup_row(queue, bytes_of(answer->key.b, answer->key.len), row.at, buf_bytes(&whole));
-    buf_free(&whole);
-    return err;
-}
-
-static void count_duplicates(struct queue *queue, struct bytes runs)
-{
-    struct id_run run;
-    for (size_t at = 0; at + sizeof run <= runs.len; at += sizeof run) {
-        memcpy(&run, runs.ptr + at, sizeof run);
-        queue->state.duplicates += run.count;
-    }
-    queue->changed = true;
-}
-
-/* Checks the caller, and takes the head off the item. A room step ends here, deferred. */
-static enum err take_key_head(struct queue *queue, const struct caller *caller, struct bytes *item, void *head,
-                              size_t size, struct buf *out)
-{
-    TRY(queue != NULL ? OK : ERR_NOT_FOUND);
-    TRY(topic_allows(&queue->topic, caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
-    TRY(withdrawal_check_unsealed(queue));
-    TRY(is_room_step(queue, *item) ? queue_resume_room(queue, out) : OK);
-    TRY(item->len > size ? OK : ERR_BAD_REQUEST);
-    memcpy(head, item->ptr, size);
-    *item = bytes_of(item->ptr + size, item->len - size);
-    return OK;
-}
-
-/* Repeats the `first` answer. If there is none, publishes, and keeps the answer in these rows. */
-static enum err repeat_or_publish(struct queue *queue, const struct caller *caller, struct bytes item,
-                                  struct bytes first, const struct answer_row *rows, size_t rows_len, struct buf *out)
-{
-    buf_add_char(out, (char)(first.len > 0));
-    if (first.len > 0) {
-        count_duplicates(queue, first);
-        buf_add_bytes(out, first);
-        return OK;
-    }
-    TRY(publish_messages(queue, caller, item, out));
-    for (size_t i = 0; i < rows_len; i++) {
-        TRY(keep_answer(queue, &rows[i], bytes_of(out->ptr + 1, out->len - 1)));
-    }
-    return OK;
-}
-
-static enum err publish_once_at(struct queue *queue, const struct caller *caller, struct bytes item, int64_t time,
-                                struct buf *out)
-{
-    struct answer_row row = {.time = time};
-    struct bytes first;
-    TRY(take_key_head(queue, caller, &item, &row.once, sizeof row.once, out));
-    TRY(find_repeat(queue, &row, &first));
-    return repeat_or_publish(queue, caller, item, first, &row, 1, out);
-}
-
-/* A key's first request has one row, at the plain key. A request that reuses the key has two: by its bytes, where
- * DO_PUBLISH_ONCE reads and writes, and by its messages. */
-static enum err publish_canonical_at(struct queue *queue, const struct caller *caller, struct bytes item, int64_t time,
-                                     struct buf *out)
-{
-    struct publish_canonical head;
-    struct bytes first = BYTES_NONE;
-    bool is_reused = false;
-    TRY(take_key_head(queue, caller, &item, &head, sizeof head, out));
-    struct digest key = head.once.key, halves = head.messages;
-    memcpy(halves.b, head.once.body.b, HALF_DIGEST);
-    struct answer_row rows[] = {{.once = {key, halves}, .time = time},
-                                {.once = {key_with(key, &head.once.body), halves}, .time = time},
-                                {.once = {key_with(key, &head.messages), halves}, .time = time}};
-    for (size_t i = 0; i < ARRAY_LEN(rows) && first.len == 0; i++) {
-        enum err err = find_first_answer(queue, &rows[i], &first);
-        if (err == ERR_IDEMPOTENCY_KEY_REUSE) {
-            is_reused = true;
-            first = BYTES_NONE;
-        } else {
-            TRY(err);
-        }
-    }
-    return repeat_or_publish(queue, caller, item, first, is_reused ? rows + 1 : rows, is_reused ? 2 : 1, out);
-}
-
-static enum err publish_once(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
-{
-    return publish_once_at(queue, caller, item, KEY_TIME_UNKNOWN, out);
-}
-
-static enum err publish_canonical(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
-{
-    return publish_canonical_at(queue, caller, item, KEY_TIME_UNKNOWN, out);
-}
-
-static enum err publish_ordered(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
-{
-    struct publish_ordered head;
-    TRY(take_key_head(queue, caller, &item, &head, sizeof head, out));
-    return head.op == QUEUE_DO_PUBLISH_ONCE ? publish_once_at(queue, caller, item, head.time, out)
-                                            : publish_canonical_at(queue, caller, item, head.time, out);
-}
-
-enum err publish_ordered_reduce(struct command_context *ctx, const void *in, struct reply *reply)
-{
-    return queue_reduce_joined(ctx, in, publish_ordered, reply);
-}
-
-enum err publish_canonical_reduce(struct command_context *ctx, const void *in, struct reply *reply)
-{
-    return queue_reduce_joined(ctx, in, publish_canonical, reply);
-}
-
-enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply)
-{
-    return queue_reduce_joined(ctx, in, publish_once, reply);
-}
-
-/* ---- with a survey ---- */
-
-static enum err publish_as(struct queue *queue, const struct caller *caller, const struct surveyed *in, struct buf *out)
-{
-    switch (in->op) {
-    case QUEUE_DO_PUBLISH: return publish_messages(queue, caller, in->item, out);
-    case QUEUE_DO_PUBLISH_ONCE: return publish_once(queue, caller, in->item, out);
-    case QUEUE_DO_PUBLISH_CANONICAL: return publish_canonical(queue, caller, in->item, out);
-    case QUEUE_DO_PUBLISH_ORDERED: return publish_ordered(queue, caller, in->item, out);
-    default: return ERR_BAD_REQUEST;
-    }
-}
-
-static enum err publish_surveyed(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
-{
-    struct surveyed in = {0};
-    TRY(queue != NULL ? OK : ERR_NOT_FOUND);
-    TRY(field_unpack(surveyed_fields, item, &in) == OK ? OK : ERR_BAD_REQUEST);
-    TRY(survey_apply(queue, in.survey));
-    return publish_as(queue, caller, &in, out);
-}
-
-enum err publish_surveyed_reduce(struct command_context *ctx, const void *in, struct reply *reply)
-{
-    return queue_reduce_joined(ctx, in, publish_surveyed, reply);
 }
