@@ -53,8 +53,9 @@ struct shard_comparison {
     uint64_t ignored;  /* partitions */
     /* The results. */
     unsigned best;
-    unsigned rivals;         /* shards that offer a message */
-    unsigned *offering;      /* optional: gets those shards */
+    unsigned rivals; /* shards that offer a message */
+    unsigned *ties;  /* optional: gets `best`, and the shards that offer as much */
+    unsigned ties_len;
     struct shard_offer all;  /* with the priority of `best` */
     struct shard_offer last; /* of the shard before `first` */
     bool has_skipped_remote;
@@ -88,11 +89,12 @@ static enum err compare(struct procedure *p, const struct topic_handle *handle, 
         TRY(err);
         if (offer->has_messages && (!result->all.has_messages || precedes(offer, &result->all))) {
             result->best = shard;
+            result->ties_len = 0;
             result->all.priority = offer->priority;
             result->all.load = offer->load;
         }
-        if (result->offering != NULL) {
-            result->offering[result->rivals] = shard;
+        if (result->ties != NULL && offer->has_messages && !precedes(&result->all, offer)) {
+            result->ties[result->ties_len++] = shard;
         }
         result->rivals += offer->has_messages;
         result->all.orders_by_load |= offer->orders_by_load;
@@ -106,22 +108,21 @@ static enum err compare(struct procedure *p, const struct topic_handle *handle, 
 enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint64_t partitions,
                       bool is_random, unsigned *shard, uint32_t *max)
 {
-    unsigned offering[ID_PARTITION_MAX + 1];
-    struct shard_comparison result = {
-        .first = *shard, .reads_remote = true, .ignored = ~partitions, .offering = offering};
+    unsigned ties[ID_PARTITION_MAX + 1];
+    struct shard_comparison result = {.first = *shard, .reads_remote = true, .ignored = ~partitions, .ties = ties};
     TRY(compare(p, handle, group, &result));
     if (result.all.orders_by_load && result.rivals > 1) {
         *max = (*max + result.rivals - 1) / result.rivals;
     }
-    if (result.all.has_priorities || result.all.orders_by_load) {
-        *shard = result.best;
-    } else if (is_random && result.rivals > 1 && result.best != *shard && p->known >= TOPIC_VERSIONS_SINCE) {
-        /* Each shard with messages gets the same chance. Otherwise one would also get the turns of all empty shards
-         * before it, and a job that keeps failing there would take most receives. Before that version, a shard may
-         * only look empty because it lacks the group. */
+    if (is_random && result.ties_len > 1 && result.best != *shard && p->known >= TOPIC_VERSIONS_SINCE) {
+        /* Equal shards get the same chance. Otherwise one would also get the turns of all worse shards before it, and
+         * a job that keeps failing there would take most receives. Before that version, a shard may only look empty
+         * because it lacks the group. */
         uint16_t chance;
         p->services->random(p, &chance, sizeof chance);
-        *shard = result.offering[chance % result.rivals];
+        *shard = ties[chance % result.ties_len];
+    } else if (result.all.has_priorities || result.all.orders_by_load) {
+        *shard = result.best;
     }
     return OK;
 }

@@ -19,7 +19,7 @@ enum err shard_offer_find(struct command_context *reader, struct bytes topic, st
 
 /* Moves *shard on to the first one with the most urgent message, and among those the least load. A batch comes from one
  * shard, so with an order by load *max is cut to that shard's part. Only shards in `partitions` are compared
- * (stream_partition_bit). is_random: *shard was drawn by chance, and is drawn again if it has no message. */
+ * (stream_partition_bit). is_random: *shard was drawn by chance, and is drawn again if others are better. */
 enum err shard_choose(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint64_t partitions,
                       bool is_random, unsigned *shard, uint32_t *max) MUST_USE;
 /* The same for a consumer whose last batch came from *shard. To stay there saves it a command. */

@@ -155,6 +155,21 @@ def jobs_of(gateway):
     time.sleep(1.2)  # the gateway returns the jobs of closed streams, twice
 
 
+@pytest.mark.parametrize("fields", [{}, {"priority": 1}])
+def test_a_shard_does_not_get_the_turns_of_the_empty_ones_before_it(jobs_of, fields):
+    jobs = jobs_of("poll")
+
+    def publish(keys):
+        messages = [{"body": 0, "key": key, **fields} for key in keys]
+        return jobs.user.call(201, "POST", jobs.path + "/messages", {"messages": messages})["ids"]
+    keys = list(map(str, range(1000)))
+    neighbours = [key for key, name in zip(keys, publish(keys)) if name[0] in "12"]
+    jobs.user.call(200, "POST", jobs.path + "/purge", {})
+    publish(neighbours)
+    taken = [jobs.user.call(200, "POST", jobs.group + "/receive", {})["messages"][0]["id"][0] for _ in range(120)]
+    assert 28 < taken.count("2") < 92  # six standard deviations; one turn in eight would be 15
+
+
 @pytest.mark.parametrize("way", WAYS)
 def test_ten_times_the_consumers_cost_at_most_twice_the_rows(gateway, jobs_of, way):
     jobs = jobs_of(way)
