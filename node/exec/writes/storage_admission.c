@@ -25,6 +25,7 @@ enum {
 
 static const char dedup_advice[] = ". Lower a topic's dedup_window_ms to free its dedup_bytes; "
                                    "below 120000 it also forgets recent Idempotency-Keys";
+static const char result_advice[] = ". If a topic shows result_bytes, lower its result_retention_ms";
 
 struct usage_growth {
     enum usage_category category;
@@ -94,6 +95,28 @@ static const char *other_payer(enum usage_category category)
     return category == USAGE_COMMUNITIES ? "The community's owner" : "The topic's account";
 }
 
+/* The advice can be longer than reply_limit allows. Results are a part of USAGE_TOPICS. */
+static enum err refuse_for_quota(const struct call *call, const char *whose, const struct account_usage *usage)
+{
+    const struct procedure *p = &call->procedure;
+    const bool may_have_results = p->known >= JOB_ENDS_SINCE && usage->bytes[USAGE_TOPICS] > 0;
+    const enum err err =
+        reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
+                    "%s has a storage quota of %lld MiB: delete %smessages, dead letters, schedules, reminders or "
+                    "files, or trim a topic",
+                    whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB),
+                    call->worker->node->config.count_communities ? "communities, channels, " : "");
+    if (p->reply != NULL) {
+        struct buf detail = {0};
+        buf_printf(&detail, "%s%s%s", p->reply->detail, may_have_results ? result_advice : "",
+                   p->known >= DEDUP_USAGE_SINCE ? dedup_advice : "");
+        buf_add_char(&detail, 0);
+        p->reply->detail = arena_text(p->arena, (const char *)detail.ptr);
+        buf_free(&detail);
+    }
+    return err;
+}
+
 static enum err charge(struct storage_admission *admission, struct call *call, unsigned partition,
                        struct usage_growth growth)
 {
@@ -110,13 +133,7 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
     }
     if (growth.bytes - growth.overdraft > quota) {
         admission->refused_for_quota++;
-        return reply_limit(
-            p->reply, p->arena, ERR_LIMIT_REACHED,
-            "%s has a storage quota of %lld MiB: delete %smessages, dead letters, schedules, reminders or "
-            "files, or trim a topic%s",
-            whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB),
-            call->worker->node->config.count_communities ? "communities, channels, " : "",
-            p->known >= DEDUP_USAGE_SINCE ? dedup_advice : "");
+        return refuse_for_quota(call, whose, &usage);
     }
     if (growth.bytes > space && !has_one_account(admission)) {
         admission->refused_for_space++;

@@ -363,6 +363,14 @@ def test_deduplication_ids_that_fill_the_quota_are_shown_named_and_can_be_freed(
         ok(publish_and_finish(batches))
 
 
+def test_the_quota_error_names_the_setting_that_frees_results():
+    with running("storage-mib=1") as node:
+        topic = Topic(node.signup("ada"))
+        fill_quota(node, lambda _: topic.send(LARGE))
+        detail = expect(topic.send(LARGE), 422)["detail"]
+        assert "lower its result_retention_ms" in detail and detail.endswith("recent Idempotency-Keys")
+
+
 def test_the_quota_error_names_no_remedy_that_a_held_upgrade_lacks():
     with running("storage-mib=1", prefix=["env", "HELD_VERSION=4"]) as node:
         topic = Topic(node.signup("ada"))
