@@ -142,6 +142,16 @@ def test_an_entry_covers_only_what_all_its_fields_match(change):
     assert (len(judge.outcome.findings), len(judge.outcome.notes)) == ((1, 0) if change else (0, 1))
 
 
+@pytest.mark.parametrize("old, new, is_covered", [
+    (5, 4, True), (5, 7, False), (5, None, False), (5, "5", False),
+    ("Abpg1Do0gAGAAgAW", "Abpg1Do1gAGAAQAW", True), ("Abpg1Do0gAGAAgAW", "Abpg1Do2gAGAAgAW", False),
+    (f"0-{7 << 20}", f"0-{8 << 20}", True), (f"0-{7 << 20}", f"0-{9 << 20}", False), (f"0-{7 << 20}", "0", False)])
+def test_an_entry_can_bound_the_distance(old, new, is_covered):
+    judge = new_judge(Entry("internals", "why", "POST /x", r"body\.a", within=1))
+    diverges(judge, response({"a": old}), response({"a": new}))
+    assert bool(judge.outcome.findings) != is_covered
+
+
 def test_an_entry_hides_nothing_else_in_its_response():
     judge = new_judge(ENTRY)
     diverges(judge, response({"a": 1, "b": 3}), response({"a": 2}), wanted=1)

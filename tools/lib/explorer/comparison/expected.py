@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from explorer.comparison.aliases import ID
+from explorer.comparison.distances import distance
 from explorer.comparison.responses import Difference
 
 LIST = Path(__file__).with_suffix(".toml")
@@ -21,12 +22,14 @@ class Entry:
     old: str = ""
     new: str = ""
     ignore: str = ""
+    within: int = 0
     diverges: bool = False
 
     def covers(self, operation: str, request: str, difference: Difference) -> bool:
         return bool(re.fullmatch(self.operation, operation) and re.fullmatch(self.place, difference.place)
                     and re.search(self.request, request)
                     and re.search(self.old, difference.old) and re.search(self.new, difference.new)
+                    and (not self.within or distance(difference.old, difference.new) <= self.within)
                     and (not self.ignore or self._remainder(difference.old) == self._remainder(difference.new)))
 
     def _remainder(self, text: str) -> str:
