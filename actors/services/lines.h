@@ -11,6 +11,7 @@
 enum {
     SERVICE_LINE_TURN = SERVICE_ID('l', 'n', 't', 'u'),
     SERVICE_LINE_DEMAND = SERVICE_ID('l', 'n', 'd', 'e'),
+    SERVICE_LINE_FORETOLD = SERVICE_ID('l', 'n', 'f', 'o'),
     SERVICE_LINE_REPORT = SERVICE_ID('l', 'n', 'r', 'e')
 };
 
@@ -51,7 +52,7 @@ enum line_outcome { LINE_UNKNOWN, LINE_EMPTY, LINE_BLOCKED };
 struct line_report {
     enum line_outcome outcome;
     uint64_t unchecked; /* partitions that were down: the line tries them again */
-    /* When this node is about to propose a command that brings the id (struct op), the wait of the line's first
+    /* When this node proposes or forwards a command that brings the id (struct op), the wait of the line's first
      * consumer ends early, with p->foretold. Its command then follows that one in the log, and shares its sync. */
     bool accepts_foretelling;
 };
@@ -62,6 +63,14 @@ static inline void line_report_empty(struct procedure *p, struct line_report rep
 {
     report.outcome = LINE_EMPTY;
     procedure_ask(p, SERVICE_LINE_REPORT, &report);
+}
+
+/* After a wait with p->foretold: the id of the line that it was foretold in. */
+static inline struct id line_foretold_id(struct procedure *p)
+{
+    struct id id = {0};
+    procedure_ask(p, SERVICE_LINE_FORETOLD, &id);
+    return id;
 }
 
 /* This stream can take nothing until its line_unblock_id is touched. */

@@ -182,6 +182,17 @@ static bool send_command(struct submission *submission, uint64_t leader)
     return sent;
 }
 
+/* The commands of consumers that wait here can follow this one to the leader, and share its sync (propose.h). */
+static void foretell(const struct submission *submission)
+{
+    struct partition *partition = submission->partition;
+    const struct op *op = command_op(submission->payload);
+    if (op != NULL && op->brings != NULL && submission->from == partition->home) {
+        const struct id id = op->brings(bytes_of(submission->key, submission->key_len));
+        (void)partition->node->listener->brings(partition, id, false);
+    }
+}
+
 /* Sends the command to the present leader. If there is none, the command waits. */
 static void attempt(struct submission *submission)
 {
@@ -201,6 +212,9 @@ static void attempt(struct submission *submission)
     submission->straight = peers_reach_straight(worker, leader);
     submission->resend_ms = clock_boot_ms(worker->node->clock) + LIMIT_RESEND_MS;
     list_add_tail(&worker->forwards->waiting, &submission->waiting);
+    if (sent && !submission->is_repeated) {
+        foretell(submission);
+    }
 }
 
 struct submission *submission_make(struct node_worker *from, unsigned number, struct command *command, const void *in)

@@ -131,6 +131,26 @@ static size_t gather(struct partition *partition, struct submission **list, size
     return count;
 }
 
+static bool is_forwarded_rival(const struct submission *other, const struct submission *local)
+{
+    return other->origin != 0 && other->actor == local->actor &&
+           command_op(other->payload) == command_op(local->payload);
+}
+
+/* A follower's receive arrives right behind its publish, before the consumers here have asked. They get its place, so
+ * that the follower learns to stop asking (waits_foretell). Otherwise each message would cost a receive in vain. */
+static void prefer_local_consumers(struct submission **list, size_t count)
+{
+    for (size_t i = 2; i < count; i++) {
+        struct submission *local = list[i];
+        if (local->origin == 0 && is_forwarded_rival(list[i - 1], local) && list[i - 2]->actor == local->actor &&
+            command_op(list[i - 2]->payload)->brings != NULL && command_op(local->payload)->brings == NULL) {
+            list[i] = list[i - 1];
+            list[i - 1] = local;
+        }
+    }
+}
+
 /* The value never falls. After LIMIT_STAMPED commands it moves on, so the numbers within one value stay small. */
 static int64_t next_order(struct partition *partition, int64_t now_ms)
 {
@@ -174,6 +194,7 @@ static void propose(struct partition *partition)
     if (count == 0 || refuses) {
         return;
     }
+    prefer_local_consumers(list, count);
     struct stamp stamp = stamp_now(node);
     stamp.now_ms = next_now(partition, stamp.now_ms);
     for (size_t i = 0; i < count; i++) {

@@ -218,7 +218,7 @@ const struct step tube_put_steps[] = {
 
 /* ---- reserve ---- */
 
-enum { RESERVE_BEGIN, RESERVE_CHECK, RESERVE_DELIVER, RESERVE_WAIT, RESERVE_WAITED };
+enum { RESERVE_BEGIN, RESERVE_CHECK, RESERVE_DELIVER, RESERVE_WAIT, RESERVE_WAITED, RESERVE_FORETOLD };
 
 static size_t tried_bit(const struct procedure *p, size_t tube, unsigned shard)
 {
@@ -248,6 +248,7 @@ static enum err reserve_begin(struct procedure *p)
     }
     st->until_ms = timed ? p->now_ms + (int64_t)in->command.timeout_s * 1000 : INT64_MAX;
     st->tried = arena_zalloc(p->arena, tried_bytes(p));
+    st->widths = arena_zalloc(p->arena, in->session->watched_len * sizeof *st->widths);
     bool waits = !timed || in->command.timeout_s > 0;
     for (size_t i = 0; i < in->session->watched_len && waits; i++) {
         procedure_watch(p, topic_watch_id(tube_text(&in->session->watched[i])));
@@ -316,13 +317,14 @@ static enum err look_at_tube(struct procedure *p, size_t at, struct best *best)
     const struct tube_state *st = p->state;
     unsigned shards = 1;
     uint64_t ready = 0;
+    st->widths[at] = 0;
     for (unsigned i = 0; i < shards; i++) {
         enum err err = open_watched(p, at, i, &shard);
         if (err == ERR_NOT_FOUND) {
             continue;
         }
         TRY(err);
-        shards = (unsigned)shard.topic.partitions;
+        shards = st->widths[at] = (unsigned)shard.topic.partitions;
         if (!was_tried(p, at, i) && has_ready(p, &shard)) {
             ready += queue_group_deliverable(&shard.state, &shard.group.state);
             TRY(compare(p, at, i, &shard, best));
@@ -356,6 +358,24 @@ static enum err look_fresh(struct procedure *p)
     return OK;
 }
 
+static enum err reserve_from(struct procedure *p, const struct best *best)
+{
+    const struct tube_session *session = tube_input(p)->session;
+    struct tube_state *st = p->state;
+    procedure_goto(p, RESERVE_DELIVER);
+    st->best = tried_bit(p, best->at, best->shard);
+    TRY(topic_locate(p, &st->handle, tube_text(&session->watched[best->at])));
+    st->handle.shards = best->shards;
+    const struct receive_request request = {.handle = &st->handle,
+                                            .group = bytes_str(tube_group),
+                                            .max = 1,
+                                            .visibility_ms = VISIBILITY_OF_TOPIC,
+                                            .search = SEARCH_SHARD,
+                                            .shard = best->shard,
+                                            .was_woken = st->woken};
+    return queue_receive(p, &st->receive, &request);
+}
+
 static enum err reserve_check(struct procedure *p)
 {
     const struct tube_session *session = tube_input(p)->session;
@@ -374,17 +394,7 @@ static enum err reserve_check(struct procedure *p)
         procedure_goto(p, RESERVE_WAIT);
         return OK;
     }
-    st->best = tried_bit(p, best.at, best.shard);
-    TRY(topic_locate(p, &st->handle, tube_text(&session->watched[best.at])));
-    st->handle.shards = best.shards;
-    const struct receive_request request = {.handle = &st->handle,
-                                            .group = bytes_str(tube_group),
-                                            .max = 1,
-                                            .visibility_ms = VISIBILITY_OF_TOPIC,
-                                            .search = SEARCH_SHARD,
-                                            .shard = best.shard,
-                                            .was_woken = st->woken};
-    return queue_receive(p, &st->receive, &request);
+    return reserve_from(p, &best);
 }
 
 static enum err reserve_deliver(struct procedure *p)
@@ -470,7 +480,7 @@ static enum err reserve_wait(struct procedure *p)
     until = soon < until ? soon : until;
     until = p->now_ms + CHECK_MS < until ? p->now_ms + CHECK_MS : until;
     in->host->waits(in->host, in->session, true);
-    line_report_empty(p, (struct line_report){.unchecked = st->skipped});
+    line_report_empty(p, (struct line_report){.unchecked = st->skipped, .accepts_foretelling = true});
     procedure_wait(p, until - p->now_ms);
     return OK;
 }
@@ -482,13 +492,34 @@ static enum err reserve_waited(struct procedure *p)
     in->host->waits(in->host, in->session, false);
     memset(st->tried, 0, tried_bytes(p));
     st->skipped = 0;
-    st->fresh = st->woken = p->woken; /* what rang is here already */
+    const bool is_foretold = p->foretold != 0 && !p->woken; /* after a touch, another job may be more urgent */
+    st->fresh = st->woken = p->woken || is_foretold;        /* what rang is here already */
     st->reads = 0;
-    procedure_goto(p, p->draining ? RESERVE_WAIT : RESERVE_CHECK);
+    procedure_goto(p, p->draining ? RESERVE_WAIT : is_foretold ? RESERVE_FORETOLD : RESERVE_CHECK);
     return OK;
 }
 
-const struct step tube_reserve_steps[] = {
-    [RESERVE_BEGIN] = {"begin", reserve_begin, false},      [RESERVE_CHECK] = {"check", reserve_check, false},
-    [RESERVE_DELIVER] = {"deliver", reserve_deliver, true}, [RESERVE_WAIT] = {"wait", reserve_wait, false},
-    [RESERVE_WAITED] = {"waited", reserve_waited, false},   {0}};
+/* A job is on its way into the log. No replica shows it yet, so its shard is asked although it looks empty. */
+static enum err reserve_foretold(struct procedure *p)
+{
+    const struct tube_session *session = tube_input(p)->session;
+    const struct tube_state *st = p->state;
+    const struct id id = line_foretold_id(p);
+    for (size_t at = 0; at < session->watched_len; at++) {
+        const struct bytes name = tube_text(&session->watched[at]);
+        const unsigned which = (p->foretold + p->partitions - partition_of_name(name, p->partitions)) % p->partitions;
+        if (which < st->widths[at] && id_eq(topic_watch_id(name), id)) {
+            return reserve_from(p, &(struct best){.at = at, .shard = which, .shards = st->widths[at]});
+        }
+    }
+    procedure_goto(p, RESERVE_CHECK);
+    return OK;
+}
+
+const struct step tube_reserve_steps[] = {[RESERVE_BEGIN] = {"begin", reserve_begin, false},
+                                          [RESERVE_CHECK] = {"check", reserve_check, false},
+                                          [RESERVE_DELIVER] = {"deliver", reserve_deliver, true},
+                                          [RESERVE_WAIT] = {"wait", reserve_wait, false},
+                                          [RESERVE_WAITED] = {"waited", reserve_waited, false},
+                                          [RESERVE_FORETOLD] = {"foretold", reserve_foretold, false},
+                                          {0}};

@@ -41,6 +41,7 @@ struct tube_state {
     struct held_job *job;
     struct receipt *receipts; /* of the jobs that are given back in one command */
     uint8_t *tried;           /* reserve: a bit for each shard of each tube that had nothing in this round */
+    unsigned *widths;         /* reserve: the shards of each tube, when it was last read; 0: it did not exist */
     uint64_t skipped;         /* reserve: partitions that were down in this round */
     size_t best;              /* the bit in `tried` of the shard that is asked */
     size_t reads;             /* of them, whose partitions were read anew */

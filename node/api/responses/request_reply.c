@@ -47,6 +47,18 @@ static uint64_t leader_of_remote_read(const struct request *request)
     return atomic_load(&node->partitions[number].leader_replica);
 }
 
+/* An empty receive has sent no command. Its client should still wait at the leader, which learns first of a message. */
+static uint64_t leader_of_write(const struct request *request)
+{
+    const struct call *call = &request->call;
+    const unsigned number = call->read.first;
+    if (call->by != 0 || (call->op->flags & OP_DELIVERS) == 0 || call->err != OK || number == 0 ||
+        number != call->read.last) {
+        return call->by;
+    }
+    return atomic_load(&node_of(request)->partitions[number].leader_replica);
+}
+
 /* Names the leader that a write or a read was forwarded to. Only listeners that serve /v1/nodes do. */
 static void add_leader_hint(struct request *request)
 {
@@ -54,7 +66,7 @@ static void add_leader_hint(struct request *request)
     if (!request->api->hints_leaders || call->op == NULL || call->hashed) {
         return;
     }
-    uint64_t leader = call->op->method == METHOD_GET ? leader_of_remote_read(request) : call->by;
+    uint64_t leader = call->op->method == METHOD_GET ? leader_of_remote_read(request) : leader_of_write(request);
     if (leader != 0 && leader != node_of(request)->replica) {
         node_urls_add_hint(request->worker, leader, &request->headers);
     }

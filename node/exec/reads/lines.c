@@ -17,6 +17,7 @@ struct consumer_line {
     uint64_t unchecked;    /* partitions that the timer offers again */
     bool needs_recheck;    /* the timer wakes a blocked member, if anything is still pending */
     bool may_be_unblocked; /* the last recheck found its member no longer blocked, so the next need not wait */
+    bool is_foretold;      /* a member has already asked for what the next touch brings */
     uint64_t tickets, touches;
     struct timer timer;
     size_t name_len;
@@ -102,8 +103,10 @@ static void pass_turn(struct line_member *member, int64_t turn_ms)
 static void on_touched(struct watch *watch)
 {
     struct consumer_line *line = container_of(watch, struct consumer_line, watch);
+    const enum line_cause cause = line->is_foretold ? LINE_PASSED : LINE_TOUCHED;
+    line->is_foretold = false;
     line->touches++;
-    if (!offer_turn(line, (struct line_turn){LINE_TOUCHED, watch_touched_partitions(line->worker)}, LINE_TURN_MS)) {
+    if (!offer_turn(line, (struct line_turn){cause, watch_touched_partitions(line->worker)}, LINE_TURN_MS)) {
         recheck_blocked(line);
     }
 }
@@ -149,6 +152,11 @@ void line_share_turn(struct line_member *member, uint64_t count)
         (void)offer_turn(line, (struct line_turn){LINE_DEMANDED, member->turn.partitions}, LINE_TURN_MS);
         worker_wake(&line->worker->worker);
     }
+}
+
+void line_foretell(struct line_member *member)
+{
+    member->is_foretold = member->line->is_foretold = true;
 }
 
 /* ---- a member's check ---- */
@@ -203,6 +211,7 @@ static void rest_empty(struct line_member *member)
 void line_rest(struct line_member *member)
 {
     struct consumer_line *line = member->line;
+    member->is_foretold = false;
     line->may_be_unblocked |= member->turn.cause == LINE_RECHECK;
     if (member->report.outcome == LINE_EMPTY) {
         rest_empty(member);
@@ -228,9 +237,9 @@ void line_rest(struct line_member *member)
 
 /* ---- membership ---- */
 
-bool line_is_for(const struct consumer_line *line, struct id id)
+struct id line_id(const struct consumer_line *line)
 {
-    return id_eq(line->id, id);
+    return line->id;
 }
 
 const struct watch *line_watch(const struct consumer_line *line)
@@ -241,7 +250,7 @@ const struct watch *line_watch(const struct consumer_line *line)
 struct consumer_line *line_of_watch(struct watch *watch, struct id id)
 {
     struct consumer_line *line = watch->woken == on_touched ? container_of(watch, struct consumer_line, watch) : NULL;
-    return line != NULL && line_is_for(line, id) ? line : NULL;
+    return line != NULL && id_eq(line->id, id) ? line : NULL;
 }
 
 static struct consumer_line *open_line(struct node_worker *worker, const struct line_member *member, struct id id,

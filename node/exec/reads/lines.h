@@ -33,6 +33,7 @@ struct line_member {
     struct consumer_line *line; /* NULL: it is in none */
     enum member_state state;
     struct line_turn turn;
+    bool is_foretold; /* from line_foretell until line_rest */
     /* Private. */
     struct list link;
     uint64_t ticket;  /* its place among the sleeping members; 0: the last */
@@ -49,8 +50,10 @@ void line_resume(struct line_member *member);
 void line_rest(struct line_member *member);
 /* Gives the member's turn to further ones, until `count` have a turn. */
 void line_share_turn(struct line_member *member, uint64_t count);
+/* The member asks ahead of the next touch, so the turn for that touch is LINE_PASSED. */
+void line_foretell(struct line_member *member);
 
-bool line_is_for(const struct consumer_line *line, struct id id);
+struct id line_id(const struct consumer_line *line);
 const struct watch *line_watch(const struct consumer_line *line);
 /* NULL: the watch is not that of a line for this id. */
 struct consumer_line *line_of_watch(struct watch *watch, struct id id);

@@ -4,6 +4,7 @@
 
 #include "node/core/snapshot.h"
 #include "node/exec/reads/lines.h"
+#include "node/partition/partition.h"
 
 struct watched {
     struct watch watch; /* until it joins its line, which it does when it first sleeps */
@@ -173,6 +174,13 @@ static bool can_be_foretold(struct line_member *member)
 
 enum called { CALLED_NOBODY, CALLED_A_LAST_ONE, CALLED_AND_MORE_WAIT /* in each line */ };
 
+/* Consumers at the leader come first in the log. So a worker at another node stops foretelling when a receive was in
+ * vain, and starts again when a consumer that was woken by a touch gets a message. */
+static bool is_worth_foretelling(const struct node_worker *worker, struct id id, unsigned partition)
+{
+    return atomic_load(&worker->node->partitions[partition].leader) || !watch_asked_in_vain(worker, id);
+}
+
 static enum called call_first(struct node_worker *worker, struct id id, unsigned partition)
 {
     size_t len = 0, spares = 0;
@@ -181,9 +189,10 @@ static enum called call_first(struct node_worker *worker, struct id id, unsigned
     {
         struct consumer_line *line = line_of_watch(container_of(link, struct watch, link), id);
         struct line_member *first = line != NULL && len < LIMIT_LINES ? line_find_member(line, can_be_foretold) : NULL;
-        if (first != NULL) {
+        if (first != NULL && is_worth_foretelling(worker, id, partition)) {
             struct wait *wait = container_of(first, struct watched, member)->wait;
             wait->foretold = partition;
+            line_foretell(first);
             wait_cut_short(wait);
             len++;
             spares += line_find_member(line, can_be_foretold) != NULL;

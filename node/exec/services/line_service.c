@@ -15,8 +15,18 @@ static void serve_demand(struct call *call, void *request)
     const struct line_demand *demand = request;
     struct line_member *member = NULL;
     while (!call_has_missed(call) && (member = wait_next_member(&call->wait, member)) != NULL) {
-        if (member->line != NULL && line_is_for(member->line, demand->id)) {
+        if (member->line != NULL && id_eq(line_id(member->line), demand->id)) {
             line_share_turn(member, demand->consumers);
+        }
+    }
+}
+
+static void serve_foretold(struct call *call, void *request)
+{
+    struct line_member *member = NULL;
+    while ((member = wait_next_member(&call->wait, member)) != NULL) {
+        if (member->line != NULL && member->is_foretold) {
+            *(struct id *)request = line_id(member->line);
         }
     }
 }
@@ -31,6 +41,7 @@ static void serve_report(struct call *call, void *request)
 
 static const struct module_service services[] = {{SERVICE_LINE_TURN, serve_turn, true},
                                                  {SERVICE_LINE_DEMAND, serve_demand, true},
+                                                 {SERVICE_LINE_FORETOLD, serve_foretold, true},
                                                  {SERVICE_LINE_REPORT, serve_report, true},
                                                  {0}};
 
