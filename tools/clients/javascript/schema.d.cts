@@ -1213,6 +1213,7 @@ export interface components {
       /** Format: int64 */
       result_retention_ms?: number;
       retry_last_after?: number;
+      tolerate_hanging_jobs?: boolean;
       /** Format: int64 */
       dedup_bytes?: number;
       /** Format: int64 */
@@ -2611,6 +2612,7 @@ export interface components {
       /** Format: int64 */
       result_retention_ms?: number;
       retry_last_after?: number;
+      tolerate_hanging_jobs?: boolean;
       readonly name?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
@@ -2663,6 +2665,7 @@ export interface components {
       /** Format: int64 */
       result_retention_ms?: number;
       retry_last_after?: number;
+      tolerate_hanging_jobs?: boolean;
     };
     DelayedMessage: {
       id: string;

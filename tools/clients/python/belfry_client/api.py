@@ -841,6 +841,7 @@ Topic = TypedDict('Topic', {
     'max_schedules': NotRequired['int'],
     'result_retention_ms': NotRequired['int'],
     'retry_last_after': NotRequired['int'],
+    'tolerate_hanging_jobs': NotRequired['bool'],
     'dedup_bytes': NotRequired['int'],
     'result_bytes': NotRequired['int'],
 })
@@ -1521,6 +1522,7 @@ TopicSettings = TypedDict('TopicSettings', {
     'max_schedules': NotRequired['int'],
     'result_retention_ms': NotRequired['int'],
     'retry_last_after': NotRequired['int'],
+    'tolerate_hanging_jobs': NotRequired['bool'],
     'name': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
@@ -1565,6 +1567,7 @@ TopicPatch = TypedDict('TopicPatch', {
     'max_schedules': NotRequired['int'],
     'result_retention_ms': NotRequired['int'],
     'retry_last_after': NotRequired['int'],
+    'tolerate_hanging_jobs': NotRequired['bool'],
 })
 DelayedMessage = TypedDict('DelayedMessage', {
     'id': 'str',
