@@ -142,8 +142,8 @@ static struct reminder_body random_body(struct random *random)
 {
     struct reminder_body body = {0};
     BODY_SET(&body, title, bytes_str(below(random, 2) == 0 ? "zebra" : "horse"));
-    if (below(random, 2) == 0) {
-        set_times(&body, TODO, 0);
+    if (below(random, 3) != 0) { /* runs of plain and of dated reminders */
+        set_times(&body, TODO, below(random, 2) == 0 ? 0 : 1000 * (1 + (int64_t)below(random, 5)));
         return body;
     }
     set_times(&body, (int)below(random, 3), below(random, 2) == 0 ? 0 : 1000 * (int64_t)below(random, 6));
@@ -212,7 +212,7 @@ static void run_random_writes(struct world *world)
             struct reminder_id in = {.set.has = 1, .id = made[below(&world->random, len)]};
             run(world, &reminders_kind, action == 9 ? REMINDER_DO_DECLINE : REMINDER_DO_DELETE, caller, &in);
         }
-        if (step > 40 && step % 3 == 0) {
+        if (step > 40 && step % 2 == 0) {
             backfill(world, &reminder_order, 1);
         }
         compare_random_list(world);
@@ -303,9 +303,31 @@ static void test_history_costs_a_view_nothing(void **unused)
     world_close(&world);
 }
 
+static void test_a_dated_run_is_not_read_beyond_the_page(void **unused)
+{
+    static const struct list_request views[] = {
+        {&reminders_kind, REMINDER_LIST, {"status=todo", "limit=5"}},
+        {&reminders_kind, REMINDER_LIST, {"status=todo", "sort=due", "limit=5"}},
+        {&reminders_kind, REMINDER_LIST, {"due_before=1970-01-01T00:00:04Z", "limit=5"}}};
+    struct world world;
+    (void)unused;
+    open_world(&world, 1);
+    create(&world, TODO, 0);
+    backfill(&world, &reminder_order, 1);
+    for (int i = 0; i < 100; i++) {
+        create(&world, TODO, i < 50 ? 1 + i : 0);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(views); i++) {
+        assert_in_range(reads_of(&world, &views[i]), 10, 25);
+        compare_pages(&world, &views[i]);
+    }
+    world_close(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_lists_are_those_of_a_scan),
-                                       cmocka_unit_test(test_history_costs_a_view_nothing)};
+                                       cmocka_unit_test(test_history_costs_a_view_nothing),
+                                       cmocka_unit_test(test_a_dated_run_is_not_read_beyond_the_page)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@
 
 /* Takes alert_before_ms from a request. A PUT without it keeps it, because older clients do not know it. */
 void alert_set(struct reminder *r, const struct reminder_body *in);
-/* Call it for each change, after reminder_unindex. `before` is NULL for a creation, and `after` for a deletion. */
+/* Call it after the firing's own row is updated. `before` is NULL for a creation, and `after` for a deletion. */
 enum err alert_update(struct rows *rows, const struct reminder *before, const struct reminder *after,
                       int64_t wall_ms) MUST_USE;
 bool alert_is_at(const struct reminder *r, int64_t at) MUST_USE;

@@ -9,12 +9,12 @@
 #include "actors/reminders/body.h"
 #include "actors/reminders/checklist.h"
 #include "actors/reminders/completion.h"
+#include "actors/reminders/due.h"
 #include "actors/reminders/feed.h"
 #include "actors/reminders/list_ops.h"
 #include "actors/reminders/listed.h"
 #include "actors/reminders/notice_settings.h"
 #include "actors/reminders/notices.h"
-#include "actors/reminders/order.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/role.h"
 #include "actors/reminders/schedule.h"
@@ -198,9 +198,8 @@ enum err reminder_create_as(struct command_context *ctx, const struct reminder_b
     if (r.completed && id_is_none(id)) { /* an import does not say when it was done */
         TRY(completion_set(ctx, in, &r));
     }
-    TRY(order_add(ctx->rows, &r, id_is_none(id)));
+    TRY(due_add(ctx, &r, id_is_none(id)));
     TRY(reminder_index(ctx->rows, &r));
-    TRY(alert_update(ctx->rows, NULL, &r, ctx->wall_ms));
     TRY(listed_update(ctx, NULL, &r));
     reply->location = r.id;
     TRY(reminder_store(ctx, &r, reply));
@@ -218,9 +217,7 @@ enum err reminder_load_visible(struct command_context *ctx, struct id id, struct
 
 static bool same_indexes(const struct reminder *a, const struct reminder *b)
 {
-    bool armed = REMINDER_HAS(a, armed_at);
-    return a->public == b->public && id_eq(a->assignee_id, b->assignee_id) && armed == REMINDER_HAS(b, armed_at) &&
-           (!armed || a->armed_at == b->armed_at);
+    return a->public == b->public && id_eq(a->assignee_id, b->assignee_id);
 }
 
 enum err reminder_update(struct command_context *ctx, const struct reminder *before, struct reminder *after,
@@ -232,8 +229,7 @@ enum err reminder_update(struct command_context *ctx, const struct reminder *bef
         TRY(reminder_unindex(ctx->rows, before));
         TRY(reminder_index(ctx->rows, after));
     }
-    TRY(alert_update(ctx->rows, before, after, ctx->wall_ms));
-    TRY(order_update(ctx->rows, before, after));
+    TRY(due_update(ctx, before, after));
     TRY(ringing_update(ctx->rows, before, after));
     TRY(listed_update(ctx, before, after));
     TRY(reminder_store(ctx, after, reply));
@@ -277,8 +273,7 @@ enum err reminder_patch(struct command_context *ctx, const void *in, struct repl
 static enum err erase(struct command_context *ctx, const struct reminder *r)
 {
     TRY(reminder_unindex(ctx->rows, r));
-    TRY(alert_update(ctx->rows, r, NULL, ctx->wall_ms));
-    TRY(order_update(ctx->rows, r, NULL));
+    TRY(due_update(ctx, r, NULL));
     TRY(ringing_update(ctx->rows, r, NULL));
     TRY(listed_update(ctx, r, NULL));
     return rows_del(ctx->rows, TABLE_REMINDER, id_bytes(&r->id));
@@ -332,8 +327,7 @@ static enum err unassign(struct command_context *ctx, struct reminder *r)
     }
     TRY(reminder_unindex(ctx->rows, &before));
     snooze_update(ctx, &before, r);
-    TRY(alert_update(ctx->rows, &before, r, ctx->wall_ms));
-    TRY(order_update(ctx->rows, &before, r));
+    TRY(due_update(ctx, &before, r));
     TRY(ringing_update(ctx->rows, &before, r));
     TRY(attribution_update(ctx->rows, &before, r));
     TRY(reminder_index(ctx->rows, r));

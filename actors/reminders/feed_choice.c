@@ -6,7 +6,6 @@
 #include "actors/reminders/ics.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/order.h"
-#include "node/base/walk.h"
 
 enum rank { RANK_SERIES, RANK_UPCOMING, RANK_OVERDUE, RANK_DONE };
 
@@ -59,14 +58,19 @@ static void sort(struct candidates *list, int (*order)(const void *, const void 
     }
 }
 
+static void add_record(const struct reminder *r, struct candidates *out)
+{
+    struct candidate candidate = candidate_of(r);
+    buf_add(&out->items, &candidate, sizeof candidate);
+}
+
 static enum err add(struct rows *rows, struct id id, struct candidates *out)
 {
     struct reminder r = {0};
     struct bytes packed;
     enum err err = reminder_load(rows, id, &r, &packed);
     if (err == OK && REMINDER_HAS(&r, due_at)) {
-        struct candidate candidate = candidate_of(&r);
-        buf_add(&out->items, &candidate, sizeof candidate);
+        add_record(&r, out);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -74,17 +78,26 @@ static enum err add(struct rows *rows, struct id id, struct candidates *out)
 /* Adds the dated reminders of an open status, newest first. */
 static enum err collect_open(struct rows *rows, struct id account, uint8_t status, struct candidates *out)
 {
-    struct order_key at = {account, ORDER_OWN, status, reminder_rank(RANK_DATED, (struct id){{0}})};
-    struct walk walk = walk_of(rows, TABLE_REMINDER_ORDER, bytes_of(&at, sizeof at - sizeof at.rank.id));
-    struct bytes rest, value;
-    enum err err;
-    while ((err = walk_next(&walk, &rest, &value)) == OK && count_of(out) < LIMIT_FEED_ROWS) {
-        TRY(rest.len == sizeof at.rank.id ? OK : ERR_CORRUPT);
-        memcpy(at.rank.id, rest.ptr, rest.len);
-        TRY(add(rows, reminder_rank_id(&at.rank), out));
+    struct order_key at = {account, ORDER_OWN, status, {{0}, {0}}}; /* the start of RANK_DATED */
+    /* A record that is not in memory or is remote seems to continue a run, so misses must not lead far ahead. */
+    for (size_t seen = 0; seen <= 2 * count_of(out) + LIMIT_FEED_EVENTS; seen++) {
+        struct reminder r;
+        struct bytes packed = BYTES_NONE;
+        enum err err = status == TODO ? order_next_sparse(rows, &at, &r, &packed) : order_next_row(rows, &at);
+        if (err != OK || reminder_rank_due(&at.rank) != RANK_DATED) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        if (count_of(out) == LIMIT_FEED_ROWS) {
+            break;
+        }
+        if (packed.len > 0) {
+            add_record(&r, out);
+        } else {
+            TRY(add(rows, reminder_rank_id(&at.rank), out));
+        }
     }
-    out->incomplete |= err == OK;
-    return err == ERR_NOT_FOUND ? OK : err;
+    out->incomplete = true;
+    return OK;
 }
 
 /* Adds done reminders, latest first, until there is one more than the feed holds. */

@@ -4,10 +4,10 @@
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/checklist.h"
+#include "actors/reminders/due.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/listed.h"
 #include "actors/reminders/notices.h"
-#include "actors/reminders/order.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
 #include "actors/shared/steps.h"
@@ -21,60 +21,32 @@ int64_t reminders_due(struct rows *rows)
     return rows_seek_ge(rows, TABLE_REMINDER_DUE, BYTES_NONE, &key, &value) == OK ? due_key_time(key) : INT64_MAX;
 }
 
-/* What comes after a row of the index. */
-static struct bytes behind(struct bytes key, struct due_key *out)
-{
-    *out = due_key(due_key_time(key), due_key_id(key));
-    out->b[sizeof out->b - 1] = 1;
-    return bytes_of(out->b, sizeof out->b);
-}
-
-unsigned reminders_count_due(struct rows *rows, int64_t after_ms, int64_t until_ms, unsigned most)
-{
-    unsigned count = 0;
-    struct due_key at = due_key(after_ms + 1, (struct id){0});
-    struct bytes from = due_key_bytes(&at), key, value;
-    while (count < most && rows_seek_ge(rows, TABLE_REMINDER_DUE, from, &key, &value) == OK &&
-           due_key_time(key) <= until_ms) {
-        from = behind(key, &at);
-        count++;
-    }
-    return count;
-}
-
 /* ---- the alarm's procedure, on the partition's leader ---- */
 
 /* What is due and where it goes on; *days counts the work of the rules. */
-static enum err add_item(struct rows *rows, struct bytes key, int64_t wall_ms, unsigned *days, struct buf *out)
+static void add_item(struct bytes key, const struct reminder *r, int64_t wall_ms, unsigned *days, struct buf *out)
 {
-    struct due_item item = {.at = due_key_time(key), .id = due_key_id(key)};
-    struct reminder r = {0};
-    struct bytes packed;
-    enum err err = reminder_load(rows, item.id, &r, &packed);
-    if (err == OK && !alert_is_at(&r, item.at) && !schedule_ring(&r, wall_ms, days, &item)) {
-        return OK; /* another leader may know */
+    struct due_item item = {.at = due_key_time(key), .id = due_key_id(key), .version = r->version};
+    bool has_record = REMINDER_HAS(r, id); /* an index row without a record: damage, which the reducer clears away */
+    if (has_record && !alert_is_at(r, item.at) && !schedule_ring(r, wall_ms, days, &item)) {
+        return; /* another leader may know */
     }
-    item.version = r.version;
     buf_add(out, &item, sizeof item);
-    return err == ERR_NOT_FOUND ? OK : err; /* an index row without a record: damage, which the reducer clears away */
 }
 
 static enum err gather(struct rows *rows, int64_t wall_ms, struct buf *out, bool *out_is_full)
 {
-    struct bytes key, value, from = BYTES_NONE;
-    struct due_key next;
+    struct due_walk walk = {.rows = rows, .until_ms = wall_ms};
     unsigned days = 0;
     *out_is_full = false;
     for (unsigned n = 0; n < LIMIT_FIRE_BATCH && days < LIMIT_FIRE_DAYS; n++) {
-        enum err err = rows_seek_ge(rows, TABLE_REMINDER_DUE, from, &key, &value);
+        struct due_key key;
+        struct reminder r;
+        enum err err = due_walk_next(&walk, &key, &r);
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
-        if (due_key_time(key) > wall_ms) {
-            return OK;
-        }
-        from = behind(key, &next);
-        TRY(add_item(rows, key, wall_ms, &days, out));
+        add_item(due_key_bytes(&key), &r, wall_ms, &days, out);
     }
     *out_is_full = true;
     return OK;
@@ -160,24 +132,17 @@ static enum err ring(struct command_context *ctx, const struct due_item *item)
     if (r.version != item->version || item->at > ctx->wall_ms) {
         return OK; /* it was changed since the leader looked: it looks again */
     }
-    struct due_key old = due_key(r.armed_at, r.id);
-    TRY(rows_del(ctx->rows, TABLE_REMINDER_DUE, due_key_bytes(&old)));
     SET(&r, fired_at, ctx->wall_ms);
     SET(&r, version, (int64_t)ctx->version);
     struct reminder before = r;
     schedule_rang(&r, item);
     checklist_reopen(ctx->arena, &before, &r);
     TRY(listed_update(ctx, &before, &r));
-    TRY(order_update(ctx->rows, &before, &r));
+    TRY(due_update(ctx, &before, &r));
     bool with_assignee;
     TRY(assignment_is_active(ctx, &r, &with_assignee));
     TRY(notice_send(ctx, &r, EVENT_REMINDER_FIRED, with_assignee));
     TRY(ringing_start(ctx, &r, with_assignee));
-    if (REMINDER_HAS(&r, armed_at)) {
-        struct due_key key = due_key(r.armed_at, r.id);
-        TRY(rows_put(ctx->rows, TABLE_REMINDER_DUE, due_key_bytes(&key), BYTES_NONE));
-    }
-    TRY(alert_update(ctx->rows, &before, &r, ctx->wall_ms));
     return put(ctx, &r);
 }
 

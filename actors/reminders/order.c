@@ -1,6 +1,7 @@
-/* Writes and checks the rows of TABLE_REMINDER_ORDER. */
+/* Writes, reads and checks the rows of TABLE_REMINDER_ORDER. */
 #include "actors/reminders/order.h"
 
+#include "actors/features.h"
 #include "actors/reminders/schedule.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
@@ -25,6 +26,11 @@ struct reminder_rank reminder_rank_of(const struct reminder *r, enum reminder_so
         return reminder_rank(REMINDER_HAS(r, completed_at) ? -r->completed_at : RANK_UNDATED, r->id);
     }
     return reminder_rank(REMINDER_HAS(r, due_at) ? schedule_due(r) : RANK_UNDATED, r->id);
+}
+
+int64_t reminder_rank_due(const struct reminder_rank *rank)
+{
+    return (int64_t)(get_be(rank->due, sizeof rank->due) ^ 1ULL << 63);
 }
 
 struct id reminder_rank_id(const struct reminder_rank *rank)
@@ -90,15 +96,26 @@ static bool contains(const struct order_keys *keys, struct bytes key)
     return false;
 }
 
-/* ---- plain reminders ---- */
+/* ---- runs ---- */
 
-bool reminder_is_plain(const struct reminder *r)
+static bool is_plain(const struct reminder *r)
 {
-    return r->status == TODO && !r->public && id_is_none(r->assignee_id) && !REMINDER_HAS(r, due_at) &&
+    return r != NULL && r->status == TODO && !r->public && id_is_none(r->assignee_id) && !REMINDER_HAS(r, due_at) &&
            !reminder_is_listed(r);
 }
 
-enum err reminder_find_older(struct rows *rows, struct id owner, struct id id, struct id *out)
+static bool is_dated_todo(const struct reminder *r)
+{
+    return r != NULL && r->status == TODO && REMINDER_HAS(r, due_at);
+}
+
+/* The key that a dated reminder to do needs only as the newest of its run. */
+static struct order_key dated_key(const struct reminder *r)
+{
+    return (struct order_key){r->owner, ORDER_OWN, TODO, reminder_rank(RANK_DATED, r->id)};
+}
+
+static enum err find_older(struct rows *rows, struct id owner, struct id id, struct id *out)
 {
     struct id_pair from = id_pair(owner, id);
     struct bytes key, value;
@@ -108,18 +125,64 @@ enum err reminder_find_older(struct rows *rows, struct id owner, struct id id, s
     return OK;
 }
 
-/* The key of the next older reminder if that is plain, else none. */
-static enum err older_plain_keys(struct rows *rows, const struct reminder *r, struct order_keys *out)
+/* Loads the owner's next older reminder into `record`. `*out` is that, or NULL if there is none. */
+static enum err load_older(struct rows *rows, const struct reminder *r, struct reminder *record,
+                           const struct reminder **out)
 {
-    struct reminder older = {0};
     struct bytes packed;
     struct id id;
-    enum err err = reminder_find_older(rows, r->owner, r->id, &id);
+    *record = (struct reminder){0};
+    enum err err = find_older(rows, r->owner, r->id, &id);
     if (err == OK) {
-        err = reminder_load(rows, id, &older, &packed);
+        err = reminder_load(rows, id, record, &packed);
     }
-    *out = keys_of(err == OK && reminder_is_plain(&older) ? &older : NULL);
+    *out = err == OK ? record : NULL;
     return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* ---- reading ---- */
+
+static enum err move_to(struct order_key *at, struct bytes key)
+{
+    TRY(bytes_start_with(key, bytes_of(at, offsetof(struct order_key, rank))) ? OK : ERR_NOT_FOUND);
+    TRY(key.len == sizeof *at ? OK : ERR_CORRUPT);
+    memcpy(at, key.ptr, key.len);
+    return OK;
+}
+
+enum err order_next_row(struct rows *rows, struct order_key *at)
+{
+    uint8_t from[sizeof *at + 1] = {0};
+    struct bytes key, value;
+    memcpy(from, at, sizeof *at);
+    TRY(rows_seek_ge(rows, TABLE_REMINDER_ORDER, bytes_of(from, sizeof from), &key, &value));
+    return move_to(at, key);
+}
+
+enum err order_previous_row(struct rows *rows, struct order_key *at)
+{
+    struct bytes key, value;
+    TRY(rows_seek_lt(rows, TABLE_REMINDER_ORDER, bytes_of(at, sizeof *at), &key, &value));
+    return move_to(at, key);
+}
+
+enum err order_next_sparse(struct rows *rows, struct order_key *at, struct reminder *out, struct bytes *out_packed)
+{
+    int64_t due = reminder_rank_due(&at->rank);
+    struct bytes packed;
+    struct id id;
+    *out = (struct reminder){0};
+    *out_packed = BYTES_NONE;
+    TRY(find_older(rows, at->account, reminder_rank_id(&at->rank), &id));
+    enum err err = reminder_load(rows, id, out, &packed);
+    if (err == OK && !(due == RANK_DATED ? is_dated_todo(out) : is_plain(out))) {
+        return order_next_row(rows, at);
+    }
+    at->rank = reminder_rank(due, id);
+    if (err == OK) {
+        *out_packed = packed;
+    }
+    return err == ERR_NOT_FOUND ? OK : err; /* the caller meets the miss again */
 }
 
 /* ---- writing ---- */
@@ -135,36 +198,72 @@ static enum err put_keys(struct rows *rows, const struct order_keys *keys, const
     return OK;
 }
 
-static enum err update(struct rows *rows, const struct reminder *before, const struct reminder *after)
+static enum err delete_row(struct rows *rows, struct bytes key)
 {
-    bool had_rows = before != NULL && !reminder_is_plain(before), is_begun = false;
+    enum err err = rows_del(rows, TABLE_REMINDER_ORDER, key);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* Makes `r` the newest of its run. Old log entries write nothing here, because their complete index has all rows. */
+static enum err end_dated_run(struct rows *rows, const struct reminder *r)
+{
+    struct order_key key = dated_key(r);
+    bool is_complete = false;
+    TRY(index_is_complete(rows, &reminder_order, &is_complete));
+    return is_complete ? rows_put(rows, TABLE_REMINDER_ORDER, bytes_of(&key, sizeof key), BYTES_NONE) : OK;
+}
+
+/* `extends_run`: it is a new dated reminder to do, and its row may replace that of the next older one. */
+static enum err update(struct rows *rows, const struct reminder *before, const struct reminder *after, bool extends_run)
+{
+    bool had_rows = before != NULL && !is_plain(before), is_begun = false;
     TRY(index_is_begun(rows, &reminder_order, &is_begun));
     if (!is_begun) {
         return OK;
     }
     struct order_keys old = keys_of(before), new = keys_of(after);
     for (size_t i = 0; i < old.len; i++) {
-        enum err err = contains(&new, key_at(&old, i)) ? OK : rows_del(rows, TABLE_REMINDER_ORDER, key_at(&old, i));
-        TRY(err == ERR_NOT_FOUND ? OK : err);
+        TRY(contains(&new, key_at(&old, i)) ? OK : delete_row(rows, key_at(&old, i)));
     }
     TRY(put_keys(rows, &new, had_rows ? &old : NULL));
-    if (had_rows) {
+    bool splits_run = (before == NULL || is_dated_todo(before)) && !is_dated_todo(after);
+    if (had_rows && !splits_run) {
         return OK;
     }
-    const struct reminder *r = after != NULL ? after : before;
+    const struct reminder *r = after != NULL ? after : before, *older;
+    struct reminder record;
     CHECK(r != NULL);
-    TRY(older_plain_keys(rows, r, &new));
-    return put_keys(rows, &new, NULL);
+    TRY(load_older(rows, r, &record, &older));
+    if (is_plain(older) && !had_rows) {
+        new = keys_of(older);
+        return put_keys(rows, &new, NULL);
+    }
+    if (is_dated_todo(older) && extends_run) {
+        struct order_key key = dated_key(older);
+        return delete_row(rows, bytes_of(&key, sizeof key));
+    }
+    return is_dated_todo(older) && splits_run ? end_dated_run(rows, older) : OK;
 }
 
-enum err order_add(struct rows *rows, const struct reminder *r, bool is_newest)
+enum err order_may_omit_rows(const struct command_context *ctx, bool *out)
 {
-    return is_newest && reminder_is_plain(r) ? OK : update(rows, NULL, r);
+    *out = false;
+    return ctx->known >= ORDERED_KEYS_SINCE ? index_is_complete(ctx->rows, &reminder_order, out) : OK;
+}
+
+enum err order_add(struct command_context *ctx, const struct reminder *r, bool is_newest)
+{
+    if (is_newest && is_plain(r)) {
+        return OK;
+    }
+    bool extends_run = false;
+    TRY(is_dated_todo(r) ? order_may_omit_rows(ctx, &extends_run) : OK);
+    return update(ctx->rows, NULL, r, extends_run);
 }
 
 enum err order_update(struct rows *rows, const struct reminder *before, const struct reminder *after)
 {
-    return after != NULL && reminder_is_plain(before) && reminder_is_plain(after) ? OK : update(rows, before, after);
+    return is_plain(before) && is_plain(after) ? OK : update(rows, before, after, false);
 }
 
 static enum err backfill(struct rows *rows, struct bytes key, struct bytes value)
@@ -190,6 +289,33 @@ static size_t count_present(struct rows *rows, const struct order_keys *keys)
     return count;
 }
 
+/* Whether the reminder does without its dated_key, and may: the owner's next newer one continues its run. */
+static bool omits_dated_row(struct rows *rows, const struct reminder *r)
+{
+    struct order_keys own = {.list = {dated_key(r)}, .len = 1};
+    if (!is_dated_todo(r) || count_present(rows, &own) > 0) {
+        return false;
+    }
+    struct walk walk = walk_of(rows, TABLE_REMINDER_BY_OWNER, id_bytes(&r->owner));
+    uint8_t from[sizeof r->id + 1] = {0};
+    struct reminder newer = {0};
+    struct bytes id, value;
+    memcpy(from, &r->id, sizeof r->id);
+    walk_begin(&walk, bytes_of(from, sizeof from));
+    return walk_next(&walk, &id, &value) == OK && rows_get(rows, TABLE_REMINDER, id, &value) == OK &&
+           field_unpack(reminder_fields, value, &newer) == OK && is_dated_todo(&newer);
+}
+
+/* A plain reminder needs its row if the next newer one, `r`, is not plain. */
+static enum err check_older(struct rows *rows, const struct reminder *r)
+{
+    struct reminder record;
+    const struct reminder *older;
+    TRY(load_older(rows, r, &record, &older));
+    struct order_keys keys = keys_of(is_plain(older) ? older : NULL);
+    return count_present(rows, &keys) == keys.len ? OK : ERR_CORRUPT;
+}
+
 enum err order_check(struct rows *rows)
 {
     struct walk walk = walk_of(rows, TABLE_REMINDER, BYTES_NONE);
@@ -201,12 +327,11 @@ enum err order_check(struct rows *rows)
     while ((err = walk_next(&walk, &key, &value)) == OK) {
         struct reminder r = {0};
         TRY(field_unpack(reminder_fields, value, &r));
-        struct order_keys keys = keys_of(&r), older;
+        struct order_keys keys = keys_of(&r);
         size_t present = count_present(rows, &keys);
         justified += present;
-        if (is_complete && !reminder_is_plain(&r)) {
-            TRY(older_plain_keys(rows, &r, &older));
-            TRY(present == keys.len && count_present(rows, &older) == older.len ? OK : ERR_CORRUPT);
+        if (is_complete && !is_plain(&r)) {
+            TRY(present + omits_dated_row(rows, &r) == keys.len ? check_older(rows, &r) : ERR_CORRUPT);
         }
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);

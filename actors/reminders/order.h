@@ -18,6 +18,7 @@ struct reminder_rank reminder_rank(int64_t due, struct id id);
 enum reminder_sort { SORT_CREATED, SORT_DUE, SORT_COMPLETED };
 /* By completion, the time is the negated completed_at, or RANK_UNDATED without one. */
 struct reminder_rank reminder_rank_of(const struct reminder *r, enum reminder_sort sort);
+int64_t reminder_rank_due(const struct reminder_rank *rank);
 struct id reminder_rank_id(const struct reminder_rank *rank);
 
 enum order_scope { ORDER_OWN, ORDER_ASSIGNED, ORDER_PUBLIC, ORDER_LIST }; /* stored */
@@ -32,14 +33,23 @@ struct order_key {
     struct reminder_rank rank;
 };
 
-/* A plain reminder needs a row only if its creator's next newer reminder is not plain. */
-bool reminder_is_plain(const struct reminder *r);
-/* Finds the creator's next older reminder. Errors: ERR_NOT_FOUND. */
-enum err reminder_find_older(struct rows *rows, struct id owner, struct id id, struct id *out) MUST_USE;
+/* These move to the adjacent row of the same account, scope and status. Errors: ERR_NOT_FOUND. */
+enum err order_next_row(struct rows *rows, struct order_key *at) MUST_USE;
+enum err order_previous_row(struct rows *rows, struct order_key *at) MUST_USE;
+
+/* Two ranges of an owner's reminders to do are sparse: RANK_UNDATED for plain reminders, and RANK_DATED. Of a run of
+ * such reminders that were created one after another, only the newest needs a row. The others are found through
+ * TABLE_REMINDER_BY_OWNER. The run of plain reminders that ends with the owner's newest needs no row at all.
+ *
+ * This is order_next_row for those ranges. `out_packed` is empty unless it has read the record into `out`. */
+enum err order_next_sparse(struct rows *rows, struct order_key *at, struct reminder *out,
+                           struct bytes *out_packed) MUST_USE;
+/* Whether the command may leave out rows of dated reminders, here and in due.h. */
+enum err order_may_omit_rows(const struct command_context *ctx, bool *out) MUST_USE;
 
 /* `is_newest`: its id is a new one of the partition. Any other must be older than all ids that are still to come. */
-enum err order_add(struct rows *rows, const struct reminder *r, bool is_newest) MUST_USE;
-/* Call it for each change; `after` is NULL for a deletion. */
+enum err order_add(struct command_context *ctx, const struct reminder *r, bool is_newest) MUST_USE;
+/* due_update calls it for each change; `after` is NULL for a deletion. */
 enum err order_update(struct rows *rows, const struct reminder *before, const struct reminder *after) MUST_USE;
 /* See struct kind. */
 enum err order_check(struct rows *rows) MUST_USE;

@@ -10,8 +10,8 @@ struct order_range {
     struct rows *rows;
     struct order_key at; /* the first reminder that is not taken yet */
     struct reminder_rank last;
-    bool has_plain;      /* so some of its reminders have no row */
-    struct bytes packed; /* the record of `at`, if it has been read */
+    struct reminder *record; /* only of a sparse range: `packed`, decoded */
+    struct bytes packed;     /* the record of `at`, if it has been read */
 };
 
 struct order_merge {
@@ -60,27 +60,14 @@ static struct reminder_rank rank_in_page(const struct order_merge *merge, const 
 /* Moves to the next reminder. Errors: ERR_NOT_FOUND at the end. */
 static enum err advance(struct order_range *range)
 {
-    uint8_t from[sizeof range->at + 1] = {0};
-    struct bytes key, value;
-    range->packed = BYTES_NONE;
-    if (range->has_plain) {
-        struct reminder older = {0};
-        struct id id;
-        TRY(reminder_find_older(range->rows, range->at.account, reminder_rank_id(&range->at.rank), &id));
-        enum err err = reminder_load(range->rows, id, &older, &value);
-        TRY(err == ERR_NOT_FOUND ? OK : err);
-        if (err != OK || reminder_is_plain(&older)) { /* the merge meets a miss again */
-            range->at.rank = reminder_rank(RANK_UNDATED, id);
-            range->packed = err == OK ? value : BYTES_NONE;
-            return OK;
-        }
-    }
-    memcpy(from, &range->at, sizeof range->at);
-    TRY(rows_seek_ge(range->rows, TABLE_REMINDER_ORDER, bytes_of(from, sizeof from), &key, &value));
-    TRY(bytes_start_with(key, bytes_of(from, offsetof(struct order_key, rank))) ? OK : ERR_NOT_FOUND);
-    TRY(key.len == sizeof range->at ? OK : ERR_CORRUPT);
-    memcpy(&range->at, key.ptr, key.len);
+    TRY(range->record != NULL ? order_next_sparse(range->rows, &range->at, range->record, &range->packed)
+                              : order_next_row(range->rows, &range->at));
     return memcmp(&range->at.rank, &range->last, sizeof range->last) <= 0 ? OK : ERR_NOT_FOUND;
+}
+
+static bool has_sparse_ranges(const struct order_key *key)
+{
+    return key->scope == ORDER_OWN && key->status == TODO;
 }
 
 static enum err add_range(struct order_merge *merge, struct order_range range, int64_t due_min, int64_t due_max)
@@ -92,6 +79,9 @@ static enum err add_range(struct order_merge *merge, struct order_range range, i
         range.at.rank =
             is_by_creation(merge, &range) ? reminder_rank(due_min, reminder_rank_id(&merge->after)) : merge->after;
     }
+    if (has_sparse_ranges(&range.at) && (due_min == RANK_DATED || due_min == RANK_UNDATED)) {
+        range.record = arena_alloc(merge->page->ctx->arena, sizeof *range.record);
+    }
     enum err err = advance(&range);
     if (err == OK) {
         merge->ranges[merge->len++] = range;
@@ -102,18 +92,16 @@ static enum err add_range(struct order_merge *merge, struct order_range range, i
 static enum err add_status(struct order_merge *merge, struct order_range range)
 {
     const struct order_query *query = merge->query;
-    bool has_plain = range.at.scope == ORDER_OWN && range.at.status == TODO;
     if (query->sort == SORT_COMPLETED) {
         struct order_range completed = range;
         completed.at.status |= ORDER_BY_COMPLETION;
         TRY(add_range(merge, completed, RANK_DATED, RANK_UNDATED));
     }
-    if (query->sort == SORT_DUE && !has_plain) {
+    if (query->sort == SORT_DUE && !has_sparse_ranges(&range.at)) {
         return add_range(merge, range, query->due_min, query->due_max);
     }
     TRY(query->sort == SORT_DUE ? add_range(merge, range, query->due_min, MIN(query->due_max, RANK_UNDATED - 1))
                                 : add_range(merge, range, RANK_DATED, RANK_DATED));
-    range.has_plain = has_plain;
     return query->due_max == RANK_UNDATED ? add_range(merge, range, RANK_UNDATED, RANK_UNDATED) : OK;
 }
 
@@ -146,14 +134,17 @@ static int compare(const struct order_merge *merge, const struct order_range *a,
                                      : memcmp(a->at.rank.id, b->at.rank.id, sizeof a->at.rank.id);
 }
 
-/* Takes the first reminder out of all ranges that have it. */
-static enum err pop(struct order_merge *merge, struct order_range *out)
+/* Takes the first reminder out of all ranges that have it. Sets `out_record` if `out` has it packed. */
+static enum err pop(struct order_merge *merge, struct order_range *out, struct reminder *out_record)
 {
     *out = merge->ranges[0];
     for (size_t i = 1; i < merge->len; i++) {
         if (compare(merge, &merge->ranges[i], out) < 0) {
             *out = merge->ranges[i];
         }
+    }
+    if (out->packed.len > 0) {
+        *out_record = *out->record;
     }
     for (size_t i = merge->len; i > 0; i--) {
         struct order_range *range = &merge->ranges[i - 1];
@@ -182,10 +173,9 @@ static enum err fill(struct order_merge *merge, struct reply *reply)
         }
         struct order_range first;
         struct reminder r = {0};
-        TRY(pop(merge, &first));
-        enum err err = first.packed.len > 0
-                           ? field_unpack(reminder_fields, first.packed, &r)
-                           : reminder_load(first.rows, reminder_rank_id(&first.at.rank), &r, &first.packed);
+        TRY(pop(merge, &first, &r));
+        enum err err =
+            first.packed.len > 0 ? OK : reminder_load(first.rows, reminder_rank_id(&first.at.rank), &r, &first.packed);
         if (err == ERR_NOT_FOUND && rows_often_miss(first.rows)) { /* go on, so that all misses share one wait */
             missed++;
             continue;

@@ -5,6 +5,7 @@
 #include "actors/auth/limits.h"
 #include "actors/reminders/alert.h"
 #include "actors/reminders/checklist.h"
+#include "actors/reminders/due.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/undo.h"
 #include "node/base/endian.h"
@@ -82,7 +83,6 @@ struct id due_key_id(struct bytes key)
 
 enum err reminder_index(struct rows *rows, const struct reminder *r)
 {
-    struct due_key due = due_key(r->armed_at, r->id);
     struct id_pair mine = id_pair(r->owner, r->id), assigned = id_pair(r->assignee_id, r->id);
     TRY(rows_put(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&mine), BYTES_NONE));
     if (r->public) {
@@ -91,15 +91,11 @@ enum err reminder_index(struct rows *rows, const struct reminder *r)
     if (!id_is_none(r->assignee_id)) {
         TRY(rows_put(rows, TABLE_REMINDER_BY_ASSIGNEE, id_pair_bytes(&assigned), BYTES_NONE));
     }
-    if (REMINDER_HAS(r, armed_at)) {
-        TRY(rows_put(rows, TABLE_REMINDER_DUE, due_key_bytes(&due), BYTES_NONE));
-    }
     return OK;
 }
 
 enum err reminder_unindex(struct rows *rows, const struct reminder *r)
 {
-    struct due_key due = due_key(r->armed_at, r->id);
     struct id_pair mine = id_pair(r->owner, r->id), assigned = id_pair(r->assignee_id, r->id);
     TRY(rows_del(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&mine)));
     if (r->public) {
@@ -107,9 +103,6 @@ enum err reminder_unindex(struct rows *rows, const struct reminder *r)
     }
     if (!id_is_none(r->assignee_id)) {
         TRY(rows_del(rows, TABLE_REMINDER_BY_ASSIGNEE, id_pair_bytes(&assigned)));
-    }
-    if (REMINDER_HAS(r, armed_at)) {
-        TRY(rows_del(rows, TABLE_REMINDER_DUE, due_key_bytes(&due)));
     }
     return OK;
 }
@@ -122,14 +115,12 @@ static const uint8_t indexes[] = {TABLE_REMINDER_BY_OWNER, TABLE_REMINDER_PUBLIC
 static enum err check_record(struct rows *rows, const struct reminder *r, uint64_t *out_indexes)
 {
     struct id_pair mine = id_pair(r->owner, r->id), assigned = id_pair(r->assignee_id, r->id);
-    struct due_key due = due_key(r->armed_at, r->id);
     struct bytes value;
     bool armed = REMINDER_HAS(r, armed_at), rings = REMINDER_HAS(r, due_at) && !r->completed;
     bool indexed = rows_get(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&mine), &value) == OK &&
                    (rows_get(rows, TABLE_REMINDER_PUBLIC, id_bytes(&r->id), &value) == OK) == r->public &&
                    (rows_get(rows, TABLE_REMINDER_BY_ASSIGNEE, id_pair_bytes(&assigned), &value) == OK) ==
                        !id_is_none(r->assignee_id) &&
-                   (rows_get(rows, TABLE_REMINDER_DUE, due_key_bytes(&due), &value) == OK) == armed &&
                    (rings || !armed);
     bool times = (!REMINDER_HAS(r, next_at) || (armed && REMINDER_HAS(r, recurrence))) &&
                  (!REMINDER_HAS(r, snoozed_until) || (armed && r->armed_at == r->snoozed_until)) &&
@@ -137,8 +128,8 @@ static enum err check_record(struct rows *rows, const struct reminder *r, uint64
                  ((!REMINDER_HAS(r, occurrence_at) && !REMINDER_HAS(r, over_at)) || REMINDER_HAS(r, recurrence)) &&
                  REMINDER_HAS(r, day_ends_at) == (r->all_day && REMINDER_HAS(r, due_at)) &&
                  REMINDER_HAS(r, day_rings_at) == REMINDER_HAS(r, day_ends_at);
-    *out_indexes += 1U + r->public + !id_is_none(r->assignee_id) + armed + alert_is_pending(rows, r);
-    return indexed && times && r->completed == (r->status == DONE) ? OK : ERR_CORRUPT;
+    *out_indexes += 1U + r->public + !id_is_none(r->assignee_id) + alert_is_pending(rows, r);
+    return indexed && times && r->completed == (r->status == DONE) ? due_check(rows, r, out_indexes) : ERR_CORRUPT;
 }
 
 enum err reminders_check(struct rows *rows, struct arena *arena)
@@ -176,7 +167,7 @@ enum err reminders_repair(struct rows *rows)
         struct reminder r = {0};
         TRY(field_unpack(reminder_fields, value, &r));
         TRY(reminder_index(rows, &r));
-        TRY(alert_update(rows, NULL, &r, r.updated_at));
+        TRY(due_repair(rows, &r));
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }

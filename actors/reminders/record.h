@@ -34,7 +34,7 @@ struct reminder {
         finished_ms; /* of a series: when `done` moved it on, by now_ms; absent once something else happened to it */
     int64_t next_at; /* of a series whose open occurrence does not ring any more: the one that does next */
     int64_t snoozed_until; /* this occurrence rings then */
-    int64_t armed_at;      /* when it fires next; absent: it does not. It has a row in TABLE_REMINDER_DUE then */
+    int64_t armed_at;      /* when it fires next; absent: it does not. due.h has the index */
     int64_t day_rings_at;  /* due on a day: nine in the morning in the time zone */
     int64_t day_ends_at;   /* its last millisecond there; then it is overdue */
     int64_t fired_at;      /* when it last did */
