@@ -180,16 +180,15 @@ static enum err send(struct procedure *p)
 
 enum { PATCH_COMMAND = 2 };
 
-/* Returns what mentions_resolve does. */
-static unsigned resolve(struct procedure *p)
+static bool resolve(struct procedure *p)
 {
     struct message_change_state *st = p->state;
     struct bytes text, mentions;
     const struct message_in *in = p->in;
-    unsigned barrier = mentions_resolve(p, in->id, in->text, &text, &mentions);
+    bool all = mentions_resolve(p, in->id, in->text, &text, &mentions);
     CHANGE_SET(&st->change, text, text);
     CHANGE_SET(&st->change, mentions, mentions);
-    return barrier;
+    return all;
 }
 
 static enum err patch_begin(struct procedure *p)
@@ -199,14 +198,10 @@ static enum err patch_begin(struct procedure *p)
     if (FIELD_HAS(message_patch_in_fields, in, struct message_in, hidden)) {
         CHANGE_SET(&st->change, hidden, in->hidden);
     }
-    unsigned barrier = 0;
-    if (FIELD_HAS(message_patch_in_fields, in, struct message_in, text)) {
-        barrier = in->text.len > 0 ? resolve(p) : PROCEDURE_ALL_PARTITIONS;
-    }
-    if (barrier == 0) {
+    if (!FIELD_HAS(message_patch_in_fields, in, struct message_in, text) || (in->text.len > 0 && resolve(p))) {
         procedure_goto(p, PATCH_COMMAND);
     } else {
-        procedure_read(p, barrier);
+        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     }
     return OK;
 }

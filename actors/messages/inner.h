@@ -64,10 +64,10 @@ enum err message_log_restart(struct rows *rows) MUST_USE;
 /* ---- mention.c: names in texts ---- */
 
 /* The text with <@id> in place of @username and @role, and whom it names (of struct mention); arena memory. Not in
- * links, code and quoted lines. A role's name stays as it is if the caller may not mention roles in the channel.
- * Returns 0, or what to pass to procedure_read before resolving again, because this node's rows may be old. */
-unsigned mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
-                          struct bytes *out_mentions);
+ * links, code and quoted lines. A role's name stays as it is if the caller may not mention roles in the channel. False:
+ * it depends on this node's rows, which may be old. */
+bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
+                      struct bytes *out_mentions);
 /* False: the text has no at sign, and so names nobody. */
 bool mentions_possible(struct bytes text);
 

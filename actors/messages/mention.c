@@ -27,7 +27,6 @@ struct scan {
     struct id found[LIMIT_MENTIONS];
     unsigned found_len, tries, names;
     bool missed;
-    bool has_role; /* which depends on the channel's partition only */
 };
 
 /* ---- who is meant ---- */
@@ -110,8 +109,7 @@ static bool take_role(struct scan *scan, const struct named_role *role, size_t e
     FIELD_SET(mention_fields, &mention, struct mention, id, role->id);
     FIELD_SET(mention_fields, &mention, struct mention, username, role->name);
     FIELD_SET(mention_fields, &mention, struct mention, role, true);
-    scan->has_role = true;
-    scan->missed = scan->missed || !scan->may; /* then any new user of that name would be meant */
+    scan->missed = true;
     bool fits = scan->out.len + 1 + role->name.len + scan->text.len - end <= LIMIT_MESSAGE_BYTES;
     if (scan->may && add(scan, &mention, end)) {
         scan->at = end;
@@ -268,14 +266,14 @@ bool mentions_possible(struct bytes text)
            (memchr(text.ptr, '@', text.len) != NULL || memmem(text.ptr, text.len, "＠", strlen("＠")) != NULL);
 }
 
-unsigned mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
-                          struct bytes *out_mentions)
+bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
+                      struct bytes *out_mentions)
 {
     struct scan scan = {.p = p, .channel = channel, .text = text};
     *out_text = text;
     *out_mentions = BYTES_NONE;
     if (!mentions_possible(text)) {
-        return 0;
+        return true;
     }
     load_roles(&scan, channel);
     while (scan.at < text.len) {
@@ -285,10 +283,7 @@ unsigned mentions_resolve(struct procedure *p, struct id channel, struct bytes t
     *out_mentions = arena_copy(p->arena, buf_bytes(&scan.mentions));
     buf_free(&scan.out);
     buf_free(&scan.mentions);
-    if (scan.missed) {
-        return PROCEDURE_ALL_PARTITIONS;
-    }
-    return scan.has_role ? id_partition(channel) : 0;
+    return !scan.missed;
 }
 
 /* ---- and back ---- */

@@ -364,13 +364,13 @@ static enum err look_up_answered(struct procedure *p)
 }
 
 /* What the command needs to know: who writes, and whom he names and answers. ERR_NOT_FOUND: somebody is not in this
- * node's rows. *out_barrier: see mentions_resolve. */
-static enum err look_up(struct procedure *p, unsigned *out_barrier)
+ * node's rows. */
+static enum err look_up(struct procedure *p)
 {
     struct send_state *st = p->state;
     struct bytes text, mentions;
     struct account account;
-    *out_barrier = mentions_resolve(p, channel_of(p), st->text, &text, &mentions);
+    bool all = mentions_resolve(p, channel_of(p), st->text, &text, &mentions);
     POST_SET(&st->post, text, text);
     POST_SET(&st->post, mentions, mentions);
     TRY(account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account));
@@ -378,7 +378,8 @@ static enum err look_up(struct procedure *p, unsigned *out_barrier)
     if (account.bot) {
         POST_SET(&st->post, automatic, true);
     }
-    return look_up_answered(p);
+    TRY(look_up_answered(p));
+    return all ? OK : ERR_NOT_FOUND;
 }
 
 static enum err refuse_files(struct procedure *p)
@@ -509,14 +510,10 @@ static enum err send_look_up(struct procedure *p)
 {
     const struct send_state *st = p->state;
     message_take_program(p);
-    unsigned barrier = 0;
-    if (look_up(p, &barrier) != OK) {
-        barrier = PROCEDURE_ALL_PARTITIONS;
-    }
-    if (barrier == 0) { /* names never change, so any snapshot will do */
+    if (look_up(p) == OK) { /* names never change, so any snapshot will do */
         procedure_goto(p, SEND_INCOMING);
     } else if (!st->fresh) {
-        procedure_read(p, barrier);
+        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     }
     return OK;
 }
@@ -524,7 +521,7 @@ static enum err send_look_up(struct procedure *p)
 static enum err send_again(struct procedure *p)
 {
     const struct send_state *st = p->state;
-    enum err err = look_up(p, &(unsigned){0});
+    enum err err = look_up(p);
     TRY(err == ERR_NOT_FOUND ? OK : err); /* a name that is not found now is nobody's */
     return st->post.author.len > 0 ? OK : ERR_UNAUTHORIZED;
 }

@@ -5,7 +5,7 @@ import time
 import pytest
 
 import simulated_mode
-from chat_users import Community, User, path_of
+from chat_users import Community, User
 from events import Stream
 from harness import Cluster, Node
 from harness.hooks import settle
@@ -78,28 +78,6 @@ def test_events_and_follow_ups_take_ten_round_trips_at_most(stack, partitions, r
     assert len(targets) < used <= 1.3 * len(targets)
     assert 2 * ROUND_TRIP_S < mention_s <= 10 * ROUND_TRIP_S + 0.05
     assert change_s <= 10 * ROUND_TRIP_S + 0.05
-
-
-def test_everyone_needs_the_read_index_of_its_channel_only(stack):
-    cluster = stack.enter_context(Cluster(3, *FLAGS, "--partitions", "8"))
-    cluster.wait("the leaders are spread", lambda: cluster.wait_led(9) == [3, 3, 3])
-    owner = User(cluster.nodes[0])
-    channel = Community(owner).general
-    leader = cluster.nodes[cluster.leader(partition_of(channel))]
-    owner.sign_in(leader)
-    path = path_of(owner.say(channel, "hello"))
-    settle(cluster)
-
-    def requests(action):
-        """The lowest of three counts, because a node also asks for the system partition's index now and then."""
-        counts = []
-        for _ in range(4):
-            action()
-            counts.append(leader.metrics().total("belfry_peer_sent_messages_total", type="read_index"))
-        return min(after - before for before, after in zip(counts, counts[1:]))
-    assert requests(lambda: owner.say(channel, "@everyone lunch is here")) == 0
-    assert requests(lambda: owner.call(200, "PATCH", path, {"text": "@everyone"})) == 0
-    assert requests(lambda: owner.say(channel, "@everyone and @newcomer")) >= 2
 
 
 def test_a_silent_target_delays_no_other_and_then_gets_all_in_order(stack):
