@@ -294,6 +294,40 @@ static enum err begin_round(struct procedure *p)
     return OK;
 }
 
+/* A receive that may wait has watched the topic, and all remote rows after a watch come from the leader. So a barrier
+ * would only have them fetched again. */
+static bool is_read_from_leader(struct procedure *p, unsigned shard)
+{
+    const struct queue_receive *st = p->state;
+    return st->request.wait_ms > 0 && !topic_skips(p, st->request.handle, shard) &&
+           rows_are_remote(procedure_rows(p, topic_partition(p, st->request.handle, shard)));
+}
+
+static uint64_t partitions_needing_barrier(struct procedure *p)
+{
+    const struct queue_receive *st = p->state;
+    uint64_t partitions = 0;
+    for (unsigned shard = 0; shard < st->request.handle->shards; shard++) {
+        if (!is_read_from_leader(p, shard)) {
+            partitions |= shard_bit(p, st->request.handle, shard);
+        }
+    }
+    return partitions;
+}
+
+/* After an empty command a round goes on shard by shard. This fetches the rest of them in one round trip. */
+static void prefetch_rest_of_round(struct procedure *p)
+{
+    const struct queue_receive *st = p->state;
+    const struct topic_handle *handle = st->request.handle;
+    for (unsigned shard = (st->shard + 1) % handle->shards; shard != st->first; shard = (shard + 1) % handle->shards) {
+        const unsigned partition = topic_partition(p, handle, shard);
+        if ((st->partitions & shard_bit(p, handle, shard)) != 0 && !procedure_is_unreachable(p, partition)) {
+            PREFETCH(procedure_rows(p, partition), PROBE_GROUP, .topic = handle->name, .group = st->request.group);
+        }
+    }
+}
+
 /* Looks at all shards in one round trip, and asks the first that may have messages. */
 static enum err check_spread(struct procedure *p)
 {
@@ -314,6 +348,7 @@ static enum err check_spread(struct procedure *p)
     } else {
         st->shard = st->first;
         st->read_all = true;
+        st->partitions &= partitions_needing_barrier(p);
         procedure_read(p, PROCEDURE_ALL_PARTITIONS);
         procedure_goto(p, RECEIVE_CHECK);
     }
@@ -336,6 +371,11 @@ static enum err receive_check(struct procedure *p)
         return receive_ask(p);
     }
     if (topic_skips(p, st->request.handle, st->shard)) {
+        procedure_goto(p, RECEIVE_NEXT);
+        return OK;
+    }
+    if (is_read_from_leader(p, st->shard)) {
+        prefetch_rest_of_round(p);
         procedure_goto(p, RECEIVE_NEXT);
         return OK;
     }
@@ -479,6 +519,9 @@ static enum err receive_waited(struct procedure *p)
     for (unsigned shard = 0; shard < handle->shards && p->foretold != 0; shard++) {
         if (topic_partition(p, handle, shard) == p->foretold) { /* no replica shows the message yet */
             st->shard = st->first = shard;
+            if (!p->woken && turn.cause == LINE_NO_TURN) { /* a touch of another shard gives the line a turn */
+                st->partitions = shard_bit(p, handle, shard);
+            }
             return OK;
         }
     }

@@ -7,6 +7,7 @@ import itertools
 import json
 import re
 import socket
+import statistics
 import time
 
 import pytest
@@ -188,6 +189,23 @@ def test_a_wake_names_its_shard(gateway, jobs_of):
         return rows_fetched(gateway, lambda: (jobs.publish(), jobs.taken()))
 
     assert 0 < rows(SHARDS) <= rows(2) + 2
+
+
+@pytest.mark.parametrize("acknowledges", (False, True))
+def test_an_empty_long_poll_fetches_all_shards_once(gateway, jobs_of, acknowledges):
+    jobs, round_trips = jobs_of("poll"), []
+    with contextlib.closing(gateway.client()) as client:
+        client.token = jobs.user.client.token
+        for _ in range(7):  # an unrelated commit can make a receive check again
+            jobs.publish()
+            job, = client.post(f"/v1{jobs.group}/receive", {}).json["messages"]
+            body = {"wait_ms": 50} | ({"ack": [job["receipt"]]} if acknowledges else {})
+            client.post(f"/v1{jobs.group}/receive", {"wait_ms": 50})  # a new subscription wakes its watches
+            before = gateway.metric("belfry_peer_round_trips_total")
+            assert client.post(f"/v1{jobs.group}/receive", body).json["messages"] == []
+            round_trips.append(gateway.metric("belfry_peer_round_trips_total") - before)
+    # With a receipt: the settings, the command, the next shard, and all others.
+    assert statistics.median(round_trips) <= (4 if acknowledges else 1)
 
 
 def test_an_acknowledgement_wakes_its_own_stream(gateway, jobs_of):
