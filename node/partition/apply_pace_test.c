@@ -24,6 +24,7 @@ static int set_up(void **state)
     follower->node.clock = clock_system();
     follower->node.partitions = follower->partitions;
     follower->node.partitions_len = ARRAY_LEN(follower->partitions);
+    modules_create(&follower->node, (struct module *[]){&commit_notices_module, NULL});
     list_init(&follower->net.dials);
     follower->home.node = follower->partitions[1].node = &follower->node;
     follower->home.peers = &follower->net;
@@ -39,7 +40,9 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
-    free(*state);
+    struct follower *follower = *state;
+    modules_destroy(&follower->node);
+    free(follower);
     return 0;
 }
 
