@@ -11,6 +11,13 @@ from harness.records import partition_of
 LAG_S = 0.3  # lets a wrong node respond from old rows; the right result does not depend on it
 
 
+def block(cluster, writer, other):
+    """A block applies once the outbox has delivered it to the writer's partition."""
+    client = cluster.at(0, writer.client)
+    ok(client.put(f"/v1/users/{other.name}/block"))
+    cluster.wait("the block is listed", lambda: other.name in [one["username"] for one in client.items("/v1/friends")])
+
+
 def test_a_user_who_was_just_blocked_is_not_mentioned_beside_a_role():
     with Cluster(3, "--workers", "1", "--partitions", "4", "--limits", "off", start=False) as cluster:
         node, _, lagging = cluster.nodes
@@ -28,7 +35,7 @@ def test_a_user_who_was_just_blocked_is_not_mentioned_beside_a_role():
             with futures.ThreadPoolExecutor(1) as pool:
                 stall.touch()
                 try:
-                    ok(cluster.at(0, writer.client).put(f"/v1/users/{other.name}/block"))
+                    block(cluster, writer, other)
                     message = pool.submit(writer.say, community.general, f"@everyone and @{other.name}")
                     futures.wait([message], LAG_S)
                 finally:
