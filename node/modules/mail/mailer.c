@@ -90,6 +90,8 @@ static void on_asks(struct smtp_mail *mail)
 {
     struct mailing *mailing = container_of(mail, struct mailing, mail);
     if (mailing->post != NULL) {
+        /* The call now commits the status `sending`, after which no other node sends this email. */
+        mailing->call->mail_given = true;
         mailing->post->waits = true;
         mail_step(mailing);
     }
@@ -138,7 +140,6 @@ static void serve_mail(struct call *call, void *request)
         mailing = mailing_start(call, post);
         call_hold(call, mailing, mailing_abandon);
     } else if (mailing != NULL) {
-        call->mail_given = true;
         smtp_go_on(&mailing->mail, true);
     }
     post->begun = true;
