@@ -21,7 +21,7 @@ from harness.client import ok
 from releases import release_binary
 from wall_clock import HOUR, can_lie
 
-pytestmark = pytest.mark.needs("history")
+pytestmark = [pytest.mark.needs("history"), pytest.mark.release]  # 0.4.0 cannot load a clock shim built with ASan
 SEED = int(os.environ.get("SEED", "1"))
 START = datetime.datetime(2080, 1, 1, tzinfo=datetime.UTC)
 USERS = ["ada", "bob"]
