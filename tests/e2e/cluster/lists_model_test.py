@@ -37,6 +37,7 @@ class Item:
     owner: ListUser
     list: SharedList | None
     author: ListUser
+    creator: ListUser  # named in created_by, also after leaving the list
     assignee: ListUser | None = None
     is_ticked: bool = False
     has_fired: bool = False
@@ -170,6 +171,10 @@ class Model:
                 self.end_list(shared)
             self.end_membership(shared, user)
         self.end_assignments(user, self.users)
+        for item in self.items:
+            if item.creator is user:
+                item.creator = item.owner
+                self.changed(item)
         self.sign_up()
         return True
 
@@ -178,7 +183,7 @@ class Model:
         made = user.call(201 if user in shared.users() else 422, "POST", "/reminders",
                          {"title": "milk", "list": shared.id, "steps": [{"id": "a", "text": "go"}]})
         if user in shared.users():
-            self.items.append(Item(made["id"], shared.owner, shared, user))
+            self.items.append(Item(made["id"], shared.owner, shared, user, user))
             return self.changed(self.items[-1])
 
     def patch(self, user, item, body, is_valid=True):
