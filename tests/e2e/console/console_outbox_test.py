@@ -15,7 +15,8 @@ from slow_link import SlowLink
 
 pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
-EXPECTED = "status of (4|50[34])|WebSocket connection|net::ERR_"
+# The last is Chromium's text for a cut link when it fetches the service worker, some seconds after a page has loaded.
+EXPECTED = "status of (4|50[34])|WebSocket connection|net::ERR_|unknown error occurred when fetching the script"
 MODULE = "import(document.querySelector('script').src.replace('main', '%s'))"
 # All that IndexedDB has, once earlier writes have ended.
 STORED = """new Promise(done => { indexedDB.open("belfry").onsuccess = ({target: {result}}) => {
@@ -446,6 +447,28 @@ def test_what_waits_is_not_sent_for_a_user_who_has_signed_in_at_another_port(tab
     page.has(".empty", "No messages yet.")
     assert [(one["author"], one["text"]) for one in messages(bob, chat)] == []
     assert ada.id not in json.dumps(page.js(STORED))
+
+
+def test_another_users_sign_in_causes_one_reload_and_only_once_a_node_responds(tab, ada, bob):
+    """A second reload aborts the first one's modules, and a reload without a node shows the browser's error page."""
+    page = tab(ada, "me")
+    page.has("main form")
+    page.lacks(".waiting")
+    assert page.js("async (id, login, password) => { const {call, until} = await " + MODULE % "api" + """
+        const real = fetch, post = (path, body) => real("/v1/auth/" + path,
+            {method: "POST", headers: {"Content-Type": "application/json"}, body: JSON.stringify(body)})
+        const {refresh_token} = await (await post("login", {login, password})).json()
+        const reached = Promise.withResolvers()
+        let reloads = 0
+        navigation.onnavigate = event => (reloads++, event.preventDefault())
+        window.fetch = (...request) => reached.promise.then(() => real(...request))
+        const calls = [1, 2, 3].map(() => call("POST", "/reminders", {title: "t"}).catch(({code}) => code))
+        document.cookie = `belfry_until=${until()}.${id}; Path=/`
+        await post("cookie", {refresh_token})
+        const early = reloads
+        reached.resolve()
+        return [early, await Promise.all(calls), reloads]
+    }""", bob.id, bob.name, PASSWORD) == [0, ["other_account"] * 3, 1]
 
 
 def test_responses_that_overlap_the_sign_out_do_not_bring_the_user_back(tab, ada):

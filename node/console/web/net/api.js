@@ -115,7 +115,7 @@ async function patiently(work, mayRepeat = problem => problem.retryable && probl
 export const LEFT = "belfry.left"
 /** In localStorage: the user whose drafts and outbox this browser has. Only the id outlasts an expired session. */
 const OWNER = "belfry.user"
-let renewing = null, revoking = null, endings = 0
+let renewing = null, revoking = null, endings = 0, reloadedAt = 0
 
 export const owner = () => JSON.parse(localStorage.getItem(OWNER))
 function setOwner(fields) {
@@ -174,14 +174,23 @@ function endSession() {
 /** Renews the session if it ends soon. Tabs share it, and each sees when another one has done it. */
 export const renew = () => hasSession() && Date.now() > until() - EARLY_MS ? keep() : null
 
+/** Every waiting request notices a change of the account, and each further reload would abort the one before it. */
+function reloadOnce() {
+  if (Date.now() - reloadedAt < READ_MS) return // not forever: the user can cancel a reload
+  reloadedAt = Date.now()
+  location.reload()
+}
+
 /** As renew(), but throws if the cookies are another account's by now. The ports of a host share their cookies, but
  * not their storage, so no event tells this page of a sign-in at another node. */
 async function renewAs(account) {
   if (account) refuseIfLeaving()
   const isOther = () => account && (holder() ?? account) !== account
-  await (isOther() ? keep() : renew())
+  await renew()
   if (!isOther()) return
-  location.reload()
+  await keep() // a reload while no node responds would show the browser's error page
+  if (!isOther()) return
+  reloadOnce()
   throw new Problem({ status: 401, code: "other_account", detail: "Another user has signed in." })
 }
 
@@ -244,7 +253,7 @@ function refuseIfLeaving() {
 }
 
 addEventListener("storage", ({ key }) => {
-  if (user.get() && (key === LEFT || key === OWNER && keeper() !== user.get().id)) location.reload()
+  if (user.get() && (key === LEFT || key === OWNER && keeper() !== user.get().id)) reloadOnce()
 })
 
 // ---- calls ----
