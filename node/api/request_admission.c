@@ -5,7 +5,6 @@
 #include "node/api/responses/request_reply.h"
 #include "node/api/routing/hosts.h"
 #include "node/core/revocations.h"
-#include "node/net/costly_refusal.h"
 
 enum { ESTIMATES = 1024, ESTIMATE_DECAY = 8 };
 
@@ -177,7 +176,7 @@ bool request_count_overload(const struct request *request)
     if (request->conn == NULL || http_conn_is_multiplexed(request->conn)) {
         return false;
     }
-    return is_costly(request) ? conn_count_costly_refusal(request->base) : conn_count_refusal(request->base);
+    return conn_count_refusal(request->base, is_costly(request) ? REFUSED_COSTLY_WORK : REFUSED_CHEAP_WORK);
 }
 
 bool request_samples_refusal(const struct request *request)

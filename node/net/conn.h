@@ -10,6 +10,7 @@
 #define BELFRY_NET_CONN_H
 
 #include "node/admission/admission.h"
+#include "node/admission/flood.h"
 #include "node/base/net_address.h"
 
 struct conn; /* opaque */
@@ -99,7 +100,7 @@ bool conn_has_claimed_body(const struct conn *conn);
  * called again afterwards. If it is refused, the protocol must discard the message and tell the client. */
 enum admission_result conn_body_admission(const struct conn *conn);
 /* The present message is refused for overload. Returns whether the connection should end (node/admission/flood.h). */
-bool conn_count_refusal(struct conn *conn);
+bool conn_count_refusal(struct conn *conn, enum refused_work work);
 /* So much output will follow. It counts against the owner until the client has taken it. */
 void conn_claim_output(struct conn *conn, uint64_t owner, size_t bytes);
 /* The claim lasts until the connection ends: for output that is refilled as the client takes it. */

@@ -10,7 +10,6 @@
 
 #include "node/base/limits.h"
 #include "node/net/conn_inner.h"
-#include "node/net/costly_refusal.h"
 #include "node/net/listen.h"
 #include "node/net/server_local.h"
 
@@ -197,20 +196,10 @@ void server_add_to_round(struct conn *conn)
     }
 }
 
-static bool count_refusal(struct conn *conn, enum refused_work work)
+bool conn_count_refusal(struct conn *conn, enum refused_work work)
 {
     return conn->listener != NULL && !conn->local && !conn->server->draining && !list_empty(&conn->server->listeners) &&
            flood_count_refusal(&conn->listener->queue.flood, work, conn->server->worker->now_ms);
-}
-
-bool conn_count_refusal(struct conn *conn)
-{
-    return count_refusal(conn, REFUSED_CHEAP_WORK);
-}
-
-bool conn_count_costly_refusal(struct conn *conn)
-{
-    return count_refusal(conn, REFUSED_COSTLY_WORK);
 }
 
 static void resume_deferred(struct server *server)
