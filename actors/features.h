@@ -139,6 +139,7 @@ enum {
     RELAY_ROUNDS_SINCE = 5,   /* one command clears the outbox for all targets */
     REMINDER_LISTS_SINCE = 5, /* lists, their members, and a reminder's steps */
     SESSION_LIFETIMES_SINCE = 5,    /* sessions have an idle and a total lifetime, and may end with their identity */
+    SHORT_INDEX_SINCE = 5,          /* a dated reminder has two index rows, not four */
     SNOOZE_AUTHOR_SINCE = 5,        /* a snooze has an author, and can be cancelled */
     TENANT_CONTROL_SINCE = 5,       /* a tenant has its own limits, backlog bound and pause */
     TOKEN_CLAIMS_SINCE = 5,         /* an application's own claims in access tokens */

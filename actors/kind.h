@@ -54,8 +54,9 @@ enum op_completion {
 };
 
 struct idempotency_key {
-    struct bytes key, body; /* digests: of the method, path, key and account; of the account and body */
-    unsigned known;         /* the cluster's command version (versions.h) */
+    struct bytes key;  /* a digest of the method, path, key and account; the key's time may follow (ordered_key.h) */
+    struct bytes body; /* a digest of the account and body */
+    unsigned known;    /* the cluster's command version (versions.h) */
 };
 
 /* What a command adds to its payer's storage. The entry node may refuse it for that

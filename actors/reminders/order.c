@@ -248,7 +248,7 @@ static enum err update(struct rows *rows, const struct reminder *before, const s
 enum err order_may_omit_rows(const struct command_context *ctx, bool *out)
 {
     *out = false;
-    return ctx->known >= ORDERED_KEYS_SINCE ? index_is_complete(ctx->rows, &reminder_order, out) : OK;
+    return ctx->known >= SHORT_INDEX_SINCE ? index_is_complete(ctx->rows, &reminder_order, out) : OK;
 }
 
 enum err order_add(struct command_context *ctx, const struct reminder *r, bool is_newest)

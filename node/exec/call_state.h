@@ -51,7 +51,7 @@ struct call {
     bool local;                       /* read this replica as it is, without asking whether it is up to date */
     bool stays;                       /* a query that another node has sent here: it travels no further */
     bool is_handed_over;              /* a long query of another node, for which this replica is fresh enough */
-    struct bytes idem_key, idem_body; /* digests; empty: no Idempotency-Key */
+    struct bytes idem_key, idem_body; /* as in struct idempotency_key; empty: no Idempotency-Key */
     const struct errand_in *errand;   /* of a background job: what it points to is undone with a step; else NULL */
     struct ticket *ticket;            /* of admission control; NULL: none */
     void (*done)(struct call *call);
@@ -64,7 +64,7 @@ struct call {
     uint64_t by;            /* the replica that did the work; 0: this one */
     const struct op *newer; /* ERR_UPGRADING: the operation that not all members know, and the version that it needs */
     unsigned needed;
-    bool mail_given; /* a mail server was given a text: only this call learns what became of it */
+    bool owns_mail; /* a mail server has asked for an email's text: no other node will send it */
     /* For call.c only. */
     bool under_way;
     struct call_wait awaited;

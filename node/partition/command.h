@@ -27,7 +27,7 @@ struct command {
     struct bytes params;                  /* packed with the operation's input table */
     struct bytes if_match, if_none_match; /* as the client sent them (node/http/etag.h) */
     bool check;                           /* only asks whether it would be carried out; writes nothing */
-    struct bytes idem_key;                /* digest of the client's Idempotency-Key, method and path */
+    struct bytes idem_key;                /* the client's Idempotency-Key, as in struct idempotency_key */
     struct bytes idem_body;               /* digest of account and body */
     struct bytes audit;                   /* a packed struct audit_record, stored if the command succeeds */
     /* From the head; the table does not have these. */

@@ -231,7 +231,7 @@ static void drop_unled(struct errands *errands)
     for (struct list *link = errands->runs.next; link != &errands->runs; link = next) {
         struct errand_run *run = container_of(link, struct errand_run, link);
         next = link->next;
-        if (!run->call.under_way || !run->call.mail_given) {
+        if (!run->call.under_way || !run->call.owns_mail) {
             drop(run);
         }
     }
