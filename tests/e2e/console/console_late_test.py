@@ -15,7 +15,7 @@ from harness.browser import Browser
 from offline_tabs import OfflineTab
 from releases import release_binary
 from shared_fixtures import closing_fixture, node_fixture
-from slow_link import SlowLink
+from slow_link import CUT_ERRORS, SlowLink
 
 pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
@@ -57,7 +57,7 @@ def tab(node, browser, link, ada):
     link.mend()
     with contextlib.ExitStack() as tabs:
         yield lambda zone="UTC": tabs.enter_context(contextlib.closing(OfflineTab(browser, ada, link, zone)))
-    assert [error for error in browser.errors if not re.search("status of 4|net::ERR_|WebSocket", error)] == []
+    assert [error for error in browser.errors if not re.search("status of 4|WebSocket|" + CUT_ERRORS, error)] == []
 
 
 def create(user, title, **fields):

@@ -11,12 +11,11 @@ from console_users import PASSWORD, SIGN_IN, Tab, User
 from harness import Cluster, Node, wait
 from harness.browser import Browser
 from shared_fixtures import closing_fixture
-from slow_link import SlowLink
+from slow_link import CUT_ERRORS, SlowLink
 
 pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
-# The last is Chromium's text for a cut link when it fetches the service worker, some seconds after a page has loaded.
-EXPECTED = "status of (4|50[34])|WebSocket connection|net::ERR_|unknown error occurred when fetching the script"
+EXPECTED = "status of (4|50[34])|" + CUT_ERRORS
 MODULE = "import(document.querySelector('script').src.replace('main', '%s'))"
 # All that IndexedDB has, once earlier writes have ended.
 STORED = """new Promise(done => { indexedDB.open("belfry").onsuccess = ({target: {result}}) => {

@@ -5,6 +5,9 @@ import socket
 import threading
 import time
 
+# What Chromium logs while a link is cut. The last is for the service worker, which it fetches seconds after a page.
+CUT_ERRORS = "net::ERR_|WebSocket connection|unknown error occurred when fetching the script"
+
 
 class SlowLink:
     """Listens at `port`, and relays to the port `target`, which may be set later. latency_s is that of a round trip."""
