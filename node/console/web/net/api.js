@@ -115,7 +115,7 @@ async function patiently(work, mayRepeat = problem => problem.retryable && probl
 export const LEFT = "belfry.left"
 /** In localStorage: the user whose drafts and outbox this browser has. Only the id outlasts an expired session. */
 const OWNER = "belfry.user"
-let renewing = null, revoking = null, endings = 0, reloadedAt = 0
+let renewing = null, revoking = null, endings = 0, reloadsAsked = 0
 
 export const owner = () => JSON.parse(localStorage.getItem(OWNER))
 function setOwner(fields) {
@@ -176,9 +176,13 @@ export const renew = () => hasSession() && Date.now() > until() - EARLY_MS ? kee
 
 /** Every waiting request notices a change of the account, and each further reload would abort the one before it. */
 function reloadOnce() {
-  if (Date.now() - reloadedAt < READ_MS) return // not forever: the user can cancel a reload
-  reloadedAt = Date.now()
+  if (reloadsAsked++ > 0) return
   location.reload()
+  setTimeout(() => { // the page is still here if its user has cancelled the reload
+    const isAskedAgain = reloadsAsked > 1
+    reloadsAsked = 0
+    if (isAskedAgain) reloadOnce()
+  }, READ_MS)
 }
 
 /** As renew(), but throws if the cookies are another account's by now. The ports of a host share their cookies, but
