@@ -19,8 +19,8 @@ COLUMNS = 120
 # The README's figures are what a plain HTTP client gets, without leader hints. The summary adds further ones.
 HEADLINE = ("reminders created with a date and a key/s", "linearizable reads/s",
             "JSON objects of 200 bytes published with a key/s", "JSON objects of 64 KiB published with a key/s",
-            "delivery latency at 500/s: p50, ms", "failover pause with a frozen node, ms",
-            "one node, 1 client: writes/s")
+            "delivery latency at 500/s: p50, ms", "delivery latency at 500/s: p99, ms",
+            "failover pause with a frozen node, ms", "one node, 1 client: writes/s")
 SUMMARY = ("durable writes/s", "durable writes of a single node/s", "messages published by 100/s",
            "messages received by 100/s", "GETs/s", "JavaScript, concurrency 1: jobs/s",
            "JavaScript, concurrency 100: jobs/s")
@@ -86,7 +86,7 @@ def standings(found: Mapping[str, Measured]) -> list[str]:
 
 def headline(found: Mapping[str, Measured]) -> list[str]:
     return [*standings(found), f"![The same figures, with the other systems']({CHART})",
-            report.caption(list(found.values()))]
+            "Bars are medians, and lines show the range of the rounds. " + report.caption(list(found.values()))]
 
 
 def refuse(problems: Sequence[str]) -> None:
