@@ -63,6 +63,17 @@ bool admission_is_busy(const struct admission *admission)
     return false;
 }
 
+bool admission_is_swamped(const struct admission *admission)
+{
+    uint64_t running = 0, queued = 0;
+    for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
+        running += admission->lanes[i].window.running;
+        queued += admission->lanes[i].queue.cost;
+    }
+    bool is_cheap = queued <= 2 * (uint64_t)admission->waiting;
+    return is_cheap && running + queued > 2 * (uint64_t)WINDOW_MIN && !flood_worker_has_whole_core();
+}
+
 static struct lane *lane_of(const struct ticket *ticket)
 {
     return ticket->bulkhead != NULL ? ticket->bulkhead : &ticket->admission->lanes[ticket->lane];

@@ -335,11 +335,63 @@ static void test_refusals_of_costly_work_have_a_higher_rate(void **state)
     assert_int_not_equal(closed_when_throttled(REFUSED_COSTLY_WORK, 550), 0);
 }
 
+static bool is_swamped_by(unsigned requests, size_t body_bytes, unsigned millicores)
+{
+    const struct admission_work work = {.lane = QUEUE_OF_WRITES, .body_bytes = body_bytes};
+    struct ticket *tickets = mem_zalloc(requests * sizeof *tickets);
+    for (unsigned i = 0; i < requests; i++) {
+        assert_int_not_equal(admission_enter(&world.admission, &tickets[i], &work), ADMISSION_REFUSED);
+    }
+    flood_set_worker_millicores(millicores);
+    bool is_swamped = admission_is_swamped(&world.admission);
+    flood_set_worker_millicores(0);
+    for (unsigned i = 0; i < requests; i++) {
+        admission_end(&tickets[i]);
+    }
+    free(tickets);
+    return is_swamped;
+}
+
+static void test_only_many_small_requests_swamp_only_a_throttled_worker(void **state)
+{
+    (void)state;
+    assert_false(is_swamped_by(128, 200, 50));
+    assert_true(is_swamped_by(129, 200, 50));
+    assert_false(is_swamped_by(129, 20000, 50));
+    assert_false(is_swamped_by(129, 200, 1000));
+}
+
+/* Returns the connections that a swamped twentieth of a core accepts in ten seconds. */
+static unsigned accepted_when_swamped(unsigned per_second)
+{
+    struct flood flood = {0};
+    unsigned accepted = 0;
+    flood_set_worker_millicores(50);
+    for (unsigned i = 0; i < 10 * per_second; i++) {
+        int64_t now_ms = SECOND + i * SECOND / per_second;
+        if (flood_may_accept(&flood, true, now_ms)) {
+            flood_count_surplus_connection(&flood, now_ms);
+            accepted++;
+        }
+    }
+    flood_set_worker_millicores(0);
+    return accepted;
+}
+
+static void test_surplus_connections_are_a_flood_before_any_refusal(void **state)
+{
+    (void)state;
+    assert_int_equal(accepted_when_swamped(200), 2000);
+    assert_in_range(accepted_when_swamped(1000), 625, 750);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_clients_that_begin_together_on_a_cold_node_are_served, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_overload_is_refused_and_ends_with_its_load, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_only_many_small_requests_swamp_only_a_throttled_worker, set_up, tear_down),
+        cmocka_unit_test(test_surplus_connections_are_a_flood_before_any_refusal),
         cmocka_unit_test_setup_teardown(test_light_owner_goes_first, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_acks_do_not_wait_behind_their_owners_writes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_smaller_overload_does_not_starve_a_larger_one, set_up, tear_down),

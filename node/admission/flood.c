@@ -40,6 +40,13 @@ bool flood_may_accept(struct flood *flood, bool is_busy, int64_t now_ms)
            can_afford(flood, CONNECTION_US, now_ms);
 }
 
+void flood_count_surplus_connection(struct flood *flood, int64_t now_ms)
+{
+    if (now_ms >= flood->flooded_until_ms) { /* otherwise flood_may_accept has counted it */
+        (void)can_afford(flood, REFUSAL_US, now_ms);
+    }
+}
+
 bool flood_count_refusal(struct flood *flood, enum refused_work work, int64_t now_ms)
 {
     int64_t cost_us = work == REFUSED_COSTLY_WORK ? COSTLY_WORK_REFUSAL_US : REFUSAL_US;

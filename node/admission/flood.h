@@ -24,6 +24,10 @@ void flood_set_worker_millicores(unsigned millicores);
 bool flood_worker_has_whole_core(void);
 /* Counts a refusal. Returns whether to close its connection. */
 bool flood_count_refusal(struct flood *flood, enum refused_work work, int64_t now_ms);
+/* Counts a connection that a swamped worker has accepted (admission_is_swamped) like a refusal. Refusals begin only
+ * when a queue stands. Until then a throttled worker would spend its quota on accepting clients that it cannot serve
+ * before their timeout. */
+void flood_count_surplus_connection(struct flood *flood, int64_t now_ms);
 /* A connection waits. is_busy: the open ones bring enough work. */
 bool flood_may_accept(struct flood *flood, bool is_busy, int64_t now_ms);
 

@@ -72,6 +72,18 @@ struct conn *server_add_conn(struct server *server, bool local)
     return conn;
 }
 
+static bool admits_connection(struct listener *listener)
+{
+    const struct admission *admission = &listener->server->admission;
+    int64_t now_ms = admission->worker->now_ms;
+    bool is_swamped = admission_is_swamped(admission);
+    bool admits = accept_queue_admits(&listener->queue, is_swamped || admission_is_busy(admission), now_ms);
+    if (admits && is_swamped) {
+        flood_count_surplus_connection(&listener->queue.flood, now_ms);
+    }
+    return admits;
+}
+
 static void on_connection(uv_stream_t *stream, int status)
 {
     struct listener *listener = stream->data;
@@ -84,8 +96,7 @@ static void on_connection(uv_stream_t *stream, int status)
         return;
     }
     server->worker->now_ms = clock_boot_ms(server->worker->clock);
-    if (!listener->local &&
-        !accept_queue_admits(&listener->queue, admission_is_busy(&server->admission), server->worker->now_ms)) {
+    if (!listener->local && !admits_connection(listener)) {
         return;
     }
     struct conn *conn = server_add_conn(server, listener->local);
