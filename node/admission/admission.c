@@ -53,25 +53,26 @@ void admission_close(struct admission *admission)
     free(admission->bulkheads);
 }
 
+static bool is_busy(const struct lane *lane)
+{
+    return lane->is_backed_up && lane->queue.cost > WINDOW_MIN;
+}
+
 bool admission_is_busy(const struct admission *admission)
 {
     for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
-        if (admission->lanes[i].is_backed_up && admission->lanes[i].queue.cost > WINDOW_MIN) {
+        if (is_busy(&admission->lanes[i])) {
             return true;
         }
     }
     return false;
 }
 
+/* Only writes count, because a read's size does not tell its cost. The oldest that waits stands for the others. */
 bool admission_is_swamped(const struct admission *admission)
 {
-    uint64_t running = 0, queued = 0;
-    for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
-        running += admission->lanes[i].window.running;
-        queued += admission->lanes[i].queue.cost;
-    }
-    bool is_cheap = queued <= 2 * (uint64_t)admission->waiting;
-    return is_cheap && running + queued > 2 * (uint64_t)WINDOW_MIN && !flood_worker_has_whole_core();
+    const struct lane *writes = &admission->lanes[QUEUE_OF_WRITES];
+    return is_busy(writes) && fair_queue_oldest(&writes->queue)->cost == 1 && !flood_worker_has_whole_core();
 }
 
 static struct lane *lane_of(const struct ticket *ticket)

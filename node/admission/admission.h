@@ -79,7 +79,7 @@ void admission_close(struct admission *admission);
 void admission_turn_end(struct admission *admission);
 /* Whether a lane has enough work waiting to keep its window full. */
 bool admission_is_busy(const struct admission *admission);
-/* Whether a worker with less than a core holds over two minimal windows of work, and the waiting requests are small. */
+/* Whether a worker with less than a core is busy with writes of under 1 KiB. */
 bool admission_is_swamped(const struct admission *admission);
 
 struct admission_work {

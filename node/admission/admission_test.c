@@ -359,6 +359,8 @@ static void test_only_many_small_requests_swamp_only_a_throttled_worker(void **s
     assert_true(is_swamped_by(129, 200, 50));
     assert_false(is_swamped_by(129, 20000, 50));
     assert_false(is_swamped_by(129, 200, 1000));
+    world.admission.lanes[QUEUE_OF_WRITES].window.limit = WINDOW_MAX; /* as behind a slow disk */
+    assert_false(is_swamped_by(500, 200, 50));
 }
 
 /* Returns the connections that a swamped twentieth of a core accepts in ten seconds. */

@@ -42,7 +42,7 @@ bool flood_may_accept(struct flood *flood, bool is_busy, int64_t now_ms)
 
 void flood_count_surplus_connection(struct flood *flood, int64_t now_ms)
 {
-    if (now_ms >= flood->flooded_until_ms) { /* otherwise flood_may_accept has counted it */
+    if (now_ms >= flood->flooded_until_ms) { /* else flood_may_accept has counted it: a swamped worker is busy */
         (void)can_afford(flood, REFUSAL_US, now_ms);
     }
 }

@@ -76,9 +76,8 @@ static bool admits_connection(struct listener *listener)
 {
     const struct admission *admission = &listener->server->admission;
     int64_t now_ms = admission->worker->now_ms;
-    bool is_swamped = admission_is_swamped(admission);
-    bool admits = accept_queue_admits(&listener->queue, is_swamped || admission_is_busy(admission), now_ms);
-    if (admits && is_swamped) {
+    bool admits = accept_queue_admits(&listener->queue, admission_is_busy(admission), now_ms);
+    if (admits && admission_is_swamped(admission)) {
         flood_count_surplus_connection(&listener->queue.flood, now_ms);
     }
     return admits;
