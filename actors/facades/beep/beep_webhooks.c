@@ -35,7 +35,7 @@ static void add_webhook(struct buf *out, struct id server, const struct channel_
     json_out_open(out, NULL, '{');
     json_out_text(out, "id", buf_bytes(&id));
     json_out_text(out, "name", webhook->name);
-    beep_add_id(out, "serverId", server);
+    beep_add_id_or_null(out, "serverId", server);
     beep_add_id(out, "channelId", webhook->channel);
     json_out_text(out, "token", key.len > 0 ? key : BYTES_LIT("-"));
     buf_add_char(out, '}');
@@ -47,7 +47,9 @@ enum err beep_answer_webhook(struct procedure *p)
     const struct facade_in *in = p->in;
     struct channel_webhook webhook = {0};
     struct id server;
-    TRY(id_parse(in->params[0], &server) ? OK : ERR_NOT_FOUND);
+    if (!id_parse(in->params[0], &server)) { /* the webhook is saved already: only its channel decides */
+        server = (struct id){0};
+    }
     TRY(field_unpack(channel_webhook_fields, beep_records(p), &webhook));
     add_webhook(facade_json(p->reply, p->reply->status), server, &webhook);
     return OK;

@@ -287,6 +287,9 @@ class Steps(FacadeTest):
         self.expect(self.ada.put(path, {"id": hook["id"], "serverId": self.server, "channelId": general, "name": "Machine"}), 200)
         self.expect(self.ada.delete(path), 200)
         self.assertEqual(self.ada.get("/servers/%s/webhooks" % self.server).json, [])
+        saved = self.expect(self.ada.post(hooks.replace(self.server, "undefined"), {"name": "Saved"}), 201).json
+        self.assertIsNone(saved["serverId"])
+        self.expect(self.ada.delete(hooks + "/" + saved["id"]), 200)
 
     def test_25_channels_change(self):
         path = "/servers/%s/channels/" % self.server
