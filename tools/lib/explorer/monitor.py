@@ -5,7 +5,7 @@ import time
 from collections.abc import Iterable, Sequence
 from typing import NoReturn
 
-from explorer import audit, oracles
+from explorer import audit, mocks, oracles
 from explorer.encoding import Message, encode
 from explorer.job import Job, Outcome, signature
 from explorer.lab import Lab
@@ -55,6 +55,10 @@ class Monitor:
         for text in texts:
             found = self.outcome.notes if is_note else self.outcome.findings
             found.setdefault(signature(f"{oracle}: {text}"), f"{oracle}: {text[:400]} ({self.position()})")
+
+    def mailed_token(self) -> str:
+        time.sleep(0.5)  # virtual time, in which the email may arrive
+        return mocks.Mailbox.last_token
 
     def send(self, request: Request, credentials: dict[str, str], caller: str = "-") -> Response:
         return self.send_together([(request, credentials, caller)])[0]

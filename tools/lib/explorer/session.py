@@ -23,6 +23,7 @@ class Session:
         self.fields = {operation: dependencies.fields_for(operation) for operation in operations}
         self.memory = Memory(rng)
         self.vocabulary = Vocabulary(rng, self.memory, monitor.lab.now)
+        self.vocabulary.computed["mailed"] = lambda _: monitor.mailed_token()
         self.accounts = Accounts(monitor, rng, rng.choice([2, 4, 11]))
         self.style = PLAIN
 

@@ -54,11 +54,6 @@ def totp(secret: str, now: float) -> str:
     return f"{int.from_bytes(mac[mac[-1] & 15:][:4], 'big') % 2 ** 31 % 10 ** 6:06}"
 
 
-def _mailed_token() -> str:
-    time.sleep(0.5)  # virtual time, in which the email arrives
-    return mocks.Mailbox.last_token
-
-
 def _exported(context: Context) -> Any:
     return context.facts.get("export", [[{"space": {"id": context.owner.id}}]])[0]
 
@@ -80,7 +75,7 @@ class Vocabulary:
             "username": lambda context: context.guest.name,
             "new_name": lambda _: f"n{next(serial)}",
             "now": lambda _: self.date(0),
-            "mailed": lambda _: _mailed_token(),
+            "mailed": lambda _: mocks.Mailbox.last_token,
             "totp": self._totp,
             "other_topic": lambda context: memory.related("topic", context),
             "people": lambda context: [{"id": user.id, "account": user.id} for user in (context.owner, context.guest)],

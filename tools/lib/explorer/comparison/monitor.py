@@ -6,7 +6,9 @@ After a difference the nodes may have different data, such as a job that only on
 list would then differ too. So the candidate restarts with a copy of the release's data, and all stays comparable.
 """
 import re
+import time
 from collections.abc import Sequence
+from pathlib import Path
 
 from explorer import mocks, oracles
 from explorer.comparison.aliases import Aliases
@@ -24,6 +26,7 @@ from harness import Response, cli
 
 RELEASE_HISTORY_FILE = "release-requests.log"
 RESYNCHRONIZATIONS_MAX = 300
+MAIL_WAIT_S = 2  # a node looks for emails to send once a second, and each node at another moment
 TOTP_SECRET, TOTP_PERIOD_S = re.compile("[A-Z2-7]{32}"), 30
 FAILING_URL = re.compile(re.escape(mocks.ORIGIN) + r"/[45]\d\d")
 
@@ -62,11 +65,20 @@ class ComparingMonitor(Monitor):
         """Sends them one after the other, since a race may have another winner at each node."""
         return [self._send_to_both(*call) for call in calls]
 
-    def _translate(self, request: Request, now: float) -> Request:
-        """Emailed tokens and TOTP codes are in no response, so they are paired here."""
-        if self.last_mailed != mocks.Mailbox.last_token:
+    def mailed_token(self) -> str:
+        """Pairs only tokens that both nodes send after the last request.
+
+        An earlier email may have left one node, and been cancelled at the other by a later request.
+        """
+        old, new = mocks.Mailbox.last_token, mocks.SecondMailbox.last_token
+        time.sleep(MAIL_WAIT_S)
+        if old != mocks.Mailbox.last_token and new != mocks.SecondMailbox.last_token:
             self.last_mailed = mocks.Mailbox.last_token
             self.aliases.words[self.last_mailed] = mocks.SecondMailbox.last_token
+        return self.last_mailed
+
+    def _translate(self, request: Request, now: float) -> Request:
+        """TOTP codes are in no response, so they are paired here."""
         if re.search("second-factor|otp|signin|login", request.operation.path):
             self.aliases.words |= {totp(old, made_at): totp(new, made_at) for old, new in self.aliases.words.items()
                                    if TOTP_SECRET.fullmatch(old) and TOTP_SECRET.fullmatch(new)
@@ -76,6 +88,8 @@ class ComparingMonitor(Monitor):
 
     def _send_to_both(self, request: Request, credentials: dict[str, str], caller: str) -> Response:
         _remove_jitter(request)
+        if request.operation.name == "GET /v1/mails":
+            time.sleep(MAIL_WAIT_S)
         operation, now = request.operation, self.lab.now()
         message = encode(request, credentials, now)
         translated = encode(self._translate(request, now), self.aliases.translate(credentials), now)
@@ -87,7 +101,11 @@ class ComparingMonitor(Monitor):
         if not self.lab.release.is_up():
             self.outcome.notes[operation.name] = f"the release has crashed ({self.position()})"
         are_up = self.lab.release.is_up() and self.lab.is_up()
+        findings = len(self.outcome.findings)
         has_diverged = not are_up or self.judge.check(request, message, old, new)
+        if len(self.outcome.findings) > findings:  # the histories have only excerpts
+            Path(f"response-{self.outcome.requests}-release.log").write_bytes(old.body)
+            Path(f"response-{self.outcome.requests}-candidate.log").write_bytes(new.body)
         self.watch()
         if has_diverged:
             self._resynchronize()
@@ -101,6 +119,5 @@ class ComparingMonitor(Monitor):
         self._read_logs()
         self.lab.copy_release_data()
         self.aliases.reset()
-        self.last_mailed = mocks.Mailbox.last_token
         print("the candidate restarts with the release's data", file=self.history)
         self.start()
