@@ -144,6 +144,8 @@ def test_an_entry_covers_only_what_all_its_fields_match(change):
 
 @pytest.mark.parametrize("old, new, is_covered", [
     (5, 4, True), (5, 7, False), (5, None, False), (5, "5", False),
+    ("2030-03-17T17:48:59.999Z", "2030-03-17T17:49:00.000Z", True),
+    ("2030-03-17T17:48:15.244Z", "2030-03-18T17:48:15.244Z", False),
     ("Abpg1Do0gAGAAgAW", "Abpg1Do1gAGAAQAW", True), ("Abpg1Do0gAGAAgAW", "Abpg1Do2gAGAAgAW", False),
     (f"0-{7 << 20}", f"0-{8 << 20}", True), (f"0-{7 << 20}", f"0-{9 << 20}", False), (f"0-{7 << 20}", "0", False)])
 def test_an_entry_can_bound_the_distance(old, new, is_covered):

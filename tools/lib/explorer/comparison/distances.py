@@ -2,8 +2,10 @@
 import base64
 import math
 import re
+from datetime import datetime, timedelta
 
 POSITION_PART = re.compile(r"Ab[\w-]{14}|\d+", re.ASCII)  # of a message log; of events or activities
+TIMESTAMP = re.compile(r'"\d{4}-\d\d-\d\dT[\d:.]+Z"')
 COUNTER_BITS, TIME_BYTES = 20, 6
 
 
@@ -14,9 +16,11 @@ def _times_ms(position: str) -> list[int]:
 
 
 def distance(old: str, new: str) -> float:
-    """Between two integers, or in milliseconds between two stream positions. Both values are JSON."""
+    """Between two integers, or in milliseconds between two timestamps or stream positions. Both values are JSON."""
     if old.isdigit() and new.isdigit():
         return abs(int(new) - int(old))
+    if TIMESTAMP.fullmatch(old) and TIMESTAMP.fullmatch(new):
+        return abs(datetime.fromisoformat(new[1:-1]) - datetime.fromisoformat(old[1:-1])) / timedelta(milliseconds=1)
     if POSITION_PART.sub("0", old) != POSITION_PART.sub("0", new):
         return math.inf
     return max((abs(a - b) for a, b in zip(_times_ms(old), _times_ms(new))), default=math.inf)
