@@ -34,6 +34,11 @@ services | diff services-before - >&2
 # Each of these would fail tests if it reached them.
 SETTINGS = ("BELFRY_SIGNUP=closed BELFRY=/none AT_GATEWAY=1 SEED=x PYTEST_ADDOPTS=--none AWS_PROFILE=none "
             "TZ=Asia/Kathmandu https_proxy=http://127.0.0.1:1 ALL_PROXY=http://127.0.0.1:1")
+# The tour's access token may expire while the tests run.
+LIST_REMINDERS = """
+token=$(curl -fsS $api/auth/login --json '{"login":"ada","password":"correct horse"}' | jq -r .access_token)
+curl -fsS $api/reminders -H "Authorization: Bearer $token" | jq '.items[].title'
+"""
 
 
 def follow_readme(folder, debian, variables, before="", busy_loops=0):
@@ -44,7 +49,7 @@ def follow_readme(folder, debian, variables, before="", busy_loops=0):
         *["while :; do :; done >/dev/null 2>&1 &"] * busy_loops,  # they end with the pid namespace
         f"(umask 077; ulimit -S -n 1024; {SETTINGS} tools/test)",
         "echo compiled again: $(find build/belfry build/*/*.a -newer built ! -name '*support*')",
-        "curl -fsS $api/reminders -H \"$auth\" | jq '.items[].title'", "tools/down --wipe >/dev/null",
+        LIST_REMINDERS, "tools/down --wipe >/dev/null",
         "echo left running: $(pgrep -a -r RSDT belfry)", "tools/test --full 2>&1 || echo refused"])
     output = run(folder, f"tree bare-{debian} root; {variables}; commands={shlex.quote(commands)}" + MACHINE,
                  f"bare-{debian}", network=True)
