@@ -154,6 +154,19 @@ def test_an_entry_can_bound_the_distance(old, new, is_covered):
     assert bool(judge.outcome.findings) != is_covered
 
 
+EXPIRED, LIVE = {"id": 1, "expires_at": "2001-01-01T00:00:00.000Z"}, {"id": 2, "expires_at": "2999-01-01T00:00:00.000Z"}
+
+
+@pytest.mark.parametrize("condition, old, new, is_covered", [
+    ("grows", 9, 10, True), ("grows", 10, 9, False), ("grows", 9, None, False),
+    ("lacks_expired", [EXPIRED, LIVE], [LIVE], True), ("lacks_expired", [EXPIRED, LIVE], [], False),
+    ("lacks_expired", [{"id": 3}], [], False)])
+def test_an_entry_can_have_a_condition(condition, old, new, is_covered):
+    judge = new_judge(Entry("internals", "why", "POST /x", r"body\.a", condition=condition))
+    diverges(judge, response({"a": old}), response({"a": new}))
+    assert bool(judge.outcome.findings) != is_covered
+
+
 def test_an_entry_hides_nothing_else_in_its_response():
     judge = new_judge(ENTRY)
     diverges(judge, response({"a": 1, "b": 3}), response({"a": 2}), wanted=1)
