@@ -42,10 +42,10 @@ static enum err logout_revoke(struct procedure *p)
     return OK;
 }
 
-static enum err logout_end(struct procedure *p)
+static enum err end_sessions(struct procedure *p, bool is_main)
 {
     struct change_state *st = p->state;
-    procedure_command(p, KIND_AUTH, AUTH_END_SESSIONS, address_of_account(&p->caller.account), &st->end, true);
+    procedure_command(p, KIND_AUTH, AUTH_END_SESSIONS, address_of_account(&p->caller.account), &st->end, false);
     return OK;
 }
 

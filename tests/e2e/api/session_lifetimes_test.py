@@ -123,3 +123,13 @@ def test_a_shorter_setting_applies_to_existing_sessions_and_a_longer_one_revives
         assert not refreshes(site, expired) and refreshes(site, live)
         advance(site, hours=89 * 24)
         assert refreshes(site, live)
+
+
+@pytest.mark.parametrize("query", ["", "?everywhere=true"])
+def test_a_sign_out_ends_its_session_although_another_session_used_its_key(usual, query):
+    user = Owner(usual)
+    for _ in range(2):
+        session = new_session(user)
+        client = usual.client(session["access_token"])
+        expect(client.post("/v1/auth/logout" + query, headers={"Idempotency-Key": "sign-out"}), 204)
+        assert client.get("/v1/users/me").status == 401 and not refreshes(usual, session)
