@@ -46,6 +46,7 @@ class Aliases:
         self.candidate_ids: set[str] = set()
         self.words: dict[str, str] = {}
         self.positions: set[str] = set()  # the release's cursors and receipts
+        self.unpaired: set[str] = set()  # those that came in response to an edited one
         self.last_etags: dict[str, str] = {}  # the pair of the last request, if that was a read
 
     def reset(self) -> None:
@@ -81,6 +82,8 @@ class Aliases:
 
     def is_edited_position(self, text: str) -> bool:
         """A mutated cursor or receipt has no partner, but may still be valid at the release."""
+        if text in self.unpaired:
+            return True
         start = text[:OPAQUE_CHARACTERS_MIN].lower()
         return text not in self.positions and any(known[:OPAQUE_CHARACTERS_MIN].lower() == start
                                                   for known in self.positions if known in self.words)

@@ -5,6 +5,7 @@ import re
 from datetime import datetime, timedelta
 
 POSITION_PART = re.compile(r"Ab[\w-]{14}|\d+", re.ASCII)  # of a message log; of events or activities
+HEADER_NUMBER = re.compile(r'"\d{1,9}"')  # a position is longer
 TIMESTAMP = re.compile(r'"\d{4}-\d\d-\d\dT[\d:.]+Z"')
 COUNTER_BITS, TIME_BYTES = 20, 6
 
@@ -19,6 +20,8 @@ def distance(old: str, new: str) -> float:
     """Between two integers, or in milliseconds between two timestamps or stream positions. Both values are JSON."""
     if old.isdigit() and new.isdigit():
         return abs(int(new) - int(old))
+    if HEADER_NUMBER.fullmatch(old) and HEADER_NUMBER.fullmatch(new):
+        return abs(int(new[1:-1]) - int(old[1:-1]))
     if TIMESTAMP.fullmatch(old) and TIMESTAMP.fullmatch(new):
         return abs(datetime.fromisoformat(new[1:-1]) - datetime.fromisoformat(old[1:-1])) / timedelta(milliseconds=1)
     if POSITION_PART.sub("0", old) != POSITION_PART.sub("0", new):

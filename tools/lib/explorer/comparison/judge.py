@@ -26,12 +26,14 @@ class Judge:
 
     def check(self, request: Request, message: Message, old: Response, new: Response) -> bool:
         """Reports the differences. Returns whether the nodes have diverged."""
+        known = set(self.aliases.positions)
         operation, differences = request.operation, compare(old, new, self.aliases)
         differences += self._check_etag(operation.method, old, new)
         if not differences:
             return False
         successes = is_success(operation, old) + is_success(operation, new)
         if successes and any(self.aliases.is_edited_position(parent[key]) for parent, key in strings(request)):
+            self.aliases.unpaired |= self.aliases.positions - known
             return operation.method != "GET"
         has_diverged = successes == 1
         text = f"{message.method} {message.target} {message.body.decode(errors='replace')}"

@@ -18,7 +18,7 @@ from explorer.comparison.pair import Pair
 from explorer.encoding import encode
 from explorer.job import Job, Outcome
 from explorer.monitor import Monitor
-from explorer.mutations import slots
+from explorer.mutations import slots, strings
 from explorer.operations import Request
 from explorer.transport import Transport
 from explorer.vocabulary import totp
@@ -28,6 +28,10 @@ RELEASE_HISTORY_FILE = "release-requests.log"
 RESYNCHRONIZATIONS_MAX = 300
 MAIL_WAIT_S = 2  # a node looks for emails to send once a second, and each node at another moment
 TOTP_SECRET, TOTP_PERIOD_S = re.compile("[A-Z2-7]{32}"), 30
+OMITTED_PARAMETERS = {
+    "GET /v1/topics/{topic}/groups/{group}/stream": "visibility_ms",  # either of two open streams may get a job
+    "GET /v1/mails": "limit",  # an expected additional email would shift the pages
+}
 FAILING_URL = re.compile(re.escape(mocks.ORIGIN) + r"/[45]\d\d")
 
 
@@ -83,11 +87,16 @@ class ComparingMonitor(Monitor):
             self.aliases.words |= {totp(old, made_at): totp(new, made_at) for old, new in self.aliases.words.items()
                                    if TOTP_SECRET.fullmatch(old) and TOTP_SECRET.fullmatch(new)
                                    for made_at in (now - TOTP_PERIOD_S, now)}
+            for parent, key in strings(request):  # a code is valid with separators around it too
+                if (code := parent[key].strip(" -")) in self.aliases.words:
+                    self.aliases.words[parent[key]] = parent[key].replace(code, self.aliases.words[code])
         return Request(request.operation,
                        *self.aliases.translate([request.path, request.query, request.body, request.headers]))
 
     def _send_to_both(self, request: Request, credentials: dict[str, str], caller: str) -> Response:
         _remove_jitter(request)
+        if request.operation.name in OMITTED_PARAMETERS:
+            request.query.pop(OMITTED_PARAMETERS[request.operation.name], None)
         if request.operation.name == "GET /v1/mails":
             time.sleep(MAIL_WAIT_S)
         operation, now = request.operation, self.lab.now()
