@@ -45,8 +45,19 @@ static enum err logout_revoke(struct procedure *p)
 static enum err end_sessions(struct procedure *p, bool is_main)
 {
     struct change_state *st = p->state;
-    procedure_command(p, KIND_AUTH, AUTH_END_SESSIONS, address_of_account(&p->caller.account), &st->end, false);
+    procedure_command(p, KIND_AUTH, AUTH_END_SESSIONS, address_of_account(&p->caller.account), &st->end, is_main);
     return OK;
+}
+
+/* It ignores an Idempotency-Key. Keys belong to the account, so a replay would leave another session signed in. */
+static enum err logout_end(struct procedure *p)
+{
+    return end_sessions(p, false);
+}
+
+static enum err drop_end(struct procedure *p)
+{
+    return end_sessions(p, true);
 }
 
 /* A session that is gone already is no reason to complain. */
@@ -86,7 +97,7 @@ static enum err drop_check(struct procedure *p)
 
 const struct step drop_session_steps[] = {{"read", drop_revoke, false},
                                           {"revoke", drop_check, false},
-                                          {"end", logout_end, false},
+                                          {"end", drop_end, false},
                                           {"answer", drop_answer, true},
                                           {0}};
 
