@@ -37,7 +37,7 @@ COMPARE = os.environ.get("COMPARE") == "1"
 BYTES_EACH = 4096
 HEAD_BYTES, OUT_BYTES, HELD_BYTES = 16 << 10, 256 << 10, 256 << 20  # as in node/base/limits.h; the budget
 MESSAGE_BYTES, CALLS = 64 << 10, 32  # of a WebSocket
-HEAD_S, BODY_S, SEND_S, LINGER_S = 10, 30, 30, 2
+HEAD_S, BODY_S, SEND_S, LINGER_S, IDLE_S = 10, 30, 30, 2, 75
 LIVEZ = b"GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"
 
 
@@ -288,7 +288,7 @@ class Flood(unittest.TestCase):
         """slowhttptest; its last words are kept."""
         url = "http://127.0.0.1:%d" % self.node.port
         with tempfile.TemporaryFile("w+") as out:
-            command = ["slowhttptest", "-c", str(TOOL_CONNECTIONS), "-r", "2000", "-l", "60", "-p", "3", *flags[:-1],
+            command = ["slowhttptest", "-c", str(TOOL_CONNECTIONS), "-r", "2000", "-l", "120", "-p", "3", *flags[:-1],
                        "-u", url + flags[-1]]
             process = subprocess.Popen(["nice", "-n", "19", *command], stdout=out, stderr=out)
             yield
@@ -299,7 +299,8 @@ class Flood(unittest.TestCase):
             available = re.findall(r"service available: +(\w+)", words)
             self.assertTrue(available and set(available) == {"YES"}, available)
 
-    def slow(self, seconds, *tools):
+    def slow(self, seconds, *tools, fills_pool=False):
+        """fills_pool: later clients get a 503, which fits into their socket. They are then idle, and hold no output."""
         self.start()
         before = self.memory()
 
@@ -313,7 +314,10 @@ class Flood(unittest.TestCase):
                 self.report("%d connections", self.connections())
                 yield
                 self.report("%d MB of memory", (self.memory() - before) >> 20)
-                self.wait_for_connections(0, begin + seconds + 8 - time.monotonic())
+                while fills_pool and self.node.metrics().total("belfry_memory_used_bytes", pool="responses") > 0:
+                    self.assertLess(time.monotonic(), begin + seconds + 8 * SLOW, "responses are still held")
+                    time.sleep(0.05)
+                self.wait_for_connections(0, begin + (IDLE_S if fills_pool else seconds) + 8 - time.monotonic())
                 self.report("all cut off %.1f s after the first came", time.monotonic() - begin)
         self.compare(flood)
 
@@ -324,7 +328,8 @@ class Flood(unittest.TestCase):
         self.slow(BODY_S + LINGER_S, ["-B", "-i", "5", "-s", "8192", "/v1/auth/login"])
 
     def test_slow_readers(self):
-        self.slow(SEND_S + LINGER_S, ["-X", "-k", "10", "-w", "512", "-y", "1024", "-n", "5", "-z", "32", "/openapi.json"])
+        self.slow(SEND_S + LINGER_S, ["-X", "-k", "10", "-w", "512", "-y", "1024", "-n", "5", "-z", "32", "/openapi.json"],
+                  fills_pool=True)
 
     def test_ranges(self):
         self.slow(SEND_S, ["-R", "/openapi.json"])
