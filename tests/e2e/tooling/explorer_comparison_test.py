@@ -10,10 +10,10 @@ import runpy
 import pytest
 
 from explorer.comparison.aliases import Aliases
+from explorer.comparison.evidence import Evidence, Exchange
 from explorer.comparison.expected import Entry, entries_for, read_entries
 from explorer.comparison.judge import DIVERGENCES_MAX, Judge
 from explorer.comparison.responses import compare
-from explorer.encoding import encode
 from explorer.job import Outcome
 from explorer.operations import NATIVE, Operation, Request
 from harness import Response
@@ -126,9 +126,22 @@ def new_judge(*entries):
     return Judge(list(entries), Aliases(), Outcome(), lambda: "here")
 
 
-def diverges(judge, old, new, path="/x", method="POST", **body):
+NOW_MS = 1_900_000_000_000  # 2030-03-17T17:46:40Z
+
+
+def diverges(judge, old, new, path="/x", method="POST", earlier=(), states=(None, None), **body):
+    """`states` are what the release and the candidate say about any job."""
     request = Request(Operation(NATIVE, method, path), body=body)
-    return judge.check(request, encode(request, {}, 0), old, new)
+    target = path.replace("{", "").replace("}", "")
+    exchange = Exchange(NOW_MS, request.operation.name, f"{method} {target} {json.dumps(body)}", old.body)
+    readers = (lambda _, state=state: {"state": state} for state in states)
+    return judge.check(Evidence(request, exchange, list(earlier), *readers), old, new)
+
+
+def is_expected(old, new, *request, **evidence):
+    judge = new_judge(*entries_for("0.4.0"))
+    diverges(judge, response(old), response(new), *request, **evidence)
+    return not judge.outcome.findings
 
 
 ENTRY = Entry("reworded", "why", "POST /x", r"body\.a", ["0.3.0"], request="wanted", old="1", new="2", ignore=r"\d")
@@ -157,14 +170,62 @@ def test_an_entry_can_bound_the_distance(old, new, is_covered):
 EXPIRED, LIVE = {"id": 1, "expires_at": "2001-01-01T00:00:00.000Z"}, {"id": 2, "expires_at": "2999-01-01T00:00:00.000Z"}
 
 
-@pytest.mark.parametrize("condition, old, new, is_covered", [
-    ("grows", 9, 10, True), ("grows", 10, 9, False), ("grows", 9, None, False),
-    ("lacks_expired", [EXPIRED, LIVE], [LIVE], True), ("lacks_expired", [EXPIRED, LIVE], [], False),
-    ("lacks_expired", [{"id": 3}], [], False)])
-def test_an_entry_can_have_a_condition(condition, old, new, is_covered):
-    judge = new_judge(Entry("internals", "why", "POST /x", r"body\.a", condition=condition))
-    diverges(judge, response({"a": old}), response({"a": new}))
-    assert bool(judge.outcome.findings) != is_covered
+def page(*items, cursor=None):
+    return {"items": list(items), "next_cursor": cursor}
+
+
+@pytest.mark.parametrize("old, new, is_covered", [
+    (page(EXPIRED, LIVE), page(LIVE), True), (page(EXPIRED, LIVE), page(), False), (page({"id": 3}), page(), False),
+    (page(), page(EXPIRED), False), (page(EXPIRED), page(LIVE), False), (page(EXPIRED), {}, False),
+    (page(EXPIRED, LIVE | {"body": 1}), page(LIVE | {"body": 2}), False),
+    (page(EXPIRED | {"body": 1}), page(EXPIRED | {"body": 2}), False),
+    (page(EXPIRED, cursor="a"), page(LIVE), True), (page(EXPIRED, LIVE, cursor="a"), page(), False),
+    (page(LIVE, cursor="a"), page(LIVE), False)])
+def test_an_unmatched_item_hides_no_other(old, new, is_covered):
+    assert is_expected(old, new, "/v1/cluster/topics/{topic}/export", "GET") == is_covered
+
+
+@pytest.mark.parametrize("old, new, states, is_covered", [
+    (page(), page(LIVE), ("ready", "ready"), True), (page(), page(LIVE), ("done", "ready"), False),
+    (page(LIVE), page(), ("done", "moved"), True), (page(LIVE), page(), ("ready", "ready"), False),
+    (page(LIVE), page(), ("ready", None), False)])
+def test_a_job_that_one_node_lists_is_looked_up(old, new, states, is_covered):
+    assert is_expected(old, new, "/v1/topics/{topic}/groups/{group}/jobs", "GET", states=states) == is_covered
+
+
+@pytest.mark.parametrize("operation, after_ms, new_ms, is_covered", [
+    ("DELETE /v1/users/me", 0, 1, True), ("DELETE /v1/users/me", 0, 2, False), ("DELETE /v1/users/me", 4, 1, False),
+    ("PATCH /v1/users/me", 0, 1, False)])
+def test_a_time_may_differ_only_at_its_cause(operation, after_ms, new_ms, is_covered):
+    old, new = ({"updated_at": f"2030-03-17T17:46:40.00{ms}Z"} for ms in (0, new_ms))
+    earlier = [Exchange(NOW_MS + after_ms, operation, "", b"")]
+    assert is_expected(old, new, earlier=earlier) == is_covered
+    assert not is_expected(old, {"updated_at": "never"}, earlier=earlier)
+
+
+@pytest.mark.parametrize("topics, is_covered", [("topic topic", True), ("topic", False), ("topic topic2", False)])
+def test_a_cause_must_be_in_the_same_topic(topics, is_covered):
+    earlier = [Exchange(0, "POST /seek", f"POST /v1/topics/{topic}/groups/g/seek {{}}", b"")
+               for topic in topics.split()]
+    assert is_expected({"tenants": 1}, {}, "/v1/topics/{topic}/groups/{group}", "GET", earlier=earlier) == is_covered
+
+
+@pytest.mark.parametrize("address, status, is_diverged", [("a@b.c", 204, True), ("d@b.c", 204, False),
+                                                          ("a@b.c", 409, False)])
+def test_the_data_may_diverge_behind_equal_responses(address, status, is_diverged):
+    judge, earlier = new_judge(*entries_for("0.4.0")), [Exchange(0, "POST /signup", '{"email": "a@b.c"}', b"")]
+    assert diverges(judge, response(status=status), response(status=status), "/v1/users/{username}/email", "PUT",
+                    earlier, email=address) == is_diverged
+
+
+def test_a_cursor_that_follows_an_edited_one_has_no_partner():
+    judge, first, second = new_judge(), "Aa" * 8, "Bb" * 8
+    diverges(judge, response(page(cursor=first)), response(page(cursor="Cc" * 8)))
+    diverges(judge, response(page(1, cursor=second)), response(page(2, cursor="Dd" * 8)), cursor=first + "x")
+    diverges(judge, response(page(3)), response(page(4)), cursor=second)
+    assert not judge.outcome.findings
+    diverges(judge, response(page(3)), response(page(4)), cursor=first)
+    assert judge.outcome.findings
 
 
 def test_an_entry_hides_nothing_else_in_its_response():
@@ -194,6 +255,7 @@ def test_a_frequent_difference_is_one_finding():
 def test_only_an_edited_receipt_excuses_a_difference():
     judge = new_judge()
     assert not diverges(judge, response({"receipt": "1-1-1-c1-0"}), response({"receipt": "1-1-1-d1-0"}))
+    assert diverges(judge, response(["ok"]), response(["ok"]), receipt="1-1-1-c1-00")
     assert diverges(judge, response(["ok"]), response(["gone"]), receipt="1-1-1-c1-00") and not judge.outcome.findings
     assert diverges(judge, response(["ok"]), response(["gone"]), receipt="1-1-1-c1-0") and judge.outcome.findings
 
@@ -241,9 +303,10 @@ def test_each_entry_has_a_kind_and_a_reason_and_is_narrow():
     kinds = runpy.run_path(ROOT / "tests/releases/differences.py")["KINDS"]
     for entry in read_entries():
         assert entry.kind in kinds and entry.reason
-        assert not re.fullmatch(entry.operation, "GET /v1/anything")
+        assert entry.time_of and entry.within or not re.fullmatch(entry.operation, "GET /v1/anything")
         if entry.releases:
-            assert set(entry.releases) <= set(COMMITS) and (entry.old and entry.new or entry.ignore)
+            assert set(entry.releases) <= set(COMMITS)
+            assert entry.old and entry.new or entry.ignore or entry.condition or entry.unmatched_items
             assert entry in entries_for(entry.releases[0]) and entry not in entries_for("9.9.9")
         else:
             assert entry.kind == "internals" and not re.fullmatch(entry.place, "status")

@@ -40,13 +40,19 @@ def _are_opaque(place: str, old: str, new: str) -> bool:
     return bool(OPAQUE.search(place)) and min(len(old), len(new)) >= OPAQUE_CHARACTERS_MIN
 
 
+def _start(position: str) -> str:
+    """What an edit leaves of it. A number is also valid with leading zeros."""
+    return position.lstrip("0")[:OPAQUE_CHARACTERS_MIN].lower()
+
+
 class Aliases:
     def __init__(self) -> None:
         self.ids: dict[str, str] = {}
         self.candidate_ids: set[str] = set()
         self.words: dict[str, str] = {}
-        self.positions: set[str] = set()  # the release's cursors and receipts
-        self.unpaired: set[str] = set()  # those that came in response to an edited one
+        self.positions: dict[str, None] = {}  # the release's cursors and receipts, in the order of their arrival
+        self.position_starts: set[str] = set()  # of those that have a partner
+        self.unpaired: set[str] = set()  # those that came in response to an edited one, or with a shifted page
         self.last_etags: dict[str, str] = {}  # the pair of the last request, if that was a read
 
     def reset(self) -> None:
@@ -54,6 +60,8 @@ class Aliases:
         self.ids = {known: known for known in self.ids}
         self.candidate_ids = set(self.ids)
         self.words.clear()
+        self.unpaired.clear()
+        self.position_starts.clear()
         self.last_etags.clear()
 
     def translate(self, value: Any) -> Any:
@@ -82,21 +90,21 @@ class Aliases:
 
     def is_edited_position(self, text: str) -> bool:
         """A mutated cursor or receipt has no partner, but may still be valid at the release."""
-        if text in self.unpaired:
-            return True
-        start = text[:OPAQUE_CHARACTERS_MIN].lower()
-        return text not in self.positions and any(known[:OPAQUE_CHARACTERS_MIN].lower() == start
-                                                  for known in self.positions if known in self.words)
+        if text in self.positions or text in self.words or text in self.unpaired:
+            return text in self.unpaired
+        return _start(text) in self.position_starts
 
     def match(self, place: str, old: str, new: str) -> bool:
         """Whether the texts are equal but for ids and opaque values, which it learns."""
         if place.endswith(POSITIONS):
-            self.positions.add(old)
+            self.positions[old] = None
         if old == new or self._match_ids(old, new) or self.translate(old) == new:
             return True
         is_opaque = _are_opaque(place, old, new) and have_same_format(old, new)
         if is_opaque:
             self.words[old] = new
+            if old in self.positions:
+                self.position_starts.add(_start(old))
         if is_opaque or PARTLY_OPAQUE.fullmatch(place):
             self.words.update(pair for pair in zip(WORD.findall(old), WORD.findall(new))
                               if all(map(RANDOM_WORD.match, pair)) and (is_opaque or have_same_format(*pair)))

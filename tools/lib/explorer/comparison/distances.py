@@ -2,7 +2,7 @@
 import base64
 import math
 import re
-from datetime import datetime, timedelta
+from datetime import datetime
 
 POSITION_PART = re.compile(r"Ab[\w-]{14}|\d+", re.ASCII)  # of a message log; of events or activities
 HEADER_NUMBER = re.compile(r'"\d{1,9}"')  # a position is longer
@@ -10,10 +10,13 @@ TIMESTAMP = re.compile(r'"\d{4}-\d\d-\d\dT[\d:.]+Z"')
 COUNTER_BITS, TIME_BYTES = 20, 6
 
 
-def _times_ms(position: str) -> list[int]:
+def times_ms(value: str) -> list[int]:
+    """The time of a timestamp, or those in a stream position."""
+    if TIMESTAMP.fullmatch(value):
+        return [round(datetime.fromisoformat(value[1:-1]).timestamp() * 1000)]
     return [int(part) >> COUNTER_BITS if part.isdigit()
             else int.from_bytes(base64.urlsafe_b64decode(part)[:TIME_BYTES], "big")
-            for part in POSITION_PART.findall(position)]
+            for part in POSITION_PART.findall(value)]
 
 
 def distance(old: str, new: str) -> float:
@@ -22,8 +25,6 @@ def distance(old: str, new: str) -> float:
         return abs(int(new) - int(old))
     if HEADER_NUMBER.fullmatch(old) and HEADER_NUMBER.fullmatch(new):
         return abs(int(new[1:-1]) - int(old[1:-1]))
-    if TIMESTAMP.fullmatch(old) and TIMESTAMP.fullmatch(new):
-        return abs(datetime.fromisoformat(new[1:-1]) - datetime.fromisoformat(old[1:-1])) / timedelta(milliseconds=1)
     if POSITION_PART.sub("0", old) != POSITION_PART.sub("0", new):
         return math.inf
-    return max((abs(a - b) for a, b in zip(_times_ms(old), _times_ms(new))), default=math.inf)
+    return max((abs(a - b) for a, b in zip(times_ms(old), times_ms(new))), default=math.inf)

@@ -4,11 +4,13 @@ import re
 import tomllib
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from explorer.comparison.aliases import ID
 from explorer.comparison.conditions import CONDITIONS
-from explorer.comparison.distances import distance
-from explorer.comparison.responses import MISSING, Difference
+from explorer.comparison.distances import distance, times_ms
+from explorer.comparison.evidence import Evidence
+from explorer.comparison.responses import Difference
 
 LIST = Path(__file__).with_suffix(".toml")
 
@@ -25,23 +27,38 @@ class Entry:
     new: str = ""
     ignore: str = ""
     within: int = 0
+    after: str = ""
+    time_of: str = ""
     condition: str = ""
+    unmatched_items: bool = False
     diverges: bool = False
 
-    def covers(self, operation: str, request: str, difference: Difference) -> bool:
-        return bool(re.fullmatch(self.operation, operation) and re.fullmatch(self.place, difference.place)
-                    and re.search(self.request, request)
-                    and re.search(self.old, difference.old) and re.search(self.new, difference.new)
-                    and (not self.within or distance(difference.old, difference.new) <= self.within)
-                    and (not self.ignore or self._remainder(difference.old) == self._remainder(difference.new))
-                    and (not self.condition or self._meets_condition(difference)))
+    def applies(self, evidence: Evidence) -> bool:
+        exchange = evidence.exchange
+        return bool(re.fullmatch(self.operation, exchange.operation) and re.search(self.request, exchange.request)
+                    and (not self.after or re.search(self.after, evidence.topic_history())))
 
-    def _meets_condition(self, difference: Difference) -> bool:
-        return difference.new != MISSING and CONDITIONS[self.condition](json.loads(difference.old),
-                                                                        json.loads(difference.new))
+    def covers(self, evidence: Evidence, difference: Difference) -> bool:
+        return bool(not self.unmatched_items and re.fullmatch(self.place, difference.place)
+                    and re.search(self.old, difference.old) and re.search(self.new, difference.new)
+                    and self.applies(evidence) and self._meets_condition(evidence)
+                    and self._are_close(evidence, self._remainder(difference.old), self._remainder(difference.new)))
+
+    def covers_item(self, evidence: Evidence, pattern: str, item: Any) -> bool:
+        return bool(pattern and re.search(pattern, json.dumps(item)) and self._meets_condition(evidence, item))
+
+    def _meets_condition(self, evidence: Evidence, item: Any = None) -> bool:
+        return not self.condition or CONDITIONS[self.condition](evidence, item)
+
+    def _are_close(self, evidence: Evidence, old: str, new: str) -> bool:
+        if self.time_of:
+            causes = evidence.times_of(self.time_of)
+            if any(a != b and not causes & {a, b} for a, b in zip(times_ms(old), times_ms(new))):
+                return False
+        return distance(old, new) <= self.within if self.within else not self.ignore or old == new
 
     def _remainder(self, text: str) -> str:
-        return ID.sub("", re.sub(self.ignore, "", text))
+        return ID.sub("", re.sub(self.ignore, "", text)) if self.ignore else text
 
 
 def read_entries() -> list[Entry]:

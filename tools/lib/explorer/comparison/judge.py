@@ -1,19 +1,20 @@
 """Decides which differences are findings, and after which the nodes' data may differ."""
 import collections
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from explorer.comparison.aliases import Aliases
+from explorer.comparison.evidence import Evidence
 from explorer.comparison.expected import Entry
+from explorer.comparison.items import without_expected_items
 from explorer.comparison.responses import Difference, compare
-from explorer.encoding import Message
 from explorer.job import Outcome, signature
 from explorer.monitor import excerpt, is_success
 from explorer.mutations import strings
-from explorer.operations import Request
 from harness import Response
 
 DIVERGENCES_MAX = 30  # for one finding: if it is more frequent, it is probably in the response and not in the data
+DATA = Difference("data", "", "")  # a change that the response does not show
 
 
 @dataclass
@@ -24,25 +25,27 @@ class Judge:
     position: Callable[[], str]
     counts: collections.Counter[str] = field(default_factory=collections.Counter)  # of each finding
 
-    def check(self, request: Request, message: Message, old: Response, new: Response) -> bool:
+    def check(self, evidence: Evidence, old: Response, new: Response) -> bool:
         """Reports the differences. Returns whether the nodes have diverged."""
-        known = set(self.aliases.positions)
-        operation, differences = request.operation, compare(old, new, self.aliases)
-        differences += self._check_etag(operation.method, old, new)
-        if not differences:
-            return False
-        successes = is_success(operation, old) + is_success(operation, new)
+        request, operation, text = evidence.request, evidence.request.operation, evidence.exchange.request
+        successes, known = is_success(operation, old) + is_success(operation, new), len(self.aliases.positions)
+        old, new, used = without_expected_items(self.entries, evidence, self.aliases, old, new)
+        differences = compare(old, new, self.aliases) + self._check_etag(operation.method, old, new)
         if successes and any(self.aliases.is_edited_position(parent[key]) for parent, key in strings(request)):
-            self.aliases.unpaired |= self.aliases.positions - known
-            return operation.method != "GET"
-        has_diverged = successes == 1
-        text = f"{message.method} {message.target} {message.body.decode(errors='replace')}"
+            self.aliases.unpaired.update(list(self.aliases.positions)[known:])
+            return operation.method != "GET"  # equal responses prove nothing: an outdated receipt may get "ok" too
+        if successes:
+            used += [entry for entry in self.entries if entry.place == DATA.place and entry.covers(evidence, DATA)]
         unexpected: dict[str, Difference] = {}
         for difference in differences:
-            if entry := self._expect(operation.name, text, difference):
-                has_diverged |= entry.diverges
+            if expected := self._expect(evidence, difference):
+                used.append(expected)
             else:
                 unexpected.setdefault(signature(difference.place), difference)
+        for entry in used:
+            if entry.releases:
+                self.outcome.notes.setdefault(entry.reason, f"expected difference: {entry.reason} ({self.position()})")
+        has_diverged = successes == 1 or any(entry.diverges for entry in used)
         if not unexpected:
             return has_diverged
         is_in_headers = all(place.startswith("headers.") for place in unexpected)  # which operations share
@@ -68,8 +71,7 @@ class Judge:
             return []
         return [Difference("headers.etag", f"{old_etag} twice", f"{last[old_etag]}, then {new_etag}")]
 
-    def _expect(self, operation: str, request: str, difference: Difference) -> Entry | None:
-        entry = next((entry for entry in self.entries if entry.covers(operation, request, difference)), None)
-        if entry and entry.releases:
-            self.outcome.notes.setdefault(entry.reason, f"expected difference: {entry.reason} ({self.position()})")
-        return entry
+    def _expect(self, evidence: Evidence, difference: Difference) -> Entry | None:
+        translated = replace(difference, old=self.aliases.translate(difference.old))
+        return next((entry for entry in self.entries
+                     if entry.covers(evidence, difference) or entry.covers(evidence, translated)), None)

@@ -8,16 +8,20 @@ list would then differ too. So the candidate restarts with a copy of the release
 import re
 import time
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
+from typing import Any
 
 from explorer import mocks, oracles
 from explorer.comparison.aliases import Aliases
+from explorer.comparison.evidence import Evidence, Exchange
 from explorer.comparison.expected import entries_for
 from explorer.comparison.judge import Judge
 from explorer.comparison.pair import Pair
 from explorer.encoding import encode
 from explorer.job import Job, Outcome
-from explorer.monitor import Monitor
+from explorer.lab import Lab
+from explorer.monitor import Monitor, is_success
 from explorer.mutations import slots, strings
 from explorer.operations import Request
 from explorer.transport import Transport
@@ -26,22 +30,27 @@ from harness import Response, cli
 
 RELEASE_HISTORY_FILE = "release-requests.log"
 RESYNCHRONIZATIONS_MAX = 300
-MAIL_WAIT_S = 2  # a node looks for emails to send once a second, and each node at another moment
+BACKGROUND_S = 2  # a node looks for emails to send once a second, and each node at another moment
 TOTP_SECRET, TOTP_PERIOD_S = re.compile("[A-Z2-7]{32}"), 30
-OMITTED_PARAMETERS = {
-    "GET /v1/topics/{topic}/groups/{group}/stream": "visibility_ms",  # either of two open streams may get a job
-    "GET /v1/mails": "limit",  # an expected additional email would shift the pages
-}
+SHOWS_BACKGROUND_WORK = re.compile("GET /v1/mails|(GET|POST) /v1/cluster/scrub")
+SHOWS_ROW_SIZES = "GET /v1/cluster/storage"  # each build writes its own rows, so both report on the release's
+JOB_STREAM = "GET /v1/topics/{topic}/groups/{group}/stream"
 FAILING_URL = re.compile(re.escape(mocks.ORIGIN) + r"/[45]\d\d")
 
 
 def _remove_jitter(request: Request) -> None:
     """Each node would draw other delays for its retries: of jobs, and of failed webhooks and push messages."""
+    if request.operation.name == JOB_STREAM:  # either of two open streams may get a job
+        request.query.pop("visibility_ms", None)
     for parent, key in slots(request):
         if key == "backoff_jitter_percent" and parent[key] in range(101):
             parent[key] = 0
         elif isinstance(parent[key], str):
             parent[key] = FAILING_URL.sub(mocks.ORIGIN + "/200", parent[key])
+
+
+def _read(lab: Lab, credentials: dict[str, str], path: str) -> Any:
+    return lab.nodes[0].client().get(path, headers=credentials).json
 
 
 class ComparingMonitor(Monitor):
@@ -53,6 +62,7 @@ class ComparingMonitor(Monitor):
         super().__init__(job, pair, {}, outcome)
         release = re.findall(r"\d+\.\d+\.\d+", cli.succeeds("--version", binary=pair.release.binary))[0]
         self.resynchronizations = 0
+        self.successes: list[Exchange] = []
         self.aliases = Aliases()
         self.judge = Judge(entries_for(None if job.all_differences else release), self.aliases, outcome, self.position)
         self.release_transport = Transport()
@@ -75,7 +85,7 @@ class ComparingMonitor(Monitor):
         An earlier email may have left one node, and been cancelled at the other by a later request.
         """
         old, new = mocks.Mailbox.last_token, mocks.SecondMailbox.last_token
-        time.sleep(MAIL_WAIT_S)
+        time.sleep(BACKGROUND_S)
         if old != mocks.Mailbox.last_token and new != mocks.SecondMailbox.last_token:
             self.last_mailed = mocks.Mailbox.last_token
             self.aliases.words[self.last_mailed] = mocks.SecondMailbox.last_token
@@ -95,10 +105,10 @@ class ComparingMonitor(Monitor):
 
     def _send_to_both(self, request: Request, credentials: dict[str, str], caller: str) -> Response:
         _remove_jitter(request)
-        if request.operation.name in OMITTED_PARAMETERS:
-            request.query.pop(OMITTED_PARAMETERS[request.operation.name], None)
-        if request.operation.name == "GET /v1/mails":
-            time.sleep(MAIL_WAIT_S)
+        if SHOWS_BACKGROUND_WORK.fullmatch(request.operation.name):
+            time.sleep(BACKGROUND_S)
+        elif request.operation.name == SHOWS_ROW_SIZES and self.last_operation != SHOWS_ROW_SIZES:
+            self._resynchronize()
         operation, now = request.operation, self.lab.now()
         message = encode(request, credentials, now)
         translated = encode(self._translate(request, now), self.aliases.translate(credentials), now)
@@ -111,7 +121,13 @@ class ComparingMonitor(Monitor):
             self.outcome.notes[operation.name] = f"the release has crashed ({self.position()})"
         are_up = self.lab.release.is_up() and self.lab.is_up()
         findings = len(self.outcome.findings)
-        has_diverged = not are_up or self.judge.check(request, message, old, new)
+        exchange = Exchange(self.lab.step_ms, operation.name,
+                            f"{message.method} {message.target} {message.body.decode(errors='replace')}", old.body)
+        evidence = Evidence(request, exchange, self.successes, partial(_read, self.lab.release, credentials),
+                            partial(_read, self.lab, self.aliases.translate(credentials)))
+        has_diverged = not are_up or self.judge.check(evidence, old, new)
+        if is_success(operation, old):
+            self.successes.append(exchange)
         if len(self.outcome.findings) > findings:  # the histories have only excerpts
             Path(f"response-{self.outcome.requests}-release.log").write_bytes(old.body)
             Path(f"response-{self.outcome.requests}-candidate.log").write_bytes(new.body)

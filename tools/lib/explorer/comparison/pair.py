@@ -30,10 +30,12 @@ class Pair(Lab):
         super().__init__(candidate, 1, PARTITIONS,
                          FLAGS | {"--smtp-url": f"smtp://{mocks.HOST}:{mocks.SECOND_SMTP_PORT}"})
         self.thread = concurrent.futures.ThreadPoolExecutor(1)
+        self.step_ms = 0  # when the last step began
 
     def together(self, at_release: Callable[[], T], at_candidate: Callable[[], T]) -> tuple[T, T]:
         """Begins both at the next step, when the background work of the last request is done."""
         time.sleep((STEP_NS - time.time_ns() % STEP_NS + AFTER_TIMERS_NS) / 1e9)
+        self.step_ms = time.time_ns() // 1_000_000
         other = self.thread.submit(at_candidate)
         return at_release(), other.result()
 

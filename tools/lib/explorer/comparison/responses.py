@@ -61,13 +61,6 @@ def _by_name(items: list[dict[str, Any]]) -> dict[str, list[Any]]:
     return groups
 
 
-def _in_stable_order(items: list[Any]) -> list[Any]:
-    """Accounts are listed by their stored bytes, which may differ a little."""
-    if all(isinstance(item, dict) and "topic_bytes" in item for item in items):
-        return sorted(items, key=lambda item: str(item.get("username", item.get("id"))))
-    return items
-
-
 def _compare(place: str, old: Any, new: Any, aliases: Aliases) -> Iterator[Difference]:
     if type(old) is not type(new):  # for Python, 1 equals 1.0 and true
         yield Difference(place, _shown(old), _shown(new))
@@ -81,7 +74,7 @@ def _compare(place: str, old: Any, new: Any, aliases: Aliases) -> Iterator[Diffe
     elif place == SETTINGS and _are_named(old) and _are_named(new):
         yield from _compare(place, _by_name(old), _by_name(new), aliases)
     elif isinstance(old, list) and len(old) == len(new):
-        for items in zip(_in_stable_order(old), _in_stable_order(new)):
+        for items in zip(old, new):
             yield from _compare(place + "[]", *items, aliases)
     elif isinstance(old, str) and old.count("\n") == new.count("\n"):
         for lines in zip(old.split("\n"), new.split("\n")):
