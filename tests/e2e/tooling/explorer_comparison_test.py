@@ -10,6 +10,7 @@ import runpy
 import pytest
 
 from explorer.comparison.aliases import Aliases
+from explorer.comparison.conditions import CONDITIONS, holds
 from explorer.comparison.evidence import Evidence, Exchange
 from explorer.comparison.expected import Entry, entries_for, read_entries
 from explorer.comparison.judge import DIVERGENCES_MAX, Judge
@@ -135,7 +136,7 @@ def diverges(judge, old, new, path="/x", method="POST", earlier=(), states=(None
     target = path.replace("{", "").replace("}", "")
     exchange = Exchange(NOW_MS, request.operation.name, f"{method} {target} {json.dumps(body)}", old.body)
     readers = (lambda _, state=state: {"state": state} for state in states)
-    return judge.check(Evidence(request, exchange, list(earlier), *readers), old, new)
+    return judge.check(Evidence(request, exchange, new.body, list(earlier), *readers), old, new)
 
 
 def is_expected(old, new, *request, **evidence):
@@ -167,7 +168,8 @@ def test_an_entry_can_bound_the_distance(old, new, is_covered):
     assert bool(judge.outcome.findings) != is_covered
 
 
-EXPIRED, LIVE = {"id": 1, "expires_at": "2001-01-01T00:00:00.000Z"}, {"id": 2, "expires_at": "2999-01-01T00:00:00.000Z"}
+LIVE = {"id": 2, "published_at": "2030-03-17T17:46:30.000Z", "expires_at": "2999-01-01T00:00:00.000Z"}
+EXPIRED = LIVE | {"id": 1, "expires_at": "2030-03-17T17:46:31.000Z"}
 
 
 def page(*items, cursor=None):
@@ -180,15 +182,16 @@ def page(*items, cursor=None):
     (page(EXPIRED, LIVE | {"body": 1}), page(LIVE | {"body": 2}), False),
     (page(EXPIRED | {"body": 1}), page(EXPIRED | {"body": 2}), False),
     (page(EXPIRED, cursor="a"), page(LIVE), True), (page(EXPIRED, LIVE, cursor="a"), page(), False),
-    (page(LIVE, cursor="a"), page(LIVE), False)])
+    (page(LIVE, cursor="a"), page(LIVE), False), (page(EXPIRED, cursor="a"), {"items": []}, False),
+    (page(LIVE | {"expires_at": None}), page(), False)])
 def test_an_unmatched_item_hides_no_other(old, new, is_covered):
     assert is_expected(old, new, "/v1/cluster/topics/{topic}/export", "GET") == is_covered
 
 
 @pytest.mark.parametrize("old, new, states, is_covered", [
     (page(), page(LIVE), ("ready", "ready"), True), (page(), page(LIVE), ("done", "ready"), False),
-    (page(LIVE), page(), ("done", "moved"), True), (page(LIVE), page(), ("ready", "ready"), False),
-    (page(LIVE), page(), ("ready", None), False)])
+    (page(EXPIRED), page(), ("ready", "skipped"), True), (page(LIVE), page(), ("ready", "ready"), False),
+    (page(LIVE), page(), ("ready", None), False), (page(LIVE), page(), ("ready", "skipped"), False)])
 def test_a_job_that_one_node_lists_is_looked_up(old, new, states, is_covered):
     assert is_expected(old, new, "/v1/topics/{topic}/groups/{group}/jobs", "GET", states=states) == is_covered
 
@@ -200,7 +203,34 @@ def test_a_time_may_differ_only_at_its_cause(operation, after_ms, new_ms, is_cov
     old, new = ({"updated_at": f"2030-03-17T17:46:40.00{ms}Z"} for ms in (0, new_ms))
     earlier = [Exchange(NOW_MS + after_ms, operation, "", b"")]
     assert is_expected(old, new, earlier=earlier) == is_covered
-    assert not is_expected(old, {"updated_at": "never"}, earlier=earlier)
+    for wrong in ("never", "2030-03-17T17:46:40.000000Z", "2030-13-17T17:46:40.000Z"):
+        assert not is_expected(old, {"updated_at": wrong}, earlier=earlier)
+    assert not is_expected({"position": f"0-{NOW_MS << 20}"}, {"position": f"0-{NOW_MS << 20 | 1}"}, earlier=earlier)
+
+
+@pytest.mark.parametrize("old, new, is_covered", [(9, 10, True), (10, 9, False), (2, 1, False)])
+def test_an_entry_can_require_growth(old, new, is_covered):
+    judge = new_judge(Entry("internals", "why", "POST /x", r"body\.a", grows=True))
+    diverges(judge, response({"a": old}), response({"a": new}))
+    assert bool(judge.outcome.findings) != is_covered
+
+
+@pytest.mark.parametrize("new, retention_ms, is_covered", [
+    ([LIVE | {"id": 3, "key": "a"}], 1000, True), ([LIVE | {"id": 3, "key": "a"}], 60000, False),
+    ([LIVE | {"id": 3}], 1000, False), ([], 1000, False)])
+def test_only_an_old_unique_job_excuses_another_delivery(new, retention_ms, is_covered):
+    earlier = [Exchange(0, "", "PUT /v1/topics/topic", b'{"retention_ms":%d}' % retention_ms),
+               Exchange(0, "", 'POST /v1/topics/topic/messages {"key": "a", "unique_id": "a"}', b"")]
+    assert is_expected({"messages": [LIVE]}, {"messages": new}, "/v1/topics/{topic}/groups/{group}/receive",
+                       earlier=earlier) == is_covered
+
+
+@pytest.mark.parametrize("receives, second_id, is_covered", [(3, B, True), (2, B, False), (3, A, False)])
+def test_only_a_message_that_was_received_three_times_may_be_overtaken(receives, second_id, is_covered):
+    old, new = (b'{"Messages":[{"MessageId":"%s","ReceiptHandle":""}]}' % each.encode() for each in (A, second_id))
+    exchange = Exchange(0, "", '{"QueueUrl": "/account/topic"}', old)
+    evidence = Evidence(None, exchange, new, [exchange] * receives, None, None)
+    assert holds("postpones_fourth_receive", evidence, None) == is_covered
 
 
 @pytest.mark.parametrize("topics, is_covered", [("topic topic", True), ("topic", False), ("topic topic2", False)])
@@ -211,7 +241,7 @@ def test_a_cause_must_be_in_the_same_topic(topics, is_covered):
 
 
 @pytest.mark.parametrize("address, status, is_diverged", [("a@b.c", 204, True), ("d@b.c", 204, False),
-                                                          ("a@b.c", 409, False)])
+                                                          ("a@b.c", 409, False), ("a@b", 204, False)])
 def test_the_data_may_diverge_behind_equal_responses(address, status, is_diverged):
     judge, earlier = new_judge(*entries_for("0.4.0")), [Exchange(0, "POST /signup", '{"email": "a@b.c"}', b"")]
     assert diverges(judge, response(status=status), response(status=status), "/v1/users/{username}/email", "PUT",
@@ -302,11 +332,13 @@ def test_the_list_excuses_no_broken_page(path, old, harmless, broken):
 def test_each_entry_has_a_kind_and_a_reason_and_is_narrow():
     kinds = runpy.run_path(ROOT / "tests/releases/differences.py")["KINDS"]
     for entry in read_entries():
-        assert entry.kind in kinds and entry.reason
+        assert entry.kind in kinds and entry.reason and entry.condition in ("", *CONDITIONS)
+        assert not entry.unmatched_items or re.fullmatch(r"body\\\.\w+", entry.place)
         assert entry.time_of and entry.within or not re.fullmatch(entry.operation, "GET /v1/anything")
         if entry.releases:
             assert set(entry.releases) <= set(COMMITS)
-            assert entry.old and entry.new or entry.ignore or entry.condition or entry.unmatched_items
+            assert (entry.old and entry.new or entry.ignore or entry.condition or entry.unmatched_items
+                    or entry.place == "data" and entry.after)
             assert entry in entries_for(entry.releases[0]) and entry not in entries_for("9.9.9")
         else:
             assert entry.kind == "internals" and not re.fullmatch(entry.place, "status")

@@ -6,17 +6,31 @@ from datetime import datetime
 
 POSITION_PART = re.compile(r"Ab[\w-]{14}|\d+", re.ASCII)  # of a message log; of events or activities
 HEADER_NUMBER = re.compile(r'"\d{1,9}"')  # a position is longer
-TIMESTAMP = re.compile(r'"\d{4}-\d\d-\d\dT[\d:.]+Z"')
+TIMESTAMP = re.compile(r'"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"')
 COUNTER_BITS, TIME_BYTES = 20, 6
 
 
-def times_ms(value: str) -> list[int]:
-    """The time of a timestamp, or those in a stream position."""
-    if TIMESTAMP.fullmatch(value):
-        return [round(datetime.fromisoformat(value[1:-1]).timestamp() * 1000)]
-    return [int(part) >> COUNTER_BITS if part.isdigit()
-            else int.from_bytes(base64.urlsafe_b64decode(part)[:TIME_BYTES], "big")
-            for part in POSITION_PART.findall(value)]
+def timestamp_ms(text: str) -> int:
+    return round(datetime.fromisoformat(text).timestamp() * 1000)
+
+
+def _position_ms(part: str) -> int:
+    if part.isdigit():
+        return int(part) >> COUNTER_BITS
+    return int.from_bytes(base64.urlsafe_b64decode(part)[:TIME_BYTES], "big")
+
+
+def changed_times_ms(old: str, new: str) -> list[tuple[int, int]]:
+    """Of two timestamps, or of the differing parts of two stream positions. Empty for other values."""
+    if TIMESTAMP.fullmatch(old) and TIMESTAMP.fullmatch(new):
+        try:
+            return [(timestamp_ms(old[1:-1]), timestamp_ms(new[1:-1]))]
+        except ValueError:
+            return []
+    if POSITION_PART.sub("0", old) != POSITION_PART.sub("0", new):
+        return []
+    return [(_position_ms(a), _position_ms(b))
+            for a, b in zip(POSITION_PART.findall(old), POSITION_PART.findall(new)) if a != b]
 
 
 def distance(old: str, new: str) -> float:
@@ -25,6 +39,4 @@ def distance(old: str, new: str) -> float:
         return abs(int(new) - int(old))
     if HEADER_NUMBER.fullmatch(old) and HEADER_NUMBER.fullmatch(new):
         return abs(int(new[1:-1]) - int(old[1:-1]))
-    if POSITION_PART.sub("0", old) != POSITION_PART.sub("0", new):
-        return math.inf
-    return max((abs(a - b) for a, b in zip(times_ms(old), times_ms(new))), default=math.inf)
+    return max((abs(a - b) or math.inf for a, b in changed_times_ms(old, new)), default=math.inf)

@@ -33,6 +33,7 @@ class Exchange:
 class Evidence:
     request: Request
     exchange: Exchange
+    candidate_response: bytes
     earlier: list[Exchange]  # the successful ones
     read_release: Reader
     read_candidate: Reader

@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from explorer.comparison.aliases import ID
-from explorer.comparison.conditions import CONDITIONS
-from explorer.comparison.distances import distance, times_ms
+from explorer.comparison.conditions import holds
+from explorer.comparison.distances import changed_times_ms, distance
 from explorer.comparison.evidence import Evidence
 from explorer.comparison.responses import Difference
 
@@ -27,6 +27,7 @@ class Entry:
     new: str = ""
     ignore: str = ""
     within: int = 0
+    grows: bool = False
     after: str = ""
     time_of: str = ""
     condition: str = ""
@@ -41,21 +42,25 @@ class Entry:
     def covers(self, evidence: Evidence, difference: Difference) -> bool:
         return bool(not self.unmatched_items and re.fullmatch(self.place, difference.place)
                     and re.search(self.old, difference.old) and re.search(self.new, difference.new)
-                    and self.applies(evidence) and self._meets_condition(evidence)
+                    and self.applies(evidence) and self._meets_condition(evidence, difference.item)
                     and self._are_close(evidence, self._remainder(difference.old), self._remainder(difference.new)))
 
     def covers_item(self, evidence: Evidence, pattern: str, item: Any) -> bool:
         return bool(pattern and re.search(pattern, json.dumps(item)) and self._meets_condition(evidence, item))
 
-    def _meets_condition(self, evidence: Evidence, item: Any = None) -> bool:
-        return not self.condition or CONDITIONS[self.condition](evidence, item)
+    def _meets_condition(self, evidence: Evidence, item: Any) -> bool:
+        return not self.condition or holds(self.condition, evidence, item)
 
     def _are_close(self, evidence: Evidence, old: str, new: str) -> bool:
+        if old == new:
+            return True
+        if self.grows and (len(new), new) < (len(old), old):
+            return False
         if self.time_of:
-            causes = evidence.times_of(self.time_of)
-            if any(a != b and not causes & {a, b} for a, b in zip(times_ms(old), times_ms(new))):
+            causes, changes = evidence.times_of(self.time_of), changed_times_ms(old, new)
+            if not changes or any(map(causes.isdisjoint, changes)):
                 return False
-        return distance(old, new) <= self.within if self.within else not self.ignore or old == new
+        return distance(old, new) <= self.within if self.within else not self.ignore
 
     def _remainder(self, text: str) -> str:
         return ID.sub("", re.sub(self.ignore, "", text)) if self.ignore else text

@@ -37,7 +37,7 @@ def _align_pages(old: dict[str, Any], new: dict[str, Any], name: str, aliases: A
     for page, other in ((old, new), (new, old)):
         if page.get(CURSOR):
             del other[name][len(page[name]):]
-    if cursor := old.pop(CURSOR, None):
+    if CURSOR in new and (cursor := old.pop(CURSOR, None)) and aliases.translate(cursor) != new[CURSOR]:
         aliases.unpaired.add(cursor)
 
 

@@ -123,7 +123,7 @@ class ComparingMonitor(Monitor):
         findings = len(self.outcome.findings)
         exchange = Exchange(self.lab.step_ms, operation.name,
                             f"{message.method} {message.target} {message.body.decode(errors='replace')}", old.body)
-        evidence = Evidence(request, exchange, self.successes, partial(_read, self.lab.release, credentials),
+        evidence = Evidence(request, exchange, new.body, self.successes, partial(_read, self.lab.release, credentials),
                             partial(_read, self.lab, self.aliases.translate(credentials)))
         has_diverged = not are_up or self.judge.check(evidence, old, new)
         if is_success(operation, old):
@@ -139,7 +139,7 @@ class ComparingMonitor(Monitor):
     def _resynchronize(self) -> None:
         self.resynchronizations += 1
         if self.resynchronizations > RESYNCHRONIZATIONS_MAX:
-            self.give_up(f"the nodes have diverged more than {RESYNCHRONIZATIONS_MAX} times")
+            self.give_up(f"the candidate has got the release's data more than {RESYNCHRONIZATIONS_MAX} times")
         self.lab.stop()
         self._read_logs()
         self.lab.copy_release_data()
