@@ -117,6 +117,11 @@ def test_random_values_of_one_kind_have_one_format():
     assert places({"nonce": "." + "a" * 16}, {"nonce": "." + "B" * 16}) == []
 
 
+@pytest.mark.parametrize("status, differences", [(304, []), (200, ["headers.link"])])
+def test_a_linked_cursor_is_paired_only_where_no_body_has_it(status, differences):
+    assert places(*(response(b"", status, f"Link: </x?cursor={key}>") for key in (OLD_KEY, NEW_KEY))) == differences
+
+
 def test_an_id_has_one_partner():
     aliases = Aliases()
     assert places({"id": A}, {"id": B}, aliases) == []

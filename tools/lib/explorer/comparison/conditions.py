@@ -72,8 +72,8 @@ def _has_completed_series(evidence: Evidence, _: Any) -> bool:
                for exchange in evidence.earlier)
 
 
-def _both_refuse_scripts(evidence: Evidence, _: Any) -> bool:
-    return SCRIPT_REFUSAL in evidence.exchange.response and SCRIPT_REFUSAL in evidence.candidate_response
+def _has_refused_script(evidence: Evidence, _: Any) -> bool:
+    return SCRIPT_REFUSAL in evidence.exchange.response or SCRIPT_REFUSAL in evidence.candidate_response
 
 
 CONDITIONS: dict[str, Callable[[Evidence, Any], bool]] = {
@@ -84,7 +84,7 @@ CONDITIONS: dict[str, Callable[[Evidence, Any], bool]] = {
     "postpones_fourth_receive": _postpones_fourth_receive,
     "repeats_address": _repeats_address,
     "has_completed_series": _has_completed_series,
-    "both_refuse_scripts": _both_refuse_scripts,
+    "has_refused_script": _has_refused_script,
 }
 
 

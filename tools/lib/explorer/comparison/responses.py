@@ -1,6 +1,7 @@
 """Finds the differences between two responses. Added members, headers and settings are none."""
 import json
 import os
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any
@@ -12,6 +13,7 @@ MISSING = "(missing)"
 SHOWN_CHARACTERS = 200
 TEXT_FRAME = b"\x81"
 FRAMING_HEADERS = ("content-length", "transfer-encoding")
+LINKED_CURSOR = re.compile(r"cursor=([\w-]+)")
 SETTINGS = "body.settings"
 
 
@@ -89,5 +91,8 @@ def compare(old: Response, new: Response, aliases: Aliases) -> list[Difference]:
     """Another status is the only difference, because all else follows from it."""
     if old.status != new.status:
         return [Difference("status", f"{old.status} {old.text}", f"{new.status} {new.text}")]
+    if old.status == 304:  # no body pairs the cursors
+        for cursors in zip(*(LINKED_CURSOR.findall(side.headers.get("Link", "")) for side in (old, new))):
+            aliases.match("cursor", *cursors)
     return [*_compare("body", _body(old), _body(new), aliases),
             *_compare("headers", _headers(old), _headers(new), aliases)]
