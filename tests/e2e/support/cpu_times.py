@@ -19,11 +19,11 @@ RECORD = Path(__file__).resolve().parents[1] / "times.tsv"
 
 
 def recorded_durations() -> dict[str, float]:
-    """Maps each suite to its duration in this step. A step without a record gets each suite's longest."""
+    """Maps each suite to its duration in this step. Without that record, it gets its longest in another."""
     with RECORD.open() as file:
         rows = sorted(csv.DictReader(file, delimiter="\t"), key=lambda row: float(row["duration_s"]))
     own = [row for row in rows if LOG and row["step"] == Path(LOG).stem]
-    return {row["suite"]: float(row["duration_s"]) for row in own or rows}
+    return {row["suite"]: float(row["duration_s"]) for row in rows + own}
 
 
 def _tree_cpu_seconds(pid: int) -> float:
