@@ -146,6 +146,8 @@ enum {
     TOPIC_VERSIONS_SINCE = 5,       /* a topic's home versions its settings, its groups and its deletion */
     USER_IMPORT_SINCE = 5,          /* accounts with an application's own id and password hash */
     WEBHOOK_AWAITS_GROUP_SINCE = 5, /* a webhook whose group cannot exist yet is stored, with that as its failure */
+
+    /* Release 0.6.0 */
 };
 
 #endif
