@@ -71,6 +71,7 @@ struct config {
     bool is_private; /* actors/op_scope.h */
     bool link_previews;
     bool sqs_exact;
+    char defaults[CONFIG_TEXT];
     bool require_verified_email, scoped_metrics, count_communities;
     char app_name[CONFIG_TEXT];
     char link_preview_allow[CONFIG_JOIN];
@@ -107,6 +108,15 @@ bool config_load_tls(const struct config *config, struct ssl_ctx_st **out, char 
 void config_print(const struct config *config, struct buf *out);
 /* A file for --config that explains every setting and changes none. */
 void config_example(struct buf *out);
+
+/* If the node listens beyond loopback, adds one line that names the choices which nobody has made. */
+void config_warn_of_undecided(const struct config *config, struct buf *warnings);
+
+/* Whether --defaults selects the recommended behaviour of release 0.6. */
+static inline bool config_has_defaults(const struct config *config)
+{
+    return config->defaults[0] != 0;
+}
 
 /* The size of new log segments. Direct writes need whole pages. */
 static inline uint64_t config_segment_bytes(const struct config *config)

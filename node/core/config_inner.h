@@ -8,8 +8,39 @@ struct config;
 
 enum flag_type { FLAG_TEXT, FLAG_NUMBER, FLAG_LIST, FLAG_SWITCH };
 
+/* The only set of --defaults so far. A released set never changes: the next one needs a release beside each
+ * `recommended`. */
+#define CONFIG_DEFAULTS "0.6"
+
+/* The sections of the help, in order. */
+enum flag_group {
+    FLAGS_NODE,
+    FLAGS_CLUSTER,
+    FLAGS_TLS,
+    FLAGS_BACKUPS,
+    FLAGS_FILES,
+    FLAGS_PLACEMENT,
+    FLAGS_HTTP,
+    FLAGS_RETENTION,
+    FLAGS_LIMITS,
+    FLAGS_LOGS,
+    FLAGS_TOKENS,
+    FLAGS_SESSIONS,
+    FLAGS_OIDC,
+    FLAGS_LDAP,
+    FLAGS_EMAIL,
+    FLAGS_OUTBOUND,
+    FLAGS_CALLS,
+    FLAGS_FACADES,
+    FLAGS_RECOVERY,
+    FLAGS_TUNING,
+    FLAGS_DEPRECATED,
+    FLAG_GROUPS
+};
+
 struct flag {
     const char *name;
+    enum flag_group group;
     enum flag_type type;
     size_t offset, cap; /* of its member; for a text the size in bytes */
     int64_t min, max, number;
@@ -20,6 +51,18 @@ struct flag {
     /* Set for a deprecated name. Its row has the same member and comes first, so in the environment the new one wins.
      */
     const char *successor;
+    bool is_live;   /* SIGHUP applies it (node/reload.h) */
+    bool is_action; /* it concerns one invocation, so printed and example files leave it out */
+    bool is_label;  /* text that is only shown to users */
+    /* All nodes should have the same value, and compare it (config_digest.h). Never a secret or a path. */
+    bool is_cluster_wide;
+    /* For a text with several spellings of one value: a digest that is equal for all of them. */
+    uint32_t (*digest)(const char *value);
+    const char *recommended;      /* the default with --defaults */
+    const char *recommended_with; /* unless NULL, only if this switch is on */
+    /* For a setting without a value that suits everybody: the consequence of its default, for a warning. */
+    const char *if_undecided;
+    bool (*is_decided)(const struct config *config); /* NULL: whether it is set */
 };
 
 /* ---- config.c ---- */
@@ -28,9 +71,18 @@ extern const struct flag config_flags[];
 extern const size_t config_flags_len;
 void *config_flag_member(struct config *config, const struct flag *flag);
 const struct flag *config_flag_find(struct bytes name);
-/* Text that is only shown to users. */
-bool config_flag_is_label(const struct flag *flag);
-bool config_flag_is_live(const struct flag *flag);
+
+/* ---- config_print.c ---- */
+
+/* Appends the help, whether all nodes need the same value, and the recommended one. */
+void config_flag_explain(const struct flag *flag, struct buf *out);
+
+/* ---- config_digest.c ---- */
+
+uint32_t config_digest_quotas(const char *value);
+uint32_t config_digest_origin(const char *value);
+/* Ignores the order of the words. */
+uint32_t config_digest_words(const char *value);
 
 /* ---- config_conflicts.c ---- */
 

@@ -1,4 +1,4 @@
-/* Lists the settings, for the API and the help. It is apart from config.h, which most of the node includes. */
+/* Lists the settings, for the API. It is apart from config.h, which most of the node includes. */
 #ifndef BELFRY_CONFIG_LIST_H
 #define BELFRY_CONFIG_LIST_H
 
@@ -14,15 +14,5 @@ struct config_item {
 
 /* Calls `visit` for each setting under its present name, and for each --listen. The item is borrowed. */
 void config_list(const struct config *config, void (*visit)(void *data, const struct config_item *item), void *data);
-
-struct config_description {
-    const char *name, *help;
-    const char *default_text; /* NULL for a number or a switch */
-    int64_t default_number;
-    bool is_reloadable;
-};
-
-/* Describes the i-th setting, counting deprecated names too. Returns false after the last. */
-bool config_describe(size_t i, struct config_description *out);
 
 #endif

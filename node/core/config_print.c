@@ -10,25 +10,51 @@
 static void print_text(const struct flag *flag, const char *value, struct buf *out)
 {
     buf_printf(out, "%s = ", flag->name);
-    config_value_write(bytes_str(value), config_flag_is_label(flag), out);
+    config_value_write(bytes_str(value), flag->is_label, out);
     buf_add_char(out, '\n');
+}
+
+void config_flag_explain(const struct flag *flag, struct buf *out)
+{
+    buf_add_str(out, flag->help);
+    if (flag->recommended != NULL) {
+        buf_printf(out, "; %s with --defaults " CONFIG_DEFAULTS, flag->recommended);
+    }
+    if (flag->recommended_with != NULL) {
+        buf_printf(out, " and --%s", flag->recommended_with);
+    }
+    buf_add_str(out, flag->is_cluster_wide ? "; the same on all nodes" : "");
+}
+
+/* A switch that is off is shown only if the user has set it: it may override --defaults. */
+static bool is_unused_switch(const struct config *config, const struct flag *flag)
+{
+    return flag->type == FLAG_SWITCH && !*((const bool *)config + flag->offset) && !config_is_set(config, flag->name);
 }
 
 void config_print(const struct config *config, struct buf *out)
 {
     for (size_t i = 0; i < config_flags_len; i++) {
+        const struct flag *flag = &config_flags[i];
+        const void *value = (const char *)config + flag->offset;
         if (i > 0 && config_flags[i - 1].successor != NULL) {
             continue; /* printed under its released name, which scripts and older releases read */
         }
-        const void *value = (const char *)config + config_flags[i].offset;
-        if (config_flags[i].type == FLAG_NUMBER) {
-            buf_printf(out, "%s = %lld\n", config_flags[i].name, (long long)*(const int64_t *)value);
-        } else if (config_flags[i].type == FLAG_TEXT && strcmp(config_flags[i].name, "config") != 0) {
-            print_text(&config_flags[i], value, out);
-        } else if (config_flags[i].type == FLAG_LIST) {
+        if (value == config->defaults && !config_has_defaults(config)) {
+            continue; /* an older release would refuse the file after a rollback */
+        }
+        if (flag->is_action || is_unused_switch(config, flag)) {
+            continue;
+        }
+        switch (flag->type) {
+        case FLAG_NUMBER: buf_printf(out, "%s = %lld\n", flag->name, (long long)*(const int64_t *)value); break;
+        case FLAG_SWITCH: print_text(flag, *(const bool *)value ? "true" : "false", out); break;
+        case FLAG_TEXT: print_text(flag, value, out); break;
+        case FLAG_LIST:
             for (unsigned at = 0; at < config->listen_len; at++) {
-                print_text(&config_flags[i], config->listen[at], out);
+                print_text(flag, config->listen[at], out);
             }
+            break;
         }
     }
 }
@@ -38,18 +64,22 @@ void config_list(const struct config *config, void (*visit)(void *data, const st
     for (size_t i = 0; i < config_flags_len; i++) {
         const struct flag *flag = &config_flags[i];
         const char *value = (const char *)config + flag->offset;
-        struct config_item item = {.name = flag->name, .help = flag->help, .is_reloadable = config_flag_is_live(flag)};
+        struct config_item item = {.name = flag->name, .is_reloadable = flag->is_live};
         char text[24];
-        if (flag->successor != NULL || (flag->type == FLAG_SWITCH && !*(const bool *)value)) {
+        if (flag->successor != NULL || is_unused_switch(config, flag)) {
             continue;
         }
+        struct buf help = {0};
+        config_flag_explain(flag, &help);
+        buf_add_char(&help, 0);
+        item.help = (const char *)help.ptr;
         if (flag->type == FLAG_NUMBER) {
             int64_t number = *(const int64_t *)(const void *)value;
             (void)snprintf(text, sizeof text, "%lld", (long long)number);
             item.is_default = number == flag->number;
             value = text;
         } else if (flag->type == FLAG_SWITCH) {
-            value = "true";
+            value = *(const bool *)value ? "true" : "false";
         }
         for (unsigned at = 0; at < (flag->type == FLAG_LIST ? config->listen_len : 1); at++) {
             item.value = bytes_str(flag->type == FLAG_LIST ? config->listen[at] : value);
@@ -58,6 +88,7 @@ void config_list(const struct config *config, void (*visit)(void *data, const st
             }
             visit(data, &item);
         }
+        buf_free(&help);
     }
 }
 
@@ -66,26 +97,18 @@ void config_example(struct buf *out)
     buf_add_str(out, "# Settings of belfry serve, with their defaults. Uncomment a line to change it.\n"
                      "# Check this file with: belfry serve --config FILE --check-config\n");
     for (size_t i = 0; i < config_flags_len; i++) {
-        if (config_flags[i].type != FLAG_SWITCH && config_flags[i].successor == NULL &&
-            strcmp(config_flags[i].name, "config") != 0) {
-            buf_printf(out, "\n# %s%s\n#%s = ", config_flags[i].help,
-                       config_flag_is_live(&config_flags[i]) ? " (changes on SIGHUP)" : "", config_flags[i].name);
-            if (config_flags[i].type != FLAG_NUMBER) {
-                buf_add_str(out, config_flags[i].text);
-            } else if (config_flags[i].number >= config_flags[i].min) { /* the others depend on the machine */
-                buf_printf(out, "%lld", (long long)config_flags[i].number);
-            }
-            buf_add_char(out, '\n');
+        const struct flag *flag = &config_flags[i];
+        if (flag->is_action || flag->successor != NULL) {
+            continue;
         }
+        buf_add_lit(out, "\n# ");
+        config_flag_explain(flag, out);
+        buf_printf(out, "%s\n#%s = ", flag->is_live ? " (changes on SIGHUP)" : "", flag->name);
+        if (flag->type != FLAG_NUMBER) {
+            buf_add_str(out, flag->type == FLAG_SWITCH ? "false" : flag->text);
+        } else if (flag->number >= flag->min) { /* the others depend on the machine */
+            buf_printf(out, "%lld", (long long)flag->number);
+        }
+        buf_add_char(out, '\n');
     }
-}
-
-bool config_describe(size_t i, struct config_description *out)
-{
-    if (i >= config_flags_len) {
-        return false;
-    }
-    const struct flag *flag = &config_flags[i];
-    *out = (struct config_description){flag->name, flag->help, flag->text, flag->number, config_flag_is_live(flag)};
-    return true;
 }

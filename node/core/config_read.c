@@ -241,7 +241,7 @@ static char *string_of(struct bytes text)
  * quotation marks are part of a value, so data = "db" has created a directory with them in its name. */
 static bool needs_literal(const struct flag *flag, const struct config_value *value)
 {
-    if (bytes_eq(value->text, value->literal) || config_flag_is_label(flag)) {
+    if (bytes_eq(value->text, value->literal) || flag->is_label) {
         return false;
     }
     struct buf why = {0};
@@ -369,6 +369,20 @@ bool config_is_set(const struct config *config, const char *name)
     return config->said[config_flag_find(bytes_str(name)) - config_flags] != SAID_DEFAULT;
 }
 
+/* Runs last, and only for settings that nobody has set. So it does not matter where --defaults stands. */
+static void take_recommended(struct config *config)
+{
+    struct reading in = {.config = config};
+    for (size_t i = 0; i < config_flags_len; i++) {
+        const struct flag *flag = &config_flags[i];
+        const bool applies = flag->recommended_with == NULL ||
+                             *(bool *)config_flag_member(config, config_flag_find(bytes_str(flag->recommended_with)));
+        if (flag->recommended != NULL && applies && config->said[i] == SAID_DEFAULT) {
+            take(&in, flag, flag->recommended);
+        }
+    }
+}
+
 enum err config_parse_and_warn(struct config *config, int argc, char **argv, struct buf *refused, struct buf *warnings)
 {
     const struct reading command_line = {config, refused, warnings, SAID_FLAG, true};
@@ -385,11 +399,14 @@ enum err config_parse_and_warn(struct config *config, int argc, char **argv, str
     from_environment(config, refused, warnings);
     from_flags(command_line, argc, argv, false);
     url_hide_secrets(refused, before);
+    if (config_has_defaults(config)) {
+        take_recommended(config);
+    }
     if (!config_is_set(config, "move-after-s") && config_is_set(config, "replace-after-s")) {
         config->move_after_s = config->replace_after_s;
     }
     if (config->read_only) { /* where no other node looks for it, and a node on the same machine does not listen */
-        (void)snprintf(config->peer_listen, sizeof config->peer_listen, "127.0.0.1:0");
+        take(&(struct reading){.config = config}, config_flag_find(BYTES_LIT("peer-listen")), "127.0.0.1:0");
     }
     config_check_together(config, refused);
     return refused->len == before ? OK : ERR_BAD_REQUEST;

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "node/core/config.h"
-#include "node/core/config_list.h"
+#include "node/core/config_inner.h"
 #include "tests/support/test.h"
 
 enum { WORD_BYTES = 256 };
@@ -69,6 +69,7 @@ static bool has_values_of(const struct config *other)
 static void find_value(const char *name, struct bytes help, char value[WORD_BYTES])
 {
     static struct config defaults;
+    const struct flag *row = config_flag_find(bytes_str(name));
     struct buf words = {0};
     char flag[2 * WORD_BYTES], *rest = NULL;
     bool found = false;
@@ -86,7 +87,7 @@ static void find_value(const char *name, struct bytes help, char value[WORD_BYTE
         (void)snprintf(value, WORD_BYTES, "%s", word);
         (void)snprintf(flag, sizeof flag, "--%s=%s", name, word);
         (void)parse_words(1, (char *[]){flag});
-        found = !has_values_of(&defaults);
+        found = memcmp(config_flag_member(&config, row), config_flag_member(&defaults, row), row->cap) != 0;
     }
     buf_free(&words);
     if (!found) {
@@ -121,10 +122,10 @@ static void check_setting(const char *name, struct bytes help)
 
 static void test_every_setting_works_by_flag_file_and_environment(void **state)
 {
-    struct config_description setting;
     size_t settings = 0;
     (void)state;
-    for (; config_describe(settings, &setting); settings++) {
+    for (; settings < config_flags_len; settings++) {
+        const struct flag setting = config_flags[settings];
         if (strcmp(setting.name, "config") != 0) {
             check_setting(setting.name, bytes_str(setting.help));
         }
@@ -138,6 +139,62 @@ static void test_every_setting_works_by_flag_file_and_environment(void **state)
     assert_string_equal(config.signup, "closed");
     assert_int_equal(parse_variable("BELFRY_CONFIG", "missing"), ERR_BAD_REQUEST);
     expect_lines(&refused, "BELFRY_CONFIG: 'missing' cannot be used: there is no such file");
+}
+
+/* The settings are read even if one lacks another that it needs. But printing must not add a refusal. */
+static void check_round_trip(int argc, char **argv)
+{
+    static struct config given;
+    struct buf printed = {0};
+    enum err err = parse_words(argc, argv);
+    memcpy(&given, &config, sizeof config);
+    config_print(&given, &printed);
+    if (parse_file(buf_bytes(&printed)) != err || !has_values_of(&given)) {
+        fail_msg("%s, with %d other flags, is not read back: %s", argv[0], argc - 1, (const char *)refused.ptr);
+    }
+    expect_lines(&warnings, "");
+    buf_free(&printed);
+}
+
+static void test_every_setting_is_printed_and_read_back(void **state)
+{
+    (void)state;
+    for (const struct flag *flag = config_flags; flag < config_flags + config_flags_len; flag++) {
+        char value[WORD_BYTES], word[2 * WORD_BYTES];
+        if (flag->is_action) {
+            continue;
+        }
+        find_value(flag->name, bytes_str(flag->help), value);
+        (void)snprintf(word, sizeof word, "--%s=%s", flag->name, value);
+        for (int argc = 1; argc <= 3; argc++) {
+            check_round_trip(argc, (char *[]){word, "--defaults=0.6", "--private"});
+        }
+    }
+}
+
+static void test_every_recommended_value_can_be_overridden_and_that_is_read_back(void **state)
+{
+    static struct config original;
+    (void)state;
+    assert_int_equal(parse_words(0, NULL), OK);
+    memcpy(&original, &config, sizeof config);
+    for (const struct flag *flag = config_flags; flag < config_flags + config_flags_len; flag++) {
+        const void *value = config_flag_member(&config, flag), *usual = config_flag_member(&original, flag);
+        char word[WORD_BYTES];
+        if (flag->recommended == NULL) {
+            continue;
+        }
+        assert_int_equal(parse_words(2, (char *[]){"--defaults=0.6", "--private"}), OK);
+        assert_memory_not_equal(value, usual, flag->cap);
+
+        (void)snprintf(word, sizeof word, "--%s=%s", flag->name, flag->type == FLAG_SWITCH ? "false" : flag->text);
+        check_round_trip(3, (char *[]){word, "--defaults=0.6", "--private"});
+        assert_memory_equal(value, usual, flag->cap);
+
+        write_file(bytes_str(word + strlen("--"))); /* although a flag counts more than the file */
+        assert_int_equal(parse_words(3, (char *[]){"--config=conf", "--defaults=0.6", "--private"}), OK);
+        assert_memory_equal(value, usual, flag->cap);
+    }
 }
 
 /* ---- files ---- */
@@ -277,11 +334,14 @@ static int remove_directory(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_setting_works_by_flag_file_and_environment),
-                                       cmocka_unit_test(test_line_ends_and_encodings),
-                                       cmocka_unit_test(test_comments_quotes_and_repeated_settings),
-                                       cmocka_unit_test(test_an_origin_loses_its_default_port),
-                                       cmocka_unit_test(test_variables_that_are_ignored_or_look_wrong_get_a_warning),
-                                       cmocka_unit_test(test_a_mistyped_name_gets_a_suggestion)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_every_setting_works_by_flag_file_and_environment),
+        cmocka_unit_test(test_every_setting_is_printed_and_read_back),
+        cmocka_unit_test(test_every_recommended_value_can_be_overridden_and_that_is_read_back),
+        cmocka_unit_test(test_line_ends_and_encodings),
+        cmocka_unit_test(test_comments_quotes_and_repeated_settings),
+        cmocka_unit_test(test_an_origin_loses_its_default_port),
+        cmocka_unit_test(test_variables_that_are_ignored_or_look_wrong_get_a_warning),
+        cmocka_unit_test(test_a_mistyped_name_gets_a_suggestion)};
     return cmocka_run_group_tests(tests, enter_directory, remove_directory);
 }
