@@ -266,6 +266,7 @@ static enum err check_topics(struct procedure *p)
 static void create_topic(struct procedure *p, struct bytes name)
 {
     struct put_in *put = arena_zalloc(p->arena, sizeof *put);
+    put->is_internal = true;
     FIELD_SET(put_in_fields, put, struct put_in, topic, name);
     FIELD_SET(put_in_fields, put, struct put_in, retain_acked, false);
     FIELD_SET(put_in_fields, put, struct put_in, max_bytes, LIMIT_CHAT_TOPIC_BYTES);

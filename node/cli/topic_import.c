@@ -4,12 +4,14 @@
 
 #include "actors/queue/export/repartition.h"
 #include "actors/queue/interface/operations.h"
+#include "actors/queue/procedures/topic_defaults.h"
 #include "actors/queue/tenants/tenant_settings.h"
 #include "actors/schedules/record.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
 #include "node/base/text.h"
 #include "node/cli/export_file.h"
+#include "node/cli/operator.h"
 #include "node/cli/topic_batches.h"
 #include "node/cli/topic_users.h"
 #include "node/codec/field_any.h"
@@ -299,6 +301,38 @@ static struct bytes missing_settings(struct importer *importer, const struct fie
     return buf_bytes(body);
 }
 
+#define TURN_OFF(name, value, off)                  \
+    if (json_member(settings, #name).len == 0) {    \
+        json_out_raw(&body, #name, BYTES_LIT(off)); \
+    }
+
+/* An export leaves out the settings that are off, and --defaults must not turn them on. A cluster that refuses these
+ * settings, because of its release or a held upgrade, has no such defaults either. */
+static int create_topic(struct importer *importer, struct bytes settings)
+{
+    struct topic_requests *requests = &importer->requests;
+    struct buf body = {0}, path = {0};
+    buf_add(&body, settings.ptr, settings.len - strlen("}"));
+    TOPIC_RECOMMENDED(TURN_OFF)
+    buf_add_char(&body, '}');
+    buf_add_lit(&path, "/v1/topics/");
+    text_percent_encode(&path, requests->topic);
+    buf_add_char(&path, 0);
+    requests->response.len = 0;
+    const int status =
+        operator_try(requests->line, "PUT", (const char *)path.ptr, buf_bytes(&body), &requests->response);
+    const struct bytes response = buf_bytes(&requests->response), code = BYTES_LIT("\"upgrading\"");
+    const bool is_refused = status == 422 || (status == 503 && response.len > 0 &&
+                                              memmem(response.ptr, response.len, code.ptr, code.len) != NULL);
+    int end = END_GOOD;
+    if (status != 201) {
+        end = send_request(importer, "PUT", "/v1/topics/{}", BYTES_NONE, is_refused ? settings : buf_bytes(&body));
+    }
+    buf_free(&body);
+    buf_free(&path);
+    return end;
+}
+
 /* The PUT also completes a topic or a group that an interruption has left in only some partitions. */
 static int put_topic(struct importer *importer, const struct topic_line *line)
 {
@@ -315,8 +349,10 @@ static int put_topic(struct importer *importer, const struct topic_line *line)
         return export_fail("the topic exists with another number of partitions: change \"partitions\" in the file's "
                            "settings, or import under another name");
     }
-    return send_request(importer, "PUT", path, BYTES_NONE,
-                        missing_settings(importer, put_in_fields, importer->requests.topic, line->settings, existing));
+    const struct bytes settings =
+        missing_settings(importer, put_in_fields, importer->requests.topic, line->settings, existing);
+    return bytes_is(existing, "{}") ? create_topic(importer, settings)
+                                    : send_request(importer, "PUT", path, BYTES_NONE, settings);
 }
 
 /* A worker that kept polling has created its group again, without settings. */

@@ -183,6 +183,7 @@ static enum err check_shards_and_quota(struct procedure *p)
     enum err err = topic_find(procedure_rows(p, st->handle.home), st->handle.topic.name, &before);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     bool exists = err == OK;
+    st->defaults.expects_new = !exists;
     if (exists ? topic_allows(&before, &p->caller, USE_MANAGE) : st->put.how != PUT_CHANGE) {
         TRY(client_require_all(p, (unsigned)(exists ? before.partitions : st->handle.topic.partitions)));
     }
@@ -321,8 +322,17 @@ static enum err put_fence(struct procedure *p)
 
 static enum err put_send(struct procedure *p)
 {
+    const struct put_in *in = p->in;
     struct client *st = p->state;
-    procedure_command(p, KIND_QUEUE, st->lowers ? QUEUE_DO_LOWER : QUEUE_DO_PUT, client_address(p, st->shard), &st->put,
+    const struct put_topic *command = &st->put;
+    if (st->shard == 0 && st->put.how == PUT_ANY && !in->is_internal) {
+        TRY(topic_defaults_apply(p, &st->defaults, &st->handle.topic, &command));
+    }
+    if (command == NULL) {
+        procedure_goto(p, PUT_SEND);
+        return OK;
+    }
+    procedure_command(p, KIND_QUEUE, st->lowers ? QUEUE_DO_LOWER : QUEUE_DO_PUT, client_address(p, st->shard), command,
                       st->shard == 0);
     return OK;
 }
@@ -330,6 +340,12 @@ static enum err put_send(struct procedure *p)
 static enum err put_sent(struct procedure *p)
 {
     struct client *st = p->state;
+    bool has_missed;
+    TRY(topic_defaults_check(p, &st->defaults, &has_missed));
+    if (has_missed) {
+        procedure_goto(p, PUT_SEND);
+        return OK;
+    }
     if (p->err == ERR_FORBIDDEN) {
         return p->answer.code != NULL ? p->err : topic_refuse(p, USE_MANAGE); /* the reducer may have said why */
     }

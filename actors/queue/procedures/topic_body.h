@@ -10,6 +10,7 @@ struct put_in {
     TOPIC_SETTINGS(SETTING_MEMBER)
     struct bytes publish, consume;
     struct bytes owner; /* a username or an account's id */
+    bool is_internal;   /* belfry's own topic, to which --defaults does not apply */
     /* For facades. */
     bool only_creates;               /* a topic that exists stays as it is */
     const struct bytes *tags_before; /* unless NULL, ERR_CONFLICT if the topic has other tags by now */

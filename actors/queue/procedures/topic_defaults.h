@@ -1,0 +1,34 @@
+/* The settings that --defaults 0.6 gives a topic which a PUT creates.
+ *
+ * A PUT also changes a topic, and only its reducer knows which of the two happens: another request may create or delete
+ * the topic after the procedure has looked. So the procedure sends either a command that only creates, with the
+ * defaults, or one that only changes, without them. If it has guessed wrong, nothing is written, and it sends the
+ * other. Thus every new topic gets the defaults, and no existing one does. Reducers of release 0.5.0 know both
+ * commands, so this works while an upgrade is held. */
+#ifndef BELFRY_ACTORS_QUEUE_TOPIC_DEFAULTS_H
+#define BELFRY_ACTORS_QUEUE_TOPIC_DEFAULTS_H
+
+#include "actors/queue/queue.h"
+
+/* X(name, value, the JSON that turns it off). A released set never changes. */
+#define TOPIC_RECOMMENDED(X)          \
+    X(scope_by_tenant, true, "false") \
+    X(backoff_ms, 1000, "0")          \
+    X(retry_last_after, 3, "0")
+
+struct topic_defaults {
+    bool expects_new; /* the guess; the procedure makes the first one */
+    bool is_guessing; /* `command` was sent */
+    unsigned waits, misses;
+    struct put_topic command;
+};
+
+/* *command is a PUT_ANY of `topic`, and is replaced if the defaults apply. It becomes NULL if the procedure now waits
+ * for a new cluster's command version, and must repeat its step. Errors: ERR_UPGRADING. */
+enum err topic_defaults_apply(struct procedure *p, struct topic_defaults *defaults, const struct topic *topic,
+                              const struct put_topic **command) MUST_USE;
+/* In the step after the command: whether the guess was wrong, and the step before must be repeated. Errors:
+ * ERR_OVERLOADED. */
+enum err topic_defaults_check(const struct procedure *p, struct topic_defaults *defaults, bool *out_missed) MUST_USE;
+
+#endif
