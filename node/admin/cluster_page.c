@@ -16,6 +16,7 @@
 #include "node/membership/health_text.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
+#include "node/membership/setting_reports.h"
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
@@ -112,11 +113,12 @@ struct node_out {
     int64_t files_missing, files_lost; /* missing: its release does not say */
     int placement;
     int64_t holds;
-    int64_t in_set;     /* missing: it belongs to none */
-    struct bytes zone;  /* missing: not known */
-    int health;         /* missing: it is not reached, or its release does not say */
-    int health_reason;  /* missing also if it is healthy */
-    int64_t room_bytes; /* missing: its release does not say */
+    int64_t in_set;                  /* missing: it belongs to none */
+    struct bytes zone;               /* missing: not known */
+    int health;                      /* missing: it is not reached, or its release does not say */
+    int health_reason;               /* missing also if it is healthy */
+    int64_t room_bytes;              /* missing: its release does not say */
+    struct bytes differing_settings; /* missing: its settings are not known */
 };
 static const struct field node_out_fields[] = {FIELD_STRING(1, node_out, id, 0, 0, FIELD_REQUIRED),
                                                FIELD_BOOL(2, node_out, self, FIELD_REQUIRED),
@@ -141,6 +143,7 @@ static const struct field node_out_fields[] = {FIELD_STRING(1, node_out, id, 0, 
                                                FIELD_ENUM(21, node_out, health, health_states, 0),
                                                FIELD_ENUM(22, node_out, health_reason, health_reasons, 0),
                                                FIELD_INT(23, node_out, room_bytes, 0, INT64_MAX, 0),
+                                               FIELD_STRINGS(24, node_out, differing_settings, 0),
                                                FIELDS_NAMED("Node")};
 
 struct partition_out {
@@ -188,6 +191,7 @@ struct cluster_out {
     struct bytes moves;
     bool zones_set;
     struct bytes restore_warning; /* not part of the advice, since it may stay in a healthy cluster */
+    bool upgrade_held;
 };
 const struct field cluster_out_fields[] = {
     FIELD_ID(1, cluster_out, cluster, FIELD_REQUIRED),
@@ -208,6 +212,7 @@ const struct field cluster_out_fields[] = {
                   FIELD_REQUIRED),
     FIELD_BOOL(15, cluster_out, zones_set, FIELD_REQUIRED),
     FIELD_STRING(16, cluster_out, restore_warning, 0, 0, 0),
+    FIELD_BOOL(17, cluster_out, upgrade_held, 0),
     FIELDS_NAMED("Cluster")};
 
 struct node_view {
@@ -267,6 +272,20 @@ static void set_placement(const struct census *census, const struct census_node 
     }
 }
 
+/* The field points into *names. */
+static void set_differing_settings(struct node *node, uint64_t replica, struct buf *names, struct node_out *out)
+{
+    struct differing_settings differing;
+    if (!setting_reports_find(node, replica, &differing)) {
+        return;
+    }
+    field_strings_begin(names, differing.len);
+    for (unsigned i = 0; i < differing.len; i++) {
+        field_strings_add(names, bytes_str(differing.names[i]));
+    }
+    FIELD_SET(node_out_fields, out, struct node_out, differing_settings, buf_bytes(names));
+}
+
 static void node_add(struct node *node, const struct census *census, unsigned index, const struct node_view *view,
                      struct buf *nodes)
 {
@@ -311,7 +330,10 @@ static void node_add(struct node *node, const struct census *census, unsigned in
         FIELD_CLEAR(node_out_fields, &out, struct node_out, lag);
     }
     set_placement(census, &census->nodes[index], &out);
+    struct buf names = {0};
+    set_differing_settings(node, member->replica, &names, &out);
     field_objects_add(nodes, node_out_fields, &out);
+    buf_free(&names);
 }
 
 static void list_holders(struct node *node, const struct holders *holders, uint8_t role, struct buf *strings)
@@ -372,7 +394,7 @@ static void partition_add(struct node *node, const struct census *census, unsign
 static void write_json(struct node *node, const struct census *census, struct bytes nodes, struct bytes advice,
                        struct page_out *out)
 {
-    struct buf partitions = {0}, moves = {0}, warning = {0};
+    struct buf partitions = {0}, moves = {0}, warning = {0}, members = {0};
     int64_t behind_ms = partitions_behind_ms(node); /* first, so that it holds for the applied indexes too */
     for (unsigned p = 0; p < node->partitions_len; p++) {
         partition_add(node, census, p, &partitions);
@@ -387,6 +409,7 @@ static void write_json(struct node *node, const struct census *census, struct by
                                  .behind_ms = behind_ms,
                                  .advice = advice,
                                  .restore_warning = buf_bytes(&warning),
+                                 .upgrade_held = upgrade_members(node, &members),
                                  .failures_tolerated = members_failures_tolerated(node),
                                  .zone_loss_tolerated = members_survive_zone_loss(node),
                                  .zones_set = members_have_zones(node),
@@ -411,6 +434,7 @@ static void write_json(struct node *node, const struct census *census, struct by
         FIELD_CLEAR(cluster_out_fields, &answer, struct cluster_out, restore_warning);
     }
     page_answer(out, cluster_out_fields, &answer);
+    buf_free(&members);
     buf_free(&warning);
     buf_free(&partitions);
     buf_free(&moves);

@@ -108,6 +108,20 @@ static void print_redundancy(const json_t *cluster)
     }
 }
 
+static void print_differing_settings(const json_t *node)
+{
+    const json_t *names = json_object_get(node, "differing_settings");
+    if (json_array_size(names) == 0) {
+        return;
+    }
+    (void)printf("Settings that differ on %s:", member_string_or_empty(node, "address"));
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        (void)printf("%s %s", i == 0 ? "" : ",", name != NULL ? name : "?");
+    }
+    (void)putchar('\n');
+}
+
 static void print_nodes(const json_t *cluster)
 {
     enum { LAYOUT_COLUMNS = 3 }; /* the last ones */
@@ -135,6 +149,13 @@ static void print_nodes(const json_t *cluster)
     listing_print(&listing, nodes);
     print_redundancy(cluster);
     operator_layout_print_weights(cluster);
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        print_differing_settings(json_array_get(nodes, i));
+    }
+    if (json_is_true(json_object_get(cluster, "upgrade_held"))) {
+        (void)puts(
+            "An upgrade is held: a newer release's features and data fixes stay off until `belfry upgrade finish`.");
+    }
     const char *warning = json_string_value(json_object_get(cluster, "restore_warning"));
     if (warning != NULL) {
         (void)printf("%s\n", warning);

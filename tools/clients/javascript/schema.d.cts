@@ -303,6 +303,7 @@ export interface components {
       moves: components["schemas"]["Move"][];
       zones_set: boolean;
       restore_warning?: string;
+      upgrade_held?: boolean;
     };
     Node: {
       id: string;
@@ -344,6 +345,7 @@ export interface components {
       health_reason?: "log_stalled" | "state_stalled" | "files_stalled" | "worker_stalled" | "disk_full" | "storage_failed" | "checkpoint_failed" | "files_failed" | "log_slow";
       /** Format: int64 */
       room_bytes?: number;
+      differing_settings?: string[];
     };
     Partition: {
       /** Format: int64 */

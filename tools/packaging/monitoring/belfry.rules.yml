@@ -320,6 +320,20 @@ groups:
         annotations:
           summary: "Stored values need a cluster secret that {{ $labels.instance }} lacks."
           description: "Second factors, SQS keys, webhooks or Web Push fail. Add the earlier secret as the last line of --secret-file on all nodes, and restart them. belfry rotation counts the values by kind. See docs/operations/cluster-secret.md#a-wrong-or-lost-secret."
+      - alert: BelfrySettingsDiffer
+        expr: "max by (namespace, cluster, setting) (belfry_setting_differing_nodes) > 0"
+        for: 30m
+        labels: {severity: warn}
+        annotations:
+          summary: "The nodes have different values for the setting {{ $labels.setting }}."
+          description: "belfry nodes names the node that differs. Correct its setting, and restart it. See docs/operations/configuration.md#nodes-that-disagree."
+      - alert: BelfryUpgradePending
+        expr: "max by (namespace, cluster) (last_over_time(belfry_upgrade_pending[1h])) == 1"
+        for: 1w
+        labels: {severity: warn}
+        annotations:
+          summary: "An upgrade has been unfinished for a week, so the new release's features and data fixes are off."
+          description: "belfry nodes shows older nodes and a hold. Upgrade or remove those nodes, and end the hold. See docs/operations/upgrading.md#upgrade."
       - alert: BelfryPushRefused
         expr: 'increase(belfry_push_refused_total{service!="other"}[30m]) > 0'
         for: 0s

@@ -318,6 +318,17 @@ tests:
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 92m, exp_samples: [
           {labels: '{alertname="BelfryOperationDisabled"}', value: 1}]}
       - {expr: 'count(ALERTS)', eval_time: 105m, exp_samples: []}
+  - name: one setting changes node by node, and another stays different
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x40'}
+      - {series: 'belfry_setting_differing_nodes{instance="a", setting="quotas"}', values: '1x20 0x19'}
+      - {series: 'belfry_setting_differing_nodes{instance="a", setting="signup"}', values: '1x40'}
+      - {series: 'belfry_setting_differing_nodes{instance="b", setting="signup"}', values: '1x40'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: []}
+      - {expr: 'count by (alertname, setting) (ALERTS{alertstate="firing"})', eval_time: 31m, exp_samples: [
+          {labels: '{alertname="BelfrySettingsDiffer", setting="signup"}', value: 1}]}
   - name: probes of a drained node are no errors
     interval: 1m
     input_series:

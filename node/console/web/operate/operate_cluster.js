@@ -126,10 +126,18 @@ function Banner({ cluster: { advice, nodes } }) {
     : say("allWell", { n: nodes.length })}</div>`
 }
 
+/** States that are normal during a rolling change, and a mistake if they last. */
+function Unfinished({ cluster: { nodes, upgrade_held } }) {
+  const differing = nodes.filter(node => node.differing_settings?.length > 0)
+  return html`${differing.length > 0 && html`<div class="caution" role="status">${differing.map(node => html`<div key=${node.id}>
+      ${say("settingsDiffer", { name: nameOf(node) })} <span class="code">${node.differing_settings.join(", ")}</span></div>`)}</div>`}
+    ${upgrade_held && html`<div class="caution" role="status">${say("upgradeIsHeld")} <span class="code">belfry upgrade finish</span></div>`}`
+}
+
 export function Cluster() {
   const [cluster, problem, again] = useFresh("/cluster", LOOK_MS)
   if (!cluster) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
-  return html`<${Banner} cluster=${cluster} /><${Nodes} nodes=${cluster.nodes} again=${again} isLaidOut=${hasLayout(cluster)} />
+  return html`<${Banner} cluster=${cluster} /><${Unfinished} cluster=${cluster} /><${Nodes} nodes=${cluster.nodes} again=${again} isLaidOut=${hasLayout(cluster)} />
     <${Layout} cluster=${cluster} /><${Weights} cluster=${cluster} /><${Traffic} nodes=${cluster.nodes} />
     <div class="cards"><div><section class="card"><h2><a href=${to("operate", "queues")}>${say("longestWaits")}</a></h2><${Backlogs} limit=${5} /></section>
       <${Availability} /></div><div><${Failures} nodes=${cluster.nodes} /><${Mails} />

@@ -36,6 +36,9 @@ const WORDS = {
 
   // the cluster
   cluster: ["Cluster", "Cluster"],
+  settingsDiffer: ["Settings that differ on {name}:", "Paramètres qui diffèrent sur {name} :"],
+  upgradeIsHeld: ["An upgrade is held. A newer release’s features and data fixes stay off until you run:",
+    "Une mise à niveau est suspendue. Pour activer les fonctions et les correctifs d’une version plus récente, exécutez :"],
   allWell: ["Healthy: {n} node is up.|Healthy: {n} nodes are up.",
     "Tout va bien : {n} nœud est en service.|Tout va bien : {n} nœuds sont en service."],
   nodes: ["Nodes", "Nœuds"],

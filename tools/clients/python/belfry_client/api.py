@@ -221,6 +221,7 @@ Cluster = TypedDict('Cluster', {
     'moves': 'list[Move]',
     'zones_set': 'bool',
     'restore_warning': NotRequired['str'],
+    'upgrade_held': NotRequired['bool'],
 })
 Node = TypedDict('Node', {
     'id': 'str',
@@ -246,6 +247,7 @@ Node = TypedDict('Node', {
     'health': NotRequired["Literal['healthy', 'degraded', 'unhealthy', 'recovering']"],
     'health_reason': NotRequired["Literal['log_stalled', 'state_stalled', 'files_stalled', 'worker_stalled', 'disk_full', 'storage_failed', 'checkpoint_failed', 'files_failed', 'log_slow']"],
     'room_bytes': NotRequired['int'],
+    'differing_settings': NotRequired['list[str]'],
 })
 Partition = TypedDict('Partition', {
     'partition': 'int',
