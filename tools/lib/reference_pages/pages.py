@@ -8,6 +8,7 @@ from interface.server import running
 from interface.session import Session, metric_facts
 from reference_pages.alerts import alerts_page
 from reference_pages.commands import commands_page
+from reference_pages.defaults import defaults_page
 from reference_pages.errors import errors_page
 from reference_pages.http_exceptions import exceptions_page
 from reference_pages.prose import item, page, quoted, sentence
@@ -38,7 +39,9 @@ def settings_page(binary: Path) -> str:
                 "The flags of `belfry serve`. Each is also an environment variable (`BELFRY_LOG_LEVEL`) and a line of "
                 "the config file (`log-level = warn`): see [configuration](../operations/configuration.md). SIGHUP "
                 "applies the reloadable ones; the others need a restart. Durations and sizes take "
-                "[units](../operations/configuration.md#units).", *blocks)
+                "[units](../operations/configuration.md#units). Nodes "
+                "[compare](../operations/configuration.md#nodes-that-disagree) the settings that should be the same on "
+                "all nodes.", *blocks)
 
 
 def scrape(binary: Path) -> str:
@@ -84,4 +87,5 @@ def generate(binary: Path) -> dict[str, str]:
     """Returns the text of each page by its file name."""
     return {"settings.md": settings_page(binary), "commands.md": commands_page(binary),
             "metrics.md": metrics_page(scrape(binary)), "errors.md": errors_page(binary),
-            "alerts.md": alerts_page(), "http-exceptions.md": exceptions_page(binary)}
+            "alerts.md": alerts_page(), "http-exceptions.md": exceptions_page(binary),
+            "defaults.md": defaults_page(binary)}

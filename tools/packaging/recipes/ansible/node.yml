@@ -49,6 +49,9 @@
       {% for name, value in (required | combine(optional, belfry_settings | default({}))).items() %}
       {{ name }} = {{ value }}
       {% endfor %}
+      {% if belfry_defaults is defined %}
+      defaults = {{ belfry_defaults }}
+      {% endif %}
       {% if belfry_zone is defined %}
       zone = {{ belfry_zone }}
       {% endif %}

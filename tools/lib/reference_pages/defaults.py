@@ -1,0 +1,43 @@
+"""Builds the table of what --defaults changes, by comparing a binary's behaviour with and without it."""
+import contextlib
+import json
+import re
+from pathlib import Path
+
+from harness import Node
+from harness.client import expect
+from interface.commands import output
+from reference_pages.prose import page, quoted, table
+
+RELEASE = "0.6"
+RECOMMENDED = re.compile(rf"^# (.*); (\S+) with --defaults {RELEASE}(?: and (--[a-z-]+))?.*\n#(\S+) = (.*)", re.M)
+QUEUE_PAGE = Path(__file__).resolve().parents[3] / "docs/reference/queue.md"
+NOT_CHOSEN = {"created_at", "updated_at", "owner", "backoff_max_ms"}  # the last is shown whenever backoff_ms is
+
+
+def node_rows(binary: Path) -> list[list[str]]:
+    return [["node", f"`{name}`", usual, value + (f", with `{needed}`" if needed else ""), quoted(text)]
+            for text, value, needed, name, usual in RECOMMENDED.findall(output(binary, ["serve", "--example-config"]))]
+
+
+def new_topic(binary: Path, *flags: str) -> dict[str, object]:
+    with contextlib.closing(Node("--partitions", "1", *flags, binary=str(binary))) as node:
+        user = node.start().signup("ada", "correct horse battery staple")
+        return dict(expect(user.put("/v1/topics/jobs", {}), 201))
+
+
+def topic_rows(binary: Path) -> list[list[str]]:
+    described = {name: (usual, text.replace("](#", "](queue.md#")) for name, usual, text in
+                 re.findall(r"^\| `(\w+)` \| ([^|]+) \| ([^|]+) \|$", QUEUE_PAGE.read_text("utf-8"), re.M)}
+    plain = new_topic(binary)
+    return [["new topic", f"`{name}`", described[name][0], json.dumps(value), described[name][1]]
+            for name, value in new_topic(binary, "--defaults", RELEASE).items()
+            if value != plain.get(name) and name not in NOT_CHOSEN]
+
+
+def defaults_page(binary: Path) -> str:
+    return page("Recommended defaults",
+                f"`--defaults {RELEASE}` changes these defaults. A value that you set always wins. "
+                "[Configuration](../operations/configuration.md#recommended-defaults) says which topics get them, and "
+                "what they change for an existing cluster.",
+                table(["of a", "setting", "without it", "with it", "meaning"], node_rows(binary) + topic_rows(binary)))
