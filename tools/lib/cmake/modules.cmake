@@ -1,5 +1,7 @@
 # Makes a static library of each source folder, and checks the layers between them (docs/internals/development.md).
 
+include(${CMAKE_CURRENT_LIST_DIR}/unit_tests.cmake)
+
 # Lower modules read the list of kinds (REGISTRIES in `layers`), so the linker must search the archives repeatedly.
 string(REPLACE "<LINK_LIBRARIES>" "-Wl,--start-group <LINK_LIBRARIES> -Wl,--end-group"
        CMAKE_C_LINK_EXECUTABLE "${CMAKE_C_LINK_EXECUTABLE}")
@@ -34,36 +36,6 @@ function(belfry_module)
   set_property(GLOBAL PROPERTY BELFRY_USES_${folder} ${arg_USES})
   set_property(GLOBAL PROPERTY BELFRY_LAYERS_${folder} ${arg_LAYERS})
   belfry_tests(${tests})
-endfunction()
-
-# belfry_tests(source...): a cmocka program for each, named after its path. A test may use any module.
-function(belfry_tests)
-  if(NOT BUILD_TESTING)
-    return()
-  endif()
-  foreach(source ${ARGN})
-    file(RELATIVE_PATH name ${PROJECT_SOURCE_DIR} ${source})
-    string(REGEX REPLACE "\\.c$" "" name ${name})
-    string(MAKE_C_IDENTIFIER ${name} name)
-    belfry_program(${name} ${source})
-    # Optimising a test takes longer than running it, but for those with a model of a whole feature.
-    if(NOT name MATCHES "^actors_(queue_queue|messages_account_model)_test$")
-      target_compile_options(${name} PRIVATE -O0)
-    endif()
-    if(CMAKE_BUILD_TYPE STREQUAL "Release") # each program would get a copy of the modules' debug information
-      target_compile_options(${name} PRIVATE -g0)
-      target_link_options(${name} PRIVATE LINKER:--strip-debug)
-    endif()
-    if(MOLD_WORKS) # the other cores are linking other tests
-      target_link_options(${name} PRIVATE LINKER:--no-threads)
-    endif()
-    add_dependencies(unit_tests ${name})
-    target_link_libraries(${name} PRIVATE belfry_support)
-    if(name MATCHES "_ical_test$")
-      target_link_libraries(${name} PRIVATE ${LIB_ICAL})
-    endif()
-    add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_BINARY_DIR})
-  endforeach()
 endfunction()
 
 # belfry_program(name source...): an executable that is linked with all modules.

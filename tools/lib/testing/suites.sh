@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # tools/test SUITE...: builds what the named suites need, and runs each test the way that its tier would.
 
-STRESS_RUNS=20
+STRESS_RUNS=20 STRESS_LATE_WORK_MS=700
 E2E_SUITES=() UNIT_PROGRAMS=() SESSIONS=()
 
 # add_suite NAME[::TEST]: NAME is an end-to-end suite, a unit test program, or the path of either's source file.
@@ -55,7 +55,8 @@ build_suites() {
 run_suites() {
     local session workers=$((${#E2E_SUITES[@]} < 2 * CORES ? ${#E2E_SUITES[@]} : 2 * CORES))
     if [ "${#UNIT_PROGRAMS[@]}" -gt 0 ]; then
-        step "unit tests$2" unit_tests "${FOLDERS[$1]}" "$CORES" -R "^($(IFS='|' && echo "${UNIT_PROGRAMS[*]}"))\$"
+        step "unit tests$2" unit_tests "${FOLDERS[$1]}" "$CORES" -C alone \
+            -R "^($(IFS='|' && echo "${UNIT_PROGRAMS[*]}"))_alone\$"
     fi
     for session in "${SESSIONS[@]}"; do
         case $session in
@@ -66,7 +67,8 @@ run_suites() {
     done
 }
 
-# stress_suites BUILD: a test that depends on the machine's speed fails sooner beside busy loops.
+# stress_suites BUILD: a test that depends on the machine's speed fails sooner beside busy loops. In every second run
+# background work starts late (tests/hooks/late_work.c), which fails a test that does not wait for it.
 stress_suites() {
     local run loops=()
     for _ in 1 2; do
@@ -74,6 +76,7 @@ stress_suites() {
         loops+=($!)
     done
     for run in $(seq $STRESS_RUNS); do
+        if ((run % 2)); then export LATE_WORK_MS=$STRESS_LATE_WORK_MS; else unset LATE_WORK_MS; fi
         [ -s "$LOGS/failed" ] || run_suites "$1" ", run $run"
     done
     kill "${loops[@]}"
