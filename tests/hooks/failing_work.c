@@ -12,7 +12,7 @@ void hooked_call_start(struct call *call)
 {
     const char *path = call->errand != NULL || call->op->steps == relay_steps ? getenv("FAILING_WORK") : NULL;
     if (path == NULL || access(path, F_OK) != 0) {
-        real_call_start(call);
+        late_work_start(call);
         return;
     }
     call->err = ERR_INTERNAL;

@@ -73,6 +73,7 @@ enum err hooked_node_start(const struct config *config, struct log *log, struct 
     if (!advance_load(config->data, out_why, why_cap)) {
         return ERR_BAD_REQUEST;
     }
+    paused_hashing_init(config->data);
     return real_node_start(config, log, out, out_why, why_cap);
 }
 

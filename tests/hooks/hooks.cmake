@@ -8,8 +8,11 @@ foreach(symbol node_start node_stop request_handler stamp_now clocks_open listen
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 
-target_sources(test_hooks PRIVATE hooks/failing_work.c)
-target_link_options(test_hooks INTERFACE LINKER:--wrap=call_start)
+target_sources(test_hooks PRIVATE hooks/failing_work.c hooks/late_work.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=call_start LINKER:--wrap=call_abandon)
+
+target_sources(test_hooks PRIVATE hooks/paused_hashing.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=hashers_run)
 
 target_sources(test_hooks PRIVATE hooks/reads.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=mdb_get LINKER:--wrap=mdb_cursor_get)

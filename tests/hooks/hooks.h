@@ -26,6 +26,13 @@ void settle_begin(struct node *node, struct http_conn *conn, int64_t timeout_ms)
 void settle_forget(const struct http_conn *conn);
 /* Ends all waits, and returns when they no longer need the workers. */
 void settle_stop(void);
+bool settle_is_waiting(void);
+
+/* Starts a call, late if it is background work and LATE_WORK_MS is set. */
+struct call;
+void late_work_start(struct call *call);
+
+void paused_hashing_init(const char *data);
 
 void rows_respond(struct node_worker *worker, struct http_conn *conn);
 

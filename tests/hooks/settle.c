@@ -312,6 +312,11 @@ void settle_forget(const struct http_conn *conn)
     }
 }
 
+bool settle_is_waiting(void)
+{
+    return atomic_load(&active) > 0;
+}
+
 void settle_stop(void)
 {
     atomic_store(&stopping, true);

@@ -4,14 +4,11 @@ A target is a node or a cluster. Its binary must be a test build: build/belfry_h
 """
 import contextlib
 import http.client
-import os
-import signal
 import socket
 import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from harness import processes
 from harness.cluster import Cluster
 from harness.node import Node
 from harness.settings import SLOW
@@ -53,14 +50,13 @@ def now_ms(target: Target) -> int:
 
 @contextlib.contextmanager
 def hashing_paused(target: Target) -> Iterator[None]:
-    """Stops the processes that hash passwords, so that a login stays at its password check until the block ends."""
-    pids = [pid for node in _running(target) for pid in node.hashers()]
-    try:
-        processes.halt(*pids)
+    """Holds back password hashes, so that a login stays at its password check until the block ends."""
+    with contextlib.ExitStack() as resume:
+        for node in _running(target):
+            path = Path(f"{node.data}.hashing-paused")
+            path.touch()
+            resume.callback(path.unlink)
         yield
-    finally:
-        for pid in pids:
-            os.kill(pid, signal.SIGCONT)
 
 
 def settle(target: Target, timeout: float = 20) -> None:
