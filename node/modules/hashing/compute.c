@@ -582,7 +582,7 @@ static enum err start(struct node *node, char *why, size_t why_cap)
     CHECK(balance_policy_find(node->config.balance, &policy));
     hashing->balance = balance_new(policy, node->replica, config_cores());
     (void)snprintf(why, why_cap, "the password hashing processes cannot be started, or have too little memory");
-    TRY(hashers_new(config_cores(), &cost, &hashing->hashers));
+    hashing->hashers = hashers_new(config_cores(), &cost);
     int64_t began_ns = clock_boot_ns(node->clock);
     hashers_run(hashing->hashers, &job);
     balance_served(hashing->balance, 0, (double)(clock_boot_ns(node->clock) - began_ns) / 1e6);

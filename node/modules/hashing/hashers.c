@@ -31,6 +31,7 @@ struct helper {
 
 /* Two processes that together hash one password at a time. */
 struct place {
+    pthread_mutex_t in_use; /* contended only by a thread whose own processes cannot start */
     struct helper yielding, insisting;
     unsigned insist; /* so many more hashes go to `insisting` before `yielding` is tried again */
 };
@@ -87,7 +88,7 @@ static void stop(struct helper *helper)
     helper->pid = 0;
 }
 
-enum err hashers_new(unsigned count, const struct password_cost *cost, struct hashers **out)
+struct hashers *hashers_new(unsigned count, const struct password_cost *cost)
 {
     struct hashers *hashers = mem_zalloc(sizeof *hashers);
     while (waitpid(-1, NULL, WNOHANG) > 0) { /* children of the run before: the process started anew in place */
@@ -100,13 +101,9 @@ enum err hashers_new(unsigned count, const struct password_cost *cost, struct ha
     for (unsigned i = 0; i < count; i++) {
         hashers->idle[i] = i;
         hashers->places[i].insisting.insists = true;
-        if (start(&hashers->places[i].yielding) != OK || start(&hashers->places[i].insisting) != OK) {
-            hashers_free(hashers);
-            return ERR_IO;
-        }
+        CHECK(pthread_mutex_init(&hashers->places[i].in_use, NULL) == 0);
     }
-    *out = hashers;
-    return OK;
+    return hashers;
 }
 
 void hashers_free(struct hashers *hashers)
@@ -115,6 +112,7 @@ void hashers_free(struct hashers *hashers)
         for (unsigned i = 0; i < hashers->count; i++) {
             end(&hashers->places[i].yielding); /* on a busy machine it takes seconds to die; nobody waits */
             end(&hashers->places[i].insisting);
+            (void)pthread_mutex_destroy(&hashers->places[i].in_use);
         }
         (void)pthread_mutex_destroy(&hashers->mutex);
         free(hashers->places);
@@ -243,15 +241,48 @@ static enum outcome yield(struct place *place, struct hash_job *job)
     return outcome;
 }
 
+/* Gives the job to a running process, and waits for it even if it is starved. */
+static enum outcome ask_running(struct helper *helper, struct hash_job *job)
+{
+    while (is_behind(helper)) {
+        (void)wait_for(helper);
+    }
+    if (helper->pid != 0 && deliver(helper->fd, job) && receive(helper->fd, job)) {
+        return DONE;
+    }
+    stop(helper);
+    return DIED;
+}
+
+/* For a node that cannot start another process. Only one is tried, because the job itself may be what kills them. */
+static enum outcome ask_any_running(struct hashers *hashers, struct hash_job *job)
+{
+    enum outcome outcome = DIED;
+    bool is_found = false;
+    for (unsigned i = 0; i < hashers->count && !is_found; i++) {
+        struct place *place = &hashers->places[i];
+        CHECK(pthread_mutex_lock(&place->in_use) == 0);
+        struct helper *helper = place->insisting.pid != 0 ? &place->insisting : &place->yielding;
+        is_found = helper->pid != 0;
+        if (is_found) {
+            outcome = ask_running(helper, job);
+        }
+        CHECK(pthread_mutex_unlock(&place->in_use) == 0);
+    }
+    return outcome;
+}
+
 void hashers_run(struct hashers *hashers, struct hash_job *job)
 {
     struct place *place = take_idle(hashers);
     job->cost = hashers->cost;
+    CHECK(pthread_mutex_lock(&place->in_use) == 0);
     enum outcome outcome = yield(place, job);
     if (outcome == STARVED) {
         outcome = ask(&place->insisting, job);
     }
-    if (outcome != DONE) {
+    CHECK(pthread_mutex_unlock(&place->in_use) == 0);
+    if (outcome != DONE && ask_any_running(hashers, job) != DONE) {
         job->err = ERR_OVERLOADED; /* no memory for a process, or for the hash */
     }
     give_back(hashers, place);
@@ -271,8 +302,11 @@ void hashers_reap(struct hashers *hashers)
     CHECK(pthread_mutex_lock(&hashers->mutex) == 0); /* so no process gets a job meanwhile */
     for (unsigned i = 0; i < hashers->idle_len; i++) {
         struct place *place = &hashers->places[hashers->idle[i]];
-        reap(&place->yielding);
-        reap(&place->insisting);
+        if (pthread_mutex_trylock(&place->in_use) == 0) {
+            reap(&place->yielding);
+            reap(&place->insisting);
+            CHECK(pthread_mutex_unlock(&place->in_use) == 0);
+        }
     }
     CHECK(pthread_mutex_unlock(&hashers->mutex) == 0);
 }

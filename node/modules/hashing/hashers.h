@@ -4,8 +4,8 @@
  * Argon2id maps and unmaps 7 MiB. Inside the node's process this would hold the lock of the address space again and
  * again, at the lowest priority, and reads would wait for it: beside sign-ups their p99 was 11 times that of an idle
  * node. With processes it is about the same as on an idle node (bench/run sign_ups). A process keeps that memory until
- * it has had no job for a second (hash_memory.h). If a process dies, the next hash starts a new one. The processes end
- * with the node.
+ * it has had no job for a second (hash_memory.h). A process starts when a hash first needs it, and again after it has
+ * died. If it cannot start, the hash waits for one that runs. The processes end with the node.
  *
  * Each core has two processes. The first yields to all other programs (SCHED_IDLE); beside a program that never rests
  * it gets at most 0.3 % of a core. Its priority cannot be raised then, because only root may take a process out of that
@@ -19,8 +19,7 @@
 
 struct hashers;
 
-/* Errors: ERR_IO: a process cannot be started. */
-enum err hashers_new(unsigned count, const struct password_cost *cost, struct hashers **out) MUST_USE;
+struct hashers *hashers_new(unsigned count, const struct password_cost *cost);
 void hashers_free(struct hashers *hashers);
 /* Call this on SIGCHLD: it collects processes that died while they had no job. */
 void hashers_reap(struct hashers *hashers);

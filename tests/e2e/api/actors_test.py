@@ -57,15 +57,9 @@ class Actors(NodeTest):
         self.assertGreater(self.node.metric("belfry_actors_activated_total"), activated)
 
 
-def helpers_of(node):
-    """The node's hashing processes."""
-    with open("/proc/%d/task/%d/children" % (node.process.pid, node.process.pid)) as f:
-        return [int(pid) for pid in f.read().split()]
-
-
 class Hashers(NodeTest):
     def helpers(self):
-        return helpers_of(self.node)
+        return self.node.hashers()
 
     def test_a_hashing_process_that_dies_is_replaced_and_all_end_with_the_node(self):
         self.node.signup("first")
@@ -89,14 +83,14 @@ class AllCores(NodeTest):
 
     def used(self):
         """Nanoseconds of processor time of each hashing process that yields: nobody is given to the second while the first is free."""
-        yielding = [pid for pid in helpers_of(self.node) if os.sched_getscheduler(pid) == os.SCHED_IDLE]
+        yielding = [pid for pid in self.node.hashers() if os.sched_getscheduler(pid) == os.SCHED_IDLE]
         return {pid: int(open("/proc/%d/schedstat" % pid).read().split()[0]) for pid in yielding}
 
     def test_passwords_are_hashed_on_every_core_at_a_time(self):
-        wait_until("each core has its process", lambda: len(self.used()) == min(len(os.sched_getaffinity(0)), 64))
+        wait_until("only the first core has its process", lambda: len(self.used()) == 1)
         before = self.used()
         wanted, until = min(len(os.sched_getaffinity(0)), 4), time.monotonic() + 20 * SLOW
-        while sum(used > before[pid] for pid, used in self.used().items()) < wanted:
+        while sum(used > before.get(pid, 0) for pid, used in self.used().items()) < wanted:
             self.assertLess(time.monotonic(), until, "fewer than %d processes ever had work" % wanted)
             self.sign_up_together()  # on a busy machine they may come one by one
 

@@ -6,7 +6,6 @@ import os
 import select
 import signal
 import socket
-import subprocess
 import threading
 import time
 import unittest
@@ -112,13 +111,12 @@ class Hindered:
     """A node whose hashing processes run only a part of the time, stopped and continued in turn."""
 
     def __init__(self, node, share=0.15, period=0.1):
-        found = subprocess.run(["pgrep", "-P", str(node.process.pid)], capture_output=True, text=True, check=True)
-        self.pids = [int(p) for p in found.stdout.split()]
+        self.node = node
         self.share, self.period, self.done = share, period, threading.Event()
         self.thread = threading.Thread(target=self.run)
 
     def signal(self, number):
-        for pid in self.pids:
+        for pid in self.node.hashers():
             os.kill(pid, number)
 
     def run(self):

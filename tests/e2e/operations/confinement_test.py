@@ -6,12 +6,13 @@ import pathlib
 import re
 import signal
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from belfry import BINARY, Node, wait_until
 from harness.cli import succeeds
-from harness.processes import children
+from harness.processes import children, halt
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("root", "systemd-analyze")]
 
@@ -109,5 +110,9 @@ def test_one_cpu_gets_one_worker_and_one_pair_of_hashing_processes(limit, tmp_pa
         node.prefix = limit(tmp_path)
         node.start().signup("ada")
         assert ", 1 workers," in node.log_text()
+        halt(*children(node.process.pid, "belfry\0hash\0"))  # starved, so the second process starts
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(node.login, ["ada"] * 4))
         for command_line in "belfry\0hash\0", "belfry\0hash\0insist\0":
             assert len(wait_until("a hashing process", lambda: children(node.process.pid, command_line))) == 1
+        node.stop()
