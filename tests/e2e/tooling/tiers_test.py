@@ -1,4 +1,5 @@
 """tools/test, tools/deps and tools/up on a user's machine. The soak parts fresh-12 and fresh-13 run them whole."""
+import contextlib
 import os
 import re
 import shutil
@@ -9,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from harness import ports, preload, settings
+from harness import Node, ports, preload, processes, settings, wait
 from harness.settings import ROOT
 
 pytestmark = [pytest.mark.release, pytest.mark.disk]  # /dev/shm may forbid code, and one test hides it
@@ -28,7 +29,7 @@ def archive():
     """A tree without history, in a path with a space."""
     with tempfile.TemporaryDirectory(prefix="my belfry") as folder:
         shutil.copytree(ROOT / "tools/lib/testing", Path(folder, "tools/lib/testing"))
-        for name in ("test", "check", "up", "rules", "release-binary"):
+        for name in ("test", "check", "up", "down", "pid", "rules", "release-binary"):
             Path(folder, "tools", name).symlink_to(ROOT / "tools" / name)
         yield Path(folder)
 
@@ -79,6 +80,35 @@ def test_stress_repeats_until_the_first_failure(failing, summary):
         unit_tests() {{ echo >>"$LOGS/runs"; [ "$(wc -l <"$LOGS/runs")" -ne {failing} ]; }}
         add_suite storage_state_test; stress_suites release; finish""")
     assert status == bool(failing) and output.endswith(f"steps: {summary}\n"), output
+
+
+def test_failed_tests_are_repeated_on_their_builds_until_they_pass(archive):
+    status, output = bash(SOURCES + r"""source tools/lib/testing/failures.sh; trap 'rm -r "$LOGS"' EXIT
+        fail() { printf '%b\n' "$@"; false; }
+        step "unit tests" fail '\t 12 - storage_state_test (Failed)'
+        step "e2e asan" fail 'FAILED tests/e2e/api/ws_test.py::Stops::test_one['{'a b',c}']@ws - assert 1 == 2'
+        record_failures release asan; repeat_failures echo again:
+        : >"$LOGS/failed"; record_failures asan; repeat_failures echo then:; repeat_failures false""", cwd=archive)
+    assert status == 1 and output.splitlines()[-3:] == [
+        "again: storage_state_test", "again: ws::Stops::test_one --asan", "then: storage_state_test"]
+
+
+def test_the_runner_adopts_orphans_and_returns_the_status():
+    status, output = bash("""tools/lib/testing/reap sh -c 'orphan=$(sleep 60 >/dev/null & echo $!)
+        echo $PPID; until ps -o ppid= $orphan | grep -w $PPID; do sleep 0.1; done; kill $orphan
+        while [ -e /proc/$orphan ]; do sleep 0.1; done; exit 7'""")
+    runner, parent = output.split()
+    assert (status, parent) == (7, runner)
+
+
+def test_down_does_not_wait_for_a_zombie(archive):
+    with contextlib.closing(Node("--partitions", "1")) as node:
+        node.start().expect_exit(0)
+        (archive / ".run").mkdir()
+        (archive / ".run/node1").symlink_to(node.data)
+        assert bash("tools/down --wipe", cwd=archive) == (0, f"stopped pid {node.process.pid}\n")
+        assert not (archive / ".run").exists()
+        wait("nobody has collected it", lambda: processes.stat_fields(node.process.pid)[0] == "Z")
 
 
 def test_a_finding_of_a_linter_ends_the_run_before_any_build(archive):

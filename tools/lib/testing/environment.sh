@@ -32,6 +32,6 @@ portable() (
         found=$(PATH=$SYSTEM_PATH:$PATH type -P "$program") || { echo "the tests need the program $program"; exit 1; }
         ln -s "$found" "$own/bin/"
     done
-    env --default-signal -u XDG_CACHE_HOME PATH="$own/bin" HOME="$own/home" TMPDIR="$own" \
+    tools/lib/testing/reap env --default-signal -u XDG_CACHE_HOME PATH="$own/bin" HOME="$own/home" TMPDIR="$own" \
         BELFRY_MEMORY_TMP="$memory" "$@"
 )

@@ -9,6 +9,7 @@ export BELFRY_FAILURE_LOGS=$LOGS/nodes
 declare -A FOLDERS=([release]=build [asan]=build-asan [tsan]=build-tsan)
 PLUGINS=(-p xdist.plugin -p pytest_timeout)
 PYTEST=(/usr/bin/python3 -m pytest "${PLUGINS[@]}")
+BEFORE_SUMMARY=() # a command that finish runs while the logs exist
 NAME_PATTERN= # for pytest's -k
 export PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 # whatever else is installed must not change a run
 
@@ -128,6 +129,7 @@ finish() {
     local passed failed counts
     wait
     remove_scratch
+    "${BEFORE_SUMMARY[@]}"
     counts=$(awk '{ passed += $1; failed += $3 } END { if (NR) print passed " passed, " failed " failed" }' "$LOGS/counts")
     passed=$(wc -l <"$LOGS/passed") failed=$(wc -l <"$LOGS/failed")
     times >"$LOGS/times"

@@ -47,7 +47,7 @@ prepare_full_tier() {
     for commit in $(tools/release-binary --list); do tools/release-binary "$commit" >/dev/null; done
 }
 
-# check_generated [SUITE...]: the tests that fail if a file of tools/generate is stale.
+# check_generated [SUITE...]: the tests that fail if a file of tools/generate, or a list in a test, is stale.
 check_generated() (
     clear_environment
     select_tests generated "$@"
