@@ -148,6 +148,8 @@ enum {
     WEBHOOK_AWAITS_GROUP_SINCE = 5, /* a webhook whose group cannot exist yet is stored, with that as its failure */
 
     /* Release 0.6.0 */
+    CANCELLED_LEASE_END_SINCE = 6, /* erasing a cancelled job by force ends its lease */
+    MAIL_TAG_LIMITS_SINCE = 6,     /* each +tag of a mailbox has its own limit of emails */
 };
 
 #endif

@@ -451,7 +451,10 @@ static const struct command commands[] = {
     {"topics cancel", "TOPIC ID", "erase one message, and interrupt the workers that run it",
      "topics cancel orders 3-42", NULL, ASKED, operator_call, .method = "DELETE",
      .path = "/v1/topics/{}/messages/{}?interrupt=true", .question = "{}: this cancels job {}.",
-     .done = "{}: job {} is cancelled", .missing = no_message},
+     .done = "{}: job {} is cancelled\n"
+             "If it was running, a new job with its key or unique id waits until its worker or its lease ends.\n"
+             "If that worker is dead, end the lease with: belfry topics remove TOPIC ID",
+     .missing = no_message},
     {"topics cancel-job", "TOPIC ID", "cancel a job unless it has finished, and show the state that it had",
      "topics cancel-job orders 3-42", "Unlike topics cancel, it keeps results, and the job's state becomes cancelled.",
      SHOWN, operator_call, .method = "POST", .path = "/v1/topics/{}/messages/{}/cancel", .missing = no_message},

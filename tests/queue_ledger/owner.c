@@ -100,6 +100,11 @@ static void cancel(struct ledger *ledger, struct job *job, bool interrupts)
         .message = (int64_t)job->id, .force = interrupts || draw(ledger, 4) > 0, .interrupt = interrupts};
     if (run_command(ledger, QUEUE_DO_CANCEL, job->topic, &ask) == OK) {
         note_use(ledger, interrupts ? F_INTERRUPT : F_CANCEL, true);
+        for (size_t i = 0; !interrupts && job->is_interrupted && i < ledger->leases_len; i++) {
+            if (ledger->leases[i].job == job) { /* the owner has declared its worker dead */
+                ledger->leases[i].until = 0;
+            }
+        }
         job->is_interrupted |= interrupts && !job->is_erased; /* or only its records were erased */
         request_deletion(job);
     }

@@ -98,11 +98,25 @@ static enum err erase_returned_copies(struct queue *queue, uint64_t id)
 /* A topic with only the records for waiting requests still responds with 404. */
 static enum err erase_records(struct queue *queue, uint64_t id)
 {
-    if (queue->state.ends.bytes == 0 || !topic_allows(&queue->topic, &queue->ctx->caller, USE_MANAGE)) {
+    if (queue->state.ends.bytes == 0) {
         return ERR_NOT_FOUND;
     }
     TRY(erase_returned_copies(queue, id));
     return job_records_erase_next(queue, id, id + 1);
+}
+
+/* For a message that is already erased. A repeated interrupt keeps the lease, because the handler may still run. */
+static enum err erase_remains(struct queue *queue, const struct cancel_ask *in)
+{
+    bool has_ended_lease = false;
+    if (!topic_allows(&queue->topic, &queue->ctx->caller, USE_MANAGE)) {
+        return ERR_NOT_FOUND;
+    }
+    if (queue->ctx->known >= CANCELLED_LEASE_END_SINCE && !in->interrupt) {
+        TRY(interrupt_end_leases(queue, (uint64_t)in->message, &has_ended_lease));
+    }
+    enum err err = erase_records(queue, (uint64_t)in->message);
+    return err == ERR_NOT_FOUND && has_ended_lease ? OK : err;
 }
 
 enum err cancel_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -113,6 +127,6 @@ enum err cancel_reduce(struct command_context *ctx, const void *raw, struct repl
     TRY(queue_open(&queue, ctx, ctx->key));
     TRY(topic_allows(&queue.topic, &ctx->caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
     enum err err = cancel_message(&queue, in);
-    TRY(err == ERR_NOT_FOUND && in->force ? erase_records(&queue, (uint64_t)in->message) : err);
+    TRY(err == ERR_NOT_FOUND && in->force ? erase_remains(&queue, in) : err);
     return queue_save(&queue);
 }

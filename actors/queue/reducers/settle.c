@@ -69,13 +69,6 @@ static struct delivery_entry *find_entry(struct delivery *delivery, uint64_t num
     return NULL;
 }
 
-static void remove_entry(struct delivery *delivery, struct delivery_entry *entry)
-{
-    size_t behind = delivery->len - (size_t)(entry - delivery->entries) - 1;
-    memmove(entry, entry + 1, behind * sizeof *entry);
-    delivery->len--;
-}
-
 static enum err nack(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,
                      struct bytes reason)
 {
@@ -104,7 +97,7 @@ static enum err settle_entry(struct queue *queue, struct queue_group *group, con
     if (ask->priority >= 0) {
         taken.priority = (uint32_t)ask->priority;
     }
-    remove_entry(delivery, entry);
+    delivery_remove_entry(delivery, entry);
     TRY(ask->verb == SETTLE_ACK ? OK : receipt_revoke(queue, group, delivery, taken));
     switch ((enum settle_verb)ask->verb) {
     case SETTLE_NACK: return nack(queue, group, taken, ask->ms, image);
@@ -184,7 +177,7 @@ static enum err end_seek_lease(struct queue *queue, struct bytes name, const str
         return err == ERR_NOT_FOUND ? OK : err;
     }
     const struct taken taken = delivery_taken(entry);
-    remove_entry(&open->delivery, entry);
+    delivery_remove_entry(&open->delivery, entry);
     open->changed = true;
     return queue_group_give_back(queue, group, taken, 0);
 }

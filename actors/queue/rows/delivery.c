@@ -143,6 +143,13 @@ enum err delivery_put_new(struct queue *queue, struct queue_group *group, struct
     return put_with_time(queue, group, delivery);
 }
 
+void delivery_remove_entry(struct delivery *delivery, struct delivery_entry *entry)
+{
+    size_t behind = delivery->len - (size_t)(entry - delivery->entries) - 1;
+    memmove(entry, entry + 1, behind * sizeof *entry);
+    delivery->len--;
+}
+
 enum err delivery_update(struct queue *queue, struct queue_group *group, struct delivery *delivery)
 {
     struct queue_key key = delivery_key(queue->tid, group->gid, delivery->smallest, delivery->id);

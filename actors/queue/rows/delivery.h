@@ -103,6 +103,7 @@ enum err consumer_first(struct queue *queue, const struct queue_group *group, ui
                         uint64_t *out_id) MUST_USE;
 /* Writes a new one, with its time. */
 enum err delivery_put_new(struct queue *queue, struct queue_group *group, struct delivery *delivery) MUST_USE;
+void delivery_remove_entry(struct delivery *delivery, struct delivery_entry *entry);
 /* Writes what is left of it, or erases it. */
 enum err delivery_update(struct queue *queue, struct queue_group *group, struct delivery *delivery) MUST_USE;
 

@@ -295,6 +295,25 @@ def test_a_unique_job_waits_until_its_cancelled_predecessor_is_settled(ada, meth
     assert topic.take()["body"] == "second"
 
 
+@pytest.mark.parametrize("method, path", [("DELETE", "?interrupt=true"), ("POST", "/cancel")])
+@pytest.mark.parametrize("fields", [{"unique_id": "u"}, LATEST, {"unique_id": "u", "tenant": "t"}])
+@pytest.mark.parametrize("delay_ms", [0, 1])
+def test_erasing_a_cancelled_job_ends_the_lease_of_its_dead_worker(ada, method, path, fields, delay_ms):
+    topic = Topic(ada, visibility_ms=HOUR_MS)
+    job, = topic.publish("first", delay_ms=delay_ms, **fields)
+    held, = topic.receive(wait_ms=10000)
+    topic.publish("other", unique_id="v")
+    other = topic.take()
+    call(topic, method, f"/messages/{job}{path}")
+    topic.publish("second", **fields)
+    ada.delete(f"{topic.path}/messages/{job}?interrupt=true")
+    assert (topic.receive(), topic.settle("extend", held)) == ([], "cancelled")
+    expect(ada.delete(f"{topic.path}/messages/{job}?force=true"), 204)
+    assert topic.take()["body"] == "second"
+    assert (topic.settle("extend", held), topic.settle("extend", other)) == ("gone", "ok")
+    expect(ada.delete(f"{topic.path}/messages/{job}?force=true"), 404)
+
+
 @pytest.mark.parametrize("is_parked, is_abandoned", [(False, False), (True, False), (False, True)])
 def test_a_successor_lasts_while_it_waits_for_its_predecessor(node, ada, is_parked, is_abandoned):
     topic = Topic(ada, retention_ms=HOUR_MS)

@@ -299,8 +299,10 @@ def test_the_command_line_has_all_four(node, ada):
     assert drain(topic) == ["new"] and "done" in operate(holder, "topics", "job", topic.name, "g", job, "--wait", "5m")
     publish("next")
     running = topic.take()
-    operate(holder, "topics", "cancel", topic.name, running["id"])
+    assert "belfry topics remove" in operate(holder, "topics", "cancel", topic.name, running["id"])
     assert topic.settle("extend", running) == "cancelled"
+    operate(holder, "topics", "remove", topic.name, running["id"])
+    assert topic.settle("extend", running) == "gone"
 
 
 @pytest.mark.needs("history")

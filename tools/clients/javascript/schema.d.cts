@@ -15377,7 +15377,7 @@ export interface operations {
   cancelMessage: {
     parameters: {
       query?: {
-        /** @description Erases the message in any state, for all groups. Only the topic's owner may; an API key also needs `topics:read` */
+        /** @description Erases the message in any state, for all groups. Only the topic's owner may; an API key also needs `topics:read`. For a job that was cancelled while it ran, it ends the lease */
         force?: boolean;
         /** @description As `force`, and the consumers that hold the message get `cancelled` when they extend its lease */
         interrupt?: boolean;
