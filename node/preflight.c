@@ -227,6 +227,10 @@ static void check_mail_templates(struct flight *flight)
             config_refuse(flight->config, flight->warnings, "mail-templates", "%.*s", (int)why.len,
                           (const char *)why.ptr);
         }
+        if (flight->config->mail_templates[0] != 0 && mail_templates_find_missing(&templates, &why)) {
+            config_refuse(flight->config, flight->warnings, "mail-templates", "%.*s", (int)why.len,
+                          (const char *)why.ptr);
+        }
         mail_templates_close(&templates);
     } else {
         config_refuse(flight->config, flight->refused, "mail-templates", "%.*s", (int)why.len, (const char *)why.ptr);

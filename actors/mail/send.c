@@ -132,7 +132,8 @@ static enum err make_secret(struct procedure *p)
     struct mail_run *run = p->state;
     if (p->err == ERR_LIMIT_REACHED) {
         p->services->audit(p, "email_rate_limited", run->username, BYTES_NONE);
-        return end_without_sending(p, MAIL_DROP, "");
+        return end_without_sending(p, MAIL_GIVE_UP,
+                                   "the recipient has reached the limit of requested emails for an hour");
     }
     if (!mail_can_reach(run->to)) {
         return end_without_sending(p, MAIL_GIVE_UP, "the account's address is not a valid email address");
@@ -174,6 +175,9 @@ static enum err linked(struct procedure *p)
     struct mail_run *run = p->state;
     struct buf text = {0};
     struct mail_render render = compose(p);
+    if (render.is_off) {
+        return end_without_sending(p, MAIL_DROP, "");
+    }
     mail_text_write(&text, &(struct mail_text){.id = run->mail.id,
                                                .from = procedure_mail_sender(p)->from,
                                                .from_name = procedure_mail_sender(p)->name,

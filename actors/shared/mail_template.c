@@ -20,12 +20,14 @@ enum {
 
 #define TEMPLATE(subject, body) "Subject: " subject "\n\nHello {{username}},\n\n" body "\n"
 #define STILL_VALID "These remain valid, if the account has any:\n\n{{remaining}}"
-#define NOTICE(subject, body) TEMPLATE(subject, body "\n\nIf you did not expect this, contact an administrator now.")
+#define NOTICE(subject, body) \
+    TEMPLATE(subject, body "\n\nIf you did not expect this, contact an administrator now."), .is_notice = true
 
 static const struct {
     const char *file;
     unsigned variables; /* besides COMMON */
     const char *text;
+    bool is_notice;
 } templates[MAIL_TYPES] = {
     [MAIL_PASSWORD] = {"reset-password.txt", LINK,
                        TEMPLATE("Reset your password",
@@ -98,6 +100,11 @@ static const struct {
 const char *mail_template_file(enum mail_type type)
 {
     return templates[type].file;
+}
+
+bool mail_template_is_notice(enum mail_type type)
+{
+    return templates[type].is_notice;
 }
 
 /* Checking is rendering with empty values, so the two cannot disagree. */

@@ -21,10 +21,13 @@ struct mail_render {
     enum mail_type type;
     struct bytes values[MAIL_VARIABLES]; /* the link is made from the token */
     struct buf subject, body;            /* out; the caller frees them */
+    bool is_off;                         /* out: the operator has turned this notice off, so it has no text */
 };
 
 /* The name of the type's file; NULL if it has no template. */
 const char *mail_template_file(enum mail_type type);
+/* Whether the email only reports a change, so that no user waits for it. */
+bool mail_template_is_notice(enum mail_type type);
 /* Checks a template whose lines end with LF. `why` gets "line N: ...". */
 bool mail_template_check(enum mail_type type, struct bytes text, struct buf *why) MUST_USE;
 /* Renders a checked template, or the built-in one if `text` is empty. Values are never read as templates. */

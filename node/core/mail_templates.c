@@ -1,6 +1,7 @@
 /* Reads the operator's email templates. */
 #include "node/core/mail_templates.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
@@ -39,6 +40,15 @@ static bool find_type(const char *name, enum mail_type *out, struct buf *why)
     return false;
 }
 
+static bool is_blank(struct bytes text)
+{
+    size_t at = 0;
+    while (at < text.len && isspace(text.ptr[at])) {
+        at++;
+    }
+    return at == text.len;
+}
+
 static bool load_file(const char *directory, const char *name, struct mail_templates *out, struct buf *why)
 {
     char path[PATH_MAX], reason[TEXT_FILE_WHY_BYTES];
@@ -60,7 +70,8 @@ static bool load_file(const char *directory, const char *name, struct mail_templ
         buf_add_str(why, reason);
         return false;
     }
-    return mail_template_check(type, buf_bytes(text), why);
+    out->is_off[type] = mail_template_is_notice(type) && is_blank(buf_bytes(text));
+    return out->is_off[type] || mail_template_check(type, buf_bytes(text), why);
 }
 
 bool mail_templates_load(const char *directory, struct mail_templates *out, struct buf *why)
@@ -85,14 +96,34 @@ bool mail_templates_load(const char *directory, struct mail_templates *out, stru
     return is_valid;
 }
 
+/* Returns the name of the type's file if the directory lacks it, or NULL. */
+static const char *missing_file(const struct mail_templates *loaded, unsigned type)
+{
+    return loaded->texts[type].len == 0 && !loaded->is_off[type] ? mail_template_file((enum mail_type)type) : NULL;
+}
+
+bool mail_templates_find_missing(const struct mail_templates *loaded, struct buf *warning)
+{
+    warning->len = 0;
+    for (unsigned i = 0; i < MAIL_TYPES; i++) {
+        const char *file = missing_file(loaded, i);
+        if (file != NULL) {
+            buf_add_str(warning, warning->len > 0 ? " "
+                                                  : "these files are missing, so their emails have the built-in "
+                                                    "English text (an empty file turns a notice off): ");
+            buf_add_str(warning, file);
+        }
+    }
+    return warning->len > 0;
+}
+
 /* Returns the file name of a missing template that `name` has with another suffix or none, or NULL. */
 static const char *intended_name(const char *name, const struct mail_templates *loaded)
 {
     size_t stem_len = strcspn(name, ".");
     for (unsigned i = 0; i < MAIL_TYPES; i++) {
-        const char *file = mail_template_file((enum mail_type)i);
-        if (file != NULL && loaded->texts[i].len == 0 && strncasecmp(file, name, stem_len) == 0 &&
-            file[stem_len] == '.') {
+        const char *file = missing_file(loaded, i);
+        if (file != NULL && strncasecmp(file, name, stem_len) == 0 && file[stem_len] == '.') {
             return file;
         }
     }

@@ -83,7 +83,10 @@ static void serve_render(struct call *call, void *request)
     struct mail_texts *texts = module_state(call->worker->node, &mail_texts_module);
     struct mail_render *render = request;
     pthread_mutex_lock(&texts->lock);
-    mail_template_render(buf_bytes(&texts->templates.texts[render->type]), buf_bytes(&texts->link_url), render);
+    render->is_off = texts->templates.is_off[render->type];
+    if (!render->is_off) {
+        mail_template_render(buf_bytes(&texts->templates.texts[render->type]), buf_bytes(&texts->link_url), render);
+    }
     pthread_mutex_unlock(&texts->lock);
 }
 

@@ -26,8 +26,10 @@ def node(smtp, tmp_path_factory):
     (templates / "verify-email.txt").write_text("Subject: Verify\n\n{{link}}\n" + "\n".join(URL_ENDS), "utf-8")
     (templates / "verify-email.txt.bak").touch()
     (templates / "reset-password.tmpl").touch()
+    (templates / "calendar-feed-created.txt").touch()
+    (templates / "api-key-created.txt").write_text(" \r\n", "utf-8-sig")
     with contextlib.closing(Node("--partitions", "3", "--mail-templates", str(templates), *smtp.flags)) as made:
-        administrator(made.start("--limits", "read=off", "--email-sign-in"))
+        administrator(made.start("--limits", "read=off sign-in=off", "--email-sign-in"))
         yield made
 
 
@@ -45,15 +47,16 @@ def drain(root):
     wait("no email waits", lambda: all(mail["status"] == "given_up" for mail in root.items("/v1/mails")))
 
 
-def test_a_mailbox_gets_ten_emails_an_hour_from_all_accounts_and_still_its_reset(node, smtp, root):
+def test_an_address_gets_ten_emails_an_hour_and_still_its_reset(node, smtp, root):
     spellings = ["ada@example.org", "Ada+1@EXAMPLE.org", "ada+2@example.org"]
     users = [sign_up(node, f"ada{n}", address) for n, address in enumerate(spellings)]
-    for _ in range(4):
+    for _ in range(10):
         drain(root)
         for user in users:
             expect(user.post(RESEND), 204)
     drain(root)
-    assert sum(len(smtp.to(address)) for address in spellings) == 10
+    assert [len(smtp.to(address)) for address in spellings] == [10, 10, 10]
+    assert sum("limit of requested emails" in mail["failure"] for mail in root.items("/v1/mails")) == 3
     wait("the log says why", lambda: "email_rate_limited" in node.log_text())
     node.signup("bystander")
     smtp.wait("bystander@example.org")
@@ -61,7 +64,7 @@ def test_a_mailbox_gets_ten_emails_an_hour_from_all_accounts_and_still_its_reset
     own, tagged = smtp.to(spellings[0]), smtp.to(spellings[2])
     ok(users[0].post("/v1/auth/email", {"token": token(own[-1], "email")}))
     ok(users[0].post("/v1/auth/code", {"email": spellings[0]}))
-    wait("the sign-in code is dropped too", lambda: node.log_text().count("email_rate_limited") == 6)
+    wait("the sign-in code is dropped too", lambda: node.log_text().count("email_rate_limited") == 4)
     ok(users[0].post("/v1/auth/forgot", {"email": spellings[0]}))
     assert token(smtp.wait(spellings[0], len(own) + 1), "password")
     drain(root)
@@ -70,6 +73,26 @@ def test_a_mailbox_gets_ten_emails_an_hour_from_all_accounts_and_still_its_reset
     assert not [row for row in audit.read_rows(node) if row.table.startswith("mail_tickets")]
     ok(node.login("ada2").post(RESEND))
     smtp.wait(spellings[2], len(tagged) + 1)
+
+
+def test_all_tags_of_a_mailbox_get_a_hundred_emails_an_hour(node, smtp, root):
+    addresses = [f"{'QA' if n % 2 else 'qa'}+{n}@example.org" for n in range(102)]
+    for n, address in enumerate(addresses):
+        sign_up(node, f"qa{n}", address).close()
+    drain(root)
+    assert sum(len(smtp.to(address)) for address in addresses) == 100
+
+
+def test_an_empty_template_turns_its_notice_off_and_missing_ones_are_named(node, smtp, root):
+    quiet = node.signup("quiet")
+    ok(quiet.post("/v1/auth/email", {"token": token(smtp.wait("quiet@example.org"), "email")}))
+    ok(quiet.post("/v1/reminders/feed"))
+    ok(quiet.put("/v1/users/me/password", {"old": PASSWORD, "new": "battery staple"}))
+    drain(root)
+    assert [mail["Subject"] for mail in smtp.to("quiet@example.org")] == ["Verify", "Your password was changed"]
+    warning, = [line for line in node.log_text().splitlines() if "these files are missing" in line]
+    assert all(name in warning for name in ("reset-password.txt", "account-deleted.txt", "sign-in-code.txt"))
+    assert not any(name in warning for name in ("verify-email.txt", "calendar-feed-created.txt", "api-key-created.txt"))
 
 
 def test_an_email_that_replaces_a_waiting_one_is_not_counted_again(node, smtp, root):
