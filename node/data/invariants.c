@@ -64,6 +64,9 @@ static void check_row(struct cross_view *view, const struct cross_check *check, 
     if (err != OK) {
         problem->len = 0;
         buf_printf(problem, "a row cannot be checked: %s", err_code(err));
+    } else if (problem->len > 0) {
+        buf_add_str(problem, " (do not run `belfry recover`: once the upgrade is finished, the running node repairs "
+                             "this, or logs what to do)");
     }
 }
 

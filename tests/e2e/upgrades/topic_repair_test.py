@@ -103,6 +103,7 @@ def test_topics_are_aligned_without_losing_a_message():
         node.binary = None
         found = belfry("verify", "--data", node.data, "--invariants", status=1).stdout
         assert set(re.findall(r"topic (\w+):", found)) == repaired | reported
+        assert "do not run `belfry recover`: once the upgrade is finished" in found
         node.start()
         ada.close()
         check_changes_while_held(ada)
