@@ -93,6 +93,7 @@ def test_a_key_gains_nothing(node, root):
     expect(key.post("/v1/api-keys", {"name": "more"}), 403)
 
 
+@pytest.mark.generated
 def test_each_route_for_administrators_needs_the_scopes_that_it_lists(node, root):
     keys = {scopes: key_of(node, root, *scopes) for scopes in [(), ("accounts:read",), ("accounts:write",), BOTH]}
     listed = {}

@@ -38,6 +38,7 @@ def errors_in(api, schema, value, closed=False):
     return [error.message[:200] for error in validator.iter_errors(value)]
 
 
+@pytest.mark.generated
 def test_each_operation_has_a_section_and_each_section_a_subject(api):
     parser = configparser.ConfigParser(delimiters=("=",), interpolation=None)
     folder = ROOT / "node/api/descriptions"
@@ -49,6 +50,7 @@ def test_each_operation_has_a_section_and_each_section_a_subject(api):
     assert written - known == set()
 
 
+@pytest.mark.generated
 def test_each_pattern_works_in_the_validator_that_the_suites_compile(api):
     patterns = set(re.findall(r'"pattern": ("[^"]*")', json.dumps(api.document)))
     valid = {"#1e90ff", "a$b-(c)"}
@@ -60,6 +62,7 @@ def test_each_pattern_works_in_the_validator_that_the_suites_compile(api):
     assert len(patterns) == 2
 
 
+@pytest.mark.generated
 def test_each_body_and_required_parameter_has_an_example_that_fits(api):
     found = []
     for *_, operation in operations(api):
@@ -105,6 +108,7 @@ def test_the_examples_of_a_first_session_work(api, server):
 
 # ---- errors and scopes ----
 
+@pytest.mark.generated
 def test_each_error_code_is_listed_with_its_status(api):
     rows = re.findall(r'X\(ERR_\w+, (\d+), "(\w+)"', (ROOT / "node/base/err.h").read_text())
     statuses = {code: status for status, code in rows}
@@ -190,6 +194,7 @@ def event_schemas(api, path):
     return {event["title"]: event for event in api.at("#/components/schemas/" + schema)["oneOf"]}
 
 
+@pytest.mark.generated
 def test_each_event_in_the_code_has_a_schema_and_an_example_that_fits(api):
     events = {}
     for path in ("/v1/events", "/v1/presence", "/v1/reminders/new", GROUP + "/stream"):

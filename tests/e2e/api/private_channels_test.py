@@ -178,6 +178,7 @@ HARMLESS = set("""
 RESTRICTING = {"file_bytes", "hidden", "overrides", "permissions", "rights"}
 
 
+@pytest.mark.generated
 def test_every_skipped_member_is_reviewed(single):
     def read_only(value):
         if isinstance(value, dict):

@@ -25,6 +25,7 @@ def test_help_lists_both_flags(old, new):
     assert "deprecated" not in flags[new]
 
 
+@pytest.mark.generated
 def test_config_output_has_each_setting_once():
     printed = belfry("serve", "--checkpoint-interval-ms", "77", "--print-config").stdout
     assert re.findall(r"^(?:durable|checkpoint)-.*", printed, re.M) == ["durable-interval-ms = 77"]

@@ -38,6 +38,7 @@ def test_each_setting_is_saved_alone_and_outlasts_other_changes(node, settings):
     expect(node.signup("bob").put(topic.path, changed), 200)  # only the owner could change anything
 
 
+@pytest.mark.generated
 def test_the_help_names_each_setting(settings):
     text = subprocess.check_output([BINARY, "topics", "set", "--help"], text=True)
     assert settings.keys() <= set(re.findall(r"\w+", text))

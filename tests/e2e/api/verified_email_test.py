@@ -40,6 +40,7 @@ def verify(node, smtp, address):
     ok(node.client().post("/v1/auth/email", {"token": token(smtp.wait(address), "email")}))
 
 
+@pytest.mark.generated
 def test_every_route_that_needs_a_token_is_refused_unless_it_is_listed(node):
     user, anonymous, refused = node.signup("idle"), node.client(), 0
     for path, methods in ok(anonymous.get("/openapi.json"))["paths"].items():

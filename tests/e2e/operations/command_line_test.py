@@ -38,6 +38,7 @@ def test_the_overview_has_each_noun_once():
     assert sorted([*shown, "groups", "peek", "redrive", "echo"]) == sorted(nouns)
 
 
+@pytest.mark.generated
 def test_the_full_help_has_each_setting_once_and_the_common_ones_first():
     common, every = ([flag for flag, _ in OPTION.findall(succeeds("serve", how))] for how in ("--help", "--help-all"))
     printed = {"--" + line.split()[0] for line in succeeds("serve", "--print-config").splitlines()}
@@ -138,6 +139,7 @@ def test_topic_settings_take_units_lists_and_tags(node):
     assert "delay_ms: '1us' does not convert" in fails("topics", "set", "orders", "delay_ms=1us", "--data", node.data)
 
 
+@pytest.mark.generated
 def test_the_help_lists_all_settings_of_a_topic(node):
     document = node.client().get("/openapi.json").json
     body = document["paths"]["/v1/topics/{topic}"]["put"]["requestBody"]["content"]["application/json"]["schema"]

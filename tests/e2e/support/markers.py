@@ -24,6 +24,7 @@ MARKERS: dict[str, str] = {
         events.Three files.ThreeNodes guide.Talk mail.Failures metrics.Together
         minitwit.Load presence.Killed queue_cluster.Total queue_cluster.Delays reminders.Storm remindme.Clusters
         s3.Nodes scripts.Nodes tasks.Clusters webhooks.Failover""",
+    "generated": "command.Commands.test_every_command_has_help",
     "disk": "actors kill power storage",
     "heavy": "browser console console_calls console_operator flood openapi power views",
     "speed": """

@@ -122,6 +122,7 @@ def value(source):
     return eval(expression)
 
 
+@pytest.mark.generated
 def test_each_number_in_the_tables_of_limits_is_that_of_the_code():
     rows = table_rows(LIMITS.read_text().partition("## Not provided")[0])
     stated = [(name, quantities(cell)) for name, cell in rows if quantities(cell)]
@@ -129,10 +130,12 @@ def test_each_number_in_the_tables_of_limits_is_that_of_the_code():
 
 
 @pytest.mark.parametrize("setting", ["limits", "quotas"])
+@pytest.mark.generated
 def test_the_default_rate_limits_and_quotas(setting):
     assert defaults()[setting] in re.findall(rf"{setting} = ((?: ?[a-z-]+=[\d/]+)+)", LIMITS.read_text())
 
 
+@pytest.mark.generated
 def test_a_number_in_parentheses_after_a_setting_is_its_default():
     stated = [(page.name, name, number) for page in DOCS.rglob("*.md")
               for name, number in re.findall(r"`(?:--)?([a-z-]+)`\s\((\d+)\)", page.read_text())
@@ -140,6 +143,7 @@ def test_a_number_in_parentheses_after_a_setting_is_its_default():
     assert stated and stated == [(page, name, defaults()[name]) for page, name, _ in stated]
 
 
+@pytest.mark.generated
 def test_the_defaults_of_a_topic(node):
     table = (DOCS / "reference/queue.md").read_text().partition("| setting | default |")[2].partition("\n\n")[0]
     stated = {name: cell == "true" if cell in ("true", "false") else quantities(cell)[0]

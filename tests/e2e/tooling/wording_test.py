@@ -33,6 +33,7 @@ def offences(path, source):
             for word in BANNED.findall(line) if word not in RELEASED or " " in line.replace(word, "")]
 
 
+@pytest.mark.generated
 def test_no_literal_has_a_banned_word():
     files = [file for folder in FOLDERS for file in (ROOT / folder).rglob("*.[ch]")
              if not file.stem.endswith("_test") and file not in FROZEN]
