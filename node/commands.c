@@ -552,8 +552,11 @@ static const struct command commands[] = {
      "  --at needs continuous backups (belfry backups --help). --data must be new or empty.\n"
      "  The result is the first node of a new cluster. Stop all old nodes, start this one, and then the others with\n"
      "  empty data directories. For belfry local --data DIR --nodes 3, restore into DIR/node1.\n"
+     "  To restore into all nodes at once, run it once with --nodes and --write-plan, and then on each machine with\n"
+     "  --plan and --node. In a sharded cluster, each machine then needs room only for its share.\n"
      "  To look at the data while the old cluster runs, use belfry serve --read-only.",
-     WITH(DATA) | WITH(KEY_FILE) | WITH(AT) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | WITH(CHAIN) | STORED,
+     WITH(DATA) | WITH(KEY_FILE) | WITH(AT) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | WITH(CHAIN) |
+         WITH(PLAN_NODES) | WITH(WRITE_PLAN) | WITH(PLAN) | WITH(PLAN_NODE) | STORED,
      operator_restore, .is_common = true},
     {"verify", "[FILE]", "check a backup or a stopped node's data for corruption", "verify today.backup --key-file key",
      PLACES, WITH(DATA) | WITH(KEY_FILE) | WITH(INVARIANTS) | WITH(CLUSTER) | WITH(CHAIN) | STORED, operator_verify},

@@ -371,6 +371,9 @@ static void check_identity(struct flight *flight)
     if (config->read_only && (!known || id_is_none(identity.continues) || identity.continued_at_ms != 0)) {
         config_refuse(config, flight->refused, "read-only",
                       "%s is not a newly restored backup: run belfry restore into an empty directory", config->data);
+    } else if (config->read_only && identity.founders.len == 0) {
+        config_refuse(config, flight->refused, "read-only",
+                      "%s is one node's share of a restore: run belfry restore without --plan", config->data);
     }
     /* A start logs this itself, since a joining node learns the number only then. */
     if (config->check_config && known && config_is_set(config, "partitions") &&

@@ -92,6 +92,11 @@ static enum err put_row(struct rows *rows, struct bytes key, const struct field 
     return err;
 }
 
+enum err system_layout_write(struct rows *rows, const struct system_layout *row)
+{
+    return put_row(rows, layout_key, system_layout_fields, row);
+}
+
 enum err system_layout_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
     struct system_layout row;
@@ -101,7 +106,7 @@ enum err system_layout_reduce(struct command_context *ctx, const void *in, struc
     if (((const struct system_layout *)in)->epoch != row.epoch + 1) {
         return ERR_CONFLICT;
     }
-    return put_row(ctx->rows, layout_key, system_layout_fields, in);
+    return system_layout_write(ctx->rows, in);
 }
 
 enum err system_place_reduce(struct command_context *ctx, const void *in, struct reply *reply)

@@ -46,6 +46,7 @@ extern const struct field system_copies_fields[];
 
 /* Points into the row. Errors: ERR_NOT_FOUND. */
 enum err system_layout_read(struct rows *rows, struct system_layout *out) MUST_USE;
+enum err system_layout_write(struct rows *rows, const struct system_layout *row) MUST_USE;
 /* The copies that an administrator has set, or else the layout's; all (0) for a cluster that release 0.1.0 has founded.
  * Errors: ERR_NOT_FOUND: the cluster is new, and its leader has not yet written the first layout. */
 enum err system_copies_read(struct rows *rows, unsigned *out) MUST_USE;

@@ -10,6 +10,8 @@
 #include "node/membership/statuses.h"
 #include "storage/map_size.h"
 
+#define ONE_NODE_USES "--fill-from, --with-log, --read-only and backup drills work only without a plan"
+
 static const double WARNING_RATIO = 0.8; /* as in the alert BelfryRestoreOutgrown */
 
 static uint64_t capacity_of(struct node *node, uint64_t replica)
@@ -59,15 +61,14 @@ static double state_ratio(struct restore_room room)
 void restore_room_warn(struct restore_room room, struct buf *out)
 {
     if (state_ratio(room) >= WARNING_RATIO) {
-        buf_printf(
-            out,
-            "A restore puts all rows into one state file, and they would fill %.0f %% of its %llu GiB: delete data, "
-            "or move some to another cluster.",
-            100 * state_ratio(room), (unsigned long long)(room.state_bytes >> 30));
+        buf_printf(out,
+                   "A restore puts all rows into one state file unless it has a --plan, and they would fill %.0f %% of "
+                   "its %llu GiB. " ONE_NODE_USES ": to keep them, delete data or move some to another cluster.",
+                   100 * state_ratio(room), (unsigned long long)(room.state_bytes >> 30));
     } else if (disk_ratio(room) >= WARNING_RATIO) {
         buf_printf(out,
-                   "A restore puts all data (%llu MiB) on one node, and would fill %.0f %% of the largest: enlarge one "
-                   "node's disk, or keep a larger machine ready.",
+                   "A restore puts all data (%llu MiB) on one node unless it has a --plan, and would fill %.0f %% of "
+                   "the largest. " ONE_NODE_USES ": for them, enlarge one node's disk or keep a larger machine ready.",
                    (unsigned long long)(layout_bytes(room.data) >> 20), 100 * disk_ratio(room));
     }
 }
@@ -75,8 +76,8 @@ void restore_room_warn(struct restore_room room, struct buf *out)
 void restore_room_metrics(struct node *node, struct buf *out)
 {
     const struct restore_room room = restore_room_measure(node);
-    metrics_single(
-        out, "belfry_restore_fill_ratio", "gauge",
-        "Share of the largest node's disk, or of one state file, that a restore would fill; 0 unless data is sharded.",
-        MAX(disk_ratio(room), state_ratio(room)));
+    metrics_single(out, "belfry_restore_fill_ratio", "gauge",
+                   "Share of the largest node's disk, or of one state file, that a restore without a plan would fill; "
+                   "0 unless data is sharded.",
+                   MAX(disk_ratio(room), state_ratio(room)));
 }

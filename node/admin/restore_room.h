@@ -1,5 +1,5 @@
-/* Warns before a sharded cluster outgrows its restore. A restore puts all partitions on one node, and no node of such
- * a cluster shows whether they still fit. Any thread. */
+/* Warns before a sharded cluster outgrows a restore without a plan. That puts all partitions on one node, and no node
+ * of such a cluster shows whether they still fit. Any thread. */
 #ifndef BELFRY_ADMIN_RESTORE_ROOM_H
 #define BELFRY_ADMIN_RESTORE_ROOM_H
 

@@ -40,6 +40,9 @@ int archive_list(const struct backup_where *where, const char *key_file, bool as
  * a partial backup, where the older backup with its missing partitions is (restore_fill.h); else NULL. */
 int archive_restore(const struct backup_where *where, const char *key_file, const char *data, const char *with_log,
                     const char *fill_from);
+/* The same for the node with this address in a plan's file: it gets only its share (restore_share.h). */
+int archive_restore_share(const struct backup_where *where, const char *key_file, const char *data, const char *plan,
+                          const char *address);
 /* Deletes a directory that archive_restore has made, whole or not. */
 void archive_erase(const char *data);
 

@@ -8,17 +8,21 @@
 #include "actors/versions.h"
 #include "node/backup/archive_inner.h"
 #include "node/backup/log_tail.h"
+#include "node/backup/restore_batch.h"
 #include "node/base/walk.h"
 #include "storage/file_bytes.h"
 
-enum { CAUSE_BYTES = 200 };
+enum {
+    CAUSE_BYTES = 200,
+    ENTRY_PAGE_BYTES = RESTORE_BATCH_BYTES / LIMIT_APPLY_BATCH /* a small entry may change many pages too */
+};
 
 struct replaying {
     const struct increment_replay *replay;
     char name[INCREMENT_NAME_BYTES];
     const struct backup_manifest *manifest;
     uint64_t *applied; /* by partition */
-    uint64_t changes;
+    struct restore_batch batch;
     char cause[CAUSE_BYTES]; /* of an error here, not of the file's reader */
 };
 
@@ -43,13 +47,9 @@ static bool applies(const struct replaying *replaying, unsigned partition)
            (replay->only == NULL || (partition < replay->manifest->partitions && replay->only[partition]));
 }
 
-static enum err count_change(struct replaying *replaying)
+static enum err count_change(struct replaying *replaying, size_t bytes)
 {
-    if (++replaying->changes % LIMIT_APPLY_BATCH != 0) {
-        return OK;
-    }
-    TRY(state_commit(replaying->replay->state));
-    return state_begin(replaying->replay->state);
+    return restore_batch_add(&replaying->batch, replaying->replay->state, bytes);
 }
 
 static enum err on_manifest(void *ctx, const struct backup_manifest *manifest)
@@ -89,7 +89,7 @@ static enum err on_entry(void *ctx, unsigned partition, const struct backup_log_
     enum err err = log_tail_apply_entry(replaying->replay->state, (uint16_t)partition,
                                         replaying->manifest->partitions - 1, &entry);
     TRY(err == ERR_CORRUPT ? refuse_result(replaying, partition) : err);
-    return count_change(replaying);
+    return count_change(replaying, logged->payload.len + ENTRY_PAGE_BYTES);
 }
 
 static enum err clear_table(struct replaying *replaying, unsigned partition, uint8_t table)
@@ -102,7 +102,7 @@ static enum err clear_table(struct replaying *replaying, unsigned partition, uin
             return err == ERR_NOT_FOUND ? OK : err;
         }
         TRY(rows_del(walk.rows, table, key));
-        TRY(count_change(replaying));
+        TRY(count_change(replaying, 0));
     }
 }
 
@@ -123,13 +123,13 @@ static enum err on_row(void *ctx, unsigned partition, uint8_t table, struct byte
         return OK;
     }
     TRY(rows_put(state_rows(replaying->replay->state, partition), table, key, value));
-    return count_change(replaying);
+    return count_change(replaying, value.len);
 }
 
 static enum err on_file(void *ctx, struct id file, uint64_t at, struct bytes part)
 {
     const struct replaying *replaying = ctx;
-    if (!applies(replaying, id_partition(file))) {
+    if (replaying->replay->files == NULL || !applies(replaying, id_partition(file))) {
         return OK;
     }
     return file_bytes_write(disk_posix(), replaying->replay->files, file, at, part);

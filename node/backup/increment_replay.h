@@ -8,7 +8,7 @@ struct increment_replay {
     struct increment_reader *reader;  /* whose next increment is the one to replay */
     struct backup_manifest *manifest; /* the parent's; on success the increment's, with the sum of `files_lacking` */
     struct state *state;              /* without an open transaction; NULL: only check */
-    const char *files;                /* the folder of uploaded files */
+    const char *files;                /* the folder of uploaded files; NULL: skip them */
     const bool *only;                 /* by partition: whether the state gets it; NULL: all */
 };
 

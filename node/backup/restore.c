@@ -10,10 +10,12 @@
 #include "node/backup/archive_inner.h"
 #include "node/backup/backup_catalog.h"
 #include "node/backup/log_tail.h"
+#include "node/backup/restore_batch.h"
 #include "node/backup/restore_chain.h"
 #include "node/backup/restore_epoch.h"
 #include "node/backup/restore_fill.h"
 #include "node/backup/restore_reconcile.h"
+#include "node/backup/restore_share.h"
 #include "node/base/clock.h"
 #include "node/base/limits.h"
 #include "node/core/format.h"
@@ -27,8 +29,6 @@
 #include "storage/file_bytes.h"
 #include "storage/map_size.h"
 #include "storage/segments.h"
-
-enum { RESTORE_BATCH = 5000 };
 
 /* ---- verify ---- */
 
@@ -100,14 +100,18 @@ struct restore {
     struct backup_where fill_from; /* path NULL: none */
     struct restore_fill fill;
     struct restore_chain chain;
-    bool is_filling; /* the older backup is being read */
-    uint64_t batch;
+    bool is_filling;             /* the older backup is being read */
+    struct restore_share *share; /* NULL: this node takes all partitions */
+    struct restore_batch batch;
     struct first_layout conversion; /* of a backup of the first layout */
 };
 
 /* Whether the partition comes from the backup that is being read. */
 static bool takes(const struct restore *restore, unsigned partition)
 {
+    if (restore->share != NULL) {
+        return partition < restore->manifest->partitions && restore->share->holds[partition];
+    }
     bool is_filled = restore->fill.is_taken != NULL && partition < restore->manifest->partitions &&
                      restore->fill.is_taken[partition];
     return is_filled == restore->is_filling;
@@ -119,20 +123,22 @@ static enum err restore_row(void *ctx, unsigned partition, uint8_t table, struct
     if (restore->manifest->is_first_layout) {
         return first_layout_add_row(&restore->conversion, partition, table, key, value);
     }
+    if (restore->share != NULL) {
+        restore_share_progress(restore->share, key.len + value.len);
+    }
     if (!takes(restore, partition)) {
         return OK;
     }
     TRY(rows_put(state_rows(restore->state, partition), table, key, value));
-    if (++restore->batch % RESTORE_BATCH == 0) {
-        TRY(state_commit(restore->state));
-        TRY(state_begin(restore->state));
-    }
-    return OK;
+    return restore_batch_add(&restore->batch, restore->state, value.len);
 }
 
 static enum err restore_file(void *ctx, struct id file, uint64_t at, struct bytes part)
 {
     const struct restore *restore = ctx;
+    if (restore->share != NULL) {
+        restore_share_progress(restore->share, part.len);
+    }
     return takes(restore, id_partition(file)) ? file_bytes_write(disk_posix(), restore->files, file, at, part) : OK;
 }
 
@@ -221,7 +227,13 @@ static enum err finish_state(struct restore *restore)
     if (restore->with_log != NULL) {
         TRY(log_tail_apply(&restore->tail, restore->state, restore->why, sizeof restore->why));
     }
-    TRY(restore_epoch_begin(restore->state, restore->manifest->partitions, age_ms));
+    if (restore->share != NULL) {
+        TRY(restore_epoch_begin_share(restore->state, restore->manifest,
+                                      restore->share->plan.planned_ms - oldest->reached_ms));
+        TRY(restore_share_write_placement(restore->share, restore->manifest->cluster, restore->state));
+    } else {
+        TRY(restore_epoch_begin(restore->state, restore->manifest->partitions, age_ms));
+    }
     if (fills || restore_chain_has_stale(restore->manifest)) {
         TRY(reconcile_older(restore, oldest, wall_ms));
     }
@@ -229,8 +241,8 @@ static enum err finish_state(struct restore *restore)
     return durable_mark_restored(disk, restore->data);
 }
 
-/* What follows the state in a group's log: the membership of the new cluster, `alone`: only this node. */
-static enum err begin_group(const struct restore *restore, struct segments *log, uint16_t group, struct bytes alone)
+/* What follows the state in a group's log: its members in the new cluster. */
+static enum err begin_group(const struct restore *restore, struct segments *log, uint16_t group, struct bytes members)
 {
     const struct state_partition *metadata = state_partition(restore->state, group);
     uint64_t index = metadata->applied_index, term = metadata->applied_term;
@@ -242,7 +254,7 @@ static enum err begin_group(const struct restore *restore, struct segments *log,
                                                       .group = group,
                                                       .index = index + 1,
                                                       .term = last_term + 1,
-                                                      .payload = alone});
+                                                      .payload = members});
 }
 
 /* Writes a log that begins where the backup ends. */
@@ -250,21 +262,24 @@ static enum err begin_log(const struct restore *restore, const struct identity *
 {
     char path[PATH_MAX], why[256];
     struct segments *log;
-    struct bytes alone = raft_group_members_encode(&identity->founders);
+    struct raft_group_members members = identity->founders;
     disk_path(restore->data, "log", path);
     struct segments_options options = {disk_posix(), path, restore->manifest->partitions,
                                        (uint64_t)LIMIT_SEGMENT_MIB_MIN << 20};
-    enum err err = segments_open(&options, NULL, NULL, &log, why, sizeof why);
-    if (err != OK) {
-        free((void *)(uintptr_t)alone.ptr);
-        return err;
-    }
+    TRY(segments_open(&options, NULL, NULL, &log, why, sizeof why));
+    enum err err = OK;
     for (uint16_t g = 0; g < restore->manifest->partitions && err == OK; g++) {
-        err = begin_group(restore, log, g, alone);
+        if (restore->share != NULL) {
+            restore_share_members(restore->share, g, &members);
+        }
+        if (raft_group_members_find(&members, replica_of(identity->node)) != NULL) {
+            struct bytes encoded = raft_group_members_encode(&members);
+            err = begin_group(restore, log, g, encoded);
+            free((void *)(uintptr_t)encoded.ptr);
+        }
     }
     err = err == OK ? segments_commit(log) : err;
     segments_close(log);
-    free((void *)(uintptr_t)alone.ptr);
     return err;
 }
 
@@ -290,17 +305,29 @@ static enum err write_secrets(const char *data, const struct secrets *secrets)
     return secrets->len == 0 ? OK : key_file_write(path, secrets);
 }
 
-static enum err check_versions(struct restore *restore, const struct backup_manifest *manifest)
+static enum err check_versions(const struct backup_manifest *manifest, char *why)
 {
     for (unsigned p = 0; p < manifest->partitions; p++) {
         if (manifest->books[p].version > version_own()) {
-            (void)snprintf(restore->why, sizeof restore->why,
+            (void)snprintf(why, BACKUP_WHY_BYTES,
                            "a later release than %s made this backup: restore it with that release; it is intact",
                            version_release());
             return ERR_CONFLICT;
         }
     }
     return OK;
+}
+
+enum err archive_check_base(const struct backup_manifest *manifest, struct id cluster, char *why)
+{
+    if (manifest->link.id != 0) {
+        (void)snprintf(why, BACKUP_WHY_BYTES,
+                       "this is an increment: name the directory or PREFIX of its base, with --at %s",
+                       time_text_of(manifest->created_ms).text);
+        return ERR_CONFLICT;
+    }
+    TRY(check_cluster(cluster, manifest, why));
+    return check_versions(manifest, why);
 }
 
 /* While the mark is there, no command takes the directory for a data directory. */
@@ -376,16 +403,11 @@ static enum err restore_begin(void *ctx, const struct backup_manifest *manifest)
 {
     struct restore *restore = ctx;
     char path[PATH_MAX];
-    if (manifest->link.id != 0) {
-        (void)snprintf(restore->why, sizeof restore->why,
-                       "this is an increment: name the directory or PREFIX of its base, with --at %s",
-                       time_text_of(manifest->created_ms).text);
-        return ERR_CONFLICT;
-    }
-    TRY(check_cluster(restore->cluster, manifest, restore->why));
+    TRY(archive_check_base(manifest, restore->cluster, restore->why));
+    TRY(restore->share != NULL ? restore_share_check_base(restore->share, manifest, restore->why) : OK);
     TRY(plan_fill(restore, &manifest));
     restore->manifest = manifest;
-    TRY(check_versions(restore, manifest));
+    TRY(check_versions(manifest, restore->why)); /* with those of --fill-from */
     if (restore->with_log != NULL && restore->chain.plan.target == NULL) {
         TRY(log_tail_open(&restore->tail, restore->with_log, manifest, restore->why, sizeof restore->why));
     }
@@ -410,7 +432,8 @@ static enum err load(struct restore *restore, const struct backup_where *where, 
     if (restore->fill_from.path != NULL) { /* --at and --chain choose in that place */
         source = (struct backup_where){.path = where->path, .s3 = where->s3, .cluster = where->cluster};
     }
-    TRY(restore_plan_make(&chain->plan, &source, restore->keys, why));
+    TRY(restore->share != NULL ? restore_share_find(restore->share, where, restore->keys, chain, why)
+                               : restore_plan_make(&chain->plan, &source, restore->keys, why));
     TRY(restore_plan_check(&chain->plan, chain->plan.chain, chain->plan.target, why));
     if (chain->plan.target != NULL) {
         (void)printf("loading %s\n", chain->plan.base);
@@ -440,10 +463,14 @@ static enum err finish_directory(struct restore *restore)
     disk_path(restore->data, RESTORE_MARK, mark);
     TRY(finish_state(restore));
     TRY(restore->with_log != NULL ? copy_newer_files(restore) : OK);
-    identity_draw(&identity, now_ms);
-    identity_found_alone(&identity, manifest->partitions - 1, "", now_ms);
-    backup_lineage_inherit(&identity.cluster, manifest->cluster);
-    identity.continues = manifest->cluster;
+    if (restore->share != NULL) {
+        restore_share_identity(restore->share, manifest->cluster, &identity);
+    } else {
+        identity_draw(&identity, now_ms);
+        identity_found_alone(&identity, manifest->partitions - 1, "", now_ms);
+        backup_lineage_inherit(&identity.cluster, manifest->cluster);
+        identity.continues = manifest->cluster;
+    }
     TRY(begin_log(restore, &identity));
     TRY(disk_replace(disk, restore->data, "lock", BYTES_NONE));
     TRY(format_write(restore->data, FORMAT_OLDEST));
@@ -470,7 +497,7 @@ void archive_erase(const char *data)
 }
 
 static int restore(const struct backup_where *where, const char *key_file, const struct secrets *keys, const char *data,
-                   const char *with_log, const char *fill_from)
+                   const char *with_log, const char *fill_from, struct restore_share *share)
 {
     struct backup_manifest manifest = {0};
     struct restore restore = {
@@ -479,12 +506,13 @@ static int restore(const struct backup_where *where, const char *key_file, const
         .cluster = where->cluster,
         .tail.lock = -1,
         .keys = keys,
+        .share = share,
         .fill_from = {.path = fill_from, .s3 = where->s3, .at_ms = where->at_ms, .chain = where->chain}};
     char why[BACKUP_WHY_BYTES], mark[PATH_MAX], begun[PATH_MAX];
     disk_path(data, RESTORE_MARK, mark);
     disk_path(data, RESTORE_MARK ".tmp", begun);
     bool again = access(mark, F_OK) == 0 || access(begun, F_OK) == 0;
-    const char *const inputs[] = {where->path, key_file, fill_from, NULL};
+    const char *const inputs[] = {where->path, key_file, share != NULL ? share->path : fill_from, NULL};
     enum err err =
         again ? volume_check_access(data, why, sizeof why) : volume_check_unused(data, inputs, why, sizeof why);
     if (err != OK) {
@@ -500,6 +528,9 @@ static int restore(const struct backup_where *where, const char *key_file, const
             restore_chain_print(&restore.chain, &manifest);
         } else if (restore.fill.merged.files_lacking > 0) {
             (void)printf("missing uploaded files: up to %llu\n", (unsigned long long)restore.fill.merged.files_lacking);
+        }
+        if (share != NULL) {
+            restore_share_print(share, manifest.cluster);
         }
     } else if (restore.manifest != NULL) {
         clear(data);
@@ -520,6 +551,11 @@ static int restore(const struct backup_where *where, const char *key_file, const
                        "not enough disk space in %.200s, or the state is larger than the %llu GiB that this process "
                        "has address space for: %s",
                        data, (unsigned long long)map_size_bytes() >> 30, MAP_SIZE_REMEDY);
+    } else if (err == ERR_DISK_FULL && share != NULL) {
+        (void)snprintf(restore.why, sizeof restore.why,
+                       "not enough disk space in %.200s for this node's share: enlarge the disk, or give its set fewer "
+                       "partitions in the plan and restore all nodes again",
+                       data);
     } else if (err == ERR_DISK_FULL) {
         (void)snprintf(why, sizeof why, "not enough disk space in %.200s", data);
     }
@@ -530,7 +566,22 @@ int archive_restore(const struct backup_where *where, const char *key_file, cons
                     const char *fill_from)
 {
     struct secrets keys;
-    int code = archive_read_key(key_file, &keys) ? restore(where, key_file, &keys, data, with_log, fill_from) : 1;
+    int code = archive_read_key(key_file, &keys) ? restore(where, key_file, &keys, data, with_log, fill_from, NULL) : 1;
+    sodium_memzero(&keys, sizeof keys);
+    return code;
+}
+
+int archive_restore_share(const struct backup_where *where, const char *key_file, const char *data, const char *plan,
+                          const char *address)
+{
+    struct secrets keys;
+    struct restore_share share;
+    char why[BACKUP_WHY_BYTES];
+    enum err err = restore_share_init(&share, plan, address, why);
+    if (err != OK) {
+        return archive_fail(why, err);
+    }
+    int code = archive_read_key(key_file, &keys) ? restore(where, key_file, &keys, data, NULL, NULL, &share) : 1;
     sodium_memzero(&keys, sizeof keys);
     return code;
 }

@@ -8,8 +8,6 @@
 #include "node/backup/increment_replay.h"
 #include "node/base/clock.h"
 
-enum { PROGRESS_MS = 2000 };
-
 /* ---- reading ---- */
 
 /* A store that fails has lost nothing, so only an error of the file itself ends the restorable period. */
@@ -95,14 +93,14 @@ static enum err walk(struct restore_chain *chain, const struct increment_list *p
             return err;
         }
         note_point(chain, replay->manifest);
-        if (done == path->len || clock_boot_ms(clock_system()) - printed_ms >= PROGRESS_MS) {
+        if (done == path->len || clock_boot_ms(clock_system()) - printed_ms >= RESTORE_PROGRESS_MS) {
             printed_ms = clock_boot_ms(clock_system());
             (void)fprintf(progress, "applied increment %zu of %zu: %s\n", done, path->len,
                           time_text_of(increment->cut_ms).text);
             (void)fflush(progress);
         }
     }
-    return increment_replay_finish(replay);
+    return replay->files != NULL ? increment_replay_finish(replay) : OK;
 }
 
 enum err restore_chain_apply(struct restore_chain *chain, struct state *state, const char *files,
@@ -137,6 +135,11 @@ void restore_chain_print(const struct restore_chain *chain, const struct backup_
                      time_text_of(chain->plan.where.at_ms).text);
     }
     (void)printf("restored to %s\n", time_text_of(manifest->created_ms).text);
+    restore_chain_warn(chain, manifest);
+}
+
+void restore_chain_warn(const struct restore_chain *chain, const struct backup_manifest *manifest)
+{
     if (manifest->link.doubt[0] != 0) {
         (void)fprintf(stderr, "belfry: this point may be inconsistent across partitions: %s\n", manifest->link.doubt);
     }

@@ -4,6 +4,8 @@
 
 #include "node/backup/restore_plan.h"
 
+enum { RESTORE_PROGRESS_MS = 2000 };
+
 struct restore_chain {
     struct restore_plan plan;
     const bool *only;      /* by partition: whether the increments are applied to it; NULL: all */
@@ -16,13 +18,15 @@ struct restore_chain {
 enum err restore_chain_read_base(struct restore_chain *chain, const struct backup_sink *sink,
                                  struct backup_manifest *out_manifest, char *why) MUST_USE;
 /* Applies the increments, if any, to a committed state that holds the base, and compares the set hashes after each.
- * *manifest is the base's, and becomes the target's. files: the folder of uploaded files. */
+ * *manifest is the base's, and becomes the target's. files: the folder of uploaded files, or NULL. */
 enum err restore_chain_apply(struct restore_chain *chain, struct state *state, const char *files,
                              struct backup_manifest *manifest, char *why) MUST_USE;
 /* Whether an increment could not reach some partition. */
 bool restore_chain_has_stale(const struct backup_manifest *manifest);
 /* Prints the time that was reached, and warns of a doubt. */
 void restore_chain_print(const struct restore_chain *chain, const struct backup_manifest *manifest);
+/* Only warns of a doubt. */
+void restore_chain_warn(const struct restore_chain *chain, const struct backup_manifest *manifest);
 /* Reads every chain with its base, without applying it. Appends a line for each, or its error, to the report. Returns
  * the first error. */
 enum err restore_chain_verify(struct restore_plan *plan, struct buf *report) MUST_USE;

@@ -454,10 +454,20 @@ static enum err choose_best(struct restore_plan *plan, char *why)
     return err;
 }
 
+static enum err open_history(struct restore_plan *plan, char *why)
+{
+    const struct backup_where *where = &plan->where;
+    struct id cluster;
+    TRY(backup_place_new_patient(where, &plan->place, why));
+    TRY(backup_catalog_read(&plan->catalog, plan->place, plan->keys, why));
+    TRY(backup_catalog_choose_cluster(&plan->catalog, plan->place, plan->keys, where, &cluster, why));
+    backup_history_init(&plan->history, &plan->catalog, plan->place, plan->keys, cluster, where->chain);
+    return OK;
+}
+
 enum err restore_plan_make(struct restore_plan *plan, const struct backup_where *where, const struct secrets *keys,
                            char *why)
 {
-    struct id cluster;
     *plan = (struct restore_plan){.where = *where, .keys = keys};
     if (!backup_is_place(where->path)) {
         (void)snprintf(plan->base, sizeof plan->base, "%s", where->path);
@@ -468,13 +478,33 @@ enum err restore_plan_make(struct restore_plan *plan, const struct backup_where 
         }
         return where->at_ms != 0 ? choose_by_time(plan, why) : OK;
     }
-    TRY(backup_place_new_patient(where, &plan->place, why));
-    TRY(backup_catalog_read(&plan->catalog, plan->place, keys, why));
-    TRY(backup_catalog_choose_cluster(&plan->catalog, plan->place, keys, where, &cluster, why));
-    backup_history_init(&plan->history, &plan->catalog, plan->place, keys, cluster, where->chain);
+    TRY(open_history(plan, why));
     TRY(where->at_ms != 0 ? choose_by_time(plan, why) : choose_best(plan, why));
     backup_where_path(where, plan->chain->base->name, plan->base);
     return OK;
+}
+
+enum err restore_plan_make_exact(struct restore_plan *plan, const struct backup_where *where,
+                                 const struct secrets *keys, uint64_t increment, char *why)
+{
+    *plan = (struct restore_plan){.where = *where, .keys = keys};
+    TRY(open_history(plan, why));
+    plan->chain = &plan->history.chains[0];
+    backup_where_path(where, where->chain, plan->base);
+    if (increment == 0) {
+        return OK;
+    }
+    TRY(backup_history_list(&plan->history, plan->chain, why));
+    for (size_t i = 0; i < plan->chain->list.len; i++) {
+        if (plan->chain->list.items[i].id == increment) {
+            plan->target = &plan->chain->list.items[i];
+            return OK;
+        }
+    }
+    backup_history_warn(&plan->history);
+    (void)snprintf(why, BACKUP_WHY_BYTES, "%.200s lacks the plan's last increment, %016llx of %s", where->path,
+                   (unsigned long long)increment, time_text_of(where->at_ms).text);
+    return ERR_NOT_FOUND;
 }
 
 void restore_plan_close(struct restore_plan *plan)

@@ -22,6 +22,10 @@ struct restore_plan {
 /* Plans for where->at_ms, or else for the best point. Close the plan in any case. */
 enum err restore_plan_make(struct restore_plan *plan, const struct backup_where *where, const struct secrets *keys,
                            char *why) MUST_USE;
+/* Plans for a point that was chosen earlier: where->chain in a place, up to the increment with this id (0: none), whose
+ * cut is where->at_ms. */
+enum err restore_plan_make_exact(struct restore_plan *plan, const struct backup_where *where,
+                                 const struct secrets *keys, uint64_t increment, char *why) MUST_USE;
 void restore_plan_close(struct restore_plan *plan);
 /* Fails with ERR_CORRUPT if the increment, which may be NULL, needs a file that is missing or empty. */
 enum err restore_plan_check(struct restore_plan *plan, const struct history_chain *chain,

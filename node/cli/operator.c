@@ -7,6 +7,7 @@
 
 #include "node/backup/archive.h"
 #include "node/backup/backup_retention.h"
+#include "node/backup/cluster_planner.h"
 #include "node/backup/increment_writer.h"
 #include "node/base/clock.h"
 #include "node/base/quantity.h"
@@ -402,6 +403,34 @@ static bool can_create_state(void)
     return can;
 }
 
+/* Returns what is wrong with the options of a restore into several nodes, or NULL. */
+static const char *check_plan_options(const char *const *options)
+{
+    bool writes = options[OPTION_WRITE_PLAN] != NULL, follows = options[OPTION_PLAN] != NULL;
+    if (writes != (options[OPTION_PLAN_NODES] != NULL) || follows != (options[OPTION_PLAN_NODE] != NULL) ||
+        (writes && follows)) {
+        return "use --nodes with --write-plan to write a plan, and then --plan with --node on each machine";
+    }
+    if ((writes || follows) && (options[OPTION_FILL_FROM] != NULL || options[OPTION_WITH_LOG] != NULL)) {
+        return "--fill-from and --with-log need all data on one node: use them without a plan";
+    }
+    if (follows && (options[OPTION_AT] != NULL || options[OPTION_CHAIN] != NULL || options[OPTION_CLUSTER] != NULL)) {
+        return "the plan names the point to restore: use --at, --chain and --cluster with --write-plan";
+    }
+    return NULL;
+}
+
+static int write_plan(const struct line *line, const struct backup_where *where)
+{
+    struct cluster_plan plan = {0};
+    char why[BACKUP_WHY_BYTES];
+    if (cluster_plan_add_nodes(&plan, line->options[OPTION_PLAN_NODES], why) != OK) {
+        (void)fprintf(stderr, "belfry: --nodes: %s\n", why);
+        return END_USAGE;
+    }
+    return cluster_planner_run(&plan, where, line->options[OPTION_KEY_FILE], line->options[OPTION_WRITE_PLAN]);
+}
+
 int operator_restore(struct line *line)
 {
     const char *key = line->options[OPTION_KEY_FILE], *with_log = line->options[OPTION_WITH_LOG];
@@ -415,7 +444,19 @@ int operator_restore(struct line *line)
                     stderr);
         return END_USAGE;
     }
-    return can_create_state() ? archive_restore(&where, key, data_of(line), with_log, fill_from) : END_FAILED;
+    const char *mistake = check_plan_options(line->options), *plan = line->options[OPTION_PLAN];
+    if (mistake != NULL) {
+        (void)fprintf(stderr, "belfry: %s\n", mistake);
+        return END_USAGE;
+    }
+    if (!can_create_state()) {
+        return END_FAILED;
+    }
+    if (line->options[OPTION_WRITE_PLAN] != NULL) {
+        return write_plan(line, &where);
+    }
+    return plan != NULL ? archive_restore_share(&where, key, data_of(line), plan, line->options[OPTION_PLAN_NODE])
+                        : archive_restore(&where, key, data_of(line), with_log, fill_from);
 }
 
 int operator_secret(struct line *line)

@@ -32,7 +32,7 @@ SUITES = """
     cluster copied_directory departure event_route_failover full_node gateway_linearizable halt heal health
     layout_views outbox_rounds placement promptness queue_cluster remote_files removals replacing replica_check
     replica_drop replica_space revocation rotation round_trips sharding slow_nodes snapshot_install
-    follower_delivery
+    follower_delivery planned_restore
     lists_model schedule_crowds start_without_quorum stream_outages stream_progress wakeups webhook_progress""".split()
 
 # The tests of these suites that stay on real sockets, by reason.
@@ -40,7 +40,7 @@ LEFT_OUT: dict[str, str] = {
     "they need the real kernel: its socket statistics, UDP, or the times of files": """
         cluster.Starts.test_after_a_node_comes_back remote_files.test_a_voice_call
         remote_files.test_files_survive_a_move""",
-    "they mount file systems": "placement.test_small_disks",
+    "they mount file systems": "placement.test_small_disks planned_restore.test_small_disks",
     "they run a browser or faketime": """
         layout_views.test_every_node_shows heal.Heal.test_node_whose_clock""",
 }
