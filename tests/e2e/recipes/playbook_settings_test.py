@@ -21,7 +21,8 @@ MEMBER = NEW + "# BEGIN ANSIBLE MANAGED BLOCK\njoin = h2:9080\n{}# END ANSIBLE M
 def write_playbook(folder):
     """The tasks that name the configuration file, sqs-exact or backups, with their files in `folder`."""
     tasks = yaml.safe_load((RECIPES / "ansible/playbook.yml").read_text())[0]["tasks"]
-    tasks += yaml.safe_load((RECIPES / "ansible/node.yml").read_text())
+    for name in "package.yml", "node.yml":
+        tasks += yaml.safe_load((RECIPES / "ansible" / name).read_text())
     play = {"hosts": "all", "gather_facts": False, "connection": "local",
             "tasks": [task for task in tasks if re.search(r"belfry\.conf|sqs-exact|belfry_(backup|s3)", str(task))]}
     text = json.dumps([play]).replace("/etc/belfry/belfry.conf", f"{folder}/{{{{ inventory_hostname }}}}.conf")
