@@ -26,6 +26,7 @@ from harness.client import ok
 
 MIB = 1 << 20
 MESSAGES_PER_MIB = 2000
+MESSAGES_PER_LARGE_BATCH = 500
 INTERVAL_S = 5
 REQUEST_DELAY_S = 0.1
 CHAIN_WRITE_RATE = 500
@@ -39,6 +40,7 @@ class Cost(NamedTuple):
 
 def add_flags(add: AddFlag) -> None:
     add("--backup-messages", type=positive, default=200_000, metavar="N", help="of the smaller size (%(default)s)")
+    add("--restore-messages", type=positive, default=25_000, metavar="N", help="of the smaller size (%(default)s)")
     add("--backup-write-rate", type=positive, default=2000, metavar="N", help="writes a second (%(default)s)")
     add("--backup-increments", type=positive, default=86_400 // INTERVAL_S, metavar="N",
         help="in the restored chain (%(default)s: a day)")
@@ -176,6 +178,48 @@ def restore_time(trial: Trial) -> Figures:
     yield "restore with 100 ms for each request: more memory, MiB", distant_mib - local_mib
 
 
+def share_cost(trial: Trial, folder: Path) -> tuple[float, float]:
+    """Returns the CPU seconds and the peak heap in MiB of the costliest set of nine nodes."""
+    source = ["restore", f"{folder}/full", "--key-file", f"{folder}/key"]
+    plan = succeeds(*source, "--nodes", ",".join(f"h{n}:9080" for n in range(9)), "--write-plan", folder / "plan",
+                    binary=trial.options.binary)
+    cpu_s, heap_kib = 0.0, 0
+    for node in re.findall(r"^set .*\nnode (\S+)", plan, re.M):
+        before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+        with tempfile.TemporaryDirectory() as data, subprocess.Popen(
+                [trial.options.binary, *source, "--plan", folder / "plan", "--node", node, "--data", data],
+                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+            while process.poll() is None:  # VmHWM would include the mapped state file
+                if found := re.search(r"RssAnon:\s+(\d+)", Path(f"/proc/{process.pid}/status").read_text()):
+                    heap_kib = max(heap_kib, int(found[1]))
+                time.sleep(0.002)
+        assert process.returncode == 0, "the restore has failed"
+        cpu_s = max(cpu_s, sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before)
+    return cpu_s, heap_kib / 1024
+
+
+def restore_share(trial: Trial) -> Figures:
+    """Large messages are added, since they fill a transaction's heap soonest."""
+    cpu_s = []
+    for name, factor in ("share", 1), ("share of ten times the data", 10):
+        messages = factor * trial.options.restore_messages
+        with place(trial) as (folder, _flags):
+            with trial.started(trial.belfry(1, *NO_QUOTAS)) as servers:
+                store(servers, trial.queue(servers), messages)
+                user = servers.nodes[0].client(servers.tokens()[0])
+                ok(user.put("/v1/topics/large", {}))
+                for _ in range(messages // MESSAGES_PER_LARGE_BATCH):
+                    ok(user.post("/v1/topics/large/messages", {"messages": [{"body": "x" * 60_000}] * 10}))
+                operate(servers.nodes[0], "backup", folder / "full", "--key-file", folder / "key", timeout=600)
+            seconds, heap_mib = share_cost(trial, folder)
+            cpu_s.append(seconds)
+            yield f"{name}: whole backup, MiB", (folder / "full").stat().st_size / MIB
+            yield f"{name}: CPU ms", 1000 * seconds
+            yield f"{name}: heap, MiB", heap_mib
+    yield "share of ten times the data: growth of CPU", cpu_s[1] / cpu_s[0]
+
+
 ROWS = [Row("increment_size", increment_size, rounds=1, seconds=0),
         Row("increment_load", increment_load, rounds=3, seconds=20),
-        Row("restore_time", restore_time, rounds=1, seconds=0)]
+        Row("restore_time", restore_time, rounds=1, seconds=0),
+        Row("restore_share", restore_share, rounds=1, seconds=0)]
