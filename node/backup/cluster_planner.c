@@ -16,7 +16,6 @@
 #include "node/backup/archive_inner.h"
 #include "node/backup/restore_batch.h"
 #include "node/backup/restore_chain.h"
-#include "node/base/clock.h"
 #include "storage/disk.h"
 #include "storage/map_size.h"
 
@@ -136,7 +135,6 @@ static enum err fill_header(struct planner *planner, struct cluster_plan *plan, 
     (void)snprintf(plan->release, sizeof plan->release, "%s", version_release());
     (void)snprintf(plan->backup, sizeof plan->backup, "%s",
                    source->place != NULL ? source->chain->base->name : CLUSTER_PLAN_FILE);
-    plan->planned_ms = clock_wall_ms(clock_system());
     plan->point_ms = planner->manifest.created_ms;
     plan->increment = planner->manifest.link.id;
     plan->partitions = planner->manifest.partitions - 1;

@@ -4,7 +4,8 @@
 
 #include "node/backup/cluster_plan.h"
 
-/* Completes a plan that has only its nodes, writes it to a new file, and prints it. Returns the exit status. */
+/* Completes a plan that has only its time and nodes, writes it to a new file, and prints it. Returns the exit status.
+ */
 int cluster_planner_run(struct cluster_plan *plan, const struct backup_where *where, const char *key_file,
                         const char *path);
 

@@ -577,7 +577,7 @@ int archive_restore_share(const struct backup_where *where, const char *key_file
     struct secrets keys;
     struct restore_share share;
     char why[BACKUP_WHY_BYTES];
-    enum err err = restore_share_init(&share, plan, address, why);
+    enum err err = restore_share_init(&share, plan, address, clock_wall_ms(clock_system()), why);
     if (err != OK) {
         return archive_fail(why, err);
     }

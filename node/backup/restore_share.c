@@ -31,7 +31,8 @@ static enum err read_plan(const char *path, struct cluster_plan *out, char *why)
     return err;
 }
 
-enum err restore_share_init(struct restore_share *share, const char *path, const char *address, char *why)
+enum err restore_share_init(struct restore_share *share, const char *path, const char *address, int64_t wall_ms,
+                            char *why)
 {
     const struct cluster_plan *plan = &share->plan;
     struct bytes with_zone = bytes_str(address);
@@ -51,7 +52,7 @@ enum err restore_share_init(struct restore_share *share, const char *path, const
     for (unsigned p = 0; p <= plan->partitions; p++) {
         share->holds[p] = cluster_plan_holds(plan, share->node, p);
     }
-    if (clock_wall_ms(clock_system()) - plan->planned_ms > RESTORE_EPOCH_MARGIN_MS) {
+    if (wall_ms - plan->planned_ms > RESTORE_EPOCH_MARGIN_MS) {
         (void)fprintf(stderr,
                       "belfry: the plan was written at %s. If the old cluster or one from this plan has run since, "
                       "ids may be issued twice: restore all nodes with a new plan then\n",

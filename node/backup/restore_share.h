@@ -18,8 +18,9 @@ struct restore_share {
     int64_t printed_ms;
 };
 
-/* Reads the plan, and finds the node in it. */
-enum err restore_share_init(struct restore_share *share, const char *path, const char *address, char *why) MUST_USE;
+/* Reads the plan, and finds the node in it. Warns if the plan is old. */
+enum err restore_share_init(struct restore_share *share, const char *path, const char *address, int64_t wall_ms,
+                            char *why) MUST_USE;
 /* Finds the plan's point at `where`, whatever was added there since. Close chain->plan in any case. */
 enum err restore_share_find(struct restore_share *share, const struct backup_where *where, const struct secrets *keys,
                             struct restore_chain *chain, char *why) MUST_USE;

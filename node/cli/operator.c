@@ -422,7 +422,7 @@ static const char *check_plan_options(const char *const *options)
 
 static int write_plan(const struct line *line, const struct backup_where *where)
 {
-    struct cluster_plan plan = {0};
+    struct cluster_plan plan = {.planned_ms = clock_wall_ms(clock_system())};
     char why[BACKUP_WHY_BYTES];
     if (cluster_plan_add_nodes(&plan, line->options[OPTION_PLAN_NODES], why) != OK) {
         (void)fprintf(stderr, "belfry: --nodes: %s\n", why);
