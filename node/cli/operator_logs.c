@@ -89,8 +89,10 @@ static void print_member(const char *name, const json_t *value)
         (void)printf("%s", text);
     } else if (strcmp(name, "level") == 0 || strcmp(name, "msg") == 0) {
         (void)printf(" %s", text);
-    } else if (strcmp(name, "node") == 0) {
-        (void)printf(" %.*s", NODE_CHARS, text);
+    } else if (strcmp(name, "node") == 0 && text != NULL) {
+        /* An id begins with its time of creation, which nodes may share. Its end is random. */
+        size_t len = json_string_length(value);
+        (void)printf(" %s", len > NODE_CHARS ? text + len - NODE_CHARS : text);
     } else if (text != NULL) {
         struct buf shown = {0};
         listing_add_text(&shown, text);

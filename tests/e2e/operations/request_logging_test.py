@@ -39,6 +39,8 @@ def test_a_trace_is_shown_across_nodes_without_a_collector():
             assert lines.keys() == {"request", "POST", "command"}
             assert lines["command"]["parent_span_id"] == lines["POST"]["span_id"]
             node_counts.add((path, len({line["node"] for line in lines.values()})))
+            shown = {line.split()[2] for line in cli.operate(first, "logs", "--trace", trace).splitlines()}
+            assert shown == {line["node"][-8:] for line in lines.values()}
         assert node_counts >= {(path, 2) for path, _ in requests}
         assert "32 lowercase" in cli.belfry("logs", "--data", first.data, "--trace", "abc", status=2).stderr
         assert "Pills" not in first.log_text()
