@@ -150,6 +150,7 @@ enum {
     /* Release 0.6.0 */
     CANCELLED_LEASE_END_SINCE = 6, /* erasing a cancelled job by force ends its lease */
     MAIL_TAG_LIMITS_SINCE = 6,     /* each +tag of a mailbox has its own limit of emails */
+    LIST_FEEDS_SINCE = 6,          /* a calendar feed for one list */
 };
 
 #endif

@@ -1,7 +1,7 @@
 /* Removes a deleted account's name from the reminders of other owners.
  *
- * created_by and completed_by are copies of usernames, and outlast memberships, assignments and lists. So each has a
- * hidden id beside it, unless it names the owner, whose reminders are deleted with the account.
+ * created_by and completed_by are copies of usernames, and outlast memberships, assignments and lists. So each has an
+ * id beside it, unless it names the owner, whose reminders are deleted with the account.
  *
  * Invariant: TABLE_REMINDER_ATTRIBUTION has the key `account | reminder` for exactly these ids, including that of the
  * earlier completion which an undo would restore. */

@@ -1,11 +1,11 @@
-/* Ranks an account's reminders, and writes as many of them as the calendar feed holds. */
+/* Ranks the reminders of an account or a list, and writes as many of them as the calendar feed holds. */
 #include "actors/reminders/feed_choice.h"
 
 #include <stdlib.h>
 
 #include "actors/reminders/ics.h"
 #include "actors/reminders/limits.h"
-#include "actors/reminders/order.h"
+#include "actors/reminders/listed.h"
 
 enum rank { RANK_SERIES, RANK_UPCOMING, RANK_OVERDUE, RANK_DONE };
 
@@ -17,7 +17,7 @@ struct candidate {
 
 struct candidates {
     struct buf items; /* struct candidate */
-    bool incomplete;  /* some of the account's reminders were not read */
+    bool incomplete;  /* some of the source's reminders were not read */
 };
 
 static struct candidate candidate_of(const struct reminder *r)
@@ -76,14 +76,16 @@ static enum err add(struct rows *rows, struct id id, struct candidates *out)
 }
 
 /* Adds the dated reminders of an open status, newest first. */
-static enum err collect_open(struct rows *rows, struct id account, uint8_t status, struct candidates *out)
+static enum err collect_open(struct rows *rows, const struct feed_source *source, uint8_t status,
+                             struct candidates *out)
 {
-    struct order_key at = {account, ORDER_OWN, status, {{0}, {0}}}; /* the start of RANK_DATED */
+    struct order_key at = {source->id, (uint8_t)source->scope, status, {{0}, {0}}}; /* the start of RANK_DATED */
+    bool is_sparse = status == TODO && source->scope == ORDER_OWN;
     /* A record that is not in memory or is remote seems to continue a run, so misses must not lead far ahead. */
     for (size_t seen = 0; seen <= 2 * count_of(out) + LIMIT_FEED_EVENTS; seen++) {
         struct reminder r;
         struct bytes packed = BYTES_NONE;
-        enum err err = status == TODO ? order_next_sparse(rows, &at, &r, &packed) : order_next_row(rows, &at);
+        enum err err = is_sparse ? order_next_sparse(rows, &at, &r, &packed) : order_next_row(rows, &at);
         if (err != OK || reminder_rank_due(&at.rank) != RANK_DATED) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
@@ -101,10 +103,11 @@ static enum err collect_open(struct rows *rows, struct id account, uint8_t statu
 }
 
 /* Adds done reminders, latest first, until there is one more than the feed holds. */
-static enum err collect_done(struct rows *rows, struct id account, struct candidates *out)
+static enum err collect_done(struct rows *rows, const struct feed_source *source, struct candidates *out)
 {
-    const struct order_key end = {account, ORDER_OWN, DONE, reminder_rank(RANK_DATED, (struct id){{0}})};
-    struct order_key at = {account, ORDER_OWN, DONE, reminder_rank(RANK_UNDATED - 1, (struct id){{0}})};
+    const struct order_key end = {source->id, (uint8_t)source->scope, DONE,
+                                  reminder_rank(RANK_DATED, (struct id){{0}})};
+    struct order_key at = {source->id, (uint8_t)source->scope, DONE, reminder_rank(RANK_UNDATED - 1, (struct id){{0}})};
     while (count_of(out) <= LIMIT_FEED_EVENTS) {
         struct bytes key, value;
         enum err err = rows_seek_lt(rows, TABLE_REMINDER_ORDER, bytes_of(&at, sizeof at), &key, &value);
@@ -118,44 +121,48 @@ static enum err collect_done(struct rows *rows, struct id account, struct candid
     return OK;
 }
 
-static enum err collect_without_index(struct rows *rows, struct id account, struct candidates *out)
+static enum err collect_without_index(struct rows *rows, const struct feed_source *source, struct candidates *out)
 {
-    struct id id;
-    memset(id.b, 0xff, sizeof id.b);
+    bool is_list = source->scope == ORDER_LIST;
+    struct listed_key at = {.list = source->id}; /* an owner's key lacks the first of these three ids */
+    size_t skipped = is_list ? 0 : sizeof at.account;
+    const struct bytes before = bytes_of((const uint8_t *)&at + skipped, sizeof at - skipped);
+    const struct bytes prefix = bytes_of(before.ptr, before.len - sizeof at.reminder);
+    memset(at.reminder.b, 0xff, sizeof at.reminder.b);
     for (unsigned seen = 0;; seen++) {
         struct bytes key, value;
-        struct id_pair before = id_pair(account, id);
-        enum err err = rows_seek_lt(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&before), &key, &value);
-        if (err != OK || !bytes_start_with(key, id_bytes(&account))) {
+        enum err err = rows_seek_lt(rows, is_list ? TABLE_LIST_ITEM : TABLE_REMINDER_BY_OWNER, before, &key, &value);
+        if (err != OK || !bytes_start_with(key, prefix)) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
         if (seen == LIMIT_FEED_ROWS) {
             out->incomplete = true;
             return OK;
         }
-        memcpy(id.b, key.ptr + sizeof account.b, sizeof id.b);
-        TRY(add(rows, id, out));
+        memcpy(at.reminder.b, key.ptr + prefix.len, sizeof at.reminder.b);
+        TRY(add(rows, at.reminder, out));
     }
 }
 
-static enum err collect(struct rows *rows, struct id account, struct candidates *out)
+static enum err collect(struct rows *rows, const struct feed_source *source, struct candidates *out)
 {
     bool has_index;
     TRY(index_is_complete(rows, &reminder_order, &has_index));
     if (!has_index) {
-        return collect_without_index(rows, account, out);
+        return collect_without_index(rows, source, out);
     }
-    TRY(collect_open(rows, account, DOING, out));
-    TRY(collect_open(rows, account, TODO, out));
-    return collect_done(rows, account, out);
+    TRY(collect_open(rows, source, DOING, out));
+    TRY(collect_open(rows, source, TODO, out));
+    return collect_done(rows, source, out);
 }
 
 /* In the order of the list. *out_all: whether all fitted. */
-static enum err write_in_order(struct rows *rows, const struct candidates *list, int64_t wall_ms, struct buf *out,
-                               bool *out_all)
+static enum err write_in_order(struct rows *rows, struct bytes name, const struct candidates *list, int64_t wall_ms,
+                               struct buf *out, bool *out_all)
 {
     struct ics *ics = ics_new(wall_ms);
     enum err err = OK;
+    ics_set_name(ics, name);
     *out_all = true;
     for (size_t at = 0; at < list->items.len && err == OK && *out_all; at += sizeof(struct candidate)) {
         struct candidate candidate;
@@ -175,20 +182,20 @@ static enum err write_in_order(struct rows *rows, const struct candidates *list,
     return err;
 }
 
-enum err feed_choice_write(struct rows *rows, struct id account, int64_t wall_ms, struct buf *out)
+enum err feed_choice_write(struct rows *rows, const struct feed_source *source, int64_t wall_ms, struct buf *out)
 {
     struct candidates list = {0};
-    enum err err = collect(rows, account, &list);
+    enum err err = collect(rows, source, &list);
     size_t count = count_of(&list), start = out->len;
     bool all = false;
     if (err == OK && count <= LIMIT_FEED_EVENTS) { /* newest first: firing then changes neither order nor ETag */
         sort(&list, compare_newest_first);
-        err = write_in_order(rows, &list, wall_ms, out, &all);
+        err = write_in_order(rows, source->name, &list, wall_ms, out, &all);
     }
     if (err == OK && !all) {
         out->len = start;
         sort(&list, compare);
-        err = write_in_order(rows, &list, wall_ms, out, &all);
+        err = write_in_order(rows, source->name, &list, wall_ms, out, &all);
     }
     buf_free(&list.items);
     return err;

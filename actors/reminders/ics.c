@@ -21,6 +21,7 @@ struct ics {
     struct buf events; /* their text: it stands behind the zones that they turn out to use */
     size_t events_len;
     bool incomplete;
+    struct bytes name;
     struct zones known;
     const struct zone *utc;
     struct used_zone *zones;
@@ -39,6 +40,11 @@ struct ics *ics_new(int64_t wall_ms)
 bool ics_is_full(const struct ics *ics)
 {
     return ics->events_len == LIMIT_FEED_EVENTS || ics->events.len >= LIMIT_FEED_BYTES;
+}
+
+void ics_set_name(struct ics *ics, struct bytes name)
+{
+    ics->name = name;
 }
 
 void ics_mark_incomplete(struct ics *ics)
@@ -238,7 +244,9 @@ void ics_write_free(struct ics *ics, struct buf *out)
     ics_text_line(&text, "VERSION:2.0");
     ics_text_line(&text, "PRODID:-//belfry//reminders//EN");
     ics_text_line(&text, "CALSCALE:GREGORIAN");
-    ics_text_line(&text, "X-WR-CALNAME:Reminders");
+    ics_text_lit(&text, "X-WR-CALNAME:");
+    ics_text_value(&text, ics->name.len > 0 ? ics->name : BYTES_LIT("Reminders"));
+    ics_text_end(&text);
     if (ics->incomplete) {
         ics_text_line(&text, "X-WR-CALDESC:Not all reminders fit. Upcoming ones are kept first.");
     }

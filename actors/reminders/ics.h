@@ -11,6 +11,8 @@ struct ics *ics_new(int64_t wall_ms);
  * (node/base/limits.h). */
 void ics_add(struct ics *ics, const struct reminder *r);
 bool ics_is_full(const struct ics *ics);
+/* Borrows the calendar's name. An empty one stands for "Reminders". */
+void ics_set_name(struct ics *ics, struct bytes name);
 /* Makes the calendar's description say that reminders are missing. */
 void ics_mark_incomplete(struct ics *ics);
 /* Appends the text and frees it. */

@@ -20,6 +20,7 @@
 #define LIMIT_FIRE_ROUNDS 16       /* commands in one run of the alarm; the next tick continues */
 #define LIMIT_UNASSIGN_STEP 16     /* assignments that a block ends at a time; the rest follows */
 #define LIMIT_MISSED_MS (7LL * 24 * 3600 * 1000) /* occurrences of a series missed longer ago do not ring */
+#define LIMIT_LIST_FEEDS 500                     /* of an account */
 #define LIMIT_FEED_EVENTS 1000                   /* in an iCalendar feed; feed_choice.c ranks them */
 #define LIMIT_FEED_ROWS 50000                    /* the newest reminders of an account, of which those are chosen */
 #define LIMIT_FEED_DESCRIPTION_BYTES 2000        /* of a content, in the feed; the rest is cut off */

@@ -22,7 +22,7 @@ const struct field reminder_list_fields[] = {
                   FIELD_REQUIRED),
     FIELD_TIME(6, reminder_list, created_at, 0),
     FIELD_TIME(7, reminder_list, updated_at, 0),
-    FIELD_ID(8, reminder_list, owner_id, FIELD_HIDDEN),
+    FIELD_ID(8, reminder_list, owner_id, 0),
     FIELDS_NAMED("ReminderList")};
 
 /* It has only ids, so a replay shows a former member nothing, and a busy list does not fill its members' event logs. */
@@ -111,6 +111,7 @@ enum err list_view(struct rows *rows, struct arena *arena, struct id id, struct 
     LIST_SET(&list, role, list.role);
     if (list.role == LIST_INVITED) {
         list.members.len = 0;
+        FIELD_CLEAR(reminder_list_fields, &list, struct reminder_list, owner_id);
         FIELD_CLEAR(reminder_list_fields, &list, struct reminder_list, created_at);
         FIELD_CLEAR(reminder_list_fields, &list, struct reminder_list, updated_at);
     }

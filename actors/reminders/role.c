@@ -80,9 +80,13 @@ bool reminder_view(struct query_context *ctx, const struct reminder *r, struct b
     bool is_listed = reminder_is_listed(r);
     enum reminder_role role =
         reminder_role(is_listed ? ctx->rows(ctx, id_partition(r->id)) : NULL, r, ctx->caller.account);
-    if (is_listed && role == REMINDER_READER) {
+    if (role == REMINDER_READER) {
         struct reminder shown = *r;
         CLEAR(&shown, list);
+        CLEAR(&shown, owner);
+        CLEAR(&shown, author_id);
+        CLEAR(&shown, assignee_id);
+        CLEAR(&shown, completed_by_id);
         *packed = record_pack(ctx->arena, reminder_fields, &shown);
     }
     return role != REMINDER_STRANGER;

@@ -7,7 +7,7 @@
 /* Each may do all that those before it may. */
 enum reminder_role {
     REMINDER_STRANGER,
-    REMINDER_READER,   /* sees a public reminder, but not its list */
+    REMINDER_READER,   /* sees a public reminder, but neither its list nor its users' ids */
     REMINDER_ASSIGNEE, /* sets the status, ticks steps, snoozes and undoes */
     REMINDER_MEMBER,   /* of its list: edits, assigns and deletes */
     REMINDER_OWNER     /* makes it public, and takes it out of its list */

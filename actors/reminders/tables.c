@@ -34,8 +34,22 @@ static enum err describe_membership(struct delegation_row *row)
     return OK;
 }
 
+static enum err describe_feed(struct delegation_row *row)
+{
+    struct id ids[2]; /* account, list */
+    if (row->key.len != sizeof ids) {
+        buf_add_lit(&row->path, "/reminders/feed");
+        return OK;
+    }
+    memcpy(ids, row->key.ptr, sizeof ids);
+    delegation_add_id(&row->path, "/lists/", ids[1]);
+    buf_add_lit(&row->path, "/feed");
+    delegation_add_id(&row->label, " of list ", ids[1]);
+    return OK;
+}
+
 static const struct table_delegation memberships = {DELEGATION_UNLISTED, "/v1/lists", "list", describe_membership};
-static const struct table_delegation feeds = {DELEGATION_CALENDAR_FEED, "/v1/reminders/feed", "calendar feed"};
+static const struct table_delegation feeds = {DELEGATION_CALENDAR_FEED, "/v1", "calendar feed", describe_feed};
 
 const struct table reminders_tables[] = {
     {TABLE_REMINDER, "reminders", true, .payer = {1U << USAGE_REMINDERS, measure_reminder},
@@ -46,8 +60,8 @@ const struct table reminders_tables[] = {
     {TABLE_REMINDER_BY_ASSIGNEE, "reminders_by_assignee", false, .follows = TABLE_REMINDER,
      .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_REMINDER_DUE, "reminders_due", false, .follows = TABLE_REMINDER},
-    {TABLE_FEED, "reminder_feeds", true, .bound = "one for each account", .parent = {KEY_PARENT(ACCOUNT, 0)},
-     .acts = &feeds},
+    {TABLE_FEED, "reminder_feeds", true, .bound = "one for each account, and LIMIT_LIST_FEEDS",
+     .parent = {KEY_PARENT(ACCOUNT, 0)}, .acts = &feeds},
     {TABLE_REMINDER_NOTICES, "reminder_notifications", false, .bound = "one for each account",
      .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_REMINDER_RINGING, "reminders_ringing", false, .follows = TABLE_REMINDER, .parent = {KEY_PARENT(ACCOUNT, 0)}},

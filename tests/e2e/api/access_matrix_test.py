@@ -494,6 +494,11 @@ def list_reads(s):
     return reads(s.there.client(s.token), "/v1/reminders?list=" + s.list, 401, 404)
 
 
+@access("calendar feed of a list", REVOCABLE | LIST)
+def list_feed(s):
+    return reads(s.anybody, "/v1/reminders.ics?token=" + s.ada.call(201, "POST", f"/lists/{s.list}/feed")["token"], 404)
+
+
 @access("events of a list", SESSION | LIST)
 def list_events(s):
     received = tap(s.keep(Stream(s.there.port, s.token)).socket)
@@ -795,7 +800,7 @@ KINDS = {
     "a file link made with an API key": ["file link of a key"],
     "webhooks and invitations": ["account's webhook", "topic's webhook", "incoming webhook", "sign-up invitation",
                                  "invitation to a community"],
-    "the calendar feed, and schedules of topics": ["calendar feed", "schedule"],
+    "the calendar feed, and schedules of topics": ["calendar feed", "calendar feed of a list", "schedule"],
     "reminder emails and assignments": ["reminder email", "assigned reminder, at its assignee"],
     "others' access to the account's lists": ["own list, at its member"],
     "scripts and the auto-reply": ["script on a mention", "auto-reply"],

@@ -168,6 +168,78 @@ def test_what_only_the_owner_may_do(ada, bob, cy):
         expect(ada.client.patch("/v1" + url, {"name": "Food"}, headers=current), status)
 
 
+def test_only_its_users_see_the_ids_of_a_reminder(ada, bob, cy):
+    def ids(reminder):
+        return {name: value for name, value in reminder.items() if name.endswith("_id")}
+
+    shopping = ada.share(bob)
+    path = bob.add(list=shopping, assignee=ada.name)
+    ada.call(200, "PUT", path, {**ada.get(path), "public": True, "owner_id": cy.id, "assignee_id": cy.id})
+    assert ids(bob.get(path)) == {"owner_id": ada.id, "author_id": bob.id, "assignee_id": ada.id}
+    assert ids(bob.get("/lists/" + shopping)) == {"owner_id": ada.id}
+    unlisted = ada.add(public=True, assignee=bob.name)
+    assert ids(bob.get(unlisted)) == {"owner_id": ada.id, "assignee_id": bob.id}
+    assert bob.call(200, "PATCH", path, {"completed": True})["completed_by_id"] == bob.id
+    assert not any(map(ids, [cy.get(path), cy.get(unlisted), *cy.items("/reminders?scope=public")]))
+
+
+def new_feed(user, path):
+    return user.call(201, "POST", path + "/feed")["token"]
+
+
+def calendar(node, token):
+    """The titles in a feed, or the status of its refusal."""
+    response = node.client().get("/v1/reminders.ics?token=" + token)
+    return sorted(re.findall(r"^SUMMARY:(\w+)", response.text, re.M)) if response.status == 200 else response.status
+
+
+def test_a_feed_of_a_list_shows_that_list_and_no_other_feed_does(node, ada, bob):
+    own, shopping, other = new_feed(bob, "/reminders"), ada.share(bob), ada.share(bob)
+    for user, title, more in [(bob, "written", {}), (ada, "assigned", {"assignee": bob.name}),
+                              (ada, "private", {"list": None}), (ada, "doing", {"status": "doing"}),
+                              (ada, "done", {"completed": True}), (ada, "undated", {"due_at": None}),
+                              (ada, "other", {"list": other}), (bob, "own", {"list": None})]:
+        user.add(title, **{"list": shopping, "due_at": "2099-01-01", **more})
+    replaced, token, owners = (new_feed(user, "/lists/" + shopping) for user in (bob, bob, ada))
+    second = new_feed(bob, "/lists/" + other)
+    bob.call(404, "DELETE", "/lists/00000000-0000-0000-0000-000000000000/feed")
+    assert calendar(node, token) == calendar(node, owners) == ["assigned", "doing", "done", "written"]
+    assert (calendar(node, own), calendar(node, second)) == (["own"], ["other"])
+    # The list's id follows the first 64 characters.
+    for wrong in replaced, token[:64], own + token[64:], token[:64] + second[64:], own + "A" * 22, own + "_" * 21 + "w":
+        assert calendar(node, wrong) == 404
+    ada.call(200, "PATCH", "/lists/" + shopping, {"name": "Tea; milk"})
+    assert "\r\nX-WR-CALNAME:Tea\\; milk\r\n" in node.client().get("/v1/reminders.ics?token=" + token).text
+
+
+def test_a_feed_of_a_list_needs_a_membership(node, ada, bob, cy):
+    url = "/lists/" + ada.share(bob)
+    cy.call(404, "POST", url + "/feed")
+    token, owners = new_feed(bob, url), new_feed(ada, url)
+    for user, method, status, shown in (ada, "DELETE", 204, 404), (ada, "PUT", 200, 404), (bob, "PUT", 200, []):
+        user.call(status, method, f"{url}/members/{bob.name}")
+        assert calendar(node, token) == shown
+    assert url.endswith(bob.get(url + "/feed")["list"])
+    bob.call(204, "DELETE", url + "/feed")
+    assert (calendar(node, token), calendar(node, owners)) == (404, [])
+    ada.call(204, "DELETE", url)
+    assert calendar(node, owners) == 404
+    ada.call(204, "DELETE", url + "/feed")
+
+
+def test_feeds_of_lists_are_limited_and_go_with_their_account(ada):
+    for _ in range(499):
+        new_feed(ada, gone := "/lists/" + ada.share())
+        ada.call(204, "DELETE", gone)
+    last, extra = "/lists/" + ada.share(), "/lists/" + ada.share()
+    for path in "/reminders", last, last:
+        new_feed(ada, path)
+    assert "at most 500" in ada.client.post(f"/v1{extra}/feed").json["detail"]
+    ada.call(204, "DELETE", gone + "/feed")
+    new_feed(ada, extra)
+    ada.call(204, "DELETE", "/users/me")  # the node's fixture looks for leftovers
+
+
 def test_a_public_reminder_hides_its_list(ada, bob, cy):
     path = ada.add("announced", list=ada.share(bob), public=True)
     assert bob.call(200, "PUT", path, {"title": "announced"})["public"]

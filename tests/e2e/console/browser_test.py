@@ -260,6 +260,7 @@ class OneAfterTheOther(FullBrowserTest):
                          "/v1/invitations/{code}": invitation, "/v1/users/{username}": name, "/v1/files/{id}": file,
                          "/v1/cluster/spaces/{id}/files/{file}": shared, "/v1/cluster/products/{product}": "minitwit",
                          "/v1/users/me/scripts/{event}": "incoming", "/v1/pictures/{id}": me, "/v1/pictures/{id}/{picture}": "profile"}
+        self.expect(client.post("/v1/lists/%s/feed" % client.things["/v1/lists/{id}"]), 201)
         return client
 
     def two_people(self):

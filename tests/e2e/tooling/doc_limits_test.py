@@ -42,6 +42,7 @@ ROWS = {
     "lists of reminders": "LISTS LIST_MEMBERS LIST_NAME_CHARS",
     "steps of a reminder": "REMINDER_STEPS STEP_CHARS STEP_ID_CHARS",
     "calendar feed": "FEED_EVENTS FEED_BYTES FEED_DESCRIPTION_BYTES",
+    "feeds of lists": "LIST_FEEDS",
     "publish request": "BATCH PUBLISH_BYTES",
     "topic or group name": "TOPIC_BYTES",
     "queue message": "QUEUE_MESSAGE_BYTES QUEUE_MESSAGE_HEADERS MAP_KEY_BYTES MAP_VALUE_BYTES",

@@ -158,13 +158,15 @@ def check_reminders(node, facts, today):
 
     first = facts["idempotent"]
     again = node.client().post("/v1/reminders", first["body"], headers=first["headers"])
-    assert (again.headers["Idempotency-Replayed"], again.json) == ("true", first["response"])
+    assert again.headers["Idempotency-Replayed"] == "true"
+    compare(first["response"], again.json, "replay", [])
 
     snoozed = "/v1/reminders/" + facts["snoozed"]["id"]
+    unchanged = {**facts["snoozed"], "owner_id": facts["sessions"]["sleeper"]["user"]["id"]}
     if today < parse_time(facts["snoozed"]["snoozed_until"]) - datetime.timedelta(hours=1):
-        assert ok(sleeper.get(snoozed)) == facts["snoozed"]
+        assert ok(sleeper.get(snoozed)) == unchanged
     else:
-        wait("it is still snoozed, or has fired", lambda: ok(sleeper.get(snoozed)) == facts["snoozed"]
+        wait("it is still snoozed, or has fired", lambda: ok(sleeper.get(snoozed)) == unchanged
              and today < parse_time(facts["snoozed"]["snoozed_until"]) or "fired_at" in ok(sleeper.get(snoozed)))
 
     assert ok(ada.patch(facts["series"], {"completed": True}))["due_at"] == "2200-02-02T09:00:00.000Z"  # EXDATE

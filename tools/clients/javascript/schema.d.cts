@@ -947,6 +947,8 @@ export interface components {
       created_at?: string;
       /** Format: date-time */
       updated_at?: string;
+      /** Format: uuid */
+      owner_id?: string;
     };
     ReminderListPage: {
       items: components["schemas"]["ReminderList"][];
@@ -1058,11 +1060,15 @@ export interface components {
       readonly created_by?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
+      readonly owner_id?: unknown;
+      readonly assignee_id?: unknown;
       readonly snoozed_until?: unknown;
       readonly fired_at?: unknown;
       readonly occurrence_at?: unknown;
       readonly completed_at?: unknown;
       readonly completed_by?: unknown;
+      readonly author_id?: unknown;
+      readonly completed_by_id?: unknown;
     };
     NewReminderStep: {
       id?: string;
@@ -1085,6 +1091,10 @@ export interface components {
       created_at: string;
       /** Format: date-time */
       updated_at: string;
+      /** Format: uuid */
+      owner_id?: string;
+      /** Format: uuid */
+      assignee_id?: string;
       time_zone?: string;
       recurrence?: string;
       /** Format: date-time */
@@ -1101,6 +1111,10 @@ export interface components {
       /** Format: uuid */
       list?: string;
       steps?: components["schemas"]["ReminderStep"][];
+      /** Format: uuid */
+      author_id?: string;
+      /** Format: uuid */
+      completed_by_id?: string;
     };
     ReminderPage: {
       items: components["schemas"]["Reminder"][];
@@ -1121,6 +1135,8 @@ export interface components {
     Feed: {
       /** Format: date-time */
       created_at: string;
+      /** Format: uuid */
+      list?: string;
     };
     ReminderNotifications: {
       email_assigned: boolean;
@@ -2358,11 +2374,15 @@ export interface components {
       readonly created_by?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
+      readonly owner_id?: unknown;
+      readonly assignee_id?: unknown;
       readonly snoozed_until?: unknown;
       readonly fired_at?: unknown;
       readonly occurrence_at?: unknown;
       readonly completed_at?: unknown;
       readonly completed_by?: unknown;
+      readonly author_id?: unknown;
+      readonly completed_by_id?: unknown;
     };
     ReminderPatch: {
       title?: string;
@@ -6248,6 +6268,7 @@ export interface operations {
           readonly members?: unknown;
           readonly created_at?: unknown;
           readonly updated_at?: unknown;
+          readonly owner_id?: unknown;
         };
       };
     };
@@ -10371,6 +10392,93 @@ export interface operations {
            */
           "application/json": components["schemas"]["ReminderList"];
         };
+      };
+    };
+  };
+  getListFeed: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "created_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["Feed"];
+        };
+      };
+    };
+  };
+  makeListFeed: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Created */
+      201: {
+        content: {
+          /**
+           * @example {
+           *     "token": "FEED_TOKEN",
+           *     "url": "https://belfry.example.org/v1/reminders.ics?token=FEED_TOKEN"
+           *   }
+           */
+          "application/json": components["schemas"]["FeedAddress"];
+        };
+      };
+    };
+  };
+  deleteListFeed: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
       };
     };
   };

@@ -47,6 +47,7 @@ SQS_QUEUE, SQS_SEND = ["sqs POST CreateQueue", "PUT /v1/topics/{topic}"], Step("
 # The first pattern that matches an operation's name counts.
 PLANS = {
     r"^PUT /v1/lists/": Plan(LIST),
+    r"^(GET|DELETE) /v1/lists/.*/feed": Plan(LIST, [Step("POST /v1/lists/{id}/feed")]),
     r"/v1/lists/": Plan(LIST, SHARE),
     r"^PUT .*/steps/": Plan(LIST, SHARE),
     r"/(ack|nack|fail|release|extend)$": Plan(GROUP, [PUBLISH, RECEIVE]),

@@ -28,6 +28,7 @@ RESOURCES: dict[str, tuple[str, str, Any, str]] = {
     "app-passwords": ("POST", "/users/me/app-passwords", {"name": "a", "password": PASSWORD}, "id"),
     "refresh": ("POST", "/auth/login", {"login": "{me}", "password": PASSWORD}, "refresh_token"),
     "reminders": ("POST", "/reminders", {"title": "a", "due_at": "2100-01-01", "assignee": "{me}"}, "id"),
+    "lists": ("POST", "/lists", {"name": "a"}, "id"),
     "files": ("POST", "/files", "bytes", "id"),
     "spaces": ("POST", "/spaces", {"name": "a"}, "id"),
     "members": ("GET", "/users/me", None, "id"),
@@ -48,7 +49,8 @@ RESOURCES: dict[str, tuple[str, str, Any, str]] = {
     "schedules": ("PUT", "/topics/{topics}/schedules/a", {"every_ms": 86_400_000, "message": {"body": "a"}}, "name"),
 }
 # The paths in which that segment misleads.
-PATHS = {"/v1/webhooks/{id}/{key}": "{address}", "/v1/invitations/{code}": "/v1/invitations/{code}",
+PATHS = {"/v1/lists/{id}/members/{username}": "/v1/lists/{lists}/members/{users}",
+         "/v1/webhooks/{id}/{key}": "{address}", "/v1/invitations/{code}": "/v1/invitations/{code}",
          "/v1/topics/{topic}/messages/{id}": "/v1/topics/{topics}/messages/{jobs}"}
 # Resources without a name, by the last segment of their path: the request that creates one there.
 SINGLETONS = {"webhook": ("PUT", {"url": "{url}"}), "auto-reply": ("PUT", {"text": "a"}), "feed": ("POST", None)}

@@ -647,6 +647,7 @@ ReminderList = TypedDict('ReminderList', {
     'members': 'list[ListMember]',
     'created_at': NotRequired['str'],
     'updated_at': NotRequired['str'],
+    'owner_id': NotRequired['str'],
 })
 ReminderListPage = TypedDict('ReminderListPage', {
     'items': 'list[ReminderList]',
@@ -726,11 +727,15 @@ NewReminder = TypedDict('NewReminder', {
     'created_by': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
+    'owner_id': NotRequired['Any'],
+    'assignee_id': NotRequired['Any'],
     'snoozed_until': NotRequired['Any'],
     'fired_at': NotRequired['Any'],
     'occurrence_at': NotRequired['Any'],
     'completed_at': NotRequired['Any'],
     'completed_by': NotRequired['Any'],
+    'author_id': NotRequired['Any'],
+    'completed_by_id': NotRequired['Any'],
 })
 NewReminderStep = TypedDict('NewReminderStep', {
     'id': NotRequired['str'],
@@ -749,6 +754,8 @@ Reminder = TypedDict('Reminder', {
     'created_by': 'str',
     'created_at': 'str',
     'updated_at': 'str',
+    'owner_id': NotRequired['str'],
+    'assignee_id': NotRequired['str'],
     'time_zone': NotRequired['str'],
     'recurrence': NotRequired['str'],
     'snoozed_until': NotRequired['str'],
@@ -759,6 +766,8 @@ Reminder = TypedDict('Reminder', {
     'alert_before_ms': NotRequired['int'],
     'list': NotRequired['str'],
     'steps': NotRequired['list[ReminderStep]'],
+    'author_id': NotRequired['str'],
+    'completed_by_id': NotRequired['str'],
 })
 ReminderPage = TypedDict('ReminderPage', {
     'items': 'list[Reminder]',
@@ -776,6 +785,7 @@ FeedAddress = TypedDict('FeedAddress', {
 })
 Feed = TypedDict('Feed', {
     'created_at': 'str',
+    'list': NotRequired['str'],
 })
 ReminderNotifications = TypedDict('ReminderNotifications', {
     'email_assigned': 'bool',
@@ -1327,11 +1337,15 @@ WholeReminder = TypedDict('WholeReminder', {
     'created_by': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
+    'owner_id': NotRequired['Any'],
+    'assignee_id': NotRequired['Any'],
     'snoozed_until': NotRequired['Any'],
     'fired_at': NotRequired['Any'],
     'occurrence_at': NotRequired['Any'],
     'completed_at': NotRequired['Any'],
     'completed_by': NotRequired['Any'],
+    'author_id': NotRequired['Any'],
+    'completed_by_id': NotRequired['Any'],
 })
 ReminderPatch = TypedDict('ReminderPatch', {
     'title': NotRequired['str'],
@@ -2953,6 +2967,7 @@ CreateListBody = TypedDict('CreateListBody', {
     'members': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
+    'owner_id': NotRequired['Any'],
 })
 MakeAppPasswordBody = TypedDict('MakeAppPasswordBody', {
     'name': 'str',
@@ -3303,6 +3318,9 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_list': ('GET', '/v1/lists/{id}', 'safe', None, True),
     'patch_list': ('PATCH', '/v1/lists/{id}', 'edit', 'application/json', True),
     'delete_list': ('DELETE', '/v1/lists/{id}', 'delete', None, False),
+    'get_list_feed': ('GET', '/v1/lists/{id}/feed', 'safe', None, True),
+    'make_list_feed': ('POST', '/v1/lists/{id}/feed', 'once', None, True),
+    'delete_list_feed': ('DELETE', '/v1/lists/{id}/feed', 'delete', None, False),
     'get_pictures': ('GET', '/v1/pictures/{id}', 'safe', None, True),
     'get_push_subscription': ('GET', '/v1/push/subscriptions/{id}', 'safe', None, True),
     'delete_push_subscription': ('DELETE', '/v1/push/subscriptions/{id}', 'delete', None, False),
@@ -4178,6 +4196,18 @@ class Api:
     def delete_list(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Delete a list, and keep its reminders (DELETE /v1/lists/{id})'
         self._call('delete_list', {'id': id}, None, headers)
+
+    def get_list_feed(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Feed:
+        'Check whether you have a calendar feed URL for a list (GET /v1/lists/{id}/feed)'
+        return cast('Feed', self._call('get_list_feed', {'id': id, 'consistency': consistency}, None, headers))
+
+    def make_list_feed(self, id: str, *, headers: Mapping[str, str] | None = None) -> FeedAddress:
+        'Create your secret calendar feed URL for a list, revoking the previous one (POST /v1/lists/{id}/feed)'
+        return cast('FeedAddress', self._call('make_list_feed', {'id': id}, None, headers))
+
+    def delete_list_feed(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
+        'Revoke your calendar feed URL for a list (DELETE /v1/lists/{id}/feed)'
+        self._call('delete_list_feed', {'id': id}, None, headers)
 
     def get_pictures(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Pictures:
         'Get the file ids of the images that an account, a community or a webhook has (GET /v1/pictures/{id})'
@@ -5764,6 +5794,18 @@ class AsyncApi:
     async def delete_list(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Delete a list, and keep its reminders (DELETE /v1/lists/{id})'
         await self._call('delete_list', {'id': id}, None, headers)
+
+    async def get_list_feed(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Feed:
+        'Check whether you have a calendar feed URL for a list (GET /v1/lists/{id}/feed)'
+        return cast('Feed', await self._call('get_list_feed', {'id': id, 'consistency': consistency}, None, headers))
+
+    async def make_list_feed(self, id: str, *, headers: Mapping[str, str] | None = None) -> FeedAddress:
+        'Create your secret calendar feed URL for a list, revoking the previous one (POST /v1/lists/{id}/feed)'
+        return cast('FeedAddress', await self._call('make_list_feed', {'id': id}, None, headers))
+
+    async def delete_list_feed(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
+        'Revoke your calendar feed URL for a list (DELETE /v1/lists/{id}/feed)'
+        await self._call('delete_list_feed', {'id': id}, None, headers)
 
     async def get_pictures(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Pictures:
         'Get the file ids of the images that an account, a community or a webhook has (GET /v1/pictures/{id})'
