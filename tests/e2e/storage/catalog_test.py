@@ -16,7 +16,7 @@ from harness import Cluster, Node, free_ports, preload, wait
 from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 from harness.records import upload
-from releases import all_fixtures, fixture_folders, release_binary
+from releases import COMMITS, all_fixtures, fixture_folders, release_binary
 from two_sets import FLAGS, TwoSets
 
 
@@ -294,7 +294,7 @@ def test_a_cluster_that_ran_every_release_is_restored_from_each_of_its_backups(t
     place, written, chains = Place(tmp_path), set(), {}
     place.dir.mkdir()
     with contextlib.closing(Node("--partitions", "2", *place.flags[:4], "--backup-keep", "99")) as node:
-        for release in "0.1.0", "0.2.0", "0.3.0", "0.4.0", "next":
+        for release in *COMMITS, "next":
             node.binary = release_binary(release) if release != "next" else None
             has_increments = release >= "0.4.0"
             node.start(*place.flags[4:] * has_increments)
