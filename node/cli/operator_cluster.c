@@ -147,14 +147,14 @@ static void print_nodes(const json_t *cluster)
         }
     }
     listing_print(&listing, nodes);
+    if (json_is_true(json_object_get(cluster, "upgrade_held"))) {
+        (void)puts(
+            "An upgrade is held: a newer release's features and data fixes stay off until `belfry upgrade finish`.");
+    }
     print_redundancy(cluster);
     operator_layout_print_weights(cluster);
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         print_differing_settings(json_array_get(nodes, i));
-    }
-    if (json_is_true(json_object_get(cluster, "upgrade_held"))) {
-        (void)puts(
-            "An upgrade is held: a newer release's features and data fixes stay off until `belfry upgrade finish`.");
     }
     const char *warning = json_string_value(json_object_get(cluster, "restore_warning"));
     if (warning != NULL) {

@@ -79,7 +79,8 @@ void config_list(const struct config *config, void (*visit)(void *data, const st
             item.is_default = number == flag->number;
             value = text;
         } else if (flag->type == FLAG_SWITCH) {
-            value = *(const bool *)value ? "true" : "false";
+            item.is_default = !*(const bool *)value;
+            value = item.is_default ? "false" : "true";
         }
         for (unsigned at = 0; at < (flag->type == FLAG_LIST ? config->listen_len : 1); at++) {
             item.value = bytes_str(flag->type == FLAG_LIST ? config->listen[at] : value);

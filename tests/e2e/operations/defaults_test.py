@@ -11,6 +11,7 @@ from cluster import Cluster
 from harness import free_ports, wait
 from harness.cli import belfry, operate, succeeds
 from harness.client import expect, ok
+from harness.hooks import settle
 from interface.commands import OPTION
 
 DEFAULTS = ("--defaults", "0.6")
@@ -132,6 +133,7 @@ def test_topics_are_created_and_imported_while_an_upgrade_is_held(version, expec
     with contextlib.closing(Node("--partitions", "2", *DEFAULTS)) as node:
         node.prefix = ["env", f"HELD_VERSION={version}"]
         ada = node.start().signup("ada", PASSWORD)
+        settle(node)
         wait("the hold is shown", lambda: "An upgrade is held" in operate(node, "nodes"))
         assert of_the_set(expect(ada.put("/v1/topics/jobs", {"partitions": 2}), 201)) == expected
         assert of_the_set(copy_by_export(node, "jobs", tmp_path)) == expected
