@@ -26,7 +26,7 @@ enum err topic_defaults_apply(struct procedure *p, struct topic_defaults *defaul
                               const struct put_topic **command)
 {
     const struct node_defaults node = procedure_defaults(p);
-    if (node.are_recommended && node.version == 0) {
+    if (node.are_recommended && node.version == 0 && defaults->expects_new) {
         TRY(++defaults->waits <= VERSION_WAITS_MAX ? OK : ERR_UPGRADING);
         procedure_wait(p, VERSION_WAIT_MS);
         *command = NULL;

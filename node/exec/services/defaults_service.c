@@ -1,14 +1,32 @@
 /* Gives procedures the node's --defaults. */
 #include "actors/services/defaults.h"
+#include "actors/system/members.h"
 #include "node/core/upgrade.h"
 #include "node/exec/call.h"
+
+/* A new cluster stays at version 1 until its leader has heard every member's version, which may be after it is ready.
+ */
+static bool is_version_agreed(const struct node *node)
+{
+    if (upgrade_is_unknown(node)) {
+        return false;
+    }
+    if (upgrade_version(node) > 1) {
+        return true;
+    }
+    struct buf members = {0};
+    const bool is_held = upgrade_members(node, &members);
+    const bool has_first_release = system_members_lowest(buf_bytes(&members)).version == 1;
+    buf_free(&members);
+    return is_held || has_first_release;
+}
 
 static void serve_defaults(struct call *call, void *request)
 {
     const struct node *node = call->worker->node;
     struct node_defaults *defaults = request;
     defaults->are_recommended = config_has_defaults(&node->config);
-    defaults->version = upgrade_is_unknown(node) ? 0 : upgrade_version(node);
+    defaults->version = is_version_agreed(node) ? upgrade_version(node) : 0;
 }
 
 static const struct module_service services[] = {{SERVICE_DEFAULTS, serve_defaults, .pure = true}, {0}};

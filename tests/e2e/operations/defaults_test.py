@@ -1,7 +1,9 @@
 """--defaults 0.6, printed config files, and the warning about choices. config_text_test.c reads back every setting."""
 import contextlib
+import http.client
 import json
 import re
+import socket
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -137,6 +139,23 @@ def test_topics_are_created_and_imported_while_an_upgrade_is_held(version, expec
         wait("the hold is shown", lambda: "An upgrade is held" in operate(node, "nodes"))
         assert of_the_set(expect(ada.put("/v1/topics/jobs", {"partitions": 2}), 201)) == expected
         assert of_the_set(copy_by_export(node, "jobs", tmp_path)) == expected
+
+
+def test_the_first_topic_of_a_new_cluster_gets_the_set():
+    """A cluster takes writes a moment before it knows that all its nodes support these settings."""
+    def create(node):
+        with contextlib.suppress(OSError), contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
+            connection.sock = socket.socket(socket.AF_UNIX)
+            connection.sock.connect(f"{node.data}/belfry.sock")
+            connection.request("PUT", "/v1/topics/first", "{}", {"Content-Type": "application/json"})
+            response = connection.getresponse()
+            return response.status < 300 and json.load(response)
+
+    with Cluster(3, "--partitions", "1", *DEFAULTS, start=False) as cluster:
+        for node in cluster.nodes:
+            node.launch()
+        assert of_the_set(cluster.wait("the topic exists", lambda: create(cluster.nodes[0]))) == RECOMMENDED
+        cluster.wait_ready()
 
 
 def test_turning_it_on_node_by_node_keeps_topics_sessions_and_passwords():
