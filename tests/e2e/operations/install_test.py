@@ -119,7 +119,7 @@ class Load(threading.Thread):
         return connection.getresponse().status
 
     def once(self, n):
-        user = '{"username":"u%d","email":"u%d@example.org","password":"correct horse battery staple"}' % (n, n)
+        user = '{"username":"u%d","email":"u%d@example.org","password":"correct horse"}' % (n, n)
         for at in range(3):
             host = self.hosts[(n + at) % 3]
             try:
