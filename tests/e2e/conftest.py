@@ -15,6 +15,7 @@ SEED = os.environ.setdefault("SEED", "1")  # before any suite reads it
 os.environ.setdefault("BELFRY_QUEUE_TARGET_MS", "10000")  # a busy test machine must not cause refusals
 
 import belfry  # noqa: E402
+import costly_suites  # noqa: E402
 import cpu_times  # noqa: E402
 import crash_check  # noqa: E402
 import gateway_mode  # noqa: E402
@@ -66,6 +67,8 @@ def apply_markers(items, all_collected):
             marked = marked - selected if word.startswith("-") else marked | selected
         for item in marked:
             item.add_marker(marker)
+    for suite in costly_suites.SAMPLES:
+        costly_suites.mark(suite, by_suite.get(suite, []), all_collected)
 
 
 def is_simulated(item):
