@@ -53,8 +53,10 @@ class Origin(Place):
             self.tokens = {}
             for n in itertools.takewhile(lambda _: len(self.tokens) < PARTITIONS, range(100)):
                 user = node.signup(f"user{n}")
-                self.tokens[partition_of(user.user["id"])] = self.token = user.token
-            for topic in TOPICS:
+                self.tokens[partition_of(user.user["id"])] = user.token
+            self.owners = dict(zip(TOPICS, self.tokens.values()))  # a short disk would refuse one owner of everything
+            for topic, token in self.owners.items():
+                user = node.client(token)
                 ok(user.put(topic, {}))
                 ok(user.put(topic + "/groups/g", {}))
             self.write(node, batches)
@@ -68,22 +70,22 @@ class Origin(Place):
     def write(self, node, batches):
         """A batch is about half a MiB in each partition."""
         for bodies in [["small"]] + [["x" * 60_000] * 9] * batches:
-            for topic in TOPICS:
-                ok(node.client(self.token).post(topic + "/messages", {"messages": [{"body": b} for b in bodies]}))
+            for topic, token in self.owners.items():
+                ok(node.client(token).post(topic + "/messages", {"messages": [{"body": b} for b in bodies]}))
             self.messages += len(bodies)
         for token in self.tokens.values():
             content = random.randbytes(5000)
             self.files[ok(node.client(token).post("/v1/files?name=a", content, raw=True))["id"]] = token, content
 
     def publish(self, node):
-        for topic in TOPICS:
+        for topic, token in self.owners.items():
             message = {"body": "new", "dedup_id": str(self.messages)}
-            ok(served(node, self.token, "POST", topic + "/messages", {"messages": [message]}))
+            ok(served(node, token, "POST", topic + "/messages", {"messages": [message]}))
         self.messages += 1
 
     def assert_is_served_by(self, node):
-        for topic in TOPICS:
-            assert ok(served(node, self.token, "GET", topic + "/groups/g"))["depth"] == self.messages
+        for topic, token in self.owners.items():
+            assert ok(served(node, token, "GET", topic + "/groups/g"))["depth"] == self.messages
         for file, (token, content) in self.files.items():
             assert served(node, token, "GET", "/v1/files/" + file).body == content
 
@@ -159,9 +161,9 @@ def test_nine_nodes_restore_more_than_any_can_hold_and_three_restore_their_backu
 @pytest.mark.soak
 @pytest.mark.needs("root")
 def test_small_disks_hold_a_share_but_not_half_of_the_data(tmp_path):
-    origin = Origin(tmp_path, batches=120)
+    origin = Origin(tmp_path, batches=150)
     size = next(origin.dir.glob("*.backup")).stat().st_size // 2 - MIB
-    flags = "--log-keep-mib", "0", "--disk-reserve-mib", "12"
+    flags = "--log-keep-mib", "0", "--disk-reserve-mib", "4"
     with Planned(9, origin.source, origin.key, *flags) as cluster, contextlib.ExitStack() as stack:
         for node in cluster.nodes:
             os.mkdir(node.data)
@@ -240,7 +242,7 @@ def test_a_point_with_unreachable_partitions_is_refused_for_the_last_consistent_
         kept = TOPICS[int(re.search(r"set 1 partitions (\d)", cluster.text)[1]) - 1]
 
         def has_stale_increment():
-            ok(served(writer, origin.token, "POST", kept + "/messages", {"messages": [{"body": "late"}]}))
+            ok(served(writer, origin.owners[kept], "POST", kept + "/messages", {"messages": [{"body": "late"}]}))
             shutil.rmtree(tmp_path / "whole", ignore_errors=True)
             return "older:" in succeeds("restore", *origin.source, "--data", tmp_path / "whole")
         wait("an increment lacks the lost set", has_stale_increment, 90, 3)
