@@ -1,8 +1,10 @@
 /* The text of mails, and the queue: random commands on two replicas, whose invariants hold after each (mail_check). */
 #include "actors/mail/mail.h"
 
+#include "actors/features.h"
 #include "actors/shared/mail_queue.h"
 #include "actors/shared/mail_text.h"
+#include "node/base/endian.h"
 #include "node/base/walk.h"
 #include "tests/support/world.h"
 
@@ -164,11 +166,59 @@ static void test_random_commands(void **state)
     world_close(&world);
 }
 
+/* Queues a password reset for a new account. Returns the email's id, or none if the queue has refused it. */
+static struct id put_reset(struct command_context *ctx)
+{
+    struct id account = context_new_id(ctx), mail = {{0}};
+    struct bytes key, value;
+    assert_int_equal(mail_put(ctx, account, MAIL_PASSWORD, (struct id){{0}}), OK);
+    struct walk walk = walk_of(ctx->rows, TABLE_MAIL_BY_ACCOUNT, id_bytes(&account));
+    if (walk_next(&walk, &key, &value) == OK) {
+        memcpy(mail.b, key.ptr, sizeof mail.b);
+    }
+    return mail;
+}
+
+static void test_abandoned_emails_do_not_keep_a_reset_out(void **state)
+{
+    static const enum mail_verb verbs[] = {MAIL_GIVE_UP, MAIL_GIVE_UP, MAIL_BEGIN, MAIL_DELAY};
+    struct id ids[ARRAY_LEN(verbs)];
+    struct model_rows model;
+    struct arena arena = {0};
+    struct command_context ctx = {.rows = &model.rows, .arena = &arena, .partition = 1, .partitions = 1};
+    struct mail mail;
+    uint8_t full[8];
+    (void)state;
+    model_rows_init_strict(&model);
+    for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {
+        const struct mail_settle settle = {.verb = verbs[i], .ms = LIMIT_MAIL_PAUSE_MS};
+        ctx.now_ms++;
+        ids[i] = put_reset(&ctx);
+        ctx.key = id_bytes(&ids[i]);
+        assert_int_equal(mail_settle_reduce(&ctx, &settle, NULL), OK);
+    }
+    put_be(full, sizeof full, LIMIT_MAILS);
+    assert_int_equal(rows_put(ctx.rows, TABLE_MAIL_QUEUE, BYTES_LIT("mails"), bytes_of(full, sizeof full)), OK);
+
+    ctx.known = MAIL_TAG_LIMITS_SINCE - 1;
+    assert_true(id_is_none(put_reset(&ctx)));
+    ctx.known = MAIL_TAG_LIMITS_SINCE;
+    for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {
+        const bool is_abandoned = verbs[i] == MAIL_GIVE_UP;
+        assert_int_equal(!id_is_none(put_reset(&ctx)), is_abandoned);
+        assert_int_equal(mail_find(ctx.rows, ids[i], &arena, &mail), is_abandoned ? ERR_NOT_FOUND : OK);
+    }
+    arena_close(&arena);
+    model_rows_close(&model);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_plain_text_stays_readable),
-                                       cmocka_unit_test(test_other_texts_are_encoded), cmocka_unit_test(test_addresses),
+                                       cmocka_unit_test(test_other_texts_are_encoded),
+                                       cmocka_unit_test(test_addresses),
                                        cmocka_unit_test(test_domains_become_ascii),
-                                       cmocka_unit_test(test_random_commands)};
+                                       cmocka_unit_test(test_random_commands),
+                                       cmocka_unit_test(test_abandoned_emails_do_not_keep_a_reset_out)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

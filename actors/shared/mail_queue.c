@@ -167,6 +167,20 @@ static enum err look(struct command_context *ctx, struct id account, int type, s
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+/* Abandoned emails stay for a week, and a recipient's limit abandons any number of them. So in a full queue an old one
+ * makes way for a new email. Only they are due after the longest pause. Errors: ERR_NOT_FOUND. */
+static enum err find_abandoned(struct command_context *ctx, struct mail *out)
+{
+    const struct due_key from = due_key(&(struct mail){.due_ms = ctx->now_ms + LIMIT_MAIL_PAUSE_MS + 1});
+    struct bytes key, value;
+    struct id id;
+    TRY(rows_seek_ge(ctx->rows, TABLE_MAIL_DUE, bytes_of(from.b, sizeof from.b), &key, &value));
+    TRY(key.len == sizeof from ? OK : ERR_CORRUPT);
+    memcpy(id.b, key.ptr + 8, sizeof id.b);
+    TRY(mail_find(ctx->rows, id, ctx->arena, out));
+    return out->status == MAIL_GIVEN_UP ? OK : ERR_NOT_FOUND;
+}
+
 static enum err put(struct command_context *ctx, struct id account, enum mail_type type, struct id about,
                     struct bytes recipient, struct bytes username)
 {
@@ -180,7 +194,15 @@ static enum err put(struct command_context *ctx, struct id account, enum mail_ty
      * was the account's before: then it finds no row any more, and hands nothing over. */
     bool full = own.number >= factor * LIMIT_MAILS_ACCOUNT;
     const struct mail *old = !id_is_none(own.waiting.id) ? &own.waiting : full ? &own.given_up : NULL;
-    if (old == NULL ? number >= factor * LIMIT_MAILS : id_is_none(old->id)) {
+    struct mail abandoned;
+    if (old == NULL && number >= factor * LIMIT_MAILS) {
+        enum err err = ctx->known >= MAIL_TAG_LIMITS_SINCE ? find_abandoned(ctx, &abandoned) : ERR_NOT_FOUND;
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        old = &abandoned;
+    }
+    if (old != NULL && id_is_none(old->id)) {
         return OK;
     }
     if (old != NULL) {

@@ -25,7 +25,7 @@ void mail_ask(struct procedure *p, struct id account, enum mail_type type);
 /* ---- for the kind `mail` ---- */
 
 /* Each line says what happens when the bound is reached. */
-#define LIMIT_MAILS 10000                         /* in a partition; further mails are not taken */
+#define LIMIT_MAILS 10000                         /* in a partition; a further one can only replace an abandoned one */
 #define LIMIT_MAILS_ACCOUNT 50                    /* of an account; the oldest that was given up goes for a new one */
 #define LIMIT_MAIL_AGE_MS (48LL * 3600 * 1000)    /* a mail that is not sent by then is given up */
 #define LIMIT_MAIL_SHOWN_MS (168LL * 3600 * 1000) /* a mail that was given up is listed for so long */
