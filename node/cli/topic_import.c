@@ -278,6 +278,12 @@ static struct bytes resolved_setting(const struct importer *importer, const char
     return strcmp(name, "owner") == 0 && importer->owner.len > 0 ? importer->owner : written;
 }
 
+static void note_not_carried(struct bytes name, const char *setting, struct bytes wanted)
+{
+    topic_note("not carried: %.*s exists, and keeps its own %s instead of %.*s", TOPIC_TEXT(name), setting,
+               TOPIC_TEXT(wanted));
+}
+
 /* Returns the settings that the resource does not have yet, and reports those that differ. */
 static struct bytes missing_settings(struct importer *importer, const struct field *fields, struct bytes name,
                                      struct bytes settings, struct bytes existing)
@@ -293,8 +299,7 @@ static struct bytes missing_settings(struct importer *importer, const struct fie
         if (wanted.len > 0 && may_add) {
             json_out_raw(body, field->name, resolved_setting(importer, field->name, wanted));
         } else if (wanted.len > 0 && !bytes_eq(wanted, present) && !(is_owner && present.len > 0)) {
-            topic_note("not carried: %.*s exists, and keeps its own %s instead of %.*s", TOPIC_TEXT(name), field->name,
-                       TOPIC_TEXT(wanted));
+            note_not_carried(name, field->name, wanted);
         }
     }
     buf_add_char(body, '}');
@@ -333,6 +338,19 @@ static int create_topic(struct importer *importer, struct bytes settings)
     return end;
 }
 
+/* An application that has created the topic again may have got the setting from --defaults. */
+static void note_if_turned_on(struct bytes name, struct bytes settings, struct bytes existing, const char *setting,
+                              const char *off)
+{
+    const struct bytes present = json_member(existing, setting);
+    if (json_member(settings, setting).len == 0 && present.len > 0 && !bytes_is(present, off)) {
+        note_not_carried(name, setting, bytes_str(off));
+    }
+}
+
+#define NOTE_IF_TURNED_ON(name, value, off) \
+    note_if_turned_on(importer->requests.topic, line->settings, existing, #name, off);
+
 /* The PUT also completes a topic or a group that an interruption has left in only some partitions. */
 static int put_topic(struct importer *importer, const struct topic_line *line)
 {
@@ -351,6 +369,7 @@ static int put_topic(struct importer *importer, const struct topic_line *line)
     }
     const struct bytes settings =
         missing_settings(importer, put_in_fields, importer->requests.topic, line->settings, existing);
+    TOPIC_RECOMMENDED(NOTE_IF_TURNED_ON)
     return bytes_is(existing, "{}") ? create_topic(importer, settings)
                                     : send_request(importer, "PUT", path, BYTES_NONE, settings);
 }

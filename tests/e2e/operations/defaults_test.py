@@ -130,6 +130,16 @@ def test_an_import_keeps_what_was_off(node, ada, tmp_path):
     assert of_the_set(copy_by_export(node, "plain", tmp_path)) == {"retry_last_after": 5}
 
 
+def test_an_import_into_a_topic_that_was_created_again_names_what_is_now_on(node, ada, tmp_path):
+    ok(ada.put("/v1/topics/again", {"scope_by_tenant": False, "backoff_ms": 0}))
+    operate(node, "topics", "export", "again", tmp_path / "export")
+    expect(ada.delete("/v1/topics/again"), 204)
+    expect(ada.put("/v1/topics/again", {}), 201)
+    done = belfry("topics", "import", tmp_path / "export", "--data", node.data, status=0)
+    assert dict(re.findall(r"keeps its own (\w+) instead of (\w+)", done.stdout + done.stderr)) == {
+        "scope_by_tenant": "false", "backoff_ms": "0"}
+
+
 @pytest.mark.parametrize("version, expected", [(4, {}), (5, RECOMMENDED)])
 def test_topics_are_created_and_imported_while_an_upgrade_is_held(version, expected, tmp_path):
     with contextlib.closing(Node("--partitions", "2", *DEFAULTS)) as node:
