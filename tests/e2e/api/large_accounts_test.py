@@ -168,6 +168,8 @@ def test_the_data_of_an_earlier_release_is_indexed():
             ada.say(talk, "hello")
         paths = "/reminders?completed=false", "/reminders?status=todo&sort=due", "/direct?sort=last_message", "/people"
         before = [ada.items(path) for path in paths]
+        for reminder in before[0] + before[1]:
+            reminder["owner_id"] = ada.id  # which that release did not show
         node.stop()
         node.binary = None
         ada.sign_in(node.start())

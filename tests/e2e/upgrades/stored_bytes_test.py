@@ -19,6 +19,9 @@ fields a `since`, let reducers write anything new only when ctx->known allows it
 change of the files' framing raises FORMAT (node/core/format.h) and needs a migration. See tests/fixtures/README.md.
 """
 
+# A reminder's hidden field got another name when responses began to show it. Only its tag is stored.
+RENAMED = " 12:owner:id 13:assignee_id:", " 12:owner_id:id 13:assignee_id:"
+
 # Tables without a row in the fixture. The history lines of its layout.txt pin their bytes all the same.
 NEVER_AT_REST = {
     "pending_names": "a name is confirmed or freed within the request, or by an alarm five seconds later",
@@ -88,7 +91,7 @@ def test_the_log_replays_to_the_same_rows(fixture, replays):
 @pytest.mark.generated
 def test_the_layout_is_the_released_one(fixture, replays):
     replay = replays[fixture.release][1]
-    released, current = ({line.partition(" # ")[0]: line for line in lines[1:]}
+    released, current = ({line.partition(" # ")[0].replace(*RENAMED): line for line in lines[1:]}
                          for lines in (fixture.layout, replay.layout()))
     # New errors are appended. A new `fields` line alone is a new reader, since a changed table loses its old line.
     # Tables, events, parcels and enum values have no `since`, so they may appear in any later command version.
