@@ -4,6 +4,8 @@ import { needsEmail, user } from "./net/api.js"
 import { Reminders } from "./reminders/reminders.js"
 import { watchLists } from "./reminders/lists.js"
 import { Talks } from "./chat/talks.js"
+import { Thread } from "./chat/channel.js"
+import "./chat/sending.js" // the outbox may hold messages and files
 import { watchAccount } from "./chat/account_events.js"
 import { renewCopies } from "./offline/copies.js"
 import { Dialogs } from "./ui/dialog.js"
@@ -102,7 +104,7 @@ function Frame() {
   const [, , name, View] = placeOf(place)
   useEffect(() => keepTitle(name), [name])
   useLayoutEffect(runOutbox, [])
-  useEffect(() => { Promise.allSettled([loadHome(), loadSpaces()]) }, [])
+  useEffect(() => { Promise.allSettled([Thread.preload(), loadHome(), loadSpaces()]) }, [])
   useEffect(keepShellSoon, [])
   useEffect(watchAccount, [])
   useEffect(watchLists, [])

@@ -5,12 +5,12 @@ import { Icon } from "../ui/icons.js"
 import { later } from "../ui/later.js"
 import { Menu } from "../ui/parts.js"
 import { to } from "../ui/route.js"
-import { Thread } from "./thread.js"
 import { say } from "../words.js"
 
 /** The menu item for the notification level of a chat, a channel or a community; space: that of the latter two. */
 export const levelAction = (id, space) => [say("notifyOrMute"), () => openLater(import("../notifications/notification_level.js"), "chooseLevel", id, space)]
 
+export const Thread = later(() => import("./thread.js").then(({ Thread }) => ({ View: Thread })))
 export const Found = later(() => import("./found.js"))
 
 /** first: what to search for at once. */
