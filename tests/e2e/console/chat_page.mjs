@@ -1,4 +1,4 @@
-// Enough of a browser to run the console's chat modules in Node.js against a real node.
+// Enough of a browser to run the console's modules in Node.js against a real node.
 import { createRequire } from "node:module"
 
 export const [folder, origin, packages, seed] = process.argv.slice(2)
@@ -41,7 +41,8 @@ for (const [name, value] of Object.entries({
   WebSocket,
   window: globalThis,
   addEventListener: ignore,
-  BroadcastChannel: class {},
+  removeEventListener: ignore,
+  BroadcastChannel: class { postMessage() {} },
   localStorage: { getItem: () => null, setItem: ignore, removeItem: ignore },
   location: { origin, hash: "" },
   navigator: { languages: ["en"] },

@@ -1,6 +1,8 @@
 """Lists and steps in the console, with an owner and a member in two browsers."""
 import contextlib
+import json
 import re
+from datetime import datetime, timedelta, timezone
 
 import pytest
 
@@ -31,7 +33,7 @@ def device(node, name):
         link.target, user = node.port, User(node, name)
         page = OfflineTab(browser, user, link)
         page.user = user
-        for module in ("steps", "list_dialogs"):  # as the service worker keeps them
+        for module in ("steps", "list_dialogs", "paste_dialog"):  # as the service worker keeps them
             page.module(module, "0")
         yield page
         assert [error for error in browser.errors if not re.search("status of 4|net::ERR_|WebSocket", error)] == []
@@ -58,7 +60,7 @@ def shared(owner, member):
         page.go("reminders/list/" + list_id)
         page.has(f"[aria-current][href$='{list_id}']")
     yield list_id
-    owner.user.call("DELETE", "/lists/" + list_id)
+    assert owner.user.request("DELETE", "/lists/" + list_id).status in (204, 404)
 
 
 def create(page, title, **fields):
@@ -212,3 +214,100 @@ def test_offline_it_rings_for_no_bystander_and_a_removed_member_keeps_only_their
     member.push("Show", ".unsent button")
     member.has("dialog", "Balloons")
     member.push("Discard")
+
+
+def test_a_shared_list_shows_its_members_counts_and_for_whom_it_rings(owner, member, shared):
+    ada, bob, lines = owner.user.name, member.user.name, [f"Line {number}" for number in range(8)]
+    member.has(".list-members", f"{ada} and {bob}")
+    member.link.cut()
+    member.paste(".quick input", "\n".join(lines))
+    member.push("Add 8")
+    member.has(f".list-links [href$='{shared}'] small", "8")
+    assert member.texts(".title") == lines
+    assert member.flush() == []
+    wait("the owner has the same order", lambda: owner.texts(".title") == lines)
+
+    create(owner, "Physio", list=shared, due_at="2020-01-01")
+    create(member, "Dentist", list=shared, due_at="2099-01-01")
+    create(member, "Call the bank")
+    member.add(f"Pick up Cleo in 3 days @{bob}")
+    owner.has(".what", "assigned to " + bob)
+    member.has(".what", "Rings for " + ada)
+    member.has(".list-links [href$=today] small", "1")
+    member.review("shared", "body")
+    member.in_row("Physio", ".what")
+    member.has(".editing", "Added by " + ada)
+    assert member.texts("[name=list] option") == ["Shopping"]
+    member.review("others-editor")
+    member.push("Cancel")
+
+    member.choose(".heading", "Calendar feed")
+    member.push("Create a link")
+    member.has("dialog input")
+    member.review("feed", "dialog")
+    address = member.js("document.querySelector('dialog input').value")
+    assert "SUMMARY:Physio" in member.user.request("GET", address.partition("/v1")[2]).text
+    member.push("Close", "dialog button")
+    member.choose(".heading", "Calendar feed")
+    member.push("Revoke")
+    member.lacks("dialog", "Revoke")
+    assert member.user.request("GET", f"/lists/{shared}/feed").status == 404
+
+    member.go("reminders/inbox")
+    member.has(".title", "Call the bank")
+    assert not {"Dentist", "Pick up Cleo", *lines} & set(member.texts(".title"))
+    member.review("inbox")
+    member.js("document.querySelector('.news .quiet')?.click()")
+    owner.choose(".heading", "Delete")
+    owner.has("dialog strong")
+    assert owner.texts("dialog strong") == [f"1 open reminder with a time will stop ringing for {bob}."]
+    owner.review("delete-list", "dialog")
+    owner.submit()
+    member.has(".news", "You no longer have the list “Shopping”")
+
+
+def test_five_notices_leave_half_of_a_phone_to_the_list(member, shared):
+    def shown():
+        return member.js("[...document.querySelectorAll('.ringing strong')].filter(one => one.offsetHeight)"
+                         ".map(one => one.textContent)")
+
+    now = datetime.now(timezone.utc)
+    pills = create(member, "Pills", list=shared, due_at=(now - timedelta(hours=23)).isoformat(), steps=STEPS,
+                   recurrence="FREQ=DAILY")
+    train = create(member, "Train", list=shared, due_at=(now + timedelta(hours=1)).isoformat())
+    member.has(".what", "Train")
+    due_at = member.user.call("GET", train)["due_at"]
+    for path in pills, train:
+        alert = {**member.user.call("GET", path), "due_at": due_at}
+        member.module("ring", f"module.announceUpcoming({json.dumps(alert)})")
+        member.has(".upcoming", alert["title"])
+    create(member, "Oven", list=shared, due_at=datetime.now(timezone.utc).isoformat())
+    member.has(".ringing", "Oven")
+    member.link.cut()
+    member.add("Milk")
+    member.has(".unsent")
+    member.review("notices", "body")
+    assert shown() == ["Oven", "Train", "Pills"]
+    member.look(width=390, height=844)
+    assert member.js("document.querySelector('.reminders li').getBoundingClientRect().top") < 844 / 2
+    assert shown() == ["Oven"]
+    member.check("body")
+    member.push("2 more")
+    wait("the rest is open", lambda: len(shown()) == 3)
+    member.review("notices-open", ".ringing")
+    member.push("Done", ".upcoming:last-child button")
+    member.lacks(".upcoming", "Pills")
+    assert member.flush() == []
+    assert datetime.fromisoformat(member.user.call("GET", pills)["due_at"]) - datetime.fromisoformat(due_at) \
+        == timedelta(days=1)
+
+
+def test_a_quoted_reply_keeps_its_author_on_a_phone(owner, member):
+    chat = owner.user.chat(member.user)
+    quoted = member.user.write(chat, "Who has the shopping list? " * 10)
+    owner.user.call("POST", f"/channels/{chat}/messages", {"text": "Me", "reply_to": quoted})
+    owner.go("talks/" + chat)
+    owner.has(".answers .name", member.user.name)
+    owner.review("quote", ".answers")
+    owner.look(width=390, height=844)
+    assert owner.js("(name => name.scrollWidth - name.clientWidth)(document.querySelector('.answers .name'))") == 0

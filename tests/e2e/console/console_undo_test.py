@@ -165,7 +165,7 @@ def test_pasted_lines_and_links(page, ada):
     page.push("Add 3 reminders")
     page.has(".links [href='https://example.org/a']")
     assert [(one["title"], "due_at" in one) for one in stored(page, ada, "/reminders?completed=false", "items")] == [
-        ("See https://example.org/a", False), ("Call Bob", True), ("Milk", False)]
+        ("Milk", False), ("Call Bob", True), ("See https://example.org/a", False)]
     page.undo("Added 3")
     assert stored(page, ada, "/reminders?completed=false", "items") == []
 

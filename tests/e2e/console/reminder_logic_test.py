@@ -115,6 +115,23 @@ def test_a_long_text_keeps_its_date_and_all_its_words(run):
     assert run("linesOf", ["- [ ] a\r\n\n  * b\n2. c\n1.5 kg"]) == [["a", "b", "c", "1.5 kg"]]
 
 
+def test_a_tag_names_a_member_of_the_list(run):
+    members = [{"username": name, "status": "member"} for name in ("bob", "bob.b", "friday")]
+    lists = [{"id": "h", "name": "Home", "owner": "ada",
+              "members": [*members, {"username": "cy", "status": "invited"}]},
+             {"id": "w", "name": "Work", "owner": "ada"}]
+    enter = "(text, lists, open) => bodyOf(understandWithList(text, lists, new Date('%s'), open))" % NOW
+    whole, listless = run(enter, ["Pick up Cleo tomorrow 5pm @bob #home", lists], ["tea @bob", lists])
+    assert [whole[name] for name in ("title", "assignee", "list", "due_at")] == [
+        "Pick up Cleo", "bob", "h", "2058-06-07T15:00:00.000Z"]
+    assert listless == {"title": "tea @bob"}
+    tagged = {"@Ada tea": "ada", "tea @bob.b": "bob.b", "tea @friday": "friday"}
+    plain = ["mail me@bob", "tea @bobby", "tea @cy", 'say "hi @bob now"', "@bob"]
+    assert run(enter, *([text, lists, "h"] for text in [*tagged, *plain, "tea @bob #work"])) == [
+        *({"title": "tea", "assignee": name} for name in tagged.values()), *({"title": text} for text in plain),
+        {"title": "tea @bob", "list": "w"}]
+
+
 def test_a_tag_names_a_list(run):
     names = ["Work", "Work trips", "Friday", "Été"]
     tagged = {"pack #work trips tomorrow": ("pack", "Work trips", "2058-06-07"), "#ete swim": ("swim", "Été", None),

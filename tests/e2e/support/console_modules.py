@@ -14,5 +14,5 @@ def download(node: Node, folder: Path, *names: str) -> Path:
         if not (folder / name).exists():
             source = client.get(client.get("/console/any/" + name).headers["Location"]).body
             (folder / name).write_bytes(source)
-            left += re.findall(r'\bfrom "\./([\w.]+)"', source.decode())
+            left += re.findall(r'\b(?:from|import) "\./([\w.]+)"', source.decode())
     return folder

@@ -112,6 +112,9 @@ class Village(Cluster):
             self.remind(*reminder)
         self.shopping = self.ask(self.people["ada"], "POST", "/lists", {"name": "Shopping"})["id"]
         self.remind("For the cake", None, None, {"list": self.shopping, "steps": [{"text": "Flour", "done": True}, {"text": "Eggs"}]})
+        for name in ("ada", "bob"):
+            self.ask(self.people[name], "PUT", "/lists/%s/members/bob" % self.shopping)
+        self.remind("Collect the parcel", 3, 17, {"list": self.shopping, "assignee": "bob"})
         for name in ("bob", "cleo", "dan"):
             self.ask(self.people["ada"], "PUT", "/users/%s/follow" % name)
             self.ask(self.people[name], "PUT", "/users/ada/follow")

@@ -31,7 +31,6 @@ learn({
   deletingAccount: ["This deletes your account and all its data. It cannot be undone. Communities that you own " +
       "go to another member.",
     "Votre compte et toutes ses données seront supprimés définitivement. Vos communautés passeront à un autre membre."],
-  calendar: ["Calendar feed", "Flux d’agenda"],
   calendarHint: ["Calendar apps can subscribe to this link. Anyone with the link can read your reminders.",
     "Les agendas peuvent s’abonner à ce lien. Toute personne qui a le lien peut lire vos rappels."],
   language: ["Language", "Langue"],

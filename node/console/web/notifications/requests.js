@@ -2,6 +2,7 @@
 import { call, user } from "../net/api.js"
 import { listen } from "../net/live.js"
 import { interject } from "../ui/parts.js"
+import { relationOf } from "../reminders/relation.js"
 import { notify, quiet } from "./ring.js"
 import { route } from "../ui/route.js"
 import { coalesced, requests } from "../chat/unread.js"
@@ -16,7 +17,8 @@ const KINDS = [
     list: "/invitations?limit=100", text: one => [say("invitedYou", { name: one.by }), one.name] },
   { type: "assignment", place: "reminders", event: "reminder.assigned", changes: /^reminder\.(.*assigned|deleted)/,
     list: "/reminders?scope=assigned&completed=false&limit=100", onceSeen: true,
-    text: one => one.created_by !== user.get()?.username && [say("assignedYou", { name: one.created_by }), one.title] },
+    text: one => !relationOf(one).isAuthor &&
+      [say("assignedYou", { name: relationOf(one).author.username }), one.title] },
 ]
 
 function watch({ type, place, event, changes, list, text, onceSeen }) {

@@ -117,10 +117,11 @@ export function announce({ id, title, content, due_at }) {
   show({ type: "reminder", id, title, body: content, due_at, tag: id, address: "#/reminders" })
 }
 
-export function announceUpcoming({ id, title, due_at }) {
+export function announceUpcoming(reminder) {
+  const { id, title, due_at } = reminder
   const type = "reminder_upcoming", body = say("dueSoon", { when: dueInWords(dueOf({ due_at })) })
   if (!isSilenced(type)) {
-    view().then(module => module ? module.showUpcoming({ id, title, due_at }) : interject(`${title} · ${body}`))
+    view().then(module => module ? module.showUpcoming(reminder) : interject(`${title} · ${body}`))
   }
   show({ type, id, title, body, due_at, tag: id, address: "#/reminders" })
 }

@@ -1,13 +1,17 @@
 /* Rings reminders from this browser's copies and its outbox, while no node responds. */
 import { call, reached, user } from "../net/api.js"
 import { isoDay, later } from "../ui/dates.js"
-import { allSources, listOf, storedLists } from "../reminders/lists.js"
+import { updateCounts } from "../reminders/list_counts.js"
+import { counts } from "../reminders/list_links.js"
+import { allSources, storedLists } from "../reminders/lists.js"
 import { outbox } from "../offline/outbox.js"
 import { clockIn, momentIn } from "../reminders/quick_zones.js"
+import { relationOf } from "../reminders/relation.js"
 import { followReminders } from "../reminders/reminder_pages.js"
-import { withUnsent } from "../reminders/reminder_writes.js"
+import { postponed, withUnsent } from "../reminders/reminder_writes.js"
 import { occursOn, repeatOf } from "../reminders/repeat_rule.js"
 import { announce, announceUpcoming, replace, ringing } from "./ring.js"
+import { today } from "../ui/today.js"
 import "./ringing.js" // it could not be loaded later
 
 const CHECK_MS = 2000, MISSED_DAYS = 7
@@ -40,13 +44,6 @@ export function asDue(reminder, now) {
   return { ...reminder, ...isNext && { due_at: next, snoozed_until: null }, completed: false, ringsAt: at.getTime() }
 }
 
-/** A listed reminder rings for its author and its assignee, and for the list's owner once the author has left. */
-function ringsHere({ list: id, isNew, created_by, assignee }) {
-  const list = listOf(id)
-  return !list || isNew || [created_by, assignee].includes(user.get()?.username) ||
-    list.role === "owner" && !list.members?.some(one => one.username === created_by && one.status === "member")
-}
-
 /** Whether the early alert of the open occurrence lies between these times. */
 function alertsBetween({ due_at, time_zone, alert_before_ms, completed, snoozed_until }, since, now) {
   if (!due_at || !alert_before_ms || completed || snoozed_until) return false
@@ -64,12 +61,13 @@ const isHandled = ({ id }) => outbox.get().some(({ reminder, problem, expected }
 
 /** Runs until the function that it returns is called. reload() asks the server what rings. */
 export function ringOffline(reload) {
-  const known = followReminders({ completed: false }), keyOf = one => one.id + one.ringsAt
+  const count = () => updateCounts(known) // the sidebar shares these pages
+  const known = followReminders({ completed: false }, count), keyOf = one => one.id + one.ringsAt
   const follow = () => known.setSources(allSources()), stops = [known.stop, storedLists.hear(follow)]
   follow()
   let probed = "", hasDiverged = false, checkedAt = Date.now()
   const check = () => {
-    const own = withUnsent(known.get()).filter(ringsHere), since = checkedAt
+    const own = withUnsent(known.get()).filter(one => !one.list || relationOf(one).ringsHere), since = checkedAt
     checkedAt = Date.now()
     for (const one of own.filter(one => alertsBetween(one, since, checkedAt))) alertIfOffline(one)
     const due = own.map(one => asDue(one, Date.now())).filter(Boolean), before = ringing.get()
@@ -88,5 +86,6 @@ export function ringOffline(reload) {
   }
   const timer = setInterval(check, CHECK_MS) // a single long timer would stand still while the computer sleeps
   stops.push(reached.hear(check), outbox.hear(() => reached.get() || check()), () => clearInterval(timer))
+  stops.push(outbox.hear(count), postponed.hear(count), today.hear(count), () => counts.set({}))
   return () => stops.forEach(stop => stop())
 }

@@ -1,16 +1,17 @@
 /* The reminders that ring, in a bar above every view. Loading this module puts the bar there. */
-import { html, render } from "../preact.js"
+import { html, render, useRef, useState } from "../preact.js"
 import { reached, user } from "../net/api.js"
 import { dueInWords, dueOf } from "../ui/dates.js"
+import { upcoming } from "../reminders/early_alerts.js"
 import { Icon } from "../ui/icons.js"
 import { dress } from "../ui/later.js"
 import { outbox } from "../offline/outbox.js"
 import { lastChange } from "../reminders/lists.js"
-import { about, attempt, finish, snooze } from "../reminders/reminder_actions.js"
-import { Links } from "../reminders/reminder_text.js"
+import { relationOf } from "../reminders/relation.js"
+import { attempt, finish, snooze } from "../reminders/reminder_actions.js"
+import { Links, about } from "../reminders/reminder_text.js"
 import { dismissalOf, postpone, postponed } from "../reminders/reminder_writes.js"
 import { ringing } from "./ring.js"
-import { store } from "../ui/store.js"
 import { say } from "../words.js"
 import "./ring_words.js"
 
@@ -29,18 +30,18 @@ export function chime() {
   setTimeout(() => audio.close().then(() => { chimes = false }), CHIME_S * 1000)
 }
 
+const act = write => attempt(event => event.detail > 1 || write()) // a double click would also hit the next row
+
 /** It leaves the bar when its event comes, in all tabs alike. */
 function Ringing({ reminder }) {
-  const { id, title, content, created_by, assignee } = reminder
+  const { id, title, content, list } = reminder, { author, isAuthor } = relationOf(reminder)
   const isReached = reached.use()
   const busy = outbox.use().some(entry => entry.reminder === id && !entry.problem) && isReached
-  const act = write => attempt(event => event.detail > 1 || write()) // a double click would also hit the next row
   const dismiss = () => {
     const entry = dismissalOf(reminder)
     postpone(about(reminder, say("ringingDismissed")), () => entry)
   }
-  const isAssigned = assignee === user.get()?.username && created_by !== assignee
-  const from = isAssigned && " · " + say("ringingFrom", { name: created_by })
+  const from = !isAuthor && " · " + say(list ? "ringingAuthor" : "ringingFrom", { name: author.username })
   return html`<li><${Icon} name="bell" />
     <p id=${"ringing-" + id}><strong dir="auto">${title}</strong>
       <small>${dueInWords(dueOf(reminder))}${from}</small></p><${Links} note=${title + " " + content} />
@@ -54,14 +55,17 @@ function Ringing({ reminder }) {
         <${Icon} name="close" /></button></span></li>`
 }
 
-/** Early alerts. Each stays in this tab until it is closed, or its occurrence rings, moves or is done. */
-const upcoming = store([])
+/* An early alert stays in this tab until it is closed, or its occurrence rings, moves or is done. */
 const UPCOMING_MAX = 10
 const closeUpcoming = id => upcoming.set(upcoming.get().filter(one => one.id !== id))
 lastChange.hear(() => {
-  const { id, reminder } = lastChange.get(), due_at = upcoming.get().find(one => one.id === id)?.due_at
-  const isAhead = reminder?.recurrence ? reminder.due_at <= due_at : reminder?.due_at === due_at
-  if (due_at && (!isAhead || reminder.completed)) closeUpcoming(id)
+  const { id, reminder } = lastChange.get(), alert = upcoming.get().find(one => one.id === id)
+  if (!alert) return
+  const { due_at } = alert, isSameSeries = alert.recurrence && reminder?.recurrence === alert.recurrence
+  const isAhead = reminder?.due_at === due_at ||
+    isSameSeries && reminder.due_at < due_at && Date.parse(reminder.due_at) < Date.now()
+  if (!isAhead || reminder.completed || reminder.snoozed_until || !relationOf(reminder).ringsHere) closeUpcoming(id)
+  else upcoming.set(upcoming.get().map(one => one === alert ? { ...reminder, due_at } : one))
 })
 ringing.hear(() => upcoming.set(upcoming.get().filter(one => ringing.get().get(one.id)?.due_at !== one.due_at)))
 user.hear(() => user.get() || upcoming.set([]))
@@ -73,20 +77,39 @@ export function showUpcoming(reminder) {
 }
 
 const Upcoming = ({ reminder }) => html`<li class="upcoming"><${Icon} name="clock" />
-  <p><strong dir="auto">${reminder.title}</strong>
+  <p id=${"upcoming-" + reminder.id}><strong dir="auto">${reminder.title}</strong>
     <small>${say("dueSoon", { when: dueInWords(dueOf(reminder)) })}</small></p>
-  <button type="button" class="quiet" aria-label=${say("close")} onClick=${() => closeUpcoming(reminder.id)}>
-    <${Icon} name="close" /></button></li>`
+  <span role="group" aria-labelledby=${"upcoming-" + reminder.id}>
+    <button type="button" name="done"
+      onClick=${act(() => finish(reminder, Boolean(reminder.recurrence)))}>${say("ringingDone")}</button>
+    <button type="button" class="quiet" aria-label=${say("close")} onClick=${() => closeUpcoming(reminder.id)}>
+      <${Icon} name="close" /></button></span></li>`
+
+/** The newest comes first. A phone shows only that one, until the user opens the rest. */
+function Notices({ due, soon }) {
+  const [isOpen, setOpen] = useState(false), order = useRef([])
+  const row = (View, key, reminder) => [key, html`<${View} key=${key} reminder=${reminder} />`]
+  const rows = new Map([...due.map(one => row(Ringing, one.id + one.due_at, one)),
+    ...soon.map(one => row(Upcoming, one.id, one))])
+  const kept = order.current.filter(key => rows.has(key))
+  order.current = [...rows.keys()].filter(key => !kept.includes(key)).concat(kept)
+  return html`<section class="ringing ${isOpen ? "" : "collapsed"}" aria-label=${say("ringingReminders")}>
+    ${due.length > 1 && html`<p class="total">${say("ringingCount", { n: due.length })}</p>`}
+    <div role="alert"><ul>${order.current.map(key => rows.get(key))}</ul></div>
+    ${rows.size > 1 && html`<button type="button" name="rest" class="quiet" aria-expanded=${String(isOpen)}
+      onClick=${() => setOpen(!isOpen)}>${say(isOpen ? "ringingFewer" : "ringingMore", { n: rows.size - 1 })}</button>`}
+  </section>`
+}
 
 function Bar() {
   const waiting = [postponed.use(), ...outbox.use()].filter(entry => entry?.expected?.fired_at && !entry.problem)
   const isDismissed = ({ id, fired_at, ringsAt }) => waiting.some(({ reminder, expected }) =>
     reminder === id && new Date(ringsAt ?? fired_at) <= new Date(expected.fired_at))
-  const all = [...ringing.use().values()].filter(one => !isDismissed(one)).reverse(), soon = upcoming.use()
-  return all.length + soon.length > 0 && html`<section class="ringing" aria-label=${say("ringingReminders")}>
-    ${all.length > 1 && html`<p class="total">${say("ringingCount", { n: all.length })}</p>`}
-    <div role="alert"><ul>${all.map(one => html`<${Ringing} key=${one.id} reminder=${one} />`)}
-      ${soon.map(one => html`<${Upcoming} reminder=${one} />`)}</ul></div></section>`
+  const isFinished = ({ id, due_at }) => outbox.get().some(({ reminder, expected, problem }) =>
+    reminder === id && !problem && expected.completed && expected.due_at === due_at)
+  const due = [...ringing.use().values()].filter(one => !isDismissed(one)).reverse()
+  const soon = upcoming.use().filter(one => !isFinished(one))
+  return due.length + soon.length > 0 && html`<${Notices} due=${due} soon=${soon} />`
 }
 
 dress("ringing.css").then(() => {

@@ -23,7 +23,8 @@ export function Refused({ entry, edit }) {
 export function Unsent() {
   const all = unsentOf(outbox.use()), refused = all.filter(one => one.problem).length
   const isStuck = !reached.use() && all.length > 0, isCrowded = isFull.use()
-  return (refused > 0 || isStuck || isCrowded) && html`<p class="unreached unsent" role="status">
+  return (refused > 0 || isStuck || isCrowded) &&
+    html`<p class="unreached unsent ${refused ? "" : "queued"}" role="status">
     ${refused ? say("notSent", { n: refused }) : isStuck ? say("sentLater", { n: all.length }) : say("outboxFull")}
     <button type="button" class="second" onClick=${showOutbox}>
       ${say("showOutbox")}</button></p>`

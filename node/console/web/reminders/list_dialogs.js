@@ -1,11 +1,13 @@
 /* Dialogs that create, share, join, leave and delete a list. Their requests share the outbox lane of reminders. */
-import { html } from "../preact.js"
-import { user } from "../net/api.js"
+import { html, useEffect, useState } from "../preact.js"
+import { call, user } from "../net/api.js"
+import { allOf } from "../chat/unread.js"
 import { DialogForm, confirmFirst, openDialog } from "../ui/dialog.js"
 import { listOf, useLists } from "./lists.js"
 import { NameField } from "../ui/name_field.js"
 import { enqueue } from "../offline/outbox.js"
-import { Face, Field, Name, useSubmit } from "../ui/parts.js"
+import { Face, Field, Name, Share, Waiting, useLoaded, useSubmit } from "../ui/parts.js"
+import { relationOf } from "./relation.js"
 import { outcomeOf, storedId } from "./reminder_writes.js"
 import { go } from "../ui/route.js"
 import { explain, say } from "../words.js"
@@ -36,10 +38,28 @@ export const createList = () => askName(say("newList"), say("create"), "", async
 export const renameList = list =>
   askName(say("renameList"), say("save"), list.name, body => write(list, "PATCH", "", body, body))
 
+/** Says how many open reminders with a time stop ringing for whom: for the account that leaves, or else because the
+ * list is deleted. Assignments outlast a deletion. */
+function Silenced({ list, leaver }) {
+  const [open, setOpen] = useState(), counts = new Map()
+  useEffect(() => {
+    allOf(`/reminders?limit=100&list=${storedId(list.id)}&completed=false&sort=due`).then(setOpen, () => setOpen(null))
+  }, [])
+  if (!open) return open === null ? html`<p>${say("mayStopRinging")}</p>` : html`<${Waiting} />`
+  for (const { ringsFor, assignee } of open.filter(one => one.due_at).map(relationOf)) {
+    const lost = ringsFor.find(one => leaver ? one.id === leaver : one !== assignee && one !== user.get())
+    const name = lost === user.get() ? say("ringsYou") : lost?.username
+    if (lost) counts.set(name, (counts.get(name) ?? 0) + 1)
+  }
+  return [...counts].map(([name, n]) => html`<p dir="auto"><strong>${say("stopsRinging", { n, name })}</strong></p>`)
+}
+
 export const deleteList = list => confirmFirst({ title: say("deleteList"), text: say("deleteListText", list),
+  children: list.members?.length > 0 && html`<${Silenced} list=${list} />`,
   act: () => write(list, "DELETE", "", { isGone: true }).then(() => go("reminders")) })
 
 export const leaveList = list => confirmFirst({ title: say("leaveList"), text: say("leaveListText", list),
+  children: html`<${Silenced} list=${list} leaver=${user.get().id} />`,
   act: () => leave(list).then(() => go("reminders")) })
 
 function Invitation({ list, close }) {
@@ -68,17 +88,35 @@ function Members({ id }) {
     form.reset()
   })
   if (!list) return html`<p>${say("listGone")}</p>`
-  const remove = name => confirmFirst({ title: say("remove", { name }), text: say("removeFromListText", { name }),
+  const remove = (name, account) => confirmFirst({ title: say("remove", { name }),
+    text: say("removeFromListText", { name }),
+    children: account && html`<${Silenced} list=${list} leaver=${account} />`,
     act: () => write(list, "DELETE", memberPath(name), { members: without(name) }) })
   const row = ({ id, username, status }) => html`<li key=${username}><${Face} name=${username} id=${id} />
     <div><${Name}>${username}<//> <small>${status !== "member" && say(status ? "listInvited" : "owner")}</small></div>
     ${isOwner && status && html`<button type="button" class="second" aria-label=${say("remove", { name: username })}
-      onClick=${() => remove(username)}>${say("removeFromList")}</button>`}</li>`
+      onClick=${() => remove(username, id)}>${say("removeFromList")}</button>`}</li>`
   return html`<p class="hint">${say("membersMay")}</p>
-    <ul class="found">${[{ username: list.owner }, ...members].map(row)}</ul>
+    <ul class="found">${[{ id: list.owner_id, username: list.owner }, ...members].map(row)}</ul>
     ${isOwner && html`<form class="begin" onSubmit=${invite}><${NameField} name="username" label=${say("username")}
         error=${problem && (problem.status === 404 ? say("noSuchUser") : explain(problem))} />
       <button disabled=${busy}>${say("invite")}</button></form>`}`
 }
 
 export const showMembers = list => openDialog(list.name, Members, { id: list.id })
+
+function Feed({ path, close }) {
+  const [existing, absent, reload] = useLoaded(path), [address, setAddress] = useState(null)
+  const [isCreating, refusal, create] =
+    useSubmit(async () => setAddress(new URL((await call("POST", path)).url, location.origin).href))
+  const [isRevoking, problem, revoke] = useSubmit(() => call("DELETE", path).then(reload))
+  if (address) return html`<${Share} address=${address} text=${say("listFeedHint")} close=${close} />`
+  if (!existing && !absent) return html`<${Waiting} />`
+  return html`<p>${say("listFeedHint")}</p>${existing && html`<p>${say("listFeedExists")}</p>`}
+    ${(refusal ?? problem) && html`<p class="error" role="alert">${explain(refusal ?? problem)}</p>`}
+    <div class="buttons"><form onSubmit=${create}><button disabled=${isCreating}>${say("listFeedNew")}</button></form>
+      ${existing && html`<form onSubmit=${revoke}>
+        <button class="second" disabled=${isRevoking}>${say("listFeedRevoke")}</button></form>`}</div>`
+}
+
+export const showFeed = list => openDialog(say("calendar"), Feed, { path: `/lists/${storedId(list.id)}/feed` })

@@ -1,23 +1,34 @@
 /* The way to the views and lists of reminders: a sidebar, or on a narrow screen a dialog. */
 import { html } from "../preact.js"
 import { Count } from "../chat/unread.js"
+import { dueOf, later, midnight } from "../ui/dates.js"
 import { openDialog, openLater } from "../ui/dialog.js"
 import { Icon } from "../ui/icons.js"
 import { useLists } from "./lists.js"
-import { Menu, Name } from "../ui/parts.js"
+import { Face, Menu, Name } from "../ui/parts.js"
+import { usersOf } from "./relation.js"
 import { to } from "../ui/route.js"
-import { say } from "../words.js"
+import { store } from "../ui/store.js"
+import { list as joined, say } from "../words.js"
 
 /** [icon, name], by the second part of the address. */
-export const VIEWS = { today: ["calendar", "today"], "": ["bell", "allReminders"], assigned: ["person", "assignedToMe"],
-  public: ["home", "publicReminders"] }
+export const VIEWS = { inbox: ["inbox", "inbox"], today: ["calendar", "today"], "": ["bell", "allReminders"],
+  assigned: ["person", "assignedToMe"], public: ["home", "publicReminders"] }
+const FACES_MAX = 4
+
+export const isDueToday = reminder => dueOf(reminder)?.at < midnight(later(new Date(), 1))
+
+/** By the name of a view or the id of a list (list_counts.js). */
+export const counts = store({})
 
 const open = (name, list) => () => openLater(import("./list_dialogs.js"), name, list)
 
 /** current: the name of a view, or the id of a list. */
 export function ListLinks({ current, close }) {
+  const numbers = counts.use()
   const link = (key, icon, text, ...parts) => html`<a key=${key} href=${to("reminders", ...parts)} onClick=${close}
-    aria-current=${key === current ? "page" : null}><${Icon} name=${icon} />${text}</a>`
+    aria-current=${key === current ? "page" : null}><${Icon} name=${icon} />${text}
+    ${numbers[key] && html`<small>${numbers[key]}</small>`}</a>`
   const entry = list => {
     const name = html`<${Name}>${list.name}<//>`
     const shared = list.members?.length > 0 && html`<span class="hidden">${say("sharedList")}</span>`
@@ -35,9 +46,17 @@ export const ListsButton = ({ current }) => html`<button type="button" name="lis
   aria-label=${say("lists")} onClick=${() => openDialog(say("lists"), ListLinks, { current })}>
   <${Icon} name="list" /><${Count} place="reminders/lists" /></button>`
 
+export function ListMembers({ list }) {
+  const users = usersOf(list)
+  return users.length > 1 && html`<button type="button" class="quiet list-members" aria-haspopup="dialog"
+    title=${say("members")} onClick=${open("showMembers", list)}>
+    ${users.slice(0, FACES_MAX).map(({ id, username }) => html`<${Face} name=${username} id=${id} />`)}
+    <${Name}>${joined(users.map(one => one.username))}<//></button>`
+}
+
 export function ListMenu({ list }) {
   const isOwner = list.role === "owner"
   return html`<${Menu} label=${say("settings")} icon="more" actions=${[
-    [say(isOwner ? "share" : "members"), open("showMembers", list)],
+    [say(isOwner ? "share" : "members"), open("showMembers", list)], [say("calendar"), open("showFeed", list)],
     ...(isOwner ? ["renameList", "deleteList"] : ["leaveList"]).map(name => [say(name), open(name, list)])]} />`
 }

@@ -4,6 +4,7 @@
 import { call, newKey } from "../net/api.js"
 import { readAndWrite } from "../offline/conflicts.js"
 import { update } from "../offline/outbox.js"
+import { refusesInverse } from "./undo_guard.js"
 
 const COPIED = ["title", "content", "status", "time_zone", "recurrence", "steps", "alert_before_ms"]
 
@@ -16,10 +17,13 @@ function copyOf(found, changes) {
 const unless = (...statuses) => problem => statuses.includes(problem.status) ? null : Promise.reject(problem)
 
 /** Returns the copy. */
-export async function sendMove({ id, key = id, path, body, original, copy }, options) {
+export async function sendMove(entry, options) {
+  const { id, key = id, path, body } = entry
+  let { original, copy } = entry
   const send = (method, to, content, headers, more) => call(method, to, content, headers, { ...options, ...more })
   original ??= await readAndWrite(path, options, async (found, headers) => ({ found, headers }))
-  await update(id, { original })
+  if (refusesInverse(entry, original.found)) return null
+  await update(id, { original, isAttempted: true })
   if (!copy) {
     const created = await send("POST", "/reminders", copyOf(original.found, body), { "Idempotency-Key": key })
     copy = { path: "/reminders/" + created.id, updated_at: created.updated_at }

@@ -2,9 +2,10 @@
 import { call, reached, user } from "../net/api.js"
 import { allOf, coalesced, requests } from "../chat/unread.js"
 import { keepListCopies } from "../offline/copies.js"
+import { draftOf, saveDraft } from "../offline/drafts.js"
 import { listen } from "../net/live.js"
 import { onSent, outbox } from "../offline/outbox.js"
-import { interject } from "../ui/parts.js"
+import { interject, tellSoon } from "../ui/parts.js"
 import { storedId } from "./reminder_writes.js"
 import { quiet } from "../notifications/ring.js"
 import { store } from "../ui/store.js"
@@ -41,6 +42,17 @@ export const allSources = () => ["scope=mine", "scope=assigned", ...(storedLists
 /** The last change: {id, reminder, mayBeOld}, without `reminder` if it is gone. Without `id`, changes were missed. */
 export const lastChange = store(null)
 
+/** Names the joined lists that the user has lost since this browser last showed them, unless they have just left. */
+function reportLost(lists) {
+  if (document.hidden || !reached.get()) return
+  const joined = lists.filter(one => one.role === "member").map(({ id, name }) => ({ id, name }))
+  for (const { id, name } of JSON.parse(draftOf("joined") || "[]")) {
+    const hasLeft = outbox.get().some(entry => entry.list === id && entry.expected.isGone)
+    if (!hasLeft && !joined.some(one => one.id === id)) tellSoon(say("listLost", { name }))
+  }
+  saveDraft("joined", joined.length > 0 && JSON.stringify(joined))
+}
+
 function setLists(lists) {
   const before = storedLists.get(), isIn = others => one => others.some(({ id }) => id === one.id)
   const invitations = lists.filter(one => one.role === "invited")
@@ -48,6 +60,7 @@ function setLists(lists) {
   storedLists.set(lists)
   requests.set({ ...requests.get(), "reminders/lists": invitations.length })
   if (newest) interject(say("invitedToList", newest))
+  reportLost(lists)
   if (before && !before.every(isIn(lists))) lastChange.set({})
   keepListCopies(lists.filter(one => one.role !== "invited").map(one => one.id))
 }
@@ -91,7 +104,10 @@ export function watchLists() {
     if (expected?.isGone || reminder && response && response.id !== reminder) lastChange.set({ id: reminder })
     if (response) lastChange.set({ id: response.id, reminder: response, mayBeOld: true })
   }
-  const stops = [listen("events", hear), listen("reminders/new", hear), onSent(sent), () => storedLists.set(null)]
+  const onShown = () => !document.hidden && draftOf("joined") && load()
+  const stops = [listen("events", hear), listen("reminders/new", hear), onSent(sent), () => storedLists.set(null),
+    () => removeEventListener("visibilitychange", onShown)]
+  addEventListener("visibilitychange", onShown)
   load()
   return () => stops.forEach(stop => stop())
 }

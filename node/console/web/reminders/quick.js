@@ -5,7 +5,7 @@ import { isoDay, zone } from "../ui/dates.js"
 import { DAY, MONTH, PART, daysAndTimes, without } from "./quick_pieces.js"
 import { repetitions } from "./quick_repeats.js"
 import { DAY_FIELDS, has, merged, schedule, withRoles } from "./quick_schedule.js"
-import { LINKS, findList, titleAndNote } from "./quick_text.js"
+import { LINKS, findList, findMember, titleAndNote } from "./quick_text.js"
 
 const words = (pattern, before = "(?:^|[^\\p{L}\\d])", after = "(?![\\p{L}\\d])") =>
   new RegExp(`${before}(${pattern})${after}`, "iu")
@@ -253,17 +253,22 @@ export function understand(typed, now = new Date(), isEager = false) {
   }
 }
 
-/** As understand(), with the id of the `list` that the text names as "#name". */
-export function understandWithList(typed, lists, now = new Date()) {
-  const tag = findList(typed.replace(QUOTED, all => "¤".repeat(all.length)), lists)
-  const rest = tag && without(typed, [tag], " ")
+/** As understand(), with the id of the `list` that the text names as "#name", and the `assignee` that it names
+ * as "@name": a user of that list, or else of the list with the id `openList`. */
+export function understandWithList(typed, lists, now = new Date(), openList) {
+  const unquoted = typed.replace(QUOTED, all => "¤".repeat(all.length)), tag = findList(unquoted, lists)
+  const target = lists.find(({ id }) => id === (tag?.id ?? openList))
+  const member = findMember(tag ? without(unquoted, [tag], " ") : unquoted, target)
+  const tags = [tag, member].filter(Boolean).sort((a, b) => a.start - b.start)
+  const rest = tags.length > 0 ? without(typed, tags, " ") : null
   if (!rest?.trim()) return understand(typed, now)
   const listed = found => ({
     ...found,
     ...(found.offer && { offer: listed(found.offer) }),
     title: found.title.replace(/\s+/g, " "),
-    list: tag.list,
-    spans: [...(found.spans ?? []), tag]
+    list: tag?.id,
+    assignee: member?.id,
+    spans: [...(found.spans ?? []), ...tags]
       .sort((a, b) => a.start - b.start)
       .filter((span, i, all) => !(span.start < all[i - 1]?.end)),
   })
@@ -271,9 +276,10 @@ export function understandWithList(typed, lists, now = new Date()) {
 }
 
 /** The body for POST /reminders, from what understand() returns. */
-export const bodyOf = ({ title, due_at, recurrence, list, time_zone = zone }) => ({
+export const bodyOf = ({ title, due_at, recurrence, list, assignee, time_zone = zone }) => ({
   ...titleAndNote(title),
   ...(list && { list }),
+  ...(assignee && { assignee }),
   ...(due_at && { due_at, time_zone }),
   ...(recurrence && { recurrence }),
 })

@@ -46,6 +46,7 @@ function Understood({ found, keepAsText }) {
   return html`<button type="button" class="when" title=${say("keepAsText")} onClick=${keepAsText}>
     <${When} reminder=${found} />
     ${found.list && html`<bdi><${Icon} name="list" />${listOf(found.list).name}</bdi>`}
+    ${found.assignee && html`<bdi><${Icon} name="person" />${found.assignee}</bdi>`}
     ${alert && html`<span>${say(alert.isPast ? "ringsNot" : "ringsAt", { time: timeInWords(alert.at) })}</span>`}
     <span class="hidden">${say("keepAsText")}</span><${Icon} name="close" /></button>`
 }
@@ -66,7 +67,8 @@ export function QuickEntry({ defaults }) {
     field = useRef(),
     marks = useRef()
   const read = (quick, typed) => {
-    const all = quick && !isText ? quick.understandWithList(typed, usableLists()) : { title: typed.trim() }
+    const all = quick && !isText ? quick.understandWithList(typed, usableLists(), new Date(), defaults.list)
+      : { title: typed.trim() }
     return (takesOffer && all.offer) || all
   }
   const found = read(parser.use(), text)
@@ -128,7 +130,7 @@ export function QuickEntry({ defaults }) {
     <div class="marks" ref=${marks} aria-hidden="true"><div>${found.spans && marked(text, found.spans)}</div></div>
     <button aria-label=${say("add")}><${Icon} name="plus" /></button>
     <p id="understood" aria-live="polite">${
-      found.due_at || (found.list && !found.offer && !found.unclear)
+      found.due_at || ((found.list || found.assignee) && !found.offer && !found.unclear)
         ? html`<${Understood} found=${found} keepAsText=${keepAsText} />`
         : isText
           ? html`<button type="button" class="when" onClick=${() => setIsText(false)}>${say("findDate")}</button>`

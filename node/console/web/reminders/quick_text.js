@@ -1,4 +1,4 @@
-/* What quick entry reads in a text besides its schedule: a list's name, several lines, and more than a title holds. */
+/* What quick entry reads besides a schedule: a list, a member, several lines, and more than a title holds. */
 
 const TITLE_MAX = 200
 export const LINKS = /https?:\/\/\S+/g
@@ -18,14 +18,23 @@ export function titleAndNote(text) {
   return { title: [...words].slice(0, TITLE_MAX - 1).join("").replace(/ \S{0,30}$/, "") + "…", content: text }
 }
 
-/** {list, start, end} of the first "#name" that names one of the lists. A name may have spaces: the longest counts. */
-export function findList(text, lists) {
-  const longestFirst = [...lists].sort((a, b) => b.name.length - a.name.length)
-  for (const { index: start } of text.matchAll(/(?<!\S)#/g)) {
+/** {id, start, end} of the first sign, such as "#", that one of these names follows: [{id, name}, …].
+ * A name may have spaces: the longest counts. `sensitivity` is that of Intl.Collator. */
+function findTag(text, sign, candidates, sensitivity) {
+  const longestFirst = [...candidates].sort((a, b) => b.name.length - a.name.length)
+  for (const { index: start } of text.matchAll(new RegExp("(?<!\\S)" + sign, "g"))) {
     const rest = text.slice(start + 1)
-    const list = longestFirst.find(({ name }) => /^[.,;:!?]?(?:\s|$)/.test(rest.slice(name.length)) &&
-      name.localeCompare(rest.slice(0, name.length), undefined, { sensitivity: "base" }) === 0)
-    if (list) return { list: list.id, start, end: start + 1 + list.name.length }
+    const found = longestFirst.find(({ name }) => /^[.,;:!?]?(?:\s|$)/.test(rest.slice(name.length)) &&
+      name.localeCompare(rest.slice(0, name.length), undefined, { sensitivity }) === 0)
+    if (found) return { id: found.id, start, end: start + 1 + found.name.length }
   }
   return null
+}
+
+export const findList = (text, lists) => findTag(text, "#", lists, "base")
+
+/** Its id is the username of the list's owner, or of a member who has joined. */
+export function findMember(text, { owner, members = [] } = {}) {
+  const names = [owner, ...members.filter(one => one.status === "member").map(one => one.username)]
+  return findTag(text, "@", names.filter(Boolean).map(name => ({ id: name, name })), "accent")
 }

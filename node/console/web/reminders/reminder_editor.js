@@ -5,10 +5,11 @@ import { openDialog } from "../ui/dialog.js"
 import { draftOf, saveDraft } from "../offline/drafts.js"
 import { listOf, usableLists } from "./lists.js"
 import { onSent } from "../offline/outbox.js"
-import { Field, useSubmit } from "../ui/parts.js"
-import { attempt, offerUndo, restoreSnooze, unsnooze } from "./reminder_actions.js"
+import { Field, tell, useSubmit } from "../ui/parts.js"
+import { claimOf, relationOf, usersOf } from "./relation.js"
+import { attempt, offerUndo, restoreSnooze, unsnooze, withAudience } from "./reminder_actions.js"
 import { changesOf, fieldsOf, inverseOf, previewOf, restartedCount, ruleOn, sharedMembersOf, zoneOf } from "./reminder_changes.js"
-import { alertInWords, labelOf } from "./reminder_text.js"
+import { about, alertInWords, labelOf } from "./reminder_text.js"
 import { EDIT_DRAFT, changeReminder, outcomeOf, storedId } from "./reminder_writes.js"
 import { RepeatForm } from "./repeat_form.js"
 import { repeatOf, ruleOf } from "./repeat_rule.js"
@@ -34,7 +35,17 @@ function WhichOccurrences({ one, all, asks, count, chosen, close }) {
 }
 
 /** The owner of a list, unless that is the user. */
-const otherOwnerOf = id => listOf(id)?.role === "member" ? listOf(id).owner : null
+const otherOwnerOf = id => listOf(id)?.role === "member" ? listOf(id).owner_id ?? listOf(id).owner : null
+
+/** A copy has a new author, so only the author may move a reminder to another owner. */
+const mayMove = (reminder, target) => otherOwnerOf(target) === otherOwnerOf(reminder.list) || relationOf(reminder).isAuthor
+
+/** Whether the move takes the reminder from its author. Moving it back would not return it. */
+const losesAuthor = (reminder, target) => Boolean(reminder.author_id) && target !== undefined && target !== reminder.list &&
+  !relationOf(reminder).isAuthor && !usersOf(listOf(target)).some(one => one.id === reminder.author_id)
+
+/** With the assignee's current username: the stored one may be another user's by now. */
+const renamed = reminder => ({ ...reminder, assignee: relationOf(reminder).assignee?.username })
 
 /** Puts edits into the outbox, each after the one before it. Returns the entries, and the reminder as they will leave it. */
 function write(reminder, bodies) {
@@ -43,9 +54,9 @@ function write(reminder, bodies) {
     const { whole_series, ...expected } = body
     if (Object.keys(body).length === 0) return
     entries.push(changeReminder(reminder, "PATCH", "", body, expected, { ...entries.length > 0 && { amends: entries[0].id }, ...more }))
-    reminder = { ...reminder, ...expected }
+    reminder = { ...reminder, ...expected, ...expected.assignee && { assignee_id: null } }
   }
-  const [{ list: target = reminder.list, assignee = reminder.assignee, ...rest }, ...others] = bodies
+  const [{ list: target = reminder.list, assignee = renamed(reminder).assignee, ...rest }, ...others] = bodies
   const movesByCopy = otherOwnerOf(target) !== otherOwnerOf(reminder.list)
   for (const body of movesByCopy ? [rest, ...others] : bodies) add(body)
   if (movesByCopy) add({ list: target, assignee }, { movesByCopy })
@@ -53,13 +64,15 @@ function write(reminder, bodies) {
 }
 
 /** Returns false if the user cancels. */
-async function save(reminder, fields) {
-  const { one, all, afterAll, asks } = changesOf(reminder, fields), count = restartedCount(reminder, all)
+export async function save(reminder, fields) {
+  const named = renamed(reminder), passesToOwner = losesAuthor(reminder, fields.list)
+  const claim = claimOf(passesToOwner ? { ...reminder, author_id: undefined } : reminder, changesOf(named, fields).all)
+  const { one, all, afterAll, asks } = changesOf(named, { ...fields, ...claim }), count = restartedCount(reminder, all)
   const body = asks || count > 1 ? await new Promise(chosen => openDialog(say("changeSeries"), WhichOccurrences, { one, all, asks, count, chosen })) : all
   if (!body || Object.keys(body).length === 0) return Boolean(body)
   const [entries, expected] = write(reminder, body.whole_series && afterAll ? [body, afterAll] : [body]), last = entries.at(-1)
   let stored
-  const stop = onSent(({ id }, response) => { if (id === last.id) stored = response }), inverse = inverseOf(reminder, body)
+  const stop = onSent(({ id }, response) => { if (id === last.id) stored = response }), inverse = inverseOf(named, body)
   try {
     for (const entry of entries) {
       if (!await outcomeOf(entry)) continue
@@ -75,7 +88,9 @@ async function save(reminder, fields) {
     if (last.movesByCopy && reminder.public && !otherOwnerOf(reminder.list)) write({ ...restored, public: false }, [{ public: true }])
     if (reminder.snoozed_until && "due_at" in body) restoreSnooze(restored, reminder)
   }
-  if (inverse) offerUndo(stored ?? expected, { id: last.id }, say("saved"), undo)
+  const saved = stored ?? expected, text = body.due_at ? withAudience(say("saved"), saved, claim) : say("saved")
+  if (inverse && !passesToOwner) offerUndo(saved, entries, text, undo)
+  else tell(about(saved, text))
   return true
 }
 
@@ -94,8 +109,8 @@ let zones
 const zonesWith = own => [...new Set([own, zone, "UTC", ...zones ??= Intl.supportedValuesOf("timeZone")])].map(name => [name, name])
 
 /** The editor's state for a reminder that has no draft. */
-const stateOf = reminder => ({ rule: reminder.recurrence ?? "", custom: null, fields: {
-  ...fieldsOf(reminder), title: reminder.title, content: reminder.content, assignee: reminder.assignee ?? "", public: reminder.public,
+export const stateOf = reminder => ({ rule: reminder.recurrence ?? "", custom: null, fields: {
+  ...fieldsOf(reminder), title: reminder.title, content: reminder.content, assignee: renamed(reminder).assignee ?? "", public: reminder.public,
   status: reminder.status, time_zone: zoneOf(reminder), list: reminder.list ?? "", alert_before_ms: String(reminder.alert_before_ms ?? "") } })
 
 /** A draft keeps the reminder as its author saw it, so that a later Save finds what has changed since. */
@@ -141,7 +156,7 @@ export function View({ reminder: opened, close: leave }) {
   const select = (name, options, more) =>
     html`<${Select} name=${name} label=${labelOf(name)} options=${options} chosen=${storedId(fields[name])} error=${explainField(problem, name)} ...${more} />`
   const alerts = [...new Set([...ALERTS_MS, reminder.alert_before_ms].filter(Boolean))].sort((a, b) => a - b)
-  const lists = usableLists(), shared = listOf(fields.list), hasMembers = shared?.members?.length > 0
+  const lists = usableLists(), shared = listOf(fields.list), hasMembers = shared?.members?.length > 0, { author, isAuthor } = relationOf(reminder)
   const movesByCopy = otherOwnerOf(fields.list) !== otherOwnerOf(reminder.list)
   const rules = reminder.recurrence && !RULES.includes(reminder.recurrence) ? [reminder.recurrence, ...RULES] : RULES
   useEffect(() => { if (!first.reminder) form.current.elements.title.focus() }, []) // a draft opens by itself
@@ -164,19 +179,20 @@ export function View({ reminder: opened, close: leave }) {
     ${rule && html`<${Preview} reminder=${reminder} fields=${withRule(fields)} />`}
     ${(rule || reminder.recurrence) && select("time_zone", zonesWith(zoneOf(reminder)))}
     <div class="row">
-      ${lists.length > 0 && select("list", [[listOf(reminder.list) ? "" : reminder.list ?? "", say("noList")], ...lists.map(one => [one.id, one.name])],
-        { hint: movesByCopy ? say("movesByCopy") : null })}
+      ${lists.length > 0 && select("list", [[listOf(reminder.list) ? "" : reminder.list ?? "", say("noList")], ...lists.map(one => [one.id, one.name])]
+        .filter(([id]) => mayMove(reminder, id)),
+        { hint: movesByCopy ? say("movesByCopy") : losesAuthor(reminder, fields.list) ? say("movesFromAuthor", author) : null })}
       ${(fields.day || fields.time || rule) && select("alert_before_ms", [["", say("noAlert")], ...alerts.map(ms => [ms, alertInWords(ms)])])}
     </div>
     <div class="row">
       <${Field} name="assignee" label=${say("assignTo")} placeholder=${say("username")} defaultValue=${initial.assignee} autocomplete="off" autocapitalize="none"
         list=${"members-" + reminder.id} error=${explainField(problem, "assignee")} />
-      <datalist id=${"members-" + reminder.id}>${hasMembers && [shared.owner, ...shared.members.filter(one => one.status === "member").map(one => one.username)]
-        .map(name => html`<option value=${name} />`)}</datalist>
+      <datalist id=${"members-" + reminder.id}>${hasMembers && usersOf(shared).map(one => html`<option value=${one.username} />`)}</datalist>
       ${!reminder.completed && select("status", ["todo", "doing"].map(one => [one, say("reminderStatus_" + one)]))}
     </div>
     <${Field} as="textarea" name="content" label=${say("note")} rows="3" dir="auto" defaultValue=${initial.content} error=${explainField(problem, "content")} />
     <label class="choice"><input type="checkbox" name="public" defaultChecked=${initial.public} disabled=${movesByCopy || Boolean(otherOwnerOf(reminder.list))} /> ${say("publicReminder")}</label>
+    ${!isAuthor && html`<p class="hint" dir="auto">${withAudience(say("addedBy", author), reminder)}</p>`}
     ${problem && !problem.errors && html`<p class="error" role="alert">${explain(problem)}</p>`}
     <p class="buttons"><button disabled=${busy}>${say("save")}</button>
       <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p>

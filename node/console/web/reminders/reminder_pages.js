@@ -7,9 +7,6 @@ import { contains } from "./reminder_text.js"
 
 const RELOAD_MS = 50, CHANGES_MAX = 1000
 
-/** The ids of reminders that the user owns: created_by is the author's username of that time. */
-export const owned = new Set()
-
 const isOlder = (a, b) => a.updated_at < b.updated_at || (a.fired_at ?? "") < (b.fired_at ?? "")
 
 function readPage(source, { completed, words }, cursor) {
@@ -36,7 +33,6 @@ export function followReminders(filter, changed = () => {}, failed = () => {}) {
       .catch(problem => problem.status === 404 ? { items: [] } : void (sources.includes(source) && failed(problem)))
     const at = before?.at ?? (reached.get() ? requested : 0)
     if (!page || !sources.includes(source) || pages.get(source)?.at > at) return
-    if (source === "scope=mine") page.items.forEach(one => owned.add(one.id))
     pages.set(source, { ...page, at, items: [...before?.items ?? [], ...page.items] })
     const oldest = Math.min(...sources.map(one => pages.get(one)?.at ?? 0))
     for (const [id, change] of changes) if (change.at < oldest) changes.delete(id)

@@ -13,6 +13,8 @@ const UNITS = Object.entries({ week: 604800000, day: 86400000, hour: 3600000, mi
 /** What the editor calls a member of a reminder, once its texts are loaded. */
 export const labelOf = name => knows(LABELS[name]) ? say(LABELS[name]) : name
 
+export const about = ({ title }, text) => `${title.replace(/^(.{50}).{2,}/su, "$1…")} · ${text}`
+
 export function alertInWords(ms) {
   const [unit, size] = UNITS.find(([, size]) => ms % size === 0) ?? UNITS.at(-1)
   return say("alertBefore", { time: (ms / size).toLocaleString(locale, { style: "unit", unit, unitDisplay: "long" }) })

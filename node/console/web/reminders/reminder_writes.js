@@ -7,6 +7,7 @@ import { complain, tell } from "../ui/parts.js"
 import { labelOf } from "./reminder_text.js"
 import { route } from "../ui/route.js"
 import { store } from "../ui/store.js"
+import { attributed, enqueueGuarded, refusesInverse } from "./undo_guard.js"
 import { list, say } from "../words.js"
 
 const SKEW_MS = 60000
@@ -49,8 +50,10 @@ function sendAsEntered(entry, options) {
 }
 
 /** Whether the occurrence, the snooze or the ringing that the entry is about is over. Then it does nothing. */
-const isObsolete = ({ occurrence, seen, expected }, found) => occurrence && (found.completed ||
-  ![found.due_at, found.occurrence_at].map(Date.parse).includes(occurrence) || found.fired_at > expected.fired_at ||
+const isObsolete = ({ occurrence, catchesUp, seen, expected }, found) => occurrence && (found.completed ||
+  (catchesUp ? !found.recurrence || Date.parse(found.occurrence_at ?? found.due_at) >= occurrence
+    : ![found.due_at, found.occurrence_at].map(Date.parse).includes(occurrence)) ||
+  found.fired_at > expected.fired_at ||
   "snoozed_until" in expected && found.snoozed_until && found.snoozed_until !== seen.snoozed_until)
 
 /** Later entries have seen what this one was expected to do. Tells them what the server has made of it. */
@@ -79,23 +82,33 @@ const sendStep = (entry, options) => request.send(entry, options)
 async function send(entry, options) {
   if (entry.step) return sendStep(entry, options)
   if (entry.movesByCopy) return rebase(entry, await (await import("./list_move.js")).sendMove(entry, options))
-  if (!entry.reminder) return rebase(entry, await sendAsEntered(entry, options))
+  const write = async fields => {
+    update(entry.id, { isAttempted: true })
+    return rebase(entry, await sendAsEntered({ ...entry, ...fields }, options))
+  }
+  if (!entry.reminder) {
+    if (!reached.get()) await call("GET", "/users/me", undefined, {}, options) // until then, Undo can remove it
+    return write()
+  }
   return readAndWrite(pathOf(entry.reminder), options, async (found, headers) => {
-    if (isObsolete(entry, found)) return found
+    if (refusesInverse(entry, found) || isObsolete(entry, found)) return attributed(entry, found, found)
     if (entry.path.endsWith("/decline") && !found.assignee) return null // a closing page has sent it
-    if (!entry.occurrence) checkSeen(entry, found)
-    const path = entry.path.replace(entry.reminder, found.id)
-    const stored = rebase(entry, await sendAsEntered({ ...entry, path, headers }, options))
+    if (!entry.occurrence && !entry.follows) checkSeen(entry, found)
+    const stored = await write({ path: entry.path.replace(entry.reminder, found.id), headers })
     const dropped = entry.method === "PATCH" ? droppedOf(entry.body, stored) : []
     if (dropped.length > 0) throw new Problem({ detail: say("storedOtherwise", { names: list(dropped.map(labelOf)) }) })
-    return stored
+    return attributed(entry, found, stored)
   })
 }
+
+/** Whether the entry does nothing if its reminder is gone. An edit stays, because it holds what the user typed. */
+const mayLapse = ({ expected = {}, occurrence, follows, isSnooze }) =>
+  expected.isGone || "completed" in expected || occurrence || follows || isSnooze
 
 kinds.reminder = {
   ...request,
   send: (entry, options) => send(entry, options).catch(problem => {
-    if (problem.status === 404 && (entry.expected?.isGone || entry.occurrence)) return null
+    if (problem.status === 404 && (mayLapse(entry) || entry.path.endsWith("/decline"))) return null
     if (problem.code !== "upgrading") throw problem
     if (entry.older) return send({ ...entry, ...entry.older }, options) // what release 0.2.0 can do
     throw Object.assign(problem, { retryable: false }) // or it would hold up the lane for the whole upgrade
@@ -137,7 +150,7 @@ export function changeOf(reminder, method, action, body, expected = body, more) 
   })
 }
 
-export const changeReminder = (...change) => enqueue(changeOf(...change))
+export const changeReminder = (...change) => enqueueGuarded(changeOf(...change))
 
 const ofOccurrence = ({ due_at }) => ({ occurrence: Date.parse(due_at) })
 
@@ -216,18 +229,21 @@ function withStep(steps, step) {
 export function withUnsent(reminders) {
   const all = new Map(reminders)
   for (const entry of outbox.get().concat(postponed.get() ?? [])) {
-    const { id, kind, problem, body, expected, step, created_at, tried_at } = entry, reminder = storedId(entry.reminder)
+    const { id, kind, problem, body, expected, step, order, created_at, tried_at } = entry
+    const reminder = storedId(entry.reminder)
     if (kind !== "reminder" || problem) continue
     const isIt = one => !one.isNew && one.title === body.title && isSame(one.list, body.list) &&
       Date.parse(one.created_at) > tried_at - SKEW_MS
     const effects = step ? { steps: withStep(all.get(reminder)?.steps ?? [], step) }
       : body?.due_at !== undefined && { snoozed_until: null, updated_at: created_at }
-    if (all.has(reminder)) all.set(reminder, { ...all.get(reminder), ...effects, ...expected, isUnsent: true })
-    else if (!reminder) {
+    if (all.has(reminder)) {
+      all.set(reminder, { ...all.get(reminder), ...effects, ...expected, ...expected?.assignee && { assignee_id: null },
+        isUnsent: true })
+    } else if (!reminder) {
       // Its event may come before the response.
       all.delete(reached.get() && [...all.values()].findLast(isIt)?.id)
       all.set(id, { content: "", completed: false, status: "todo", public: false, created_at, ...effects, ...body, id,
-        isNew: true, isUnsent: true })
+        order, isNew: true, isUnsent: true })
     }
   }
   return [...all.values()].filter(one => !one.isGone)

@@ -1,15 +1,17 @@
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js"
-import { reached, user } from "../net/api.js"
+import { reached } from "../net/api.js"
 import { dueInWords, dueOf, isOverdue, isoDay, later, midnight, timeInWords, zone } from "../ui/dates.js"
 import { draftOf, draftsLike } from "../offline/drafts.js"
+import { atAlert, upcoming } from "./early_alerts.js"
 import { Icon } from "../ui/icons.js"
 import { later as onDemand } from "../ui/later.js"
-import { ListLinks, ListMenu, ListsButton, VIEWS } from "./list_links.js"
+import { ListLinks, ListMembers, ListMenu, ListsButton, VIEWS, isDueToday } from "./list_links.js"
 import { allSources, listOf, storedLists, useLists } from "./lists.js"
 import { Empty, Menu, Waiting, complain } from "../ui/parts.js"
 import { QuickEntry, When } from "./quick_entry.js"
+import { relationOf, ringsInWords } from "./relation.js"
 import { attempt, decline, finish, remove, reopen, snooze, unsnooze } from "./reminder_actions.js"
-import { followReminders, owned } from "./reminder_pages.js"
+import { followReminders } from "./reminder_pages.js"
 import { Links, contains, isOnlyMessageLink, marked } from "./reminder_text.js"
 import { EDIT_DRAFT, keyOf, storedId, useWithUnsent } from "./reminder_writes.js"
 import { Offer } from "../notifications/ring.js"
@@ -26,11 +28,9 @@ const SNOOZES = [
   ["inAWeek", now => later(now, 7)],
 ]
 const SEARCH_PAUSE_MS = 250, TICKED_MS = 700
-const byDue = (a, b) => (dueOf(a)?.at ?? Infinity) - (dueOf(b)?.at ?? Infinity) || (a.created_at < b.created_at ? 1 : -1)
+const byNewest = (a, b) => (b.order ?? 0) - (a.order ?? 0) || (a.created_at + a.id < b.created_at + b.id ? 1 : -1) // only unsent ones have `order`
+const byDue = (a, b) => (dueOf(atAlert(a))?.at ?? Infinity) - (dueOf(atAlert(b))?.at ?? Infinity) || byNewest(a, b)
 const byCompletion = (a, b) => Boolean(b.isUnsent) - Boolean(a.isUnsent) || (b.completed_at ?? "").localeCompare(a.completed_at ?? "")
-
-/** Whether someone else has assigned it. Then the user can only finish, snooze and decline it. */
-const isAssigned = one => Boolean(one.assignee) && !one.isNew && one.created_by !== user.get().username && !owned.has(one.id) && !listOf(one.list)
 
 /** The reminders whose editors are open, as they were then. A change must not move the row: that would close the editor. */
 const edited = store([])
@@ -39,9 +39,10 @@ const edited = store([])
 const ticked = store([])
 let tickedTimer = 0
 
-function tick(reminder) {
-  reminder.completed ? reopen(reminder) : finish(reminder)
-  ticked.set([...ticked.get(), { ...reminder, isTicked: true }])
+export function tick(reminder) {
+  const meant = atAlert(reminder)
+  reminder.completed ? reopen(reminder) : finish(meant, meant !== reminder)
+  ticked.set([...ticked.get(), { ...meant, isTicked: true }])
   clearTimeout(tickedTimer)
   tickedTimer = setTimeout(() => ticked.set([]), TICKED_MS)
 }
@@ -55,10 +56,11 @@ function viewOf([name = "", id]) {
       has: one => storedId(one.list) === storedId(id), defaults: list && { list: list.id } }
   }
   if (name === "today") {
-    const now = new Date(), has = one => one.completed ? one.isUnsent || new Date(one.completed_at) >= midnight(now) : dueOf(one)?.at < midnight(later(now, 1))
+    const now = new Date(), has = one => one.completed ? one.isUnsent || new Date(one.completed_at) >= midnight(now) : isDueToday(one)
     return { ...view, has, defaults: { due_at: isoDay(now), time_zone: zone } }
   }
-  if (name === "assigned") return { ...view, sources: ["scope=assigned"], has: one => isAssigned(one) || one.assignee === user.get().username }
+  if (name === "assigned") return { ...view, sources: ["scope=assigned"], has: one => relationOf(one).isAssignee }
+  if (name === "inbox") return { ...view, sources: ["scope=mine", "scope=assigned"], has: one => !one.list || !relationOf(one).mayEdit, defaults: {} }
   return { ...view, defaults: name !== "public" && {} }
 }
 
@@ -85,21 +87,24 @@ function useReminders(view, completed, typed) {
 }
 
 function Summary({ reminder, words, assigned, view }) {
-  const { title, content, assignee, created_by, completed, completed_at, completed_by, isUnsent } = reminder, list = !view.list && listOf(reminder.list)
+  const { title, content, due_at, completed, completed_at, completed_by, isUnsent } = reminder, list = !view.list && listOf(reminder.list)
+  const { author, assignee, isCompleter } = relationOf(reminder), audience = due_at && !completed && reminder.list && ringsInWords(reminder)
   return html`<span class="title" dir="auto">${marked(title, words)}</span>
     ${content && !isOnlyMessageLink(content) && html`<span class="note" dir="auto">${marked(content, words)}</span>`}
     <span class="when"><${When} reminder=${reminder} />
       ${list && html`<bdi><${Icon} name="list" />${list.name}</bdi>`}
-      ${assignee && html`<span><${Icon} name="person" />${say(assigned ? "assignedBy" : "assignedTo")} <bdi>${assigned ? created_by : assignee}</bdi></span>`}
+      ${assignee && html`<span><${Icon} name="person" />${say(assigned ? "assignedBy" : "assignedTo")} <bdi>${(assigned ? author : assignee).username}</bdi></span>`}
+      ${audience && html`<bdi><${Icon} name="bell" />${audience}</bdi>`}
       ${completed_at && html`<span>${say(completed ? "doneAt" : "lastDoneAt", { when: dueInWords({ at: new Date(completed_at) }) })}
-        ${completed_by && completed_by !== user.get().username && html` · <bdi>${completed_by}</bdi>`}</span>`}
+        ${completed_by && !isCompleter && html` · <bdi>${completed_by}</bdi>`}</span>`}
       ${reminder.status === "doing" && html`<span>${say("reminderStatus_doing")}</span>`}
       ${isUnsent && html`<span class="not-saved">${say("notSavedYet")}</span>`}</span>`
 }
 
 function Reminder({ reminder, words, view }) {
-  const hasDraft = Boolean(draftOf(EDIT_DRAFT + storedId(reminder.id))), assigned = !hasDraft && isAssigned(reminder)
-  const [editing, setEditing] = useState(hasDraft), [showsSteps, setShowsSteps] = useState(false), { steps, isTicked = false } = reminder
+  const { mayEdit, isAuthor, isAssignee } = relationOf(reminder), shown = atAlert(reminder)
+  const hasDraft = Boolean(draftOf(EDIT_DRAFT + storedId(reminder.id))), assigned = !hasDraft && !mayEdit
+  const [editing, setEditing] = useState(hasDraft), [showsSteps, setShowsSteps] = useState(false), { steps, isTicked = false } = shown
   useLayoutEffect(() => { if (hasDraft) setEditing(true) }, [hasDraft]) // another tab may begin one
   useLayoutEffect(() => {
     if (!editing || assigned) return
@@ -113,16 +118,16 @@ function Reminder({ reminder, words, view }) {
       attempt(() => snooze(reminder, { until: when(new Date()).toISOString() }))]
   })
   if (reminder.snoozed_until) puts.push([say("cancelSnooze"), attempt(() => unsnooze(reminder))])
-  const me = user.get().username, toggleSteps = () => setShowsSteps(!showsSteps)
+  const toggleSteps = () => setShowsSteps(!showsSteps)
   const actions = assigned ? [] : [[say("edit"), () => setEditing(true)], [say("steps"), toggleSteps], [say("delete"), () => remove(reminder)]]
-  if (assigned || reminder.assignee === me && reminder.created_by !== me) actions.push([say("declineReminder"), () => decline(reminder)])
+  if (assigned || isAssignee && !isAuthor) actions.push([say("declineReminder"), () => decline(reminder)])
   const progress = steps?.length > 0 && `${steps.filter(one => one.done).length}/${steps.length}`
   return html`<li class=${isTicked ? "ticked" : ""} inert=${isTicked}>
     <button type="button" class="tick" role="checkbox" aria-checked=${String(reminder.completed !== isTicked)} aria-label=${say("finish", { title: reminder.title })}
       disabled=${isTicked} onClick=${attempt(() => tick(reminder))}><${Icon} name="check" /></button>
     <div class="summary"><button type="button" class=${reminder.isNew ? "new-reminder" : "what"} aria-expanded=${assigned ? String(editing) : null}
         disabled=${isTicked} onClick=${() => setEditing(!editing)}>
-      <${Summary} reminder=${reminder} words=${words} assigned=${assigned} view=${view} /></button><${Links} note=${reminder.title + " " + reminder.content} /></div>
+      <${Summary} reminder=${shown} words=${words} assigned=${assigned} view=${view} /></button><${Links} note=${reminder.title + " " + reminder.content} /></div>
     ${progress && html`<button type="button" name="steps" class="quiet" aria-expanded=${String(showsSteps)} aria-label=${`${say("steps")} ${progress}`}
       onClick=${toggleSteps}>${progress}</button>`}
     ${!reminder.completed && (reminder.due_at || !assigned) && html`<${Menu} label=${say("putOff")} icon="clock" actions=${puts} />`}
@@ -136,7 +141,7 @@ function groups(reminders) {
   const tomorrow = midnight(later(new Date(), 1)), inAWeek = midnight(later(new Date(), 7)), found = new Map()
   for (const name of ["overdue", "today", "thisWeek", "later", "noDate"]) found.set(name, [])
   for (const one of [...reminders].sort(byDue)) {
-    const due = dueOf(one)
+    const due = dueOf(atAlert(one))
     const name = !due ? "noDate" : isOverdue(due) ? "overdue" : due.at < tomorrow ? "today" : due.at < inAWeek ? "thisWeek" : "later"
     found.get(name).push(one)
   }
@@ -178,6 +183,7 @@ function Rows({ view, words }) {
 export function Reminders({ at }) {
   useLists()
   useMinutes()
+  upcoming.use()
   const [words, setWords] = useState(""), typing = useRef(0), view = viewOf(at), { name, list } = view
   const search = ({ target }) => {
     clearTimeout(typing.current)
@@ -188,6 +194,7 @@ export function Reminders({ at }) {
     <div class="heading" role="search"><${ListsButton} current=${list?.id ?? name} /><h1><bdi>${view.title}</bdi></h1>
       <input type="search" aria-label=${say("searchReminders")} placeholder=${say("search")} maxlength="100" onInput=${search} />
       ${list && html`<${ListMenu} list=${list} />`}</div>
+    <${ListMembers} list=${list} />
     ${view.defaults && html`<${QuickEntry} defaults=${view.defaults} />`}
     ${name === "list" && !list ? html`<${storedLists.get() ? Empty : Waiting} title=${say("listGone")} />`
       : html`<${name === "public" ? Public : Rows} view=${view} words=${words} />`}

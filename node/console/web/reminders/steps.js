@@ -2,10 +2,12 @@
 import { html, useEffect, useRef, useState } from "../preact.js"
 import { random } from "../net/api.js"
 import { draftOf, saveDraft } from "../offline/drafts.js"
+import { atAlert, catchUp } from "./early_alerts.js"
 import { Icon } from "../ui/icons.js"
 import { enqueue } from "../offline/outbox.js"
 import { linesOf } from "./quick_text.js"
-import { about, attempt } from "./reminder_actions.js"
+import { attempt } from "./reminder_actions.js"
+import { about } from "./reminder_text.js"
 import { changeOf, postpone, storedId } from "./reminder_writes.js"
 import { say } from "../words.js"
 import "./reminder_words.js"
@@ -17,6 +19,12 @@ function stepChange(reminder, id, fields) {
   const body = fields && { ...fields, ..."done" in fields && reminder.recurrence && { due_at: reminder.due_at } }
   return changeOf(reminder, fields ? "PUT" : "DELETE", "/steps/" + id, body, {},
     { label: fields?.text ?? reminder.title, step: { id, ...fields ?? { isGone: true } } })
+}
+
+export function tickStep(reminder, id, done) {
+  const meant = atAlert(reminder)
+  if (meant !== reminder) catchUp(meant)
+  enqueue(stepChange(meant, id, { done }))
 }
 
 /** The field for a new step, or for the text of `step`. Pasted lines become one step each. */
@@ -62,7 +70,7 @@ function StepField({ reminder, step, close }) {
 function Step({ reminder, step, mayEdit }) {
   const [isEdited, setEdited] = useState(false), { id, text, done } = step
   if (isEdited) return html`<${StepField} reminder=${reminder} step=${step} close=${() => setEdited(false)} />`
-  const tick = attempt(({ target }) => enqueue(stepChange(reminder, id, { done: target.checked })))
+  const tick = attempt(({ target }) => tickStep(reminder, id, target.checked))
   const remove = ({ detail: clicks }) =>
     clicks > 1 || postpone(about({ title: text }, say("deleted")), () => stepChange(reminder, id))
   const button = (icon, label, act) =>
@@ -74,5 +82,6 @@ function Step({ reminder, step, mayEdit }) {
 }
 
 export const View = ({ reminder, mayEdit }) => html`<div class="checklist" role="group" aria-label=${say("steps")}>
-  ${reminder.steps?.map(step => html`<${Step} key=${step.id} reminder=${reminder} step=${step} mayEdit=${mayEdit} />`)}
+  ${atAlert(reminder).steps?.map(step =>
+    html`<${Step} key=${step.id} reminder=${reminder} step=${step} mayEdit=${mayEdit} />`)}
   ${mayEdit && html`<${StepField} key="new step" reminder=${reminder} />`}</div>`

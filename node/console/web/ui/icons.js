@@ -29,6 +29,7 @@ const SHAPES = {
   smile: "M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18zM8.5 14.5c2 2.2 5 2.2 7 0M9 9.5v.5M15 9.5v.5",
   moon: "M20 14A8 8 0 1 1 10 4a6.5 6.5 0 0 0 10 10z",
   list: "M9 6h11M9 12h11M9 18h11M4 6h1M4 12h1M4 18h1",
+  inbox: "M4 5h16v14H4zM4 13h5l1 2h4l1-2h5",
   hash: "M9 4L7 20M17 4l-2 16M4 9h17M3 15h17",
 }
 

@@ -144,7 +144,7 @@ export function Share({ address, text, close }) {
 
 // ---- short news at the bottom of the window ----
 
-const news = store(null)
+export const news = store(null)
 const NEWS_MS = 8000
 let fading = 0
 
@@ -167,6 +167,18 @@ export function tell(text, undo, finish) {
 
 /** As tell(), for what the user has not caused: it does not take away an Undo. */
 export const interject = text => news.get()?.undo || tell(text)
+
+const DEFERRED_MAX = 5
+let deferred = []
+const tellDeferred = () => setTimeout(() => deferred.length > 0 && !news.get()?.undo && tell(deferred.splice(0).join(" ")))
+news.hear(tellDeferred)
+user.hear(() => user.get() || (deferred = []))
+
+/** As interject(), for what the user must not miss: it waits for the end of an Undo. */
+export function tellSoon(text) {
+  deferred = [...new Set([...deferred, text])].slice(-DEFERRED_MAX)
+  tellDeferred()
+}
 
 /** Says in words why something did not work. */
 export const complain = problem => tell(explain(problem))
