@@ -139,17 +139,11 @@ bool kind_metrics_ready(struct node_worker *worker, bool first)
     return ready;
 }
 
-void kind_metrics_write(struct node *node, bool hides_names, struct buf *out)
+void kind_metrics_write(struct node *node, struct buf *out)
 {
     struct kind_metrics *metrics = kind_metrics_of(node);
     CHECK(pthread_mutex_lock(&metrics->mutex) == 0);
-    for (struct bytes rest = buf_bytes(&metrics->text); rest.len > 0;) {
-        struct bytes line = bytes_cut(&rest, '\n');
-        if (!hides_names || memchr(line.ptr, '{', line.len) == NULL) {
-            buf_add_bytes(out, line);
-            buf_add_char(out, '\n');
-        }
-    }
+    buf_add_bytes(out, buf_bytes(&metrics->text));
     int64_t age_ms = metrics->text.len == 0 ? 0 : clock_boot_ms(node->clock) - metrics->asked_ms;
     CHECK(pthread_mutex_unlock(&metrics->mutex) == 0);
     metrics_single(out, "belfry_queue_age_seconds", "gauge", "Age of the statistics on topics, groups and open files.",

@@ -7,8 +7,7 @@
 
 #include "node/core/module.h"
 
-/* hides_names: leaves out the series with labels, in which users choose names. */
-void kind_metrics_write(struct node *node, bool hides_names, struct buf *out);
+void kind_metrics_write(struct node *node, struct buf *out);
 /* For struct page_route.ready: false while a reader thread looks. */
 bool kind_metrics_ready(struct node_worker *worker, bool first);
 

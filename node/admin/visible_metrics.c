@@ -1,5 +1,10 @@
-/* Filters the series that all callers share by the present permissions of each topic. */
+/* Filters the series that all callers share by the present permissions of each topic. Alerts must work without a token,
+ * so the gauges of the topics that a caller cannot see are aggregated as topic="*", like those of the small topics. */
 #include "node/admin/visible_metrics.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
 
 #include "actors/auth/delegation.h"
 #include "actors/queue/rows/topic.h"
@@ -27,20 +32,87 @@ static struct bytes label_value(struct bytes line, struct bytes opening)
     return bytes_cut(&rest, '"');
 }
 
-/* Errors: ERR_NOT_FOUND, the caller must not see the line. That includes topic="*", the sum of the smaller topics. */
+/* Errors: ERR_NOT_FOUND, the caller must not see the line. That includes topic="*", the sum of the smaller topics.
+ * An anonymous caller is NULL. */
 static enum err check_line(struct procedure *p, const struct caller *caller, struct bytes line)
 {
     struct bytes name = label_value(line, BYTES_LIT("topic=\""));
     struct topic topic;
     uint64_t partition = 0;
-    if (name.len == 0 || caller->role == ROLE_ADMIN) {
+    if (name.len == 0 || (caller != NULL && caller->role == ROLE_ADMIN)) {
         return OK;
     }
-    if (!text_parse_u64(label_value(line, BYTES_LIT("partition=\"")), &partition) || partition > p->partitions) {
+    if (caller == NULL || !text_parse_u64(label_value(line, BYTES_LIT("partition=\"")), &partition) ||
+        partition > p->partitions) {
         return ERR_NOT_FOUND;
     }
     TRY(topic_find(procedure_rows(p, (unsigned)partition), name, &topic));
     return topic_allows(&topic, caller, USE_PUBLISH) || topic_allows(&topic, caller, USE_CONSUME) ? OK : ERR_NOT_FOUND;
+}
+
+/* The hidden series of one metric. Counters are not aggregated: their sum would fall when a topic is deleted. */
+struct aggregate {
+    bool is_gauge, has_groups;
+    struct bytes name; /* empty: no series so far */
+    double value;
+};
+
+static bool ends_with(struct bytes text, struct bytes suffix)
+{
+    return text.len >= suffix.len && bytes_eq(bytes_of(text.ptr + text.len - suffix.len, suffix.len), suffix);
+}
+
+/* Ages have their maximum, and other gauges their sum. */
+static void aggregate_add(struct aggregate *hidden, struct bytes line)
+{
+    if (!hidden->is_gauge || label_value(line, BYTES_LIT("reason=\"")).len > 0) {
+        return;
+    }
+    hidden->has_groups = label_value(line, BYTES_LIT("group=\"")).len > 0;
+    hidden->name = bytes_cut(&line, '{');
+    (void)bytes_cut(&line, '}');
+    char number[32];
+    (void)snprintf(number, sizeof number, "%.*s", (int)line.len, (const char *)line.ptr);
+    double value = strtod(number, NULL);
+    hidden->value = ends_with(hidden->name, BYTES_LIT("_seconds")) ? MAX(hidden->value, value) : hidden->value + value;
+}
+
+static void aggregate_write(const struct aggregate *hidden, struct buf *out)
+{
+    if (hidden->name.len > 0) {
+        buf_add_bytes(out, hidden->name);
+        buf_printf(out, "{topic=\"*\"%s} %.12g\n", hidden->has_groups ? ",group=\"*\"" : "", hidden->value);
+    }
+}
+
+static enum err write_visible(struct procedure *p, const struct caller *caller, struct bytes all, struct buf *out)
+{
+    struct aggregate hidden = {0};
+    while (all.len > 0) {
+        struct bytes line = bytes_cut(&all, '\n');
+        if (bytes_start_with(line, BYTES_LIT("#"))) { /* HELP, and then TYPE, of the next metric */
+            aggregate_write(&hidden, out);
+            hidden = (struct aggregate){.is_gauge = ends_with(line, BYTES_LIT(" gauge"))};
+        }
+        enum err err = check_line(p, caller, line);
+        if (err == ERR_NOT_FOUND) {
+            aggregate_add(&hidden, line);
+            continue;
+        }
+        TRY(err);
+        buf_add_bytes(out, line);
+        buf_add_char(out, '\n');
+    }
+    aggregate_write(&hidden, out);
+    return OK;
+}
+
+static void write_anonymous(struct node *node, struct buf *out)
+{
+    struct buf all = {0};
+    kind_metrics_write(node, &all);
+    CHECK(write_visible(NULL, NULL, buf_bytes(&all), out) == OK); /* it reads no rows */
+    buf_free(&all);
 }
 
 static enum err filter_lines(struct row_task *task, struct procedure *p)
@@ -49,17 +121,7 @@ static enum err filter_lines(struct row_task *task, struct procedure *p)
     struct caller caller;
     filter->visible.len = 0;
     TRY(delegation_caller(p, filter->account, &caller));
-    for (struct bytes rest = buf_bytes(&filter->all); rest.len > 0;) {
-        struct bytes line = bytes_cut(&rest, '\n');
-        enum err err = check_line(p, &caller, line);
-        if (err == OK) {
-            buf_add_bytes(&filter->visible, line);
-            buf_add_char(&filter->visible, '\n');
-        } else if (err != ERR_NOT_FOUND) {
-            return err;
-        }
-    }
-    return OK;
+    return write_visible(p, &caller, buf_bytes(&filter->all), &filter->visible);
 }
 
 static void filter_close(void *work)
@@ -76,7 +138,7 @@ static void on_filtered(struct row_task *task, enum err err)
     struct metrics_filter *filter = container_of(task, struct metrics_filter, task);
     if (err != OK) {
         filter->visible.len = 0;
-        kind_metrics_write(filter->node, true, &filter->visible);
+        write_anonymous(filter->node, &filter->visible);
     }
     filter->wait->done(filter->wait, buf_bytes(&filter->visible));
     filter_close(filter);
@@ -90,9 +152,12 @@ static bool sees_all_topics(const struct config *config, const struct page_out *
 
 int visible_metrics_respond(struct node *node, struct page_out *out)
 {
-    bool sees_all = sees_all_topics(&node->config, out);
-    if (sees_all || out->is_anonymous) {
-        kind_metrics_write(node, !sees_all, &out->body);
+    if (sees_all_topics(&node->config, out)) {
+        kind_metrics_write(node, &out->body);
+        return 200;
+    }
+    if (out->is_anonymous) {
+        write_anonymous(node, &out->body);
         return 200;
     }
     struct metrics_filter *filter = arena_zalloc(out->arena, sizeof *filter);
@@ -101,7 +166,7 @@ int visible_metrics_respond(struct node *node, struct page_out *out)
     filter->account = out->claims->account;
     filter->task.read = filter_lines;
     filter->task.done = on_filtered;
-    kind_metrics_write(node, false, &filter->all);
+    kind_metrics_write(node, &filter->all);
     out->wait->give_up = filter_close;
     out->wait->work = filter;
     row_task_start(&filter->task, out->worker);

@@ -8,6 +8,7 @@ from accounts import administrator
 from chat_users import Community, User
 from harness import Client, Node, wait
 from harness.cli import belfry
+from harness.metrics import Metrics
 from harness.ports import free_ports
 from ws import Socket
 
@@ -99,3 +100,21 @@ def test_metrics_show_only_the_topics_that_the_caller_may_see(flags):
         wait("the topics have metrics", lambda: topics(root) == both)
         assert (topics(ada), topics(bob), topics(observer(root))) == (both, {"picnic"}, both)
         assert topics(observer(bob)) == ({"picnic"} if flags else both)
+
+
+def test_metrics_aggregate_the_topics_that_the_caller_may_not_see():
+    with contextlib.closing(Node("--private", "--partitions", "2")) as node:
+        ada, bob = node.start().signup("ada"), node.signup("bob")
+        for owner, topic, count in ((ada, "a", 1), (ada, "b", 2), (bob, "c", 4)):
+            owner.put(f"/v1/topics/{topic}", {})
+            owner.put(f"/v1/topics/{topic}/groups/g", {})
+            owner.post(f"/v1/topics/{topic}/messages", {"messages": [{"body": "x"}] * count})
+
+        def values(client, name):
+            return {labels["topic"]: value for labels, value in Metrics(client.get("/metrics").text).samples(name)}
+        wait("all are summed", lambda: values(node.client(), "belfry_queue_depth") == {"*": 7})
+        assert values(bob, "belfry_queue_messages") == {"c": 4, "*": 3}
+        assert values(bob, "belfry_queue_published_total") == {"c": 4}
+        age = "belfry_queue_oldest_age_seconds"
+        wait("the jobs have an age", lambda: values(ada, age)["a"] > 0.2)
+        assert values(ada, age)["a"] <= values(bob, age)["*"] <= values(ada, age)["a"]

@@ -9,6 +9,11 @@ alerting:
         - targets: ["localhost:9093"]
 scrape_configs:
   - job_name: belfry
+    # With admin-listen, the targets are those addresses. With TLS, add the next two lines:
+    # scheme: https
+    # tls_config: {ca_file: /etc/prometheus/belfry-ca.pem}
+    # A private server names its topics only to an administrator's API key with the scope topics:observe:
+    # authorization: {credentials_file: /etc/prometheus/belfry-key}
     static_configs:
       # One entry for each cluster, with its gateways. The rules keep clusters apart by this label.
       - labels: {cluster: main}
