@@ -50,6 +50,10 @@ int bench_report_failure(const struct bench_target *target, const char *method, 
             (void)fprintf(stderr, "  %s\n", advice[i].text);
         }
     }
+    if (bytes_is(code, "forbidden") && strcmp(method, "PUT") == 0) {
+        (void)fputs("  the benchmark's accounts create topics: set topic-creators = all for the run, and reload\n",
+                    stderr);
+    }
     if (response->status >= 300 && response->status < 400) {
         (void)fputs("  redirects are not followed: pass the final address as --url\n", stderr);
     }

@@ -81,27 +81,41 @@ static void print_quoted(const char *text)
     (void)putchar('\'');
 }
 
-static void print_delete(const struct bench_plan *plan, const struct bench_account *account, const char *pattern)
+/* The caller adds the method or the body, and ends the line. */
+static void print_curl(const struct bench_plan *plan, const struct bench_account *account, const char *pattern)
 {
     char path[BENCH_PATH_BYTES];
     bench_workload_path(pattern, account->resource, path);
-    (void)fputs("    curl -gfsS --retry 5 -X DELETE -H \"$auth\"", stdout);
+    (void)fputs("    curl -gfsS --retry 5 -H \"$auth\"", stdout);
     if (plan->ca_file != NULL) {
         (void)fputs(" --cacert ", stdout);
         print_quoted(plan->ca_file);
     }
-    (void)printf(" '%s%s'\n", plan->targets[0].url, path);
+    (void)printf(" '%s%s'", plan->targets[0].url, path);
+}
+
+/* --password-policy strict refuses the DELETE of an account, and early releases have nothing else. */
+static void print_removal(const struct bench_plan *plan, const struct bench_account *account)
+{
+    if (plan->workload->leftover != NULL) {
+        print_curl(plan, account, plan->workload->leftover);
+        (void)puts(" -X DELETE");
+    }
+    print_curl(plan, account, "/v1/users/me");
+    (void)puts(" -X DELETE 2>/dev/null ||");
+    print_curl(plan, account, "/v1/users/me/deletion");
+    (void)printf(" -H 'Content-Type: application/json' -d '{\"password\":\"%s\"}' ||\n"
+                 "    { echo 'FAILED: could not remove the account %s'; exit 1; }\n",
+                 account->password, account->username);
 }
 
 void bench_print_ab(const struct bench_plan *plan, const struct bench_account *account, bool is_timed)
 {
     const struct bench_step *step = &plan->workload->operation[0];
-    (void)printf("(\nauth='Authorization: Bearer %s'\nclean_up() {\n", account->token);
-    if (plan->workload->leftover != NULL) {
-        print_delete(plan, account, plan->workload->leftover);
-    }
-    print_delete(plan, account, "/v1/users/me");
-    (void)printf("%s}\ntrap clean_up EXIT\ntrap 'exit 1' INT TERM\n", step->body == NULL ? "" : "    rm \"$body\"\n");
+    (void)printf("(\nauth='Authorization: Bearer %s'\nclean_up() {\n%s", account->token,
+                 step->body == NULL ? "" : "    rm \"$body\"\n");
+    print_removal(plan, account);
+    (void)puts("}\ntrap clean_up EXIT\ntrap 'exit 1' INT TERM");
     if (step->body != NULL) {
         (void)fputs("body=$(mktemp)\nprintf %s ", stdout);
         print_quoted(step->body);

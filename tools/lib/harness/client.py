@@ -127,6 +127,10 @@ class Client:
             self.connection = None
 
 
+class MetricsRefused(AssertionError):
+    """The address does not serve /metrics, such as the public one of a node with an admin listener."""
+
+
 class Endpoint:
     """The HTTP address of a node, whoever started it, and whether it runs or not."""
 
@@ -156,7 +160,14 @@ class Endpoint:
     def metric(self, name: str, **labels: object) -> float:
         return self.metrics().value(name, **labels)
 
+    def leaderships(self) -> dict[int, bool]:
+        """Whether the node leads each partition; empty if it does not respond. Fails if it refuses to tell."""
+        status, text = self.probe("/metrics")
+        if 300 <= status < 500:
+            raise MetricsRefused(f"{self.host}:{self.port} responds to /metrics with {status}")
+        return {int(labels["partition"]): value == 1
+                for labels, value in Metrics(text).samples("belfry_partition_leader")}
+
     def leads(self) -> set[int]:
         """The partitions that the node reports to lead; none if it does not respond."""
-        samples = Metrics(self.probe("/metrics")[1]).samples("belfry_partition_leader")
-        return {int(labels["partition"]) for labels, value in samples if value == 1}
+        return {partition for partition, is_led in self.leaderships().items() if is_led}

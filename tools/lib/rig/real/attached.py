@@ -80,6 +80,15 @@ class AttachedNode(Endpoint):
         super().__init__("127.0.0.1" if self.url.startswith("http://localhost:") else parts.hostname, port, timeout=2)
         if parts.scheme == "https":
             settings.TLS[self.host, port] = self._verified_context(ca_file)
+        elif self.probe("/livez")[0] != 200 and self._speaks_tls():
+            raise SetupError(f"{self.host}:{port} uses TLS: pass the nodes' https:// addresses as --nodes, "
+                             "and their CA as --ca-file")
+
+    def _speaks_tls(self) -> bool:
+        try:
+            return bool(ssl.get_server_certificate((self.host, self.port), timeout=2 * settings.SLOW))
+        except OSError:
+            return False
 
     def _verified_context(self, ca_file: str | None) -> ssl.SSLContext:
         try:

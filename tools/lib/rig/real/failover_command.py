@@ -18,7 +18,8 @@ import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from harness import WaitTimeout, wait
+from harness import Endpoint, WaitTimeout, wait
+from harness.client import MetricsRefused
 from rig.lab import Unavailable
 from rig.real import failover_report, system
 from rig.real.attached import AttachedNode
@@ -52,6 +53,7 @@ def new_parser(program: str, description: str) -> argparse.ArgumentParser:
     add("--nodes", default="", metavar="URL,URL", help="their HTTP addresses; default: from their command lines")
     add("--data", default="", metavar="DIR,DIR", help="their data directories, if they are local")
     add("--ca-file", metavar="FILE", help="CA certificates (PEM) for https addresses; default: the system's")
+    add("--invitation", metavar="CODE", help="for signup = invite: an invitation with 30 uses for each partition")
     add("--fault", choices=sorted(FAULTS), default="kill")
     add("--victim", default="leader", help="leader: the node that leads most; each: in turn; or a number or URL")
     add("--target", choices=("survivors", "all"), default="survivors",
@@ -120,6 +122,19 @@ def check_data(traffic: Traffic, members: Sequence[Member]) -> tuple[list[Findin
     return findings + traffic.ledger.take_findings(), unchecked
 
 
+def count_partitions(members: Sequence[Member], plan: Plan) -> int:
+    """Returns the number of data partitions. Fails unless the drill can see who leads them."""
+    try:
+        reports = [wait(f"{member.url}/metrics lists the partitions", Endpoint(member.host, member.port).leaderships)
+                   for member in members]
+    except MetricsRefused as error:
+        raise SetupError(f"{error}, so the drill cannot find the leaders. "
+                         "With admin-listen, pass those addresses as --nodes") from None
+    if plan.victim == "leader" and plan.fault != "none":
+        wait("one of the drill's nodes leads a partition", lambda: any(member.leads() for member in members))
+    return max(max(report) for report in reports)
+
+
 def drill(options: argparse.Namespace, members: Sequence[Member]) -> bool:
     say = functools.partial(print, file=sys.stderr if options.json else sys.stdout, flush=True)
     plan = Plan(**{field.name: getattr(options, field.name) for field in dataclasses.fields(Plan)})
@@ -131,13 +146,14 @@ def drill(options: argparse.Namespace, members: Sequence[Member]) -> bool:
         ", ".join(f"{member.name} {member.url}" for member in members), failover_report.COLUMNS, sep="\n")
     seed = secrets.randbits(40)
     api = Api(lambda: members, seed, secrets.token_hex(), options.client_timeout, has_homes=True)
+    api.invitation, api.gives_email = options.invitation, False  # a real mail server would get bounces
     traffic = Traffic(api, seed, rate=1000 * options.connections / max(options.think_ms, 1e-3),
                       threads=options.connections, workloads=(Chain, Reminders), name="drill-")
     failover, trouble = Failover(members, traffic, plan, random.Random(seed)), None
     with contextlib.closing(traffic):
         for member in members:
             wait(f"{member.name} is ready at {member.url}", member.is_ready, READY_S, 0.05)
-        traffic.setup(max([1, *(partition for member in members for partition in member.leads())]))
+        traffic.setup(count_partitions(members, plan))
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             signal.signal(number, lambda *_: failover.interrupted.set())
         began, meter = time.monotonic(), failover_report.CpuMeter()
@@ -180,7 +196,7 @@ def guarded(program: str, command: Callable[[], int]) -> int:
     """Runs a drill's command. Returns its exit status, which is 2 if it could not run."""
     try:
         return command()
-    except (SetupError, Unavailable, Missing, WaitTimeout) as error:
+    except (SetupError, Unavailable, Missing, WaitTimeout, MetricsRefused) as error:
         print(f"{program}: {error}", file=sys.stderr)
         return 2
     except KeyboardInterrupt:

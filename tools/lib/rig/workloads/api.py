@@ -125,6 +125,8 @@ class Api:
         self.has_homes, self._home, self._homes = has_homes, threading.local(), itertools.count()
         self.samples: list[Sample] = []
         self.password, self._timeout_s = password, timeout_s
+        self.invitation: str | None = None  # for sign_up(), as is the next
+        self.gives_email = True
         self._endpoints, self._random = endpoints, random.Random(seed)
         self._lock = threading.Lock()
         self._idle: dict[Address, list[Client]] = defaultdict(list)
@@ -266,7 +268,13 @@ class Api:
         return items
 
     def sign_up(self, name: str) -> User:
-        result = self.insist(None, "POST", "/auth/signup", signup_body(name) | {"password": self.password})
+        body = (signup_body(name) if self.gives_email else {"username": name}) | {"password": self.password}
+        if self.invitation:
+            body["invitation"] = self.invitation
+        result = self.insist(None, "POST", "/auth/signup", body)
+        if result.code in ("signup_closed", "invitation_required", "invalid_invitation"):
+            raise Missing(f"cannot create an account ({result.code}): the drill needs signup = open, or signup = "
+                          "invite and an --invitation with 30 uses for each partition")
         if not result.ok and result.status != 409:  # 409: an attempt without a response has succeeded
             raise Missing(f"cannot create an account at {result}")
         session = result.json if result.ok else self.require(None, "POST", "/auth/login",
