@@ -251,14 +251,20 @@ struct alarm_in {
     bool *more;
 };
 
+/* Whether a background job sends requests to other servers. A former leader finishes those that it has sent. */
+enum errand_requests {
+    ERRAND_NO_REQUESTS, /* it only sends commands, so it can be given up at any point */
+    ERRAND_LEASED,      /* a lease in the rows covers each request, so the next leader starts immediately */
+    ERRAND_EXCLUSIVE    /* the next leader waits for this row's request (node/exec/background/takeover.h) */
+};
 /* Work that goes on for as long as a row is there, like sending messages to a server that the row names: a procedure of
  * the kind, run again and again on the leader of the row's partition. Each row has its own, so a slow one holds up no
- * other. When the leader changes, it is given up (node/exec/background/errands.h), and begins anew on the next leader.
- */
+ * other. When the leader changes, it ends (node/exec/background/errands.h), and begins anew on the next leader. */
 struct errand {
     const char *name; /* NULL ends the table */
     uint8_t op;       /* an internal OP_PROCEDURE of the kind; its input is struct errand_in */
     uint8_t table;    /* one errand for each row of it */
+    enum errand_requests requests;
 };
 /* What a procedure keeps for its next run. All 0 at first, also on a new leader. */
 struct errand_memory {
@@ -272,6 +278,7 @@ struct errand_in {
     struct errand_memory *memory;
     /* The procedure sets it: after how much time the next run begins. 0: at once. */
     int64_t *again_ms;
+    bool is_finishing; /* ERRAND_LEASED: take no more work, and settle the open requests. It changes between steps. */
 };
 
 extern const struct export_part no_exports[];

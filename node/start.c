@@ -683,7 +683,10 @@ static void hand_over_leaderships(struct node *node)
 
 void node_stop(struct node *node)
 {
+    int64_t finish_by_ms = clock_boot_ms(node->clock) + DRAIN_MS;
+    errands_finish(node, errands_can_outlast_leadership(node) ? 0 : finish_by_ms);
     hand_over_leaderships(node);
+    errands_finish(node, finish_by_ms);
     post_all(node, drain_worker);
     wait_until_quiet(node, IDLE_MS);
     post_all(node, stop_idle_worker);

@@ -166,7 +166,7 @@ static const struct alarm alarms[] = {{"relay", RELAY, relay_due},
 
 /* The log itself repeats what other kinds export. */
 static const struct export_part exports[] = {{"webhook", TABLE_EVENT_WEBHOOK, webhook_fields}, {0}};
-static const struct errand errands[] = {{"event webhook", WEBHOOK_RUN, TABLE_EVENT_WEBHOOK}, {0}};
+static const struct errand errands[] = {{"event webhook", WEBHOOK_RUN, TABLE_EVENT_WEBHOOK, ERRAND_EXCLUSIVE}, {0}};
 
 static enum err legacy_reseal(struct procedure *p, const struct resealed_row *row)
 {

@@ -69,7 +69,7 @@ static const struct op ops[] = {
     {MAIL_SEND, OP_PROCEDURE, .name = "send", .state_size = sizeof(struct mail_run), .steps = mail_send_steps},
     {0}};
 
-static const struct errand errands[] = {{"send mails", MAIL_SEND, TABLE_MAIL_QUEUE}, {0}};
+static const struct errand errands[] = {{"send mails", MAIL_SEND, TABLE_MAIL_QUEUE, ERRAND_EXCLUSIVE}, {0}};
 
 const struct kind mail_kind = {.id = KIND_MAIL,
                                .name = "mail",

@@ -102,7 +102,7 @@ static const struct event_type events[] = {{EVENT_DO_NOT_DISTURB, "do_not_distur
 static const struct parcel_type parcels[] = {{PARCEL_PUSH, "push", take_notification},
                                              {PARCEL_PUSH_KEY_DELETED, "push_key_deleted", push_key_deleted_take},
                                              {0}};
-static const struct errand errands[] = {{"send push notifications", PUSH_SEND, TABLE_PUSH_QUEUE},
+static const struct errand errands[] = {{"send push notifications", PUSH_SEND, TABLE_PUSH_QUEUE, ERRAND_EXCLUSIVE},
                                         {"fan out push notifications", PUSH_FAN_OUT, TABLE_PUSH_BROADCAST},
                                         {"push channel messages", PUSH_CHANNEL, TABLE_PUSH_CHANNEL},
                                         {0}};

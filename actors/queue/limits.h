@@ -59,7 +59,7 @@
 #define LIMIT_RETURNED 10000           /* dead letters of a group that came back: the oldest goes */
 #define LIMIT_SLIPS 100                /* messages that go on with one command */
 #define LIMIT_WEBHOOK_POSTS 10         /* of one webhook at the same time */
-#define LIMIT_WEBHOOK_LEASE_MS 60000LL /* longer than LIMIT_POST_MS, and what belongs to it */
+#define LIMIT_WEBHOOK_LEASE_MS 20000LL /* longer than LIMIT_POST_MS, and what belongs to it */
 #define LIMIT_GROUP_LIMIT 1000000000   /* the largest max_in_flight and rate_limit: 422 */
 #define LIMIT_RATE_WINDOW_MIN_MS 100
 #define LIMIT_RATE_WINDOW_MS (24LL * 3600 * 1000)

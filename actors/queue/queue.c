@@ -564,8 +564,9 @@ static const struct alarm alarms[] = {{"queue", QUEUE_RUN_DUE, queue_next_due},
                                       {"queue dates", QUEUE_RUN_DUE_DATES, queue_next_date_due, .by_date = true},
                                       {0}};
 
-static const struct errand errands[] = {
-    {"webhook", QUEUE_WEBHOOK_RUN, TABLE_QUEUE_WEBHOOK}, {"group limits", QUEUE_DIVIDE, TABLE_QUEUE_SHARES}, {0}};
+static const struct errand errands[] = {{"webhook", QUEUE_WEBHOOK_RUN, TABLE_QUEUE_WEBHOOK, ERRAND_LEASED},
+                                        {"group limits", QUEUE_DIVIDE, TABLE_QUEUE_SHARES},
+                                        {0}};
 
 /* Its messages are got from the topic. In topics of others he is named alone. */
 static enum err export_topic(struct query_context *ctx, struct rows *rows, struct bytes rest, struct bytes value,

@@ -64,7 +64,7 @@ struct call {
     uint64_t by;            /* the replica that did the work; 0: this one */
     const struct op *newer; /* ERR_UPGRADING: the operation that not all members know, and the version that it needs */
     unsigned needed;
-    bool owns_mail; /* a mail server has asked for an email's text: no other node will send it */
+    bool has_sent; /* another server has a request, or has asked for an email's text: only this call gets the result */
     /* For call.c only. */
     bool under_way;
     struct call_wait awaited;

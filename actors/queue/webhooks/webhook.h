@@ -55,8 +55,6 @@ struct webhook_run {
     struct bytes group;
     struct queue_receive receive;
     struct queue_settle settle;
-    struct left_ask left_ask;
-    unsigned shard; /* that it goes to */
     const struct errand_in *errand;
     struct webhook webhook;
     struct bytes row; /* the webhook as it was at the begin; empty: it is deleted */

@@ -22,9 +22,6 @@ enum {
     STEP_NOTE,
     STEP_ACKNOWLEDGE,
     STEP_ADMIT,
-    STEP_LEFT_LOOK,
-    STEP_LEFT_SEND,
-    STEP_LEFT_SENT,
     STEP_READ_ACCOUNT,
     STEP_AUTHORIZE,
     STEP_RECEIVE,
@@ -38,6 +35,11 @@ enum { GONE = 410, SAME_FAILURE_MS = 10000 /* the same failure is stored again o
 static struct webhook_run *run_of(struct procedure *p)
 {
     return p->state;
+}
+
+static bool is_finishing(struct procedure *p)
+{
+    return p->draining || run_of(p)->errand->is_finishing;
 }
 
 /* ---- the webhook ---- */
@@ -138,7 +140,7 @@ static enum err end_if_changed(struct procedure *p)
 {
     struct bytes row;
     TRY(find_row(p, &row));
-    return bytes_eq(row, run_of(p)->row) || p->draining ? OK : procedure_done(p);
+    return bytes_eq(row, run_of(p)->row) || is_finishing(p) ? OK : procedure_done(p);
 }
 
 /* ---- waiting ---- */
@@ -165,10 +167,10 @@ static enum err rest(struct procedure *p, int64_t ms)
 static enum err waited(struct procedure *p)
 {
     procedure_goto(p, STEP_CHECK_ROW);
-    return p->woken || p->draining ? OK : procedure_done(p);
+    return p->woken || is_finishing(p) ? OK : procedure_done(p);
 }
 
-/* A node that stops only settles what it has sent. */
+/* A node that stops, or no longer leads, only settles what it has sent. */
 static enum err drain(struct procedure *p)
 {
     const struct post_pool *pool = run_of(p)->pool;
@@ -187,7 +189,7 @@ static enum err admit(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
     const bool is_idle = webhook_pool_is_idle(run->pool);
-    if (p->draining) {
+    if (is_finishing(p)) {
         return drain(p);
     }
     if (run->has_noted) {
@@ -207,55 +209,6 @@ static enum err admit(struct procedure *p)
     if (run->permit.retry_wait_ms > 0 && p->known < JOB_PROGRESS_SINCE) { /* no receive can leave retries out */
         return rest(p, run->permit.retry_wait_ms);
     }
-    procedure_goto(p, is_idle ? STEP_LEFT_LOOK : STEP_READ_ACCOUNT); /* DO_LEFT would end its own leases too */
-    return OK;
-}
-
-/* ---- what the leader before this one had taken: it is delivered again at once ---- */
-
-static enum err flying(struct procedure *p, bool *out)
-{
-    const struct webhook_run *run = run_of(p);
-    uint64_t count;
-    TRY(queue_in_flight(p, &run->handle, run->shard, run->group, WEBHOOK_CONSUMER, &count));
-    *out = count > 0;
-    return OK;
-}
-
-static enum err left_look(struct procedure *p)
-{
-    struct webhook_run *run = run_of(p);
-    bool any = false;
-    for (; run->shard < run->handle.shards && !any; run->shard += !any) {
-        TRY(flying(p, &any));
-    }
-    if (any) {
-        procedure_read(
-            p, topic_partition(p, &run->handle, run->shard)); /* this replica may not know yet what was settled */
-        return OK;
-    }
-    procedure_goto(p, STEP_READ_ACCOUNT);
-    return OK;
-}
-
-static enum err left_send(struct procedure *p)
-{
-    struct webhook_run *run = run_of(p);
-    bool any;
-    TRY(flying(p, &any));
-    if (any) {
-        FIELD_SET(left_ask_fields, &run->left_ask, struct left_ask, group, run->group);
-        FIELD_SET(left_ask_fields, &run->left_ask, struct left_ask, consumer, WEBHOOK_CONSUMER);
-        procedure_command(p, KIND_QUEUE, QUEUE_DO_LEFT, topic_address(p, &run->handle, run->shard), &run->left_ask,
-                          false);
-    }
-    return OK;
-}
-
-static enum err left_sent(struct procedure *p)
-{
-    run_of(p)->shard += p->err != OK || p->answer.body.len == 0; /* else it holds more there */
-    procedure_goto(p, STEP_LEFT_LOOK);
     return OK;
 }
 
@@ -285,6 +238,9 @@ static enum err authorize(struct procedure *p)
 static enum err receive(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
+    if (is_finishing(p)) {
+        return drain(p);
+    }
     const struct receive_request request = {.handle = &run->handle,
                                             .group = run->group,
                                             .max = run->permit.requests,
@@ -367,7 +323,7 @@ static enum err send(struct procedure *p)
 static enum err collect(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    const int64_t linger_ms = p->draining || run->has_lingered ? 0 : webhook_pool_linger_ms(run->pool, p->now_ms);
+    const int64_t linger_ms = is_finishing(p) || run->has_lingered ? 0 : webhook_pool_linger_ms(run->pool, p->now_ms);
     if (linger_ms > 0) {
         procedure_wait(p, linger_ms);
         procedure_goto(p, STEP_LINGERED);
@@ -479,9 +435,6 @@ const struct step run_webhook_steps[] = {[STEP_FIND] = {"find", find, false},
                                          [STEP_NOTE] = {"note", note, false},
                                          [STEP_ACKNOWLEDGE] = {"acknowledge", acknowledge, true},
                                          [STEP_ADMIT] = {"admit", admit, false},
-                                         [STEP_LEFT_LOOK] = {"left_look", left_look, false},
-                                         [STEP_LEFT_SEND] = {"left_send", left_send, false},
-                                         [STEP_LEFT_SENT] = {"left_sent", left_sent, true},
                                          [STEP_READ_ACCOUNT] = {"read_account", read_account, false},
                                          [STEP_AUTHORIZE] = {"authorize", authorize, false},
                                          [STEP_RECEIVE] = {"receive", receive, false},

@@ -91,7 +91,7 @@ static void on_asks(struct smtp_mail *mail)
     struct mailing *mailing = container_of(mail, struct mailing, mail);
     if (mailing->post != NULL) {
         /* The call now commits the status `sending`, after which no other node sends this email. */
-        mailing->call->owns_mail = true;
+        mailing->call->has_sent = true;
         mailing->post->waits = true;
         mail_step(mailing);
     }

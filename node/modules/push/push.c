@@ -183,6 +183,7 @@ static void serve_push(struct call *call, void *asked)
         post->unsent = true;
         request_free(request);
     } else {
+        call->has_sent = true;
         call_await_job(call, request, abandon, 0);
     }
 }

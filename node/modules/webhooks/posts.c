@@ -221,6 +221,7 @@ static void serve_post(struct call *call, void *request)
     const struct post_request *asked = request;
     struct posts *posts = posts_start(call->worker, asked->list, asked->len, posts_done, call);
     if (posts != NULL) { /* else all have their results already */
+        call->has_sent = true;
         call_await_job(call, posts, posts_abandon, 0);
     }
 }

@@ -266,8 +266,9 @@ class Failures(ClusterTest):
         server.wait("ada@example.org")
         leader = cluster.leader(int(ada.user["id"][15:18], 16))
         self.operator(cluster.nodes[0], "drain", self.node_id(cluster.nodes[leader]))
-        cluster.wait("the next leader is unsure", lambda: any("the email may have been delivered" in why for _, why in self.status(admin) or []), 60)
-        time.sleep(0.5)  # a node looks ten times a second whether it still leads
+        cluster.wait("the sender leads no longer", lambda: not cluster.leads(leader))
+        time.sleep(1)  # the next leader finds the email meanwhile
+        self.assertEqual([status for status, _ in cluster.wait("the list", lambda: self.status(admin))], ["sending"])
         answer.set()
         cluster.wait("the mail is listed no more", lambda: self.status(admin) == [])
         self.assertEqual(len(server.to("ada@example.org")), 1)
