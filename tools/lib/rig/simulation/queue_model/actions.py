@@ -10,7 +10,6 @@ from rig.simulation.queue_model.audit import check_messages
 from rig.simulation.queue_model.consumers import Receiver, Stream, Webhook
 from rig.simulation.queue_model.ledger import Group, Json, require, some
 from rig.simulation.queue_model.topic import Topic
-from rig.simulation.sick_disks import wait_balanced
 
 GROUPS = ("a", "b", "c")
 BATCH_MAX = 12  # also the smallest limit, since a larger batch could never fit
@@ -275,6 +274,5 @@ def kill(topic: Topic, chance: random.Random) -> None:
     topic.disconnect()
     topic.lab.start(node)
     topic.lab.wait_ready(*topic.lab.members)
-    wait_balanced(topic.lab)  # a change of leader may repeat a webhook's request, and the audit allows no duplicate
     for group in topic.ledger.groups.values():  # the cluster's time need not pass while it is down
         group.touched_at = time.monotonic()

@@ -22,6 +22,7 @@ from rig.workloads.sqs_fifo import signed_headers
 LEASE_S = 4
 FAILURES_BEFORE_BACKOFF = 5
 HANGING_MAX = 3  # jobs in a workload
+MOVE_CHANCE = 0.1  # for each round in which a webhook has open requests
 
 
 @dataclass
@@ -49,6 +50,9 @@ class Worker(ABC):
     def take(self, count: int) -> list[Delivery]:
         """Up to `count` deliveries, or all that were pushed."""
         return [self.inbox.popleft() for _ in range(len(self.inbox))]
+
+    def disturb(self) -> None:
+        """Called in each round in which jobs run. It may do what the manual says that they do not notice."""
 
     def is_spared(self) -> bool:
         """Whether the manual lets belfry hold back all jobs from this worker now."""
@@ -121,12 +125,24 @@ class WebhookWorker(Worker):
     def __init__(self, topic: Topic, chance: random.Random) -> None:
         super().__init__(topic, chance)
         self.slots, self.refusal = 10 - HANGING_MAX, chance.choice((422, 500))
+        self.drained = self.resources.enter_context(contextlib.ExitStack())
         self.first_failures: list[float] = []  # the times of those that no success has followed
 
     def start(self) -> None:
         settings = {"retry_ms": self.chance.choice((5000, 1000))}
         print(f"  webhook {settings}, whose server refuses with {self.refusal}")
         self.topic.call("PUT", f"{self.path}/webhook", {"url": url_for(self._respond), **settings})
+
+    def disturb(self) -> None:
+        """Moves the leaders: drains a node, and later resumes it."""
+        lab = self.topic.lab
+        if len(lab.members) > 1 and self.chance.random() < MOVE_CHANCE:
+            self.drained.close()
+            node = self.chance.choice(lab.members)
+            print(f"  draining {node.name}")
+            node.command("drain", node.identity())
+            self.drained.callback(node.command, "drain", node.identity(), "--off")
+            self.topic.figures["drains"] += 1
 
     def _respond(self, message: Json) -> int:
         delivery = Delivery(message)

@@ -73,6 +73,8 @@ class Workload:
             self._publish()
             time.sleep(ROUND_S)
             self._take()
+            if self.running:
+                self.worker.disturb()
             self._check_delays()
             if self.round % VIEW_ROUNDS == 0 and not self.is_cured:
                 self._compare_views(VIEWED_JOBS)
