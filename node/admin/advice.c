@@ -34,8 +34,6 @@ static const struct cure faults[] = {
     {"durable points", "The disk failed: check it, then restart this node."},
     {"copy",
      "Another process has run with this node's identity: stop this one, and start it with an empty data directory."},
-    {"cluster", "This node is fenced because another cluster has precedence: stop it, and start it with an empty data "
-                "directory to join that cluster."},
     {"disk", "The disk is nearly full: free some space. Writes resume automatically."},
     {0}};
 /* What may come from nodes that are missing, or passes. */
@@ -264,6 +262,10 @@ bool advice_write(struct node *node, struct buf *out)
     if (precedence_is_waiting(node)) {
         buf_add_lit(out, "This node has run alone, and waits for the nodes in --join: start them, or repair the "
                          "network to them. If they are permanently lost, restart it without --join. Keep its data.");
+        return true;
+    }
+    if (atomic_load(&node->gave_way)) {
+        buf_printf(out, "This node is fenced because another cluster has precedence: %s.", precedence_advice(node));
         return true;
     }
     readiness_now(node, &found);

@@ -62,7 +62,7 @@ static void say_unled(struct node *node, struct buf *out)
     if (precedence_finds_led(node, other)) {
         buf_printf(out,
                    ". %s belongs to another cluster, which has a leader: if this node's own cluster is permanently "
-                   "lost, start the node with an empty data directory to join that one",
+                   "lost, keep its data, which that one may lack, and see docs/operations/recovery.md#quorum-loss",
                    other);
     }
     buf_free(&missing);

@@ -16,6 +16,7 @@
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
 #include "node/local/local_node.h"
+#include "node/membership/cluster_join.h"
 
 enum {
     NODES_MAX = 9,
@@ -237,6 +238,7 @@ static void set_defaults(const struct local_cluster *cluster)
     struct buf origins = {0};
     const char *limits = getenv("BELFRY_LIMITS");
     (void)setenv("BELFRY_LIMITS", "off", limits == NULL || limits[0] == 0); /* for drills and benchmarks */
+    (void)setenv(CLUSTER_JOIN_IS_COMPLETE, "1", 0);
     if (cluster->len > 1) { /* the console continues at these when its own node is down */
         (void)setenv("BELFRY_CORS_ORIGINS", list_ports(&origins, "http://localhost:", cluster->port, cluster->len, " "),
                      0);

@@ -14,6 +14,7 @@
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/sealed.h"
+#include "node/membership/callers.h"
 #include "node/membership/precedence.h"
 #include "node/membership/waiting_room.h"
 #include "node/membership/welcome.h"
@@ -27,6 +28,11 @@ enum {
     SAY_AGAIN_MS = 60000,
     WAIT_FOR_ALL_MS = 4 * LIMIT_PEER_RETRY_MS, /* the node dials each address again within this time */
     UNLED_MS = 3000 /* for so long after a node met a cluster without a leader, it founds none */
+};
+
+enum {
+    LISTEN_MS = 4 * LIMIT_PEER_RETRY_MS, /* a member's longest pause between two calls, and a slow handshake */
+    ALONE_MS = 2000                      /* with --bootstrap, the other founders have this long to agree */
 };
 
 /* The body of PEER_PROMISE. PEER_PROMISED has only the cluster. */
@@ -48,6 +54,9 @@ struct cluster_join {
     struct worker *worker;
     struct peer_net net;
     struct peer_net *nets[1];
+    struct callers callers;
+    int64_t listens_until_ms;
+    int64_t alone_at_ms; /* with --bootstrap, the node needs no other founder from then on */
     struct timer check;
     struct waiting_room *room;
     unsigned addresses;
@@ -72,6 +81,7 @@ static void end(struct cluster_join *join, enum err err)
     join->done = true;
     join->err = err;
     peer_net_close(&join->net);
+    callers_close(&join->callers);
     timers_clear(&join->worker->timers, &join->check);
     worker_stop(join->worker);
 }
@@ -89,6 +99,13 @@ static void belong(struct cluster_join *join, const struct identity *identity)
                  "%s", text);
     }
     end(join, err);
+}
+
+/* Whether no existing cluster is within earshot. Each founder checks this, since a member may call only one of them. */
+static bool may_found(const struct cluster_join *join, int64_t now_ms)
+{
+    return now_ms >= join->listens_until_ms && join->met_ms == 0 && callers_were_asked(&join->callers) &&
+           (join->config->found || callers_find_with_data(&join->callers) == NULL);
 }
 
 /* ---- promises ---- */
@@ -146,12 +163,14 @@ static void on_promise(struct cluster_join *join, const struct link_hello *from,
     promise.cluster = message.cluster;
     promise.partitions = (unsigned)message.partitions;
     bool another = !id_is_none(join->promise.cluster) && !id_eq(join->promise.cluster, promise.cluster);
-    if (!is_sound_promise(join, from, &promise) || (another && !all_are_blank(join))) {
+    int64_t now_ms = clock_boot_ms(join->worker->clock);
+    if (!may_found(join, now_ms) || !is_sound_promise(join, from, &promise) || (another && !all_are_blank(join))) {
         return;
     }
     if (!id_eq(join->promise.cluster, promise.cluster) && keep_promise(join, &promise) != OK) {
         return; /* a promise counts only when it is on disk */
     }
+    join->alone_at_ms = now_ms + ALONE_MS;
     struct promise_message promised = {.set.has = 1, .cluster = promise.cluster};
     field_pack(&answer, promise_fields, &promised);
     (void)peer_net_send(&join->net, dial_to(join, from->node), PEER_PROMISED, buf_bytes(&answer));
@@ -219,6 +238,9 @@ static enum err met(void *ctx, const struct link_hello *peer, bool dialed, char 
 {
     struct cluster_join *join = ctx;
     TRY(welcome_check_release(peer, why));
+    if (!dialed && !join->done && peer_net_find_any(&join->net, peer->address) == NULL) {
+        callers_add(&join->callers, peer);
+    }
     if (!dialed || id_is_none(peer->cluster) || peer->has_leader || peer->gave_way ||
         id_eq(peer->cluster, join->promise.cluster)) {
         return OK;
@@ -240,11 +262,11 @@ static bool is_better(const struct link_hello *peer, const struct link_hello *be
     return peer->has_leader == best->has_leader ? precedence_yields(best, peer) : peer->has_leader;
 }
 
-/* Finds a member of the cluster to join: the one to which this node has promised itself, or an existing one. */
-static const struct link_hello *find_member(const struct cluster_join *join)
+/* Finds a member of the cluster to join: the one to which this node has promised itself, or an existing one. Returns
+ * `best`, which may be NULL, if these links have no better one. */
+static const struct link_hello *find_member(const struct peer_net *net, const struct link_hello *best)
 {
-    const struct link_hello *best = NULL;
-    peer_net_each(link, &join->net)
+    peer_net_each(link, net)
     {
         const struct peer_dial *dial = peer_dial_of(link);
         const struct link_hello *peer = peer_dial_is_up(dial) ? peer_dial_peer(dial) : NULL;
@@ -257,26 +279,27 @@ static const struct link_hello *find_member(const struct cluster_join *join)
 
 /* When this node's network comes up late, the first to answer may be a single node of an old cluster: so the node waits
  * a moment for the others. */
-static bool has_waited(const struct cluster_join *join, int64_t now_ms)
+static bool has_waited(const struct cluster_join *join, bool is_caller, int64_t now_ms)
 {
     unsigned up = 0;
     peer_net_each(link, &join->net)
     {
         up += peer_dial_is_up(peer_dial_of(link));
     }
-    return up == join->addresses || now_ms - join->met_ms >= WAIT_FOR_ALL_MS;
+    return (up == join->addresses && (!is_caller || callers_were_asked(&join->callers))) ||
+           now_ms - join->met_ms >= WAIT_FOR_ALL_MS;
 }
 
 static bool join_member(struct cluster_join *join, int64_t now_ms)
 {
-    const struct link_hello *peer = find_member(join);
+    const struct link_hello *named = find_member(&join->net, NULL), *peer = find_member(&join->callers.net, named);
     if (peer == NULL) {
         join->met_ms = 0;
         return false;
     }
     join->met_ms = join->met_ms == 0 ? now_ms : join->met_ms;
     bool promised = id_eq(peer->cluster, join->promise.cluster);
-    if (!promised && !has_waited(join, now_ms)) {
+    if (!promised && !has_waited(join, named == NULL, now_ms)) {
         return false;
     }
     if (peer->needs > version_own()) {
@@ -301,14 +324,16 @@ static bool join_member(struct cluster_join *join, int64_t now_ms)
 
 /* Lists the nodes that answered, in order, each once. Returns false if an address has no answer, or if two addresses
  * are the same node. */
-static bool gather_founders(const struct cluster_join *join, struct raft_group_members *out)
+static bool gather_founders(const struct cluster_join *join, int64_t now_ms, struct raft_group_members *out)
 {
     *out = (struct raft_group_members){0};
     unsigned up = 0, gateways = 0;
+    bool is_alone = join->config->found && now_ms >= join->alone_at_ms;
     peer_net_each(link, &join->net)
     {
         const struct peer_dial *dial = peer_dial_of(link);
-        if (!peer_dial_is_up(dial) || out->len == RAFT_GROUP_MEMBERS_MAX) {
+        if (!peer_dial_is_up(dial) || out->len == RAFT_GROUP_MEMBERS_MAX ||
+            (is_alone && !id_eq(peer_dial_peer(dial)->node, join->identity->node))) {
             continue;
         }
         uint64_t replica = replica_of(peer_dial_peer(dial)->node);
@@ -399,8 +424,20 @@ static bool find_twins(const struct cluster_join *join, const char **out_a, cons
 static void say_why(void *ctx, struct buf *out)
 {
     const struct cluster_join *join = ctx;
-    const char *a, *b;
+    const char *a, *b, *caller = callers_find_with_data(&join->callers);
     unsigned missing = 0, self = 0;
+    if (join->met_ms != 0) {
+        buf_add_lit(out, "about to join an existing cluster");
+        return;
+    }
+    if (caller != NULL && !join->config->found && callers_were_asked(&join->callers)) {
+        buf_printf(out,
+                   "waiting for %s, which has data of an existing cluster, to respond with a leader: start that "
+                   "cluster's other nodes, or rebuild it from its survivors (docs/operations/recovery.md). To "
+                   "abandon that data, start one node of --join with --bootstrap",
+                   caller);
+        return;
+    }
     peer_net_each(link, &join->net)
     {
         const struct peer_dial *dial = peer_dial_of(link);
@@ -418,7 +455,9 @@ static void say_why(void *ctx, struct buf *out)
     if (missing > 0) {
         return;
     }
-    if (find_twins(join, &a, &b)) {
+    if (caller != NULL) {
+        buf_printf(out, "%s has called: asking it about its cluster", caller);
+    } else if (find_twins(join, &a, &b)) {
         buf_printf(out, "%s and %s in --join are the same node: list each node once", a, b);
     } else if (join->config->gateway) {
         buf_add_lit(out, "this node is a gateway: it waits for nodes without --gateway to bootstrap the cluster");
@@ -428,7 +467,8 @@ static void say_why(void *ctx, struct buf *out)
     } else {
         buf_add_lit(
             out,
-            "all nodes in --join are reachable: the bootstrap is about to start, or another node has a longer --join");
+            "all nodes in --join are reachable: the bootstrap is about to start, or another node has a longer --join "
+            "or waits for an existing cluster");
     }
 }
 
@@ -478,13 +518,16 @@ static void on_check(struct timer *timer)
         end(join, ERR_SHUTTING_DOWN);
         return;
     }
+    if (now_ms >= join->listens_until_ms) {
+        callers_tick(&join->callers);
+    }
     if (join_member(join, now_ms)) {
         return;
     }
     bool unled = join->unled_ms != 0 && now_ms - join->unled_ms < UNLED_MS;
     if (join->config->gateway) {
         say_gateway(join, now_ms);
-    } else if (!unled && gather_founders(join, &founders) &&
+    } else if (!unled && may_found(join, now_ms) && gather_founders(join, now_ms, &founders) &&
                founders.list[0].replica == replica_of(join->identity->node)) {
         found(join, &founders, now_ms);
     }
@@ -529,6 +572,7 @@ static enum err open_net(struct cluster_join *join, struct resolver *resolver, c
     TRY(peer_net_listen(&join->net, bound, join->nets, 1, &port));
     join->addresses = peers_dial_all(&join->net, join->config);
     peer_net_start(&join->net);
+    callers_init(&join->callers, &join->net);
     return OK;
 }
 
@@ -546,6 +590,8 @@ enum err cluster_join_run(const struct config *config, struct log *log, struct r
     enum err err = open_net(&join, resolver, &secrets);
     if (err == OK) {
         join.looked_ms = clock_boot_ms(join.worker->clock);
+        join.listens_until_ms = join.looked_ms + (getenv(CLUSTER_JOIN_IS_COMPLETE) != NULL ? 0 : LISTEN_MS);
+        join.alone_at_ms = join.listens_until_ms + ALONE_MS;
         worker_timer(join.worker, &join.check, 0);
         worker_start(join.worker);
         worker_join(join.worker);

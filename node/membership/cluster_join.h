@@ -6,11 +6,15 @@
  *   and asks all others to promise, in writing, to belong to this cluster only. When all have promised, it writes its
  *   identity, and the cluster is founded. The others meet it as a member, and keep their promise.
  *
+ * The data may be on nodes that --join does not name. So a node listens for two seconds before it founds or promises.
+ * If a member of a cluster calls, it joins that cluster, or waits for its leader (node/membership/callers.h).
+ *
  * A gateway is no founder. It tells the others so, and joins the cluster that they found.
  *
  * Otherwise the node waits, without limit, and says in its log and over HTTP for which nodes
  * (node/membership/waiting_room.h). A node that belongs to a cluster never uses this code again. With --found, the
- * nodes that answer count as all. */
+ * nodes that answer count as all, and callers without a leader are ignored. If the others do not take part, the node
+ * founds the cluster alone. */
 #ifndef BELFRY_CLUSTER_JOIN_H
 #define BELFRY_CLUSTER_JOIN_H
 
@@ -19,6 +23,10 @@
 #include "node/core/identity.h"
 #include "node/membership/waiting_room.h"
 #include "node/peers/resolver.h"
+
+/* An internal environment variable. `belfry local` and the tests set it, because their --join names every node: no
+ * other can call, so the nodes need not listen. */
+#define CLUSTER_JOIN_IS_COMPLETE "_BELFRY_JOIN_IS_COMPLETE"
 
 /* Returns when `identity` names a cluster and is written down. Errors: ERR_SHUTTING_DOWN (SIGTERM or SIGINT came; the
  * caller has blocked both), ERR_IO and others; *why has the text for the operator. */

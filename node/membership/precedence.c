@@ -162,6 +162,19 @@ static const char *describe(const struct link_hello *self, const struct link_hel
                : "belongs to another cluster, which is older";
 }
 
+/* Precedence does not tell which of two unrelated clusters has the data that matters: the winner may be empty. */
+static const char *advice_for(bool are_copies)
+{
+    return are_copies ? "move its data away, and start it with an empty data directory to join that cluster"
+                      : "keep its data, which that cluster may lack, and see docs/operations/recovery.md#split-brain "
+                        "to choose between the two";
+}
+
+const char *precedence_advice(struct node *node)
+{
+    return advice_for(precedence_is_for_good(node));
+}
+
 static void give_way(struct node *node, bool for_good, const char *address, const char *what)
 {
     struct precedence *precedence = precedence_of(node);
@@ -170,9 +183,9 @@ static void give_way(struct node *node, bool for_good, const char *address, cons
     lock(precedence);
     bool first = precedence->why[0] == 0;
     if (first) {
-        (void)snprintf(precedence->why, sizeof precedence->why,
-                       "%.200s %s: this node is fenced; start it with an empty data directory to join that cluster",
-                       host_port_parse(address, &parsed, unused, sizeof unused) ? address : "a node", what);
+        (void)snprintf(precedence->why, sizeof precedence->why, "%.200s %s: this node is fenced; %s",
+                       host_port_parse(address, &parsed, unused, sizeof unused) ? address : "a node", what,
+                       advice_for(for_good));
         atomic_store(&precedence->for_good, for_good);
     }
     unlock(precedence);

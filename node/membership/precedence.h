@@ -46,6 +46,8 @@ bool precedence_finds_led(struct node *node, char out_address[LINK_ADDRESS_BYTES
 void precedence_tell(struct node *node, struct link_hello *out);
 /* Why this node takes nothing; NULL: it takes requests. The text stays valid as long as the node. Any thread. */
 const char *precedence_why(struct node *node);
+/* What the operator of a fenced node should do. Any thread. */
+const char *precedence_advice(struct node *node);
 
 extern struct module precedence_module;
 

@@ -63,6 +63,10 @@ static enum err met(struct node_worker *worker, const struct link_hello *peer, b
                            : "another process runs as this node: a copied data directory");
         return ERR_FORBIDDEN;
     }
+    if (id_is_none(peer->cluster) && !dialed && node->config.gateway && !worker->peers->hello.has_leader) {
+        (void)snprintf(why, LINK_REASON_BYTES, WELCOME_LEADERLESS_GATEWAY);
+        return ERR_FORBIDDEN;
+    }
     if (id_is_none(peer->cluster)) {
         (void)snprintf(why, LINK_REASON_BYTES, "it belongs to no cluster yet");
         return dialed ? ERR_FORBIDDEN : OK;
@@ -89,6 +93,9 @@ static void tell(struct node *node, struct link_hello *own)
     own->has_leader = atomic_load(&node->partitions[0].leader_replica) != 0;
     own->needs = upgrade_version(node);
     precedence_tell(node, own);
+    if (node->config.gateway && !own->has_leader) {
+        own->led_ms = 0; /* it prevents no bootstrap, so it must not fence the new cluster either */
+    }
 }
 
 const struct peers_policy welcome_policy = {met, tell};

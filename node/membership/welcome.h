@@ -10,4 +10,7 @@ extern const struct peers_policy welcome_policy;
  * the only one without a command version. Errors: ERR_FORBIDDEN, explained in `why` (LINK_REASON_BYTES). */
 enum err welcome_check_release(const struct link_hello *peer, char *why) MUST_USE;
 
+/* The reason with which such a gateway refuses an empty node. Other releases compare this text (callers.c). */
+#define WELCOME_LEADERLESS_GATEWAY "it is a gateway whose cluster has no leader"
+
 #endif

@@ -13,5 +13,7 @@ MAX_POLL_INTERVAL: float = 0
 CHECKS_LEAKS: bool = False
 # Password hashing that costs next to nothing.
 CHEAP_HASHING: list[str] = ["--argon2-memory-kib", "8", "--argon2-passes", "1"]
+# With this environment variable, nodes bootstrap without first listening for a cluster that --join does not name.
+JOIN_IS_COMPLETE = "_BELFRY_JOIN_IS_COMPLETE"
 # The addresses, as (host, port), to which clients speak HTTPS.
 TLS: dict[tuple[str, int], ssl.SSLContext] = {}

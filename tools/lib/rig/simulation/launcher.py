@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Protocol
 
-from harness import processes
+from harness import processes, settings
 
 MEMORY = "/dev/shm"  # a tmpfs: on a disk, block counts and the order of directories differ between runs
 BINARY, LIBRARY, VERDICT_FILE, REPORT_FILE = "./belfry", "./simulation_shim.so", "verdict.json", "report.log"
@@ -75,7 +75,7 @@ class Verdict:
 def environment(job: Launchable) -> dict[str, str]:
     """Nothing is inherited, since a variable such as BELFRY_SLOW would change the run."""
     return {"LD_PRELOAD": LIBRARY, "PYTHONPATH": str(Path(__file__).parents[2]), "PYTHONHASHSEED": "0",
-            "PYTHONUTF8": "1", "TMPDIR": ".", "TZ": "UTC", **job.variables()}
+            "PYTHONUTF8": "1", "TMPDIR": ".", "TZ": "UTC", settings.JOIN_IS_COMPLETE: "1", **job.variables()}
 
 
 def pin_to_core(offset: int, first: int) -> None:
