@@ -7,6 +7,7 @@
 
 #include "cluster/layout_balance.h"
 #include "cluster/layout_masks.h"
+#include "cluster/layout_pack.h"
 #include "cluster/layout_room.h"
 
 /* All masks have a bit for each index into the input's nodes. */
@@ -14,7 +15,7 @@ struct plan {
     const struct layout_input *in;
     struct layout *out;
     uint64_t usable; /* neither gateways nor leaving */
-    uint64_t up, away;
+    uint64_t up, away, only_full;
     bool has_returned;                           /* a node that was away is up */
     bool is_frozen;                              /* over a third of the nodes is not up, so none is replaced */
     uint64_t zone_of[LAYOUT_NODES_MAX];          /* the nodes in the zone of each node */
@@ -73,6 +74,7 @@ static void take_nodes(struct plan *plan, const struct layout *previous)
         if (!node->is_gateway && !node->is_leaving) {
             plan->usable |= bit(i);
             plan->up |= node->health == LAYOUT_UP ? bit(i) : 0;
+            plan->only_full |= node->is_only_full ? bit(i) : 0;
             plan->has_returned = plan->has_returned || (was_away && !out->is_away);
             plan->away |= out->is_away ? bit(i) : 0;
         }
@@ -101,14 +103,16 @@ static void take_sets(struct plan *plan, const struct layout *previous)
     memcpy(plan->seats_before, plan->seats, sizeof plan->seats);
 }
 
-/* Only nodes that are up make a cluster grow, so a new node that is to replace a lost one causes no other moves. */
+/* Only nodes that are up make a cluster grow, so a new node that is to replace a lost one causes no other moves.
+ * A node that is only full counts too, because growth is its cure. */
 static unsigned count_sets(const struct plan *plan, const struct layout *previous)
 {
     unsigned copies = plan->in->copies;
-    if (copies == LAYOUT_COPIES_ALL || count(previous->sets == 0 ? plan->up : plan->usable) < LAYOUT_NODES_MIN) {
+    uint64_t present = plan->up | plan->only_full;
+    if (copies == LAYOUT_COPIES_ALL || count(previous->sets == 0 ? present : plan->usable) < LAYOUT_NODES_MIN) {
         return 0;
     }
-    unsigned possible = count(plan->usable) / copies, sets = count(plan->up) / copies;
+    unsigned possible = count(plan->usable) / copies, sets = count(present) / copies;
     sets = sets > previous->sets ? sets : previous->sets;
     sets = sets < possible ? sets : possible;
     return sets < plan->in->partitions ? sets : plan->in->partitions;
@@ -391,9 +395,19 @@ static void name_holders(struct plan *plan)
         borrow(plan, p, plan->before[p], LAYOUT_FIT_TIGHT, loads);
         borrow(plan, p, voters, LAYOUT_FIT_TIGHT, loads);
     }
+    bool lacks_room = false;
     for (unsigned p = 1; p <= plan->in->partitions; p++) {
         borrow(plan, p, plan->is_frozen ? 0 : plan->up, LAYOUT_FIT_HEADROOM, loads);
+        lacks_room = lacks_room || count(plan->out->holders[p] & ~plan->away & ~plan->blocked[p]) < plan->in->copies;
         keep_voters(plan, p);
+    }
+    if (lacks_room && !plan->is_frozen) {
+        const struct layout_pack pack = {.in = plan->in,
+                                         .staying = plan->usable & ~plan->away,
+                                         .up = plan->up,
+                                         .zone_of = plan->zone_of,
+                                         .before = plan->before};
+        layout_pack(&pack, plan->out->holders);
     }
 }
 

@@ -272,7 +272,7 @@ static void grow_at_random(struct model *model, struct random *random, unsigned 
 static void change_at_random(struct model *model, struct random *random)
 {
     struct layout_input_node *node = &model->in.nodes[3 + below(random, model->in.nodes_len - 3)];
-    unsigned partition = 1 + (unsigned)below(random, model->in.partitions);
+    unsigned partition = 1 + (unsigned)below(random, MAX(model->in.partitions, 1));
     uint64_t what = below(random, 40);
     if (what < 4 && model->in.nodes_len < 16) {
         add_nodes(model, 1, 100 + below(random, 2000));
@@ -308,6 +308,47 @@ static void test_random_histories_exceed_no_room_and_come_to_rest(void **unused)
             }
         }
     }
+}
+
+/* One node has all data. The others are sized for a hidden layout, with a sixth to spare. Packing is a heuristic, so
+ * the seed is fixed. */
+static void test_a_restore_spreads_over_disks_that_barely_suffice(void **unused)
+{
+    (void)unused;
+    struct random random;
+    random_init_seed(&random, 1);
+    for (int run = 0; run < 200; run++) {
+        struct model model = {.in = {.copies = 3, .partitions = 4 + (unsigned)below(&random, 13)}};
+        unsigned sets = 2 + (unsigned)below(&random, 2), restored = (unsigned)below(&random, 6);
+        uint64_t shares[3] = {0};
+        for (unsigned p = 1; p <= model.in.partitions; p++) {
+            model.in.sizes[p].rows = UINT64_C(100) << below(&random, 7);
+            model.in.voters[p] = bit(restored);
+            shares[below(&random, sets)] += model.in.sizes[p].rows;
+        }
+        for (unsigned i = 0; i < 3 * sets; i++) {
+            add_nodes(&model, 1, (i == restored ? held_by(&model, i) : shares[i % sets]) * 7 / 6);
+        }
+        (void)settle(&model);
+        for (unsigned p = 1; p <= model.in.partitions; p++) {
+            assert_int_equal(count(model.in.voters[p]), 3);
+        }
+    }
+}
+
+static void test_a_full_node_counts_towards_a_set(void **unused)
+{
+    (void)unused;
+    struct model model;
+    bootstrap(&model, 6, 1000, 100, 100);
+    model.in.nodes[0].health = LAYOUT_UNSURE;
+    add_nodes(&model, 3, 1000);
+    (void)settle(&model);
+    assert_int_equal(model.layout.sets, 2);
+    model.in.nodes[0].is_only_full = true;
+    (void)settle(&model);
+    assert_int_equal(model.layout.sets, 3);
+    assert_int_equal(held_by(&model, 0), 200);
 }
 
 /* ---- leaderships ---- */
@@ -376,6 +417,8 @@ int main(void)
         cmocka_unit_test(test_hot_partitions_part_and_bytes_stay_even),
         cmocka_unit_test(test_a_load_that_is_brief_or_light_moves_nothing),
         cmocka_unit_test(test_random_histories_exceed_no_room_and_come_to_rest),
+        cmocka_unit_test(test_a_restore_spreads_over_disks_that_barely_suffice),
+        cmocka_unit_test(test_a_full_node_counts_towards_a_set),
         cmocka_unit_test(test_leaderships_follow_the_load_and_come_to_rest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

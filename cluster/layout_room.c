@@ -111,6 +111,19 @@ bool layout_budget_grant(struct layout_budget *budget, const uint64_t *planned, 
     return left == 0;
 }
 
+/* Before the first sets, a node gets a vote only when it has every partition. A part of them would give it none, and
+ * would take the room that it needs for its share later. */
+static void block_partial_copies(const struct layout_input *input, uint64_t *blocked)
+{
+    uint64_t too_small = 0;
+    for (unsigned p = 1; p <= input->partitions; p++) {
+        too_small |= blocked[p];
+    }
+    for (unsigned p = 1; p <= input->partitions; p++) {
+        blocked[p] |= too_small & ~input->voters[p] & ~input->learners[p];
+    }
+}
+
 void layout_find_shortage(const struct layout *layout, const struct layout_input *input, struct layout_shortage *out)
 {
     struct layout_budget budget;
@@ -125,6 +138,9 @@ void layout_find_shortage(const struct layout *layout, const struct layout_input
     }
     layout_budget_init(&budget, input);
     (void)layout_budget_grant(&budget, holders, out->blocked);
+    if (!layout->has_sharded) {
+        block_partial_copies(input, out->blocked);
+    }
     for (unsigned p = 1; p <= input->partitions; p++) {
         unsigned placed = count(holders[p] & staying), lacking = count(out->blocked[p] & staying);
         uint64_t others = up & ~holders[p];

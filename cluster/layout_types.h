@@ -61,6 +61,7 @@ struct layout_input {
         char zone[LAYOUT_ZONE_BYTES];
         bool is_gateway, is_leaving;
         enum layout_health health;
+        bool is_only_full; /* it would be up if it had space, which a further set may give it */
         /* Its room in all, and for each kind of data. The rows that it has received as a learner count as room. A node
          * that reports none is taken to have enough. */
         bool reports_room;

@@ -128,7 +128,8 @@ static bool add_one(const struct placement *placement, struct raft_group_members
     *out = *placement->current;
     for (unsigned i = 0; i < placement->wanted->len && out->len < RAFT_GROUP_MEMBERS_MAX; i++) {
         const struct raft_group_member *member = &placement->wanted->list[i];
-        if (raft_group_members_find(placement->current, member->replica) == NULL) {
+        if (raft_group_members_find(placement->current, member->replica) == NULL &&
+            (!placement->follows_roles || placement->may_add(placement->ctx, member->replica))) {
             out->list[out->len] = *member;
             out->list[out->len++].role = RAFT_GROUP_LEARNER;
             return true;

@@ -29,7 +29,7 @@ struct placement {
      * NULL, or a number below RAFT_GROUP_MEMBERS_MAX for each member's zone; the voters are spread over them. */
     uint64_t barred;
     const uint8_t *zones;
-    /* Only for placement_move, which also asks holds_all: whether that node may be added now. */
+    /* Only for data groups: whether that node may be added now. placement_move also asks holds_all. */
     bool (*may_add)(void *ctx, uint64_t replica);
     void *ctx;
 };

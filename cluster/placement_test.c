@@ -192,6 +192,7 @@ static unsigned converge(struct raft_group_members *members, const struct raft_g
                                   .is_live = is_up,
                                   .holds_all = holds_all,
                                   .is_lost = is_lost,
+                                  .may_add = is_up,
                                   .ctx = &health};
     struct raft_group_members next;
     unsigned changes = 0;

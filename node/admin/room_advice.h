@@ -1,4 +1,4 @@
-/* The advice for copies that wait for disk space. */
+/* The advice for copies that wait for disk space, and for a cluster that is not sharded yet. */
 #ifndef BELFRY_ADMIN_ROOM_ADVICE_H
 #define BELFRY_ADMIN_ROOM_ADVICE_H
 

@@ -25,6 +25,13 @@ struct layout_size layout_survey_size(struct node *node, unsigned partition)
     return size;
 }
 
+bool layout_survey_is_only_full(struct node *node, uint64_t replica)
+{
+    const struct health_report health = statuses_health(node, replica);
+    return health_is_excluded(&health) && health.reason == HEALTH_DISK_FULL && !health.has_failed &&
+           !statuses_is_draining(node->statuses, replica);
+}
+
 static void read_room(struct node *node, struct layout_input_node *out)
 {
     struct status status;
@@ -63,6 +70,7 @@ void layout_survey_complete(struct node *node, struct layout_input *input)
 {
     for (unsigned i = 0; i < input->nodes_len; i++) {
         read_room(node, &input->nodes[i]);
+        input->nodes[i].is_only_full = layout_survey_is_only_full(node, input->nodes[i].replica);
     }
     for (unsigned p = 1; p <= input->partitions; p++) {
         struct holders holders;

@@ -3,6 +3,7 @@
 
 #include "cluster/placement.h"
 #include "node/membership/layout_state.h"
+#include "node/membership/layout_survey.h"
 #include "node/membership/members.h"
 #include "node/membership/room_watch.h"
 #include "node/membership/statuses.h"
@@ -32,13 +33,23 @@ void moves_number_zones(struct node *node, const struct raft_group_members *memb
     }
 }
 
-/* Must not count a node that layout_keeper.c does not count as up, or the groups wait for sets that never come. */
+/* Must not count a node that count_sets in cluster/layout.c does not, or the groups wait for sets that never come. */
+const char *moves_why_uncounted(struct node *node, uint64_t replica)
+{
+    if (!statuses_hears(node, replica)) {
+        return "unreachable";
+    }
+    if (statuses_is_draining(node->statuses, replica)) {
+        return "draining";
+    }
+    return statuses_is_excluded(node, replica) && !layout_survey_is_only_full(node, replica) ? "unhealthy" : NULL;
+}
+
 static bool could_hold(struct node *node, uint64_t replica)
 {
     struct layout_node described;
     return layout_describe(node, replica, &described) && !described.is_gateway && !described.is_leaving &&
-           statuses_hears(node, replica) && !statuses_is_draining(node->statuses, replica) &&
-           !statuses_is_excluded(node, replica) && !members_has_retired(node->members, replica);
+           moves_why_uncounted(node, replica) == NULL && !members_has_retired(node->members, replica);
 }
 
 /* Nodes are admitted one by one. Those that wait count too, or the fourth and the fifth would be sent everything. */

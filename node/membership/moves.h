@@ -15,6 +15,8 @@ bool moves_wanted(struct node *node, unsigned partition, const struct raft_group
 bool moves_may_begin(struct node *node, unsigned partition);
 /* Whether the layout is about to get its first sets, because the cluster has enough nodes. */
 bool moves_await_sets(struct node *node);
+/* Returns the state, in one word, that keeps a data node from counting towards a new set; NULL if it counts. */
+const char *moves_why_uncounted(struct node *node, uint64_t replica);
 /* Returns a bit for the index of each member that shall have no vote: gateways, and nodes that are leaving. */
 uint64_t moves_barred(struct node *node, const struct raft_group_members *members);
 /* Numbers the members' zones: members of one zone get the same number. */

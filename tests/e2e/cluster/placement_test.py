@@ -181,6 +181,48 @@ def test_copies_are_made_where_they_fit_and_the_rest_after_a_deletion():
         assert cluster.never_filled()
 
 
+def test_nodes_with_room_for_a_share_copy_nothing_until_the_sixth_comes():
+    with Placed(6, 2) as cluster:
+        for node in cluster.nodes[1:]:
+            node.flags += ["--state-quota-mib", "3"]
+        cluster.begin(1)
+        cluster.fill(cluster.topics, 2)
+        for i in range(1, 5):
+            cluster.launch(i)
+            view = cluster.until("it waits", lambda view: len(view["nodes"]) == i + 1 and lacking(view) == [1, 2])
+            cluster.publish(1)
+        assert "Or add nodes: with 6 data nodes" in view["advice"]
+        cluster.kill(4)
+        cluster.until("it is missed", lambda view: "Unreachable" in view["advice"])
+        cluster.launch(5)
+        reason = f"not sharded until 6 data nodes are up: {cluster.nodes[4].peer_listen} is unreachable"
+        cluster.until("it says why it has no sets", lambda view: reason in view["advice"])
+        assert all(node.metric("belfry_state_used_bytes") < MIB for node in cluster.nodes[1:4])
+        cluster.launch(4)
+        cluster.until("each has its share", lambda view: is_whole(view) and view["sets"] == 2)
+        cluster.wait_ready()
+        assert cluster.never_filled()
+
+
+@pytest.mark.needs("root")
+def test_small_disks_gain_space_from_new_nodes_when_one_is_full():
+    flags = "--log-keep-mib", "0", "--durable-interval-ms", "200", "--disk-reserve-mib", "24"
+    with Placed(6, 2, *flags) as cluster, small_disks(cluster.nodes[2:3], 100):
+        cluster.begin(3)
+        cluster.fill(cluster.topics, 10)
+        full = cluster.nodes[2]
+
+        def fill_up():  # again, if a log segment is deleted meanwhile
+            with open(full.data + "/ballast", "ab") as ballast:
+                ballast.write(bytes(max(0, shutil.disk_usage(full.data).free - 20 * MIB)))
+            return "[-] health" in full.probe("/readyz")[1]
+        cluster.wait("the full node is excluded", fill_up)
+        for i in (3, 4, 5):
+            cluster.launch(i)
+        cluster.until("each has its share", lambda view: is_whole(view) and view["sets"] == 2)
+        cluster.wait_ready()
+
+
 def test_a_full_set_gives_partitions_to_an_empty_one():
     with Placed(6, 4, "--state-quota-mib", "2", "--rebalance-after-s", "60") as cluster:
         cluster.begin()
