@@ -95,6 +95,11 @@ def test_listeners_and_consumers_miss_nothing_during_an_upgrade(simulate):
     assert (done.returncode, "1 upgrades" in done.stdout) == (0, True)
 
 
+@pytest.mark.parametrize("story", ["restore", "grow"])
+def test_nodes_with_small_disks_reach_their_layout(simulate, story):
+    assert simulate(f"--search forming --seed 1 --nodes 6 --only {story},small-disks").returncode == 0
+
+
 def test_a_listener_must_hear_exactly_the_history():
     faults = [difference(list("abc"), list(heard)) for heard in ("abc", "ac", "abbc", "acb", "abcd")]
     assert [fault and fault[0] for fault in faults] == [None, "lost", "duplicated", "inconsistent", "inconsistent"]

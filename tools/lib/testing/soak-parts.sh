@@ -35,6 +35,7 @@ part rewind release:belfry,simulation_shim rewind "increments under faults, and 
 part restores release:belfry,simulation_shim restores "restores return what was saved, whatever the operator did"
 part hung-store "$NODE" hung_store "a backup store that hangs for ten minutes"
 part healing release:belfry,simulation_shim healing "clusters in virtual time must repair themselves"
+part forming release:belfry,simulation_shim forming "nodes are restored, replaced and added in any order"
 part delivery release:belfry,simulation_shim delivery "listeners get every event, and waiting consumers every job"
 part repairs "$NODE,simulation_shim" repairs "removals, placement, and full and slow disks, in virtual time"
 part simulate-scripts release:belfry,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
@@ -170,6 +171,10 @@ hung_store() {
 
 delivery() {
     step delivery tools/simulate --search delivery --seed "$SEED" --minutes "$(scaled 4)"
+}
+
+forming() {
+    step forming tools/simulate --search forming --seed "$SEED" --minutes "$(scaled 4)"
 }
 
 healing() {

@@ -22,6 +22,7 @@ from rig.scenarios.mishaps import MISHAPS
 from rig.simulation import overlap
 from rig.simulation.backups import search as backups
 from rig.simulation.delivery import search as delivery
+from rig.simulation.forming import search as forming
 from rig.simulation.healing import events
 from rig.simulation.launcher import LIBRARY, MEMORY, Job, Launcher, Verdict, current_core, pin_to_core
 from rig.simulation.queue_model import search as queue
@@ -31,7 +32,7 @@ BUILD = Path(__file__).resolve().parents[4] / "build"
 RELEASE_BINARY = BUILD.parent / "tools/release-binary"
 MEMORY_PER_JOB = 1 << 30
 SEARCHES = {"overlap": list(overlap.KINDS), "healing": list(events.KINDS), "queue": queue.KINDS,
-            "backups": list(backups.EVENTS), "delivery": list(delivery.KINDS)}
+            "backups": list(backups.EVENTS), "delivery": list(delivery.KINDS), "forming": forming.KINDS}
 DESCRIPTION = """Runs real nodes in virtual time, under the chaos drill's load and overlapping faults, and checks all
 data. The same seed and binary give the same run. It needs no root. The exit status is 1 if a run fails."""
 
@@ -51,7 +52,8 @@ def make_parser() -> argparse.ArgumentParser:
                         help="overlap (default): faults that end; healing: lasting faults, small disks and an "
                              "operator; queue: a model accounts for every message of every group; "
                              "backups: restores after all that an operator and a store may do; "
-                             "delivery: listeners get every event in order, and waiting consumers get ready jobs")
+                             "delivery: listeners get every event in order, and waiting consumers get ready jobs; "
+                             "forming: nodes are restored, replaced and added in any order")
     faults = parser.add_mutually_exclusive_group()
     faults.add_argument("--scenario", choices=SCENARIOS, metavar="NAME", help="run a script instead of random faults")
     faults.add_argument("--only", metavar="FAULT,...",

@@ -15,6 +15,7 @@ from rig.runner import Run, node_flags, zones_for
 from rig.simulation import overlap, world
 from rig.simulation.backups import search as backups
 from rig.simulation.delivery import search as delivery
+from rig.simulation.forming import search as forming
 from rig.simulation.healing import search
 from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, TRACE_FILE, VERDICT_FILE, Job, Verdict
@@ -59,7 +60,7 @@ def main() -> None:
     job = Job(**json.loads(sys.argv[1]))
     world.begin(job.seed, Path(TRACE_FILE).exists())
     try:
-        own_run = {"queue": queue_search.run, "backups": backups.run}.get(job.search or "")
+        own_run = {"queue": queue_search.run, "backups": backups.run, "forming": forming.run}.get(job.search or "")
         verdict = own_run(job) if own_run else judge(simulate(job))
     except Exception as error:
         traceback.print_exc()

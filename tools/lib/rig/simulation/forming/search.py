@@ -1,0 +1,50 @@
+"""One run: a story, on a random number of machines with disks of one kind."""
+import os
+import random
+from collections.abc import Callable, Iterable
+
+from harness import WaitTimeout, settings
+from rig.lab import Unavailable
+from rig.machine import CommandFailed
+from rig.simulation import world
+from rig.simulation.forming import oracle, stories
+from rig.simulation.forming.site import BALLAST_MIB, RESERVE_MIB, Site
+from rig.simulation.healing.search import print_state
+from rig.simulation.lab import SimulatedLab
+from rig.simulation.launcher import BINARY, Job, Verdict
+from rig.simulation.shape import Shape
+
+STORIES: dict[str, Callable[[Site], None]] = {story.__name__.replace("_", "-"): story for story in (
+    stories.restore, stories.restore_plan, stories.lost_disk, stories.lost_majority, stories.grow)}
+KINDS = [*STORIES, *BALLAST_MIB]
+NEED_NO_SPACE = ("lost-disk", "lost-majority")
+
+
+def choose(job: Job, chance: random.Random, kinds: Iterable[str]) -> str:
+    """One of those that --only names, or else any."""
+    possible = list(kinds)
+    return chance.choice([kind for kind in possible if kind in (job.only or "").split(",")] or possible)
+
+
+def run(job: Job) -> Verdict:
+    del os.environ[settings.JOIN_IS_COMPLETE]
+    chance = random.Random(f"{job.seed} forming")
+    story = choose(job, chance, STORIES)
+    disks = choose(job, chance, ["large-disks"] if story in NEED_NO_SPACE else [*BALLAST_MIB, "small-disks"])
+    has_ballast = BALLAST_MIB[disks] > 0
+    nodes = job.nodes or chance.choice((4, 6, 6, 6, 6, 7) if has_ballast or story == "grow" else (3, 3, 4, 5, 6))
+    shape = Shape(nodes=nodes, partitions=chance.choice((2, 4, 4)) if has_ballast else 2, segment_kib=128)
+    flags = [*shape.flags(), "--move-after-s", chance.choice(("300", "300", "5")), *(job.flags or "").split()]
+    print(f"seed {job.seed}: {story}, {disks}, {nodes} nodes, {' '.join(flags)}")
+    lab = SimulatedLab(BINARY, ["--limits", "off", "--disk-reserve-mib", str(RESERVE_MIB), "--durable-interval-ms",
+                                "400", *flags], None, False, job.seed)
+    site, problems = Site(lab, chance, nodes, shape.partitions, disks), []
+    site.figures[story] += 1
+    try:
+        STORIES[story](site)
+        oracle.check_writes(site)
+    except (Unavailable, CommandFailed, WaitTimeout) as error:
+        problems.append(f"{story}, {disks}: {error}")
+        print_state(lab)
+    alarms = [alarm for machine in lab.machines for alarm in machine.take_alarms()]
+    return Verdict(world.digest(), next(iter(alarms + problems), None), dict(site.figures))
