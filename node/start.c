@@ -667,6 +667,17 @@ static void free_node(struct node *node)
     free(process_of(node));
 }
 
+/* A leader steps down before its vote for the successor is synced and sent, and the election may need that vote. */
+static bool has_handed_over(struct node *node)
+{
+    bool is_done = members_lead_nothing(node);
+    for (unsigned p = 0; p < node->partitions_len && is_done; p++) {
+        uint64_t leader = atomic_load(&node->partitions[p].leader_replica);
+        is_done = atomic_load(&node->partitions[p].transferee) == 0 || (leader != 0 && leader != node->replica);
+    }
+    return is_done;
+}
+
 /* Other nodes take over before this one is gone, so no election is needed. */
 static void hand_over_leaderships(struct node *node)
 {
@@ -675,7 +686,7 @@ static void hand_over_leaderships(struct node *node)
     members_list(node->members, &members);
     atomic_store(&node->leaving, true);
     atomic_store(&node->draining, true);
-    while (node->durable != NULL && members.len > 1 && !members_lead_nothing(node) && statuses_anyone_stays(node) &&
+    while (node->durable != NULL && members.len > 1 && !has_handed_over(node) && statuses_anyone_stays(node) &&
            clock_boot_ms(node->clock) < until) {
         (void)usleep(2000);
     }

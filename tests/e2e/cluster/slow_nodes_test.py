@@ -231,3 +231,13 @@ def test_clients_may_leave_while_they_wait_for_a_slow_partition():
         lab.wait("their memory is free", lambda: entry.metric("belfry_memory_used_bytes", pool="requests") == 0)
         assert slow.publish()[0] == 201
         entry.stop()
+
+
+def test_a_leader_that_stops_stays_to_vote_for_its_successor(three):
+    leader, successor, absent = three.members
+    absent.stop()
+    time.sleep(6)
+    led, offset = leader.leads(), len(successor.log_text())
+    leader.disk.impair(sync_extra_s=0.05)
+    leader.stop()
+    assert successor.log_text(offset).count("leadership transferred to this node") == len(led) > 0
