@@ -63,7 +63,9 @@ struct webhook_run {
     struct breaker_permit permit;
     struct webhook_attempt *attempts; /* that have ended, or that are about to start */
     size_t len, at;
-    struct receipt taken[POST_POOL_SLOTS];
+    struct receipt taken[POST_POOL_SLOTS]; /* not acknowledged yet; no request starts meanwhile, so they fit */
+    size_t taken_len;
+    int64_t ack_until_ms; /* the end of their retries */
     bool has_lingered, has_noted;
     bool has_paused_tenant; /* of the attempt `at` */
 };

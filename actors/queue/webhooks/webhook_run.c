@@ -21,6 +21,7 @@ enum {
     STEP_REFUSE,
     STEP_NOTE,
     STEP_ACKNOWLEDGE,
+    STEP_ACKNOWLEDGED,
     STEP_ADMIT,
     STEP_READ_ACCOUNT,
     STEP_AUTHORIZE,
@@ -31,6 +32,7 @@ enum {
     STEP_LINGERED
 };
 enum { GONE = 410, SAME_FAILURE_MS = 10000 /* the same failure is stored again only after this time */ };
+enum { ACK_RETRY_MS = 200 };
 
 static struct webhook_run *run_of(struct procedure *p)
 {
@@ -418,12 +420,32 @@ static enum err acknowledge(struct procedure *p)
     if (p->err != OK) { /* the note has failed, and the next run would repeat it */
         *run->errand->again_ms = WEBHOOK_LOOK_MS;
     }
+    if (run->taken_len == 0) {
+        run->ack_until_ms = p->now_ms + LIMIT_COMMIT_MS;
+    }
     for (size_t i = 0; i < run->len; i++) {
         if (webhook_has_taken(&run->attempts[i].post)) {
-            run->taken[request.len++] = run->attempts[i].receipt;
+            run->taken[run->taken_len++] = run->attempts[i].receipt;
         }
     }
+    request.len = run->taken_len;
     return request.len > 0 ? queue_settle(p, &run->settle, &request) : OK;
+}
+
+/* Only this run knows that the server has taken the messages, so their acknowledgement outlasts a slow election. */
+static enum err acknowledged(struct procedure *p)
+{
+    struct webhook_run *run = run_of(p);
+    if (run->taken_len == 0) {
+        return OK;
+    }
+    if ((p->err == ERR_NO_QUORUM || p->err == ERR_OVERLOADED) && p->now_ms < run->ack_until_ms && !p->draining) {
+        procedure_wait(p, ACK_RETRY_MS);
+        procedure_goto(p, STEP_COLLECT);
+        return OK;
+    }
+    run->taken_len = 0;
+    return p->err;
 }
 
 const struct step run_webhook_steps[] = {[STEP_FIND] = {"find", find, false},
@@ -434,6 +456,7 @@ const struct step run_webhook_steps[] = {[STEP_FIND] = {"find", find, false},
                                          [STEP_REFUSE] = {"refuse", refuse, true},
                                          [STEP_NOTE] = {"note", note, false},
                                          [STEP_ACKNOWLEDGE] = {"acknowledge", acknowledge, true},
+                                         [STEP_ACKNOWLEDGED] = {"acknowledged", acknowledged, true},
                                          [STEP_ADMIT] = {"admit", admit, false},
                                          [STEP_READ_ACCOUNT] = {"read_account", read_account, false},
                                          [STEP_AUTHORIZE] = {"authorize", authorize, false},

@@ -94,6 +94,25 @@ def test_open_requests_end_as_if_nothing_had_happened(servers, nodes, action):
         assert (group["acked"], group["dead_letters"]) == (3, 0)
 
 
+def test_an_acknowledgement_outlasts_a_slow_election(servers):
+    with Cluster(3, "--partitions", "1", *FLAGS) as cluster:
+        time.sleep(6)  # until leaderships are spread
+        work, ada = Work(), cluster.signup(0, "ada")
+        topic_webhook(ada, work, servers)
+        wait("the request is open", lambda: work.events)
+        leader = cluster.leader(1)
+        others = [node for i, node in enumerate(cluster.nodes) if i != leader]
+        for node in others:
+            node.halt()
+        wait("the server has responded", lambda: "-1" in work.events)
+        time.sleep(4)  # longer than a command waits for a leader
+        for node in others:
+            node.go_on()
+        wait("all jobs have run", lambda: "-3" in work.events, 60, 0.2)
+        group = group_when_idle(ada)
+        assert (work.events, group["acked"], group["dead_letters"]) == (IN_ORDER, 3, 0)
+
+
 def test_a_hanging_server_holds_up_neither_the_stop_nor_other_webhooks(servers):
     with Cluster(3, "--partitions", "1", *FLAGS) as cluster:
         hanging, quick, bob = Work(first_s=14), Work(first_s=0), cluster.signup(0, "bob")
