@@ -251,7 +251,7 @@ groups:
         labels: {severity: warn}
         annotations:
           summary: "The sharded cluster is outgrowing what one node can restore."
-          description: "Run belfry nodes to see which limit is near. Enlarge one node's disk, or delete data."
+          description: "A restore with a plan still works. Run belfry nodes to see what does not, and how to keep it."
       - alert: BelfryCertificateEnds
         expr: "belfry_certificate_end_seconds - time() < 7 * 86400"
         for: 1h
