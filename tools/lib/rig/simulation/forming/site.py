@@ -19,7 +19,7 @@ from rig.simulation import world
 from rig.simulation.lab import SimulatedLab, simulated
 
 RESERVE_MIB = 24  # the client cannot use it up: a node that did would have too few free pages to compact by itself
-EMPTY_MIB = RESERVE_MIB + 8 + 2  # with the spare file and the log
+EMPTY_MIB = RESERVE_MIB + 8 + 1  # with the spare file and the log
 BALLAST_MIB = {"large-disks": 0, "small-disks": 16, "tiny-disks": 8, "quota": 8}
 PIECE = "x" * 32_000
 GROWTHS = (0.1, 0.4, 0.4)  # of the ballast, by the client's writes
@@ -97,7 +97,8 @@ class Site:
             return
         self.may_lack_room = self.disks == "tiny-disks" or len(self.machines) < NODES_MIN
         for machine in simulated(machines):
-            share = self.chance.uniform(*((0.1, 0.4) if self.disks == "tiny-disks" else (0.7, 1)))
+            least, most = (0.1, 0.4) if self.disks == "tiny-disks" else (0.63, 1)
+            share = least + (most - least) * self.chance.random() ** 4  # most are tight
             room = round(share * self.data_bytes * (1 + self.growth))
             self.log(f"gives room for {share:.0%} of the final data to", [machine])
             if self.disks == "quota":
