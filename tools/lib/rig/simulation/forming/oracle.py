@@ -49,9 +49,15 @@ def names_shortage(site: Site) -> bool:
     return all(re.search("no room|space|quota", page.get("advice", "")) for page in pages)
 
 
+def borrows_room(site: Site) -> bool:
+    """Whether all copies exist, although some are outside their sets."""
+    seen = layout.read(site.lab.members[0])
+    return bool(seen and seen.is_sharded and seen.is_settled and seen.has_all_copies_on(site.lab.members))
+
+
 def await_layout(site: Site, may_lack_room: bool) -> None:
     deadline = time.monotonic() + SETTLE_S
-    while (found := flaw(site)) and not (may_lack_room and names_shortage(site)):
+    while (found := flaw(site)) and not (may_lack_room and (names_shortage(site) or borrows_room(site))):
         excuse = "belfry nodes names no shortage" if may_lack_room else "the data fits"
         require(time.monotonic() < deadline, f"the cluster does not reach its layout, and {excuse}: {found}")
         time.sleep(1)
