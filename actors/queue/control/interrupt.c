@@ -99,7 +99,7 @@ static enum err end_lease(struct queue *queue, struct queue_group *group, uint64
 {
     struct delivery delivery;
     struct delivery_entry *entry;
-    uint64_t number;
+    uint64_t number = 0;
     TRY(find_interrupted(queue, group, id, &number));
     TRY(delivery_search(queue, group, number, BUDGET_UNITS / queue->state.groups, &delivery, &entry));
     const struct taken taken = delivery_taken(entry);
