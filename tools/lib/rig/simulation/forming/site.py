@@ -19,7 +19,7 @@ from rig.simulation import world
 from rig.simulation.lab import SimulatedLab, simulated
 
 RESERVE_MIB = 24  # the client cannot use it up: a node that did would have too few free pages to compact by itself
-EMPTY_MIB = RESERVE_MIB + 8 + 1  # with the spare file and the log
+EMPTY_MIB = RESERVE_MIB + 8 + 3  # with the spare file; the log, and the pages that checkpoints retain
 BALLAST_MIB = {"large-disks": 0, "small-disks": 16, "tiny-disks": 8, "quota": 8}
 PIECE = "x" * 32_000
 GROWTHS = (0.1, 0.4, 0.4)  # of the ballast, by the client's writes
