@@ -149,6 +149,31 @@ def test_undo_works_after_a_lost_response(users, fields):
     assert "completed_by" not in ada.get(path) and bob("notice") is None
 
 
+@pytest.mark.parametrize("fields", [{}, {"due_at": FAR, "recurrence": "FREQ=DAILY"}], ids=["single", "series"])
+@pytest.mark.parametrize("fault", ["cut", "loseResponse"])
+@pytest.mark.parametrize("ada_ticks", [True, False])
+def test_unticking_an_unsent_tick_takes_back_only_that_tick(users, ada_ticks, fault, fields):
+    ada, bob = users
+    path = add(users, "Tea", **fields)
+    if ada_ticks:
+        ada("tick", "Tea")
+    before = ada.get(path)
+    for action in fault, "tick", "cut", "tick":
+        bob(action, "Tea")
+    bob.sync()
+    for name in "completed", "completed_by", "due_at":
+        assert ada.get(path).get(name) == before.get(name)
+
+
+def test_undo_of_adding_leaves_the_step_of_another_user(users):
+    ada, bob = users
+    bob("add", {"title": "Cake", "list": bob.list})
+    cake, = ada.items("/reminders?list=" + ada.list)
+    ada.call(200, "PUT", f"/reminders/{cake['id']}/steps/a", {"text": "Flour"})
+    bob("undo")
+    assert ada.titles("list=" + ada.list) == ["Cake"]
+
+
 def test_undo_of_adding_or_moving_takes_nothing_from_another_user(users):
     ada, bob = users
     bob("add", {"title": "Cake", "list": bob.list})

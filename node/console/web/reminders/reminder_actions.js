@@ -2,12 +2,12 @@
 import { dueInWords, dueOf, zone } from "../ui/dates.js"
 import { catchUp } from "./early_alerts.js"
 import { listOf } from "./lists.js"
-import { entryOf, onSent } from "../offline/outbox.js"
+import { entryOf, onSent, outbox } from "../offline/outbox.js"
 import { complain, tell } from "../ui/parts.js"
 import { claimOf, ringsInWords } from "./relation.js"
 import { about } from "./reminder_text.js"
-import { cancelSnooze, changeOf, changeReminder, createReminder, finishReminder, postpone, snoozeReminder, undoFinish }
-  from "./reminder_writes.js"
+import { cancelSnooze, changeOf, changeReminder, createReminder, finishReminder, postpone, snoozeReminder, storedId,
+  undoFinish } from "./reminder_writes.js"
 import { takeBack } from "./undo_guard.js"
 import { say } from "../words.js"
 
@@ -49,9 +49,17 @@ export const finish = (reminder, withEarlier) =>
   offerUndo(reminder, [...withEarlier ? [catchUp(reminder)] : [], finishReminder(reminder)], say("done"), undoFinish,
     now => !now.completed && now.due_at && say("doneNext", { when: dueInWords(dueOf(now)) }))
 
-export const reopen = reminder =>
+/** Unticking a tick that still waits is its Undo. A request would reopen what another user has completed meanwhile. */
+export function reopen(reminder) {
+  const tick = outbox.get().findLast(one =>
+    one.reminder === storedId(reminder.id) && one.expected?.completed && !one.problem)
+  if (tick) {
+    takeBack([tick], () => undoFinish(reminder))
+    return tell(about(reminder, say("reopened")), attempt(() => finishReminder(reminder)))
+  }
   offerUndo(reminder, changeReminder(reminder, "PATCH", "", { completed: false }), say("reopened"),
     now => changeReminder(now, "PATCH", "", { completed: true, whole_series: true }))
+}
 
 export const restoreSnooze = (now, { snoozed_until: until }) =>
   until ? snoozeReminder(now, { until }) : cancelSnooze(now)
