@@ -124,6 +124,24 @@ static void block_partial_copies(const struct layout_input *input, uint64_t *blo
     }
 }
 
+/* The write that reaches a quota exceeds it, so the data of a cluster at its quota fits on no node with the same quota.
+ * If such a cluster is down to two voters, only disk space limits the third copy. */
+static void waive_quotas_for_repair(struct layout_input *input, uint64_t staying)
+{
+    uint64_t voters = staying;
+    bool is_at_quota = false;
+    for (unsigned p = 1; p <= input->partitions; p++) {
+        voters &= input->voters[p];
+    }
+    for (uint64_t nodes = voters; nodes != 0; nodes = rest(nodes)) {
+        const struct layout_input_node *node = &input->nodes[first(nodes)];
+        is_at_quota = is_at_quota || (node->room.rows == 0 && node->room_bytes > 0);
+    }
+    for (unsigned i = 0; i < input->nodes_len && is_at_quota && count(voters) == 2; i++) {
+        input->nodes[i].room.rows = input->nodes[i].room_bytes;
+    }
+}
+
 void layout_find_shortage(const struct layout *layout, const struct layout_input *input, struct layout_shortage *out)
 {
     struct layout_budget budget;
@@ -136,7 +154,11 @@ void layout_find_shortage(const struct layout *layout, const struct layout_input
     for (unsigned p = 1; p <= input->partitions; p++) {
         out->blocked[p] = holders[p] = layout->sets > 0 ? layout->holders[p] : staying;
     }
-    layout_budget_init(&budget, input);
+    struct layout_input rooms = *input;
+    if (!layout->has_sharded) {
+        waive_quotas_for_repair(&rooms, staying);
+    }
+    layout_budget_init(&budget, &rooms);
     (void)layout_budget_grant(&budget, holders, out->blocked);
     if (!layout->has_sharded) {
         block_partial_copies(input, out->blocked);

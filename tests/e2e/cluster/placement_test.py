@@ -204,6 +204,20 @@ def test_nodes_with_room_for_a_share_copy_nothing_until_the_sixth_comes():
         assert cluster.never_filled()
 
 
+def test_a_cluster_at_its_quota_regains_its_third_copy():
+    with Placed(3, 2, "--state-quota-mib", "1") as cluster:
+        cluster.begin(3)
+        batch = {"messages": [{"body": BODY}] * 4}
+        cluster.wait("it is full", lambda: cluster.user.post(cluster.topics[1] + "/messages", batch).status == 507)
+        cluster.until("the size is known", lambda view: view["partitions"][1].get("bytes", 0) > MIB)
+        cluster.kill(2)
+        lost = cluster.nodes[2].identity()
+        shutil.rmtree(cluster.nodes[2].data)
+        cluster.launch(2)
+        cluster.until("the new node votes", lambda view: all(
+            len(set(p["voters"]) - {lost}) == 3 for p in view["partitions"]))
+
+
 @pytest.mark.needs("root")
 def test_small_disks_gain_space_from_new_nodes_when_one_is_full():
     flags = "--log-keep-mib", "0", "--durable-interval-ms", "200", "--disk-reserve-mib", "24"
