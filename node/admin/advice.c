@@ -9,6 +9,7 @@
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
 #include "node/membership/replica_check.h"
+#include "node/membership/room_watch.h"
 #include "node/membership/shortage_reports.h"
 #include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
@@ -256,12 +257,22 @@ static bool say_own_shortage(const struct node *node, const struct readiness *fo
     return true;
 }
 
+static bool say_kept_empty(struct node *node, const struct readiness *found, struct buf *out)
+{
+    bool is_kept_empty = fails(found, "files") && room_watch_keeps_empty(node);
+    if (is_kept_empty) {
+        buf_add_lit(out, "This node copies nothing, because the data does not fit on its disk or within its quota.");
+    }
+    return is_kept_empty;
+}
+
 bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
     if (precedence_is_waiting(node)) {
-        buf_add_lit(out, "This node has run alone, and waits for the nodes in --join: start them, or repair the "
-                         "network to them. If they are permanently lost, restart it without --join. Keep its data.");
+        buf_add_lit(out, "This node has run alone, and waits for the nodes in --join: start them, even if they are "
+                         "empty, or repair the network to them. If they are permanently lost and nothing replaces "
+                         "them, restart it without --join. Keep its data.");
         return true;
     }
     if (atomic_load(&node->gave_way)) {
@@ -272,7 +283,8 @@ bool advice_write(struct node *node, struct buf *out)
     return say_rejoining(out) || say_own_shortage(node, &found, out) || say_first(faults, &found, out) ||
            say_halted(node, out) || say_state_full(node, &found, out) || removals_advise_blocked(node, out) ||
            say_own_removal(node, out) || say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
-           say_differing(node, out) || member_health_advise(node, out) || say_first(states, &found, out) ||
-           say_leaderless(node, out) || say_files(node, out) || say_unlinked(node, out) || say_disabled(out) ||
-           removals_advise_pending(node, out) || say_soon(node, out) || say_lost_files(node, out);
+           say_differing(node, out) || member_health_advise(node, out) || say_kept_empty(node, &found, out) ||
+           say_first(states, &found, out) || say_leaderless(node, out) || say_files(node, out) ||
+           say_unlinked(node, out) || say_disabled(out) || removals_advise_pending(node, out) || say_soon(node, out) ||
+           say_lost_files(node, out);
 }

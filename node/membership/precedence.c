@@ -308,8 +308,8 @@ const char *precedence_why(struct node *node)
         return precedence_of(node)->why;
     }
     return atomic_load(&precedence_of(node)->looks_around)
-               ? "this single node is checking whether the nodes in --join form another cluster; if they are gone for "
-                 "good, start it without --join"
+               ? "this single node is checking whether the nodes in --join form another cluster: start them, even "
+                 "if they are empty; if they are gone for good and nothing replaces them, start it without --join"
                : NULL;
 }
 

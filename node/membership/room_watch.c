@@ -62,6 +62,17 @@ bool room_watch_admits(const struct node *node, unsigned partition, uint64_t rep
     return index >= 0 && (room_watch_blocked(node, &layout, partition) >> index & 1) == 0;
 }
 
+bool room_watch_keeps_empty(const struct node *node)
+{
+    struct layout layout;
+    layout_get(node, &layout);
+    bool is_blocked = !layout.has_sharded && layout_find(&layout, node->replica) >= 0;
+    for (unsigned p = 1; p <= node->data_partitions && is_blocked; p++) {
+        is_blocked = room_watch_lacking(node, p) > 0 && !room_watch_admits(node, p, node->replica);
+    }
+    return is_blocked;
+}
+
 unsigned room_watch_lacking(const struct node *node, unsigned partition)
 {
     const struct room_watch *watch = module_state(node, &room_watch_module);

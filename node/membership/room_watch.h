@@ -11,6 +11,8 @@
 uint64_t room_watch_blocked(const struct node *node, const struct layout *layout, unsigned partition);
 /* Whether that node may begin one. */
 bool room_watch_admits(const struct node *node, unsigned partition, uint64_t replica);
+/* Whether this node gets no data for lack of room, in a cluster that has never been sharded. */
+bool room_watch_keeps_empty(const struct node *node);
 /* How many copies of the partition wait for room. */
 unsigned room_watch_lacking(const struct node *node, unsigned partition);
 

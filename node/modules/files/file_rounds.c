@@ -7,6 +7,7 @@
 #include "node/base/walk.h"
 #include "node/core/metrics.h"
 #include "node/core/snapshot.h"
+#include "node/membership/room_watch.h"
 #include "node/membership/statuses.h"
 #include "node/modules/files/file_backlog.h"
 #include "node/modules/files/file_holders.h"
@@ -490,6 +491,9 @@ static void check_files(struct node *node, struct readiness *out)
                                                           (unsigned long long)files.missing)
                       : files.is_pending ? "it must still catch up, and check that it has all files"
                                          : "it has all files, and is waiting for promotion to voter";
+    if (!files.is_ready && room_watch_keeps_empty(node)) {
+        why = "this node has no room for its copies: see belfry nodes";
+    }
     readiness_add(out, files.is_ready, "files", why);
 }
 

@@ -81,6 +81,7 @@ def test_empty_nodes_join_a_restored_one_that_join_does_not_name():
         site.begin(0, 1)
         site.wipe(0, 1)
         site.restore(2)
+        site.wait_says(2, "start them, even if they are empty")  # without --join it would call nobody
         site.start()
         assert all(site.knows_ada(i) for i in range(4))
 
