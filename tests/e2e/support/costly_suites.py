@@ -18,6 +18,7 @@ SAMPLES = {
     "caching": "another_account reminders",
     "catalog": "a_period_keeps prune_deletes_whole a_lost_set",
     "chaos_oracle": "final_state an_unknown_write a_read_reflects a_restore_is_a_cut",
+    "checklist": "the_drill_says bench_runs_and_removes_its_accounts[write] a_scrape",
     "claims": "an_interrupted_rename",
     "command": "communities every_command the_sign_in topics all_restart",
     "compact": "a_stopped_node",
