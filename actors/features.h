@@ -151,6 +151,7 @@ enum {
     CANCELLED_LEASE_END_SINCE = 6, /* erasing a cancelled job by force ends its lease */
     MAIL_TAG_LIMITS_SINCE = 6,     /* each +tag of a mailbox has its own limit of emails */
     LIST_FEEDS_SINCE = 6,          /* a calendar feed for one list */
+    USER_IDS_SINCE = 6,            /* reminders and lists show the ids of their users */
 };
 
 #endif

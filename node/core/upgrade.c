@@ -5,6 +5,7 @@
 
 #include "actors/system/members.h"
 #include "actors/versions.h"
+#include "node/codec/field_shown.h"
 #include "node/core/metrics.h"
 
 enum { RELEASE_BYTES = 33 };
@@ -128,6 +129,14 @@ void upgrade_say_outdated(const struct node *node, struct buf *out)
 
 /* ---- the agreed version ---- */
 
+/* A single node finishes its upgrade immediately, unless that is held. */
+static bool may_run_older_release(const struct system_members *row)
+{
+    struct bytes rest = row->members;
+    struct system_member first;
+    return row->held || (system_members_next(&rest, &first) && rest.len > 0);
+}
+
 void upgrade_learn_row(struct node *node, const struct system_members *row)
 {
     struct upgrade *upgrade = upgrade_of(node);
@@ -140,6 +149,8 @@ void upgrade_learn_row(struct node *node, const struct system_members *row)
         (void)snprintf(upgrade->release, sizeof upgrade->release, "%.*s", (int)row->release.len,
                        (const char *)row->release.ptr);
     }
+    atomic_store(&field_shown_version,
+                 may_run_older_release(row) ? MAX((unsigned)row->version, upgrade_version(node)) : version_own());
     unlock(upgrade);
     if (row->version > upgrade_version(node)) {
         log_text(node->log, LOG_INFO, "cluster upgraded", "all nodes support belfry %.*s", (int)row->release.len,
