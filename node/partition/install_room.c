@@ -63,6 +63,12 @@ static uint64_t outstanding_bytes(const struct node *node, const struct room_cla
     return bytes;
 }
 
+uint64_t install_room_usable(uint64_t room)
+{
+    uint64_t margins = MIN(room, 2 * (uint64_t)MARGIN_BYTES), small = MIN(room, (uint64_t)SMALL_BYTES);
+    return MAX(room - margins, small);
+}
+
 bool install_room_claim(const struct partition *partition, uint64_t bytes)
 {
     const struct node *node = partition->node;

@@ -28,5 +28,7 @@ bool install_room_fits(const struct partition *partition, uint64_t chunk_bytes);
 uint64_t install_room_refused_bytes(const struct partition *partition);
 /* Whether the node is staging or erasing rows, so that its room is about to change. */
 bool install_room_is_changing(const struct node *node);
+/* How much of this room above the reserve snapshots may fill. The layout must plan no copy that would be refused. */
+uint64_t install_room_usable(uint64_t room);
 
 #endif
