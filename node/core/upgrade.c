@@ -129,12 +129,19 @@ void upgrade_say_outdated(const struct node *node, struct buf *out)
 
 /* ---- the agreed version ---- */
 
-/* A single node finishes its upgrade immediately, unless that is held. */
+/* A single node finishes its upgrade immediately, unless that is held. In a new cluster, a member that has not
+ * been heard yet has version 0. */
 static bool may_run_older_release(const struct system_members *row)
 {
     struct bytes rest = row->members;
-    struct system_member first;
-    return row->held || (system_members_next(&rest, &first) && rest.len > 0);
+    struct system_member member;
+    unsigned count = 0;
+    bool has_older = false;
+    while (system_members_next(&rest, &member)) {
+        count++;
+        has_older |= member.version > 0 && member.version < version_own();
+    }
+    return row->held || (has_older && count > 1);
 }
 
 void upgrade_learn_row(struct node *node, const struct system_members *row)
