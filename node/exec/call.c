@@ -1082,7 +1082,8 @@ static enum err refuse_for_precedence(struct call *call)
         return ERR_OTHER_CLUSTER;
     }
     return reply_limit(&call->reply, call->arena, ERR_OTHER_CLUSTER,
-                       "This node waits for the nodes in --join: start them, or restart it without --join");
+                       "This node waits for the nodes in --join: start them, even if they are empty. If nothing "
+                       "replaces them, restart it without --join");
 }
 
 void call_start(struct call *call)
