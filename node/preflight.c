@@ -400,8 +400,11 @@ enum err preflight(const struct config *config, struct buf *refused, struct buf 
     check_mail_templates(&flight);
     check_facades(&flight);
     check_private(&flight);
-    config_warn_of_undecided(config, warnings);
     check_identity(&flight);
     try_addresses(&flight);
-    return refused->len == before ? OK : ERR_BAD_REQUEST;
+    if (refused->len > before) {
+        return ERR_BAD_REQUEST;
+    }
+    config_warn_of_undecided(config, warnings);
+    return OK;
 }
