@@ -13,13 +13,13 @@ function(belfry_test_program name)
   target_link_libraries(${name} PRIVATE belfry_support)
 endfunction()
 
-# A test stays apart if it would change what the others run, or needs further objects: if it defines a global function
-# (a wrapper, or one of libc), has a main with arguments, or includes a model or libical.
+# A test stays apart if it would change what the others run, or needs further objects: if it defines a global symbol
+# (a wrapper, a function of libc, `kinds`), has a main with arguments, or includes a model or libical.
 function(belfry_test_can_share source out)
-  file(STRINGS ${source} lines REGEX "^[a-z_].*\\(|^#include .(tests/(queue_|sim/)|libical)")
+  file(STRINGS ${source} lines REGEX "^[a-z_].*[(=]|^#include .(tests/(queue_|sim/)|libical)")
   string(REGEX REPLACE "[][\\]" "" lines "${lines}") # these would join the list's items
   list(FILTER lines INCLUDE REGEX "^[a-z_#]")
-  list(FILTER lines EXCLUDE REGEX "^(static|typedef|_Static_assert|enum {|int main\\(void\\))")
+  list(FILTER lines EXCLUDE REGEX "^(static|typedef|_Static_assert|enum [a-z_ ]*{|int main\\(void\\))")
   string(COMPARE EQUAL "${lines}" "" can_share)
   set(${out} ${can_share} PARENT_SCOPE)
 endfunction()
