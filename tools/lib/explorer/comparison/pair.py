@@ -40,8 +40,7 @@ class Pair(Lab):
         return at_release(), other.result()
 
     def make_admin(self, username: str) -> None:
-        self.release.make_admin(username)
-        super().make_admin(username)
+        self.together(lambda: self.release.make_admin(username), lambda: Lab.make_admin(self, username))
 
     def advance(self, seconds: float) -> None:
         """Does nothing, because a release has no test hooks."""
