@@ -263,6 +263,7 @@ def test_a_shared_list_shows_its_members_counts_and_for_whom_it_rings(owner, mem
     assert owner.texts("dialog strong") == [f"1 open reminder with a time will stop ringing for {bob}."]
     owner.review("delete-list", "dialog")
     owner.submit()
+    wait("the page has left the list", lambda: shared not in owner.js("location.href"))
     member.has(".news", "You no longer have the list “Shopping”")
 
 
