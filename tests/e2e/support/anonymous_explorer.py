@@ -18,7 +18,7 @@ WITH_SECRET = re.compile(r"""POST.*/((user-)?(login|register)|signup|signin|refr
 WITHOUT_DATA = re.compile(r"""^GET./(livez|readyz|metrics|docs|openapi.json|.well-known/.*|v1/nodes)$ | SOCKET
     | /v1/auth/(options|providers|forgot|code|email|password|administrator|oidc|ldap) | /latest$ | /__transmit/
     | /(api|authentication)/(logout/?|verify.*|reset-password|qr-code)$""", re.X)
-USER_DATA = re.compile(r'user\d+x|topic="|\b[0-9a-f]{8}-[0-9a-f-]{27}')
+USER_DATA = re.compile(r'user\d+x|topic="(?!\*")|\b[0-9a-f]{8}-[0-9a-f-]{27}')
 OTHER_IDS = re.compile(r'("request_id":"|X-Request-Id: |X-Belfry-Node: )[\w-]+')
 
 

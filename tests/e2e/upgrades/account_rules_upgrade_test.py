@@ -20,7 +20,7 @@ def upgrade(cluster, i):
 
 
 def drain(root):
-    wait("no email waits", lambda: not root.items("/v1/mails"))
+    wait("no email waits", lambda: all(mail["status"] == "given_up" for mail in root.items("/v1/mails")))
 
 
 def check_held(cluster, smtp, root, ada):
@@ -41,12 +41,12 @@ def check_mail_limit(cluster, smtp, root):
     for i, node in enumerate(cluster.nodes):
         body = {"username": f"eve{i}", "email": addresses[i], "password": PASSWORD}
         users.append(node.client(ok(node.client().post("/v1/auth/signup", body))["access_token"]))
-    for _ in range(4):
+    for _ in range(10):
         drain(root)
         for user in users:
             ok(user.post(RESEND))
     drain(root)
-    assert sum(len(smtp.to(address)) for address in addresses) == 10
+    assert [len(smtp.to(address)) for address in addresses] == [10, 10, 10]
 
 
 @pytest.mark.needs("history")
