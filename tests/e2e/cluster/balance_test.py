@@ -13,7 +13,8 @@ import unittest
 import pytest
 
 import cluster
-from belfry import CHEAP, SLOW, Node, halt, wait_until
+from belfry import CHEAP, SLOW, Node, wait_until
+from harness.hooks import hashing_paused
 
 SECONDS = float(os.environ.get("SECONDS_EACH", "4"))
 # Long enough to outweigh what surrounds a hash; still a fraction of the default.
@@ -273,19 +274,13 @@ class Overload(BalanceTest):
         request = 'POST /v1/auth/signup HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s'
         sockets = [socket.create_connection(("127.0.0.1", self.nodes[0].port), timeout=60 * SLOW) for _ in range(800)]
         answered = select.poll()
-        hindered = [Hindered(n) for n in self.nodes]
-        for h in hindered:
-            halt(*h.pids)
-        try:
+        with hashing_paused(self.cluster):
             for i, s in enumerate(sockets):
                 body = '{"username":"o%d","email":"o%d@example.org","password":"correct horse"}' % (i, i)
                 s.sendall((request % (len(body), body)).encode())
                 answered.register(s, select.POLLIN)
             wait_until("32 are refused", lambda: len(answered.poll(0)) >= 32, timeout=15)
             time.sleep(1.5)  # those that wait are sent again meanwhile, and must not be refused for it
-        finally:
-            for h in hindered:
-                h.signal(signal.SIGCONT)
         counts = collections.Counter()
         for s in sockets:
             answer = b""
