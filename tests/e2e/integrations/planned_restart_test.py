@@ -109,6 +109,7 @@ def test_an_acknowledgement_outlasts_a_slow_election(servers):
         for node in others:
             node.go_on()
         wait("all jobs have run", lambda: "-3" in work.events, 60, 0.2)
+        cluster.wait_ready(0)  # the system partition has an election of its own
         group = group_when_idle(ada)
         assert (work.events, group["acked"], group["dead_letters"]) == (IN_ORDER, 3, 0)
 
