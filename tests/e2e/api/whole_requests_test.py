@@ -28,6 +28,7 @@ def site():
     port, = free_ports(1)
     with contextlib.closing(Node("--partitions", "4", "--listen", f"127.0.0.1:{port},facade=tasks")) as node:
         cutter = Cutter(node)
+        cutter.ignore(1, 50)  # SYSTEM_LAYOUT, which a node sends by itself
         yield SimpleNamespace(node=node.start(), cutter=cutter, admin=administrator(node).token, tasks=port)
 
 
@@ -118,6 +119,7 @@ def audit_lines(node):
     *itertools.product(["disable"], ("reset", "kill"), [2, 3])])
 def test_a_change_ends_whole(site, change, by, after):
     prepare, ended, action = CHANGES[change]
+    advance(site.node, seconds=10)  # or the cut may hit a late command of an earlier test
     user = User(site)
     client, *request = prepare(user)
     earlier = len(audit_lines(site.node))
