@@ -10,16 +10,13 @@
 
 #include "node/codec/field.h"
 
-/* For a field of TYPE_ID, which has no bounds: {FIELD_AT(TYPE_ID, …), FIELD_SHOWN_SINCE(version)}. */
-#define FIELD_SHOWN_SINCE(version) .min = (version)
-
 /* The oldest command version that a client can meet in this cluster. Until a node sets it, all ids are shown. */
 extern atomic_uint field_shown_version;
 
 static inline bool field_is_shown(const struct field *field)
 {
     return (field->flags & FIELD_HIDDEN) == 0 &&
-           (field->type != TYPE_ID || field->min <= atomic_load_explicit(&field_shown_version, memory_order_relaxed));
+           field->shown_since <= atomic_load_explicit(&field_shown_version, memory_order_relaxed);
 }
 
 #endif
