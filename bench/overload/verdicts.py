@@ -19,7 +19,7 @@ class Verdicts:
         """Both map names to a true value if it occurred. A problem spoils the figures; a missed bound does not."""
         found, short = ([key for key, occurred in some.items() if occurred] for some in (problems, missed or {}))
         if is_required:
-            self.shortfalls += [f"In some rounds, the requirement on {bound} is missed: {name}" for bound in short]
+            self.shortfalls += [f"In some rounds, the target for {bound} is missed: {name}" for bound in short]
         if found or short:
             self.add("FAIL" if is_required and found else "miss", name, f"{figures} <- {', '.join(found + short)}")
         else:

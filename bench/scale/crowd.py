@@ -4,7 +4,7 @@ import itertools
 import json
 import random
 import time
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Coroutine
 from typing import Any
 
 from core import Failed
@@ -14,7 +14,7 @@ from scale.population import GROUP, TOPIC, Account, Community, Population
 from scale.works import TEXT
 
 WORKERS = 48  # long polls on the topic
-RELOAD_REST_S, DRAIN_S = 1, 60
+DRAIN_S = 60
 LISTS = ("/v1/unread?limit=200", "/v1/direct?sort=last_message&limit=200")
 
 
@@ -23,26 +23,11 @@ def zipf(count: int, exponent: float) -> list[float]:
     return list(itertools.accumulate(rank ** -exponent for rank in range(1, count + 1)))
 
 
-class Coalesced:
-    """As in the console: runs the work soon, never twice concurrently, and once for all calls that come meanwhile."""
-
-    def __init__(self, work: Callable[[], Awaitable[None]]) -> None:
-        self.work, self.lock, self.is_queued = work, asyncio.Lock(), False
-
-    async def __call__(self) -> None:
-        if not self.is_queued:
-            self.is_queued = True
-            async with self.lock:
-                self.is_queued = False
-                await self.work()
-
-
 class Crowd:
     def __init__(self, population: Population, has_baselines: bool) -> None:
         self.recount_query = "?baseline=true" if has_baselines else ""
         self.population = population
         self.nodes = {port: Connections(port) for port in population.ports}
-        self.reloads = False  # whether consoles reload their lists after an event, as up to release 0.4.0
         self.requests = self.events_due = self.jobs_due = 0
         self.errors: list[BaseException] = []
         self.pending: set[asyncio.Task[None]] = set()
@@ -103,11 +88,7 @@ class Crowd:
         await self._call(account, "GET", f"/v1/channels/{channel}/read" + self.recount_query)
 
     async def _console(self, account: Account, socket: Socket) -> None:
-        """It has been open for a while, so a counting one knows its channels, and asks only when a read mark moves."""
-        async def load_and_rest() -> None:
-            await load()
-            await asyncio.sleep(RELOAD_REST_S)
-        load, load_rarely = Coalesced(lambda: self.load_lists(account, "")), Coalesced(load_and_rest)
+        """It has been open for a while, so it knows its channels, and asks only when a read mark moves."""
         try:
             while True:
                 frame = await socket.receive()
@@ -116,9 +97,7 @@ class Crowd:
                 if not is_message and (frame["source"] != "events" or event.startswith("stream.")):
                     continue
                 self.events_due -= is_message and data["channel"] != account.conversation
-                if self.reloads:
-                    self._start(load_rarely() if is_message else load(), self.pending)
-                elif event == "channel.read" or is_message and data["author"] == account.name:
+                if event == "channel.read" or is_message and data["author"] == account.name:
                     self._start(self._recount(account, data["channel"]), self.pending)
         finally:
             socket.close()

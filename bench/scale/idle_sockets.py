@@ -64,11 +64,11 @@ async def measure(trial: Trial, gateway: GatewayNode, owners: Sequence[Owner]) -
     await post_messages()  # a channel's first message costs more
     await asyncio.sleep(CHECKPOINT_S)
     idle, alone = await metered(pids, asyncio.sleep(trial.seconds / 4)), await message_us()
-    figures = {"unheard message without sockets: CPU, µs": alone}
+    figures = {"chat message without sockets: CPU, µs": alone}
     for place, node in ("its node", holder), ("a gateway", gateway):
         before_kib = node.anonymous_kib()
         async with listening(node, owners[WRITERS:], count):
-            name, beside = f"unheard message beside {count:,} sockets at {place}: CPU", await message_us()
+            name, beside = f"chat message beside {count:,} sockets at {place}: CPU", await message_us()
             figures |= {name + ", µs": beside, name + " over that without": beside / alone}
             if node is gateway:
                 upkeep = await metered(pids, asyncio.sleep(trial.seconds))

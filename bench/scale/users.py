@@ -14,8 +14,6 @@ from scale.plot import BASE_NODES
 from scale.population import Population
 
 SKEWS = {"even": 0.0, "skewed": 1.0}  # Zipf's exponent
-CONSOLES = {"counting": False, "reloading": True}
-CONSOLE_RATE_DIVISOR = 4  # reloading consoles would overload a small machine at the full rate
 SIGNAL_MIN = 0.5  # of the idle work, which itself varies
 BUSIEST = "CPU of the busiest node without idle work, µs"
 # Many nodes share few cores, and a stall must not start elections. The heartbeats, and so the idle work, are as usual.
@@ -43,8 +41,8 @@ class Loads:
         self.trial, self.cluster = trial, cluster
         reading = cluster.nodes[0].client().get("/openapi.json").json["paths"]["/v1/channels/{id}/read"]["get"]
         # This parameter came with the console that counts.
-        self.counts = any(parameter.get("name") == "baseline" for parameter in reading["parameters"])
-        self.crowd = Crowd(Population(cluster.ports, len(cluster.terms()) - 1, trial.options.accounts), self.counts)
+        counts = any(parameter.get("name") == "baseline" for parameter in reading["parameters"])
+        self.crowd = Crowd(Population(cluster.ports, len(cluster.terms()) - 1, trial.options.accounts), counts)
         time.sleep(CHECKPOINT_S)
         cluster.settle()
         self.idle = asyncio.run(metered(cluster.main_pids(), asyncio.sleep(trial.seconds)))
@@ -64,15 +62,6 @@ class Loads:
                 BUSIEST: 1e6 * max(net) / count, "requests": (self.crowd.requests - requests) / count,
                 "bytes between nodes": (self._peer_bytes() - sent) / count}
 
-    async def _compare_consoles(self, rate: int) -> None:
-        for console, self.crowd.reloads in CONSOLES.items():
-            figures = await self._load(rate, SKEWS["skewed"])
-            del figures[BUSIEST]
-            self._record(f"{console} consoles", figures)
-            if self.crowd.reloads != self.counts:
-                self._record("the build's own console", {name: figures[name] for name in figures if "CPU" in name})
-        self.crowd.reloads = False
-
     def _record(self, load: str, figures: dict[str, float]) -> None:
         self.figures |= {f"{load}: {name}": value for name, value in figures.items()}
 
@@ -82,8 +71,8 @@ class Loads:
         try:
             await self.crowd.connect()
             await asyncio.sleep(CHECKPOINT_S)
-            await self._compare_consoles(math.ceil(rate / CONSOLE_RATE_DIVISOR))
-            for name, skew in SKEWS.items() if self.trial.is_subject else ():
+            await self.crowd.act(rate, rate, SKEWS["even"])  # a second of warm-up
+            for name, skew in SKEWS.items():
                 self._record(name, await self._load(rate, skew))
         finally:
             await self.crowd.close()
@@ -92,7 +81,7 @@ class Loads:
 
 
 def users(trial: Trial) -> Figures:
-    """A baseline runs only the comparison of consoles, on the largest cluster."""
+    """A baseline runs only on the largest cluster."""
     largest, figures = max(BASE_NODES, *trial.options.nodes), {}
     for count in sorted({BASE_NODES, largest}) if trial.is_subject else [largest]:
         with trial.started(trial.belfry(count, *FLAGS)) as cluster:
