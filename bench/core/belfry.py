@@ -66,6 +66,8 @@ class Belfry(Store):
         return self
 
     def open(self) -> None:
+        for node, gate in zip(self.nodes, self.sync_gates):
+            node.prefix = gate.prefix
         self.cluster.start()
         self.cluster.wait_upgraded()
         self.settle()

@@ -30,6 +30,7 @@ class Result(NamedTuple):
     p99_ms: float
     failed: int = 0
     longest_wait_ms: float = 0  # of a client between two successes
+    latencies_ms: Sequence[float] = ()  # only at a fixed rate
 
     @property
     def rate(self) -> float:
@@ -190,6 +191,7 @@ class Queue:
         self.servers, self.name = servers, f"q{next(self._numbers)}-"
         self.full_name = self.name + "0"  # the program numbers its queues
         self.confirmed = 0
+        self.latencies_ms: list[float] = []  # of the last deliver()
         self.program = programs.built("bench_queue_load", binary)
         self.load("declare")
         servers.drain()
@@ -202,6 +204,7 @@ class Queue:
         output = programs.run(self.program, self.servers.protocol, mode, "--queue=" + self.name, *words,
                               *self.servers.queue_flags())
         counts = dict(json.loads(output or "{}"))
+        self.latencies_ms = counts.pop("latencies_ms", [])
         self.confirmed += counts.get("confirmed", 0)
         return counts
 

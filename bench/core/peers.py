@@ -62,8 +62,9 @@ class Peer(Servers):
         shutil.rmtree(self.dir, ignore_errors=True)
 
     def launch(self, i: int) -> None:
+        command = (self.sync_gates[i].prefix if self.sync_gates else []) + self.command(i)
         with open(self.dir / f"{i}.out", "ab") as out:
-            self.processes[i] = subprocess.Popen(self.command(i), stdin=subprocess.DEVNULL, stdout=out, stderr=out,
+            self.processes[i] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
                                                  env=self.environment(i), preexec_fn=self.limits[i].enter)
 
     def kill(self, i: int) -> None:

@@ -12,6 +12,7 @@ from pathlib import Path
 from core import Failed
 from core.limits import Limits
 from core.requests import Request
+from core.sync_gate import SyncGate
 from harness.processes import anonymous_kib
 
 IDLE_CORES, IDLE_STEP_S, IDLE_WAIT_S = 0.2, 0.1, 10
@@ -65,7 +66,12 @@ class Servers:
         self.count = count
         self.ports: list[int] = []
         self.limits = [Limits() for _ in range(count)]
+        self.sync_gates: list[SyncGate] = []
         self.is_wrapped = False
+
+    def gate_syncs(self) -> None:
+        """Gives each server a gate. Call it before open()."""
+        self.sync_gates = [SyncGate() for _ in range(self.count)]
 
     @classmethod
     def setup(cls) -> list[str]:
@@ -78,6 +84,8 @@ class Servers:
     def close(self) -> None:
         for limits in self.limits:
             limits.close()
+        for gate in self.sync_gates:
+            gate.close()
 
     def launch(self, i: int) -> None:
         raise NotImplementedError
@@ -133,14 +141,21 @@ class Servers:
         os.sync()
 
     @contextlib.contextmanager
+    def metered_steadily(self) -> Iterator[Usage]:
+        """After the block, the result has what was used in it. For a load that continues an equal one: the work that
+        it inherits makes up for what it leaves behind."""
+        usage = Usage(-self.total(cpu_seconds_with_children), -written_bytes())
+        yield usage
+        usage.cpu_seconds += self.total(cpu_seconds_with_children)
+        usage.written_bytes += written_bytes()
+
+    @contextlib.contextmanager
     def metered(self) -> Iterator[Usage]:
         """After the block, the result has what was used in it and for the work that it left behind."""
         os.sync()
-        usage = Usage(-self.total(cpu_seconds_with_children), -written_bytes())
-        yield usage
-        self.drain()
-        usage.cpu_seconds += self.total(cpu_seconds_with_children)
-        usage.written_bytes += written_bytes()
+        with self.metered_steadily() as usage:
+            yield usage
+            self.drain()
 
 
 class Store(Servers):
@@ -159,6 +174,9 @@ class Store(Servers):
 
     def stored_writes(self) -> int:
         raise NotImplementedError
+
+    def checkpoint(self) -> None:
+        """Forces one on all servers, if their own are too rare for a round to have any."""
 
     def writes_by_leader(self) -> dict[int, list[Request]] | None:
         """Maps each port to the writes that its server leads. None if the servers do not tell."""

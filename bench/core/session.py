@@ -2,6 +2,7 @@
 import argparse
 import concurrent.futures
 import contextlib
+import dataclasses
 import math
 import os
 import re
@@ -55,6 +56,7 @@ def noisy_neighbour() -> Iterator[None]:
 class Session:
     def __init__(self, options: argparse.Namespace) -> None:
         self.options, self.pool, self.began = options, Pool(), time.monotonic()
+        self.samples: dict[tuple[str, str], list[float]] = {}  # of this row, by figure and system
         self.binaries = [System(name, programs.version_of(binary), binary)
                          for name, binary in ((BELFRY, options.binary), (BASELINE, options.against)) if binary]
 
@@ -85,6 +87,11 @@ class Session:
                 if not math.isnan(value):
                     measured.figures.setdefault(figure, {}).setdefault(system.name, []).append(value)
                     progress(f"  {system.name:<11} {figure:<60} {short(value):>9}")
+            for figure, (samples, statistic) in trial.samples.items():
+                pooled = self.samples.setdefault((figure, system.name), [])
+                pooled += samples
+                measured.figures.setdefault(figure, {})[system.name] = [statistic(pooled)]
+                progress(f"  {system.name:<11} {figure:<60} {short(statistic(samples)):>9}")
             if trial.is_subject:
                 measured.plot = trial.plot
                 measured.shortfalls += trial.shortfalls
@@ -107,6 +114,11 @@ class Session:
                 partners.abort()
 
     def run_rounds(self, row: Row, systems: Sequence[System], measured: Measured) -> None:
+        for system in systems if row.warm_up_seconds else ():
+            progress(f"{row.name}, warm-up")
+            discarded = dataclasses.replace(measured, figures={}, seconds={system.name: row.warm_up_seconds})
+            self.run_round(row, system, discarded, Partners())  # its failures still count
+        self.samples.clear()
         failures = dict.fromkeys(systems, 0)
         for number in range(self.options.rounds or row.rounds):
             progress(f"{row.name}, round {number + 1}, at {time.monotonic() - self.began:.0f} s")

@@ -36,11 +36,9 @@ TARGETS = [
     Target("JavaScript, concurrency 1: jobs/s", "BullMQ", goal=1),
     Target("JavaScript, concurrency 100: jobs/s", "BullMQ", floor=1, goal=3),
 
-    Target("the build's own console: CPU of all nodes*, µs @ 12 nodes", BASELINE, 0.5, gain_over="0.4.0"),
-    Target("* consoles: CPU of all nodes*, µs @ 12 nodes", BASELINE),
     Target("even: capacity over that of three nodes @ 12 nodes", goal=3.6, more_is_better=True),
     Target("skewed: capacity over that of three nodes @ 12 nodes", goal=3, more_is_better=True),
-    Target("unheard message beside *: CPU over that without", floor=1.5),
+    Target("chat message beside *: CPU over that without", floor=1.5),
 
     Target("200 bytes, object * @ state bytes", BASELINE, 0.25, gain_over="0.4.0"),
     Target("200 bytes, object * @ CPU, µs", BASELINE, 0.85, gain_over="0.4.0"),
@@ -55,6 +53,10 @@ TARGETS = [
     Target("JSON objects of 200 bytes published with a key/s", "RabbitMQ", goal=3),
     Target("JSON objects * published with a key/s", "NATS", goal=1),
     Target("reminders created with a date and a key/s", "PostgreSQL", goal=3),
+
+    *(Target("* latency at 500/s: p99*", peer, goal=0.5) for peer in ("etcd", "PostgreSQL", "RabbitMQ", "synced NATS")),
+    Target("* with one slow disk: slower than *", goal=0),
+    Target("failover pause with a frozen node, ms", "etcd", goal=0.5),
 
     Target("CPU per write, four workers over one", floor=1.3),
     Target("CPU per message, SQS over /v1", floor=1.5),

@@ -20,6 +20,7 @@ S = TypeVar("S", bound=Servers)
 # Names and values. A name that ends with "/s" is a rate; of all others less is better. "LINE @ COLUMN" is a cell of
 # a table with several columns. NaN is left out.
 Figures = Iterator[tuple[str, float]]
+Statistic = Callable[[Sequence[float]], float]
 
 
 class Order(enum.Enum):
@@ -38,6 +39,7 @@ class Row:
     rounds: int = 5
     seconds: int = 10
     order: Order = Order.ALTERNATING
+    warm_up_seconds: int = 0  # of a first round that does not count
 
 
 @dataclasses.dataclass(frozen=True)
@@ -76,6 +78,8 @@ class Trial:
     # A workload may set these.
     plot: str = ""  # an SVG image
     shortfalls: Sequence[str] = ()  # sentences on requirements that a valid measurement has missed
+    # For figures that are a statistic of all rounds' samples together, by name.
+    samples: dict[str, tuple[Sequence[float], Statistic]] = dataclasses.field(default_factory=dict)
 
     @property
     def is_subject(self) -> bool:
@@ -108,13 +112,15 @@ class Trial:
         if self.options.neighbour and isinstance(servers, Belfry) and (count := servers.exclusions()):
             raise Failed(f"a node was taken for sick {count} times")
 
-    def kept(self, kind: type[S], count: int = 3, *flags: str, wrapped: bool = True) -> S:
+    def kept(self, kind: type[S], count: int = 3, *flags: str, wrapped: bool = True, gated: bool = False) -> S:
         """This system's running servers, which other rounds and rows share. `flags` are for belfry."""
-        key = self.system.name, (self.system.peer, count, flags)
+        key = self.system.name, (self.system.peer, count, flags, gated)
         self.pool.used.add(key)
         if key not in self.pool.servers:
             progress(f"  starting {self.system.name}")
             self.pool.servers[key] = self.system.peer(count) if self.system.peer else self.belfry(count, *flags)
+            if gated:
+                self.pool.servers[key].gate_syncs()
             try:
                 self.open(self.pool.servers[key])
             except BaseException:

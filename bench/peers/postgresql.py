@@ -42,8 +42,8 @@ class Postgresql(Peer, Store):
     def address(self, i: int = 0) -> list[str]:
         return ["-h", "127.0.0.1", "-p", str(self.ports[i]), "-U", "postgres"]
 
-    def sql(self, statements: str) -> str:
-        return programs.run(self.path("psql"), *self.address(), "-XAtqc", statements).strip()
+    def sql(self, statements: str, i: int = 0) -> str:
+        return programs.run(self.path("psql"), *self.address(i), "-XAtqc", statements).strip()
 
     def command(self, i: int) -> list[str]:
         quorum = ["synchronous_standby_names=ANY 1 (*)"] if self.count > 1 else []
@@ -74,6 +74,15 @@ class Postgresql(Peer, Store):
         self.sql("SELECT count(pg_logical_emit_message(true, '', repeat('x', 65536))) FROM generate_series(1, 4096)")
         self.sql("CHECKPOINT")
 
+    def checkpoint(self) -> None:
+        """A standby takes its own only once it has replayed the record of the primary's."""
+        self.sql("CHECKPOINT")
+        position = self.sql("SELECT pg_current_wal_lsn()")
+        replayed = f"SELECT bool_and(replay_lsn >= '{position}') FROM pg_stat_replication"
+        self.wait_until(lambda: self.sql(replayed) != "f")
+        for i in range(1, self.count):
+            self.sql("CHECKPOINT", i)
+
     def writes(self) -> list[Request]:
         return [Request("SQL", "", body=f"INSERT INTO reminders (owner, title) VALUES (:owner, '{VALUE}')".encode())]
 
@@ -103,4 +112,4 @@ class Postgresql(Peer, Store):
         if not per_second or not latencies:
             raise Failed("pgbench has finished no transaction:\n" + output)
         return loads.Result(len(latencies), len(latencies) / float(per_second[1]), loads.percentile(latencies, 0.5),
-                            loads.percentile(latencies, 0.99))
+                            loads.percentile(latencies, 0.99), latencies_ms=latencies if rate else ())

@@ -7,6 +7,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "bench/latencies.h"
 #include "bench/queue_load/run.h"
 #include "node/base/clock.h"
 
@@ -355,7 +356,11 @@ static void report(struct load *load)
     if (load->samples.len > 0) {
         qsort(load->samples.ptr, load->samples.len / sizeof(uint32_t), sizeof(uint32_t), by_value);
     }
-    printf("{\"messages\":%llu,\"seconds\":%.3f,\"client_cpu\":%.2f,\"p50_ms\":%.3f,\"p99_ms\":%.3f,"
+    printf("{");
+    if (load->options->workload == LATENCY) {
+        latencies_print(&load->samples);
+    }
+    printf("\"messages\":%llu,\"seconds\":%.3f,\"client_cpu\":%.2f,\"p50_ms\":%.3f,\"p99_ms\":%.3f,"
            "\"max_ms\":%.3f,\"issued\":%llu,\"confirmed\":%llu,\"received\":%llu,\"late\":%llu}\n",
            (unsigned long long)messages, (double)(b->at - a->at) / 1e9, b->client_cpu - a->client_cpu,
            sample_ms(load, 0.5), sample_ms(load, 0.99), sample_ms(load, 1), (unsigned long long)load->issued,

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "bench/latencies.h"
 #include "bench/store_load/load.h"
 #include "bench/uuid7.h"
 #include "node/base/clock.h"
@@ -37,6 +38,7 @@ static struct {
     struct store_link links[CLIENTS_MAX];
     int64_t now_ns, end_ns, longest_wait_ns;
     struct bench_latency latency;
+    struct buf samples; /* only at a fixed rate */
 } load;
 
 /* Returns the seconds. The plan is never freed, since the load points into it. */
@@ -135,6 +137,10 @@ void store_client_finish(struct store_client *client, bool has_succeeded, struct
 {
     if (has_succeeded) {
         bench_latency_add(&load.latency, (uint64_t)(load.now_ns - client->due_ns));
+        if (load.rate > 0) {
+            const uint32_t us = (uint32_t)((load.now_ns - client->due_ns) / 1000);
+            buf_add(&load.samples, &us, sizeof us);
+        }
         load.longest_wait_ns = MAX(load.longest_wait_ns, load.now_ns - client->succeeded_ns);
         client->succeeded_ns = load.now_ns;
         do { /* a retry keeps its account: another one's partition may not have failed */
@@ -236,7 +242,9 @@ int main(void)
         }
         exchange(MAX(next_ns - load.now_ns, 0));
     }
-    printf("{\"succeeded\":%llu,\"seconds\":%f,\"p50_ms\":%f,\"p99_ms\":%f,\"longest_wait_ms\":%f}\n",
+    printf("{");
+    latencies_print(&load.samples);
+    printf("\"succeeded\":%llu,\"seconds\":%f,\"p50_ms\":%f,\"p99_ms\":%f,\"longest_wait_ms\":%f}\n",
            (unsigned long long)load.latency.count, (double)(load.now_ns - began_ns) / 1e9,
            (double)bench_latency_percentile_ns(&load.latency, 500) / 1e6,
            (double)bench_latency_percentile_ns(&load.latency, 990) / 1e6, (double)load.longest_wait_ns / 1e6);

@@ -4,6 +4,7 @@ Each round has a new topic. Its clients are spread over the nodes, and bodies ar
 as their idempotency key or NATS message id; RabbitMQ has no such feature."""
 import functools
 
+from core import tails
 from core.belfry import Belfry
 from core.flags import AddFlag, positive, variable
 from core.loads import Queue
@@ -16,6 +17,7 @@ from peers.rabbitmq import Rabbitmq
 PROGRAMS = ["bench_queue_load"]
 PEERS = [Rabbitmq, Nats, SyncedNats]
 RATE = 500
+HINTED_S = 2  # enough for a median
 WARM_UP_S, RECEIVE_WARM_UP_S = 0.3, 0.1
 SINGLE_RECEIVES_MAX_PER_S = 40_000
 
@@ -29,15 +31,14 @@ def delivery(trial: Trial) -> Figures:
     """From when a message is due to be published until a waiting consumer has it."""
     servers = trial.kept(Servers)
     queue = trial.queue(servers)
-    flags = {"publishers": 16, "consumers": 8, "rate": RATE, "warm_up": WARM_UP_S, "seconds": trial.seconds}
-    with servers.metered() as usage:
-        result = queue.deliver(**flags)
-    yield f"delivery latency at {RATE}/s: p50, ms", result["p50_ms"]
-    yield f"delivery latency at {RATE}/s: p99, ms", result["p99_ms"]
+    flags = {"publishers": 16, "consumers": 8, "rate": RATE, "warm_up": WARM_UP_S}
+    with servers.metered() as usage, tails.recorded(trial, f"delivery latency at {RATE}/s") as latencies:
+        result = queue.deliver(seconds=trial.seconds, **flags)
+        latencies += queue.latencies_ms
     yield f"delivery at {RATE}/s: CPU, µs", 1e6 * usage.cpu_seconds / result["issued"]
     if isinstance(servers, Belfry):  # for a system without hints, the load above counts for both
         queue = trial.queue(servers)
-        result = queue.deliver(ports=servers.topic_leader_port(queue.full_name), **flags)
+        result = queue.deliver(ports=servers.topic_leader_port(queue.full_name), seconds=HINTED_S, **flags)
     yield f"delivery latency with leader hints at {RATE}/s: p50, ms", result["p50_ms"]
 
 
@@ -71,7 +72,7 @@ def publish(rate_name: str, name: str, batch: int, size: int, publishers: int, t
 
 def publish_objects(name: str, size: int, publishers: int, trial: Trial, aged: Queue | None = None) -> Figures:
     queue = aged or trial.queue(trial.kept(Servers))
-    with queue.servers.metered() as usage:
+    with queue.servers.metered_steadily() if aged else queue.servers.metered() as usage:
         result = queue.load("publish", body="object", keys=1, size=size, publishers=publishers, warm_up=WARM_UP_S,
                             seconds=trial.seconds)
     queue.check_stored()
@@ -95,7 +96,7 @@ def publish_while_keys_expire(trial: Trial) -> Figures:
 
 
 # The rows that store most come last, so that the others find their state in memory.
-ROWS = [Row("delivery", delivery, PEERS, seconds=3),
+ROWS = [tails.row("delivery", delivery, PEERS),
         Row("receive_1", functools.partial(receive, "singly", 1, 64), PEERS, seconds=3),
         Row("receive_100", functools.partial(receive, "by 100", 100, 8), PEERS, seconds=3),
         Row("publish_1", functools.partial(publish, "published singly", "singly", 1, VALUE_BYTES, 64), PEERS,

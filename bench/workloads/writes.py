@@ -9,11 +9,11 @@ import os
 import signal
 import time
 
-from core import loads
+from core import loads, tails
 from core.flags import AddFlag, natural, variable
 from core.requests import VALUE_BYTES
 from core.servers import Store, Usage, check_stored
-from core.trial import Figures, Row, Trial
+from core.trial import Figures, Order, Row, Trial
 from peers.etcd import Etcd, QuickEtcd
 from peers.postgresql import Postgresql
 from peers.valkey import Valkey
@@ -21,6 +21,8 @@ from peers.valkey import Valkey
 PROGRAMS = ["bench_queue_load", "bench_store_load"]
 CLUSTERS = [Etcd, Postgresql]
 RATE = 500
+FAILOVERS = 9
+AGE_MARGIN = 13 / 12  # request ids live as long as the keys of publishes, and their expiry must be under way
 WRITERS, RETRY_MS, FAULT_AT_S, WRITING_S = 16, 100, 0.5, 1.5
 
 
@@ -28,13 +30,17 @@ def add_flags(add: AddFlag) -> None:
     add("--kills", type=natural, default=variable("KILLS", 1), metavar="N", help="in each round (%(default)s)")
 
 
+def generate(trial: Trial, store: Store, routes: loads.Routes, seconds: int, clients: int = loads.CONNECTIONS,
+             rate: int = 0) -> loads.Result:
+    if isinstance(store, Postgresql):
+        return store.pgbench(routes[store.ports[0]][0], seconds, clients, rate)
+    return loads.generate(trial.options.binary, store.protocol, routes, seconds, clients, rate)
+
+
 def load(trial: Trial, store: Store, routes: loads.Routes, clients: int = loads.CONNECTIONS,
          rate: int = 0) -> tuple[loads.Result, Usage]:
     with store.metered() as usage:
-        if isinstance(store, Postgresql):
-            result = store.pgbench(routes[store.ports[0]][0], trial.seconds, clients, rate)
-        else:
-            result = loads.generate(trial.options.binary, store.protocol, routes, trial.seconds, clients, rate)
+        result = generate(trial, store, routes, trial.seconds, clients, rate)
     return result, usage
 
 
@@ -73,9 +79,11 @@ def read(trial: Trial) -> Figures:
 
 def write_latency(trial: Trial) -> Figures:
     store = trial.kept(Store)
-    result, usage = counted_load(trial, store, loads.spread(store.ports, store.writes()), WRITERS, RATE)
-    yield f"write latency at {RATE}/s: p50, ms", result.p50_ms
-    yield f"write latency at {RATE}/s: p99, ms", result.p99_ms
+    routes, before = loads.spread(store.ports, store.writes()), store.stored_writes()
+    with store.metered() as usage, tails.recorded(trial, f"write latency at {RATE}/s") as latencies:
+        result = generate(trial, store, routes, trial.seconds, WRITERS, RATE)
+        latencies += result.latencies_ms
+    check_stored(result.succeeded, lambda: store.stored_writes() - before)
     yield f"write at {RATE}/s: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
 
 
@@ -95,11 +103,26 @@ def write(trial: Trial) -> Figures:
     yield "write with leader hints: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
 
 
+def load_with_checkpoint(trial: Trial, store: Store, routes: loads.Routes, seconds: int) -> loads.Result:
+    """The checkpoint begins half a round before the end. So two such loads have theirs one round apart."""
+    with concurrent.futures.ThreadPoolExecutor(1) as threads:
+        running = threads.submit(generate, trial, store, routes, seconds)
+        concurrent.futures.wait([running], max(seconds - trial.seconds / 2, 0))
+        store.checkpoint()
+    return running.result()
+
+
 def write_keyed(trial: Trial) -> Figures:
-    """Reminders with random dates and idempotency keys, in many accounts. Each account stays at one node."""
+    """Reminders with random dates and idempotency keys, in many accounts. Each account stays at one node.
+
+    The round continues an equal load, which has verified all tokens, and whose request ids expire meanwhile."""
     store = trial.kept(Store)
-    writes = store.dated_writes(trial.options.dated_accounts)
-    result, usage = counted_load(trial, store, {port: writes[i::store.count] for i, port in enumerate(store.ports)})
+    writes, before = store.dated_writes(trial.options.dated_accounts), store.stored_writes()
+    routes = {port: writes[i::store.count] for i, port in enumerate(store.ports)}
+    aging = load_with_checkpoint(trial, store, routes, max(round(AGE_MARGIN * trial.options.age_seconds), 1))
+    with store.metered_steadily() as usage:
+        result = load_with_checkpoint(trial, store, routes, trial.seconds)
+    check_stored(aging.succeeded + result.succeeded, lambda: store.stored_writes() - before)
     yield "reminders created with a date and a key/s", result.rate
     yield "reminder with a date and a key: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
     yield "reminder with a date and a key: disk bytes per byte", usage.written_bytes / result.succeeded / VALUE_BYTES
@@ -121,10 +144,10 @@ def few_clients(where: str, count: int, trial: Trial) -> Figures:
 # The failovers come before the loads, since a node takes the longer to start the more it stores.
 ROWS = [Row("write_alone", write_alone, [Postgresql, Valkey], seconds=3),
         Row("few_alone", functools.partial(few_clients, "one node", 1), [Postgresql, Valkey], seconds=2),
-        Row("failover", functools.partial(failover, "after kill -9", signal.SIGKILL), [QuickEtcd], seconds=0),
-        Row("frozen", functools.partial(failover, "with a frozen node", signal.SIGSTOP), [QuickEtcd], seconds=0),
+        Row("failover", functools.partial(failover, "after kill -9", signal.SIGKILL), [QuickEtcd], FAILOVERS, 0),
+        Row("frozen", functools.partial(failover, "with a frozen node", signal.SIGSTOP), [QuickEtcd], FAILOVERS, 0),
         Row("read", read, CLUSTERS, seconds=3),
-        Row("write_latency", write_latency, CLUSTERS, seconds=3),
+        tails.row("write_latency", write_latency, CLUSTERS),
         Row("few", functools.partial(few_clients, "three nodes with hints", 3), CLUSTERS, seconds=2),
         Row("write", write, CLUSTERS, seconds=5),
-        Row("write_keyed", write_keyed, [Postgresql], seconds=5)]
+        Row("write_keyed", write_keyed, [Postgresql], rounds=1, seconds=30, order=Order.CONSECUTIVE)]

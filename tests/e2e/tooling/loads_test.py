@@ -43,6 +43,13 @@ def test_all_leases_end_at_one_moment(bench):
 
 
 @pytest.mark.soak
+@pytest.mark.needs("root")
+def test_slow_disks_take_turns(bench):
+    _, report = bench("slow_disk", "--systems=belfry", "--rounds=1", "--seconds=3")
+    assert "writes with one slow disk: p99" in report and "deliveries with one slow disk: p99" in report
+
+
+@pytest.mark.soak
 def test_beep(bench):
     _, report = bench("beep", "--users=1000", "--rate=100", "--seconds=5")
     assert "1,000 users, 100 posts/s: delivery p99" in report
@@ -61,9 +68,7 @@ def test_scale(bench, tmp_path):
 def test_the_realistic_load_gives_sizes(bench):
     rows, report = bench("scale", "--rows=users,idle_sockets", "--nodes=3", "--rounds=1", "--seconds=1",
                          "--accounts=100", "--actions=100", "--idle-sockets=50", "--flags=--partitions 2")
-    counting, reloading = (rows["users"]["figures"][f"{console} consoles: requests @ 3 nodes"]["belfry"][0]
-                           for console in ("counting", "reloading"))
-    assert counting < reloading
+    assert rows["users"]["figures"]["skewed: requests @ 3 nodes"]["belfry"][0] >= 1
     assert "| 3 nodes: cores of each |" in report
 
 
