@@ -65,7 +65,7 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add("--flags", type=shlex.split, default=[], help="for every belfry node, like --flags='--workers 2'")
     add("--no-wrap", dest="wrap", action="store_false", help="do not fill the logs first: quick, but no steady state")
     add("--age-seconds", type=natural, default=KEY_LIFETIME_S, metavar="S",
-        help="of publishes before those with a key are measured; with less, no key expires (%(default)s)")
+        help="of load before requests with a key are measured; with less, nothing expires (%(default)s)")
     add("--dated-accounts", type=positive, default=DATED_ACCOUNTS, metavar="N",
         help="that get reminders with a date and a key (%(default)s)")
     add("--share", type=positive_number, default=variable("SHARE"), metavar="CORES", help="of each server; needs root")
@@ -82,7 +82,7 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add("--resume", action="store_true", help="skip the rows that the results have of this build, without a failure")
     add("--check", action="store_true", help="also exit with 1 if a floor is missed")
     add("--publish", action="store_true",
-        help="measure nothing, and write one build's results into " + " and ".join(publish.PAGES))
+        help="measure nothing, and write one build's results into " + ", ".join(publish.PAGES))
     add("--publish-sizes", action="store_true",
         help="measure nothing, and write the sizes that follow from `scale` into " + publish.SIZES_PAGE)
 

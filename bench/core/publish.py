@@ -1,33 +1,22 @@
 """Writes one build's results into the documentation, between the lines `<!-- bench/run NAME -->` and `<!-- end -->`.
 
-NAME is a workload, `machine`, `headline`, `summary`, or `others` for the workloads that have no block of their own.
-Baselines and targets stay in the report.
+NAME is a workload, `machine`, `headline`, `summary`, `capacity`, or `others` for the workloads that have no block of
+their own. Baselines and targets stay in the report.
 """
 import dataclasses
 import re
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 
-from core import Failed, chart, report
-from core.belfry import DATED_ACCOUNTS
+from core import Failed, headline, report, tails
 from core.results import BASELINE, BELFRY, Measured
 
-PAGES, CHART = ("README.md", "docs/performance.md"), "docs/comparison.svg"
+PAGES = "README.md", "docs/performance.md", "bench/results.md"
 SIZES_PAGE, SIZES_ROWS = "docs/operations/scaling.md", ("users", "idle_sockets")
 BLOCK = re.compile(r"^(<!-- bench/run (\w+) -->\n).*?^(<!-- end -->)$", re.M | re.S)
 COLUMNS = 120
-# The README's figures are what a plain HTTP client gets, without leader hints. The summary adds further ones.
-HEADLINE = ("reminders created with a date and a key/s", "linearizable reads/s",
-            "JSON objects of 200 bytes published with a key/s", "JSON objects of 64 KiB published with a key/s",
-            "delivery latency at 500/s: p50, ms", "delivery latency at 500/s: p99, ms",
-            "failover pause with a frozen node, ms", "one node, 1 client: writes/s")
-SUMMARY = ("durable writes/s", "durable writes of a single node/s", "messages published by 100/s",
-           "messages received by 100/s", "GETs/s", "JavaScript, concurrency 1: jobs/s",
-           "JavaScript, concurrency 100: jobs/s")
-# What these tables say under them, if they have the figure.
-NOTES = {HEADLINE[0]: f"The reminders have random dates, and go to {DATED_ACCOUNTS:,} accounts. A key is an "
-                      "`Idempotency-Key`, as the official clients send it: PostgreSQL gets a unique column for it, "
-                      "NATS a message id, and RabbitMQ nothing."}
+CAPACITY = ": capacity over that of three nodes"
+TAIL_S_MIN = tails.SLICES * tails.SLICE_S
 
 
 def without_baseline(row: Measured) -> Measured:
@@ -53,6 +42,8 @@ def objections(rows: Mapping[str, Measured]) -> Iterator[str]:
             yield f"belfry {row.versions[BELFRY]} is not a clean build of a commit"
         if not row.failures and len({(row.rounds(system), seconds) for system, seconds in row.seconds.items()}) > 1:
             yield f"the systems of {name} had different rounds: {report.rounds(row)}"
+        if any("p99.9" in figure for figure in row.figures) and row.rounds(BELFRY) * row.seconds[BELFRY] < TAIL_S_MIN:
+            yield f"{name} had less than {TAIL_S_MIN} s, which is too short for a tail: leave out --rounds"
     for system in report.unique(system for row in rows.values() for system in row.versions):
         yield from mixed(f"several builds of {system}",
                          {name: row.versions[system] for name, row in rows.items() if system in row.versions})
@@ -70,23 +61,20 @@ def rounded(row: Measured) -> Measured:
 
 def workload_block(rows: Sequence[Measured]) -> list[str]:
     commands = " and ".join(f"`{command}`" for command in report.unique(row.command for row in rows))
-    plots = [f"![The results of bench/run {row.workload}]({row.workload}.svg)" for row in rows if row.plot]
+    plots = [f"![The results of bench/run {row.workload}](../docs/{row.workload}.svg)" for row in rows if row.plot]
     return [f"Command: {commands}.", *report.figures(list(map(rounded, rows))), *plots]
 
 
-def rows_of(figures: Sequence[str], rows: Sequence[Measured]) -> dict[str, Measured]:
-    return {figure: row for figure in figures for row in rows if figure in row.figures}
-
-
-def standings(found: Mapping[str, Measured]) -> list[str]:
-    lines = [[figure, report.cell(row.figures[figure][BELFRY], False), report.standing(row, figure)]
-             for figure, row in found.items()]
-    return [report.table(["", "belfry", "belfry is"], lines), *(NOTES[figure] for figure in found if figure in NOTES)]
-
-
-def headline(found: Mapping[str, Measured]) -> list[str]:
-    return [*standings(found), f"![The same figures, with the other systems']({CHART})",
-            "Bars are medians, and lines show the range of the rounds. " + report.caption(list(found.values()))]
+def capacity_block(rows: Sequence[Measured]) -> list[str]:
+    """The figures of `scale` that say how capacity grows."""
+    lines: dict[str, dict[str, str]] = {}
+    for row in rows:
+        for figure in (figure for figure in row.figures if CAPACITY in figure):
+            load, nodes = figure.split(CAPACITY + report.COLUMN)
+            lines.setdefault(load, {})[nodes] = f"{row.median(figure, BELFRY):.1f}"
+    sizes = report.unique(nodes for line in lines.values() for nodes in line)
+    return [report.table(["capacity, with three nodes as 1", *sizes],
+                         [[load, *(line.get(nodes, "") for nodes in sizes)] for load, line in lines.items()])]
 
 
 def refuse(problems: Sequence[str]) -> None:
@@ -116,21 +104,20 @@ def files(pages: Mapping[str, str], results: Mapping[str, Measured]) -> dict[str
     named = {name: without_baseline(row) for name, row in results.items()}
     rows = list(named.values())
     workloads = report.by_workload(rows)
-    found = rows_of(HEADLINE, rows)
     placed = [block[2] for text in pages.values() for block in BLOCK.finditer(text)]
     problems = report.unique(objections(named))
     problems += [f"the block {name} would keep older figures: measure it, or remove it from the page" for name in placed
-                 if name not in (*workloads, "machine", "others", "headline", "summary")]
-    problems += [f"the headline lacks a comparison of {figure}" for figure in HEADLINE
-                 if "headline" in placed and not (figure in found and report.standing(found[figure], figure))]
+                 if name not in (*workloads, "machine", "others", "headline", "summary", "capacity")]
+    problems += [f"the headline lacks {line.figure}" for line in headline.README
+                 if "headline" in placed and not headline.cells(line, rows)]
     refuse(problems)
     blocks = {name: workload_block(own) for name, own in workloads.items()}
     blocks["others"] = [part for name in workloads if name not in placed
                         for part in (f"## `bench/run {name}`", *blocks[name])]
-    blocks["headline"] = headline(found)
-    blocks["summary"] = standings(found | rows_of(SUMMARY, rows))
+    quoted = [row for row in rows if any(line.figure in row.figures for line in headline.README)]
+    blocks["headline"] = [headline.table(headline.README, rows), report.caption(quoted)]
+    blocks["summary"] = [headline.table(headline.SUMMARY, rows)]
+    blocks["capacity"] = capacity_block(rows)
     blocks["machine"] = [f"All figures are of belfry {rows[0].versions[BELFRY]}, measured on {report.settings(rows)}."]
     images = {f"docs/{row.workload}.svg": row.plot for row in rows if row.plot}
-    if found:
-        images[CHART] = chart.svg({figure: row.figures[figure] for figure, row in found.items()})
     return {path: filled(text, blocks) for path, text in pages.items()} | images

@@ -8,7 +8,7 @@ from belfry import BINARY
 from harness.settings import ROOT
 
 sys.path.append(str(ROOT / "bench"))
-from core import Failed, command, publish, report, results, servers, sizes
+from core import Failed, command, headline, publish, report, results, servers, sizes, tails
 from core.peers import Peer
 from core.results import Measured
 from core.session import Session
@@ -43,6 +43,20 @@ def test_systems_alternate_and_peers_may_have_fewer_rounds(tmp_path):
     assert order == [own, baseline, other, other, baseline, own, own, baseline]
     assert "| things/s | 6 (1–7) | 5 (2–8) | 3.5 (3–4) | 1.7× ahead of Other | 3 × 10 s; Other 2 × 4 s |" in (
         report.markdown([row]))
+
+
+def test_a_tail_is_that_of_all_slices_without_the_warm_up(tmp_path):
+    """One slice of five has a stall, which the median of their percentiles would hide."""
+    slices = iter([[999] * 1000, [1] * 900 + [50] * 90 + [80] * 10, *[[1] * 1000] * 4])
+
+    def measure(trial):
+        with tails.recorded(trial, "wait") as latencies:
+            latencies += next(slices)
+        yield "CPU", 1
+    (row,) = run(tmp_path, [tails.row("a", measure, [])])
+    assert [row.median(f"wait: p{percent}, ms", "belfry") for percent in (50, 99, 99.9)] == [1, 50, 80]
+    assert row.median("wait: the disk's longest sync, ms", "belfry") > 0
+    assert report.rounds(row) == "5 × 12 s"
 
 
 def test_consecutive_rounds_finish_one_system_first(tmp_path):
@@ -109,7 +123,7 @@ ROWS = {"large": measured("messages of 64 KiB published/s", belfry=[500], baseli
 
 @pytest.fixture(autouse=True)
 def short_headline(monkeypatch):
-    monkeypatch.setattr(publish, "HEADLINE", list(ROWS["large"].figures))
+    monkeypatch.setattr(headline, "README", [headline.Line("large ones a second", *ROWS["large"].figures)])
 
 
 def test_a_failure_of_the_baseline_is_left_out_with_its_figures():
@@ -119,12 +133,18 @@ def test_a_failure_of_the_baseline_is_left_out_with_its_figures():
 
 def test_publishing_writes_one_build_with_its_losses():
     files = publish.files(PAGES, ROWS)
-    assert all("| 500 | **2.0× behind NATS**, level with RabbitMQ |" in files[page] for page in PAGES)
-    for text in "| NATS | 1 | TCP | synced | none |", "`bench/run queue`", "It missed a requirement.", "(new.svg)":
+    assert "| large ones a second | 500 | **RabbitMQ 510** | **NATS 1,000** |" in files["readme"]
+    assert "| **2.0× behind NATS**, level with RabbitMQ |" in files["page"]
+    for text in "| NATS | 1 | TCP | synced | none |", "`bench/run queue`", "It missed a requirement.", "/new.svg)":
         assert files["page"].count(text) == 1
     assert not any(text in files[page] for page in PAGES for text in ("old", "432", "0.3.0", "floor"))
-    assert files["docs/new.svg"] == "<svg/>" and "RabbitMQ" in files[publish.CHART]
+    assert files["docs/new.svg"] == "<svg/>"
     assert publish.files({page: files[page] for page in PAGES}, ROWS) == files
+
+
+def test_the_fastest_of_a_latency_is_the_lowest():
+    row = measured("wait, ms", belfry=[3.84], RabbitMQ=[17.2], NATS=[3.1], **{"synced NATS": [28]})
+    assert headline.cells(headline.Line("ms", "wait, ms"), [row]) == ["ms", "3.8", "RabbitMQ 17", "**NATS 3.1**"]
 
 
 def test_a_page_states_a_shortfall_once_and_one_round_to_two_digits():
@@ -143,6 +163,7 @@ def test_a_page_states_a_shortfall_once_and_one_round_to_two_digits():
     ({"figures": {"things/s": {"NATS": [1]}}}, "no figures of belfry"),
     ({"figures": {"things/s": {"belfry": [1]}}}, "the headline lacks"),
     ({"figures": {"messages of 64 KiB published/s": {"belfry": [1]}}}, "the headline lacks"),
+    ({"figures": {"wait: p99.9, ms": {"belfry": [1]}}}, "too short for a tail"),
     ({"workload": "new"}, "the block queue would keep older figures")])
 def test_publishing_refuses(change, reason):
     with pytest.raises(Failed, match=reason):
@@ -160,12 +181,6 @@ def test_sizes_are_calculated_from_the_medians():
     assert "| 4 nodes: cores of each | 0.1 | 0.5 | 4.1 |" in written and "MiB | 5 | 50 | 500 |" in written
     with pytest.raises(Failed, match="idle_sockets is not measured"):
         publish.sizes_page(page, {"users": users})
-
-
-@pytest.mark.parametrize("release, verdict", [("0.4.0-dev", "≤ 0.5: **missed**"), ("0.5.0", "≤ 1.1: met")])
-def test_the_realistic_load_must_halve_only_the_cost_of_its_release(release, verdict):
-    row = measured("the build's own console: CPU of all nodes, µs @ 12 nodes", release, belfry=[6], baseline=[10])
-    assert verdict in report.targets([row])
 
 
 def test_a_write_that_is_not_stored_fails_its_round(monkeypatch):

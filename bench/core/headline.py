@@ -1,0 +1,67 @@
+"""The short tables of the README and of docs/performance.md: belfry's figure beside the fastest other system's."""
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from core import report
+from core.results import BELFRY, Measured, short
+from core.targets import is_rate
+
+UNSYNCED = "NATS", "nginx"
+
+
+class Line(NamedTuple):
+    label: str  # with one unit
+    figure: str
+    is_comparison: bool = True
+
+
+# These are what a plain HTTP client gets, without leader hints.
+README = [Line("linearizable reads a second", "linearizable reads/s"),
+          Line("reminders created a second", "reminders created with a date and a key/s"),
+          Line("jobs published a second, one by one", "JSON objects of 200 bytes published with a key/s"),
+          Line("jobs of 64 KiB published a second", "JSON objects of 64 KiB published with a key/s"),
+          Line("strings published a second, in batches of 100", "messages published by 100/s"),
+          Line("writes a second, one client at one node", "one node, 1 client: writes/s"),
+          Line("ms from publish to delivery, median", "delivery latency at 500/s: p50, ms"),
+          Line("ms from publish to delivery, p99", "delivery latency at 500/s: p99, ms"),
+          Line("ms of pause when a node freezes", "failover pause with a frozen node, ms"),
+          Line("capacity of twelve nodes, with three as 1", "even: capacity over that of three nodes @ 12 nodes",
+               is_comparison=False)]
+SUMMARY = [Line("plain writes a second", "durable writes/s"),
+           Line("ms for a plain write, p99", "write latency at 500/s: p99, ms"),
+           Line("strings received a second, in batches of 100", "messages received by 100/s"),
+           Line("plain writes a second, one node", "durable writes of a single node/s"),
+           Line("GETs a second, one node", "GETs/s"),
+           Line("jobs run a second, one at a time, one node", "JavaScript, concurrency 1: jobs/s"),
+           Line("jobs run a second, 100 at a time, one node", "JavaScript, concurrency 100: jobs/s")]
+
+
+def two_digits(value: float) -> str:
+    return short(float(f"{value:.2g}"))
+
+
+def fastest(row: Measured, figure: str, systems: Sequence[str]) -> str:
+    """Bold if it is ahead of belfry, however little."""
+    def cost(system: str) -> float:
+        return (-1 if is_rate(figure) else 1) * (row.median(figure, system) or 0)
+    if not systems:
+        return ""
+    best = min(systems, key=cost)
+    text = f"{best.removeprefix('synced ')} {two_digits(abs(cost(best)))}"
+    return f"**{text}**" if cost(best) < cost(BELFRY) else text
+
+
+def cells(line: Line, rows: Sequence[Measured]) -> list[str]:
+    """Empty unless the rows have belfry's figure and, for a comparison, another system's."""
+    for row in rows:
+        peers = [system for system in row.figures.get(line.figure, ()) if system != BELFRY]
+        if (own := row.median(line.figure, BELFRY)) is not None and (peers or not line.is_comparison):
+            return [line.label, two_digits(own),
+                    fastest(row, line.figure, [peer for peer in peers if peer not in UNSYNCED]),
+                    fastest(row, line.figure, [peer for peer in peers if peer in UNSYNCED])]
+    return []
+
+
+def table(lines: Sequence[Line], rows: Sequence[Measured]) -> str:
+    return report.table(["", "belfry", "fastest other system that syncs", "without syncs"],
+                        [own for line in lines if (own := cells(line, rows))])
