@@ -232,7 +232,8 @@ def test_restore_for_the_owner_of_a_volume(recorder, node, source):
 @pytest.mark.parametrize("lost", ["log", "state", "checkpoint"])
 def test_recover(recorder, used, lost):
     paths = {"log": first_segment(used), "state": f"{used.data}/state/data.mdb", "checkpoint": f"{used.data}/durable"}
-    overwrite(paths[lost], b"corrupt!" * 2048)
+    # The state's first pages may be free, and the checkpoint has a copy of its header.
+    overwrite(paths[lost], b"corrupt!" * (os.path.getsize(paths[lost]) // 8 if lost == "state" else 2048))
     recorder.run("recover", "--accept-loss", "--data", used.data)
     recorder.check((RENAME, "durable.tmp") if lost == "checkpoint" else (UNLINK, "/recovered$"))
 
