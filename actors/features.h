@@ -150,6 +150,10 @@ enum {
     /* Release 0.6.0 */
     CANCELLED_LEASE_END_SINCE = 6, /* erasing a cancelled job by force ends its lease */
     MAIL_TAG_LIMITS_SINCE = 6,     /* each +tag of a mailbox has its own limit of emails */
+    NAMED_RECEIVE_SINCE = 6,       /* the retry of a receive gets the delivery of its first try */
+    RECEIVE_RACES_SINCE = 6,       /* an empty receive reports whether it has parked or skipped messages */
+    RETURNED_END_SINCE = 6,        /* a deleted undeliverable dead letter ends as skipped */
+    SLIP_RESUME_SINCE = 6,         /* a dead letter keeps its destinations for a move back */
     LIST_FEEDS_SINCE = 6,          /* a calendar feed for one list */
     USER_IDS_SINCE = 6,            /* reminders and lists show the ids of their users */
 };

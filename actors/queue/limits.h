@@ -44,6 +44,7 @@
 #define LIMIT_KEY_BATCH 10                /* messages of one key in a delivery: other keys fill the rest */
 #define LIMIT_KEY_BATCH_LOOKS 500         /* messages that a receive passes to find them: the same */
 #define LIMIT_RECEIVE_REPEAT_MS 300000    /* later, a repeated receive is a new one */
+#define LIMIT_RECEIVE_ID_BYTES 128        /* 422 */
 #define LIMIT_DELIVERIES_EACH 1024        /* in one command */
 #define LIMIT_RECLAIM_STEP 100            /* erased beyond what is needed when a topic is full */
 #define LIMIT_RECLAIM_LOOKS 1000          /* messages looked at for that in one command, in vain */

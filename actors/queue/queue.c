@@ -146,6 +146,8 @@ const struct field receive_in_fields[] = {
     FIELD_INT(5, receive_in, visibility_ms, 0, LIMIT_VISIBILITY_MS, 0),
     {FIELD_AT(TYPE_STRINGS, 6, receive_in, ack, 0), .max = LIMIT_BATCH, .since = 2},
     FIELD_STRING(7, receive_in, consumer, 1, LIMIT_CONSUMER_NAME_BYTES, FIELD_IN_BYTES),
+    FIELD_STRING(8, receive_in, receive_id, 1, LIMIT_RECEIVE_ID_BYTES, FIELD_IN_BYTES),
+    FIELD_BOOL(9, receive_in, retry, 0),
     FIELDS_END};
 const struct field subscribe_in_fields[] = {
     FIELD_STRING(1, subscribe_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),

@@ -143,7 +143,10 @@ enum receive_option {
     /* Since JOB_PROGRESS_SINCE (retry_order.h). */
     RECEIVE_RETRY_LAST = 16,       /* a message that returns goes behind the waiting ones */
     RECEIVE_THIRD_RETRY_LAST = 32, /* the same, from its third attempt on */
-    RECEIVE_REPORTS_BURIALS = 64   /* sets received.has_buried */
+    RECEIVE_REPORTS_BURIALS = 64,  /* sets received.has_buried */
+    /* Since NAMED_RECEIVE_SINCE (named_receive.h). */
+    RECEIVE_NAMED = 128,   /* `consumer` is the name of the request. It takes none of the options above */
+    RECEIVE_RECOVERS = 256 /* with RECEIVE_NAMED: this is a retry */
 };
 /* DO_RECEIVE: this, the consumer's name if any, then the group's name. The answer: struct received. */
 struct receive_ask {
@@ -156,8 +159,10 @@ struct receive_ask {
 struct received {
     uint64_t smallest, id; /* of the delivery; id 0: nothing was there */
     uint32_t gid;
-    uint16_t more; /* there may be more: what was looked at could not be delivered */
-    uint16_t has_buried;
+    uint8_t more;        /* there may be more: what was looked at could not be delivered */
+    uint8_t has_skipped; /* it is empty, but has parked or skipped messages; since RECEIVE_RACES_SINCE */
+    uint8_t has_buried;
+    uint8_t is_fenced; /* RECEIVE_NAMED: a retry has overtaken it */
 };
 /* DO_SETTLE: this, the group's name, then struct settle_one, one behind another. The answer: a byte each. */
 enum settle_verb {

@@ -91,7 +91,8 @@ struct receive_in {
     struct fieldset set;
     struct bytes topic, group;
     int64_t max, wait_ms, visibility_ms;
-    struct bytes ack, consumer;
+    struct bytes ack, consumer, receive_id;
+    bool retry;
 };
 struct queue_message_out { /* for the description of the API; answers are written by json.c */
     struct fieldset set;

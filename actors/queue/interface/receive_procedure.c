@@ -67,6 +67,11 @@ static bool is_repeatable(const struct receive_request *request)
     return (request->options & RECEIVE_REPEATABLE) != 0;
 }
 
+static bool is_retry(const struct receive_request *request)
+{
+    return (request->options & RECEIVE_RECOVERS) != 0;
+}
+
 static uint64_t consumer_of(const struct receive_request *request)
 {
     return is_repeatable(request) ? consumer_of_attempt(request->attempt) : request->subscriber;
@@ -83,7 +88,8 @@ static struct bytes make_item(struct procedure *p, bool with_acks)
                               .name_len = (uint16_t)request->consumer_name.len,
                               .retry_wait_ms = request->retry_wait_ms,
                               .visibility_ms = request->visibility_ms,
-                              .consumer = consumer_of(request)};
+                              .consumer =
+                                  (request->options & RECEIVE_NAMED) != 0 ? request->attempt : consumer_of(request)};
     buf_add(&item, &ask, sizeof ask);
     buf_add_bytes(&item, request->consumer_name);
     if (with_acks) {
@@ -360,6 +366,10 @@ static enum err receive_check(struct procedure *p)
 {
     const struct queue_receive *st = p->state;
     bool may;
+    if (is_retry(&st->request)) { /* even an empty shard gets its fence */
+        procedure_goto(p, topic_skips(p, st->request.handle, st->shard) ? RECEIVE_NEXT : RECEIVE_ASK);
+        return OK;
+    }
     if (st->request.handle->shards > 1 && st->shard == st->first) {
         TRY(begin_round(p));
         if (topic_is_spread(p, st->request.handle)) {
@@ -434,6 +444,9 @@ static enum err take_lease(struct procedure *p)
         procedure_applied(p, st->lease.partition, p->answer.index);
         return procedure_done(p);
     }
+    if (st->lease.received.is_fenced) { /* its turn goes to the next consumer */
+        return procedure_done(p);
+    }
     if (!st->lease.received.more) {
         procedure_goto(p, RECEIVE_NEXT);
         return OK;
@@ -463,8 +476,9 @@ static enum err receive_got(struct procedure *p)
 /* The line's name has all that decides which messages a receive can get. */
 static void stand_in_line(struct procedure *p, const struct receive_request *request)
 {
-    const uint64_t traits[] = {(uint64_t)request->handle->topic.tid, request->handle->shards, request->options,
-                               request->retry_wait_ms, consumer_of(request)};
+    const uint64_t traits[] = {(uint64_t)request->handle->topic.tid, request->handle->shards,
+                               request->options & ~(unsigned)RECEIVE_NAMED, request->retry_wait_ms,
+                               consumer_of(request)};
     struct buf name = {0};
     buf_add(&name, traits, sizeof traits);
     buf_add_bytes(&name, request->group);
@@ -563,8 +577,9 @@ static bool find_acked_shard(const struct procedure *p, unsigned *out)
 static enum err receive_ack(struct procedure *p)
 {
     struct queue_receive *st = p->state;
-    unsigned shard;
-    bool combines = find_acked_shard(p, &shard) && !topic_skips(p, st->request.handle, shard);
+    unsigned shard = 0;
+    bool combines =
+        !is_retry(&st->request) && find_acked_shard(p, &shard) && !topic_skips(p, st->request.handle, shard);
     if (combines && st->request.handle->shards > 1) {
         st->first = shard;
         TRY(shard_choose_next(p, st->request.handle, st->request.group, &st->first));
@@ -627,6 +642,12 @@ enum err queue_receive(struct procedure *p, struct queue_receive *receive, const
                                       .woken = request->was_woken};
     if (p->known < JOB_CONTROL_SINCE) { /* the name is ignored until then: it is no reason to refuse a receive */
         receive->request.consumer_name = BYTES_NONE;
+    }
+    if (is_retry(request)) {
+        receive->request.wait_ms = 0;
+    }
+    if (p->known < NAMED_RECEIVE_SINCE) {
+        receive->request.options &= RECEIVE_NAMED - 1;
     }
     if (p->known < JOB_PROGRESS_SINCE) {
         receive->request.options &= RECEIVE_RETRY_LAST - 1;

@@ -28,7 +28,7 @@ struct receive_request {
     uint64_t subscriber;       /* under which DO_LEFT finds the messages */
     unsigned options;          /* enum receive_option; ignored until the cluster knows them */
     uint16_t retry_wait_ms;    /* as in struct receive_ask */
-    uint64_t attempt;          /* RECEIVE_REPEATABLE: a hash that names the request */
+    uint64_t attempt;          /* RECEIVE_REPEATABLE, RECEIVE_NAMED: a hash that names the request */
     struct queue_settle *acks; /* of the same group, from queue_settle_init: they are settled first */
 };
 

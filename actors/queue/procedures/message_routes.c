@@ -3,6 +3,7 @@
 
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
+#include "actors/queue/reducers/named_receive.h"
 #include "actors/queue/rows/job_note.h"
 #include "node/base/json_out.h"
 #include "node/base/text.h"
@@ -352,6 +353,12 @@ static enum err receive_call(struct procedure *p)
     if (!topic_name_is_good(in->group)) {
         return reply_invalid(p->reply, "group", "not_a_name",
                              "A name has 1 to 200 letters, digits or -+/;.$_() and does not start with -");
+    }
+    if (in->receive_id.len > 0) {
+        request.options = RECEIVE_NAMED | (in->retry ? RECEIVE_RECOVERS : 0U);
+        request.attempt = named_receive_name(p->caller.account, in->receive_id);
+    } else if (in->retry) {
+        return reply_invalid(p->reply, "/receive_id", "required", "A retry needs the receive_id of its first try");
     }
     if (in->ack.len > 0) {
         TRY(take_receipts(p, in->ack, 0, "/ack", &acks));

@@ -309,12 +309,22 @@ static enum err check_deliveries(struct queue *queue, struct queue_group *group,
     struct walk walk =
         queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, group->gid, ROW_DELIVERY));
     struct bytes rest, value;
+    uint64_t names;
     enum err err;
+    TRY(queue_rows_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, group->gid, ROW_RECEIVE_NAME),
+                         &names));
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct delivery delivery;
         TRY(delivery_open(queue, group->gid, key_read_u64(rest.ptr), key_read_u64(rest.ptr + 8), &delivery));
         TRY(check_delivery(queue, group, &delivery, tally));
+        if (delivery.receive_name != 0) {
+            struct delivery named;
+            MUST(delivery_open_named(queue, group, delivery.receive_name, &named) == OK);
+            MUST(named.smallest == delivery.smallest && named.id == delivery.id);
+            names--;
+        }
     }
+    MUST(names == 0);
     return err == ERR_NOT_FOUND ? OK : err;
 }
 

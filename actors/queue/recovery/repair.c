@@ -319,6 +319,7 @@ static enum err repair_deliveries(struct repair *repair)
     repair->flying.len = 0;
     repair->group->state.marks = 0;
     TRY(erase_group_rows(repair, ROW_CONSUMER));
+    TRY(erase_group_rows(repair, ROW_RECEIVE_NAME));
     TRY(erase_group_rows(repair, ROW_FLIGHT));
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct delivery delivery;

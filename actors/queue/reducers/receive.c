@@ -9,6 +9,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/job_view.h"
+#include "actors/queue/reducers/named_receive.h"
 #include "actors/queue/reducers/parked_runs.h"
 #include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/receive_options.h"
@@ -37,6 +38,7 @@ struct pick {
     unsigned parked;             /* one after the other, in their places */
     unsigned options;            /* enum receive_option */
     int64_t retry_wait_ms;
+    uint64_t receive_name;
     struct follower_search followers;
     bool has_buried;
     bool full;
@@ -493,6 +495,7 @@ static enum err deliver(struct pick *pick, uint64_t consumer, struct received *o
                                 .alone = pick->alone,
                                 .date = queue->topic.keep_metadata ? queue->ctx->wall_ms : 0,
                                 .terms = receive_terms(queue, pick->group, pick->options),
+                                .receive_name = pick->receive_name,
                                 .entries = pick->entries,
                                 .len = pick->len};
     for (size_t i = 0; i < pick->len; i++) {
@@ -518,10 +521,22 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
     TRY((ask.options < RECEIVE_RETRY_LAST && ask.retry_wait_ms == 0) || queue->ctx->known >= JOB_PROGRESS_SINCE
             ? OK
             : ERR_BAD_REQUEST);
+    if (ask.options >= RECEIVE_NAMED &&
+        (queue->ctx->known < NAMED_RECEIVE_SINCE || (ask.options & ~RECEIVE_RECOVERS) != RECEIVE_NAMED)) {
+        return ERR_BAD_REQUEST;
+    }
     enum err found = queue_group_for(queue, group, &pick.group);
     if (found != OK) {
         out->more = true; /* with gid 0: the procedure creates the group at the home, and asks again */
         return found == ERR_NOT_FOUND ? OK : found;
+    }
+    if ((ask.options & RECEIVE_NAMED) != 0) {
+        TRY(named_receive_find(queue, pick.group, &ask, out));
+        if (out->is_fenced || (ask.options & RECEIVE_RECOVERS) != 0) {
+            return OK;
+        }
+        pick.receive_name = ask.consumer;
+        ask.consumer = 0;
     }
     if (consumer.len > 0) {
         ask.consumer = consumer_label(consumer);
@@ -545,10 +560,12 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
     pick.retry_wait_ms = ask.retry_wait_ms;
     pick.visibility_ms = ask.visibility_ms;
     pick.entries = delivery_room(queue, pick.max);
+    const bool has_candidates = queue_group_deliverable(&queue->state, &pick.group->state) > 0;
     enum err err = pick_all(&pick);
     TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err); /* the rows that it goes by do not fit together */
     if (pick.len == 0) {
         *out = (struct received){.gid = pick.group->gid, .more = pick.more};
+        out->has_skipped = has_candidates && queue->ctx->known >= RECEIVE_RACES_SINCE;
     } else {
         queue_group_is_active(queue, pick.group);
         TRY(deliver(&pick, ask.consumer, out));

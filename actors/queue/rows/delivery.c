@@ -1,6 +1,11 @@
 #include "actors/queue/rows/delivery.h"
 
+#include "actors/queue/rows/row.h"
 #include "actors/services/lines.h"
+
+/* The value is the delivery's smallest number and its id, both big-endian. */
+static const struct row_type name_rows = {TABLE_QUEUE_GROUP, ROW_RECEIVE_NAME, .widths = {8}};
+
 struct head {
     uint64_t consumer;
     int64_t next;
@@ -27,6 +32,11 @@ enum err delivery_read(struct bytes row, struct delivery *out, struct bytes *out
     struct head head;
     struct delivery_terms terms = {0};
     int64_t date = 0;
+    uint64_t name = 0;
+    if (row.len > sizeof head && (row.len - sizeof head) % sizeof(struct delivery_entry) == sizeof date + sizeof name) {
+        row.len -= sizeof name;
+        memcpy(&name, row.ptr + row.len, sizeof name);
+    }
     if (row.len > sizeof head &&
         (row.len - sizeof head) % sizeof(struct delivery_entry) == sizeof date + sizeof terms) {
         row.len -= sizeof terms;
@@ -41,7 +51,8 @@ enum err delivery_read(struct bytes row, struct delivery *out, struct bytes *out
     }
     memcpy(&head, row.ptr, sizeof head);
     *out_entries = bytes_of(row.ptr + sizeof head, row.len - sizeof head);
-    *out = (struct delivery){.consumer = head.consumer, .next = head.next, .date = date, .terms = terms};
+    *out = (struct delivery){
+        .consumer = head.consumer, .next = head.next, .date = date, .terms = terms, .receive_name = name};
     out->len = out->before = out_entries->len / sizeof(struct delivery_entry);
     return OK;
 }
@@ -88,6 +99,13 @@ enum err delivery_open(struct queue *queue, uint32_t gid, uint64_t smallest, uin
     return OK;
 }
 
+enum err delivery_open_named(struct queue *queue, const struct queue_group *group, uint64_t name, struct delivery *out)
+{
+    uint8_t value[2][sizeof(uint64_t)];
+    TRY(row_get(GROUP_ROW(queue, group, &name_rows, name), value, sizeof value));
+    return delivery_open(queue, group->gid, key_read_u64(value[0]), key_read_u64(value[1]), out);
+}
+
 static struct queue_key lease_key(const struct queue *queue, const struct queue_group *group,
                                   const struct delivery *delivery)
 {
@@ -116,7 +134,10 @@ static enum err put(struct queue *queue, struct queue_group *group, const struct
     buf_add(&value, delivery->entries, delivery->len * sizeof *delivery->entries);
     const bool has_terms = delivery->terms.repeatable_until != 0 || delivery->terms.outlives_attempts != 0 ||
                            delivery->terms.retry_last_after != 0;
-    if (delivery->date != 0 || has_terms) {
+    if (delivery->receive_name != 0) {
+        buf_add(&value, &delivery->date, sizeof delivery->date);
+        buf_add(&value, &delivery->receive_name, sizeof delivery->receive_name);
+    } else if (delivery->date != 0 || has_terms) {
         buf_add(&value, &delivery->date, sizeof delivery->date);
         buf_add(&value, &delivery->terms, has_terms ? sizeof delivery->terms : 0);
     }
@@ -140,6 +161,12 @@ enum err delivery_put_new(struct queue *queue, struct queue_group *group, struct
 {
     delivery->before = delivery->len;
     TRY(count_for_consumer(queue, group, delivery, (int64_t)delivery->len));
+    if (delivery->receive_name != 0) {
+        struct queue_key value = {.len = 0};
+        key_u64_add(&value, delivery->smallest);
+        key_u64_add(&value, delivery->id);
+        TRY(row_put(GROUP_ROW(queue, group, &name_rows, delivery->receive_name), value.b, value.len));
+    }
     return put_with_time(queue, group, delivery);
 }
 
@@ -161,6 +188,9 @@ enum err delivery_update(struct queue *queue, struct queue_group *group, struct 
         return put(queue, group, delivery);
     }
     TRY(rows_del(queue->rows, TABLE_QUEUE_TIME, key_of(&lease)));
+    if (delivery->len == 0 && delivery->receive_name != 0) {
+        TRY(row_del(GROUP_ROW(queue, group, &name_rows, delivery->receive_name)));
+    }
     return delivery->len == 0 ? rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key))
                               : put_with_time(queue, group, delivery);
 }

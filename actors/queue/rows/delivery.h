@@ -67,6 +67,7 @@ struct delivery {
     int64_t next;      /* first deadline; the time row's */
     int64_t date;      /* when it was made, if the topic keeps metadata; else 0, and not in the row */
     struct delivery_terms terms;
+    uint64_t receive_name; /* named_receive.h; 0: none. In the row it takes the place of the terms */
     struct delivery_entry *entries;
     size_t len, before; /* entries now, and as it was read */
 };
@@ -83,6 +84,9 @@ enum err delivery_find(struct rows *rows, struct arena *arena, uint64_t tid, uin
  * settles or expires many deliveries takes no more memory for them than for one. */
 enum err delivery_open(struct queue *queue, uint32_t gid, uint64_t smallest, uint64_t id,
                        struct delivery *out) MUST_USE;
+/* delivery_open by the name of its receive. Errors: ERR_NOT_FOUND. */
+enum err delivery_open_named(struct queue *queue, const struct queue_group *group, uint64_t name,
+                             struct delivery *out) MUST_USE;
 /* Room for so many. */
 struct delivery_entry *delivery_room(struct queue *queue, size_t len);
 int64_t delivery_next(struct bytes row); /* of a ROW_DELIVERY: its time */

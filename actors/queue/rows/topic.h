@@ -203,6 +203,8 @@ enum queue_group_row {                        /* in TABLE_QUEUE_GROUP, behind ti
                        ROW_RETURNED_SIZE = 's',     /* returned.h */
                        ROW_DROPS = 'D',             /* drops.h */
                        ROW_RECENT_ACKS = 'A',       /* recent_acks.h */
+                       ROW_RECEIVE_NAME = 'N',      /* name -> its delivery (named_receive.h) */
+                       ROW_RECEIVE_FENCE = 'R',     /* bucket -> names that were retried */
                        ROW_NOTE = 'o',              /* number -> struct job_note */
                        ROW_DEAD_LETTER_TOPIC = 't', /* dead_letter_topic.h */
                        ROW_CONSUMER_NAME = 'w',     /* label (consumers.h) */

@@ -96,8 +96,10 @@ static struct row_charge group_rows(enum queue_group_row type, const struct queu
     case ROW_JOB_STATS:
     case ROW_FLIGHT:
     case ROW_DELIVERY:
+    case ROW_RECEIVE_NAME:
     case ROW_CONSUMER: return BOUND("one for each group and message");
     case ROW_PRIORITY_CURSOR: return BOUND("LIMIT_PRIORITIES of a group");
+    case ROW_RECEIVE_FENCE: return BOUND("FENCE_BUCKETS of a group");
     case ROW_REVOKED: return BOUND("LIMIT_REVOKED of a group");
     case ROW_CONSUMER_NAME: return BOUND("LIMIT_CONSUMER_NAMES of a group");
     case ROW_GROUP:
