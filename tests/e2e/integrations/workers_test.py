@@ -3,6 +3,7 @@ import contextlib
 import itertools
 import re
 import threading
+import time
 
 import pytest
 
@@ -198,6 +199,74 @@ def test_a_cancelled_job_interrupts_its_handler_and_does_not_return(scene):
     scene.publish("b")
     scene.expect(acked=1, dropped=1, in_flight=0, dead_letters=0)
     assert worker.events("error") == []
+
+
+# ---- lost responses and late successes ----
+
+def lose_delivery(scene, replacement, then=lambda: None):
+    """The first response with jobs does not reach the worker."""
+    def rewrite(reply):
+        if not reply.body.get("messages"):
+            return reply
+        scene.proxy.rewrite = lambda later: later
+        then()
+        return replacement
+    scene.proxy.rewrite = rewrite
+
+
+@pytest.mark.parametrize("replacement", [None, Reply(503, {"code": "no_quorum", "detail": "-"}), Reply(200, {})],
+                         ids=["cut", "no_quorum", "foreign"])
+def test_a_lost_response_costs_no_attempt(scene, replacement):
+    scene.configure(max_attempts=1)
+    scene.publish("a b c")
+    lose_delivery(scene, replacement)
+    worker = scene.start(concurrency=2)
+    scene.expect(acked=3)
+    worker.until("all are reported", lambda: len(worker.events("started")) >= 3)
+    assert sorted(worker.events("started")) == [["a", 1], ["b", 1], ["c", 1]]
+
+
+def test_a_stop_returns_the_jobs_of_a_lost_response(scene):
+    scene.configure(max_attempts=1)
+    lose_delivery(scene, Reply(200, {}), then=scene.worker.stop)
+    worker = scene.start()
+    scene.publish("a")
+    worker.expect("ended", 0)
+    assert names(scene.receive()) == [("a", 1)]
+
+
+@pytest.mark.parametrize("options", [{}, {"visibility": 1}], ids=["raised", "chosen"])
+def test_a_handler_that_blocks_past_its_lease_runs_once(scene, kind, tmp_path, options):
+    scene.configure(visibility_ms=1000)
+    job, = scene.publish("a", "freeze", str(tmp_path / "end"))
+    worker = scene.start(keep_results=True, **options)
+    worker.expect("started", "a", 1)
+    time.sleep(1)  # by the worker's clock
+    (tmp_path / "end").touch()
+    scene.expect(acked=1)
+    assert worker.events("started") == [["a", 1]] and scene.get(f"/jobs/{job}")["result"] == str(tmp_path / "end")
+    lease_ms = worker.until("it polls", lambda: scene.proxy.bodies("receive")[1:])[-1]["visibility_ms"]
+    if options:
+        assert lease_ms == 1000
+    elif kind != "python":  # whose handlers have threads
+        assert lease_ms >= 3000
+
+
+@pytest.mark.parametrize("options, fields", [
+    ({}, {}), ({"keep_results": True}, {}), ({"keep_results": True}, {"destinations": ["next"]})],
+    ids=["carried", "late", "slip"])
+def test_a_success_counts_although_the_lease_has_ended(scene, options, fields):
+    ok(scene.client.put("/v1/topics/next", {}))
+    job, = scene.publish("a", "hold", 7, **fields)
+    worker = scene.start(**options)
+    worker.expect("started", "a", 1)
+    advance(scene.node, hours=2)
+    scene.expect(in_flight=0)
+    worker.tell("open", "a")
+    scene.expect(acked=1)
+    assert worker.events("started") == [["a", 1]]
+    assert scene.get(f"/jobs/{job}").get("result") == (7 if options else None)
+    assert {body["visibility_ms"] for body in scene.proxy.bodies("receive")} == {3_600_000}
 
 
 # ---- poison ----

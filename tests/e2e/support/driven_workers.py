@@ -87,12 +87,13 @@ class Process:
 
 
 class Proxy(Mock):
-    """Forwards to a node, unless `rule` returns a reply."""
+    """Forwards to a node, unless `rule` returns a reply. `rewrite` may replace the node's, or cut it with None."""
 
     def __init__(self, node: Node) -> None:
         super().__init__(self._forward)
         self._node = node
         self.rule: Callable[[Seen], Reply | None] = lambda _: None
+        self.rewrite: Callable[[Reply], Reply | None] = lambda reply: reply
 
     def _forward(self, seen: Seen) -> Reply | None:
         if reply := self.rule(seen):
@@ -100,7 +101,7 @@ class Proxy(Mock):
         headers = {name: seen.headers[name] for name in ("Authorization", "Content-Type") if name in seen.headers}
         with contextlib.suppress(OSError), contextlib.closing(self._node.client()) as client:
             response = client.exchange(seen.method, seen.path, seen.body and json.dumps(seen.body), headers)
-            return Reply(response.status, response.json)
+            return self.rewrite(Reply(response.status, response.json))
         return None
 
     def bodies(self, action: str) -> list[Any]:

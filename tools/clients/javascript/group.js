@@ -1,9 +1,10 @@
-// A worker's requests to its consumer group, with the fallbacks for nodes of release 0.2.0.
+// A worker's requests to its consumer group, with the fallbacks for nodes of earlier releases.
 import { BelfryError, isForeign } from "./errors.js";
 import { sleep } from "./timing.js";
 
 export const POLL_MS = 2_000; // a stop waits for the poll: to abort it could strand messages until their leases end
 const FOREIGN_TRIES = 4, FOREIGN_PAUSE_MS = 250;
+const UNNAMED_MS = 60_000; // how long receives have no id after a node has refused one
 
 /** Whether the node, or another member of its cluster, does not know the route or a field. */
 export function isUnsupported(error) {
@@ -18,13 +19,17 @@ export class Group {
   #api;
   #place;
   #name;
+  #newId;
+  #receiveId; // of the receive that has had no response yet
+  #unnamedUntil = 0;
   #calls = new Set();
   #spare = []; // controllers of ended calls: a new one is costly
   #closed = false;
 
   /** All requests go through `api`, and so through a subclass's `send`. */
-  constructor(api, topic, group, name) {
+  constructor({ api, uniqueKey }, topic, group, name) {
     this.#api = api;
+    this.#newId = uniqueKey;
     this.#place = { topic, group };
     this.#name = name;
   }
@@ -53,18 +58,30 @@ export class Group {
     return topic;
   }
 
+  /** Whether a failed receive may have taken jobs. The next one is then its retry, and gets them. */
+  get owesRetry() {
+    return this.#receiveId !== undefined;
+  }
+
   /** With `receipts`, it acknowledges them first, and does not wait: a long poll would delay their results. */
   async receive(max, leaseMs, receipts) {
-    const body = { max, wait_ms: receipts.length > 0 ? 0 : POLL_MS, visibility_ms: leaseMs };
+    const body = { max, wait_ms: receipts.length > 0 || this.owesRetry ? 0 : POLL_MS, visibility_ms: leaseMs };
     if (receipts.length > 0) body.ack = receipts;
     if (this.#name) body.consumer = this.#name;
+    if (this.owesRetry) body.retry = true;
+    if (performance.now() >= this.#unnamedUntil) body.receive_id = this.#receiveId ??= this.#newId();
     try {
       const response = await this.#call("receiveMessages", { ...this.#place, body }, { retryForMs: POLL_MS });
-      if (Array.isArray(response?.messages) && response.messages.every(job => job?.receipt)) return response;
-      throw unexpected("receiveMessages");
+      if (!Array.isArray(response?.messages) || !response.messages.every(job => job?.receipt)) {
+        throw unexpected("receiveMessages");
+      }
+      this.#receiveId = undefined;
+      return response;
     } catch (error) {
-      if (!this.#name || error?.status === 404 || !isUnsupported(error)) throw error;
-      this.#name = undefined;
+      if (!(this.owesRetry || this.#name) || error?.status === 404 || !isUnsupported(error)) throw error;
+      if (this.owesRetry) this.#unnamedUntil = performance.now() + UNNAMED_MS;
+      else this.#name = undefined;
+      this.#receiveId = undefined;
       return this.receive(max, leaseMs, receipts);
     }
   }
@@ -89,11 +106,13 @@ export class Group {
 
   /** Takes objects with a `receipt`, and perhaps a `result`. A result that the node cannot parse is left out. */
   async ack(jobs, onRefused) {
-    const plain = () => this.#settle("ackMessages", { receipts: jobs.map(job => job.receipt) });
+    const receipts = jobs.map(job => job.receipt), late = jobs.some(job => job.isLate) && { late: true };
+    const timely = () => this.#settle("ackMessages", { receipts });
+    const plain = () => late ? this.#orElse(this.#settle("ackMessages", { receipts, ...late }), timely) : timely();
     if (jobs.every(job => job.result === undefined)) return plain();
     const acks = jobs.map(({ receipt, result }) => ({ receipt, result }));
     try {
-      return await this.#orElse(this.#settle("ackMessages", { acks }), plain);
+      return await this.#orElse(this.#settle("ackMessages", { acks, ...late }), plain);
     } catch (error) {
       if (error?.code !== "invalid_json") throw error;
       if (jobs.length === 1) {

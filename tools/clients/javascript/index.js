@@ -24,6 +24,11 @@ function uniqueKey() {
     .join("-"); // a UUIDv7, which belfry stores at less cost
 }
 
+/** Returns a function that turns a named receive into its retry, also for a later attempt with new credentials. */
+function retryBodyOf(request, body) {
+  return () => request.body = JSON.stringify({ ...body, retry: true });
+}
+
 /** FNV-1a of 64 bits. Node 18 and pages without TLS have no crypto.subtle. */
 function fingerprint(text) {
   const step = (value, byte) => BigInt.asUintN(64, (value ^ BigInt(byte)) * 0x100000001b3n);
@@ -107,6 +112,7 @@ export class Belfry {
       method, retry, returnsJson,
       target: targetOf(name, path, parameters), body: sends === "application/json" ? json.stringify(body) : body,
     };
+    if (name === "receiveMessages" && body?.receive_id) request.retryBody = retryBodyOf(request, body);
     const attempt = changes => this.#credentials.authorized(authorization => this.#transport.send({
       ...request, ...changes, headers: { ...authorization, ...headers, ...changes?.headers },
     }), request);
@@ -207,7 +213,7 @@ export class Belfry {
   worker(topic, group, handler, options) {
     const { timeoutMs } = this.#transport, secrets = () => this.#credentials.secrets;
     const combinesRequests = this.send === Belfry.#ownSend;
-    const client = { api: this.api, timeoutMs, json: this.#queueJson, secrets, combinesRequests };
+    const client = { api: this.api, timeoutMs, json: this.#queueJson, secrets, combinesRequests, uniqueKey };
     return new Worker(client, topic, group, handler, options);
   }
 }

@@ -63,11 +63,14 @@ export class HeldJob {
   timeoutAt = Infinity;
   /** When the worker stops waiting for a cancelled handler. */
   abandonAt = Infinity;
+  /** The handler has succeeded, but the lease may have ended. */
+  isLate = false;
   #controller;
 
   /** The handler may change `job`. Its new members are not enumerable, so copies and JSON lack them. */
   constructor(job, leaseEndsAt, onProgress) {
     ({ id: this.id, receipt: this.receipt, attempt: this.attempt, alone: this.alone } = job);
+    this.publishedAt = job.published_at;
     this.leaseEndsAt = leaseEndsAt;
     this.onProgress = onProgress;
     Object.defineProperty(job, HELD, { value: this });

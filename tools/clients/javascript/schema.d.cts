@@ -14975,6 +14975,9 @@ export interface operations {
           ack?: string[];
           /** @description At most 128 bytes in UTF-8 */
           consumer?: string;
+          /** @description At most 128 bytes in UTF-8 */
+          receive_id?: string;
+          retry?: boolean;
         };
       };
     };

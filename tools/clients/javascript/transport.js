@@ -104,6 +104,7 @@ export class Transport {
         }
         error.uncertain = mayBeDone ||= sent && error.uncertain;
         const now = performance.now(), isDown = error.transient && (error.status === 0 || error.status >= 500);
+        if (request.retryBody && (isDown || isForeign(error))) request = { ...request, body: request.retryBody() };
         if (node !== this.current && node === leader && (isDown || isForeign(error)) && now < endsAt) {
           this.leave(node);
           continue; // a hint must not cost the call one of its own attempts

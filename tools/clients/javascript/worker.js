@@ -7,7 +7,8 @@ import { HeldJob, isPermanent, isSnooze } from "./job.js";
 import { reasonOf } from "./reasons.js";
 import { jitteredMs, later, requireMs } from "./timing.js";
 
-const RETRY_MS = 1_000, LEASE_MS_MIN = 1_000, BATCH_MAX = 1_000;
+const RETRY_MS = 1_000, LEASE_MS_MIN = 1_000, LEASE_MS_MAX = 43_200_000, BATCH_MAX = 1_000;
+const UNCONFIRMED_MAX = 2 * BATCH_MAX; // the oldest success is forgotten, and its job may run again
 const RESULT_BYTES = 16_384, RESULTS_MAX = 100; // a request has at most 2 MiB
 const ACK_DELAY_MS = 20; // how long an acknowledgement waits for a receive that would carry it
 const TURN_MS = 2; // how long handlers may follow each other without a turn of the event loop
@@ -41,6 +42,8 @@ class Dispatcher {
   #running = new Set();
   #acks = []; // finished, and not sent yet
   #acksSince = 0;
+  #hasLateAcks = false;
+  #unconfirmed = new Map(); // by id: the jobs that have succeeded, until a node accepts their acknowledgement
   #isolated; // the running job that must run alone
 
   #receiving = false;
@@ -48,6 +51,7 @@ class Dispatcher {
   #acking = false;
   #extending = false;
 
+  #steppedAt = 0;
   #receiveAt = 0;
   #drainUntil = 0;
   #extendAt = 0;
@@ -57,6 +61,7 @@ class Dispatcher {
 
   #stopping = false;
   #wasStopped = false;
+  #hasRetriedAtStop = false;
   #ended = false;
   #failure;
   #awake = false;
@@ -98,8 +103,9 @@ class Dispatcher {
   #step() {
     const now = performance.now();
     this.#awake = false;
+    this.#detectBlocking(now);
     if (now >= this.#sweepAt) this.#sweep(now);
-    if (now >= this.#endAt || (this.#stopping && !this.#receiving && this.#held.size === 0)) return this.#finish();
+    if (now >= this.#endAt || (!this.#mayReceive && !this.#receiving && this.#held.size === 0)) return this.#finish();
     if (now >= this.#extendDue()) this.#spawn(this.#extend());
     if (now >= this.#receiveDue()) this.#spawn(this.#receive());
     if (now >= this.#ackDue()) this.#spawn(this.#acknowledge());
@@ -108,7 +114,8 @@ class Dispatcher {
       this.#spawn(this.#runWaiting(now + TURN_MS));
     } else if (!this.#awake) {
       const next = Math.min(this.#sweepAt, this.#endAt, this.#extendDue(), this.#receiveDue(), this.#ackDue());
-      this.#timer = later(() => this.#wake(), next - now);
+      const heartbeatMs = this.#running.size > 0 ? this.#leaseMs / 3 : Infinity;
+      this.#timer = later(() => this.#wake(), Math.min(next - now, heartbeatMs));
     }
   }
 
@@ -135,28 +142,34 @@ class Dispatcher {
 
   // ---- receiving ----
 
-  /** The acknowledgements that a receive can carry: it takes no results. */
+  /** The acknowledgements that a receive can carry: it takes no results, and no late ones. */
   get #carried() {
-    return this.#client.combinesRequests && !this.#options.keepResults ? this.#acks.length : 0;
+    return this.#client.combinesRequests && !this.#options.keepResults && !this.#hasLateAcks ? this.#acks.length : 0;
+  }
+
+  /** A stopping worker retries a failed receive once, to return the jobs that it may have taken. */
+  get #mayReceive() {
+    return !this.#stopping || (this.#group.owesRetry && !this.#hasRetriedAtStop && !this.#failure);
   }
 
   #receiveDue() {
     const busy = this.#held.size - this.#carried;
-    if (this.#stopping || this.#receiving || this.#isolated || this.#waiting.length > 0) return Infinity;
+    if (!this.#mayReceive || this.#receiving || this.#isolated || this.#waiting.length > 0) return Infinity;
     if (busy >= this.#options.concurrency) return Infinity;
-    return Math.max(this.#receiveAt, busy > 0 ? this.#drainUntil : 0);
+    return this.#stopping ? 0 : Math.max(this.#receiveAt, busy > 0 ? this.#drainUntil : 0);
   }
 
   async #receive() {
-    const acks = this.#acks.splice(0, this.#carried);
+    const acks = this.#acks.splice(0, this.#carried), leaseMs = this.#leaseMs;
+    this.#hasRetriedAtStop = this.#stopping;
     this.#receiving = true;
     this.#carrying = acks.length > 0;
     try {
       if (!this.#topic) return await this.#readTopic();
       const max = this.#options.concurrency - this.#held.size + acks.length;
-      const { messages, results } = await this.#group.receive(max, this.#leaseMs, acks.map(held => held.receipt));
+      const { messages, results } = await this.#group.receive(max, leaseMs, acks.map(held => held.receipt));
       if (results) this.#acknowledged(acks.splice(0), results);
-      if (!this.#ended) this.#take(messages);
+      if (!this.#ended) this.#take(messages, leaseMs);
     } catch (error) {
       if (isFatal(error)) {
         this.#failure = error;
@@ -176,12 +189,13 @@ class Dispatcher {
     this.#leaseMs = Math.max(this.#options.visibilityMs ?? this.#topic.visibility_ms, LEASE_MS_MIN);
   }
 
-  #take(messages) {
-    const now = performance.now(), hasDrained = this.#drainUntil > 0;
-    const jobs = messages.map(job => new HeldJob(job, now + this.#leaseMs, this.#onProgress));
-    if (this.#held.size === 0) this.#extendAt = now + this.#leaseMs / 3;
-    for (const held of jobs) {
+  #take(messages, leaseMs) {
+    const now = performance.now(), hasDrained = this.#drainUntil > 0, jobs = [];
+    this.#extendAt = Math.min(this.#held.size > 0 ? this.#extendAt : Infinity, now + leaseMs / 3);
+    for (const message of messages) {
+      const held = new HeldJob(message, now + leaseMs, this.#onProgress);
       this.#held.add(held);
+      if (!this.#reuseSuccess(held)) jobs.push(held);
       if (held.attempt === 1) continue;
       for (const earlier of this.#running) if (earlier.id === held.id) earlier.cancel("lease_lost");
     }
@@ -189,6 +203,16 @@ class Dispatcher {
     this.#drainUntil = needsRoom ? now + DRAIN_MS : 0;
     if (needsRoom || this.#stopping) this.#spawn(this.#giveBack(jobs));
     else this.#waiting.push(...jobs);
+  }
+
+  /** A job that has succeeded here, and returns because its lease had ended, is acknowledged without another run. */
+  #reuseSuccess(held) {
+    const earlier = this.#unconfirmed.get(held.id);
+    this.#unconfirmed.delete(held.id);
+    if (!earlier || earlier.publishedAt !== held.publishedAt || earlier.attempt >= held.attempt) return false;
+    held.result = earlier.result;
+    this.#succeed(held);
+    return true;
   }
 
   /** Returns jobs that have not started. At an older node that would use an attempt, so they run if there is time. */
@@ -251,7 +275,8 @@ class Dispatcher {
 
   /** A cancelled handler that `mayHaveQuit` is not acknowledged, even if it has returned. */
   #conclude(held, value, failed, mayHaveQuit) {
-    const { cancellation, receipt } = held;
+    const { cancellation, receipt } = held, now = performance.now();
+    this.#detectBlocking(now);
     this.#running.delete(held);
     if (this.#isolated === held) this.#isolated = undefined;
     if (held.isReporting && !cancellation) { // a settled job takes no more progress
@@ -266,8 +291,15 @@ class Dispatcher {
       this.#retry(held, value);
     } else {
       if (this.#options.keepResults) held.result = this.#storable(value, held.job);
-      if (this.#acks.push(held) === 1) this.#acksSince = performance.now();
+      held.isLate = now >= held.leaseEndsAt;
+      this.#succeed(held);
     }
+  }
+
+  #succeed(held) {
+    this.#unconfirmed.set(held.id, held);
+    if (this.#unconfirmed.size > UNCONFIRMED_MAX) this.#unconfirmed.delete(this.#unconfirmed.keys().next().value);
+    this.#queueAck(held);
   }
 
   // ---- settling ----
@@ -298,6 +330,11 @@ class Dispatcher {
     }
   }
 
+  #queueAck(held) {
+    this.#hasLateAcks ||= held.isLate;
+    if (this.#acks.push(held) === 1) this.#acksSince = performance.now();
+  }
+
   #ackDue() {
     if (this.#acks.length === 0 || this.#acking) return Infinity;
     return this.#waiting.length > 0 || this.#carrying ? this.#acksSince + ACK_DELAY_MS : 0;
@@ -305,6 +342,7 @@ class Dispatcher {
 
   async #acknowledge() {
     const acks = this.#acks.splice(0, this.#options.keepResults ? RESULTS_MAX : BATCH_MAX);
+    this.#hasLateAcks &&= this.#acks.length > 0;
     this.#acking = true;
     const onRefused = (cause, held) =>
       this.#report(new Error(`the job's result is not stored: ${cause.message}`, { cause }), held.job);
@@ -320,13 +358,28 @@ class Dispatcher {
 
   #acknowledged(acks, results) {
     acks.forEach((held, at) => {
+      if (results[at] === "gone" && !held.isLate) {
+        held.isLate = true;
+        return this.#queueAck(held);
+      }
       this.#held.delete(held);
+      if (results[at] === "ok") this.#unconfirmed.delete(held.id);
       if (results[at] !== "gone") return;
       this.#report(new Error("the lease was lost before the acknowledgement, so the job may run again"), held.job);
     });
   }
 
   // ---- leases ----
+
+  /** While handlers run, a step comes every third of a lease. After twice that time, something has blocked the event
+   * loop, and no lease could be extended. It may do so again, so later leases are three times as long as that pause. */
+  #detectBlocking(now) {
+    const pauseMs = now - this.#steppedAt;
+    this.#steppedAt = now;
+    if (this.#running.size === 0 || pauseMs <= this.#leaseMs * 2 / 3 || this.#options.visibilityMs) return;
+    this.#leaseMs = Math.min(Math.round(3 * pauseMs), LEASE_MS_MAX);
+    this.#extendAt = now;
+  }
 
   #extendDue() {
     return this.#held.size > 0 && !this.#extending ? this.#extendAt : Infinity;
@@ -335,22 +388,23 @@ class Dispatcher {
   /** Every third of a lease. */
   async #extend() {
     this.#extending = true;
+    this.#extendAt = Infinity;
     try {
       await this.#renew([...this.#held]);
     } finally {
       this.#extending = false;
-      this.#extendAt = performance.now() + this.#leaseMs / 3;
+      this.#extendAt = Math.min(this.#extendAt, performance.now() + this.#leaseMs / 3);
     }
   }
 
   /** A request gets no longer than a third of a lease, so that another node is tried in time. */
   async #renew(jobs, progress) {
-    const sentAt = performance.now(), thirdMs = this.#leaseMs / 3;
+    const sentAt = performance.now(), leaseMs = this.#leaseMs, thirdMs = leaseMs / 3;
     const limits = { timeoutMs: Math.min(thirdMs, this.#client.timeoutMs), retryForMs: 2 * thirdMs };
-    const results = await this.#group.extend(jobs.map(held => held.receipt), this.#leaseMs, limits, progress);
+    const results = await this.#group.extend(jobs.map(held => held.receipt), leaseMs, limits, progress);
     jobs.forEach((held, at) => {
       if (results[at] !== "gone") {
-        held.leaseEndsAt = Math.max(held.leaseEndsAt, sentAt + this.#leaseMs);
+        held.leaseEndsAt = Math.max(held.leaseEndsAt, sentAt + leaseMs);
         if (results[at] === "cancelled") this.#interrupt(held);
       } else if (this.#running.has(held)) {
         held.cancel("lease_lost");
@@ -411,7 +465,7 @@ export class Worker {
       if ([topic, group].some(name => ["", ".", ".."].includes(String(name ?? "")))) {
         throw new TypeError('a worker needs a topic and a group, which cannot be "", "." or ".."');
       }
-      return new Dispatcher(client, new Group(client.api, topic, group, options.name), handler, settings);
+      return new Dispatcher(client, new Group(client, topic, group, options.name), handler, settings);
     };
   }
 

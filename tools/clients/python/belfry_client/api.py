@@ -3109,6 +3109,8 @@ ReceiveMessagesBody = TypedDict('ReceiveMessagesBody', {
     'visibility_ms': NotRequired['int'],
     'ack': NotRequired['list[str]'],
     'consumer': NotRequired['str'],
+    'receive_id': NotRequired['str'],
+    'retry': NotRequired['bool'],
 })
 ReleaseMessagesBody = TypedDict('ReleaseMessagesBody', {
     'receipts': 'list[str]',

@@ -33,6 +33,8 @@ class TaskExecutor:
                 raise
             except BaseException as error:  # also SystemExit, which would end the loop
                 return error, True
+            finally:
+                held.has_returned = True
         task = asyncio.create_task(handle())
         held.interrupt = task.cancel
         return task

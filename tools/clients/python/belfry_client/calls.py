@@ -15,7 +15,7 @@ from belfry_client.credentials import Credentials
 from belfry_client.deadlines import require_seconds
 from belfry_client.edits import send_edit
 from belfry_client.errors import BelfryError
-from belfry_client.transport import Request, Response, Transport
+from belfry_client.transport import Request, Response, RetryBody, Transport
 from belfry_client.uuids import uuid7
 
 KEYLESS_S, JOB_POLL_S = 60, 20
@@ -36,6 +36,12 @@ def target_of(name: str, path: str, parameters: Mapping[str, object]) -> str:
         return quote(value, safe="")
     filled = re.sub(r"\{(\w+)\}", fill, path)
     return f"{filled}?{urlencode(rest, quote_via=quote)}" if rest else filled
+
+
+def retry_body_of(name: str, body: Any) -> RetryBody | None:
+    if name == "receive_messages" and isinstance(body, dict) and body.get("receive_id"):
+        return RetryBody(lambda: bodies.encode(body | {"retry": True}))
+    return None
 
 
 def next_page(parameters: dict[str, object], page: Any) -> dict[str, object] | None:
@@ -65,6 +71,7 @@ class Caller:
         if timeout is None:
             fields: Mapping[str, Any] = body if isinstance(body, dict) else parameters or {}
             timeout = self.transport.timeout + float(fields.get("wait_ms") or 0) / 1000
+        retry_body = retry_body_of(name, body)
         if body is not None:
             own.setdefault("content-type", sends or "application/json")
             if sends == "application/json" and is_queue:
@@ -74,7 +81,7 @@ class Caller:
             else:
                 body = bodies.repeatable(body)
         target = target_of(name, path, parameters or {})
-        request = Request(target, method, own, body, retry, timeout, retry_for, returns_json)
+        request = Request(target, method, own, body, retry, timeout, retry_for, returns_json, retry_body)
         if retry == "edit" and not own.keys() & {"if-match", "if-none-match"}:
             response = await send_edit(request, self._attempt)
         elif retry == "key" and "idempotency-key" not in own:

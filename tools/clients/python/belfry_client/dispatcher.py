@@ -23,7 +23,8 @@ from belfry_client.job import CANCELLATIONS, HeldJob, JobCancelled, PermanentErr
 from belfry_client.reasons import reason_of
 from belfry_client.transport import Response, jittered
 
-RETRY_S, LEASE_S_MIN, BATCH_MAX = 1, 1, 1000
+RETRY_S, LEASE_S_MIN, LEASE_S_MAX, BATCH_MAX = 1, 1, 43_200, 1000
+UNCONFIRMED_MAX = 2 * BATCH_MAX  # the oldest success is forgotten, and its job may run again
 RESULT_BYTES, RESULTS_MAX = 16384, 100  # a request has at most 2 MiB
 ACK_DELAY_S = 0.02  # how long an acknowledgement waits for a receive that would carry it
 CLEANUP_S = 1  # how long a cancelled handler may take to end
@@ -91,6 +92,8 @@ class Dispatcher:
         self._waiting: collections.deque[HeldJob] = collections.deque()  # not started yet
         self.running: dict[HeldJob, None] = {}
         self._acks: list[HeldJob] = []  # finished, and not sent yet
+        self._has_late_acks = False
+        self._unconfirmed: dict[str, HeldJob] = {}  # those that have succeeded, until a node accepts that
         self._isolated: HeldJob | None = None  # the running job that must run alone
         self._abandoned = 0
         self.tasks: set[asyncio.Task[None]] = set()  # requests and reports
@@ -98,10 +101,10 @@ class Dispatcher:
         self._receiving = self._acking = self._extending = False
         self._carrying = False  # the receive in flight acknowledges, and so does not wait
         self._receive_at = self._drain_until = self._extend_at = self._acks_since = -math.inf
-        self._sweep_at = -math.inf
+        self._sweep_at = self._stepped_at = -math.inf
         self._cancel_at = self._end_at = math.inf
 
-        self._stopping = self._was_stopped = self._is_awake = self.has_ended = False
+        self._stopping = self._was_stopped = self._has_retried_at_stop = self._is_awake = self.has_ended = False
         self._failure: Exception | None = None
         self._timer: asyncio.TimerHandle | None = None
 
@@ -152,16 +155,18 @@ class Dispatcher:
         """Starts one handler in each turn of the event loop, so that handlers that block it do not add up."""
         now = time.monotonic()
         self._is_awake = False
+        self._detect_blocking(now)
         if now >= self._sweep_at:
             self._sweep(now)
-        if now >= self._end_at or (self._stopping and not self._held and not self.tasks):
+        if now >= self._end_at or (not self._may_receive() and not self._held and not self.tasks):
             return self._finish()
         if now >= self._extend_due():
-            self._extending = True
+            self._extending, self._extend_at = True, math.inf
             self._spawn(self._extend())
         if now >= self._receive_due():
             carried = self._take_acks(self._carried())
             self._receiving, self._carrying = True, bool(carried)
+            self._has_retried_at_stop = self._stopping and self._group.owes_retry
             self._spawn(self._receive(carried))
         if now >= self._ack_due():
             self._acking = True
@@ -169,8 +174,8 @@ class Dispatcher:
         if self._waiting and not self._extending:
             self._run(self._waiting.popleft(), now)
             self._wake()
-        elif (due := min(self._sweep_at, self._end_at, self._extend_due(), self._receive_due(),
-                         self._ack_due())) < math.inf:
+        elif (due := min(self._sweep_at, self._end_at, self._extend_due(), self._receive_due(), self._ack_due(),
+                         now + self._lease / 3 if self.running else math.inf)) < math.inf:
             self._timer = asyncio.get_running_loop().call_later(max(0, due - now), self._wake)
 
     def _spawn(self, work: Coroutine[Any, Any, object], job: Delivery | None = None) -> None:
@@ -208,16 +213,23 @@ class Dispatcher:
     # ---- receiving ----
 
     def _carried(self) -> int:
-        """The acknowledgements that a receive can carry: it takes no results."""
-        return len(self._acks) if self._settings.combines_requests and not self._settings.keep_results else 0
+        """The acknowledgements that a receive can carry: it takes no results, and no late ones."""
+        carries = self._settings.combines_requests and not self._settings.keep_results and not self._has_late_acks
+        return len(self._acks) if carries else 0
+
+    def _may_receive(self) -> bool:
+        """A stopping worker retries a failed receive once, to return the jobs that it may have taken."""
+        return not self._stopping or (self._group.owes_retry and not self._has_retried_at_stop and not self._failure)
 
     def _occupied(self) -> int:
         return len(self._held) + max(0, self._abandoned - ABANDONED_MAX)
 
     def _receive_due(self) -> float:
         busy = self._occupied() - self._carried()
-        if self._stopping or self._receiving or self._isolated or self._waiting or busy >= self._settings.concurrency:
+        if self._receiving or self._isolated or self._waiting or busy >= self._settings.concurrency:
             return math.inf
+        if self._stopping:
+            return -math.inf if self._may_receive() else math.inf
         return max(self._receive_at, self._drain_until) if busy else self._receive_at
 
     async def _receive(self, acks: list[HeldJob]) -> None:
@@ -227,12 +239,12 @@ class Dispatcher:
                 self._lease = max(self._settings.visibility or topic["visibility_ms"] / 1000, LEASE_S_MIN)
                 self._topic = topic
                 return
-            count = max(1, self._settings.concurrency - self._occupied() + len(acks))
-            response = await self._group.receive(count, round(self._lease * 1000), [held.receipt for held in acks])
+            count, lease = max(1, self._settings.concurrency - self._occupied() + len(acks)), self._lease
+            response = await self._group.receive(count, round(lease * 1000), [held.receipt for held in acks])
             if "results" in response:
                 self._acknowledged(acks, response["results"])
                 acks = []
-            self._take(response["messages"])
+            self._take(response["messages"], lease)
         except Exception as error:
             if not is_fatal(error):
                 retry_after = error.retry_after if isinstance(error, BelfryError) else 0
@@ -244,22 +256,31 @@ class Dispatcher:
             self._receiving = self._carrying = False
             self._wake()
 
-    def _take(self, messages: list[Any]) -> None:
+    def _take(self, messages: list[Any], lease: float) -> None:
         now = time.monotonic()
-        jobs = [HeldJob(job, now + self._lease) for job in messages]
-        if not self._held:
-            self._extend_at = now + self._lease / 3
+        jobs = [HeldJob(job, now + lease) for job in messages]
+        self._extend_at = min(self._extend_at if self._held else math.inf, now + lease / 3)
         self._held.update(dict.fromkeys(jobs))
         if repeated := {held.id for held in jobs if held.attempt > 1}:
             for earlier in self.running:
                 if earlier.id in repeated:
                     earlier.cancel("lease_lost")
+        jobs = [held for held in jobs if not self._reuse_success(held)]
         needs_room = jobs and jobs[0].alone and self.running and self._drain_until == -math.inf
         self._drain_until = now + DRAIN_S if needs_room else -math.inf
         if jobs and (needs_room or self._stopping):
             self._spawn(self._give_back(jobs))
         else:
             self._waiting.extend(jobs)
+
+    def _reuse_success(self, held: HeldJob) -> bool:
+        """A job that has succeeded here, and returns because its lease had ended, is acknowledged without a run."""
+        earlier = self._unconfirmed.pop(held.id, None)
+        if not earlier or earlier.published_at != held.published_at or earlier.attempt >= held.attempt:
+            return False
+        held.result = earlier.result
+        self._succeed(held)
+        return True
 
     async def _give_back(self, jobs: list[HeldJob]) -> None:
         """Returns jobs that have not started. At an older node that uses an attempt, so they run if there is time."""
@@ -316,6 +337,8 @@ class Dispatcher:
 
     def _conclude(self, held: HeldJob, value: Any, failed: bool, may_have_quit: bool) -> None:
         """A cancelled handler that `may_have_quit` is not acknowledged, even if it has returned."""
+        now = time.monotonic()
+        self._detect_blocking(now)
         self.running.pop(held, None)
         if self._isolated is held:
             self._isolated = None
@@ -328,9 +351,14 @@ class Dispatcher:
         else:
             if self._settings.keep_results:
                 held.result = self._storable(value, held.job)
-            if not self._acks:
-                self._acks_since = time.monotonic()
-            self._acks.append(held)
+            held.is_late = now >= held.lease_ends_at
+            self._succeed(held)
+
+    def _succeed(self, held: HeldJob) -> None:
+        self._unconfirmed[held.id] = held
+        if len(self._unconfirmed) > UNCONFIRMED_MAX:
+            del self._unconfirmed[next(iter(self._unconfirmed))]
+        self._queue_ack(held)
 
     # ---- settling ----
 
@@ -365,6 +393,12 @@ class Dispatcher:
             return None
         return result
 
+    def _queue_ack(self, held: HeldJob) -> None:
+        if not self._acks:
+            self._acks_since = time.monotonic()
+        self._has_late_acks |= held.is_late
+        self._acks.append(held)
+
     def _ack_due(self) -> float:
         if not self._acks or self._acking:
             return math.inf
@@ -372,6 +406,7 @@ class Dispatcher:
 
     def _take_acks(self, count: int) -> list[HeldJob]:
         taken, self._acks = self._acks[:count], self._acks[count:]
+        self._has_late_acks &= bool(self._acks)
         return taken
 
     async def _acknowledge(self, acks: list[HeldJob]) -> None:
@@ -379,18 +414,32 @@ class Dispatcher:
             self._spawn(self._report(ValueError(f"the job's result is not stored: {error}"), held.job))
         try:
             self._acknowledged(acks, await self._group.ack(acks, on_refused))
-        finally:
+        except BaseException:
             self._forget(acks)
+            raise
+        finally:
             self._acking = False
 
     def _acknowledged(self, acks: list[HeldJob], results: list[str]) -> None:
         self._forget(acks)
         for held, result in zip(acks, results):
-            if result == "gone":
+            if result == "ok":
+                self._unconfirmed.pop(held.id, None)
+            elif result == "gone" and not held.is_late:
+                held.is_late, self._held[held] = True, None
+                self._queue_ack(held)
+            elif result == "gone":
                 lost = RuntimeError("the lease was lost before the acknowledgement, so the job may run again")
                 self._spawn(self._report(lost, held.job))
 
     # ---- leases ----
+
+    def _detect_blocking(self, now: float) -> None:
+        """While handlers run, a step comes every third of a lease. After twice that time, something has blocked the
+        event loop, and no lease could be extended. It may do so again, so later leases are three times that pause."""
+        pause, self._stepped_at = now - self._stepped_at, now
+        if self.running and pause > self._lease * 2 / 3 and not self._settings.visibility:
+            self._lease, self._extend_at = min(3 * pause, LEASE_S_MAX), now
 
     def _extend_due(self) -> float:
         return self._extend_at if self._held and not self._extending else math.inf
@@ -401,17 +450,17 @@ class Dispatcher:
             if self._held:
                 await self._renew(list(self._held), None)
         finally:
-            self._extending, self._extend_at = False, time.monotonic() + self._lease / 3
+            self._extending, self._extend_at = False, min(self._extend_at, time.monotonic() + self._lease / 3)
             self._wake()
 
     async def _renew(self, jobs: list[HeldJob], progress: object) -> None:
         """A request gets no longer than a third of a lease, so that another node is tried in time."""
-        sent_at, third = time.monotonic(), self._lease / 3
-        results = await self._group.extend([held.receipt for held in jobs], round(self._lease * 1000), progress,
+        sent_at, lease, third = time.monotonic(), self._lease, self._lease / 3
+        results = await self._group.extend([held.receipt for held in jobs], round(lease * 1000), progress,
                                            timeout=min(third, self._settings.request_timeout), retry_for=2 * third)
         for held, result in zip(jobs, results):
             if result != "gone":
-                held.lease_ends_at = max(held.lease_ends_at, sent_at + self._lease)
+                held.lease_ends_at = max(held.lease_ends_at, sent_at + lease)
                 if result == "cancelled":
                     self._interrupt(held)
             elif held in self.running:

@@ -1,5 +1,8 @@
-"""A worker's requests to its consumer group, with the fallbacks for nodes of release 0.2.0."""
+"""A worker's requests to its consumer group, with the fallbacks for nodes of earlier releases."""
 import asyncio
+import math
+import os
+import time
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -9,6 +12,7 @@ from belfry_client.transport import Response
 
 POLL_S = 2  # a stop waits for the poll: to abort it could strand messages until their leases end
 FOREIGN_TRIES, FOREIGN_PAUSE_S = 4, 0.25
+UNNAMED_S = 60  # how long receives have no id after a node has refused one
 
 
 def is_unsupported(error: BelfryError) -> bool:
@@ -21,6 +25,8 @@ class Group:
 
     def __init__(self, send: Callable[..., Awaitable[Response]], topic: str, group: str, name: str | None) -> None:
         self._send, self._topic, self._group, self._name = send, topic, group, name
+        self._receive_id: str | None = None  # of the receive that has had no response yet
+        self._unnamed_until = -math.inf
 
     async def _call(self, name: str, member: str, *arguments: object, **limits: float) -> Any:
         """Returns a response's body that has `member`."""
@@ -36,19 +42,34 @@ class Group:
     async def topic(self) -> Any:
         return await self._call("get_topic", "visibility_ms", {"topic": self._topic}, retry_for=POLL_S)
 
+    @property
+    def owes_retry(self) -> bool:
+        """Whether a failed receive may have taken jobs. The next one is then its retry, and gets them."""
+        return self._receive_id is not None
+
     async def receive(self, count: int, lease_ms: int, receipts: list[str]) -> Any:
         """With `receipts`, it acknowledges them first, and does not wait: a long poll would delay their results."""
-        body: dict[str, object] = {"max": count, "wait_ms": 0 if receipts else POLL_S * 1000, "visibility_ms": lease_ms}
+        wait_ms = 0 if receipts or self.owes_retry else POLL_S * 1000
+        body: dict[str, object] = {"max": count, "wait_ms": wait_ms, "visibility_ms": lease_ms}
         if receipts:
             body["ack"] = receipts
         if self._name:
             body["consumer"] = self._name
+        if self.owes_retry:
+            body["retry"] = True
+        if time.monotonic() >= self._unnamed_until:
+            body["receive_id"] = self._receive_id = self._receive_id or os.urandom(16).hex()
         try:
-            return await self._call("receive_messages", "messages", self._place, body, retry_for=POLL_S)
+            response = await self._call("receive_messages", "messages", self._place, body, retry_for=POLL_S)
+            self._receive_id = None
+            return response
         except BelfryError as error:
-            if not self._name or error.status == 404 or not is_unsupported(error):
+            if not (self.owes_retry or self._name) or error.status == 404 or not is_unsupported(error):
                 raise
-        self._name = None
+        if self.owes_retry:
+            self._receive_id, self._unnamed_until = None, time.monotonic() + UNNAMED_S
+        else:
+            self._name = None
         return await self.receive(count, lease_ms, receipts)
 
     async def _settle(self, name: str, body: object, **limits: float) -> list[str]:
@@ -74,11 +95,12 @@ class Group:
 
     async def ack(self, jobs: list[HeldJob], on_refused: Callable[[BelfryError, HeldJob], None]) -> list[str]:
         """A result that the node cannot parse is left out."""
+        late: dict[str, Any] = {"late": True} if any(held.is_late for held in jobs) else {}
         if any(held.result is not None for held in jobs):
             acks = [{"receipt": held.receipt} | ({} if held.result is None else {"result": held.result})
                     for held in jobs]
             try:
-                if results := await self._try("ack_messages", {"acks": acks}):
+                if results := await self._try("ack_messages", {"acks": acks, **late}):
                     return results
             except BelfryError as error:
                 if error.code != "invalid_json":
@@ -86,7 +108,10 @@ class Group:
                 if half := len(jobs) // 2:
                     return await self.ack(jobs[:half], on_refused) + await self.ack(jobs[half:], on_refused)
                 on_refused(error, jobs[0])
-        return await self._settle("ack_messages", {"receipts": [held.receipt for held in jobs]})
+        receipts = [held.receipt for held in jobs]
+        if late and (results := await self._try("ack_messages", {"receipts": receipts, **late})):
+            return results
+        return await self._settle("ack_messages", {"receipts": receipts})
 
     async def nack(self, receipt: str, delay_ms: int, reason: str) -> None:
         body = {"receipts": [receipt], "delay_ms": delay_ms}

@@ -49,6 +49,9 @@ class HeldJob:
     def __init__(self, job: Any, lease_ends_at: float) -> None:
         self.job: Delivery = job
         self.id, self.receipt, self.attempt, self.alone = job["id"], job["receipt"], job["attempt"], job.get("alone")
+        self.published_at = job.get("published_at")
+        self.has_returned = False  # the handler has, but the worker may not know yet
+        self.is_late = False  # the handler has succeeded, but the lease may have ended
         self.lease_ends_at, self.timeout_at = lease_ends_at, math.inf
         self.abandon_at = math.inf  # when the worker stops waiting for a cancelled handler
         self.cancellation: JobCancelled | None = None
@@ -61,6 +64,8 @@ class HeldJob:
 
     def cancel(self, code: Cause) -> None:
         """Any other cause replaces a lost lease."""
+        if code == "lease_lost" and self.has_returned:
+            return
         if self.cancellation and (code == "lease_lost" or self.cancellation.code != "lease_lost"):
             return
         is_first, self.cancellation = self.cancellation is None, JobCancelled(code)

@@ -8,7 +8,7 @@ import re
 import ssl
 import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from email.message import Message
 from http.client import HTTPException
 from typing import Any
@@ -26,6 +26,13 @@ NODE_URL = re.compile(r"(https?)://((?:\[[\da-fA-F:.]+\]|[\w.-]+)(?::\d{1,5})?)(
 IdleConnections = dict[str, list[tuple[float, Connection]]]  # by node, each with the time of its last use
 
 
+@dataclasses.dataclass
+class RetryBody:
+    """Replaces a request's body once an attempt may have taken effect, also in later attempts with new credentials."""
+    encode: Callable[[], bytes]
+    is_due: bool = False
+
+
 @dataclasses.dataclass(frozen=True)
 class Request:
     target: str
@@ -36,6 +43,7 @@ class Request:
     timeout: float | None = None
     retry_for: float | None = None
     returns_json: bool = False
+    retry_body: RetryBody | None = None
 
 
 @dataclasses.dataclass
@@ -184,6 +192,8 @@ class Transport:
         while True:
             node, sent, began = leader or self.current, False, time.monotonic()
             is_hinted, leader = node != self.current and leader is not None, None
+            if request.retry_body and request.retry_body.is_due:
+                request = dataclasses.replace(request, body=request.retry_body.encode(), retry_body=None)
             try:
                 if request.retry == "once":
                     await self.exchange(node, Request("/livez"))
@@ -194,6 +204,8 @@ class Transport:
                     return Response(204, Message(), b"")
                 error.uncertain = may_be_done = may_be_done or (sent and error.uncertain)
                 now, is_down = time.monotonic(), error.transient and (error.status == 0 or error.status >= 500)
+                if request.retry_body:
+                    request.retry_body.is_due = is_down or is_foreign(error)
                 if is_hinted and (is_down or is_foreign(error)) and now < ends_at:
                     self.leave(node)
                     continue  # a hint must not cost the call one of its own attempts

@@ -38,7 +38,10 @@ class ThreadExecutor:
     def start(self, held: HeldJob, running: RunningJob) -> "asyncio.Future[Outcome]":
         def handle() -> object:
             CURRENT_JOB.set(running)
-            return require_finished(self._handler(held.job))
+            try:
+                return require_finished(self._handler(held.job))
+            finally:
+                held.has_returned = True
         return self._handlers.run(handle)
 
     async def report(self, error: BaseException, job: Delivery | None) -> None:
