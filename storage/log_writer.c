@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "node/base/cond.h"
@@ -195,12 +196,12 @@ static bool stop_or_work(const struct log_writer *writer)
 }
 
 /* With the mutex held: until there is work, or it is time to try again, or to look at the room on the disk. */
-static void wait_for_work(struct log_writer *writer, bool again)
+static void wait_for_work(struct log_writer *writer, int64_t pause_ms)
 {
-    if (stop_or_work(writer)) {
+    if (pause_ms == 0 || stop_or_work(writer)) {
         return;
     }
-    struct timespec until = cond_deadline((again ? RETRY_MS : CHECK_MS) * 1000000LL);
+    struct timespec until = cond_deadline(MIN(pause_ms, CHECK_MS) * 1000000LL);
     (void)pthread_cond_timedwait(&writer->helper_wake, &writer->mutex, &until);
 }
 
@@ -215,11 +216,12 @@ static void *helper_main(void *arg)
         CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
         count_failure(writer, segments_drop(writer->log, keep_after));
         free(keep_after);
-        enum err err = segments_prepare(writer->log);
-        count_failure(writer, err == ERR_DISK_FULL || err == ERR_SHUTTING_DOWN ? OK : err);
+        int64_t pause_ms = RETRY_MS;
+        enum err err = segments_prepare_piece(writer->log, &pause_ms);
+        count_failure(writer, err == ERR_DISK_FULL ? OK : err);
         atomic_store(&writer->stats.low, err == ERR_DISK_FULL);
         CHECK(pthread_mutex_lock(&writer->mutex) == 0);
-        wait_for_work(writer, err != OK);
+        wait_for_work(writer, pause_ms);
     }
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
     return NULL;
@@ -245,7 +247,6 @@ void log_writer_free(struct log_writer *writer)
 {
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);
     writer->stopping = true;
-    segments_stop_preparing(writer->log);
     CHECK(pthread_cond_signal(&writer->wake) == 0);
     CHECK(pthread_cond_signal(&writer->helper_wake) == 0);
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);

@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "node/base/limits.h"
 #include "node/base/random.h"
@@ -15,10 +16,18 @@
 #include "storage/segment_scan.h"
 
 enum { ZERO_CHUNK = 1 << 20, PAGE_BYTES = 4096 };
+enum { PACED_PIECE_BYTES = 64 << 10, PACED_PAUSE_MS = 25 };
 enum { KEEP_PART = 10, POOL_PART = 20 }; /* of the file system, at most */
 /* A sync takes longer in blocks that were only allocated than in blocks filled with zeros. From this mean size of a
  * batch on, the filling costs more than that. */
 enum { LARGE_BATCH_BYTES = 128 << 10 };
+
+/* The next file, while it is being filled with zeros. */
+struct fill {
+    struct disk_file *file; /* NULL: there is none */
+    uint64_t size;
+    _Atomic uint64_t at; /* 0 without a file; any thread may read it */
+};
 
 struct segments {
     struct segments_options options;
@@ -58,7 +67,8 @@ struct segments {
     uint64_t flushes, flushed_bytes; /* into the newest segment, since the log was opened */
     atomic_bool has_large_batches;   /* so it was in the segment before */
     bool failed;
-    atomic_bool stopping;
+    struct fill fill;     /* under `making` */
+    atomic_bool is_paced; /* the next file may be filled slowly: not after a start, nor once the log has outrun it */
 };
 
 static void segment_push(struct segments *log, uint64_t number)
@@ -338,90 +348,134 @@ uint64_t segments_recycled(struct segments *log)
 
 /* ---- the next file ---- */
 
-static enum err fill_file(struct segments *log, struct disk_file *file, uint64_t number, uint64_t size)
+static void abandon_fill(struct segments *log)
 {
-    static const uint8_t zeros[ZERO_CHUNK];
     struct disk *disk = log->options.disk;
-    struct random random;
-    random_init(&random);
-    struct record_header head = record_head(number, size, (uint32_t)random_u64(&random), RECORD_SEGMENT_NEW);
-    bool allocated = atomic_load(&log->has_large_batches) && disk->allocate != NULL && disk->allocate(file, size) == OK;
-    uint64_t last_chunk = (size - 1) / ZERO_CHUNK * ZERO_CHUNK; /* it gives the file its size */
-    for (uint64_t at = allocated ? last_chunk : 0; at < size; at += ZERO_CHUNK) {
-        if (atomic_load(&log->stopping)) {
-            return ERR_SHUTTING_DOWN;
-        }
-        TRY(disk->append(file, zeros, size - at < ZERO_CHUNK ? (size_t)(size - at) : ZERO_CHUNK, at));
-        TRY(disk->sync(file)); /* chunk by chunk: the log's own syncs never wait for long */
+    char temporary[PATH_MAX];
+    if (log->fill.file != NULL) {
+        disk->close(log->fill.file);
+        disk_path(log->dir, "next.tmp", temporary);
+        (void)disk->remove(disk, temporary);
+        log->fill.file = NULL;
+        log->fill.at = 0;
     }
-    TRY(disk->append(file, &head, sizeof head, 0));
-    return disk->sync(file);
 }
 
-/* Only with room to spare: the last bytes of the disk are for what gives space back. */
-static enum err create_file(struct segments *log, uint64_t number, uint64_t size)
+static enum err begin_fill(struct segments *log, uint64_t size)
 {
     struct disk *disk = log->options.disk;
     struct disk_file *file;
-    char temporary[PATH_MAX], path[PATH_MAX];
-    uint64_t space;
-    (void)snprintf(temporary, sizeof temporary, "%s/next.tmp", log->dir);
-    segment_path(log->dir, number, path);
-    TRY(disk->space(disk, log->dir, &space));
-    if (space < size + LIMIT_DISK_SPARE_BYTES) {
-        return ERR_DISK_FULL;
-    }
+    char temporary[PATH_MAX];
+    disk_path(log->dir, "next.tmp", temporary);
     enum err err = disk->remove(disk, temporary); /* of another size, perhaps */
     if (err != OK && err != ERR_NOT_FOUND) {
         return err;
     }
     TRY(disk->open(disk, temporary, true, &file));
-    err = fill_file(log, file, number, size);
-    disk->close(file);
-    if (err != OK) {
-        (void)disk->remove(disk, temporary);
-        return err;
-    }
+    bool allocated = atomic_load(&log->has_large_batches) && disk->allocate != NULL && disk->allocate(file, size) == OK;
+    log->fill.file = file;
+    log->fill.size = size;
+    log->fill.at = allocated ? (size - 1) / ZERO_CHUNK * ZERO_CHUNK : 0; /* the last chunk gives the file its size */
+    return OK;
+}
+
+static enum err finish_fill(struct segments *log, uint64_t number)
+{
+    struct disk *disk = log->options.disk;
+    char temporary[PATH_MAX], path[PATH_MAX];
+    struct random random;
+    random_init(&random);
+    struct record_header head = record_head(number, log->fill.size, (uint32_t)random_u64(&random), RECORD_SEGMENT_NEW);
+    TRY(disk->append(log->fill.file, &head, sizeof head, 0));
+    TRY(disk->sync(log->fill.file));
+    disk->close(log->fill.file);
+    log->fill.file = NULL;
+    log->fill.at = 0;
+    disk_path(log->dir, "next.tmp", temporary);
+    segment_path(log->dir, number, path);
     TRY(disk->rename(disk, temporary, path));
     return disk->sync_dir(disk, log->dir);
 }
 
-/* With the mutex `making` held. */
-static enum err make_next(struct segments *log, uint64_t number, uint64_t size)
+/* Only with room to spare: the last bytes of the disk are for what gives space back. */
+static enum err fill_file(struct segments *log, uint64_t number, uint64_t size, uint64_t bytes_max)
 {
-    if (size == log->options.segment_bytes && segment_pool_reuse(log->pool, number, size)) {
+    static const uint8_t zeros[ZERO_CHUNK];
+    struct disk *disk = log->options.disk;
+    struct fill *fill = &log->fill;
+    uint64_t space;
+    TRY(disk->space(disk, log->dir, &space));
+    if (space < size - fill->at + LIMIT_DISK_SPARE_BYTES) {
+        return ERR_DISK_FULL;
+    }
+    if (fill->file == NULL) {
+        TRY(begin_fill(log, size));
+    }
+    for (uint64_t end = MIN(size, fill->at + bytes_max); fill->at < end;) {
+        size_t len = MIN(end - fill->at, ZERO_CHUNK);
+        TRY(disk->append(fill->file, zeros, len, fill->at));
+        TRY(disk->sync(fill->file)); /* chunk by chunk: the log's own syncs never wait for long */
+        fill->at += len;
+    }
+    return fill->at == size ? finish_fill(log, number) : OK;
+}
+
+/* With the mutex `making` held. */
+static enum err make_next(struct segments *log, uint64_t number, uint64_t size, uint64_t bytes_max)
+{
+    if (log->fill.size != size) {
+        abandon_fill(log);
+    }
+    if (log->fill.file == NULL && size == log->options.segment_bytes && segment_pool_reuse(log->pool, number, size)) {
         atomic_fetch_add(&log->recycled, 1);
         return OK;
     }
-    enum err err = create_file(log, number, size);
-    return err == ERR_DISK_FULL && drop_kept(log) ? create_file(log, number, size) : err;
+    enum err err = fill_file(log, number, size, bytes_max);
+    if (err == ERR_DISK_FULL) {
+        abandon_fill(log);
+        err = drop_kept(log) ? fill_file(log, number, size, bytes_max) : err;
+    }
+    if (err != OK) {
+        abandon_fill(log);
+    }
+    return err;
 }
 
-void segments_stop_preparing(struct segments *log)
+/* How many zeros to write next; 0: the file is ready. A fill must do 8 bytes for each 3 of the log. It may lag by a
+ * sixteenth of a segment, so it ends before 3/8 + 1/16 of the present one are used. */
+static size_t next_piece_bytes(struct segments *log)
 {
-    atomic_store(&log->stopping, true);
+    CHECK(pthread_mutex_lock(&log->mutex) == 0);
+    bool ready = log->ready;
+    uint64_t used = log->list[log->list_len - 1].bytes, covered = log->fill.at * 3 / 8;
+    CHECK(pthread_mutex_unlock(&log->mutex) == 0);
+    if (ready) {
+        return 0;
+    }
+    if (!atomic_load(&log->is_paced) || used > covered + log->options.segment_bytes / 16) {
+        return ZERO_CHUNK;
+    }
+    return used > covered ? 2 * PACED_PIECE_BYTES : PACED_PIECE_BYTES;
 }
 
 bool segments_wants_prepare(struct segments *log)
 {
-    CHECK(pthread_mutex_lock(&log->mutex) == 0);
-    bool wants = !log->ready;
-    CHECK(pthread_mutex_unlock(&log->mutex) == 0);
-    return wants;
+    size_t bytes = next_piece_bytes(log);
+    return bytes == ZERO_CHUNK || (bytes > 0 && log->fill.at == 0);
 }
 
-/* A file of more than the usual size replaces the one that is ready. */
-static enum err prepare(struct segments *log, uint64_t size)
+/* Writes at most bytes_max zeros. A file of more than the usual size replaces the one that is ready. */
+static enum err prepare(struct segments *log, uint64_t size, uint64_t bytes_max)
 {
     CHECK(pthread_mutex_lock(&log->making) == 0);
     CHECK(pthread_mutex_lock(&log->mutex) == 0);
     uint64_t number = log->list_len == 0 ? log->oldest : log->list[log->list_len - 1].number + 1;
     bool ready = log->ready;
     CHECK(pthread_mutex_unlock(&log->mutex) == 0);
-    enum err err = ready && size == log->options.segment_bytes ? OK : make_next(log, number, size);
+    enum err err = ready && size == log->options.segment_bytes ? OK : make_next(log, number, size, bytes_max);
     CHECK(pthread_mutex_lock(&log->mutex) == 0);
     /* One that was ready may be in use by now. */
-    log->ready = ready ? log->ready : err == OK;
+    log->ready = ready ? log->ready : err == OK && log->fill.file == NULL;
     CHECK(pthread_mutex_unlock(&log->mutex) == 0);
     CHECK(pthread_mutex_unlock(&log->making) == 0);
     return err;
@@ -429,7 +483,21 @@ static enum err prepare(struct segments *log, uint64_t size)
 
 enum err segments_prepare(struct segments *log)
 {
-    return prepare(log, log->options.segment_bytes);
+    return prepare(log, log->options.segment_bytes, log->options.segment_bytes);
+}
+
+enum err segments_prepare_piece(struct segments *log, int64_t *out_pause_ms)
+{
+    size_t bytes = next_piece_bytes(log);
+    if (bytes == ZERO_CHUNK || (bytes > 0 && capacity_if_roomy(log) == 0)) {
+        atomic_store(&log->is_paced, false);
+    }
+    if (bytes > 0) {
+        TRY(prepare(log, log->options.segment_bytes, bytes));
+    }
+    bytes = next_piece_bytes(log);
+    *out_pause_ms = bytes == 0 ? INT64_MAX : bytes == ZERO_CHUNK ? 0 : PACED_PAUSE_MS;
+    return OK;
 }
 
 /* ---- switching and adding ---- */
@@ -480,12 +548,14 @@ static enum err roll(struct segments *log, size_t record_size)
     struct disk_file *file;
     size_t len;
     TRY(zero_rest(log));
-    TRY(prepare(log, size_for(log, record_size))); /* usually done already by the helper */
+    uint64_t size = size_for(log, record_size);
+    TRY(prepare(log, size, size)); /* usually done already by the helper */
     uint64_t number = log->newest == 0 ? log->oldest : log->newest + 1;
     segment_path(log->dir, number, path);
     TRY(log->options.disk->open(log->options.disk, path, false, &file));
     if (log->file != NULL) {
         log->options.disk->close(log->file);
+        atomic_store(&log->is_paced, true);
     }
     log->file = file;
     atomic_store(&log->has_large_batches, log->flushed_bytes > log->flushes * LARGE_BATCH_BYTES);
@@ -721,6 +791,7 @@ void segments_close(struct segments *log)
     if (log == NULL) {
         return;
     }
+    abandon_fill(log);
     if (log->file != NULL) {
         log->options.disk->close(log->file);
     }

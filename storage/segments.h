@@ -75,12 +75,19 @@ enum err segments_begin_group(struct segments *log, uint16_t group, uint64_t ter
 /* Writes and syncs the batch. Errors as above. */
 enum err segments_commit(struct segments *log) MUST_USE;
 
-/* Called by a helper thread: makes the next segment file ready, so that a switch costs nothing.
+/* Makes the next segment file ready, so that a switch costs nothing.
  * Safe beside segments_commit. ERR_DISK_FULL leaves nothing behind. */
 enum err segments_prepare(struct segments *log) MUST_USE;
+/* The same in pieces, for a helper thread. *out_pause_ms is the time until the next piece; INT64_MAX: the file is
+ * ready.
+ *
+ * Replicas have equal logs, so all fill their next file at the same moment, and large writes would delay the syncs of a
+ * whole majority. So pieces are small and have pauses, as long as the file still gets ready before the present one is
+ * half full. After a start, and on a disk that is short of space, there are no pauses. A pause holds no lock: a writer
+ * that needs the file fills the rest itself. */
+enum err segments_prepare_piece(struct segments *log, int64_t *out_pause_ms) MUST_USE;
+/* Whether a piece is due now, even during a pause. */
 bool segments_wants_prepare(struct segments *log);
-/* A preparation under way ends early, with ERR_SHUTTING_DOWN. */
-void segments_stop_preparing(struct segments *log);
 /* Drops segments all of whose entries are at or below keep_after[group] (NULL: as said last), the oldest
  * first, as long as keep_bytes of newer log are left, or a tenth of the file system where that is less;
  * with less room on the disk than the reserve, a segment and the spare file, all of them; so does
