@@ -522,15 +522,15 @@ static unsigned place_in_line(const struct raft_group *group)
     return others == 0 ? 0 : (before + group->options.number) % others;
 }
 
-/* One after the other, because two that stand for election at once take each other's votes. */
-static void hasten_election(struct raft_group *group)
+/* Followers campaign in a fixed order. Two at once would split the vote, and with random delays the unluckiest of many
+ * groups would decide the pause. Retries stay random, and raft_group_timeouts_is_due stretches all on slow links. */
+static void schedule_election(struct raft_group *group)
 {
     struct raft *raft = &group->raft;
-    if (group->missed && raft_state(raft) == RAFT_FOLLOWER && raft->follower_state.current_leader.id != 0) {
+    if (raft_state(raft) == RAFT_FOLLOWER && raft->follower_state.current_leader.id != 0) {
         unsigned election_ms = group->options.election_ms;
-        unsigned wait_ms = raft_group_word_ms(election_ms) + place_in_line(group) * election_ms / 2;
-        unsigned *timeout_ms = &raft->follower_state.randomized_election_timeout;
-        *timeout_ms = wait_ms < *timeout_ms ? wait_ms : *timeout_ms;
+        unsigned first_ms = group->missed ? raft_group_word_ms(election_ms) : election_ms;
+        raft->follower_state.randomized_election_timeout = first_ms + place_in_line(group) * election_ms / 2;
     }
 }
 
@@ -550,7 +550,7 @@ void raft_group_tick(struct raft_group *group, int64_t now_ns)
     group->now_ns = now_ns;
     forget_silent_leader(group);
     raft_group_answer_asked(group);
-    hasten_election(group);
+    schedule_election(group);
     raft_group_replication_tick(group);
     if (!raft_group_timeouts_is_due(group)) {
         return;

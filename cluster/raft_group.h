@@ -167,8 +167,8 @@ void raft_group_tick(struct raft_group *group, int64_t now_ns);
 /* Others are to lead, if any can: this replica stands for election so much later, and is not handed leadership.
  * 0: as all. A sole voter does not wait. */
 void raft_group_defer(struct raft_group *group, unsigned ms);
-/* Whether the driver has lost its link to the replica that leads. If so, this replica does not wait for its random
- * timer, but stands for election when it has not heard the leader for three quarters of an election time-out: then it
+/* Whether the driver has lost its link to the replica that leads. If so, this replica does not wait for a whole
+ * election time-out, but stands for election when it has not heard the leader for three quarters of one: then it
  * owes that leader nothing any more. If the leader lives after all, the others that hear it refuse, as always. */
 void raft_group_miss(struct raft_group *group, bool missed);
 /* A message from a peer, checked and decoded. Entries, malloc'd, and their payloads are taken over. Errors:

@@ -330,6 +330,42 @@ static void test_who_is_ahead_stands_when_another_is_refused(void **state)
     free(hand);
 }
 
+enum follower_state { FOLLOWER_WELL, FOLLOWER_BEHIND, FOLLOWER_DRAINING, FOLLOWER_DOWN };
+
+/* Each follower gets that state in turn, so the first in line does too. */
+static void expect_silent_failover(unsigned voters, enum follower_state state, unsigned within_ms)
+{
+    struct hand *hand = mem_alloc(sizeof *hand);
+    for (unsigned i = 0; i < 20; i++) {
+        hand_open(hand, 100 + i);
+        uint64_t leader = hand_found(hand, voters), follower = (leader + i % (voters - 1)) % voters + 1;
+        hand_run(hand, 100 + 7 * i);
+        hand_cut(hand, leader, follower, state == FOLLOWER_BEHIND);
+        raft_group_defer(hand_group(hand, follower), state == FOLLOWER_DRAINING ? 1000 : 0);
+        assert_true(hand_submit(hand, leader, 1));
+        hand_run(hand, 5);
+        hand_crash(hand, leader);
+        if (state == FOLLOWER_DOWN) {
+            hand_crash(hand, follower);
+        }
+        hand_run(hand, within_ms);
+        assert_int_not_equal(hand_leader(hand), 0);
+        assert_true(state == FOLLOWER_WELL || hand_leader(hand) != follower);
+        hand_close(hand);
+    }
+    free(hand);
+}
+
+static void test_followers_of_a_silent_leader_campaign_in_order(void **state)
+{
+    (void)state;
+    expect_silent_failover(3, FOLLOWER_WELL, HAND_ELECTION_MS + 20);
+    expect_silent_failover(5, FOLLOWER_WELL, HAND_ELECTION_MS + 20);
+    expect_silent_failover(3, FOLLOWER_BEHIND, HAND_ELECTION_MS + 20);
+    expect_silent_failover(3, FOLLOWER_DRAINING, HAND_ELECTION_MS * 3 / 2 + 20);
+    expect_silent_failover(5, FOLLOWER_DOWN, HAND_ELECTION_MS * 3 / 2 + 20);
+}
+
 /* Both followers have lost their link to it, and one hears nothing at all. */
 static void test_a_leader_that_lives_and_is_missed_stays(void **state)
 {
@@ -679,6 +715,7 @@ int main(void)
         cmocka_unit_test(test_g9_failover_is_faster),
         cmocka_unit_test(test_a_dead_leader_that_is_missed_is_replaced_at_once),
         cmocka_unit_test(test_who_is_ahead_stands_when_another_is_refused),
+        cmocka_unit_test(test_followers_of_a_silent_leader_campaign_in_order),
         cmocka_unit_test(test_a_leader_that_lives_and_is_missed_stays),
         cmocka_unit_test(test_g11_commit_index_does_not_go_back),
         cmocka_unit_test(test_g12_answer_to_an_old_term_is_the_term_alone),

@@ -144,9 +144,10 @@ static void test_g22_elections_wait_for_slow_disks(void **state)
                      PATIENCE_MS);
 }
 
+/* The followers campaign half a timeout apart, which is too close if they have not measured the round trip yet. */
 static void test_g23_distant_candidates_do_not_split_the_vote(void **state)
 {
-    struct setting setting = {.voters = 3, .victims = 1, .round_trip_ms = 300};
+    struct setting setting = {.voters = 3, .victims = 1, .round_trip_ms = 300, .slow = 1, .is_unmeasured = true};
     (void)state;
     assert_true(slowest_failover_ms(setting) + 2 * setting.round_trip_ms < slowest_without_guard_ms(23, setting));
 }
