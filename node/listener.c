@@ -86,9 +86,18 @@ const struct partition_listener node_listener = {carried_out, shown, replaced, b
 
 enum err listener_apply(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
 {
+    struct node *node = container_of(ctx, struct node, data_partitions);
+    node->unshown[group / 64] |= 1ULL << group % 64;
     TRY(halt_guard_apply(ctx, state, group, entry));
-    replica_check_applied(container_of(ctx, struct node, data_partitions), state, group, entry->index);
+    replica_check_applied(node, state, group, entry->index);
     return OK;
+}
+
+static void publish_applied(struct node *node, const struct state *state, unsigned partition)
+{
+    uint64_t applied =
+        state_is_tombstone(state_partition(state, partition)) ? 0 : state_applied_index(state, partition);
+    atomic_store_explicit(&node->partitions[partition].applied, applied, memory_order_release);
 }
 
 void listener_shown(void *ctx, struct state *state, bool committed)
@@ -96,15 +105,17 @@ void listener_shown(void *ctx, struct state *state, bool committed)
     struct node *node = container_of(ctx, struct node, data_partitions);
     /* In this order, so that whoever sees an entry as applied also sees that its snapshot is old. */
     atomic_fetch_add_explicit(&node->shown_seq, 1, memory_order_release);
-    for (unsigned p = 0; p < node->partitions_len; p++) {
-        uint64_t applied = state_is_tombstone(state_partition(state, p)) ? 0 : state_applied_index(state, p);
-        atomic_store_explicit(&node->partitions[p].applied, applied, memory_order_release);
-        if (committed) {
-            atomic_store_explicit(&node->partitions[p].halt.blocks, state_partition(state, p)->counts[TABLE_BLOCKS],
-                                  memory_order_relaxed);
+    for (unsigned word = 0; word * 64 < node->partitions_len; word++) {
+        for (uint64_t *bits = &node->unshown[word]; *bits != 0; *bits &= *bits - 1) {
+            publish_applied(node, state, word * 64 + (unsigned)__builtin_ctzll(*bits));
         }
     }
     if (committed) {
+        for (unsigned p = 0; p < node->partitions_len; p++) { /* a job may have installed or dropped any */
+            publish_applied(node, state, p);
+            atomic_store_explicit(&node->partitions[p].halt.blocks, state_partition(state, p)->counts[TABLE_BLOCKS],
+                                  memory_order_relaxed);
+        }
         atomic_store_explicit(&node->state_full, state_is_full(state), memory_order_relaxed);
         replica_check_committed(node, state);
     }

@@ -290,6 +290,7 @@ static void init_worker(struct node *node, unsigned index)
     worker->node = node;
     actors_init(&worker->actors, (unsigned)node->config.mailbox_limit);
     list_init(&worker->partitions);
+    list_init(&worker->active);
     list_init(&worker->read_waiters);
     list_init(&worker->resumed);
     list_init(&worker->waits);

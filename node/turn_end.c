@@ -42,6 +42,18 @@ static void run_readers(struct node_worker *worker)
     }
 }
 
+static void deactivate_partitions(struct node_worker *worker)
+{
+    struct list *next;
+    for (struct list *link = worker->active.next; link != &worker->active; link = next) {
+        struct partition *partition = container_of(link, struct partition, active);
+        next = link->next;
+        if (!partition_has_work(partition)) {
+            list_remove(link);
+        }
+    }
+}
+
 static void turn_end(struct worker *base, struct turn_hook *hook)
 {
     struct node_worker *worker = node_worker_of(base);
@@ -57,9 +69,9 @@ static void turn_end(struct worker *base, struct turn_hook *hook)
     }
     struct list batches;
     list_init(&batches);
-    list_each(link, &worker->partitions)
+    list_each(link, &worker->active)
     {
-        partition_turn_end(container_of(link, struct partition, link), &batches);
+        partition_turn_end(container_of(link, struct partition, active), &batches);
     }
     modules_turn_end(worker, TURN_BEFORE_FLUSH);
     peer_net_flush(worker->peers);
@@ -69,6 +81,7 @@ static void turn_end(struct worker *base, struct turn_hook *hook)
     }
     turn_log_flush(worker);
     modules_turn_end(worker, TURN_AFTER_FLUSH);
+    deactivate_partitions(worker);
     snapshot_end(worker);
     publish_actors(worker);
 }

@@ -61,6 +61,7 @@ struct node_worker {
     struct http_handler handler; /* handles HTTP requests */
     struct actors actors;
     struct list partitions;  /* partitions that this worker owns */
+    struct list active;      /* those of them that the end of this turn must visit (partition_activate) */
     struct log_batch *batch; /* what this turn writes to the log */
     struct turn_hook turn_hook;
     struct timer tick, slow_tick;
@@ -119,6 +120,7 @@ struct node {
     struct job_pool *jobs;        /* threads for blocking work; its own lock */
     struct partition *partitions; /* 0: the system partition; from 1 on: data */
     unsigned partitions_len, data_partitions;
+    atomic_uint leader_changes; /* rises when a partition gets a leader or a term, or becomes remote or local */
     const struct partition_listener *listener; /* gets the reports of partitions */
 
     struct damage *damage; /* findings; its own lock. With damage at the start the threads below are NULL */
@@ -129,6 +131,7 @@ struct node {
     struct durable *durable;
     struct job_queue *io_thread;    /* disk I/O for Raft, in order; not in `jobs`, so it never waits behind those */
     atomic_uint_fast64_t shown_seq; /* rises whenever readers can see more of the state; never 0 */
+    uint64_t unshown[(ID_PARTITION_MAX + 1) / 64]; /* for the state writer: partitions with entries since then */
 
     struct revocations *revocations; /* revoked tokens; its own lock */
     struct keyring *keyring;         /* signing keys; its own lock */

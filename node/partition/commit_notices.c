@@ -95,18 +95,37 @@ static struct listener *place_of(struct commit_notices *commit_notices, uint64_t
     return place != NULL || commit_notices->len == LIMIT_PEERS ? place : &commit_notices->list[commit_notices->len++];
 }
 
+/* The first listener also learns of the commits since the last heartbeat. */
+static void activate_leaders(struct worker *base, struct worker_message *message)
+{
+    list_each(link, &node_worker_of(base)->partitions)
+    {
+        struct partition *partition = container_of(link, struct partition, link);
+        if (atomic_load_explicit(&partition->leader, memory_order_relaxed)) {
+            partition_activate(partition);
+        }
+    }
+    free(message);
+}
+
 static void commit_notices_on_watch(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     (void)body;
     struct commit_notices *commit_notices = commit_notices_of(worker->node);
     int64_t now_ms = clock_boot_ms(worker->node->clock);
     CHECK(pthread_mutex_lock(&commit_notices->lock) == 0);
+    bool is_first = atomic_load_explicit(&commit_notices->until_ms, memory_order_relaxed) < now_ms;
     struct listener *place = place_of(commit_notices, replica_of(from->node), now_ms);
     if (place != NULL) {
         *place = (struct listener){replica_of(from->node), now_ms + BELIEVE_MS};
         atomic_store_explicit(&commit_notices->until_ms, now_ms + BELIEVE_MS, memory_order_relaxed);
     }
     CHECK(pthread_mutex_unlock(&commit_notices->lock) == 0);
+    for (unsigned w = 0; w < worker->node->workers_len && is_first; w++) {
+        struct worker_message *message = mem_zalloc(sizeof *message);
+        message->run = activate_leaders;
+        worker_post(&worker->node->workers[w].worker, message);
+    }
 }
 
 static size_t listeners(struct commit_notices *commit_notices, int64_t now_ms, uint64_t out[LIMIT_PEERS])
@@ -147,9 +166,9 @@ static void commit_notices_turn_end(struct node_worker *worker)
     if (LIKELY(atomic_load_explicit(&commit_notices->until_ms, memory_order_relaxed) < now_ms)) {
         return;
     }
-    list_each(link, &worker->partitions)
+    list_each(link, &worker->active)
     {
-        struct partition *partition = container_of(link, struct partition, link);
+        struct partition *partition = container_of(link, struct partition, active);
         uint64_t commit = atomic_load_explicit(&partition->commit, memory_order_relaxed);
         if (commit > partition->announced && atomic_load_explicit(&partition->leader, memory_order_relaxed)) {
             changed[changed_len++] = partition;

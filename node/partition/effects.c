@@ -187,6 +187,7 @@ static void on_apply(void *ctx, struct raft_group *group, const struct raft_grou
         apply->batch.outcomes = on_outcomes;
         apply->batch.done = apply_done;
         partition->building = &apply->batch;
+        partition_activate(partition);
         partition->building_cap = partition->building_bytes = 0;
     }
     struct apply_batch *batch = partition->building;

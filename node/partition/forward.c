@@ -82,14 +82,16 @@ struct ask {
     uint64_t index;          /* the newest answer */
     uint64_t target;         /* the node that got the last question */
     int64_t sent_ms;
-    bool wanted; /* send one more at the turn's end */
+    bool is_pending; /* the newest one may have to be repeated */
+    bool wanted;     /* send one more at the turn's end */
 };
 
 struct forwards {
-    struct list waiting;    /* commands that wait for a leader or for its answer */
-    struct tickets tickets; /* of the commands that were sent */
-    struct ask *asks;       /* by partition */
-    uint64_t *leaders;      /* by partition: who led it in the turn before; 0: nobody */
+    struct list waiting;     /* commands that wait for a leader or for its answer */
+    struct tickets tickets;  /* of the commands that were sent */
+    struct ask *asks;        /* by partition */
+    unsigned unanswered;     /* partitions whose newest question is pending */
+    unsigned leader_changes; /* of the node, in the turn before */
     bool asking;
     struct list open_asks; /* questions of other nodes that are not answered yet */
     int64_t open_asks_ms;  /* when they were looked at last */
@@ -468,6 +470,12 @@ void forward_add_ask(struct buf *out, unsigned partition, uint64_t number, unsig
     buf_add_le(out, 8, number << WORKER_BITS | worker);
 }
 
+static void set_pending(struct forwards *forwards, struct ask *ask, bool is_pending)
+{
+    forwards->unanswered += (unsigned)is_pending - (unsigned)ask->is_pending;
+    ask->is_pending = is_pending;
+}
+
 /* All questions to one leader go in one message. */
 static void send_asks(struct node_worker *worker, uint64_t leader, const bool *due, int64_t now_ms)
 {
@@ -490,6 +498,7 @@ static void send_due(struct node_worker *worker, bool *due)
     int64_t now_ms = clock_boot_ms(worker->node->clock);
     for (unsigned p = 0; p < worker->node->partitions_len; p++) {
         if (due[p]) {
+            set_pending(worker->forwards, &worker->forwards->asks[p], true);
             worker->forwards->asks[p].target =
                 atomic_load_explicit(&worker->node->partitions[p].leader_replica, memory_order_relaxed);
         }
@@ -526,8 +535,12 @@ static void ask_again(struct node_worker *worker, int64_t now_ms)
     bool due[ID_PARTITION_MAX + 1] = {false}, any = false;
     for (unsigned p = 0; p < worker->node->partitions_len; p++) {
         struct ask *ask = &worker->forwards->asks[p];
+        if (ask->answered == ask->sent) {
+            continue;
+        }
         uint64_t leader = atomic_load_explicit(&worker->node->partitions[p].leader_replica, memory_order_relaxed);
-        due[p] = ask->answered < ask->sent && (ask->target != leader || now_ms - ask->sent_ms >= ASK_AGAIN_MS);
+        set_pending(worker->forwards, ask, leader != worker->node->replica);
+        due[p] = ask->is_pending && (ask->target != leader || now_ms - ask->sent_ms >= ASK_AGAIN_MS);
         any = any || due[p];
     }
     if (any) {
@@ -540,6 +553,7 @@ static void take_index(struct node_worker *worker, uint64_t partition, uint64_t 
     struct ask *ask = &worker->forwards->asks[partition];
     if (number > ask->answered && number <= ask->sent) {
         ask->answered = number;
+        set_pending(worker->forwards, ask, number < ask->sent);
         ask->index = index > ask->index ? index : ask->index;
     }
 }
@@ -678,7 +692,6 @@ void forward_init(struct node_worker *worker)
 {
     worker->forwards = mem_zalloc(sizeof *worker->forwards);
     worker->forwards->asks = mem_zalloc(worker->node->partitions_len * sizeof *worker->forwards->asks);
-    worker->forwards->leaders = mem_zalloc(worker->node->partitions_len * sizeof *worker->forwards->leaders);
     list_init(&worker->forwards->waiting);
     list_init(&worker->forwards->open_asks);
 }
@@ -694,30 +707,15 @@ void forward_close(struct node_worker *worker)
         free(container_of(link, struct open_ask, link));
     }
     free(worker->forwards->asks);
-    free(worker->forwards->leaders);
     free(worker->forwards);
-}
-
-static bool hears_of_leader(struct node_worker *worker)
-{
-    const struct partition *partitions = worker->node->partitions;
-    uint64_t *known = worker->forwards->leaders;
-    bool any = false;
-#pragma GCC unroll 8 /* it runs in every turn */
-    for (unsigned p = 0, len = worker->node->partitions_len; p < len; p++) {
-        uint64_t leader = atomic_load_explicit(&partitions[p].leader_replica, memory_order_relaxed);
-        if (UNLIKELY(leader != known[p])) {
-            any = any || leader != 0;
-            known[p] = leader;
-        }
-    }
-    return any;
 }
 
 /* Lets commands and questions go on that have waited for a leader which is known now. */
 static void forward_turn_begin(struct node_worker *worker)
 {
-    if (hears_of_leader(worker)) {
+    unsigned leader_changes = atomic_load(&worker->node->leader_changes);
+    if (leader_changes != worker->forwards->leader_changes) {
+        worker->forwards->leader_changes = leader_changes;
         int64_t now_ms = clock_boot_ms(worker->node->clock);
         retry_commands(worker, now_ms);
         ask_again(worker, now_ms);
@@ -734,7 +732,9 @@ static void forward_tick(struct node_worker *worker)
 {
     int64_t now_ns = clock_boot_ns(worker->node->clock);
     retry_commands(worker, now_ns / 1000000);
-    ask_again(worker, now_ns / 1000000);
+    if (worker->forwards->unanswered > 0) {
+        ask_again(worker, now_ns / 1000000);
+    }
     answer_open_asks(worker, now_ns);
 }
 

@@ -45,6 +45,7 @@ static void send_loaded(struct job *job)
     partition->loads--;
     --*loads_of(partition->home);
     load->message.entries_len = load->len;
+    partition_activate(partition);
     if (raft_group_loaded(partition->group, &load->message, load->bytes, clock_boot_ns(partition->node->clock))) {
         partition_send(partition, &load->message, load->entries);
     }

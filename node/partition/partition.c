@@ -178,6 +178,7 @@ void partition_init(struct partition *partition, struct node *node, unsigned num
     partition->number = number;
     list_init(&partition->run_queue);
     list_init(&partition->senders);
+    list_init(&partition->active);
     list_add_tail(&home->partitions, &partition->link);
     partition->proposals = mem_zalloc(PARTITION_PROPOSALS * sizeof(struct submission *));
     partition->holding = mem_zalloc(sizeof *partition->holding);
@@ -276,15 +277,21 @@ static void publish_contact(struct partition *partition)
 }
 
 /* What has waited for a leader goes on at once, also on other workers (forward_turn_begin). */
-static void publish_leader(struct partition *partition, uint64_t leader)
+static void count_leader_change(const struct partition *partition)
 {
     struct node *node = partition->node;
-    bool known = leader == 0 || leader == atomic_load_explicit(&partition->leader_replica, memory_order_relaxed);
+    atomic_fetch_add(&node->leader_changes, 1);
+    for (unsigned w = 0; w < node->workers_len; w++) {
+        worker_wake(&node->workers[w].worker);
+    }
+}
+
+static void publish_leader(struct partition *partition, uint64_t leader, bool is_new_term)
+{
+    bool is_new = is_new_term || leader != atomic_load_explicit(&partition->leader_replica, memory_order_relaxed);
     atomic_store_explicit(&partition->leader_replica, leader, memory_order_relaxed);
-    for (unsigned w = 0; w < node->workers_len && !known; w++) {
-        if (&node->workers[w] != partition->home) {
-            worker_wake(&node->workers[w].worker);
-        }
+    if (is_new && leader != 0) {
+        count_leader_change(partition);
     }
 }
 
@@ -293,11 +300,13 @@ void partition_set_remote(struct partition *partition, bool remote)
     CHECK(partition->number != 0);
     if (atomic_exchange(&partition->remote, remote) != remote) {
         atomic_fetch_add(&partition->node->partitions[0].remotes, remote ? 1 : UINT_MAX);
+        count_leader_change(partition);
     }
 }
 
 void partition_publish(struct partition *partition)
 {
+    partition_activate(partition);
     if (partition->stopped) {
         atomic_store_explicit(&partition->lease_end_ns, INT64_MIN, memory_order_release);
         atomic_store_explicit(&partition->confirmed_ns, INT64_MIN, memory_order_release);
@@ -309,6 +318,7 @@ void partition_publish(struct partition *partition)
     uint64_t leader = raft_group_leader(partition->group), term = raft_group_term(partition->group);
     uint64_t known = raft_group_known_commit(partition->group), heard = partition->holding->heard.committed.index;
     holding_choose_leader(partition, &leader, &term);
+    bool is_new_term = term != atomic_load_explicit(&partition->term, memory_order_relaxed);
     atomic_store_explicit(&partition->term, term, memory_order_relaxed);
     atomic_store_explicit(&partition->known, heard > known ? heard : known, memory_order_relaxed);
     bool is_dropped = partition->holding->is_dropped; /* then these are 0, as `applied` is */
@@ -318,7 +328,7 @@ void partition_publish(struct partition *partition)
                           memory_order_release);
     atomic_store_explicit(&partition->lease_end_ns, raft_group_lease_end_ns(partition->group), memory_order_release);
     atomic_store_explicit(&partition->confirmed_ns, raft_group_confirmed_ns(partition->group), memory_order_release);
-    publish_leader(partition, leader);
+    publish_leader(partition, leader, is_new_term);
 }
 
 uint64_t partition_read_index(struct partition *partition)

@@ -55,7 +55,8 @@ struct halt {
 struct partition {
     struct node *node;
     struct node_worker *home;
-    struct list link; /* in home->partitions */
+    struct list link;   /* in home->partitions */
+    struct list active; /* in home->active, or empty */
     unsigned number;
     struct raft_group *group;
     atomic_int_fast64_t now_ms;    /* of the newest command in the log; the home worker writes it */
@@ -191,7 +192,14 @@ static inline bool partitions_any_remote(const struct node *node)
 {
     return atomic_load_explicit(&node->partitions[0].remotes, memory_order_acquire) > 0;
 }
-/* Updates the published numbers. */
+/* Makes the end of this turn visit the partition, which has new commands, entries or numbers. On the home worker. */
+static inline void partition_activate(struct partition *partition)
+{
+    if (list_empty(&partition->active)) {
+        list_add_tail(&partition->home->active, &partition->active);
+    }
+}
+/* Updates the published numbers, and activates the partition. */
 void partition_publish(struct partition *partition);
 /* The index up to which a linearizable read must see the state. With several replicas it is the present commit index. A
  * sole replica acknowledges only what it has applied, and no other node can show more. So there the last entry of the

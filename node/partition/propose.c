@@ -96,6 +96,7 @@ static void receive(struct worker *base, struct worker_message *message)
         submission_answer(submission, ERR_OVERLOADED, NULL);
         return;
     }
+    partition_activate(partition);
     note_mail(partition, submission);
 }
 
@@ -233,6 +234,16 @@ enum err partition_propose_forced(struct partition *partition, struct bytes comm
     return err;
 }
 
+static bool is_replication_blocked(const struct partition *partition)
+{
+    return atomic_load_explicit(&partition->leader, memory_order_relaxed) && raft_group_is_blocked(partition->group);
+}
+
+bool partition_has_work(const struct partition *partition)
+{
+    return !list_empty(&partition->run_queue) || partition->building != NULL || is_replication_blocked(partition);
+}
+
 void partition_turn_end(struct partition *partition, struct list *batches)
 {
     bool waits = partition->patience.slot != 0 && !partition->hurries && !partition->home->draining;
@@ -251,7 +262,7 @@ void partition_turn_end(struct partition *partition, struct list *batches)
         list_add_tail(batches, &partition->building->link);
         partition->building = NULL;
     }
-    if (atomic_load_explicit(&partition->leader, memory_order_relaxed) && raft_group_is_blocked(partition->group)) {
+    if (is_replication_blocked(partition)) {
         raft_group_replicate(partition->group, clock_boot_ns(partition->node->clock));
     }
     announcements_turn_end(partition);

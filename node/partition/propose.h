@@ -15,8 +15,10 @@
 void partition_submit(struct submission *submission);
 
 /* Proposes the commands in the mailboxes. Adds the committed entries that are due to `batches`. Call this on the home
- * worker at the end of a turn. */
+ * worker at the end of a turn, if the partition is active. */
 void partition_turn_end(struct partition *partition, struct list *batches);
+/* Whether that has left work for a later turn, so that the partition must stay active. */
+bool partition_has_work(const struct partition *partition);
 void partition_tick(struct partition *partition);
 /* Proposes a copy of the command although the partition is halted. Nobody gets its outcome. On the home worker. Errors:
  * ERR_NOT_LEADER. */
