@@ -162,7 +162,7 @@ uint64_t raft_group_writes(const struct raft_group *group);
 void raft_group_synced(struct raft_group *group, uint64_t number, int64_t now_ns);
 /* Entries up to index are applied to the state; their payloads are not read any more. */
 void raft_group_applied(struct raft_group *group, uint64_t index);
-/* Drives time-outs; call every 10 to 20 ms. */
+/* Drives time-outs; call every 10 to 20 ms, or as raft_group_deadline.h allows. */
 void raft_group_tick(struct raft_group *group, int64_t now_ns);
 /* Others are to lead, if any can: this replica stands for election so much later, and is not handed leadership.
  * 0: as all. A sole voter does not wait. */

@@ -174,6 +174,7 @@ bool raft_group_timeouts_is_due(const struct raft_group *group);
 void raft_group_timeouts_fire(struct raft_group *group);
 
 /* raft_group_replication.c */
+int64_t raft_group_heartbeat_interval_ns(const struct raft_group *group);
 void raft_group_replication_tick(struct raft_group *group);
 /* The engine wants to send an empty APPEND after that entry. */
 void raft_group_replication_probe(struct raft_group *group, uint64_t replica, uint64_t index, uint64_t term);

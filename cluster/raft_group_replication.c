@@ -78,13 +78,18 @@ static void probe_for_loss(struct raft_group *group, struct raft_group_follower 
     group->options.ops->send(group->options.ctx, group, &message);
 }
 
+int64_t raft_group_heartbeat_interval_ns(const struct raft_group *group)
+{
+    return (int64_t)MIN(group->options.heartbeat_ms, raft_group_shortest_election_ms(group) / 2) * MS;
+}
+
 void raft_group_replication_tick(struct raft_group *group)
 {
     if (!may_send(group)) {
         return;
     }
     struct raft_group_replication *replication = &group->replication;
-    int64_t interval_ns = (int64_t)MIN(group->options.heartbeat_ms, raft_group_shortest_election_ms(group) / 2) * MS;
+    int64_t interval_ns = raft_group_heartbeat_interval_ns(group);
     /* All groups use the same grid, so their heartbeats share a frame. */
     if (group->now_ns / interval_ns == replication->heartbeat_ns / interval_ns) {
         return;

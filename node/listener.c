@@ -10,6 +10,7 @@
 #include "node/core/sealed.h"
 #include "node/core/upgrade.h"
 #include "node/data/rejoin.h"
+#include "node/exec/background/alarms.h"
 #include "node/exec/reads/wait.h"
 #include "node/exec/reads/watch.h"
 #include "node/exec/writes/command_costs.h"
@@ -31,7 +32,10 @@ static void take_notice(struct partition *partition, const struct notice *notice
         }
         return;
     case NOTICE_KEYS: CHECK(sealed_add_key(node, notice->payload) == OK); return;
-    case NOTICE_DATES: clocks_notice(node, notice->payload); return;
+    case NOTICE_DATES:
+        clocks_notice(node, notice->payload);
+        alarms_reschedule(node);
+        return;
     case NOTICE_MEMBERS: upgrade_notice(node, notice->payload); return;
     case NOTICE_TOUCHED:
         watch_notice(node, partition->number, notice->payload);

@@ -4,10 +4,12 @@
 #include "node/core/module.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call.h"
+#include "node/partition/group_timer.h"
 #include "node/partition/partition.h"
 #include "node/partition/propose.h"
 #include "node/partition/turn_log.h"
 #include "node/peers/peer_net.h"
+#include "node/ticks.h"
 
 /* Publishes numbers for /metrics, which any thread may read. */
 static void publish_actors(struct node_worker *worker)
@@ -48,6 +50,7 @@ static void deactivate_partitions(struct node_worker *worker)
     for (struct list *link = worker->active.next; link != &worker->active; link = next) {
         struct partition *partition = container_of(link, struct partition, active);
         next = link->next;
+        group_timer_update(partition);
         if (!partition_has_work(partition)) {
             list_remove(link);
         }
@@ -84,6 +87,7 @@ static void turn_end(struct worker *base, struct turn_hook *hook)
     deactivate_partitions(worker);
     snapshot_end(worker);
     publish_actors(worker);
+    ticks_turn_end(worker);
 }
 
 void turn_end_init(struct node_worker *worker)

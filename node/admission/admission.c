@@ -53,6 +53,15 @@ void admission_close(struct admission *admission)
     free(admission->bulkheads);
 }
 
+bool admission_needs_turns(const struct admission *admission)
+{
+    uint64_t running = 0;
+    for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
+        running += admission->lanes[i].window.running;
+    }
+    return admission->waiting > 0 || (running > 0 && !flood_worker_has_whole_core());
+}
+
 static bool is_busy(const struct lane *lane)
 {
     return lane->is_backed_up && lane->queue.cost > WINDOW_MIN;

@@ -77,6 +77,8 @@ void admission_init(struct admission *admission, struct worker *worker);
 void admission_close(struct admission *admission);
 /* Resumes the tickets that may run now, and those that have waited too long. */
 void admission_turn_end(struct admission *admission);
+/* Whether the worker must take a turn every few milliseconds: tickets wait, or a CPU quota may pause running ones. */
+bool admission_needs_turns(const struct admission *admission);
 /* Whether a lane has enough work waiting to keep its window full. */
 bool admission_is_busy(const struct admission *admission);
 /* Whether a worker with less than a core is busy with writes of under 1 KiB. */

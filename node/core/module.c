@@ -20,6 +20,8 @@ struct hooks {
     void (*run[NODE_MODULES_MAX])(struct node_worker *worker);
 };
 static struct hooks fast_ticks, turn_ends[TURN_PHASES];
+static bool (*fast_tick_needs[NODE_MODULES_MAX])(struct node_worker *worker);
+static size_t fast_tick_needs_len;
 static bool (*read_resumers[NODE_MODULES_MAX])(struct node_worker *worker);
 static size_t read_resumers_len;
 static const struct socket_extension *socket_extensions[NODE_MODULES_MAX];
@@ -42,6 +44,9 @@ static void hooks_run(const struct hooks *hooks, struct node_worker *worker)
 static void add_frequent_hooks(const struct module *module)
 {
     hooks_add(&fast_ticks, module->fast_tick);
+    if (module->needs_fast_tick != NULL) {
+        fast_tick_needs[fast_tick_needs_len++] = module->needs_fast_tick;
+    }
     for (size_t phase = 0; phase < TURN_PHASES; phase++) {
         hooks_add(&turn_ends[phase], module->turn_end[phase]);
     }
@@ -180,6 +185,16 @@ void modules_tick(struct node_worker *worker)
 void modules_fast_tick(struct node_worker *worker)
 {
     hooks_run(&fast_ticks, worker);
+}
+
+bool modules_need_fast_tick(struct node_worker *worker)
+{
+    for (size_t i = 0; i < fast_tick_needs_len; i++) {
+        if (fast_tick_needs[i](worker)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void modules_turn_end(struct node_worker *worker, enum turn_phase phase)

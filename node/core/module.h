@@ -80,8 +80,10 @@ struct module {
     void (*tick)(struct node_worker *worker);
     void (*worker_tick)(struct node_worker *worker);
     bool needs_storage; /* no ticks on a node that started read-only, with corrupt data */
-    /* Every 10 ms on each worker, after the Raft groups' tick. Never on a node that started read-only. */
+    /* On each worker every 100 ms, and every 10 ms while any `needs_fast_tick`, which is called after each turn. Never
+     * on a node that started read-only. */
     void (*fast_tick)(struct node_worker *worker);
+    bool (*needs_fast_tick)(struct node_worker *worker);
 
     /* At the end of each turn, on each worker. An idle hook must return at once. */
     void (*turn_end[TURN_PHASES])(struct node_worker *worker);
@@ -144,6 +146,7 @@ void modules_stop(struct node *node);
 void modules_stopped(struct node *node);
 void modules_tick(struct node_worker *worker);
 void modules_fast_tick(struct node_worker *worker);
+bool modules_need_fast_tick(struct node_worker *worker);
 void modules_turn_end(struct node_worker *worker, enum turn_phase phase);
 /* Returns whether a read still waits. */
 bool modules_resume_reads(struct node_worker *worker);

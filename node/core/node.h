@@ -65,7 +65,10 @@ struct node_worker {
     struct log_batch *batch; /* what this turn writes to the log */
     struct turn_hook turn_hook;
     struct timer tick, slow_tick;
-    int64_t beat;      /* number of the last half heartbeat for which the leaders were called */
+    bool is_ticking;       /* between ticks_start and ticks_stop, on a node with Raft groups */
+    bool wants_fast_tick;  /* set it for one fast tick, and so another turn, within 10 ms (node/ticks.h) */
+    uint64_t link_changes; /* peer_net_changes, since links_changed_ms */
+    int64_t links_changed_ms;
     int64_t ticked_ms; /* worker.now_ms at the last tick */
     unsigned slow_ticks;
     int64_t admin_due_ms; /* when the first worker looks next whether there is an administrator */
@@ -136,6 +139,8 @@ struct node {
     struct revocations *revocations; /* revoked tokens; its own lock */
     struct keyring *keyring;         /* signing keys; its own lock */
     struct metrics *metrics;         /* atomics */
+
+    atomic_bool has_new_watches; /* which the leaders of remote partitions may not know yet */
 
     atomic_bool stopping;
     atomic_bool ready;      /* no check of /readyz fails; renewed ten times a second */

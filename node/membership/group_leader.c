@@ -82,7 +82,7 @@ static bool is_lost(void *ctx, uint64_t replica)
 }
 
 /* Whether the node can take over. A node that has just started cannot (cluster/README.md), and no write would succeed
- * meanwhile. A node that stops or is excluded cannot either (partition_tick). */
+ * meanwhile. A node that stops or is excluded cannot either (group_timer.h). */
 static bool is_there(void *ctx, uint64_t replica)
 {
     const struct look_at *at = ctx;

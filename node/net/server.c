@@ -250,6 +250,18 @@ static void turn_end(struct worker *worker, struct turn_hook *hook)
     resume_deferred(server);
 }
 
+bool server_needs_turns(const struct server *server)
+{
+    list_each(link, &server->listeners)
+    {
+        if (container_of(link, struct listener, link)->queue.is_deferred) {
+            return true;
+        }
+    }
+    return !list_empty(&server->round) || !list_empty(&server->waiting) || !list_empty(&server->deferred) ||
+           admission_needs_turns(&server->admission);
+}
+
 static int files_for_connections(void)
 {
     struct rlimit limit;

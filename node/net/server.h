@@ -66,5 +66,7 @@ void server_drain(struct server *server);
 void server_stop_idle(struct server *server);
 /* Closes all remaining connections. */
 void server_close(struct server *server);
+/* Whether connections or requests wait for something that wakes no loop, such as time or memory. */
+bool server_needs_turns(const struct server *server);
 
 #endif

@@ -6,6 +6,7 @@ enum { DATAGRAM_BYTES = 2048 /* longer ones are cut, and belong to nobody here *
 
 struct udp_port {
     uv_udp_t handle;
+    struct worker *worker;
     udp_handler *handler; /* NULL: the port is being closed */
     void *owner;
     unsigned number;
@@ -27,6 +28,7 @@ static void receive(uv_udp_t *handle, ssize_t len, const uv_buf_t *buf, const st
         return;
     }
     memcpy(&address, from, from->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in));
+    port->worker->now_ms = clock_boot_ms(port->worker->clock);
     port->handler(port->owner, &address, bytes_of(buf->base, (size_t)len));
 }
 
@@ -72,6 +74,7 @@ enum err udp_open(struct worker *worker, const char *address, struct udp_range r
     struct udp_port *port = mem_zalloc(sizeof *port);
     port->handler = handler;
     port->owner = owner;
+    port->worker = worker;
     port->handle.data = port;
     CHECK(uv_udp_init(&worker->loop, &port->handle) == 0);
     int result = bind_in(worker, &port->handle, &named, range);

@@ -9,7 +9,7 @@
 #include "node/partition/partition.h"
 
 /* Whether partition->building goes to the state writer now. On the home worker, at the end of each turn in which there
- * is one. Its tick makes a turn every 10 ms. */
+ * is one. Meanwhile the partition stays active, so there is a turn every 10 ms. */
 bool apply_pace_release(struct partition *partition);
 /* A read or a watch on this worker waits for the partition's entries. */
 void apply_pace_hurry(struct partition *partition, const struct node_worker *worker);

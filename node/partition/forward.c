@@ -738,6 +738,14 @@ static void forward_tick(struct node_worker *worker)
     answer_open_asks(worker, now_ns);
 }
 
+static bool needs_fast_tick(struct node_worker *worker)
+{
+    const struct forwards *forwards = worker->forwards;
+    return !list_empty(&forwards->waiting) || forwards->asking || forwards->unanswered > 0 ||
+           forwards->open_asks_len > 0;
+}
+
 struct module forward_module = {
+    .needs_fast_tick = needs_fast_tick,
     .fast_tick = forward_tick,
     .turn_end = {[TURN_BEFORE_COMMANDS] = forward_turn_begin, [TURN_BEFORE_FLUSH] = forward_turn_end}};

@@ -59,6 +59,8 @@ struct partition {
     struct list active; /* in home->active, or empty */
     unsigned number;
     struct raft_group *group;
+    struct timer tick; /* of the group (node/partition/group_timer.h) */
+    int64_t ticked_ns;
     atomic_int_fast64_t now_ms;    /* of the newest command in the log; the home worker writes it */
     int64_t order_ms;              /* the newest in the log */
     unsigned ordered;              /* commands proposed with that order_ms */

@@ -9,7 +9,6 @@
 #include "node/partition/command.h"
 #include "node/partition/halt.h"
 #include "node/partition/pause.h"
-#include "node/peers/peers.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
 
@@ -266,40 +265,4 @@ void partition_turn_end(struct partition *partition, struct list *batches)
         raft_group_replicate(partition->group, clock_boot_ns(partition->node->clock));
     }
     announcements_turn_end(partition);
-}
-
-/* Neither this node nor any other one that it reaches has a link to the leader's node: that has died, or is cut off. */
-static bool misses_leader(struct partition *partition)
-{
-    uint64_t leader = raft_group_leader(partition->group);
-    return leader != 0 && leader != partition->node->replica && !peers_reach(partition->home, leader);
-}
-
-/* A node outside the group never stands for election. Its replica only has to forget a silent leader. */
-static void tick_outside(struct partition *partition)
-{
-    raft_group_defer(partition->group, UINT32_MAX);
-    if (raft_group_leader(partition->group) != 0) {
-        raft_group_tick(partition->group, clock_boot_ns(partition->node->clock));
-    }
-    partition_publish(partition);
-}
-
-void partition_tick(struct partition *partition)
-{
-    backlog_update(partition);
-    if (partition->stopped) {
-        return;
-    }
-    if (partition_is_outside(partition)) {
-        tick_outside(partition);
-        return;
-    }
-    bool defers = clocks_in_doubt(partition->node) ||
-                  atomic_load_explicit(&partition->node->leaving, memory_order_relaxed) ||
-                  atomic_load_explicit(&partition->node->is_excluded, memory_order_relaxed);
-    raft_group_defer(partition->group, defers ? LIMIT_DEFER_MS : 0);
-    raft_group_miss(partition->group, misses_leader(partition));
-    raft_group_tick(partition->group, clock_boot_ns(partition->node->clock));
-    partition_publish(partition);
 }

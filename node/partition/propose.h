@@ -19,7 +19,6 @@ void partition_submit(struct submission *submission);
 void partition_turn_end(struct partition *partition, struct list *batches);
 /* Whether that has left work for a later turn, so that the partition must stay active. */
 bool partition_has_work(const struct partition *partition);
-void partition_tick(struct partition *partition);
 /* Proposes a copy of the command although the partition is halted. Nobody gets its outcome. On the home worker. Errors:
  * ERR_NOT_LEADER. */
 enum err partition_propose_forced(struct partition *partition, struct bytes command);

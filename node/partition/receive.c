@@ -5,6 +5,7 @@
 #include "cluster/wire.h"
 #include "node/partition/backlog.h"
 #include "node/partition/command.h"
+#include "node/partition/group_timer.h"
 #include "node/partition/holding.h"
 #include "node/partition/moves.h"
 #include "node/peers/runs.h"
@@ -33,6 +34,9 @@ static void take_message(struct partition *partition, struct raft_group_message 
         !backlog_takes_message(partition, message)) {
         wire_group_free(message);
         return;
+    }
+    if (message->type == RAFT_GROUP_VOTE || message->type == RAFT_GROUP_TIMEOUT_NOW) {
+        group_timer_refresh_inputs(partition);
     }
     if (raft_group_receive(partition->group, message, clock_boot_ns(node->clock)) != OK) {
         partition_log_damaged(partition);

@@ -699,6 +699,7 @@ static void hand_over(struct incoming *incoming, struct peer_net *to)
 static void on_incoming_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
     struct incoming *incoming = stream->data;
+    incoming->net->worker->now_ms = clock_boot_ms(incoming->net->worker->clock);
     if (n < 0) {
         incoming_close(incoming, NULL);
         return;

@@ -120,6 +120,7 @@ static void report(struct node_worker *worker, bool is_due)
     /* Before the first slow tick, the address book lacks the members. */
     if (worker->slow_ticks > 0 && runs_has_unconfirmed_claim(worker->node->runs, clock_boot_ms(worker->node->clock))) {
         confirm(worker);
+        worker->wants_fast_tick = true;
     }
     bool has_news = runs_reports(worker->node->runs, clock_boot_ms(worker->node->clock), add_report, &reports);
     if (has_news || is_due) {
@@ -173,5 +174,8 @@ void run_reports_on_message(struct node_worker *worker, const struct link_hello 
         if (unpack_report(item, &one) && one.replica != node->replica) {
             runs_hear(node->runs, replica_of(from->node), &one, now_ms);
         }
+    }
+    if (runs_has_news(node->runs)) {
+        worker->wants_fast_tick = true;
     }
 }

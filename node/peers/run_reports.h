@@ -6,7 +6,7 @@
 #include "cluster/link.h"
 #include "node/core/node.h"
 
-/* Confirms claims and sends news. Call this every 10 to 20 ms. */
+/* Confirms claims and sends news. Call this at each fast tick. */
 void run_reports_tick(struct node_worker *worker);
 /* Call this every 100 ms, after the members' addresses were noted. */
 void run_reports_tend(struct node_worker *worker);

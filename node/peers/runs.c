@@ -462,6 +462,14 @@ bool runs_reports(struct runs *runs, int64_t now_ms, void (*each)(void *ctx, con
     return had_news;
 }
 
+bool runs_has_news(struct runs *runs)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    bool has_news = runs->has_news;
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+    return has_news;
+}
+
 /* ---- this node's progress ---- */
 
 void runs_note_start(struct runs *runs, unsigned partitions, uint64_t start)

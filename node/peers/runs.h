@@ -85,6 +85,7 @@ void runs_confirm(struct runs *runs, const uint64_t *witnesses, size_t len, int6
  * last call. */
 bool runs_reports(struct runs *runs, int64_t now_ms, void (*each)(void *ctx, const struct run_report *report),
                   void *ctx);
+bool runs_has_news(struct runs *runs);
 struct run_progress runs_progress(struct runs *runs);
 
 /* ---- of this node ---- */

@@ -204,6 +204,11 @@ static void fetches_tick(struct node_worker *worker)
     }
 }
 
+static bool needs_fast_tick(struct node_worker *worker)
+{
+    return !list_empty(&fetches_of(worker)->waiting);
+}
+
 /* ---- answers ---- */
 
 static void take_response(struct node_worker *worker, uint64_t by, struct bytes body)
@@ -285,5 +290,6 @@ struct module fetch_module = {.size = sizeof(struct fetch_counters),
                               .worker_create = fetches_new,
                               .worker_destroy = fetches_free,
                               .fast_tick = fetches_tick,
+                              .needs_fast_tick = needs_fast_tick,
                               .metrics = add_metrics,
                               .messages = messages};

@@ -3,6 +3,7 @@
 
 #include "node/api/request.h"
 #include "node/base/text.h"
+#include "node/exec/background/alarms.h"
 #include "node/net/conn.h"
 #include "node/start.h"
 
@@ -18,6 +19,7 @@ static void on_advance(const struct node *node, struct http_conn *conn)
 {
     char why[WHY_BYTES] = "";
     bool loaded = advance_load(node->config.data, why, sizeof why);
+    alarms_reschedule(node);
     hook_respond(conn, loaded ? 200 : 400, bytes_str(why));
 }
 

@@ -811,6 +811,9 @@ static void run_casual(struct node_worker *worker)
 
 void streams_turn_end(struct node_worker *worker)
 {
+    if (!list_empty(&worker->streams->ready) || !list_empty(&worker->streams->casual)) {
+        worker->wants_fast_tick = true; /* the turn's other hooks have run, and miss what these streams start */
+    }
     run_ready(worker);
     run_casual(worker);
     if (stream_views_flush(&worker->streams->views)) {

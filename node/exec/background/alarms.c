@@ -1,10 +1,12 @@
 #include "node/exec/background/alarms.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "node/core/damage.h"
 #include "node/core/disabled_operations.h"
 #include "node/core/snapshot.h"
+#include "node/core/tick_grid.h"
 #include "node/core/upgrade.h"
 #include "node/exec/background/failure_streaks.h"
 #include "node/exec/background/read_set.h"
@@ -36,6 +38,9 @@ struct alarms {
     uint64_t after; /* until this is applied, finished work still looks due */
     unsigned disabled_generation;
     struct partition *partition;
+    struct timer timer; /* for the earliest alarm, or the next slow tick; set while this node leads */
+    uint64_t commit;    /* at the last tick */
+    bool has_streaks;
     struct cold_read cold; /* of the due times */
     size_t len;
     struct alarm_entry entries[]; /* the alarms of all kinds */
@@ -72,6 +77,23 @@ static void on_pages(struct cold_read *read)
     tick(container_of(read, struct alarms, cold)->partition);
 }
 
+static void on_timer(struct timer *timer)
+{
+    tick(container_of(timer, struct alarms, timer)->partition);
+}
+
+/* At most once in each fast tick's interval, so that under load one run serves many commands. */
+static void tick_at(struct alarms *alarms, int64_t due_ms)
+{
+    struct node_worker *worker = alarms->partition->home;
+    tick_no_later_than(worker, &alarms->timer, MAX(due_ms, tick_grid_after(worker->worker.now_ms, FAST_TICK_MS)));
+}
+
+static void tick_soon(struct alarms *alarms)
+{
+    tick_at(alarms, 0);
+}
+
 static struct alarms *alarms_new(struct partition *partition)
 {
     struct alarms *alarms = mem_zalloc(sizeof *alarms + count_alarms() * sizeof *alarms->entries);
@@ -87,6 +109,7 @@ static struct alarms *alarms_new(struct partition *partition)
     alarms->seen = UINT64_MAX;
     alarms->partition = partition;
     alarms->cold.retry = on_pages;
+    alarms->timer.fire = on_timer;
     return alarms;
 }
 
@@ -110,10 +133,12 @@ static void run_done(struct call *call)
         log_text(node->log, LOG_DEBUG, "scheduled task failed", "%s: %s", entry->alarm->name, err_code(call->err));
         struct background_work work = {entry->kind->name, entry->alarm->name, partition->number};
         failure_streak_add(node, &entry->streak, work, call->err);
+        partition->alarms->has_streaks = true;
     }
     if (!entry->more) { /* the next due time must come from a snapshot that has this run's changes */
         partition->alarms->after = atomic_load_explicit(&partition->commit, memory_order_acquire);
     }
+    tick_soon(partition->alarms);
     run_free(run);
 }
 
@@ -217,42 +242,94 @@ static bool read_due_times(struct partition *partition)
     return true;
 }
 
-static void tick(struct partition *partition)
+static void run_due(struct partition *partition, bool known)
 {
     struct node *node = partition->node;
-    if (halt_index(partition) != 0 || !atomic_load_explicit(&partition->leader, memory_order_relaxed)) {
-        if (partition->alarms != NULL) {
-            partition->alarms->seen = UINT64_MAX;
-        }
-        return;
-    }
-    if (partition->alarms == NULL) {
-        partition->alarms = alarms_new(partition);
-    }
-    if (!clocks_are_agreed(node) || atomic_load_explicit(&node->stopping, memory_order_relaxed) ||
-        damage_any(node->damage) || node->config.read_only) {
-        return;
-    }
-    bool known = read_due_times(partition) && partition->alarms->seen >= partition->alarms->after;
+    struct alarms *alarms = partition->alarms;
     struct stamp now = stamp_now(node);
     int64_t boot_ms = clock_boot_ms(node->clock);
-    for (size_t i = 0; i < partition->alarms->len; i++) {
-        struct alarm_entry *entry = &partition->alarms->entries[i];
+    for (size_t i = 0; i < alarms->len; i++) {
+        struct alarm_entry *entry = &alarms->entries[i];
         int64_t late_ms = (entry->alarm->by_date ? now.wall_ms : now.now_ms) - entry->due_ms;
-        bool is_due = entry->more || (known && late_ms >= 0);
-        if (entry->run == NULL && is_due && entry->not_before_ms <= boot_ms &&
-            upgrade_check(node, kind_op(entry->kind, entry->alarm->op)->since) == OK) {
+        if (entry->run != NULL || !(entry->more || (known && late_ms >= -SLOW_TICK_MS))) {
+            continue;
+        }
+        int64_t due_ms = MAX(entry->more ? boot_ms : boot_ms - late_ms, entry->not_before_ms);
+        if (due_ms > boot_ms) {
+            tick_at(alarms, due_ms);
+        } else if (upgrade_check(node, kind_op(entry->kind, entry->alarm->op)->since) == OK) {
             run(partition, entry, late_ms, boot_ms);
         }
     }
 }
 
-/* Runs the alarms that are due in this worker's partitions. */
-static void alarms_tick(struct node_worker *worker)
+static bool runs_alarms(const struct partition *partition)
 {
-    list_each(link, &worker->partitions)
+    return atomic_load_explicit(&partition->leader, memory_order_relaxed) && halt_index(partition) == 0;
+}
+
+static void tick(struct partition *partition)
+{
+    struct node *node = partition->node;
+    struct alarms *alarms = partition->alarms;
+    if (!runs_alarms(partition)) {
+        alarms->seen = UINT64_MAX;
+        return;
+    }
+    alarms->commit = atomic_load_explicit(&partition->commit, memory_order_relaxed);
+    tick_at(alarms, tick_grid_after(partition->home->worker.now_ms, SLOW_TICK_MS));
+    if (atomic_load_explicit(&node->stopping, memory_order_relaxed) || damage_any(node->damage) ||
+        node->config.read_only) {
+        return;
+    }
+    if (!clocks_are_agreed(node)) {
+        tick_soon(alarms);
+        return;
+    }
+    bool known = read_due_times(partition) && alarms->seen >= alarms->after;
+    if (!known || alarms->seen < alarms->commit) {
+        tick_soon(alarms);
+    }
+    run_due(partition, known);
+}
+
+/* Only a commit changes due times, and it activates its partition. So does a new leadership. */
+static void alarms_turn_end(struct node_worker *worker)
+{
+    list_each(link, &worker->active)
     {
-        tick(container_of(link, struct partition, link));
+        struct partition *partition = container_of(link, struct partition, active);
+        if (!runs_alarms(partition)) {
+            continue;
+        }
+        if (partition->alarms == NULL) {
+            partition->alarms = alarms_new(partition);
+        }
+        if (partition->alarms->timer.slot == 0 ||
+            partition->alarms->commit != atomic_load_explicit(&partition->commit, memory_order_relaxed)) {
+            tick_soon(partition->alarms);
+        }
+    }
+}
+
+static void reschedule(struct worker *base, struct worker_message *message)
+{
+    list_each(link, &node_worker_of(base)->partitions)
+    {
+        struct alarms *alarms = container_of(link, struct partition, link)->alarms;
+        if (alarms != NULL) {
+            tick_soon(alarms);
+        }
+    }
+    free(message);
+}
+
+void alarms_reschedule(const struct node *node)
+{
+    for (unsigned w = 0; w < node->workers_len; w++) {
+        struct worker_message *message = mem_zalloc(sizeof *message);
+        message->run = reschedule;
+        worker_post(&node->workers[w].worker, message);
     }
 }
 
@@ -262,8 +339,13 @@ static void expire_streaks(struct node_worker *worker)
     list_each(link, &worker->partitions)
     {
         struct alarms *alarms = container_of(link, struct partition, link)->alarms;
-        for (size_t i = 0; alarms != NULL && i < alarms->len; i++) {
+        if (alarms == NULL || !alarms->has_streaks) {
+            continue;
+        }
+        alarms->has_streaks = false;
+        for (size_t i = 0; i < alarms->len; i++) {
             failure_streak_expire(worker->node, &alarms->entries[i].streak);
+            alarms->has_streaks |= alarms->entries[i].streak.failures > 0;
         }
     }
 }
@@ -276,6 +358,7 @@ static void alarms_stop(struct node_worker *worker)
         struct partition *partition = container_of(link, struct partition, link);
         if (partition->alarms != NULL) {
             cold_cancel(&partition->alarms->cold);
+            timers_clear(&worker->worker.timers, &partition->alarms->timer);
         }
         for (size_t i = 0; partition->alarms != NULL && i < partition->alarms->len; i++) {
             struct alarm_run *under_way = partition->alarms->entries[i].run;
@@ -300,5 +383,5 @@ unsigned alarms_running(const struct node *node)
 struct module alarms_module = {.size = sizeof(atomic_uint),
                                .worker_tick = expire_streaks,
                                .needs_storage = true,
-                               .fast_tick = alarms_tick,
+                               .turn_end = {[TURN_AFTER_FLUSH] = alarms_turn_end},
                                .ticks_ended = alarms_stop};

@@ -10,6 +10,8 @@ void alarms_free(struct alarms *alarms);
 
 extern struct module alarms_module;
 
+/* The time or the date may have jumped, so alarms may be due before their timers. Any thread. */
+void alarms_reschedule(const struct node *node);
 /* Any thread. */
 unsigned alarms_running(const struct node *node);
 

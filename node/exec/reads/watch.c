@@ -6,6 +6,7 @@
 
 #include "node/base/endian.h"
 #include "node/partition/commit_notices.h"
+#include "node/partition/partition.h"
 
 enum { HASHES = WATCH_SLOTS, WORDS = HASHES / 64 };
 
@@ -174,6 +175,9 @@ void watch_add(struct node_worker *worker, struct watch *watch, struct id id)
     atomic_fetch_or_explicit(&watches->added[slot / 64], 1ULL << slot % 64, memory_order_relaxed);
     /* Later commits wake the watch. Earlier ones are seen by the caller, who looks at the state after this. */
     atomic_thread_fence(memory_order_seq_cst);
+    if (partitions_any_remote(worker->node) && !atomic_exchange(&worker->node->has_new_watches, true)) {
+        worker_wake(&worker->node->workers[0].worker); /* it subscribes */
+    }
     commit_notices_want(worker);
 }
 

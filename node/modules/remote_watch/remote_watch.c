@@ -27,6 +27,7 @@ struct subscription {
     bool is_active;
     struct watch_slots slots, recent; /* recent: watched since the last sweep */
     int64_t swept_ms;
+    unsigned leader_changes; /* of the node, at the last tick */
     struct {
         uint64_t replica;
         int64_t number;
@@ -110,14 +111,29 @@ static void subscribe(struct node_worker *worker, const struct subscription *sub
     buf_free(&body);
 }
 
+static bool subscribes(const struct node_worker *worker)
+{
+    return worker->worker.index == 0 &&
+           (subscription_of(worker->node)->is_active || partitions_any_remote(worker->node));
+}
+
+static bool needs_fast_tick(struct node_worker *worker)
+{
+    const struct node *node = worker->node;
+    return subscribes(worker) && (atomic_load(&node->has_new_watches) ||
+                                  atomic_load(&node->leader_changes) != subscription_of(node)->leader_changes);
+}
+
 static void remote_watch_tick(struct node_worker *worker)
 {
     struct node *node = worker->node;
     struct subscription *subscription = subscription_of(node);
     int64_t now_ms = worker->worker.now_ms;
-    if (worker->worker.index != 0 || LIKELY(!subscription->is_active && !partitions_any_remote(node))) {
+    if (LIKELY(!subscribes(worker))) {
         return;
     }
+    (void)atomic_exchange(&node->has_new_watches, false); /* before the slots are read */
+    subscription->leader_changes = atomic_load(&node->leader_changes);
     bool was_active = subscription->is_active, changed = note_leaders(node, subscription);
     bool sweeps = !was_active || now_ms - subscription->swept_ms >= SWEEP_MS;
     subscription->swept_ms = sweeps ? now_ms : subscription->swept_ms;
@@ -179,4 +195,5 @@ static const struct module_message messages[] = {{PEER_TOUCHED, on_touched}, {0}
 struct module remote_watch_module = {.size = sizeof(struct subscription),
                                      .tick = renew_subscription,
                                      .fast_tick = remote_watch_tick,
+                                     .needs_fast_tick = needs_fast_tick,
                                      .messages = messages};
