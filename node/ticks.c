@@ -15,7 +15,7 @@
 #include "node/peers/run_reports.h"
 #include "node/time/clocks.h"
 
-enum { SLOW_TICKS_A_SECOND = 10, PASSIVATE_MOST = 20000 };
+enum { PASSIVATE_MOST = 20000 };
 enum { STILL_MS = LIMIT_CONTACT_MS / 2 /* without a tick for this long, the node stood still */ };
 
 static void tick(struct timer *timer)
@@ -79,7 +79,7 @@ static void tend_node(struct node_worker *worker)
     if (worker->node->durable != NULL) {
         statuses_tend(worker);
     }
-    if (++worker->slow_ticks % SLOW_TICKS_A_SECOND == 0) {
+    if ((worker->slow_ticks + 1) % SLOW_TICKS_A_SECOND == 0) {
         peer_addresses_tend(worker);
         first_admin_tend(worker);
     }
@@ -108,6 +108,7 @@ static void slow_tick(struct timer *timer)
     if (worker->worker.index == 0) {
         tend_node(worker);
     }
+    worker->slow_ticks++;
     set_slow_tick(worker);
 }
 

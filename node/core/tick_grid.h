@@ -4,7 +4,7 @@
 
 #include "node/core/node.h"
 
-enum { FAST_TICK_MS = 10, SLOW_TICK_MS = 100 };
+enum { FAST_TICK_MS = 10, SLOW_TICK_MS = 100, SLOW_TICKS_A_SECOND = 10 };
 
 static inline int64_t tick_grid_after(int64_t ms, int64_t interval_ms)
 {
@@ -17,6 +17,12 @@ static inline void tick_no_later_than(struct node_worker *worker, struct timer *
     if (worker->is_ticking && (timer->slot == 0 || due_ms < timer->due_ms)) {
         timers_set(&worker->worker.timers, timer, due_ms);
     }
+}
+
+/* True at one slow tick a second, and at another one for the next partition, so that no tick gets long. */
+static inline bool tick_is_round_of(const struct node_worker *worker, unsigned partition)
+{
+    return (worker->slow_ticks + partition) % SLOW_TICKS_A_SECOND == 0;
 }
 
 /* Whether a link has come up or broken within the last second. Detours, runs and leaders then change too. */

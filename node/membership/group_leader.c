@@ -7,6 +7,7 @@
 #include "cluster/raft_group_position.h"
 #include "node/core/module.h"
 #include "node/core/snapshot.h"
+#include "node/core/tick_grid.h"
 #include "node/membership/catch_up.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/load_history.h"
@@ -28,12 +29,21 @@ enum {
     NEARLY = 64         /* entries that a learner may lack when it becomes a voter */
 };
 
+/* What can give a placed group work, as of a worker's last tick. */
+struct placement_inputs {
+    uint64_t system_index; /* applied: members, removals and the layout */
+    unsigned leader_changes;
+    unsigned ticks_left; /* in which all groups are checked, since other workers pass a change on at their ticks */
+};
+
 /* Its state is the time at which this node last handed a leadership over to spread them. */
-struct module group_leader_module = {.size = sizeof(atomic_int_fast64_t)};
+struct module group_leader_module = {.size = sizeof(atomic_int_fast64_t),
+                                     .worker_size = sizeof(struct placement_inputs)};
 
 struct look_at {
     struct node_worker *worker;
     struct partition *partition;
+    bool has_wanted_members; /* set by next_step */
 };
 
 static bool is_ready(void *ctx, uint64_t replica)
@@ -271,6 +281,17 @@ static void log_role_change(const struct partition *partition, const struct raft
     }
 }
 
+static bool have_same_roles(const struct raft_group_members *current, const struct raft_group_members *wanted)
+{
+    for (unsigned i = 0; i < wanted->len; i++) {
+        const struct raft_group_member *member = raft_group_members_find(current, wanted->list[i].replica);
+        if (member == NULL || member->role != wanted->list[i].role) {
+            return false;
+        }
+    }
+    return current->len == wanted->len;
+}
+
 static enum placement_step next_step(struct look_at *at, struct rows *rows, const struct raft_group_members *current,
                                      struct raft_group_members *next)
 {
@@ -302,6 +323,7 @@ static enum placement_step next_step(struct look_at *at, struct rows *rows, cons
     if (raft_group_is_changing(at->partition->group)) {
         return PLACEMENT_NOTHING;
     }
+    at->has_wanted_members = have_same_roles(current, &wanted);
     return number != 0 && layout_has_sharded(node) ? placement_move(&placement, next)
                                                    : placement_next(&placement, next);
 }
@@ -324,6 +346,7 @@ static void tend_group(struct look_at *at, struct rows *rows)
     struct partition *partition = at->partition;
     struct node *node = at->worker->node;
     struct raft_group_members current, next;
+    partition->is_placed = false;
     if (raft_group_is_handing_over(partition->group)) {
         return;
     }
@@ -353,6 +376,7 @@ static void tend_group(struct look_at *at, struct rows *rows)
         hand_over(partition, find_transferee(at, &current));
     } else if (!yield_if_unfit(at, &current)) {
         spread_leaders(at, &current);
+        partition->is_placed = at->has_wanted_members && partition->uneven_ms == 0 && partition->unleased_ms == 0;
     }
 }
 
@@ -369,6 +393,29 @@ static void forget_transferee(struct partition *partition, int64_t now_ms)
     }
 }
 
+static bool are_all_due(struct node_worker *worker)
+{
+    enum { TICKS_AFTER_CHANGE = 3 };
+    struct node *node = worker->node;
+    struct placement_inputs *inputs = module_worker_state(worker, &group_leader_module);
+    const struct placement_inputs now = {atomic_load(&node->partitions[0].applied), atomic_load(&node->leader_changes),
+                                         TICKS_AFTER_CHANGE};
+    if (now.system_index != inputs->system_index || now.leader_changes != inputs->leader_changes) {
+        *inputs = now;
+    } else if (inputs->ticks_left > 0) {
+        inputs->ticks_left--;
+    }
+    return inputs->ticks_left > 0 || tick_links_are_unsettled(worker) || atomic_load(&node->draining) ||
+           statuses_health(node, node->replica).state != HEALTH_HEALTHY;
+}
+
+/* The system group also reacts to joining and silent nodes, which no log shows. */
+static bool is_due(const struct partition *partition)
+{
+    return !partition->is_placed || partition->number == 0 || halt_index(partition) != 0 ||
+           tick_is_round_of(partition->home, partition->number);
+}
+
 void group_leader_tend(struct node_worker *worker)
 {
     struct node *node = worker->node;
@@ -376,15 +423,15 @@ void group_leader_tend(struct node_worker *worker)
     if (list_empty(&worker->partitions)) {
         return;
     }
-    bool is_readable = snapshot_renew(worker) == OK;
+    bool is_readable = snapshot_renew(worker) == OK, all_are_due = are_all_due(worker);
     list_each(link, &worker->partitions)
     {
         struct partition *partition = container_of(link, struct partition, link);
         forget_transferee(partition, now_ms);
-        if (raft_group_is_leader(partition->group) && !partition->stopped && !atomic_load(&node->stopping)) {
-            tend_group(&(struct look_at){worker, partition}, is_readable ? snapshot_rows(worker, 0) : NULL);
-        } else {
+        if (!raft_group_is_leader(partition->group) || partition->stopped || atomic_load(&node->stopping)) {
             partition->uneven_ms = partition->unleased_ms = 0;
+        } else if (all_are_due || is_due(partition)) {
+            tend_group(&(struct look_at){worker, partition}, is_readable ? snapshot_rows(worker, 0) : NULL);
         }
     }
 }

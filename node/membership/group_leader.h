@@ -3,7 +3,10 @@
  * vote of a voter that has been silent or unhealthy for --replace-after-s; that node stays a member, as a learner.
  *
  * The leaderships are spread over the voters by number and load. A node that drains, or is excluded for its health
- * (health_judge.h), leads nothing. */
+ * (health_judge.h), leads nothing.
+ *
+ * A data group that has its wanted members and leader is checked only once a second. It is checked at each tick after
+ * a change of the system partition, a leader or a link, and while this node drains or is not healthy. */
 #ifndef BELFRY_GROUP_LEADER_H
 #define BELFRY_GROUP_LEADER_H
 

@@ -9,6 +9,7 @@
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/snapshot.h"
+#include "node/core/tick_grid.h"
 #include "node/core/upgrade.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/member_versions.h"
@@ -463,10 +464,16 @@ static void publish_system(struct node *node, struct partition *system, struct r
     }
 }
 
-/* Publishes the members of a group. */
-static void publish_group(struct node *node, const struct partition *partition)
+/* Publishes the members of a group: after a change, and once a second, which keeps them in the address book. */
+static void publish_group(struct node *node, struct partition *partition)
 {
     struct raft_group_members current;
+    uint64_t index = partition_is_outside(partition) ? 0 : raft_group_settled_index(partition->group);
+    if (index != 0 && index == partition->members_index && partition->number != 0 &&
+        !tick_is_round_of(partition->home, partition->number)) {
+        return;
+    }
+    partition->members_index = index;
     holding_members(partition, &current);
     lock(node->members);
     node->members->groups[partition->number].len = current.len;

@@ -86,7 +86,9 @@ struct partition {
     size_t entry_bytes; /* counted in the memory budget (backlog.h) */
     int64_t uneven_ms, refused_ms;
     uint64_t refused;
-    int64_t unleased_ms; /* this node leads without a lease since then; 0: it has one */
+    int64_t unleased_ms;    /* this node leads without a lease since then; 0: it has one */
+    bool is_placed;         /* the leader found nothing to change or to wait for (node/membership/group_leader.h) */
+    uint64_t members_index; /* of the membership that members_tend has published; 0: it may change at any time */
 
     atomic_int_fast64_t paused_until_ms; /* boot clock; any worker writes it (node/partition/pause.h) */
     atomic_int_fast64_t hurry_until_ms;  /* the same (node/partition/apply_pace.h) */
