@@ -7,6 +7,7 @@
 #include "node/partition/command.h"
 #include "node/partition/forward.h"
 #include "node/peers/peers.h"
+#include "node/peers/renewals.h"
 
 enum {
     CHECK_MS = 1000, /* between looks at the wall clocks */
@@ -158,8 +159,11 @@ static void timekeeper_tend(struct node_worker *worker)
     int64_t boot_ms = clock_boot_ms(node->clock);
     uint64_t up[LIMIT_PEERS];
     timekeeper_count(node);
+    bool has_news = clocks_have_news(node);
     for (size_t len = peers_list_up(worker, up), i = 0; i < len; i++) {
-        say(worker, up[i]);
+        if (has_news || clocks_have_news_for(node, up[i]) || renewals_repeat_report(worker, up[i])) {
+            say(worker, up[i]);
+        }
     }
     clocks_note(node);
     bool first = keeper->ticked_ms == 0 && atomic_load(&node->partitions[0].leader); /* nobody knows the date yet */

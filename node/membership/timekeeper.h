@@ -1,4 +1,4 @@
-/* Keeps this node's time in step with the others. Ten times a second the nodes tell each other what their clocks say.
+/* Keeps this node's time in step with the others. The nodes regularly tell each other what their clocks say.
  * The leader of the system partition commits ticks, by which dates follow the wall clocks (node/time/dates.h). */
 #ifndef BELFRY_TIMEKEEPER_H
 #define BELFRY_TIMEKEEPER_H

@@ -5,6 +5,7 @@
 #include "node/core/identity.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
+#include "node/peers/renewals.h"
 #include "node/peers/runs.h"
 
 /* Unsigned numbers are sent as the int64_t with the same bits. */
@@ -95,7 +96,7 @@ static void add_report(void *ctx, const struct run_report *report)
     buf_free(&hello);
 }
 
-static void send_reports(struct node_worker *worker, struct bytes reports)
+static void send_reports(struct node_worker *worker, struct bytes reports, bool has_news)
 {
     struct run_progress progress = runs_progress(worker->node->runs);
     struct runs_body message = {
@@ -107,7 +108,9 @@ static void send_reports(struct node_worker *worker, struct bytes reports)
     } else { /* progress alone is small and needs no order, so it shares a frame with the clocks */
         uint64_t up[LIMIT_PEERS];
         for (size_t len = peers_list_up(worker, up), i = 0; i < len; i++) {
-            (void)peers_send_urgent(worker, up[i], PEER_RUNS, buf_bytes(&body));
+            if (has_news || renewals_repeat_report(worker, up[i])) {
+                (void)peers_send_urgent(worker, up[i], PEER_RUNS, buf_bytes(&body));
+            }
         }
     }
     buf_free(&body);
@@ -124,7 +127,7 @@ static void report(struct node_worker *worker, bool is_due)
     }
     bool has_news = runs_reports(worker->node->runs, clock_boot_ms(worker->node->clock), add_report, &reports);
     if (has_news || is_due) {
-        send_reports(worker, buf_bytes(&reports));
+        send_reports(worker, buf_bytes(&reports), has_news);
     }
     buf_free(&reports);
 }
@@ -171,7 +174,12 @@ void run_reports_on_message(struct node_worker *worker, const struct link_hello 
                    now_ms);
     for (struct bytes item; field_objects_next(&message.reports, &item);) {
         struct run_report one;
-        if (unpack_report(item, &one) && one.replica != node->replica) {
+        if (!unpack_report(item, &one)) {
+            continue;
+        }
+        if (one.replica == node->replica) {
+            runs_hear_of_own(node->runs);
+        } else {
             runs_hear(node->runs, replica_of(from->node), &one, now_ms);
         }
     }

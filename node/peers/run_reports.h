@@ -1,5 +1,6 @@
-/* Exchanges PEER_RUNS, by which nodes confirm a new run of another node (runs.h). Ten times a second, and at once when
- * it has news, a node reports its own progress and the claims that it believes. Only the first worker takes part. */
+/* Exchanges PEER_RUNS, by which nodes confirm a new run of another node (runs.h). A node reports its own progress and
+ * the claims that it believes: immediately when a claim changes, ten times a second while there is a claim or progress,
+ * and otherwise with the renewals. Only the first worker takes part. */
 #ifndef BELFRY_RUN_REPORTS_H
 #define BELFRY_RUN_REPORTS_H
 

@@ -67,6 +67,7 @@ struct runs {
     atomic_bool copy;
     atomic_int state;    /* enum run_state */
     bool has_news;       /* for runs_reports */
+    unsigned news_ticks; /* so many further ticks have news */
     uint64_t start;      /* this node's progress when it started */
     uint64_t began_with; /* the last entry of the system partition in the log at the start */
     uint64_t *progress;  /* by partition */
@@ -351,6 +352,13 @@ void runs_hear(struct runs *runs, uint64_t from, const struct run_report *report
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);
 }
 
+void runs_hear_of_own(struct runs *runs)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    runs->news_ticks = RIVAL_TICKS;
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+}
+
 void runs_link(struct runs *runs, const struct run_link *links, size_t len, int64_t now_ms)
 {
     CHECK(pthread_mutex_lock(&runs->lock) == 0);
@@ -387,6 +395,13 @@ void runs_tick(struct runs *runs)
             condemn(runs, record, record->rival);
         }
         record->silent_ticks += record->linked_reports && record->silent_ticks < SILENT_TICKS;
+        if (record->linked_reports && record->rival != 0 && record->rival_ticks < RIVAL_TICKS) {
+            record->is_asked = true; /* naming the trusted run makes it report at each tick */
+        }
+    }
+    if (runs->news_ticks > 0) {
+        runs->news_ticks--;
+        runs->has_news = true;
     }
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);
 }
@@ -488,6 +503,9 @@ void runs_note_progress(struct runs *runs, unsigned partition, uint64_t progress
 {
     CHECK(pthread_mutex_lock(&runs->lock) == 0);
     if (progress > runs->progress[partition]) {
+        if (runs->news_ticks == 0) {
+            runs->news_ticks = 1;
+        }
         runs->progress[partition] = progress;
     }
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);

@@ -74,6 +74,8 @@ struct run_link {
 void runs_hear_self(struct runs *runs, const struct link_hello *peer, struct run_progress progress, int64_t now_ms);
 /* The node `from` reports on a third node. */
 void runs_hear(struct runs *runs, uint64_t from, const struct run_report *report, int64_t now_ms);
+/* A peer reports on this node, so it has a claim or a rival to judge. For a second, each tick then has news. */
+void runs_hear_of_own(struct runs *runs);
 /* Replaces the list of links. */
 void runs_link(struct runs *runs, const struct run_link *links, size_t len, int64_t now_ms);
 /* Call this every 100 ms. */

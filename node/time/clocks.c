@@ -14,7 +14,10 @@
 
 enum {
     NOTE_BYTES = 256,
-    SAVE_MS = 20 /* the written value may be wrong by this much */
+    NEWS_MS = 500,
+    PEER_SLOTS = 251,
+    JUMP_MS = 50, /* of a clock or a round trip; less is noise */
+    SAVE_MS = 20  /* the written value may be wrong by this much */
 };
 
 /* In builds for tests the two times are years apart, so a test fails if code takes one for the other. */
@@ -34,11 +37,13 @@ struct clocks {
     struct tick tick;          /* the newest one that was applied */
     atomic_int_fast64_t offset_ms;
     atomic_bool doubt;
-    _Atomic int64_t went_on_ms;
+    _Atomic int64_t went_on_ms, news_until_ms;
+    _Atomic int64_t peer_news_until_ms[PEER_SLOTS]; /* by replica; a collision only costs messages */
     /* For the first worker only. */
     int file; /* DIR/clock */
     char run[128];
     int64_t saved_base, saved_lost;
+    int64_t wall_base_ms; /* the wall clock minus the boot clock, at the last tick */
 };
 
 /* The body of PEER_CLOCK. */
@@ -190,6 +195,32 @@ static bool is_time(int64_t ms)
     return ms >= 0 && ms < (int64_t)1 << 56;
 }
 
+/* Whether the message only confirms what this node knows. */
+static bool is_routine(struct node *node, uint64_t from, const struct clock_word *word, int64_t boot_ms)
+{
+    struct cluster_time *time = clocks_of(node)->time;
+    int64_t round_trip_ms = boot_ms - word->answer_ms - word->held_ms;
+    return word->agreed && word->answer_ms != 0 && cluster_time_is_agreed(time, boot_ms) &&
+           word->lost_ms == cluster_time_lost_ms(time) && llabs(round_trip_ms - round_trips_ms(node, from)) < JUMP_MS &&
+           llabs(cluster_time_now(time, boot_ms) - word->now_ms) < round_trip_ms + JUMP_MS;
+}
+
+bool clocks_have_news_for(struct node *node, uint64_t replica)
+{
+    return clock_boot_ms(node->clock) < atomic_load(&clocks_of(node)->peer_news_until_ms[replica % PEER_SLOTS]);
+}
+
+bool clocks_have_news(struct node *node)
+{
+    struct clocks *clocks = clocks_of(node);
+    int64_t boot_ms = clock_boot_ms(node->clock), wall_base_ms = clock_wall_ms(node->clock) - boot_ms;
+    if (!clocks_are_agreed(node) || llabs(wall_base_ms - clocks->wall_base_ms) >= JUMP_MS) {
+        atomic_store(&clocks->news_until_ms, boot_ms + NEWS_MS);
+    }
+    clocks->wall_base_ms = wall_base_ms;
+    return boot_ms < atomic_load(&clocks->news_until_ms);
+}
+
 void clocks_on_word(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct node *node = worker->node;
@@ -201,6 +232,9 @@ void clocks_on_word(struct node_worker *worker, const struct link_hello *from, s
         return;
     }
     struct clock_word word = {m.now_ms, m.lost_ms, m.wall_ms, m.sent_ms, m.answer_ms, m.held_ms, m.agreed, m.logged};
+    if (!is_routine(node, replica_of(from->node), &word, boot_ms)) {
+        atomic_store(&clocks_of(node)->peer_news_until_ms[replica_of(from->node) % PEER_SLOTS], boot_ms + NEWS_MS);
+    }
     cluster_time_hear(clocks_of(node)->time, replica_of(from->node), &word, boot_ms);
     if (word.answer_ms != 0) {
         round_trips_add(node, replica_of(from->node), boot_ms - word.answer_ms - word.held_ms);

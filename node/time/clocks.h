@@ -47,6 +47,11 @@ void clocks_note(struct node *node);
 
 /* Whether the node does not know yet what time it is, so that other nodes should lead. Any thread. */
 bool clocks_in_doubt(const struct node *node);
+/* Whether peers need a message at this tick, and not only twice a second. All do if this node was unsure of the time
+ * lately, or its wall clock has jumped. One does if it was unsure, or its time or round trip has jumped. On the first
+ * worker. */
+bool clocks_have_news_for(struct node *node, uint64_t replica);
+bool clocks_have_news(struct node *node);
 /* The boot clock when the node started, or last continued after a stall. Any thread. */
 int64_t clocks_went_on_ms(const struct node *node);
 void clocks_note_went_on(struct node *node, int64_t boot_ms);

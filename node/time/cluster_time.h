@@ -1,7 +1,7 @@
 /* The cluster's time. Everything that lasts is counted in it: leases, delays, retention, sessions.
  *
  * Only boot clocks move this time. No wall clock is read for it, so none can end a lease or delete a message. Every
- * node has an estimate. Ten times a second the nodes tell each other their estimates, and how long the answer took. So
+ * node has an estimate. The nodes regularly tell each other their estimates, and how long the answer took. So
  * each node knows two bounds for the estimate of every other node, however late messages are.
  *
  * - Of the nodes that are sure, the one in the middle is right; of an even number, the slower of the two in the middle.

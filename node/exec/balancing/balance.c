@@ -31,6 +31,7 @@ struct balance {
     pthread_mutex_t mutex;
     enum balance_policy policy;
     uint64_t turns;
+    struct balance_load reported; /* at the last balance_take_news */
     size_t len;
     struct row rows[ROWS_MAX]; /* this node first */
 };
@@ -343,6 +344,18 @@ void balance_served(struct balance *balance, uint64_t replica, double service_ms
         *known = *known == 0 ? service_ms : *known + weight_of_newest * (service_ms - *known);
     }
     unlock(balance);
+}
+
+bool balance_take_news(struct balance *balance, unsigned own_hashes, bool stopping)
+{
+    lock(balance);
+    const struct balance_load last = balance->reported, own = balance->rows[SELF].load;
+    balance->reported = own;
+    balance->reported.hashes = own_hashes;
+    balance->reported.stopping = stopping;
+    unlock(balance);
+    return own_hashes > 0 || last.hashes > 0 || stopping != last.stopping || own.processes != last.processes ||
+           own.service_ms != last.service_ms;
 }
 
 struct balance_load balance_load_for(struct balance *balance, uint64_t replica, unsigned own_hashes, bool stopping)

@@ -69,6 +69,8 @@ bool balance_is_less_busy(struct balance *balance, uint64_t replica, unsigned ow
  * long it took. */
 void balance_serve(struct balance *balance, uint64_t replica);
 void balance_served(struct balance *balance, uint64_t replica, double service_ms);
+/* Whether this node has work, or its report has changed since the last call. */
+bool balance_take_news(struct balance *balance, unsigned own_hashes, bool stopping);
 /* This node's report for that peer. */
 struct balance_load balance_load_for(struct balance *balance, uint64_t replica, unsigned own_hashes, bool stopping);
 

@@ -7,6 +7,7 @@
 #include "node/core/identity.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
+#include "node/peers/renewals.h"
 
 /* The body of PEER_LOAD and PEER_QUERY_LOAD: a struct balance_load. */
 struct load_message {
@@ -21,6 +22,8 @@ static const struct field load_message_fields[] = {FIELD_INT(1, load_message, ha
                                                    FIELD_BOOL(5, load_message, stopping, 0),
                                                    FIELDS_END};
 FIELDS_FOR_PEERS(load, load_message_fields);
+
+_Static_assert(LIMIT_LOAD_FRESH_MS > RENEWAL_TICKS * SLOW_TICK_MS, "an idle node's report lasts until its renewal");
 
 static unsigned clamped(int64_t value, int64_t max)
 {
@@ -49,7 +52,11 @@ void balance_reports_send(struct node_worker *worker, struct balance *balance, u
                        atomic_load(&node->is_lagging);
     uint64_t up[LIMIT_PEERS];
     size_t len = peers_list_up(worker, up);
+    bool has_news = balance_take_news(balance, own_jobs, is_stopping);
     for (size_t i = 0; i < len; i++) {
+        if (!has_news && !renewals_repeat_report(worker, up[i])) {
+            continue;
+        }
         struct balance_load load = balance_load_for(balance, up[i], own_jobs, is_stopping);
         struct load_message message = {.hashes = load.hashes,
                                        .yours = load.yours,

@@ -5,7 +5,7 @@
 #include "node/core/module.h"
 #include "node/exec/balancing/balance.h"
 
-/* Sends this node's report to each peer. own_jobs: those that wait or run here. */
+/* Sends this node's report to each peer, if it is due. own_jobs: those that wait or run here. */
 void balance_reports_send(struct node_worker *worker, struct balance *balance, uint8_t type, unsigned own_jobs);
 void balance_reports_receive(struct node_worker *worker, struct balance *balance, const struct link_hello *from,
                              struct bytes body);
