@@ -13,6 +13,7 @@ enum { TICKET_BYTES = 6 << 10 }; /* a request's state and the first block of its
 enum { BODY_COPIES = 2, COST_BYTES = 1024, COST_MAX = WINDOW_MIN / 4 };
 enum { SKIPS_MAX = 64 }; /* owners without memory that a lane passes over in one turn */
 enum { ISOLATE_EVERY_MS = 5 };
+enum { THROTTLED_MS = 2000 }; /* a pause may show in the latency of work that ends so much later */
 
 static void lane_init(struct lane *lane, enum queue_kind kind)
 {
@@ -82,6 +83,11 @@ bool admission_is_swamped(const struct admission *admission)
 {
     const struct lane *writes = &admission->lanes[QUEUE_OF_WRITES];
     return is_busy(writes) && fair_queue_oldest(&writes->queue)->cost == 1 && !flood_worker_has_whole_core();
+}
+
+static bool lacks_cpu(const struct admission *admission)
+{
+    return admission->worker->now_ms < admission->throttled_until_ms;
 }
 
 static struct lane *lane_of(const struct ticket *ticket)
@@ -342,7 +348,8 @@ static void complete(struct ticket *ticket)
 {
     int64_t now_ms = ticket->admission->worker->now_ms;
     if (ticket->state == TICKET_RUNNING && ticket->turn != ticket->admission->turn) {
-        window_completed(&lane_of(ticket)->window, ticket->entry.cost, now_ms - ticket->entry.since_ms, now_ms);
+        window_completed(&lane_of(ticket)->window, ticket->entry.cost, now_ms - ticket->entry.since_ms,
+                         lacks_cpu(ticket->admission), now_ms);
     }
     admission_park(ticket);
 }
@@ -433,7 +440,7 @@ static bool resume_next(struct admission *admission, struct lane *lane)
 
 static void make_room(struct admission *admission, int64_t now_ms)
 {
-    for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
+    for (unsigned i = 0; i < LANES_WITH_WINDOW && !lacks_cpu(admission); i++) {
         isolate_slow_work(&admission->lanes[i], &admission->bulkheads[i], now_ms);
     }
     for (unsigned i = 0; i < LANES; i++) {
@@ -477,6 +484,7 @@ static void add_throttling(struct admission *admission)
     int64_t late_ms = admission->worker->now_ms - admission->worker->alarm_due_ms;
     if (UNLIKELY(late_ms >= SLOW_WAIT_MS_MIN / 2) && !flood_worker_has_whole_core()) {
         add_turn(admission, late_ms);
+        admission->throttled_until_ms = admission->worker->now_ms + THROTTLED_MS;
     }
 }
 

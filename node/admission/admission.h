@@ -69,7 +69,8 @@ struct admission {
     struct list queued_bulkheads;
     unsigned waiting;
     uint32_t turn;
-    int64_t turn_began_ns; /* with its first request; 0: it has had none */
+    int64_t turn_began_ns;      /* with its first request; 0: it has had none */
+    int64_t throttled_until_ms; /* a CPU quota has paused the worker lately */
 };
 
 void admission_init(struct admission *admission, struct worker *worker);

@@ -27,6 +27,7 @@ static struct {
     struct admission admission;
     struct list serving;
     int64_t free_us, service_us, link_ms;
+    int64_t late_ms; /* of its timers, every 100 ms */
 } world;
 
 static int64_t boot_ns(struct clock *clock)
@@ -68,6 +69,7 @@ static void send_one(struct load *load)
 static void end_turn(void)
 {
     struct list *next;
+    world.worker.alarm_due_ms = world.worker.now_ms - (world.worker.now_ms % 100 == 0 ? world.late_ms : 0);
     admission_turn_end(&world.admission);
     int64_t now_ms = ++world.worker.now_ms;
     for (struct list *link = world.serving.next; link != &world.serving; link = next) {
@@ -130,6 +132,7 @@ static int tear_down(void **state)
         end_turn();
     }
     admission_close(&world.admission);
+    flood_set_worker_millicores(0);
     for (enum memory_pool pool = 0; pool < MEMORY_POOLS; pool++) {
         assert_int_equal(memory_pool_used(pool), 0);
     }
@@ -242,6 +245,28 @@ static void test_slow_link_is_no_queue(void **state)
     assert_int_equal(loads[0].refused, 0);
     run(6);
     assert_in_range(loads[0].served, 3800, 4000);
+}
+
+static void test_slow_link_is_no_queue_within_a_cpu_quota(void **state)
+{
+    flood_set_worker_millicores(50);
+    test_slow_link_is_no_queue(state);
+}
+
+/* The smallest window takes 400 ms here, and one of twice that size 800 ms. */
+static void test_window_does_not_grow_while_the_worker_lacks_cpu(void **state)
+{
+    (void)state;
+    flood_set_worker_millicores(50);
+    world.late_ms = 90;
+    world.service_us = 6250;
+    loads[0].per_s = 3 * 160;
+    loads[1].per_s = 2;
+    run(20);
+    assert_int_equal(world.admission.lanes[QUEUE_OF_WRITES].window.limit, WINDOW_MIN);
+    assert_int_equal(loads[1].refused, 0);
+    assert_in_range(loads[1].slowest_ms, 1, 450);
+    assert_in_range(loads[0].served + loads[1].served, 20 * 159, 20 * 160);
 }
 
 static void test_no_wait_is_endless(void **state)
@@ -400,6 +425,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_burst_is_served, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_many_clients_and_a_failover_are_no_overload, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_slow_link_is_no_queue, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_slow_link_is_no_queue_within_a_cpu_quota, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_window_does_not_grow_while_the_worker_lacks_cpu, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_wait_is_endless, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_each_owner_leaves_memory_for_others, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_only_sleeping_work_returns_its_memory, set_up, tear_down),

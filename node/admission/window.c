@@ -17,11 +17,12 @@ static void set_limit(struct window *window, uint64_t limit)
 }
 
 /* The unloaded latency rises only at the smallest concurrency. Otherwise a queue would raise its own limit. */
-static void end_period(struct window *window, uint64_t elapsed_ms)
+static void end_period(struct window *window, uint64_t elapsed_ms, bool lacks_cpu)
 {
     int64_t mean_ms = (int64_t)(window->completed_ms / window->completed);
     uint64_t concurrency = window->completed_ms / elapsed_ms;
-    if ((concurrency <= WINDOW_MIN * 5 / 4 && window->limit <= WINDOW_MIN * 5 / 4) || mean_ms < window->unloaded_ms) {
+    bool is_unloaded = !lacks_cpu && concurrency <= WINDOW_MIN * 5 / 4 && window->limit <= WINDOW_MIN * 5 / 4;
+    if (is_unloaded || mean_ms < window->unloaded_ms) {
         window->unloaded_ms = mean_ms;
     }
     set_limit(window, window->completed * (uint64_t)latency_goal_ms(window) / elapsed_ms);
@@ -34,11 +35,11 @@ void window_expect_slow(struct window *window, int64_t now_ms)
     }
 }
 
-void window_completed(struct window *window, unsigned cost, int64_t latency_ms, int64_t now_ms)
+void window_completed(struct window *window, unsigned cost, int64_t latency_ms, bool lacks_cpu, int64_t now_ms)
 {
     if (now_ms - window->period_ms >= latency_goal_ms(window)) {
         if (window->completed > 0) {
-            end_period(window, (uint64_t)(now_ms - window->period_ms));
+            end_period(window, (uint64_t)(now_ms - window->period_ms), lacks_cpu);
             window->is_starting = false;
         }
         window->period_ms = now_ms;
@@ -46,7 +47,7 @@ void window_completed(struct window *window, unsigned cost, int64_t latency_ms, 
     }
     window->completed += cost;
     window->completed_ms += cost * (uint64_t)(latency_ms > 0 ? latency_ms : 0);
-    if (UNLIKELY(window->is_starting)) {
+    if (UNLIKELY(window->is_starting) && !lacks_cpu) {
         window->unloaded_ms = (int64_t)(window->completed_ms / window->completed);
         set_limit(window, window->limit + cost);
     } else if (window->completed > window->limit && latency_ms < latency_goal_ms(window)) {

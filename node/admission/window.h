@@ -3,7 +3,10 @@
  *
  * By Little's law, a limit of throughput x T makes work take T. T is 100 ms, or twice the latency under light load if
  * that is more, so a slow disk or link is not mistaken for a queue. While work takes less than T, the limit grows with
- * each completion, as in TCP's slow start. */
+ * each completion, as in TCP's slow start.
+ *
+ * A worker that lacks CPU time is loaded even at the smallest limit. Its latency must not count as that of light load:
+ * the window would grow, and light owners, who go first only in front of it, would wait behind all that it holds. */
 #ifndef BELFRY_ADMISSION_WINDOW_H
 #define BELFRY_ADMISSION_WINDOW_H
 
@@ -30,6 +33,6 @@ static inline struct window window_new(void)
  */
 void window_expect_slow(struct window *window, int64_t now_ms);
 /* Adapts the limit. The caller maintains `running`. */
-void window_completed(struct window *window, unsigned cost, int64_t latency_ms, int64_t now_ms);
+void window_completed(struct window *window, unsigned cost, int64_t latency_ms, bool lacks_cpu, int64_t now_ms);
 
 #endif
