@@ -57,6 +57,12 @@ TARGETS = [
     *(Target("* latency at 500/s: p99*", peer, goal=0.5) for peer in ("etcd", "PostgreSQL", "RabbitMQ", "synced NATS")),
     Target("* with one slow disk: slower than *", goal=0),
     Target("failover pause with a frozen node, ms", "etcd", goal=0.5),
+    Target("idle node * 256 partitions: % of a core", BASELINE, 0.65, gain_over="0.5.0"),
+    Target("idle node *: % of a core", BASELINE, 0.6, gain_over="0.5.0"),
+    Target("idle node *: % of a core", "NATS", goal=1),
+    Target("idle node alone*: wake-ups a second", BASELINE, 0.4, gain_over="0.5.0"),
+    Target("idle node of three: wake-ups a second", BASELINE, 0.6, gain_over="0.5.0"),
+    Target("writes, * @ 3x: goodput/s", BASELINE, 0.85),
 
     Target("CPU per write, four workers over one", floor=1.3),
     Target("CPU per message, SQS over /v1", floor=1.5),
