@@ -93,6 +93,9 @@ static enum err run_settle(struct procedure *p)
     struct script_wait_state *st = p->state;
     struct script_result *result = &st->run.result;
     struct buf says = {0};
+    if (result->not_run) { /* no process was free: the row stays, and is tried again */
+        return ERR_OVERLOADED;
+    }
     enum err err = add_says(p, st, &says);
     if (err == ERR_NOT_FOUND) {
         *result = (struct script_result){

@@ -133,6 +133,18 @@ class Programs(NodeTest):
         wait_until("the message", lambda: self.cat.get("/v1/channels/%s/messages" % talk).json["items"])
         self.assertEqual([m["text"] for m in self.cat.get("/v1/channels/%s/messages" % talk).json["items"]], ["Time for tea"])
 
+    def test_events_that_find_no_free_process_wait_for_one(self):
+        for who, other in ((self.amy, "cat"), (self.cat, "amy")):
+            self.expect(who.put("/v1/friends/" + other), 204)
+        wait_until("they are friends", lambda: self.amy.get("/v1/friends?state=friend").json["items"])
+        talk = "/v1/channels/%s/messages?limit=100" % self.amy.get("/v1/friends").json["items"][0]["conversation"]
+        self.upload(self.amy, "reminder", "send('cat', message.text)")
+        due_at, titles = when(1000), ["job %02d" % number for number in range(40)]
+        for title in titles:
+            self.expect(self.amy.post("/v1/reminders", {"title": title, "due_at": due_at}), 201)
+        wait_until("each ran once", lambda: sorted(m["text"] for m in self.cat.get(talk).json["items"]
+                                                   if m["text"].startswith("job ")) == titles)
+
     def test_a_program_that_fails_changes_nothing_and_its_owner_is_told(self):
         for source, why in (("reply('no') drop() while true do end", "steps"), ("io.open('/etc/passwd')", "global 'io'")):
             self.upload(self.bob, "incoming", "log('begins') " + source)
