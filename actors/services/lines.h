@@ -12,6 +12,7 @@ enum {
     SERVICE_LINE_TURN = SERVICE_ID('l', 'n', 't', 'u'),
     SERVICE_LINE_DEMAND = SERVICE_ID('l', 'n', 'd', 'e'),
     SERVICE_LINE_FORETOLD = SERVICE_ID('l', 'n', 'f', 'o'),
+    SERVICE_LINE_RACE = SERVICE_ID('l', 'n', 'r', 'a'),
     SERVICE_LINE_REPORT = SERVICE_ID('l', 'n', 'r', 'e')
 };
 
@@ -47,6 +48,17 @@ static inline void line_demand(struct procedure *p, struct id id, uint64_t consu
     procedure_ask(p, SERVICE_LINE_DEMAND, &(struct line_demand){id, consumers});
 }
 
+struct line_race {
+    struct id id;
+    bool has_won;
+};
+
+/* The caller's command has got messages, or has found that others were faster. A line that loses backs off. */
+static inline void line_report_race(struct procedure *p, struct id id, bool has_won)
+{
+    procedure_ask(p, SERVICE_LINE_RACE, &(struct line_race){id, has_won});
+}
+
 enum line_outcome { LINE_UNKNOWN, LINE_EMPTY, LINE_BLOCKED };
 
 struct line_report {
@@ -55,6 +67,7 @@ struct line_report {
     /* When this node proposes or forwards a command that brings the id (struct op), the wait of the line's first
      * consumer ends early, with p->foretold. Its command then follows that one in the log, and shares its sync. */
     bool accepts_foretelling;
+    uint8_t private_len; /* lines whose names differ only in so many last bytes share one back-off */
 };
 
 /* No consumer of the caller's lines could get anything. Call it after the step's reads, and then wait; a stream's steps

@@ -470,6 +470,10 @@ static enum err receive_got(struct procedure *p)
     if (st->woken) {
         procedure_report_wake(p, topic_watch_id(st->lease.topic), st->lease.received.id != 0);
     }
+    const struct received *received = &st->lease.received;
+    if ((st->woken || p->stream != 0) && !received->more && !received->has_skipped && !received->is_fenced) {
+        line_report_race(p, topic_watch_id(st->lease.topic), received->id != 0);
+    }
     return take_lease(p);
 }
 
@@ -477,11 +481,12 @@ static enum err receive_got(struct procedure *p)
 static void stand_in_line(struct procedure *p, const struct receive_request *request)
 {
     const uint64_t traits[] = {(uint64_t)request->handle->topic.tid, request->handle->shards,
-                               request->options & ~(unsigned)RECEIVE_NAMED, request->retry_wait_ms,
-                               consumer_of(request)};
+                               request->options & ~(unsigned)RECEIVE_NAMED, request->retry_wait_ms};
+    const uint64_t consumer = consumer_of(request);
     struct buf name = {0};
     buf_add(&name, traits, sizeof traits);
     buf_add_bytes(&name, request->group);
+    buf_add(&name, &consumer, sizeof consumer); /* the private part (struct line_report) */
     procedure_stand_in_line(p, buf_bytes(&name));
     buf_free(&name);
 }
@@ -497,7 +502,8 @@ static enum err await_messages(struct procedure *p)
         stand_in_line(p, &st->request);
     }
     st->skipped |= queue_skipped_partitions(p, st->request.handle);
-    line_report_empty(p, (struct line_report){.unchecked = st->skipped, .accepts_foretelling = true});
+    line_report_empty(p, (struct line_report){
+                             .unchecked = st->skipped, .accepts_foretelling = true, .private_len = sizeof(uint64_t)});
     procedure_wait(p, st->until_ms - p->now_ms);
     procedure_goto(p, RECEIVE_WAITED);
     return OK;

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "node/exec/reads/line_backoff.h"
+
 enum { TURN_MS_MAX = 64 * LINE_TURN_MS };
 
 struct consumer_line {
@@ -19,7 +21,10 @@ struct consumer_line {
     bool may_be_unblocked; /* the last recheck found its member no longer blocked, so the next need not wait */
     bool is_foretold;      /* a member has already asked for what the next touch brings */
     uint64_t tickets, touches;
-    struct timer timer;
+    struct timer timer, delay_timer;
+    uint64_t delayed; /* partitions that wait for delay_timer */
+    int64_t touched_ms, delay_limit_ms;
+    uint32_t backoff_hash;
     size_t name_len;
     uint8_t name[];
 };
@@ -100,14 +105,69 @@ static void pass_turn(struct line_member *member, int64_t turn_ms)
     }
 }
 
+static struct line_backoff *backoff_of(const struct consumer_line *line)
+{
+    return watch_line_backoff(line->worker, line->backoff_hash);
+}
+
+/* Offers the turn for a touch. In a back-off that happens after one to two windows. Returns as offer_turn does. */
+static bool offer_touch(struct consumer_line *line, struct line_turn turn)
+{
+    struct worker *worker = &line->worker->worker;
+    const int64_t window_ms = backoff_of(line)->window_ms;
+    if (window_ms == 0 || list_empty(&line->sleeping)) {
+        return offer_turn(line, turn, LINE_TURN_MS);
+    }
+    if (line->delayed == 0) {
+        const int64_t delay_ms = window_ms + (int64_t)(random_u64(&worker->random) % (uint64_t)window_ms);
+        line->delay_limit_ms = worker->now_ms + delay_ms + window_ms;
+        worker_timer(worker, &line->delay_timer, delay_ms);
+    }
+    line->delayed |= turn.partitions;
+    line->touched_ms = worker->now_ms;
+    return true;
+}
+
+/* A check right after a later touch would join the race for that one. So it waits, for at most one more window. */
+static void on_delay_over(struct timer *timer)
+{
+    struct consumer_line *line = container_of(timer, struct consumer_line, delay_timer);
+    struct worker *worker = &line->worker->worker;
+    const int64_t quiet_ms = line->touched_ms + backoff_of(line)->race_ms;
+    if (worker->now_ms < quiet_ms && quiet_ms <= line->delay_limit_ms) {
+        worker_timer(worker, timer, quiet_ms - worker->now_ms);
+        return;
+    }
+    const struct line_turn turn = {LINE_PASSED, line->delayed};
+    line->delayed = 0;
+    if (!offer_turn(line, turn, LINE_TURN_MS)) {
+        recheck_blocked(line);
+    }
+    worker_wake(worker);
+}
+
 static void on_touched(struct watch *watch)
 {
     struct consumer_line *line = container_of(watch, struct consumer_line, watch);
     const enum line_cause cause = line->is_foretold ? LINE_PASSED : LINE_TOUCHED;
     line->is_foretold = false;
     line->touches++;
-    if (!offer_turn(line, (struct line_turn){cause, watch_touched_partitions(line->worker)}, LINE_TURN_MS)) {
+    if (!offer_touch(line, (struct line_turn){cause, watch_touched_partitions(line->worker)})) {
         recheck_blocked(line);
+    }
+}
+
+/* An empty command does not always show a rival. A foretold message may never have become ready, and a touch that names
+ * no partition may be only a precaution, such as after a new remote watch. Nor is a line's own member a rival. */
+void line_end_race(struct line_member *member, bool has_won)
+{
+    struct line_backoff *backoff = backoff_of(member->line);
+    const bool is_guess =
+        member->is_foretold || (member->turn.cause == LINE_TOUCHED && member->turn.partitions == UINT64_MAX);
+    if (has_won) {
+        line_backoff_win(backoff);
+    } else if (!is_guess && member->wins == backoff->wins) {
+        line_backoff_lose(backoff, member->line->worker->worker.now_ms - member->resumed_ms);
     }
 }
 
@@ -174,6 +234,8 @@ void line_resume(struct line_member *member)
     }
     line->pending = 0;
     member->touches = line->touches;
+    member->wins = backoff_of(line)->wins;
+    member->resumed_ms = line->worker->worker.now_ms;
     member->report = (struct line_report){.outcome = LINE_UNKNOWN};
 }
 
@@ -203,7 +265,7 @@ static void rest_empty(struct line_member *member)
         start_timer(line);
     }
     if (line->pending != 0) {
-        (void)offer_turn(line, (struct line_turn){LINE_TOUCHED, line->pending}, LINE_TURN_MS);
+        (void)offer_touch(line, (struct line_turn){LINE_TOUCHED, line->pending});
         line->pending = 0;
     }
 }
@@ -242,11 +304,6 @@ struct id line_id(const struct consumer_line *line)
     return line->id;
 }
 
-const struct watch *line_watch(const struct consumer_line *line)
-{
-    return &line->watch;
-}
-
 struct consumer_line *line_of_watch(struct watch *watch, struct id id)
 {
     struct consumer_line *line = watch->woken == on_touched ? container_of(watch, struct consumer_line, watch) : NULL;
@@ -270,12 +327,15 @@ static struct consumer_line *open_line(struct node_worker *worker, const struct 
                                    .id = id,
                                    .wake = member->wake,
                                    .timer.fire = on_timer,
+                                   .delay_timer.fire = on_delay_over,
                                    .name_len = name.len};
     memcpy(line->name, name.ptr, name.len);
     list_init(&line->sleeping);
     list_init(&line->with_turn);
     list_init(&line->blocked);
     watch_add(worker, &line->watch, id);
+    line->backoff_hash =
+        line->watch.hash ^ watch_hash(worker->node, bytes_of(name.ptr, name.len - member->report.private_len));
     return line;
 }
 
@@ -295,6 +355,7 @@ void line_leave(struct line_member *member)
     if (--line->members == 0) {
         watch_remove(line->worker, &line->watch);
         timers_clear(&line->worker->worker.timers, &line->timer);
+        timers_clear(&line->worker->worker.timers, &line->delay_timer);
         free(line);
     } else {
         recheck_blocked(line); /* the topic may be gone */

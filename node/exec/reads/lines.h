@@ -3,10 +3,10 @@
  * If a touch woke every waiting consumer, all but one would read in vain (a thundering herd). So a line has one watch,
  * and a touch gives its first sleeping member a turn, which names the touched partition.
  *
- * Invariant: a touched partition stays in some member's turn, or pending in the line, until a member that began to
- * check after the touch reports LINE_EMPTY. Whatever else happens to a member (it gets messages, fails, leaves, is
- * blocked, or takes too long) passes its turn on. So the members of one line must be interchangeable: what one cannot
- * get, none can.
+ * Invariant: a touched partition stays in some member's turn, or pending or delayed in the line, until a member that
+ * began to check after the touch reports LINE_EMPTY. Whatever else happens to a member (it gets messages, fails,
+ * leaves, is blocked, or takes too long) passes its turn on. So the members of one line must be interchangeable: what
+ * one cannot get, none can.
  *
  *   sleeping --touch--> has a turn --line_rest--> sleeping (LINE_EMPTY), blocked (LINE_BLOCKED) or active (otherwise)
  *
@@ -38,7 +38,8 @@ struct line_member {
     struct list link;
     uint64_t ticket;  /* its place among the sleeping members; 0: the last */
     uint64_t touches; /* of the line, at line_resume */
-    int64_t turn_ms, overdue_ms;
+    uint16_t wins;    /* the same */
+    int64_t turn_ms, overdue_ms, resumed_ms;
 };
 
 /* The member is active. It must have checked after any earlier touch of the id, or do so now. The name is copied. */
@@ -50,11 +51,12 @@ void line_resume(struct line_member *member);
 void line_rest(struct line_member *member);
 /* Gives the member's turn to further ones, until `count` have a turn. */
 void line_share_turn(struct line_member *member, uint64_t count);
+/* The member's command has got messages, or another consumer was faster (line_backoff.h). */
+void line_end_race(struct line_member *member, bool has_won);
 /* The member asks ahead of the next touch, so the turn for that touch is LINE_PASSED. */
 void line_foretell(struct line_member *member);
 
 struct id line_id(const struct consumer_line *line);
-const struct watch *line_watch(const struct consumer_line *line);
 /* NULL: the watch is not that of a line for this id. */
 struct consumer_line *line_of_watch(struct watch *watch, struct id id);
 /* Returns the first member with a turn, or else the first sleeping one, that matches; or NULL. */

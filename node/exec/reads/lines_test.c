@@ -1,6 +1,7 @@
 /* Lines and watches on one worker, with a virtual clock. */
 #include "tests/support/test.h"
 
+#include "node/exec/reads/line_backoff.h"
 #include "node/exec/reads/lines.h"
 
 enum { MEMBERS = 6, PARTITIONS = 4 };
@@ -261,6 +262,44 @@ static void test_nobody_sleeps_beside_a_job_that_no_turn_covers(void **state)
     }
 }
 
+static void race(size_t i, bool has_won)
+{
+    line_resume(member(i));
+    line_end_race(member(i), has_won);
+    check(i, LINE_EMPTY);
+}
+
+static void test_a_line_that_loses_backs_off_for_a_bounded_time_until_it_wins(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 20; i++) {
+        race(0, false);
+    }
+    touch(topic, 1);
+    for (int ms = 0; woken() == 0; ms++) {
+        assert_true(ms < 3 * LINE_WINDOW_MS_MAX);
+        touch(topic, 2);
+        advance(1);
+    }
+    assert_int_equal(member(0)->turn.cause, LINE_PASSED);
+    assert_int_equal(member(0)->turn.partitions, stream_partition_bit(1) | stream_partition_bit(2));
+    for (int i = 0; i < 20; i++) {
+        race(0, true);
+    }
+    touch(topic, 1);
+    assert_int_equal(woken(), 1);
+}
+
+static void test_a_line_does_not_back_off_from_its_own_members(void **state)
+{
+    (void)state;
+    line_resume(member(1));
+    race(0, true);
+    line_end_race(member(1), false);
+    touch(topic, 1);
+    assert_int_equal(woken(), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -269,6 +308,8 @@ int main(void)
                                        TEST(test_another_id_in_the_slot_wakes_nobody_and_hides_nothing),
                                        TEST(test_a_stuck_member_loses_its_turn_and_slow_ones_come_to_rest),
                                        TEST(test_a_shared_turn_is_not_shared_again),
+                                       TEST(test_a_line_that_loses_backs_off_for_a_bounded_time_until_it_wins),
+                                       TEST(test_a_line_does_not_back_off_from_its_own_members),
                                        TEST(test_a_partition_that_was_down_is_offered_again),
                                        TEST(test_blocked_members_cost_one_check_for_a_touch),
                                        TEST(test_nobody_sleeps_beside_a_job_that_no_turn_covers)};

@@ -29,26 +29,20 @@ static void on_time(struct timer *timer)
     wait->over(wait);
 }
 
-static void wake(struct wait *wait, const struct watch *watch)
+static void wake(struct wait *wait)
 {
     wait->touched = true;
-    if (wait->waits && !watch_backs_off(wait->worker, watch)) {
-        wait_cut_short(wait);
-    } else if (wait->waits && !wait->backed_off) {
-        wait->backed_off = true;
-        worker_timer(&wait->worker->worker, &wait->timer,
-                     LIMIT_WATCH_BACKOFF_MS < wait->ms ? LIMIT_WATCH_BACKOFF_MS : wait->ms);
-    }
+    wait_cut_short(wait);
 }
 
 static void on_woken(struct watch *watch)
 {
-    wake(container_of(watch, struct watched, watch)->wait, watch);
+    wake(container_of(watch, struct watched, watch)->wait);
 }
 
 static void on_turn(struct line_member *member)
 {
-    wake(container_of(member, struct watched, member)->wait, line_watch(member->line));
+    wake(container_of(member, struct watched, member)->wait);
 }
 
 void wait_watch(struct wait *wait, struct id id, struct arena *arena)
@@ -122,8 +116,6 @@ void wait_resume(struct wait *wait)
 void wait_begin(struct wait *wait, int64_t ms)
 {
     wait->waits = true;
-    wait->backed_off = false;
-    wait->ms = ms;
     wait->timer.fire = on_time;
     list_add_tail(&wait->worker->waits, &wait->link);
     worker_timer(&wait->worker->worker, &wait->timer, ms);

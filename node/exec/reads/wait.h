@@ -17,8 +17,7 @@ struct wait {
     bool touched;
     unsigned foretold; /* the partition that is about to touch the id of its line. The owner resets this, too. */
     /* For wait.c only. */
-    bool waits, backed_off; /* backed_off: an id was touched, and the procedure looks a little later */
-    int64_t ms;
+    bool waits;
     struct list link; /* in worker->waits while it waits, in worker->woken when it is over */
     struct timer timer;
     struct watched *watched;

@@ -5,6 +5,7 @@
 #include <xxhash.h>
 
 #include "node/base/endian.h"
+#include "node/exec/reads/line_backoff.h"
 #include "node/partition/commit_notices.h"
 #include "node/partition/partition.h"
 
@@ -35,8 +36,8 @@ struct watches {
     unsigned len;
     atomic_uint here[HASHES]; /* number of watches; the worker writes it, the state writer reads it */
     atomic_uint_fast64_t count;
-    bool backoff[HASHES], in_vain[HASHES];
-    int64_t got_ms[HASHES];
+    bool in_vain[HASHES];
+    struct line_backoff backoffs[HASHES];
     /* The state writer writes these, and the worker takes them. */
     atomic_uint_fast64_t touched[WORDS], marks[HASHES];
     atomic_bool any;
@@ -195,26 +196,18 @@ void watch_remove(struct node_worker *worker, struct watch *watch)
     set_count(worker->watches, watch->hash % HASHES, -1);
 }
 
-/* If several procedures ask within this time, the first one may get the thing. */
-enum { TOGETHER_MS = 20 };
+struct line_backoff *watch_line_backoff(struct node_worker *worker, uint32_t hash)
+{
+    struct line_backoff *backoff = &worker->watches->backoffs[hash % HASHES];
+    if (backoff->owner != hash) {
+        *backoff = (struct line_backoff){.owner = hash};
+    }
+    return backoff;
+}
 
 void watch_report_wake(struct node_worker *worker, struct id id, bool got)
 {
-    struct watches *watches = worker->watches;
-    unsigned hash = hash_of(worker->node, id_bytes(&id));
-    int64_t now_ms = clock_boot_ms(worker->node->clock);
-    watches->in_vain[hash] = !got;
-    if (got) {
-        watches->backoff[hash] = false;
-        watches->got_ms[hash] = now_ms;
-    } else if (now_ms > watches->got_ms[hash] + TOGETHER_MS) {
-        watches->backoff[hash] = true;
-    }
-}
-
-bool watch_backs_off(const struct node_worker *worker, const struct watch *watch)
-{
-    return worker->watches->backoff[watch->hash % HASHES];
+    worker->watches->in_vain[hash_of(worker->node, id_bytes(&id))] = !got;
 }
 
 bool watch_asked_in_vain(const struct node_worker *worker, struct id id)

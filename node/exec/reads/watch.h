@@ -28,12 +28,10 @@ void watch_remove(struct node_worker *worker, struct watch *watch);
 /* Within `woken`: the partitions in which the id may have been touched (stream_partition_bit). */
 uint64_t watch_touched_partitions(const struct node_worker *worker);
 
-/* If many procedures on several nodes wait for one thing, all but one ask in vain, and each question costs an entry in
- * the log. So a worker whose procedures have asked in vain backs off: after the next wake for that id, or for one with
- * the same hash, it waits LIMIT_WATCH_BACKOFF_MS before it looks. The thing may be gone by then. If a procedure still
- * gets it, the worker no longer backs off. */
+/* The back-off of the line with this hash. Another line may replace it with the next call. */
+struct line_backoff *watch_line_backoff(struct node_worker *worker, uint32_t hash);
+/* A procedure that was woken for the id has sent a command, and got something or not. */
 void watch_report_wake(struct node_worker *worker, struct id id, bool got);
-bool watch_backs_off(const struct node_worker *worker, const struct watch *watch);
 /* Whether this worker's last procedure that was woken for the id got nothing. */
 bool watch_asked_in_vain(const struct node_worker *worker, struct id id);
 

@@ -21,6 +21,17 @@ static void serve_demand(struct call *call, void *request)
     }
 }
 
+static void serve_race(struct call *call, void *request)
+{
+    const struct line_race *race = request;
+    struct line_member *member = NULL;
+    while (!call_has_missed(call) && (member = wait_next_member(&call->wait, member)) != NULL) {
+        if (member->line != NULL && id_eq(line_id(member->line), race->id)) {
+            line_end_race(member, race->has_won);
+        }
+    }
+}
+
 static void serve_foretold(struct call *call, void *request)
 {
     struct line_member *member = NULL;
@@ -39,10 +50,9 @@ static void serve_report(struct call *call, void *request)
     }
 }
 
-static const struct module_service services[] = {{SERVICE_LINE_TURN, serve_turn, true},
-                                                 {SERVICE_LINE_DEMAND, serve_demand, true},
-                                                 {SERVICE_LINE_FORETOLD, serve_foretold, true},
-                                                 {SERVICE_LINE_REPORT, serve_report, true},
-                                                 {0}};
+static const struct module_service services[] = {
+    {SERVICE_LINE_TURN, serve_turn, true},         {SERVICE_LINE_DEMAND, serve_demand, true},
+    {SERVICE_LINE_FORETOLD, serve_foretold, true}, {SERVICE_LINE_RACE, serve_race, true},
+    {SERVICE_LINE_REPORT, serve_report, true},     {0}};
 
 struct module line_service_module = {.services = services};

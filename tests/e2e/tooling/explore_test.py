@@ -110,3 +110,10 @@ def test_no_operation_costs_more_beside_ten_times_the_strangers(explore):
                      r"--only=^\S+ /v1/", "--keep-going", status=0)
     assert int(re.search(r"operations succeeded \((\d+) %\)", output)[1]) >= 95
     assert "note: GET /v1/spaces/discover [q]: reads" in output, "it notices growth"
+
+
+@pytest.mark.release
+def test_a_job_costs_at_most_two_receives_on_six_nodes_with_four_workers(explore):
+    output = explore("--binary", BINARY, "--seed=1", "--search=scale", "--nodes=6", "--only=(worker|stream) 6x4",
+                     status=0)
+    assert output.count("receive commands a job") == 6

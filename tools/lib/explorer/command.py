@@ -38,7 +38,8 @@ def parse() -> argparse.Namespace:
     add("--search", choices=("interrupts", "races", "scale"), help="interrupt each operation after each of its "
         "commands, race pairs of operations, or compare each one's cost beside few and many strangers; "
         "default: send unusual requests, without faults")
-    add("--nodes", type=int, choices=(1, 3, 6), default=1, help="6 needs --search")
+    add("--nodes", type=int, choices=(1, 3, 6, 12), default=1,
+        help="6 needs --search, and 12 --search scale, which on several nodes measures waiting consumers")
     add("--requests", type=int,
         help=f"for each seed; default: {REQUESTS}, or without --minutes all that --search interrupts needs")
     add("--minutes", type=float, default=0, help="start the following seeds too, until this time has passed")
@@ -52,8 +53,8 @@ def parse() -> argparse.Namespace:
         parser.error("--search and --against exclude each other")
     if options.nodes == 6 and not options.search:
         parser.error("--nodes 6 needs --search")
-    if options.search == "scale" and options.nodes != 1:
-        parser.error("--search scale uses one node and a gateway: omit --nodes")
+    if options.nodes == 12 and options.search != "scale":
+        parser.error("--nodes 12 needs --search scale")
     if options.requests is None:
         is_whole_pass = options.search == "interrupts" and not options.minutes  # which ends a run only between seeds
         options.requests = INTERRUPTS_REQUESTS_MAX if is_whole_pass else REQUESTS

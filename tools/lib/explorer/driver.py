@@ -20,6 +20,7 @@ from explorer.job import Job, Outcome
 from explorer.lab import Lab
 from explorer.monitor import Monitor, RunEnded
 from explorer.operations import Operation, from_openapi
+from explorer.scale import cluster_sizes
 from explorer.scale import search as scale_search
 from explorer.session import Session
 from rig.simulation import loopback, world
@@ -103,6 +104,9 @@ def explore(job: Job, outcome: Outcome) -> None:
     rng = random.Random(job.seed)
     require_isolation()
     mocks.start()
+    if job.search == "scale" and job.nodes > 1:
+        cluster_sizes.run(job, outcome)
+        return
     if job.search:
         (scale_search if job.search == "scale" else search).run(job, outcome)
         return
