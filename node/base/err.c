@@ -54,7 +54,9 @@ static const char *const details[ERR_COUNT] = {
     [ERR_READ_ONLY] = "The node is read-only: try another node. /readyz has the reason",
     [ERR_SHUTTING_DOWN] = "The node is shutting down: try another node",
     [ERR_TIMEOUT] = "The request timed out. A write may still take effect: check before you repeat it",
-    [ERR_DISK_FULL] = "The disk is full or the state quota is reached: delete data, or ask the operator for more space",
+    [ERR_DISK_FULL] =
+        "The disk is full or the state quota is reached: delete data, or ask the operator for more space. "
+        "Topics keep finished jobs, which belfry topics trim erases",
     [ERR_IO] = "I/O error: try another node, and check this node's log and disk",
     [ERR_CORRUPT] = "Stored data is corrupt: try another node, and check this node's log",
     [ERR_QUARANTINED] = "The node is quarantined because its data is corrupt: try another node. It serves only reads "

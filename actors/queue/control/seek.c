@@ -7,6 +7,13 @@
 #include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/request_record.h"
 
+static enum err refuse_gap(struct queue *queue)
+{
+    return context_limit(queue->ctx, ERR_CONFLICT,
+                         "A message after that time was cancelled, erased or replaced, or its ttl_ms has passed: "
+                         "seek to a later time, or to the start");
+}
+
 const struct field seek_request_fields[] = {
     FIELD_OBJECT(1, seek_request, ask, queue_group_ask_fields, 0), FIELD_BLOB(2, seek_request, key, DIGEST_BYTES),
     FIELD_BOOL(3, seek_request, is_trial, 0), FIELD_BOOL(4, seek_request, is_refused, 0), FIELDS_END};
@@ -57,7 +64,7 @@ static enum err passed_before(struct queue *queue, uint64_t number, uint64_t *ou
         *out = queue->state.available - queue->state.retained;
         return OK;
     }
-    return from < queue->state.holes ? ERR_CONFLICT : OK;
+    return from < queue->state.holes ? refuse_gap(queue) : OK;
 }
 
 /* A new group of that name takes its place; dead letters and numbers of old go with the old one. */
@@ -81,7 +88,9 @@ static enum err find_position(struct queue *queue, const struct queue_group_ask 
                               uint64_t *out_passed)
 {
     if (in->verb == QUEUE_GROUP_SEEK_TIME) {
-        TRY(queue->topic.retain_acked ? OK : ERR_CONFLICT); /* there are gaps: nobody knows how many are left */
+        if (!queue->topic.retain_acked) { /* there are gaps: nobody knows how many are left */
+            return context_limit(queue->ctx, ERR_CONFLICT, "A seek to a time needs a topic with retain_acked");
+        }
         TRY(find_time(queue, in->at, out_number));
         return passed_before(queue, *out_number, out_passed);
     }
@@ -93,7 +102,7 @@ static enum err find_position(struct queue *queue, const struct queue_group_ask 
 
 enum err group_seek(struct queue *queue, struct queue_group *group, const struct queue_group_ask *in)
 {
-    uint64_t number, passed;
+    uint64_t number = 0, passed = 0;
     TRY(find_position(queue, in, &number, &passed));
     return begin_anew(queue, group, number, passed);
 }
@@ -102,7 +111,7 @@ static enum err seek_everywhere(struct queue *queue, const struct seek_request *
 {
     struct queue_group *group;
     TRY(queue_group_named(queue, in->ask.group, &group));
-    TRY(in->is_refused ? ERR_CONFLICT : group_seek(queue, group, &in->ask));
+    TRY(in->is_refused ? refuse_gap(queue) : group_seek(queue, group, &in->ask));
     if (topic_sends_copies(queue->ctx, &queue->topic)) {
         TRY(queue_group_named(queue, in->ask.group, &group));
         TRY(control_send_version(queue, group)); /* a seek ends a timed pause, which no late copy may bring back */

@@ -139,7 +139,8 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
         admission->refused_for_space++;
         return reply_limit(
             p->reply, p->arena, ERR_DISK_FULL,
-            "%s is among the largest, and the disk is nearly full: delete data, or ask the operator for more space",
+            "%s is among the largest, and the disk is nearly full: delete data, or ask the operator for more space. "
+            "Topics keep finished jobs, which belfry topics trim erases",
             whose);
     }
     *admitted += growth.bytes;
