@@ -35,10 +35,13 @@ static enum hold hold_of(struct hold_subject group, uint64_t depth, const struct
     if (webhook->backoff_until != 0) {
         return HOLD_WEBHOOK_BACKOFF;
     }
-    if (control->max_in_flight > 0 && state->in_flight >= control->flight_share) {
+    /* A shard that has used up its rate claims no places in flight, so their lack is not what holds it. */
+    const bool lacks_rate = control->rate_limit > 0 && throttle_rate_used(state, now_ms) >= control->rate_share;
+    const uint32_t places = lacks_rate ? control->max_in_flight : control->flight_share;
+    if (control->max_in_flight > 0 && state->in_flight >= places) {
         return HOLD_MAX_IN_FLIGHT;
     }
-    if (control->rate_limit > 0 && throttle_rate_used(state, now_ms) >= control->rate_share) {
+    if (lacks_rate) {
         return HOLD_RATE_LIMIT;
     }
     const struct tenant_counts *tenants = &state->tenants.counts;

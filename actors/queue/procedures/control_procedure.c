@@ -189,6 +189,16 @@ static enum err take_census(struct procedure *p, const struct group_share *share
     return OK;
 }
 
+/* A shard claims places in flight only for what its new share of the rate lets it deliver. Otherwise all places could
+ * go to shards that have used up their rate, and the group would stop below both limits. */
+static void limit_flight_claims(struct census *census, size_t shards)
+{
+    for (size_t i = 0; i < shards; i++) {
+        const struct share_claim *rate = &census->rates[i];
+        census->flights[i].backlog = MIN(rate->backlog, rate->next - MIN(rate->next, rate->used));
+    }
+}
+
 /* The turn passes on only while messages are delivered, so a group without consumers causes no commands. */
 static unsigned current_turn(const struct procedure *p, const struct census *census)
 {
@@ -247,8 +257,11 @@ static enum err spread_divide(struct procedure *p)
     bool is_short = !census.is_confirmed;
     if (census.is_confirmed) {
         unsigned turn = current_turn(p, &census);
-        is_short = control->max_in_flight > 0 && shares_divide(census.flights, shards, control->max_in_flight, turn);
-        is_short |= control->rate_limit > 0 && shares_divide(census.rates, shards, control->rate_limit, turn);
+        if (control->rate_limit > 0) {
+            is_short = shares_divide(census.rates, shards, control->rate_limit, turn);
+            limit_flight_claims(&census, shards);
+        }
+        is_short |= control->max_in_flight > 0 && shares_divide(census.flights, shards, control->max_in_flight, turn);
     }
     if (census.is_confirmed || census.ahead > 0) { /* the second takes all shares away, which is always safe */
         send_shares(p, shares, &census);

@@ -9,6 +9,7 @@ from rig.real.network import DRILL_ADDRESS
 from rig.simulation import world
 from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, Job, Verdict
+from rig.simulation.queue_model import group_limits
 from rig.simulation.queue_model.actions import ACTIONS, draw_settings
 from rig.simulation.queue_model.audit import audit
 from rig.simulation.queue_model.consumers import Receiver
@@ -21,7 +22,7 @@ from rig.simulation.queue_model.webhook_server import serve_webhooks
 PARTITIONS = 8
 STEPS = 60
 ADMIN = "model-admin"
-KINDS = [*WORKERS, *ACTIONS]
+KINDS = [*WORKERS, *ACTIONS, group_limits.KIND]
 FLAGS = ("--limits", "off", "--partitions", str(PARTITIONS), "--workers", "1", "--log-segment-mib", "4",
          "--election-timeout-ms", "1000", "--heartbeat-ms", "250", "--webhook-allow", DRILL_ADDRESS)
 
@@ -92,4 +93,8 @@ def run(job: Job) -> Verdict:
         for partitions in (1, PARTITIONS):
             with checked_topic("history", partitions) as topic:
                 run_history(topic, job.seed, steps)
+    if group_limits.KIND in kinds:
+        for partitions in (1, PARTITIONS):
+            with checked_topic(group_limits.KIND, partitions) as topic:
+                group_limits.check_group_limits(topic, random.Random(f"{job.seed} limits"))
     return Verdict(world.digest(), "\n".join(failures) or None, dict(figures))
