@@ -4,6 +4,7 @@
 #include "actors/features.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/recent_acks.h"
+#include "actors/queue/rows/returned.h"
 
 enum { VIEW_UNITS = 5 };
 
@@ -123,6 +124,30 @@ enum err job_end_keep_delayed(struct queue *queue, uint64_t id)
     TRY(job_view_find(queue, NULL, id, NULL, &view));
     view.status = STATUS_CANCELLED;
     return job_end_record(queue, NULL, &view, RECORD_FOR_SETTING);
+}
+
+enum err job_end_skip_returned(struct queue *queue, struct queue_group *group, uint64_t number)
+{
+    const struct queue_key key = returned_key(queue, group, number);
+    struct queue_message copy;
+    struct job_record record;
+    struct dead dead;
+    struct bytes row;
+    TRY(rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &row));
+    if (row.len <= sizeof dead) {
+        return ERR_CORRUPT;
+    }
+    memcpy(&dead, row.ptr, sizeof dead);
+    TRY(queue_message_read(bytes_of(row.ptr + sizeof dead, row.len - sizeof dead), &copy));
+    budget_spend(queue->ctx, VIEW_UNITS);
+    TRY(job_note_ending(queue, group, number, JOB_END_SKIPPED, &dead));
+    const enum err err = job_record_find(queue, copy.id, group->gid, &record); /* if its message is erased */
+    if (err != OK || record.status == STATUS_CANCELLED) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    record.status = STATUS_SKIPPED;
+    job_note_set_failure(&record.note, &dead, BYTES_NONE);
+    return job_record_put(queue, record);
 }
 
 /* ---- jobs that were erased while they ran ---- */

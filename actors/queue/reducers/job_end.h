@@ -31,5 +31,8 @@ enum err job_end_ack_erased(struct queue *queue, struct queue_group *group, uint
 /* The attempt of such a job ends in another way. */
 enum err job_end_fail_erased(struct queue *queue, const struct queue_group *group, uint64_t number,
                              const struct dead *dead) MUST_USE;
+/* An undeliverable dead letter is about to be deleted or dropped, so its job has arrived nowhere, and ends as skipped.
+ * Errors: ERR_NOT_FOUND, there is no such ROW_RETURNED. */
+enum err job_end_skip_returned(struct queue *queue, struct queue_group *group, uint64_t number) MUST_USE;
 
 #endif

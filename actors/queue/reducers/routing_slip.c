@@ -5,6 +5,7 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/append.h"
+#include "actors/queue/reducers/job_end.h"
 #include "actors/queue/rows/returned.h"
 #include "node/base/limits.h"
 
@@ -115,6 +116,19 @@ static bool is_full(struct queue *queue, size_t bytes)
     return false;
 }
 
+/* At its limit, returned_put drops the oldest, whose job must then show that. */
+static enum err keep_returned(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image,
+                              struct returned_past past)
+{
+    if (group->state.returned >= LIMIT_RETURNED && queue->ctx->known >= RETURNED_END_SINCE) {
+        const struct queue_key prefix = queue_group_key(queue->tid, group->gid, ROW_RETURNED);
+        struct bytes key, row;
+        TRY(queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &prefix, prefix.len, &key, &row));
+        TRY(job_end_skip_returned(queue, group, key_read_u64(key.ptr + prefix.len)));
+    }
+    return returned_put(queue, group, number, image, past);
+}
+
 enum err routing_slip_go_on(struct queue *queue, struct queue_group *group, const struct settle_one *one,
                             struct bytes image, uint32_t attempts, bool *out_waits)
 {
@@ -132,8 +146,8 @@ enum err routing_slip_go_on(struct queue *queue, struct queue_group *group, cons
         return OK;
     }
     if (one->target == ROUTING_SLIP_NOWHERE || one->target > queue->ctx->partitions) {
-        return returned_put(queue, group, one->number, image,
-                            (struct returned_past){.attempts = attempts, .cause = RETURNED_MISSING});
+        return keep_returned(queue, group, one->number, image,
+                             (struct returned_past){.attempts = attempts, .cause = RETURNED_MISSING});
     }
     return routing_slip_send(queue, group, one->number, one->target, image,
                              (struct returned_past){.attempts = attempts});
@@ -144,6 +158,9 @@ enum err routing_slip_settle_returned(struct queue *queue, struct queue_group *g
 {
     struct queue_key key = returned_key(queue, group, number);
     struct bytes value, name;
+    if (in->verb == DEAD_PURGE && queue->ctx->known >= RETURNED_END_SINCE) {
+        TRY(job_end_skip_returned(queue, group, number));
+    }
     TRY(rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value));
     if (value.len <= sizeof(struct dead)) {
         return ERR_CORRUPT;
@@ -256,7 +273,7 @@ static enum err come_back(struct command_context *ctx, struct id account, struct
         return err == ERR_NOT_FOUND ? OK : err; /* the topic or group was deleted meanwhile */
     }
     const struct returned_past past = {(uint32_t)parcel.attempts, parcel.has_died, (enum returned_cause)parcel.cause};
-    TRY(returned_put(&queue, group, (uint64_t)parcel.number, parcel.image, past));
+    TRY(keep_returned(&queue, group, (uint64_t)parcel.number, parcel.image, past));
     return queue_save(&queue);
 }
 
