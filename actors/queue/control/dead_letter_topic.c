@@ -131,6 +131,10 @@ static enum err send_copy(struct queue *queue, struct queue_group *group, uint64
         METADATA_SET(&metadata, origin_topic, queue->name);
         METADATA_SET(&metadata, origin_group, group->name);
     }
+    FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_slip);
+    if (queue->ctx->known >= SLIP_RESUME_SINCE && message.destinations.len > 0) {
+        METADATA_SET(&metadata, origin_slip, message.destinations);
+    }
     message.flags &= (uint8_t)~QUEUE_MESSAGE_MOVED;
     message.headers =
         message_headers_with(headers_of(queue, group, &message, dead, error), &metadata, queue->ctx->arena);

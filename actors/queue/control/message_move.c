@@ -27,6 +27,7 @@ const struct field message_move_fields[] = {
     {FIELD_AT(TYPE_INT, 12, message_move, parked, 0), .max = INT64_MAX, .since = MOVE_WAITS_SINCE},
     {FIELD_AT(TYPE_INT, 13, message_move, end, FIELD_HIDDEN), .max = INT64_MAX, .since = MOVE_WAITS_SINCE},
     {FIELD_AT(TYPE_INT, 14, message_move, covered, FIELD_HIDDEN), .max = INT64_MAX, .since = MOVE_WAITS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 15, message_move, resumes_slips, FIELD_HIDDEN), .since = SLIP_RESUME_SINCE},
     FIELDS_NAMED("MessageMove")};
 const struct field message_moves_fields[] = {FIELD_OBJECTS(1, message_moves, moves, message_move_fields,
                                                            struct message_move, 0, LIMIT_MOVES_KEPT, FIELD_REQUIRED),
@@ -40,7 +41,10 @@ const struct field message_moves_fields[] = {FIELD_OBJECTS(1, message_moves, mov
 const struct field start_move_fields[] = {TOPIC_FIELD, START_FIELDS, FIELDS_NAMED("NewMessageMove")};
 const struct field cancel_move_fields[] = {TOPIC_FIELD, FIELD_ID(5, move_in, id, FIELD_QUERY | FIELD_REQUIRED),
                                            FIELDS_END};
-const struct field move_ask_fields[] = {START_FIELDS, FIELD_ID(5, move_in, id, 0), FIELDS_END};
+const struct field move_ask_fields[] = {START_FIELDS,
+                                        FIELD_ID(5, move_in, id, 0),
+                                        {FIELD_AT(TYPE_BOOL, 6, move_in, resumes_slips, 0), .since = SLIP_RESUME_SINCE},
+                                        FIELDS_END};
 
 #define MOVE_SET(move, member, value) FIELD_SET(message_move_fields, move, struct message_move, member, value)
 
@@ -123,6 +127,9 @@ static enum err start(struct queue *queue, const struct move_in *in, struct hist
         MOVE_SET(move, rate_limit, in->rate_limit);
     }
     MOVE_SET(move, total, (int64_t)(queue->state.available - state->passed + state->ready + state->parked));
+    if (in->resumes_slips) {
+        MOVE_SET(move, resumes_slips, true);
+    }
     MOVE_SET(move, moved, 0);
     MOVE_SET(move, status, move->total > 0 ? MOVE_RUNNING : MOVE_COMPLETED);
     MOVE_SET(move, started_at, queue->ctx->wall_ms);
@@ -200,7 +207,8 @@ static enum err send_one(struct queue *queue, struct queue_group *group, struct 
 {
     struct queue_message message;
     TRY(queue_message_load(queue, taken.number, &message));
-    const struct dead_letter_topic target = {move->owner, move_back_address(queue, move->to, &message)};
+    const struct dead_letter_topic target = {move->owner,
+                                             move_back_address(queue, move->to, move->resumes_slips, &message)};
     if (target.name.len == 0) {
         fail(move, MOVE_UNKNOWN_ORIGIN);
         return queue_group_give_back(queue, group, taken, 0);
@@ -287,6 +295,11 @@ enum err message_move_arrive(struct command_context *ctx, struct queue_message *
     message_metadata_read(message, &metadata);
     FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_topic);
     FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_uid);
+    if (metadata.resumes_slip) {
+        message->destinations = metadata.origin_slip;
+    }
+    FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_slip);
+    FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, resumes_slip);
     message->headers = message_headers_with(message->headers, &metadata, ctx->arena);
     message->published_at = ctx->now_ms;
     message->published_date = ctx->wall_ms;

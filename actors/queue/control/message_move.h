@@ -20,8 +20,9 @@ struct message_move {
     /* Not shown. */
     struct id owner; /* of the topic at the start */
     int64_t due_at;
-    int64_t end;     /* the topic's next number at the start; 0 before MOVE_WAITS_SINCE */
-    int64_t covered; /* topic_state.available at the start, and the later messages that have moved */
+    int64_t end;        /* the topic's next number at the start; 0 before MOVE_WAITS_SINCE */
+    int64_t covered;    /* topic_state.available at the start, and the later messages that have moved */
+    bool resumes_slips; /* move_back.h */
 };
 struct message_moves {
     struct fieldset set;
@@ -35,6 +36,7 @@ struct move_in {
     struct bytes topic, group, to;
     int64_t rate_limit;
     struct id id;
+    bool resumes_slips;
 };
 extern const struct field start_move_fields[], cancel_move_fields[], move_ask_fields[];
 enum err move_reduce(struct command_context *ctx, const void *in, struct reply *reply);

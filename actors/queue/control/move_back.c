@@ -14,7 +14,8 @@ static struct bytes name_in_header(const struct queue_message *message, const ch
     return topic_name_is_good(name) ? name : BYTES_NONE;
 }
 
-struct bytes move_back_address(const struct queue *queue, struct bytes to, struct queue_message *message)
+struct bytes move_back_address(const struct queue *queue, struct bytes to, bool resumes_slips,
+                               struct queue_message *message)
 {
     struct message_metadata metadata;
     message_metadata_read(message, &metadata);
@@ -24,6 +25,7 @@ struct bytes move_back_address(const struct queue *queue, struct bytes to, struc
     }
     FORGET(only_group);
     FORGET(claimed_via);
+    FORGET(resumes_slip);
     bool is_private = !queue->topic.publish_all && queue->topic.publish_ids.len == 0;
     if (group.len == 0 && (origin.len > 0 || is_private)) {
         group = name_in_header(message, DEAD_LETTER_HEADER "group");
@@ -36,6 +38,9 @@ struct bytes move_back_address(const struct queue *queue, struct bytes to, struc
     }
     if (group.len > 0 && (to.len == 0 || bytes_eq(to, origin))) {
         METADATA_SET(&metadata, only_group, group);
+        if (resumes_slips && metadata.origin_slip.len > 0) {
+            METADATA_SET(&metadata, resumes_slip, true);
+        }
     }
     message->headers = message_headers_with(message->headers, &metadata, queue->ctx->arena);
     return to.len > 0 ? to : origin;

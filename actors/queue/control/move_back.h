@@ -3,6 +3,9 @@
  * In the dead-letter topic, its metadata has origin_topic and origin_group. A move to that topic sets only_group. The
  * stored message keeps QUEUE_MESSAGE_MOVED, and other groups pass it as they pass an expired one.
  *
+ * Its destinations wait in origin_slip, with their publisher, so an acknowledgement in the dead-letter topic forwards
+ * nothing. A move that began under --defaults 0.6 restores them when the message arrives in the topic where it died.
+ *
  * Older dead letters have only their headers, which a publisher can forge. These count if only the owner may publish
  * to the dead-letter topic, and if the group still sends its dead letters there (claimed_via). */
 #ifndef BELFRY_ACTORS_QUEUE_MOVE_BACK_H
@@ -11,7 +14,8 @@
 #include "actors/queue/rows/group.h"
 
 /* Prepares a message of a move, and returns its destination: `to`, or else its origin, which is empty if unknown. */
-struct bytes move_back_address(const struct queue *queue, struct bytes to, struct queue_message *message);
+struct bytes move_back_address(const struct queue *queue, struct bytes to, bool resumes_slips,
+                               struct queue_message *message);
 /* At the destination. Errors: ERR_FORBIDDEN. */
 enum err move_back_admit(struct queue *queue, struct queue_message *message) MUST_USE;
 /* Once it is stored: groups that have nothing else to receive pass it now, so that their depth stays 0. */

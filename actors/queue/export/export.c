@@ -190,6 +190,8 @@ static void describe_content(struct export_page *page, const struct queue_messag
     }
     message_metadata_read(message, &out->metadata);
     FIELD_CLEAR(message_metadata_fields, &out->metadata, struct message_metadata, producer);
+    FIELD_CLEAR(message_metadata_fields, &out->metadata, struct message_metadata, origin_slip);
+    FIELD_CLEAR(message_metadata_fields, &out->metadata, struct message_metadata, resumes_slip);
     if (out->metadata.set.has != 0) {
         OUT(metadata, out->metadata);
     }

@@ -1,4 +1,5 @@
-/* An export must carry every field of a message's metadata but the producer, whose key another cluster lacks. */
+/* An export must carry every field of a message's metadata but the producer, whose key another cluster lacks,
+ * and the slip of a dead letter, with which an importer could publish in the name of any account. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +14,9 @@ static void metadata_has_the_stored_fields(void **state)
     const struct field *exported = exported_message_fields[at].sub;
     (void)state;
     for (const struct field *stored = message_metadata_fields; stored->name != NULL; stored++) {
-        if (stored->offset != offsetof(struct message_metadata, producer)) {
+        if (stored->offset != offsetof(struct message_metadata, producer) &&
+            stored->offset != offsetof(struct message_metadata, origin_slip) &&
+            stored->offset != offsetof(struct message_metadata, resumes_slip)) {
             assert_int_equal(exported->offset, stored->offset);
             exported++;
         }

@@ -244,6 +244,7 @@ static enum err add_slip(struct procedure *p, size_t at, struct buf *item)
     if (st->request.acks != NULL && ACK_HAS(&st->request.acks[at], headers)) {
         TRY(merge_headers(p, &st->request.acks[at], &message));
     }
+    message.flags &= (uint8_t)~QUEUE_MESSAGE_MOVED; /* it was for one group only in this topic */
     queue_message_add(&image, &message);
     add_one(item, st, at, target, buf_bytes(&image));
     buf_free(&image);

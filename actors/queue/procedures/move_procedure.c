@@ -1,7 +1,9 @@
 /* Checks and sends the requests that start or cancel a move, and lists moves. */
 #include "actors/queue/procedures/move_procedure.h"
 
+#include "actors/features.h"
 #include "actors/queue/inspection/inspect.h"
+#include "actors/services/defaults.h"
 #include "actors/system/api_key_scopes.h"
 
 #define ASK(member, value) FIELD_SET(move_ask_fields, &st->ask, struct move_in, member, value)
@@ -42,6 +44,9 @@ static enum err start_send(struct procedure *p)
     }
     if (in->rate_limit > 0) {
         ASK(rate_limit, in->rate_limit);
+    }
+    if (p->known >= SLIP_RESUME_SINCE && procedure_defaults(p).are_recommended) {
+        ASK(resumes_slips, true);
     }
     ASK(group, in->group);
     procedure_command(p, KIND_QUEUE, QUEUE_DO_MOVE, client_address(p, 0), &st->ask, false);

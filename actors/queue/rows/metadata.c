@@ -25,8 +25,10 @@ const struct field message_metadata_fields[] = {
     {FIELD_AT(TYPE_INT, 20, message_metadata, earlier_attempts, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
     {FIELD_AT(TYPE_INT, 40, message_metadata, max_attempts, 0), .max = LIMIT_ATTEMPTS, .since = JOB_OPTIONS_SINCE},
     {FIELD_AT(TYPE_INT, 41, message_metadata, max_delay_ms, 0), .max = LIMIT_DELAY_MS, .since = JOB_OPTIONS_SINCE},
-    /* An export leaves out this last one. */
+    /* An export leaves out these last ones. */
     {FIELD_AT(TYPE_ID, 30, message_metadata, producer, FIELD_HIDDEN), .since = JOB_ENDS_SINCE},
+    {FIELD_AT(TYPE_BYTES, 13, message_metadata, origin_slip, FIELD_HIDDEN), .since = SLIP_RESUME_SINCE},
+    {FIELD_AT(TYPE_BOOL, 14, message_metadata, resumes_slip, FIELD_HIDDEN), .since = SLIP_RESUME_SINCE},
     FIELDS_END};
 
 /* ---- attributes ---- */
@@ -205,7 +207,7 @@ struct bytes message_headers_with(struct bytes headers, const struct message_met
     }
     size_t size = map.len + FRAMING_BYTES + metadata->attributes.len + metadata->dedup_id.len +
                   metadata->origin_topic.len + metadata->origin_group.len + metadata->only_group.len +
-                  metadata->claimed_via.len + metadata->tenant.len;
+                  metadata->claimed_via.len + metadata->origin_slip.len + metadata->tenant.len;
     struct buf all = {.ptr = arena_alloc(arena, size), .cap = size}; /* it never grows */
     buf_add_bytes(&all, map.len > 0 ? map : BYTES_LIT("\x80"));
     field_pack(&all, message_metadata_fields, metadata);

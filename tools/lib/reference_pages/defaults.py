@@ -13,6 +13,8 @@ RELEASE = "0.6"
 RECOMMENDED = re.compile(rf"^# (.*); (\S+) with --defaults {RELEASE}(?: and (--[a-z-]+))?.*\n#(\S+) = (.*)", re.M)
 QUEUE_PAGE = Path(__file__).resolve().parents[3] / "docs/reference/queue.md"
 NOT_CHOSEN = {"created_at", "updated_at", "owner", "backoff_max_ms"}  # the last is shown whenever backoff_ms is
+MOVE_ROW = ["new move", "(none)", "drops them", "restores them",
+            "the `destinations` of a dead letter that [returns to its topic](jobs.md#destinations-of-moved-messages)"]
 
 
 def node_rows(binary: Path) -> list[list[str]]:
@@ -40,4 +42,5 @@ def defaults_page(binary: Path) -> str:
                 f"`--defaults {RELEASE}` changes these defaults. A value that you set always wins. "
                 "[Configuration](../operations/configuration.md#recommended-defaults) says which topics get them, and "
                 "what they change for an existing cluster.",
-                table(["of a", "setting", "without it", "with it", "meaning"], node_rows(binary) + topic_rows(binary)))
+                table(["of a", "setting", "without it", "with it", "meaning"],
+                      [*node_rows(binary), *topic_rows(binary), MOVE_ROW]))

@@ -1,0 +1,107 @@
+"""What becomes of a routing slip in a dead-letter topic, and of a job that arrives nowhere."""
+import contextlib
+
+import pytest
+
+from harness import Node, wait
+from harness.client import ok
+from harness.hooks import settle
+from shared_fixtures import node_fixture
+from topics import Topic
+
+SMALL = ("--partitions", "2", "--workers", "1")
+node = node_fixture(*SMALL, "--defaults", "0.6", "--password-policy", "basic")
+
+
+@pytest.fixture(scope="module")
+def ada(node):
+    return node.signup("ada")
+
+
+class Pipeline:
+    def __init__(self, node, owner, **settings):
+        self.node, self.owner = node, owner
+        self.first, self.second, self.third, self.dead = (Topic(owner, **own) for own in (settings, {}, {}, {}))
+        ok(owner.put(self.first.path + "/groups/g", {"dead_letter_topic": self.dead.name}))
+
+    def publish(self, **options):
+        self.first.publish("job", destinations=[self.second.name, self.third.name], **options)
+
+    def end(self, topic, verb="ack", group="g"):
+        assert topic.settle(verb, topic.take(group=group), group) == "ok"
+        settle(self.node)
+
+    def move(self, status="completed", **body):
+        ok(self.owner.post(self.dead.path + "/moves", {"group": "g", **body}))
+        wait(f"the move is {status}", lambda: self.dead.get("/moves")["moves"][0]["status"] == status)
+        settle(self.node)
+
+
+@pytest.mark.parametrize("partitions", [1, 2])
+def test_a_dead_letter_that_returns_continues_its_slip(node, ada, partitions):
+    line = Pipeline(node, ada, partitions=partitions)
+    line.publish(key="k")
+    for body in {}, {"to": line.first.name}:
+        line.end(line.first, "fail")
+        line.end(line.dead, group="audit")
+        line.move(**body)
+    assert line.second.receive() == []
+    line.end(line.first)
+    assert len(line.second.receive("another")) == 1
+    line.end(line.second)
+    assert [job["body"] for job in line.third.receive(max=9)] == ["job"]
+
+
+def test_a_refused_move_keeps_the_slip(node, ada):
+    line, full = Pipeline(node, ada), Topic(ada, max_messages=1)
+    full.publish("fills it")
+    line.publish()
+    line.end(line.first, "fail")
+    line.move("failed", to=full.name)
+    line.move()
+    line.end(line.first)
+    assert len(line.second.receive()) == 1
+
+
+def test_the_slip_has_its_publishers_permissions(node, ada):
+    bob = node.signup("bob")
+    line = Pipeline(node, ada, publish=["bob"])
+    line.publish(by=bob)
+    line.end(line.first, "fail")
+    line.move()
+    line.end(line.first)
+    letter, = wait("it comes back", lambda: line.first.get("/groups/g/dead-letters")["items"])
+    assert "may not publish" in letter["last_error"] and line.second.receive() == []
+
+
+def test_a_move_to_another_topic_drops_the_slip(node, ada):
+    line, other = Pipeline(node, ada), Topic(ada)
+    line.publish()
+    line.end(line.first, "fail")
+    line.move(to=other.name)
+    line.end(other)
+    assert line.second.receive() == []
+
+
+def test_without_the_recommended_defaults_a_move_drops_the_slip():
+    with contextlib.closing(Node(*SMALL)) as plain:
+        line = Pipeline(plain.start(), plain.signup("ada"))
+        line.publish()
+        line.end(line.first, "fail")
+        line.move()
+        line.end(line.first)
+        assert line.second.receive() == []
+
+
+@pytest.mark.parametrize("settings", [{}, {"retain_acked": False, "result_retention_ms": 3_600_000}],
+                         ids=["note", "record"])
+@pytest.mark.parametrize("verb", ["fail", "ack"])
+@pytest.mark.parametrize("deletes_all", [False, True])
+def test_a_deleted_undeliverable_job_is_skipped(node, ada, settings, verb, deletes_all):
+    line = Pipeline(node, ada, **settings)
+    ok(ada.delete(line.dead.path))
+    job, = line.first.publish("job", destinations=["missing"], delay_ms=int(deletes_all))
+    line.end(line.first, verb)
+    assert line.first.get(f"/groups/g/jobs/{job}")["state"] == "dead"
+    ok(ada.delete(line.first.path + "/groups/g/dead-letters" + ("" if deletes_all else f"/{job}")))
+    assert line.first.get(f"/groups/g/jobs/{job}")["state"] == "skipped"
