@@ -9,7 +9,7 @@ import threading
 
 import pytest
 
-from clients_support import BLOCKS, CLIENTS, EXTENSIONS, PROGRAMS, ROOT, App, Mock, Reply, problem
+from clients_support import BLOCKS, CLIENTS, EXTENSIONS, JOB_QUEUE, PROGRAMS, ROOT, App, Mock, Reply, problem
 from harness import Cluster, settings, wait
 from harness.browser import Browser
 from harness.cli import operate
@@ -73,6 +73,8 @@ class Office:
         self.jobs, self.asked, self.keys, self.channels = [], {}, {}, {}
         self.call("PUT", "/v1/topics/emails", {"visibility_ms": 3000, "max_attempts": 0, "dedup_window_ms": 3600000})
         for language, extension in EXTENSIONS.items():
+            worker = f"worker.{extension}"  # in a group of its own, each must get every job
+            (app.folder / worker).write_text(PROGRAMS[worker].replace('"senders"', f'"{language}"'))
             name, bot = f"echo_{language}", f"bot.{extension}"
             operate(self.node, "bots", "create", name)
             made = operate(self.node, "bots", "key", name, "chat", "channels:read,channels:write,reminders:read",
@@ -173,13 +175,34 @@ def test_the_guide_schedules_a_job_and_waits_for_a_result(app, node):
 
 def test_the_asyncio_worker_of_the_guide_works_and_stops(app, node):
     user = node.signup("mailer")
-    assert user.put("/v1/topics/emails", {}).status == 201
+    assert user.put("/v1/topics/emails", JOB_QUEUE).status == 201
     assert user.post("/v1/topics/emails/messages", {"messages": [{"body": "ada@example.org"}]}).status == 201
     with app.running("async_worker.py", NODES=url(node), API_KEY=new_key(node, user, "topics:read:emails")) as program:
         wait("it is sent", lambda: app.printed("async_worker.py") == ["sent to ada@example.org"])
         program.terminate()
         assert program.wait(60 * settings.SLOW) == 0
-    assert user.get("/v1/topics/emails/groups/asyncio").json["acked"] == 1
+    assert user.get("/v1/topics/emails/groups/senders").json["acked"] == 1
+
+
+@pytest.mark.parametrize("name", ["worker.py", "async_worker.py"])
+def test_a_handler_of_the_guide_can_end_the_processes_that_it_forks(app, node, name):
+    """The signal follows the fork immediately, as it can when a multiprocessing.Pool ends."""
+    topic = name.removesuffix(".py")
+    user, path = node.signup(f"forking_{topic}"), f"/v1/topics/{topic}"
+    assert user.put(path, JOB_QUEUE).status == 201
+    assert user.post(path + "/messages", {"messages": [{"body": "ada@example.org"}] * 5}).status == 201
+    code = PROGRAMS[name].replace('"emails"', repr(topic)).replace("concurrency=32, ", "")
+    (app.folder / "forking.py").write_text(code.replace("def send(job):", """def send(job):
+    import multiprocessing, time
+    child = multiprocessing.Process(target=time.sleep, args=[20])
+    child.start(), child.terminate(), child.join()
+    assert child.exitcode == -signal.SIGTERM
+    with multiprocessing.Pool(2) as pool:
+        pool.map(abs, [-1, -2])"""))
+    with app.running("forking.py", NODES=url(node), API_KEY=user.token) as program:
+        wait("all jobs end", lambda: user.get(path + "/groups/senders").json.get("acked") == 5)
+        program.terminate()
+        assert program.wait(60 * settings.SLOW) == 0
 
 
 # ---- against a node ----

@@ -1,6 +1,7 @@
 """The official client of belfry. The types of requests and responses are in belfry_client.api."""
 from belfry_client.async_client import AsyncBelfry
 from belfry_client.async_worker import AsyncWorker
+from belfry_client.child_signals import reset_sigterm_in_children
 from belfry_client.client import Belfry
 from belfry_client.credentials import SessionStore
 from belfry_client.deadlines import deadline
@@ -11,4 +12,4 @@ from belfry_client.transport import Response
 from belfry_client.worker import Worker
 
 __all__ = ["AsyncBelfry", "AsyncWorker", "Belfry", "BelfryError", "Event", "JobCancelled", "PermanentError", "Response",
-           "RunningJob", "SessionStore", "Snooze", "Worker", "current_job", "deadline"]
+           "RunningJob", "SessionStore", "Snooze", "Worker", "current_job", "deadline", "reset_sigterm_in_children"]
