@@ -21,7 +21,7 @@ def node():
         yield started.start()
         holder = getattr(started, "holder", started)
         holder.stop()
-        belfry("verify", holder.data, "--invariants")
+        belfry("verify", "--data", holder.data, "--invariants", status=0)
 
 
 def key_of(node, user, **fields):

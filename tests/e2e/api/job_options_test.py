@@ -19,7 +19,7 @@ def node():
     with contextlib.closing(harness.Node("--partitions", "3")) as started:
         yield started.start()
         started.stop()
-        belfry("verify", started.data, "--invariants")
+        belfry("verify", "--data", started.data, "--invariants", status=0)
 
 
 def key_of(node, name):
