@@ -149,6 +149,7 @@ enum {
 
     /* Release 0.6.0 */
     CANCELLED_LEASE_END_SINCE = 6, /* erasing a cancelled job by force ends its lease */
+    FORK_SINCE = 6,                /* a job publishes children, and waits for them */
     MAIL_TAG_LIMITS_SINCE = 6,     /* each +tag of a mailbox has its own limit of emails */
     NAMED_RECEIVE_SINCE = 6,       /* the retry of a receive gets the delivery of its first try */
     RECEIVE_RACES_SINCE = 6,       /* an empty receive reports whether it has parked or skipped messages */

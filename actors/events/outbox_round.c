@@ -101,7 +101,7 @@ static enum err send_batches(struct procedure *p)
         TRY(delivery->gather(p, procedure_rows(p, batches.source.partition), target, &batch));
         if (batch.in != NULL) {
             batches.commands.list[batches.commands.len] =
-                (struct parallel_command){.partition = target, .in = batch.in};
+                (struct parallel_command){.partition = target, .in = batch.in, .op = batch.op};
             batches.last_numbers[batches.commands.len++] = batch.last_number;
             bytes += batch.bytes;
         }

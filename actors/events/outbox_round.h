@@ -33,6 +33,7 @@ struct outbox_batch {
     const void *in; /* the input of the command at the target, in arena memory; NULL: nothing is due */
     uint64_t last_number;
     size_t bytes;
+    uint8_t op; /* 0: that of the delivery */
 };
 
 /* How the rows of a range are delivered. */

@@ -2,34 +2,50 @@
 
 #include "actors/events/limits.h"
 #include "actors/events/log.h"
+#include "actors/features.h"
 #include "actors/shared/audit_lines.h"
+#include "actors/shared/budget.h"
 #include "actors/shared/follow_up_row.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
 
 enum { RELAY_BYTES = 256 * 1024 };
 /* The first parcels of relay_append stay small, because each item rewrites its parcel. */
-enum { SMALL_PARCELS = 128, SMALL_PARCEL_BYTES = 1500 };
+enum { SMALL_PARCELS = 128, SMALL_PARCEL_BYTES = 1500, SMALL_REPORT_BYTES = 4096 };
 
 struct parcel {
     struct fieldset set;
     struct id account;
     int64_t type;
     struct bytes data;
+    int64_t units; /* 0: it is not metered */
 };
-static const struct field parcel_fields[] = {FIELD_ID(1, parcel, account, 0), FIELD_INT(2, parcel, type, 1, 255, 0),
-                                             FIELD_BLOB(3, parcel, data, LIMIT_COMMAND_BYTES), FIELDS_END};
+static const struct field parcel_fields[] = {
+    FIELD_ID(1, parcel, account, 0),
+    FIELD_INT(2, parcel, type, 1, 255, 0),
+    FIELD_BLOB(3, parcel, data, LIMIT_COMMAND_BYTES),
+    {FIELD_AT(TYPE_INT, 4, parcel, units, 0), .max = INT64_MAX, .since = FORK_SINCE},
+    FIELDS_END};
 const struct field relay_deliver_fields[] = {FIELD_INT(1, relay_deliver, source, 1, ID_PARTITION_MAX, 0),
                                              FIELD_INT(2, relay_deliver, last, 1, INT64_MAX, 0),
                                              FIELD_BLOB(3, relay_deliver, rows, 8 * LIMIT_BODY_BYTES), FIELDS_END};
 
-static enum err put(struct command_context *ctx, uint64_t number, struct id account, uint8_t type, struct bytes data)
+static bool is_report(uint64_t number, const struct parcel *parcel)
+{
+    return parcel->units > 0 && number % OUTBOX_COMMAND_NUMBERS >= RELAY_SENDS;
+}
+
+static enum err put(struct command_context *ctx, uint64_t number, struct id account, uint8_t type, struct bytes data,
+                    int64_t units)
 {
     struct parcel parcel = {0};
     struct buf packed = {0};
     FIELD_SET(parcel_fields, &parcel, struct parcel, account, account);
     FIELD_SET(parcel_fields, &parcel, struct parcel, type, type);
     FIELD_SET(parcel_fields, &parcel, struct parcel, data, data);
+    if (units > 0) {
+        FIELD_SET(parcel_fields, &parcel, struct parcel, units, units);
+    }
     field_pack(&packed, parcel_fields, &parcel);
     struct outbox_key key = outbox_key(id_partition(account), number);
     enum err err = rows_put(ctx->rows, TABLE_OUTBOX, outbox_key_bytes(&key), buf_bytes(&packed));
@@ -42,11 +58,19 @@ enum err relay_send(struct command_context *ctx, struct id account, uint8_t type
     if (!id_is_placed(account, ctx->partitions)) {
         return OK; /* nobody is there: as a parcel for an account that is gone, it is dropped */
     }
-    return put(ctx, outbox_next_number(ctx), account, type, data);
+    return put(ctx, outbox_next_number(ctx), account, type, data, 0);
 }
 
-enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items)
+enum err relay_send_metered(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes data,
+                            unsigned units)
 {
+    const struct id nobody = id_make(0, partition, 0);
+    return id_is_placed(nobody, ctx->partitions) ? put(ctx, outbox_next_number(ctx), nobody, type, data, units) : OK;
+}
+
+static enum err append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items, int64_t units)
+{
+    const size_t small_bytes = units > 0 ? SMALL_REPORT_BYTES : SMALL_PARCEL_BYTES;
     uint64_t first = outbox_first_number(ctx) + RELAY_SENDS, end = outbox_first_number(ctx) + OUTBOX_COMMAND_NUMBERS,
              number = first;
     struct outbox_key after = outbox_key(partition, end);
@@ -62,15 +86,28 @@ enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t t
     if (err == OK && outbox_key_prefix(key) == partition && outbox_key_number(key) >= first) {
         number = outbox_key_number(key);
         TRY(field_unpack(parcel_fields, value, &last));
-        bool is_full = last.data.len >= (number - first < SMALL_PARCELS ? SMALL_PARCEL_BYTES : RELAY_BYTES);
+        bool is_full =
+            last.type != type || last.data.len >= (number - first < SMALL_PARCELS ? small_bytes : RELAY_BYTES);
         number += is_full;
-        CHECK(last.type == type && number < end);
+        CHECK(number < end);
+        units += is_full ? 0 : last.units;
         buf_add_bytes(&data, is_full ? BYTES_NONE : last.data);
     }
     buf_add_bytes(&data, items);
-    err = put(ctx, number, nobody, type, buf_bytes(&data));
+    err = put(ctx, number, nobody, type, buf_bytes(&data), units);
     buf_free(&data);
     return err;
+}
+
+enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items)
+{
+    return append(ctx, partition, type, items, 0);
+}
+
+enum err relay_report(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items, unsigned units)
+{
+    CHECK(units > 0);
+    return append(ctx, partition, type, items, units);
 }
 
 enum err relay_send_record(struct command_context *ctx, struct id account, uint8_t type, const struct field *fields,
@@ -92,7 +129,8 @@ int64_t relay_due(struct rows *rows)
 
 /* ---- the procedure ---- */
 
-/* Gathers the target's oldest parcels. */
+/* Gathers the target's oldest parcels. A batch that begins with a report has only reports, for the sake of a full disk.
+ */
 static enum err gather(struct procedure *p, struct rows *rows, unsigned target, struct outbox_batch *out)
 {
     const struct alarm_in *alarm = p->in;
@@ -100,17 +138,25 @@ static enum err gather(struct procedure *p, struct rows *rows, unsigned target, 
     struct buf parcels = {0};
     struct bytes value;
     uint64_t number = 0;
+    int64_t units = 0;
+    bool is_of_reports = false;
     enum err err = OK;
-    for (unsigned n = 0; n < LIMIT_RELAY_BATCH && parcels.len < RELAY_BYTES; n++, number++) {
+    for (unsigned n = 0; n < LIMIT_RELAY_BATCH && parcels.len < RELAY_BYTES && units < BUDGET_UNITS; n++, number++) {
+        struct parcel parcel = {0};
         err = outbox_seek(rows, target, &number, &value);
-        if (err != OK) {
+        if (err == OK) {
+            err = field_unpack(parcel_fields, value, &parcel);
+        }
+        if (err != OK || (is_of_reports && !is_report(number, &parcel))) {
             break;
         }
+        is_of_reports |= n == 0 && is_report(number, &parcel);
+        units += parcel.units;
         uint32_t len = (uint32_t)value.len;
         buf_add(&parcels, &number, sizeof number);
         buf_add(&parcels, &len, sizeof len);
         buf_add_bytes(&parcels, value);
-        *out = (struct outbox_batch){in, number, parcels.len};
+        *out = (struct outbox_batch){in, number, parcels.len, is_of_reports ? RELAY_DELIVER_REPORTS : 0};
     }
     FIELD_SET(relay_deliver_fields, in, struct relay_deliver, source, (int64_t)alarm->partition);
     FIELD_SET(relay_deliver_fields, in, struct relay_deliver, last, (int64_t)out->last_number);
@@ -156,8 +202,22 @@ static enum err carry_out(struct command_context *ctx, const struct parcel *parc
     return err_status(err) < 500 ? OK : err;
 }
 
+/* The items of a batch's reports so far. */
+struct merged_reports {
+    struct parcel last;
+    struct buf items;
+};
+
+static enum err carry_out_reports(struct command_context *ctx, struct merged_reports *reports)
+{
+    reports->last.data = buf_bytes(&reports->items);
+    enum err err = reports->items.len > 0 ? carry_out(ctx, &reports->last) : OK;
+    reports->items.len = 0;
+    return err;
+}
+
 /* The first of the rows, which begin behind it afterwards. */
-static enum err take(struct command_context *ctx, struct bytes *rows, uint64_t taken)
+static enum err take(struct command_context *ctx, struct bytes *rows, uint64_t taken, struct merged_reports *reports)
 {
     struct parcel parcel = {0};
     uint64_t number;
@@ -170,7 +230,29 @@ static enum err take(struct command_context *ctx, struct bytes *rows, uint64_t t
         return OK;
     }
     TRY(field_unpack(parcel_fields, packed, &parcel));
-    return carry_out(ctx, &parcel);
+    if (!is_report(number, &parcel)) {
+        return carry_out(ctx, &parcel);
+    }
+    if (parcel.type != reports->last.type) {
+        TRY(carry_out_reports(ctx, reports));
+    }
+    reports->last = parcel;
+    buf_add_bytes(&reports->items, parcel.data);
+    return OK;
+}
+
+static enum err take_all(struct command_context *ctx, struct bytes rows, uint64_t taken)
+{
+    struct merged_reports reports = {0};
+    enum err err = OK;
+    while (rows.len > 0 && err == OK) {
+        err = take(ctx, &rows, taken, &reports);
+    }
+    if (err == OK) {
+        err = carry_out_reports(ctx, &reports);
+    }
+    buf_free(&reports.items);
+    return err;
 }
 
 enum err relay_deliver_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -183,9 +265,7 @@ enum err relay_deliver_reduce(struct command_context *ctx, const void *raw, stru
         return ERR_BAD_REQUEST; /* of another version */
     }
     TRY(inbox_load(ctx->rows, (unsigned)in->source, &taken));
-    while (rest.len > 0) {
-        TRY(take(ctx, &rest, taken));
-    }
+    TRY(take_all(ctx, rest, taken));
     if ((uint64_t)in->last <= taken) {
         return OK;
     }

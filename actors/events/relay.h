@@ -7,7 +7,7 @@
 #include "actors/events/events.h"
 #include "actors/events/outbox_round.h"
 
-enum { RELAY_DELIVER = 32, EVENT_DO_WEBHOOK = 34 };
+enum { RELAY_DELIVER = 32, EVENT_DO_WEBHOOK = 34, RELAY_DELIVER_REPORTS = 48 };
 
 /* In a reducer: into the outbox. The partition is that of the account; for parcels any id of it. What goes to a
  * partition that does not exist is dropped, as what goes to an account that does not exist. type: of a struct
@@ -18,8 +18,18 @@ enum err relay_send_record(struct command_context *ctx, struct id account, uint8
                            const void *record) MUST_USE;
 
 /* The same for a type whose data is a list, of which a command may send any number of items: they share few parcels.
- * These arrive after the command's other parcels. All calls of a command must have the same type. */
+ * These arrive after the command's other parcels. Each change of the type begins a new parcel, so only the
+ * relay's own command may mix types, once for each parcel that it takes. */
 enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items) MUST_USE;
+
+/* As relay_send, for a parcel whose size does not bound its work at the target. `units` estimates that work (budget.h).
+ * A batch ends when its parcels have a whole budget together. Since FORK_SINCE. */
+enum err relay_send_metered(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes data,
+                            unsigned units) MUST_USE;
+/* As relay_append, with `units`, for items that only change existing rows. The target takes all those of a batch in one
+ * call, after its other parcels. They pass a full disk, unless another parcel is ahead of them. Since FORK_SINCE. */
+enum err relay_report(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items,
+                      unsigned units) MUST_USE;
 
 /* The alarm: at once when the outbox holds any parcel. */
 int64_t relay_due(struct rows *rows);

@@ -79,6 +79,10 @@
 #define LIMIT_MOVE_RATE 500     /* the largest rate_limit of a move: 422 */
 #define LIMIT_REDRIVE 100000    /* in one request */
 
+#define LIMIT_FORK_CHILDREN 1000    /* of one fork: 422 */
+#define LIMIT_FORK_TARGETS 16       /* pairs of topic and group among them: 422 */
+#define LIMIT_FORK_DATA_BYTES 16384 /* 422 */
+
 #define LIMIT_REQUEST_RECORDS 100 /* purges, and seeks, that a topic remembers: the oldest is forgotten */
 
 #endif

@@ -26,6 +26,7 @@
 #include "actors/queue/procedures/cancel_procedure.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/procedures/control_procedure.h"
+#include "actors/queue/procedures/fork_procedure.h"
 #include "actors/queue/procedures/group_procedure.h"
 #include "actors/queue/procedures/growth.h"
 #include "actors/queue/procedures/message_routes.h"
@@ -177,6 +178,10 @@ static const struct field delivery_out_fields[] = {
     FIELD_BOOL(16, queue_message_out, last_attempt, 0),
     FIELD_STRING(14, queue_message_out, last_error, 0, 0, FIELD_TEXT),
     FIELD_TIME(21, queue_message_out, first_delivered_at, 0),
+    FIELD_INT(50, queue_message_out, step, 1, INT64_MAX, 0),
+    FIELD_ANY(51, queue_message_out, data, 0, FIELD_TEXT),
+    FIELD_OBJECTS(52, queue_message_out, children, child_job_fields, struct related_job, 0, LIMIT_FORK_CHILDREN, 0),
+    FIELD_OBJECT(53, queue_message_out, parent, parent_job_fields, 0),
     FIELDS_NAMED("Delivery")};
 static const struct field delayed_out_fields[] = {
     SHOWN_FIELDS, FIELD_TIME(17, queue_message_out, deliver_at, FIELD_REQUIRED), FIELDS_NAMED("DelayedMessage")};
@@ -186,6 +191,13 @@ static const struct field listed_job_out_fields[] = {SHOWN_FIELDS,
                                                      FIELD_TIME(17, queue_message_out, deliver_at, 0),
                                                      FIELD_TIME(40, queue_message_out, lease_until, 0),
                                                      FIELD_BOOL(41, queue_message_out, parked, 0),
+                                                     FIELD_INT(50, queue_message_out, step, 1, INT64_MAX, 0),
+                                                     {.name = "children",
+                                                      .tag = 52,
+                                                      .type = TYPE_OBJECT,
+                                                      .offset = offsetof(struct queue_message_out, child_counts),
+                                                      .sub = child_counts_fields},
+                                                     FIELD_OBJECT(53, queue_message_out, parent, parent_job_fields, 0),
                                                      FIELDS_NAMED("ListedJob")};
 static const struct field dead_out_fields[] = {
     SHOWN_FIELDS,
@@ -431,6 +443,10 @@ static const struct op ops[] = {
     {QUEUE_FAIL, OP_PROCEDURE, OP_SETTLES, ROLE_USER, 200, "fail_messages", METHOD_POST, GROUP "/fail",
      "Make messages dead letters at once", IN(fail_in_fields, settle_in), .state_size = sizeof(struct settle_state),
      .out = results_out_fields, .steps = fail_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_READ},
+    {QUEUE_FORK, OP_PROCEDURE, 0, ROLE_USER, 200, "fork_job", METHOD_POST, GROUP "/fork",
+     "Publish a job's children, and let it wait for them", IN(fork_in_fields, fork_in),
+     .state_size = sizeof(struct fork_request), .out = results_out_fields, .steps = fork_steps,
+     .body_max = LIMIT_PUBLISH_BYTES, .since = FORK_SINCE, .scope = NEEDS_THIS_TOPIC_READ},
     {QUEUE_EXTEND, OP_PROCEDURE, OP_SETTLES, ROLE_USER, 200, "extend_messages", METHOD_POST, GROUP "/extend",
      "Extend the visibility timeout of messages", IN(extend_in_fields, settle_in),
      .state_size = sizeof(struct settle_state), .out = results_out_fields, .steps = extend_steps,
@@ -548,6 +564,8 @@ static const struct op ops[] = {
      IN(coalesced_fields, coalesced), .reduce = settle_reduce, .growth = {USAGE_TOPICS, settle_growth}},
     {QUEUE_DO_ACK_RECEIVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_ack_receive", IN(coalesced_fields, coalesced),
      .reduce = ack_receive_reduce, .since = 2},
+    {QUEUE_DO_FORK, OP_COMMAND, .name = "do_fork", IN(coalesced_fields, coalesced), .reduce = fork_reduce,
+     .growth = {USAGE_TOPICS, growth_of_insert}, .since = FORK_SINCE},
     {QUEUE_DO_DEAD, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_dead", IN(dead_ask_fields, dead_ask),
      .out = dead_done_fields, .reduce = dead_reduce},
     {QUEUE_DO_GROUP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_group", IN(queue_group_ask_fields, queue_group_ask),
@@ -561,6 +579,12 @@ static const struct op ops[] = {
     {QUEUE_DO_RUN_DUE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_ring", IN(run_due_ask_fields, run_due_ask),
      .reduce = run_due_reduce},
     {0}};
+
+static const struct parcel_type parcels[] = {{SLIP, "slip", routing_slip_arrive},
+                                             {SLIP_BACK, "slip_back", routing_slip_come_back},
+                                             {PARCEL_FORK_CHILDREN, "fork_children", fork_children_take},
+                                             {PARCEL_FORK_REPORTS, "fork_reports", fork_reports_take},
+                                             {0}};
 
 static const struct alarm alarms[] = {{"queue", QUEUE_RUN_DUE, queue_next_due},
                                       {"queue dates", QUEUE_RUN_DUE_DATES, queue_next_date_due, .by_date = true},
@@ -595,7 +619,7 @@ const struct kind queue_kind = {.id = KIND_QUEUE,
                                 .tables = queue_tables,
                                 .ops = ops,
                                 .sealed = sealed,
-                                .parcels = slip_parcels,
+                                .parcels = parcels,
                                 .alarms = alarms,
                                 .errands = errands,
                                 .forget = queue_forget,

@@ -13,6 +13,7 @@ struct parallel_command {
     enum err err;      /* the result; ERR_TIMEOUT if there was none in time */
     uint64_t index;    /* of the log entry, if it has succeeded */
     struct bytes body; /* of its response, likewise; arena memory */
+    uint8_t op;        /* unless 0, it replaces the operation of the list */
 };
 
 struct parallel_commands {

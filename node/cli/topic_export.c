@@ -17,7 +17,7 @@ struct exporter {
     struct buf text;    /* the line being written */
     struct bytes group; /* whose tenants are being written */
     int64_t groups, schedules, messages;
-    int64_t missing_dead_letters;
+    int64_t missing_dead_letters, parents;
 };
 
 static struct buf *begin_line(struct exporter *exporter)
@@ -115,6 +115,7 @@ static int write_message(struct exporter *exporter, struct bytes message)
 {
     for (struct bytes jobs = json_member(message, "jobs"), job; json_next_object(&jobs, &job);) {
         exporter->missing_dead_letters -= bytes_is(topic_json_word(job, "state"), "dead");
+        exporter->parents += topic_json_word(json_member(job, "fork"), "children").len > 0;
     }
     struct buf *text = begin_line(exporter);
     buf_printf(text, "\"message\":{\"sequence\":%lld,", (long long)++exporter->messages);
@@ -161,6 +162,11 @@ static int write_end(struct exporter *exporter, struct bytes topic_before)
     if (exporter->missing_dead_letters > 0) {
         (void)snprintf(count, sizeof count, "%lld", (long long)exporter->missing_dead_letters);
         leave_out(exporter, "dead letters that their next topic refused (undeliverable): ", bytes_str(count));
+    }
+    if (exporter->parents > 0) {
+        (void)snprintf(count, sizeof count, "%lld", (long long)exporter->parents);
+        leave_out(exporter, "the links of parents to their children, so a waiting parent returns at its deadline: ",
+                  bytes_str(count));
     }
     leave_out(exporter,
               "finished jobs and their results, message ids, leases, counters, moves, and the deduplication window",

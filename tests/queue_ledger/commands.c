@@ -107,8 +107,8 @@ static struct transit read_parcel(struct ledger *ledger, struct bytes row)
     while (group < GROUPS && ledger->groups[topic][group].gid != slip.gid) {
         group++;
     }
-    return (struct transit){&slip_parcels[outer.type != slip_parcels[0].id], outer.data,
-                            job_at(ledger, topic, (uint64_t)slip.number), group};
+    return (struct transit){parcel_type_find(outer.type), outer.data, job_at(ledger, topic, (uint64_t)slip.number),
+                            group};
 }
 
 void note_parcels(struct ledger *ledger)

@@ -196,6 +196,7 @@ static const struct {
                MEMBER(tenant_counts, held),
                MEMBER(tenant_counts, held_by_rate),
                MEMBER(tenant_counts, held_messages),
+               MEMBER(queue_group_state, has_forks),
                MEMBER(topic_state, has_tenant_bounds),
                MEMBER(topic_state, tenant_settings),
                MEMBER(queue_group_state, tenant_control),

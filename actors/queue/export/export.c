@@ -141,6 +141,10 @@ static enum err describe_jobs(struct export_page *page, uint64_t id, uint64_t nu
         if (out->state != EXPORTED_FINISHED && view.job.state != JOB_UNTAKEN) {
             describe_place(page, &view, out);
             describe_notes(&view, out);
+            if (view.note.fork.len > 0) {
+                TRY(exported_fork_encode(&view.note, page->p->arena, &out->fork));
+                JOB(fork, out->fork);
+            }
         }
         *out_is_unfinished |= out->state != EXPORTED_FINISHED;
         if (out->set.has != 0 || out->state != EXPORTED_READY) {

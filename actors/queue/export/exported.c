@@ -1,6 +1,7 @@
 /* Declares the JSON of an exported message. */
 #include "actors/queue/export/exported.h"
 
+#include "actors/features.h"
 #include "actors/queue/rows/delivery.h"
 #include "node/codec/field_any.h"
 #include "node/codec/field_list.h"
@@ -22,6 +23,7 @@ const struct field exported_job_fields[] = {
     FIELD_STRING(10, exported_job, last_error, 1, LIMIT_NACK_REASON_BYTES, FIELD_IN_BYTES | FIELD_TEXT),
     FIELD_ANY(11, exported_job, progress, LIMIT_JOB_PROGRESS_BYTES, FIELD_IN_BYTES | FIELD_TEXT),
     FIELD_TIME(12, exported_job, first_delivered_at, 0),
+    {FIELD_AT(TYPE_OBJECT, 13, exported_job, fork, 0), .sub = exported_fork_fields, .since = FORK_SINCE},
     FIELDS_END};
 
 /* In the order of message_metadata_fields, so that both read the same fieldset. */

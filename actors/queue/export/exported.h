@@ -3,6 +3,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_EXPORTED_H
 #define BELFRY_ACTORS_QUEUE_EXPORTED_H
 
+#include "actors/queue/export/exported_fork.h"
 #include "actors/queue/rows/metadata.h"
 
 enum exported_state { EXPORTED_READY, EXPORTED_WAITING, EXPORTED_DEAD, EXPORTED_FINISHED };
@@ -13,6 +14,7 @@ struct exported_job {
     int state, reason; /* reason: enum death, less 1 */
     int64_t attempts, crashes, priority, deliver_at, died_at, first_delivered_at;
     bool redriven;
+    struct exported_fork fork;
 };
 
 struct exported_message {

@@ -60,6 +60,21 @@ static enum err put_notes(struct queue *queue, struct queue_group *group, uint64
     return err;
 }
 
+/* The procedure has refused a fork that cannot be decoded. */
+static enum err put_fork(struct queue *queue, struct queue_group *group, uint64_t number,
+                         const struct exported_job *job, bool *out_awaits_children)
+{
+    struct fork_state fork;
+    struct job_note note;
+    *out_awaits_children = false;
+    if (!HAS(fork) || exported_fork_decode(&job->fork, queue->ctx->arena, &fork) != OK) {
+        return OK;
+    }
+    *out_awaits_children = fork_count_in_state(&fork, CHILD_PENDING) > 0;
+    TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
+    return fork_state_store(queue, group, number, note, &fork);
+}
+
 static enum err put_dead(struct queue *queue, struct queue_group *group, uint64_t number, const struct pending *pending,
                          const struct exported_job *job)
 {
@@ -85,6 +100,8 @@ static enum err set_state(struct queue *queue, struct queue_group *group, uint64
     }
     TRY(queue_group_unpend(queue, group, number, &pending));
     TRY(put_notes(queue, group, number, job));
+    bool awaits_children;
+    TRY(put_fork(queue, group, number, job, &awaits_children));
     pending.attempts = (uint32_t)job->attempts;
     pending.crashes = (uint16_t)job->crashes;
     pending.redriven = job->redriven;
@@ -97,6 +114,7 @@ static enum err set_state(struct queue *queue, struct queue_group *group, uint64
     }
     if (pending.state == PENDING_READY && job->state == EXPORTED_WAITING && ms_until(queue, job->deliver_at) > 0) {
         pending.state = PENDING_WAITING;
+        pending.flags |= awaits_children ? PENDING_FORKED : 0;
         pending.until = queue->ctx->now_ms + ms_until(queue, job->deliver_at);
     }
     return queue_group_pend(queue, group, number, &pending);

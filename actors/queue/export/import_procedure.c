@@ -78,6 +78,15 @@ static enum err add_item(struct procedure *p, size_t at, const struct exported_m
     struct queue_message message;
     struct buf image = {0};
     uint8_t digest[UNIQUE_DIGEST_BYTES] = {0};
+    for (struct bytes jobs = in->jobs, packed; field_objects_next(&jobs, &packed);) {
+        struct exported_job job = {0};
+        struct fork_state fork;
+        TRY(field_unpack(exported_job_fields, packed, &job));
+        if (job.fork.set.has != 0 && exported_fork_decode(&job.fork, p->arena, &fork) != OK) {
+            return refuse(p, at, "jobs", "conflict",
+                          "A fork needs a step, and a known target and state for each child");
+        }
+    }
     if (in->deliver_at != 0 && in->jobs.len > 0) {
         return refuse(p, at, "jobs", "conflict", "A delayed message has no state in a group");
     }

@@ -23,6 +23,11 @@ enum err queue_group_oldest(struct rows *rows, uint64_t tid, uint32_t gid, const
     struct bytes found, value;
     struct queue_message message;
     for (size_t i = 0; i < ARRAY_LEN(kinds_of) - (group->tenants.counts.rows == 0); i++) {
+        if (kinds_of[i] == ROW_PENDING && group->has_forks != 0) {
+            enum err err = fork_oldest_pending(rows, tid, gid, &number);
+            TRY(err == ERR_NOT_FOUND ? OK : err);
+            continue;
+        }
         struct queue_key key = queue_group_key(tid, gid, kinds_of[i]);
         enum err err = queue_seek_ge(rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value);
         TRY(err == ERR_NOT_FOUND ? OK : err);

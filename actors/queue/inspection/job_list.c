@@ -30,12 +30,14 @@ struct listed_job {
     struct bytes image, last_error;
     int64_t attempts, until; /* the end of its lease or delay, by now_ms */
     bool is_parked;
+    struct bytes fork_json; /* members from fork_json_summary */
 };
 static const struct field listed_job_fields[] = {FIELD_BLOB(1, listed_job, image, LIMIT_COMMAND_BYTES),
                                                  FIELD_BLOB(2, listed_job, last_error, LIMIT_COMMAND_BYTES),
                                                  FIELD_INT(3, listed_job, attempts, 0, INT64_MAX, 0),
                                                  FIELD_INT(4, listed_job, until, 0, INT64_MAX, 0),
                                                  FIELD_BOOL(5, listed_job, is_parked, 0),
+                                                 FIELD_BLOB(6, listed_job, fork_json, LIMIT_COMMAND_BYTES),
                                                  FIELDS_END};
 #define JOB_SET(job, member, value) FIELD_SET(listed_job_fields, job, struct listed_job, member, value)
 
@@ -180,6 +182,17 @@ static enum listed_state list_of(enum job_status status)
     }
 }
 
+static enum err add_fork(struct arena *arena, const struct job_note *note, struct listed_job *out)
+{
+    struct buf json = {0};
+    enum err err = fork_json_summary(&json, note);
+    if (json.len > 0) {
+        JOB_SET(out, fork_json, arena_copy(arena, buf_bytes(&json)));
+    }
+    buf_free(&json);
+    return err;
+}
+
 /* Errors: ERR_NOT_FOUND, it is erased or in another state. */
 static enum err add_candidate(struct job_scan *scan, uint64_t number)
 {
@@ -196,6 +209,7 @@ static enum err add_candidate(struct job_scan *scan, uint64_t number)
     if (list_of(view.status) != scan->state) {
         return ERR_NOT_FOUND;
     }
+    TRY(add_fork(queue->ctx->arena, &view.note, &listed));
     queue_message_add(&image, &view.job.message);
     JOB_SET(&listed, image, buf_bytes(&image));
     JOB_SET(&listed, last_error, view.last_error);
@@ -244,7 +258,9 @@ static enum err find_start(struct job_scan *scan, uint64_t *out)
     if (scan->state != LISTED_READY || group == NULL || is_in_order(scan)) {
         return OK;
     }
-    TRY(queue_group_oldest(queue->rows, queue->tid, group->gid, &group->state, &queue->state, &oldest));
+    struct queue_group_state state = group->state;
+    state.has_forks = 0; /* skipping waiting parents may skip ready jobs too */
+    TRY(queue_group_oldest(queue->rows, queue->tid, group->gid, &state, &queue->state, &oldest));
     *out = queue->state.next;
     TRY(oldest.at != 0 ? queue_number_of(queue->rows, queue->tid, oldest.id, out) : OK);
     if (queue_has_tenants(queue) && group->state.tenants.seen <= queue->state.tenants.newest) {
@@ -395,6 +411,9 @@ static enum err add_job(struct procedure *p, struct bytes packed)
     }
     if (job.until > 0) {
         json_out_time(out, in->state == LISTED_WAITING ? "deliver_at" : "lease_until", procedure_date(p, job.until));
+    }
+    if (job.fork_json.len > 0) {
+        json_out_raw(out, NULL, job.fork_json);
     }
     if (job.is_parked) {
         json_out_bool(out, "parked", true);

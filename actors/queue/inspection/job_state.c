@@ -33,6 +33,9 @@ struct job_out {
     int state, reason, held_by;
     int64_t attempts, deliver_at, lease_until, died_at;
     bool finished;
+    int64_t step;
+    struct child_counts children;
+    struct related_job parent;
 };
 const struct field job_out_fields[] = {FIELD_STRING(1, job_out, id, 0, 0, FIELD_REQUIRED),
                                        FIELD_ENUM(2, job_out, state, job_status_names, FIELD_REQUIRED),
@@ -46,6 +49,9 @@ const struct field job_out_fields[] = {FIELD_STRING(1, job_out, id, 0, 0, FIELD_
                                        FIELD_ANY(10, job_out, result, 0, FIELD_TEXT),
                                        FIELD_ENUM(20, job_out, held_by, hold_names, 0),
                                        FIELD_BOOL(21, job_out, finished, 0),
+                                       FIELD_INT(30, job_out, step, 1, INT64_MAX, 0),
+                                       FIELD_OBJECT(31, job_out, children, child_counts_fields, 0),
+                                       FIELD_OBJECT(32, job_out, parent, parent_job_fields, 0),
                                        FIELDS_NAMED("JobState")};
 #define OUT(member, value) FIELD_SET(job_out_fields, out, struct job_out, member, value)
 
@@ -118,6 +124,20 @@ static void show_view(struct procedure *p, const struct job_view *view, struct j
     if (view->note.result.len > 0) {
         OUT(result, any_of(view->note.result));
     }
+}
+
+static enum err show_fork(struct procedure *p, const struct job_note *note, struct job_out *out)
+{
+    struct fork_summary summary;
+    TRY(fork_summary_read(note, p->arena, &summary));
+    if (summary.step > 0) {
+        OUT(step, summary.step);
+        OUT(children, summary.children);
+    }
+    if (summary.parent.id.len > 0) {
+        OUT(parent, summary.parent);
+    }
+    return OK;
 }
 
 enum { JOB_STEP_FIND, JOB_STEP_BEGIN, JOB_STEP_READ, JOB_STEP_LOOK };
@@ -232,6 +252,7 @@ static enum err job_look(struct procedure *p)
     }
     OUT(id, in->id);
     show_view(p, &view, out);
+    TRY(show_fork(p, &view.note, out));
     TRY(show_hold(p, &reading, &view.job, out));
     reply_struct(p->reply, job_out_fields, out);
     return procedure_done(p);

@@ -29,7 +29,8 @@ static enum err refuse_message(struct procedure *p, const struct message_encoder
     if (is_schedule(encoder)) {
         buf_printf(&pointer, "/message/%s", member);
     } else {
-        buf_printf(&pointer, "/messages/%zu/%s", encoder->at, member);
+        buf_printf(&pointer, "/%s/%zu/%s", encoder->source == SOURCE_FORK ? "children" : "messages", encoder->at,
+                   member);
     }
     buf_add_char(&pointer, 0);
     const char *text = arena_text(p->arena, (const char *)pointer.ptr);
@@ -205,8 +206,9 @@ static struct bytes headers_of(struct procedure *p, const struct message_encoder
                                const struct queue_message_in *in, struct bytes dedup_id)
 {
     const bool keeps_metadata = APPLIES(keep_metadata);
-    const bool keeps_producer = encoder->topic->result_retention_ms > 0 && encoder->source == SOURCE_PUBLISH;
-    const struct bytes headers = encoder->source == SOURCE_PUBLISH ? with_trace(p, in->headers) : in->headers;
+    const bool is_from_client = encoder->source == SOURCE_PUBLISH || encoder->source == SOURCE_FORK;
+    const bool keeps_producer = encoder->topic->result_retention_ms > 0 && is_from_client;
+    const struct bytes headers = is_from_client ? with_trace(p, in->headers) : in->headers;
     if (LIKELY(in->attributes.len == 0 && in->tenant.len == 0 && !has_job_options(in) && !keeps_metadata &&
                !keeps_producer)) {
         return headers;

@@ -2,6 +2,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_OPERATIONS_H
 #define BELFRY_ACTORS_QUEUE_OPERATIONS_H
 
+#include "actors/queue/inspection/fork_view.h"
 #include "actors/queue/procedures/request.h"
 #include "actors/queue/procedures/topic_body.h"
 #include "actors/queue/queue.h"
@@ -103,6 +104,10 @@ struct queue_message_out { /* for the description of the API; answers are writte
     int64_t attempt, attempts, published_at, priority, expires_at, died_at, deliver_at, first_delivered_at;
     int64_t lease_until;
     bool alone, last_attempt, parked;
+    int64_t step;
+    struct bytes data, children;
+    struct child_counts child_counts;
+    struct related_job parent;
 };
 struct queue_messages_out {
     struct fieldset set;

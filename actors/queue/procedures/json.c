@@ -1,6 +1,8 @@
 /* Messages as JSON, written straight from their rows. */
 #include "actors/queue/procedures/json.h"
 
+#include "actors/queue/inspection/fork_view.h"
+#include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/system/past_dates.h"
@@ -169,6 +171,11 @@ static enum err add_delivered(struct procedure *p, const struct delivered *one, 
     json_out_int(out, "attempt", one->entry->attempts);
     if (one->first_date != 0) {
         json_out_time(out, "first_delivered_at", one->first_date);
+    }
+    if (UNLIKELY(one->has_forks)) {
+        struct job_note note;
+        TRY(job_note_find(one->rows, (uint64_t)one->topic->tid, one->receipt.gid, one->entry->number, &note));
+        TRY(fork_json_delivery(out, &note));
     }
     json_out_key(out, "receipt");
     buf_add_char(out, '"');

@@ -6,7 +6,7 @@
 #include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
-#include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/fork_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/shared/page.h"
 
@@ -59,17 +59,19 @@ enum err probe_delivery(const struct probe *probe, const struct hint *hint)
     TRY(delivery_find(shard.rows, probe->arena, shard.tid, (uint32_t)hint->gid, (uint64_t)hint->smallest,
                       (uint64_t)hint->number, &delivery));
     struct message_reader reader = {.rows = shard.rows, .tid = shard.tid};
+    bool has_forks;
+    TRY(fork_notes_may_exist(shard.rows, shard.tid, (uint32_t)hint->gid, &has_forks));
     for (size_t i = 0; i < delivery.len; i++) {
         struct queue_message message;
         enum err err = message_reader_get(&reader, delivery.entries[i].number, &message);
         TRY(err == ERR_NOT_FOUND ? OK : err);
         if (delivery.entries[i].attempts > 1) {
             struct bytes error;
-            struct job_note note;
             TRY(last_error_find(shard.rows, shard.tid, (uint32_t)hint->gid, delivery.entries[i].number, &error));
-            TRY(delivery.date != 0
-                    ? job_note_find(shard.rows, shard.tid, (uint32_t)hint->gid, delivery.entries[i].number, &note)
-                    : OK);
+        }
+        if (has_forks || (delivery.entries[i].attempts > 1 && delivery.date != 0)) {
+            struct job_note note;
+            TRY(job_note_find(shard.rows, shard.tid, (uint32_t)hint->gid, delivery.entries[i].number, &note));
         }
     }
     return OK;

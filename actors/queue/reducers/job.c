@@ -6,6 +6,7 @@
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/job_end.h"
+#include "actors/queue/rows/fork_report.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/pending_row.h"
 #include "actors/queue/tenants/tenant.h"
@@ -113,6 +114,7 @@ static enum err delete_pending(struct queue *queue, struct queue_group *group, c
 {
     TRY(queue_group_unpend(queue, group, job->number, &job->pending));
     TRY(last_error_forget(queue, group, job->number));
+    TRY(fork_report_end(queue, group, job->number, CHILD_DONE));
     group->state.acked++;
     queue->moves++;
     /* First: later ones of its key look for one before them. */

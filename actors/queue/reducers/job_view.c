@@ -4,6 +4,7 @@
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/renewal.h"
+#include "actors/queue/rows/fork_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/queue/rows/recent_acks.h"
@@ -215,7 +216,7 @@ enum err job_view_find(struct queue *queue, struct queue_group *group, uint64_t 
     }
     if (group == NULL || job->state == JOB_UNTAKEN) {
         view_backlog(queue, group, out);
-        return OK;
+        return group != NULL ? fork_note_find(queue, group, job->number, &out->note) : OK;
     }
     if (group->state.note_bytes > 0) {
         TRY(job_note_find(queue->rows, queue->tid, group->gid, job->number, &out->note));

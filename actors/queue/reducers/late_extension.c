@@ -43,7 +43,7 @@ enum err late_extension_apply(struct queue *queue, struct queue_group *group, st
     struct pending pending;
     bool was_held;
     *out = LATE_GONE;
-    TRY(receipt_is_revoked(queue, group, receipt, &was_held));
+    TRY(receipt_may_act_late(queue, group, receipt, &was_held));
     enum err err = was_held ? queue_message_load(queue, receipt->number, &message) : ERR_NOT_FOUND;
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;

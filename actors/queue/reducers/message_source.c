@@ -11,4 +11,6 @@ const struct source_rules source_rules[MESSAGE_SOURCES] = {
     [SOURCE_SCHEDULE] = {0},
     [SOURCE_EVENT_ROUTE] = {0},
     [SOURCE_IMPORT] = {0},
+    /* Each child fills its own slot, so none may be a duplicate. Its link needs a number, which a delayed one lacks. */
+    [SOURCE_FORK] = {.max_message_bytes = true, .keep_metadata = true},
     [SOURCE_FORWARDED] = {0}};

@@ -11,6 +11,7 @@ enum message_source {
     SOURCE_SCHEDULE,
     SOURCE_EVENT_ROUTE,
     SOURCE_IMPORT,
+    SOURCE_FORK,
     SOURCE_FORWARDED, /* from another topic: by a routing slip, as a dead letter, or in a move */
     MESSAGE_SOURCES
 };

@@ -6,6 +6,7 @@
 #include "actors/queue/reducers/renewal.h"
 #include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/delivery.h"
+#include "actors/queue/rows/fork_report.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/last_error.h"
@@ -342,6 +343,7 @@ enum err queue_group_expire(struct queue *queue, struct queue_group *group, uint
     }
     group->changed = true;
     TRY(job_note_ending(queue, group, number, JOB_END_SKIPPED, NULL));
+    TRY(fork_report_end(queue, group, number, CHILD_SKIPPED));
     TRY(last_error_forget(queue, group, number));
     TRY(queue_group_release(queue, group, number, key_hash));
     TRY(queue_let_go(queue, number));
@@ -399,6 +401,7 @@ enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, st
     if (err == OK) {
         TRY(reason == DEATH_BURIED ? job_stats_note(queue, group, taken.number, &message, JOB_EVENT_BURY, 0) : OK);
         TRY(queue_group_put_dead(queue, group, taken.number, &dead));
+        TRY(fork_report_end(queue, group, taken.number, CHILD_DEAD));
     } else if (err == ERR_NOT_FOUND) {
         drops_count(group, (taken.number & SEEK_LEASE) != 0 ? DROP_UNCOUNTED : DROP_ERASED_IN_FLIGHT);
         TRY(job_end_fail_erased(queue, group, taken.number, &dead));
@@ -456,6 +459,7 @@ enum err queue_group_give_back(struct queue *queue, struct queue_group *group, s
 static enum err finish(struct queue *queue, struct queue_group *group, struct taken taken)
 {
     group->state.acked++;
+    TRY(fork_report_end(queue, group, taken.number, CHILD_DONE));
     TRY(group->state.last_errors > 0 ? last_error_forget(queue, group, taken.number) : OK);
     TRY(queue_group_release(queue, group, taken.number, taken.key_hash));
     if (queue->topic.retain_acked) {
@@ -536,6 +540,7 @@ enum err queue_group_wake(struct queue *queue, struct queue_group *group, uint64
     TRY(queue_group_pending(queue, group, number, &pending));
     TRY(queue_group_unpend(queue, group, number, &pending));
     pending.state = PENDING_READY;
+    pending.flags &= ~(uint64_t)PENDING_FORKED;
     queue->moves++;
     return pend_again(queue, group, number, pending);
 }

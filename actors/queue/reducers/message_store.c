@@ -6,6 +6,7 @@
 #include "actors/queue/reducers/message_state.h"
 #include "actors/queue/reducers/parked_runs.h"
 #include "actors/queue/reducers/unique.h"
+#include "actors/queue/rows/fork_report.h"
 #include "actors/queue/rows/group.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
@@ -428,6 +429,7 @@ enum err queue_lose(struct queue *queue, uint64_t number, enum drop_reason reaso
     const struct bytes only_group = arena_copy(queue->ctx->arena, move_back_group(&message));
     message.key = message.headers = message.destinations = message.body = BYTES_NONE; /* they are the row's */
     TRY(job_end_keep(queue, number, &message, reason));
+    TRY(fork_report_erasure(queue, number, reason));
     TRY(erase_row(queue, &leaving));
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         bool is_owed = only_group.len == 0 || bytes_eq(only_group, group->name);

@@ -2,6 +2,7 @@
 #include "actors/queue/reducers/receipts.h"
 
 #include "actors/features.h"
+#include "actors/queue/forks/fork.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/rows/job_note.h"
 
@@ -72,11 +73,20 @@ static enum err has_row(struct queue *queue, const struct queue_key *key, bool *
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-enum err receipt_is_revoked(struct queue *queue, const struct queue_group *group, const struct settle_one *receipt,
-                            bool *out)
+static enum err receipt_is_revoked(struct queue *queue, const struct queue_group *group,
+                                   const struct settle_one *receipt, bool *out)
 {
     struct queue_key key = revoked_key(queue, group, receipt->id, receipt->number);
     return has_row(queue, &key, out);
+}
+
+enum err receipt_may_act_late(struct queue *queue, const struct queue_group *group, const struct settle_one *receipt,
+                              bool *out)
+{
+    bool is_outdated;
+    *out = false;
+    TRY(fork_outdates_receipt(queue, group, receipt, &is_outdated));
+    return is_outdated ? OK : receipt_is_revoked(queue, group, receipt, out);
 }
 
 /* Whether the group has yet to get the message. That exposes most receipts that were never given out. */

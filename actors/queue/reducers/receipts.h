@@ -14,8 +14,9 @@ uint64_t receipt_next_delivery(struct queue *queue, struct queue_group *group);
  * in a group the oldest receipt is forgotten, and with it all up to its delivery. */
 enum err receipt_revoke(struct queue *queue, struct queue_group *group, const struct delivery *delivery,
                         struct taken taken) MUST_USE;
-enum err receipt_is_revoked(struct queue *queue, const struct queue_group *group, const struct settle_one *receipt,
-                            bool *out) MUST_USE;
+/* Whether the receipt once held its message, and the job has not forked since. */
+enum err receipt_may_act_late(struct queue *queue, const struct queue_group *group, const struct settle_one *receipt,
+                              bool *out) MUST_USE;
 /* For a receipt that is not in flight. */
 enum err receipt_was_acked(struct queue *queue, struct queue_group *group, const struct settle_one *receipt,
                            bool *out) MUST_USE;

@@ -6,6 +6,7 @@
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/copies/copy.h"
+#include "actors/queue/forks/fork.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/job_view.h"
@@ -339,6 +340,7 @@ static enum err take_ready(struct pick *pick, const struct candidate *candidate)
         pick->full = true; /* for the next receive */
         return OK;
     }
+    TRY(fork_add_delivery_bytes(pick->queue, pick->group, number, &size));
     if (!expired && !has_room(pick, size)) {
         return OK;
     }

@@ -11,7 +11,6 @@
 
 enum { PUBLISHER_BYTES = 17, SENDS_MOST = 200 /* of one command */ };
 _Static_assert((int)SENDS_MOST <= (int)RELAY_SENDS, "what one command sends on has room");
-enum { SLIP = 200, SLIP_BACK = 201 }; /* parcels: never reused */
 
 struct bytes routing_slip_make(struct bytes names, struct arena *arena)
 {
@@ -235,7 +234,7 @@ static enum err take_in(struct command_context *ctx, const struct parcel *parcel
     return appended.elsewhere != 0 ? send(ctx, appended.elsewhere, SLIP, parcel) : appended.refusal;
 }
 
-static enum err arrive(struct command_context *ctx, struct id account, struct bytes data)
+enum err routing_slip_arrive(struct command_context *ctx, struct id account, struct bytes data)
 {
     struct parcel parcel = {0};
     (void)account;
@@ -253,7 +252,7 @@ static enum err arrive(struct command_context *ctx, struct id account, struct by
 
 /* ---- back where it was acknowledged ---- */
 
-static enum err come_back(struct command_context *ctx, struct id account, struct bytes data)
+enum err routing_slip_come_back(struct command_context *ctx, struct id account, struct bytes data)
 {
     struct parcel parcel = {0};
     struct queue queue;
@@ -276,5 +275,3 @@ static enum err come_back(struct command_context *ctx, struct id account, struct
     TRY(keep_returned(&queue, group, (uint64_t)parcel.number, parcel.image, past));
     return queue_save(&queue);
 }
-
-const struct parcel_type slip_parcels[] = {{SLIP, "slip", arrive}, {SLIP_BACK, "slip_back", come_back}, {0}};

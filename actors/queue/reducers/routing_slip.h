@@ -41,6 +41,8 @@ enum err routing_slip_all_returned(struct queue *queue, struct queue_group *grou
 enum err routing_slip_settle_returned(struct queue *queue, struct queue_group *group, const struct dead_ask *in,
                                       uint64_t number) MUST_USE;
 
-extern const struct parcel_type slip_parcels[];
+enum { SLIP = 200, SLIP_BACK = 201 }; /* parcels: never reused */
+enum err routing_slip_arrive(struct command_context *ctx, struct id account, struct bytes data);
+enum err routing_slip_come_back(struct command_context *ctx, struct id account, struct bytes data);
 
 #endif

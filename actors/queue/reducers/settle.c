@@ -134,7 +134,7 @@ static enum err ack_late(struct queue *queue, struct queue_group *group, const s
     struct queue_message message;
     struct pending pending;
     bool was_held;
-    TRY(receipt_is_revoked(queue, group, one, &was_held));
+    TRY(receipt_may_act_late(queue, group, one, &was_held));
     enum err err = was_held ? queue_group_pending(queue, group, one->number, &pending) : ERR_NOT_FOUND;
     err = err == OK ? queue_message_load(queue, one->number, &message) : err;
     if (err != OK || pending.state == PENDING_PARKED || message.destinations.len > 0) {

@@ -1,6 +1,7 @@
 /* A topic opened in a reducer (message_store.c: its messages; message_state.c: where they are in a group). */
 #include "actors/queue/rows/group.h"
 
+#include "actors/queue/rows/fork_report.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/recent_acks.h"
 #include "actors/queue/rows/returned.h"
@@ -43,8 +44,11 @@ enum err queue_open_tid(struct queue *queue, struct command_context *ctx, uint64
 static size_t stored_size(const struct queue_group_state *state)
 {
     const struct tenant_control *own = &state->tenant_control;
-    if ((own->order | own->load | own->paused | own->held_until | own->in_backoff) != 0) {
+    if (state->has_forks != 0) {
         return sizeof *state;
+    }
+    if ((own->order | own->load | own->paused | own->held_until | own->in_backoff) != 0) {
+        return offsetof(struct queue_group_state, has_forks);
     }
     if (state->tenants.seen != 0 || state->tenants.counts.rows != 0 || state->tenants.limits.rate_window_ms != 0) {
         return offsetof(struct queue_group_state, tenant_control);
@@ -83,6 +87,7 @@ static enum err put_group(struct queue *queue, const struct queue_group *group)
 enum err queue_save(struct queue *queue)
 {
     TRY(message_rows_save(queue));
+    TRY(fork_report_save(queue));
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         TRY(group->unsaved_acks != NULL ? recent_acks_save(queue, group) : OK);
         if (group->changed) {

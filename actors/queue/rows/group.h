@@ -89,6 +89,7 @@ struct queue_group_state {
     struct rate_log rate;
     struct group_tenants tenants;         /* since TENANTS_SINCE; a row has it only if it is in use */
     struct tenant_control tenant_control; /* the same since TENANT_CONTROL_SINCE */
+    uint64_t has_forks; /* 0: no note is that of a parent or a child (fork_note.h), and the row ends before this */
 };
 /* The untaken and ready messages that no tenant's limit is known to hold. */
 static inline uint64_t queue_group_deliverable(const struct topic_state *topic, const struct queue_group_state *group)
@@ -112,7 +113,8 @@ struct queue_group {
 enum pending_state { PENDING_READY = 1, PENDING_PARKED, PENDING_WAITING };
 enum pending_flag {
     PENDING_GOES_LAST = 1, /* it gets a retry position whenever it becomes ready (retry_order.h) */
-    PENDING_HIDDEN = 2     /* no consumer has postponed it, so its wait does not renew its retention */
+    PENDING_HIDDEN = 2,    /* no consumer has postponed it, so its wait does not renew its retention */
+    PENDING_FORKED = 4     /* it waits for its children (forks/fork.h) */
 };
 struct retry_position {
     uint64_t after;    /* the newest message at that time; 0: it has no such position */
@@ -161,6 +163,7 @@ struct queue {
     unsigned deliveries, looked;    /* receives of this command */
     struct delivery_entry *entries; /* room for those of the delivery at hand */
     size_t entries_cap;
+    struct fork_report_draft *unsaved_report; /* NULL: this command has ended no child */
     /* Of a coalesced command. */
     bool may_defer;
     struct bytes continuation; /* of its only item, without the first byte */

@@ -2,6 +2,7 @@
 #include "actors/queue/rows/job_note.h"
 
 #include "actors/features.h"
+#include "actors/queue/rows/fork_note.h"
 #include "actors/queue/rows/last_error.h"
 
 const struct field job_note_fields[] = {
@@ -16,6 +17,10 @@ const struct field job_note_fields[] = {
     {FIELD_AT(TYPE_INT, 23, job_note, died_at, 0), .max = INT64_MAX, .since = JOB_ENDS_SINCE},
     {FIELD_AT(TYPE_BYTES, 24, job_note, last_error, 0), .since = JOB_ENDS_SINCE},
     {FIELD_AT(TYPE_BOOL, 25, job_note, is_successor, 0), .since = JOB_ENDS_SINCE},
+    {FIELD_AT(TYPE_BYTES, 30, job_note, fork, 0), .since = FORK_SINCE},
+    {FIELD_AT(TYPE_BYTES, 31, job_note, parent, 0), .since = FORK_SINCE},
+    {FIELD_AT(TYPE_INT, 32, job_note, slot, 0), .max = LIMIT_FORK_CHILDREN - 1, .since = FORK_SINCE},
+    {FIELD_AT(TYPE_INT, 33, job_note, reported, 0), .max = CHILD_STATES - 1, .since = FORK_SINCE},
     FIELDS_END};
 
 void job_note_set_failure(struct job_note *note, const struct dead *dead, struct bytes last_error)
@@ -39,23 +44,38 @@ static struct queue_key note_key(uint64_t tid, uint32_t gid, uint64_t number)
     return key;
 }
 
-static enum err find_sized(struct rows *rows, const struct queue_key *key, struct job_note *out, size_t *out_size)
+enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t number, struct job_note *out)
 {
+    const struct queue_key key = note_key(tid, gid, number);
     struct bytes row;
     *out = (struct job_note){0};
-    enum err err = rows_get(rows, TABLE_QUEUE_GROUP, key_of(key), &row);
-    *out_size = err == OK ? row.len : 0;
+    enum err err = rows_get(rows, TABLE_QUEUE_GROUP, key_of(&key), &row);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
+    out->row_bytes = row.len;
     return field_unpack(job_note_fields, row, out);
 }
 
-enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t number, struct job_note *out)
+static bool is_of_fork(const struct job_note *note)
 {
-    struct queue_key key = note_key(tid, gid, number);
-    size_t size;
-    return find_sized(rows, &key, out, &size);
+    return note->fork.len > 0 || note->parent.len > 0;
+}
+
+enum err job_note_store(struct queue *queue, struct queue_group *group, uint64_t number, const struct job_note *note)
+{
+    const struct queue_key key = note_key(queue->tid, group->gid, number);
+    struct buf row = {0};
+    field_pack(&row, job_note_fields, note);
+    if (is_of_fork(note)) {
+        group->state.has_forks = 1;
+        budget_spend(queue->ctx, 1 + row.len / BUDGET_UNIT_BYTES);
+    }
+    group->state.note_bytes += row.len - note->row_bytes;
+    group->changed = true;
+    enum err err = rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), buf_bytes(&row));
+    buf_free(&row);
+    return err;
 }
 
 /* Reading a message costs a checksum of its body, and progress is reported often. But a note is erased with its
@@ -70,13 +90,10 @@ static bool is_known_to_exist(const struct queue *queue, uint64_t number, bool h
 /* Sets the members that `change` has. */
 static enum err update(struct queue *queue, struct queue_group *group, uint64_t number, struct job_note change)
 {
-    struct queue_key key = note_key(queue->tid, group->gid, number);
     struct queue_message message;
     struct job_note note;
-    struct buf row = {0};
-    size_t size;
-    TRY(find_sized(queue->rows, &key, &note, &size));
-    const bool skips_read = change.progress.len > 0 && is_known_to_exist(queue, number, size > 0);
+    TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
+    const bool skips_read = change.progress.len > 0 && is_known_to_exist(queue, number, note.row_bytes > 0);
     enum err err = skips_read ? OK : queue_message_load(queue, number, &message);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
@@ -101,12 +118,7 @@ static enum err update(struct queue *queue, struct queue_group *group, uint64_t 
     if (queue->ctx->known >= JOB_ENDS_SINCE && (change.result.len > 0 || change.end == JOB_END_MOVED)) {
         JOB_NOTE_SET(&note, ended_at, queue->ctx->now_ms);
     }
-    field_pack(&row, job_note_fields, &note);
-    group->state.note_bytes += row.len - size;
-    group->changed = true;
-    err = rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), buf_bytes(&row));
-    buf_free(&row);
-    return err;
+    return job_note_store(queue, group, number, &note);
 }
 
 enum err job_note_progress(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes value)
@@ -200,7 +212,8 @@ enum err job_notes_forget(struct queue *queue, uint64_t number)
 }
 
 /* Adds up the notes. One without its message is erased if `repairs`, and else an error. */
-static enum err count(struct queue *queue, const struct queue_group *group, bool repairs, uint64_t *out)
+static enum err count(struct queue *queue, const struct queue_group *group, bool repairs, uint64_t *out,
+                      uint64_t *has_forks)
 {
     struct walk walk = queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, group->gid, ROW_NOTE));
     struct bytes rest, row;
@@ -208,6 +221,11 @@ static enum err count(struct queue *queue, const struct queue_group *group, bool
     *out = 0;
     while ((err = walk_next(&walk, &rest, &row)) == OK) {
         struct queue_message message;
+        struct job_note note = {0};
+        if (field_unpack(job_note_fields, row, &note) == OK && is_of_fork(&note)) {
+            *has_forks = 1;
+            TRY(repairs ? OK : fork_note_check(&note));
+        }
         enum err kept = queue_message_load(queue, key_read_u64(rest.ptr), &message);
         *out += kept == OK ? row.len : 0;
         TRY(kept == ERR_NOT_FOUND && repairs ? rows_del(queue->rows, TABLE_QUEUE_GROUP, walk_key(&walk)) : kept);
@@ -217,12 +235,12 @@ static enum err count(struct queue *queue, const struct queue_group *group, bool
 
 enum err job_notes_check(struct queue *queue, const struct queue_group *group)
 {
-    uint64_t bytes;
-    TRY(count(queue, group, false, &bytes));
-    return bytes == group->state.note_bytes ? OK : ERR_CORRUPT;
+    uint64_t bytes, has_forks = 0;
+    TRY(count(queue, group, false, &bytes, &has_forks));
+    return bytes == group->state.note_bytes && has_forks <= group->state.has_forks ? OK : ERR_CORRUPT;
 }
 
 enum err job_notes_repair(struct queue *queue, struct queue_group *group)
 {
-    return count(queue, group, true, &group->state.note_bytes);
+    return count(queue, group, true, &group->state.note_bytes, &group->state.has_forks);
 }

@@ -19,6 +19,10 @@ struct job_note {
     int64_t attempts, death, died_at; /* of a dead letter that has left its group */
     struct bytes last_error;
     bool is_successor; /* it waited for its predecessor when its retention was renewed */
+    /* Since FORK_SINCE (fork_note.h). */
+    struct bytes fork, parent; /* a packed struct fork_state, and a packed struct fork_link */
+    int64_t slot, reported;    /* of a child: its position in the fork, and the enum child_state that it has sent */
+    size_t row_bytes;          /* not stored: the size of the row that job_note_find has read */
 };
 extern const struct field job_note_fields[];
 #define JOB_NOTE_SET(note, member, value) FIELD_SET(job_note_fields, note, struct job_note, member, value)
@@ -27,6 +31,9 @@ void job_note_set_failure(struct job_note *note, const struct dead *dead, struct
 
 /* The values point into the row. Without a row, all is zero. */
 enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t number, struct job_note *out) MUST_USE;
+/* Stores a new note, or replaces the one that job_note_find has returned. The message must exist. */
+enum err job_note_store(struct queue *queue, struct queue_group *group, uint64_t number,
+                        const struct job_note *note) MUST_USE;
 /* These do nothing if the message is erased already. */
 enum err job_note_progress(struct queue *queue, struct queue_group *group, uint64_t number,
                            struct bytes value) MUST_USE;

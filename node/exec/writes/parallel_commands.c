@@ -105,8 +105,10 @@ size_t command_group_send(struct command_group *group, size_t number, struct com
 {
     const struct call *call = group->call;
     struct parallel_command *request = &group->commands.list[number];
-    struct command command = {
-        .kind = group->commands.kind, .op = group->commands.op, .key = group->commands.key, .role = ROLE_ADMIN};
+    struct command command = {.kind = group->commands.kind,
+                              .op = request->op != 0 ? request->op : group->commands.op,
+                              .key = group->commands.key,
+                              .role = ROLE_ADMIN};
     struct submission *submission = submission_make(call->worker, request->partition, &command, request->in);
     size_t bytes = submission->payload.len;
     request->err = ERR_TIMEOUT;

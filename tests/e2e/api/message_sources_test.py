@@ -7,6 +7,7 @@ import pytest
 from accounts import administrator
 
 from beanstalk_connection import Beanstalk
+from forks import ForkTopic
 from harness import Node, free_ports, wait
 from harness.client import expect
 from harness.hooks import advance, settle
@@ -94,9 +95,15 @@ def by_move(node, topic):
     wait("the move ends", lambda: source.get("/moves")["moves"][0]["status"] != "running")
 
 
+def by_fork(node, topic):
+    source = ForkTopic(topic.owner)
+    expect(topic.owner.put(topic.path + "/groups/g", {}), 201)
+    source.try_fork(source.begin(), [{"topic": topic.name, "body": LARGE}] * 2)
+
+
 SOURCES = {"a publish": by_publish, "beanstalkd": by_beanstalkd, "a schedule": by_schedule,
            "the event route": by_event_route, "a routing slip": by_routing_slip, "a dead letter": by_dead_letter,
-           "a move": by_move}
+           "a move": by_move, "a fork": by_fork}
 
 
 @pytest.mark.parametrize("source", SOURCES)

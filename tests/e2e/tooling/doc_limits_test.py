@@ -56,6 +56,8 @@ ROWS = {
     "`retention_ms`": "RETENTION_MS",
     "a job's progress": "JOB_PROGRESS_BYTES",
     "a job's result": "JOB_RESULT_BYTES",
+    "a fork": "FORK_CHILDREN FORK_TARGETS PUBLISH_BYTES",
+    "a fork's `data`": "FORK_DATA_BYTES",
     "receive": "RECEIVE RECEIVE_BYTES WAIT_MS",
     "reason of a nack": "NACK_REASON_BYTES",
     "stream credit": "CREDIT_DEFAULT RECEIVE",

@@ -50,7 +50,7 @@ PLANS = {
     r"^(GET|DELETE) /v1/lists/.*/feed": Plan(LIST, [Step("POST /v1/lists/{id}/feed")]),
     r"/v1/lists/": Plan(LIST, SHARE),
     r"^PUT .*/steps/": Plan(LIST, SHARE),
-    r"/(ack|nack|fail|release|extend)$": Plan(GROUP, [PUBLISH, RECEIVE]),
+    r"/(ack|nack|fail|release|extend|fork)$": Plan(GROUP, [PUBLISH, RECEIVE]),
     r"/jobs/.*/promote$": Plan(GROUP, [PUBLISH, RECEIVE, Step(f"POST {GROUP_PATH}/nack", delay_ms=60_000)]),
     r"/dead-letters": Plan(GROUP, [PUBLISH, RECEIVE, Step(f"POST {GROUP_PATH}/fail")]),
     r"/receive$|/stream$|/jobs/|POST .*/moves$|/topics/.*/(export|import)$": Plan(GROUP, [PUBLISH]),

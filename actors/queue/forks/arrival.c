@@ -1,0 +1,87 @@
+/* Stores the children of a fork in their topic, or reports them as undeliverable. */
+#include "actors/queue/forks/fork.h"
+#include "node/base/endian.h"
+
+struct arrival {
+    struct fork_batch batch;
+    struct caller publisher;
+    struct queue queue;
+    struct queue_group *group;
+};
+
+/* The request has checked all this, but the topic may have changed since. Errors: ERR_NOT_FOUND. */
+static enum err open_target(struct command_context *ctx, struct arrival *arrival)
+{
+    const struct topic *topic = &arrival->queue.topic;
+    TRY(queue_open(&arrival->queue, ctx, arrival->batch.topic));
+    if (!id_eq(topic->owner, arrival->batch.owner) || topic->partitions != arrival->batch.shards ||
+        !topic_allows(topic, &arrival->publisher, USE_CONSUME)) {
+        return ERR_NOT_FOUND;
+    }
+    return queue_group_named(&arrival->queue, arrival->batch.group, &arrival->group);
+}
+
+/* Stores all of these children, or none. */
+static enum err store(struct arrival *arrival, struct bytes messages, struct bytes indexes)
+{
+    uint64_t number = arrival->queue.state.next;
+    struct buf ids = {0};
+    enum err err = publish_messages(&arrival->queue, &arrival->publisher, messages, &ids);
+    buf_free(&ids);
+    TRY(err);
+    for (size_t at = 0; at < indexes.len; at += FORK_INDEX_BYTES) {
+        struct job_note note = {0};
+        JOB_NOTE_SET(&note, parent, arrival->batch.link);
+        JOB_NOTE_SET(&note, slot, (int64_t)get_le(indexes.ptr + at, FORK_INDEX_BYTES));
+        TRY(job_note_store(&arrival->queue, arrival->group, number++, &note));
+    }
+    return OK;
+}
+
+/* After a refusal of the whole batch: the topic, or one tenant, may have room for some. */
+static enum err store_each(struct arrival *arrival)
+{
+    const struct fork_batch *batch = &arrival->batch;
+    uint8_t *refused = arena_alloc(arrival->queue.ctx->arena, batch->indexes.len);
+    size_t refused_len = 0;
+    struct bytes rest = batch->messages;
+    for (size_t at = 0; at < batch->indexes.len; at += FORK_INDEX_BYTES) {
+        const struct bytes before = rest, index = bytes_of(batch->indexes.ptr + at, FORK_INDEX_BYTES);
+        struct publish_head head;
+        struct queue_message message;
+        if (!publish_next(&rest, &head, &message)) {
+            return ERR_CORRUPT;
+        }
+        enum err err = store(arrival, bytes_of(before.ptr, before.len - rest.len), index);
+        if (queue_is_refusal(err)) {
+            memcpy(refused + refused_len, index.ptr, index.len);
+            refused_len += index.len;
+        } else {
+            TRY(err);
+        }
+    }
+    return fork_report_undeliverable(arrival->queue.ctx, batch->link, bytes_of(refused, refused_len));
+}
+
+enum err fork_children_take(struct command_context *ctx, struct id account, struct bytes data)
+{
+    struct arrival arrival = {0};
+    const struct fork_batch *batch = &arrival.batch;
+    (void)account;
+    TRY(field_unpack(fork_batch_fields, data, &arrival.batch));
+    if (batch->indexes.len % FORK_INDEX_BYTES != 0 || !topic_name_is_good(batch->topic) ||
+        !topic_name_is_good(batch->group)) {
+        return ERR_BAD_REQUEST;
+    }
+    arrival.publisher = (struct caller){.account = batch->account, .role = (enum role)batch->role};
+    enum err err = open_target(ctx, &arrival);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? fork_report_undeliverable(ctx, batch->link, batch->indexes) : err;
+    }
+    err = store(&arrival, batch->messages, batch->indexes);
+    if (queue_is_refusal(err)) {
+        err = store_each(&arrival);
+    }
+    TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err); /* a row of the topic is missing */
+    return queue_save(&arrival.queue);
+}

@@ -1,0 +1,100 @@
+/* Applies reports to the slots of their parents, and wakes a parent whose children have all ended. */
+#include <stdlib.h>
+
+#include "actors/queue/forks/fork.h"
+#include "node/base/endian.h"
+
+/* Reports for one fork keep their order, because they all point into one list. */
+static int by_link(const void *a, const void *b)
+{
+    const struct bytes x = ((const struct fork_report *)a)->link, y = ((const struct fork_report *)b)->link;
+    const int order = bytes_cmp(x, y);
+    return order != 0 ? order : (x.ptr > y.ptr) - (x.ptr < y.ptr);
+}
+
+static void fill_slots(uint8_t *slots, size_t len, const struct fork_report *report)
+{
+    for (size_t i = 0; i < report->slots.len / FORK_SLOT_BYTES; i++) {
+        const size_t index = get_le(report->indexes.ptr + i * FORK_INDEX_BYTES, FORK_INDEX_BYTES);
+        struct fork_slot reported = fork_slot_decode(report->slots.ptr, i);
+        if (index >= len || reported.state >= CHILD_STATES) {
+            continue;
+        }
+        const struct fork_slot slot = fork_slot_decode(slots, index);
+        if (child_state_may_become(slot.state, reported.state)) {
+            reported.target = slot.target;
+            fork_slot_encode(slots, index, reported);
+        }
+    }
+}
+
+/* The job may be running again, or waiting for a retry, since its deadline or a promotion. */
+static enum err wake_parent(struct queue *queue, struct queue_group *group, uint64_t number)
+{
+    struct pending pending;
+    enum err err = queue_group_pending(queue, group, number, &pending);
+    if (err != OK || pending.state != PENDING_WAITING || (pending.flags & PENDING_FORKED) == 0) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    err = queue_group_wake(queue, group, number);
+    return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+}
+
+/* Applies all reports for one fork. They are dropped if its job, group or topic is gone. */
+static enum err join(struct command_context *ctx, const struct fork_report *reports, size_t len)
+{
+    uint8_t slots[LIMIT_FORK_CHILDREN * FORK_SLOT_BYTES];
+    struct fork_link link = {0};
+    struct queue queue;
+    struct queue_group *group = NULL;
+    struct job_note note;
+    struct fork_state fork;
+    TRY(field_unpack(fork_link_fields, reports->link, &link));
+    enum err err = queue_open_tid(&queue, ctx, (uint64_t)link.tid);
+    if (err == OK) {
+        err = queue_group_load(&queue, (uint32_t)link.gid, &group);
+    }
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(fork_note_find(&queue, group, (uint64_t)link.number, &note));
+    TRY(fork_state_read(&note, &fork));
+    if (fork.slots.len == 0 || fork.slots.len > sizeof slots || !fork_link_is_current(&link, &fork)) {
+        return OK;
+    }
+    fork.slots.ptr = memcpy(slots, fork.slots.ptr, fork.slots.len);
+    for (size_t i = 0; i < len; i++) {
+        fill_slots(slots, fork_child_count(&fork), &reports[i]);
+    }
+    TRY(fork_state_store(&queue, group, (uint64_t)link.number, note, &fork));
+    if (fork_count_in_state(&fork, CHILD_PENDING) == 0) {
+        TRY(wake_parent(&queue, group, (uint64_t)link.number));
+    }
+    return queue_save(&queue);
+}
+
+/* `data` has all reports of the command (relay_report), so each parent's slots are written once. */
+enum err fork_reports_take(struct command_context *ctx, struct id account, struct bytes data)
+{
+    struct bytes packed;
+    size_t len = 0;
+    (void)account;
+    for (struct bytes rest = data; field_objects_next(&rest, &packed);) {
+        len++;
+    }
+    struct fork_report *reports = arena_zalloc(ctx->arena, (len + 1) * sizeof *reports);
+    for (struct fork_report *report = reports; field_objects_next(&data, &packed); report++) {
+        TRY(field_unpack(fork_report_fields, packed, report));
+        if (report->indexes.len / FORK_INDEX_BYTES != report->slots.len / FORK_SLOT_BYTES) {
+            return ERR_BAD_REQUEST;
+        }
+    }
+    qsort(reports, len, sizeof *reports, by_link);
+    for (size_t first = 0, end = 0; first < len; first = end) {
+        while (end < len && bytes_eq(reports[end].link, reports[first].link)) {
+            end++;
+        }
+        TRY(join(ctx, reports + first, end - first));
+    }
+    return OK;
+}

@@ -1,0 +1,38 @@
+/* Shows a job's step, children and parent: in full in a delivery, and as counts in its state and in lists. */
+#ifndef BELFRY_ACTORS_QUEUE_FORK_VIEW_H
+#define BELFRY_ACTORS_QUEUE_FORK_VIEW_H
+
+#include "node/codec/field.h"
+
+struct job_note;
+struct rows;
+
+/* A parent, or with `state` a child. */
+struct related_job {
+    struct fieldset set;
+    struct bytes topic, group, id;
+    int state;
+};
+struct child_counts {
+    struct fieldset set;
+    int64_t total, done, failed;
+};
+extern const struct field parent_job_fields[], child_job_fields[], child_counts_fields[];
+
+struct fork_summary {
+    int64_t step; /* 0: the job has not forked, and `children` is empty */
+    struct child_counts children;
+    struct related_job parent; /* empty unless the job is a child */
+};
+/* Borrows from the note and the arena. */
+enum err fork_summary_read(const struct job_note *note, struct arena *arena, struct fork_summary *out) MUST_USE;
+
+/* Both append members to an open JSON object, and none for a job that is neither parent nor child. */
+enum err fork_json_summary(struct buf *out, const struct job_note *note) MUST_USE;
+enum err fork_json_delivery(struct buf *out, const struct job_note *note) MUST_USE;
+
+/* Lowers *number to that of the oldest pending job that does not wait for its children: such a parent is no backlog.
+ * Behind too many parents, the ready job that is next in line stands for the oldest. Errors: ERR_NOT_FOUND. */
+enum err fork_oldest_pending(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t *number) MUST_USE;
+
+#endif

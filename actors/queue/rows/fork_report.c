@@ -1,0 +1,107 @@
+/* Collects the ends of children, and writes them to the outbox. */
+#include "actors/queue/rows/fork_report.h"
+
+#include "actors/events/relay.h"
+#include "node/base/endian.h"
+
+enum {
+    DRAFT_CHILDREN_MAX = 100,
+    SEND_UNITS = 4,
+    JOIN_UNITS = 60 /* at the parent: reading and writing the largest note, and waking the job */
+};
+
+const struct field fork_report_fields[] = {FIELD_BLOB(1, fork_report, link, 0), FIELD_BLOB(2, fork_report, indexes, 0),
+                                           FIELD_BLOB(3, fork_report, slots, 0), FIELDS_END};
+
+struct fork_report_draft {
+    struct bytes link;
+    size_t len;
+    uint8_t indexes[DRAFT_CHILDREN_MAX * FORK_INDEX_BYTES];
+    uint8_t slots[DRAFT_CHILDREN_MAX * FORK_SLOT_BYTES];
+};
+
+static enum err send_report(struct command_context *ctx, struct bytes link, struct bytes indexes, const uint8_t *slots)
+{
+    struct fork_report report = {0};
+    struct fork_link parent = {0};
+    struct buf item = {0};
+    TRY(field_unpack(fork_link_fields, link, &parent));
+    FIELD_SET(fork_report_fields, &report, struct fork_report, link, link);
+    FIELD_SET(fork_report_fields, &report, struct fork_report, indexes, indexes);
+    FIELD_SET(fork_report_fields, &report, struct fork_report, slots,
+              bytes_of(slots, indexes.len / FORK_INDEX_BYTES * FORK_SLOT_BYTES));
+    field_objects_add(&item, fork_report_fields, &report);
+    budget_spend(ctx, SEND_UNITS);
+    enum err err = relay_report(ctx, (unsigned)parent.partition, PARCEL_FORK_REPORTS, buf_bytes(&item), JOIN_UNITS);
+    buf_free(&item);
+    return err;
+}
+
+enum err fork_report_save(struct queue *queue)
+{
+    struct fork_report_draft *draft = queue->unsaved_report;
+    if (draft == NULL || draft->len == 0) {
+        return OK;
+    }
+    const struct bytes indexes = bytes_of(draft->indexes, draft->len * FORK_INDEX_BYTES);
+    draft->len = 0;
+    return send_report(queue->ctx, draft->link, indexes, draft->slots);
+}
+
+/* A child is never delayed, so its number is its id. */
+static enum err report(struct queue *queue, struct queue_group *group, uint64_t number, enum child_state state)
+{
+    struct job_note note;
+    TRY(fork_note_find(queue, group, number, &note));
+    if (note.parent.len == 0 || !child_state_may_become((enum child_state)note.reported, state)) {
+        return OK;
+    }
+    if (queue->unsaved_report == NULL) {
+        queue->unsaved_report = arena_zalloc(queue->ctx->arena, sizeof *queue->unsaved_report);
+    }
+    struct fork_report_draft *draft = queue->unsaved_report;
+    const bool is_sibling = bytes_eq(draft->link, note.parent);
+    const struct bytes link = is_sibling ? draft->link : arena_copy(queue->ctx->arena, note.parent);
+    JOB_NOTE_SET(&note, reported, state);
+    TRY(job_note_store(queue, group, number, &note));
+    if (!is_sibling || draft->len == DRAFT_CHILDREN_MAX) {
+        TRY(fork_report_save(queue));
+    }
+    draft->link = link;
+    put_le(draft->indexes + draft->len * FORK_INDEX_BYTES, FORK_INDEX_BYTES, (uint64_t)note.slot);
+    fork_slot_encode(draft->slots, draft->len++,
+                     (struct fork_slot){.state = state, .partition = queue->ctx->partition, .id = number});
+    return OK;
+}
+
+enum err fork_report_end(struct queue *queue, struct queue_group *group, uint64_t number, enum child_state state)
+{
+    return LIKELY(group->state.has_forks == 0) ? OK : report(queue, group, number, state);
+}
+
+enum err fork_report_erasure(struct queue *queue, uint64_t number, enum drop_reason reason)
+{
+    enum child_state state = CHILD_SKIPPED;
+    if (reason == DROP_DELETED) {
+        state = CHILD_CANCELLED;
+    } else if (reason == DROP_AS_ACKED) {
+        state = CHILD_DONE;
+    }
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        TRY(fork_report_end(queue, group, number, state));
+    }
+    return OK;
+}
+
+enum err fork_report_undeliverable(struct command_context *ctx, struct bytes link, struct bytes indexes)
+{
+    const size_t len = indexes.len / FORK_INDEX_BYTES;
+    if (len == 0) {
+        return OK;
+    }
+    uint8_t *slots = arena_alloc(ctx->arena, len * FORK_SLOT_BYTES);
+    for (size_t i = 0; i < len; i++) {
+        fork_slot_encode(slots, i, (struct fork_slot){.state = CHILD_UNDELIVERABLE});
+    }
+    return send_report(ctx, link, indexes, slots);
+}
