@@ -705,7 +705,7 @@ def test_a_node_with_tls_cannot_name_one_without(app, mock, language, tmp_path):
 @pytest.mark.soak
 def test_typescript_checks_calls(app):
     (app.folder / "typed.mts").write_text("""
-        import { Belfry, type Schemas } from "belfry-client";
+        import { Belfry, Fork, type Schemas } from "belfry-client";
         const belfry = new Belfry({ nodes: [] });
         const made: Schemas["Reminder"] = await belfry.api.createReminder({ body: { title: "tea" } });
         await belfry.api.patchReminder({ id: made.id, body: { due_at: null }, headers: { "If-Match": "*" } });
@@ -718,6 +718,10 @@ def test_typescript_checks_calls(app):
         // @ts-expect-error
         belfry.worker<{ to: string }>("t", "g", job => job.body.from);
         await belfry.publish("t", { to: "ada" }, { delay_ms: 1 });
+        belfry.worker("t", "g", async job => job.children?.[0].state === "done"
+          ? (await job.childResults<string>())[0]?.length : new Fork([{ body: { to: job.parent?.id } }], { data: 1 }));
+        // @ts-expect-error
+        new Fork([{ body: "x", delay_ms: 1 }]);
         // @ts-expect-error
         await belfry.api.createReminder({ body: { title: 1 } });
         // @ts-expect-error

@@ -90,7 +90,7 @@ def run(clone, blocks, files={}, seconds=120):
 
 
 def guides():
-    others = {GUIDES / "clients.md", GUIDES / "sqs.md"}  # clients_test.py and test_sqs_guide run these
+    others = {GUIDES / name for name in ("clients.md", "flows.md", "sqs.md")}  # they have tests of their own
     examples = [ROOT / "docs/reference/reminders.md"]  # doc_examples_test.py runs only those before a heading
     for path in sorted(set(GUIDES.glob("*.md")) - others) + examples:
         kills = "kill -9" in path.read_text()

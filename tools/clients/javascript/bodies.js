@@ -2,11 +2,12 @@
 
 const UNSAFE_DIGITS = /\d{16}/, STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const FETCH_BODIES = /^((Shared)?ArrayBuffer|Blob|File|FormData)$/;
+const LISTS = ["messages", "items", "acks", "children"];
 const CHUNK_BYTES = 8_192, DEPTH_MAX = 64;
 
 /** The members of a request or response that can have a `body`. */
 function messagesOf(document) {
-  return [document, document?.message, ...["messages", "items", "acks"].flatMap(name => document?.[name] ?? [])];
+  return [document, document?.message, ...LISTS.flatMap(name => document?.[name] ?? [])];
 }
 
 function kindOf(value) {
@@ -26,7 +27,7 @@ export function requireVisibleMessages(document, isExact) {
   requireVisible(document, "the request");
   for (const message of messagesOf(document)) {
     if (!isExact) requireVisible(message?.body, "body");
-    for (const name of ["headers", "result", "progress", "tags"]) requireVisible(message?.[name], name);
+    for (const name of ["headers", "result", "progress", "tags", "data"]) requireVisible(message?.[name], name);
   }
 }
 

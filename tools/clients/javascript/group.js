@@ -143,6 +143,10 @@ export class Group {
     return this.#orElse(this.release([receipt], delayMs), () => this.nack(receipt, delayMs, reason));
   }
 
+  fork(receipt, { children, data, timeoutMs }) {
+    return this.#settle("forkJob", { receipt, children, data: data ?? undefined, timeout_ms: timeoutMs ?? undefined });
+  }
+
   extend(receipts, leaseMs, limits, progress) {
     const body = { receipts, visibility_ms: leaseMs, ...(progress !== undefined && { progress }) };
     return this.#settle("extendMessages", body, limits);

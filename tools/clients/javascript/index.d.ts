@@ -88,6 +88,8 @@ export type RunningJob<Body = any> = Job<Body> & {
   readonly signal: AbortSignal;
   /** Stores a JSON value of up to 1 KiB, in the background. `api.getJob` shows it. */
   reportProgress(value: unknown): void;
+  /** Reads the results of `children`, in their order: undefined for one that is not done. Rejects if one is erased. */
+  childResults<Result = any>(): Promise<(Result | undefined)[]>;
 };
 export type ChannelMessage = Schemas["ChannelMessage"];
 
@@ -121,6 +123,23 @@ export interface Worker {
   run(): Promise<void>;
   /** Takes no more jobs, and resolves when those that it has are settled. */
   stop(options?: StopOptions): Promise<void>;
+}
+
+export type NewChild = Omit<Schemas["NewChild"], "body"> & { body: Schemas["NewChild"]["body"] | bigint | object };
+
+export interface ForkOptions {
+  /** A JSON value of up to 16 KiB, which the next step gets as `job.data`. */
+  data?: unknown;
+  /** The job returns after this time, even if children are pending. Default: the topic's retention. */
+  timeoutMs?: number;
+}
+
+/** A handler returns it to publish `children`, and to get the job again when they have ended. */
+export class Fork {
+  constructor(children?: Iterable<NewChild>, options?: ForkOptions);
+  readonly children: NewChild[];
+  readonly data: unknown;
+  readonly timeoutMs: number | undefined;
 }
 
 /** A handler throws it to get the job again later, without using an attempt. */

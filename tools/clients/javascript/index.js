@@ -10,6 +10,7 @@ import { Transport } from "./transport.js";
 import { Worker } from "./worker.js";
 
 export { BelfryError } from "./errors.js";
+export { Fork } from "./flows.js";
 export { JobCancelled, PermanentError, Snooze } from "./job.js";
 
 const MESSAGE_EVENTS = ["message.created", "message.direct", "message.mentioned"], RECENT_MESSAGES = 10_000;

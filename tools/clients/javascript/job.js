@@ -1,4 +1,5 @@
 // A job that a worker holds, and the errors with which a handler and its worker talk about it.
+import { readChildResults } from "./flows.js";
 
 // Registered symbols, since a program may load both the module and the CommonJS build.
 const SNOOZE = Symbol.for("belfry.snooze"), PERMANENT = Symbol.for("belfry.permanent");
@@ -56,6 +57,7 @@ function accessor(name, read) {
 
 const HELD = Symbol("held"), SIGNAL = accessor("signal", held => held.signal);
 const REPORT_PROGRESS = accessor("reportProgress", held => value => held.onProgress(held, value));
+const CHILD_RESULTS = accessor("childResults", held => () => readChildResults(held.api, held.id, held.job.children));
 
 export class HeldJob {
   /** The JobCancelled that decides how the job is settled. */
@@ -68,14 +70,16 @@ export class HeldJob {
   #controller;
 
   /** The handler may change `job`. Its new members are not enumerable, so copies and JSON lack them. */
-  constructor(job, leaseEndsAt, onProgress) {
-    ({ id: this.id, receipt: this.receipt, attempt: this.attempt, alone: this.alone } = job);
+  constructor(job, leaseEndsAt, onProgress, api) {
+    ({ id: this.id, receipt: this.receipt, attempt: this.attempt, alone: this.alone, step: this.step } = job);
     this.publishedAt = job.published_at;
     this.leaseEndsAt = leaseEndsAt;
     this.onProgress = onProgress;
+    this.api = api;
     Object.defineProperty(job, HELD, { value: this });
     Object.defineProperty(job, "signal", SIGNAL);
     Object.defineProperty(job, "reportProgress", REPORT_PROGRESS);
+    Object.defineProperty(job, "childResults", CHILD_RESULTS);
     this.job = job;
   }
 

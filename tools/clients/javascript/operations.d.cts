@@ -295,6 +295,7 @@ export type OperationName =
   | "redriveDeadLetters"
   | "extendMessages"
   | "failMessages"
+  | "forkJob"
   | "getGroupHistory"
   | "listJobs"
   | "nackMessages"

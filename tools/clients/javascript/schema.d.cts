@@ -2227,6 +2227,19 @@ export interface components {
         progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
         /** Format: date-time */
         first_delivered_at?: string;
+        fork?: {
+          step: number;
+          /** @description At most 16384 bytes in UTF-8 */
+          data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+          targets?: {
+            /** @description At most 200 bytes in UTF-8 */
+            topic: string;
+            /** @description At most 200 bytes in UTF-8 */
+            group: string;
+          }[];
+          /** @description At most 2000 bytes in UTF-8 */
+          children?: string;
+        };
       }[];
     };
     ExportedMessagePage: {
@@ -2325,6 +2338,19 @@ export interface components {
         progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
         /** Format: date-time */
         first_delivered_at?: string;
+        fork?: {
+          step: number;
+          /** @description At most 16384 bytes in UTF-8 */
+          data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+          targets?: {
+            /** @description At most 200 bytes in UTF-8 */
+            topic: string;
+            /** @description At most 200 bytes in UTF-8 */
+            group: string;
+          }[];
+          /** @description At most 2000 bytes in UTF-8 */
+          children?: string;
+        };
       }[];
       /** Format: int64 */
       sequence: number;
@@ -3264,6 +3290,28 @@ export interface components {
       /** Format: int64 */
       left: number;
     };
+    NewChild: {
+      /** @description At most 200 bytes in UTF-8 */
+      topic?: string;
+      /** @description At most 200 bytes in UTF-8 */
+      group?: string;
+      /** @description At most 1398104 bytes in UTF-8 */
+      body: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      /** @enum {string} */
+      encoding?: "utf8" | "base64";
+      headers?: {
+        [key: string]: string;
+      };
+      /** @description At most 256 bytes in UTF-8 */
+      key?: string;
+      /** Format: int64 */
+      priority?: number;
+      /** Format: int64 */
+      ttl_ms?: number;
+      max_attempts?: number;
+      /** @description At most 128 bytes in UTF-8 */
+      tenant?: string;
+    };
     GroupHistory: {
       /** Format: date-time */
       date: string;
@@ -3316,6 +3364,10 @@ export interface components {
       /** Format: date-time */
       lease_until?: string;
       parked?: boolean;
+      /** Format: int64 */
+      step?: number;
+      children?: components["schemas"]["ChildCounts"];
+      parent?: components["schemas"]["ParentJob"];
     };
     ListedJobPage: {
       items: components["schemas"]["ListedJob"][];
@@ -3323,6 +3375,16 @@ export interface components {
       next_cursor: string | null;
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
+    };
+    ChildCounts: {
+      total: number;
+      done: number;
+      failed: number;
+    };
+    ParentJob: {
+      topic: string;
+      group: string;
+      id: string;
     };
     Deliveries: {
       messages: components["schemas"]["Delivery"][];
@@ -3363,6 +3425,18 @@ export interface components {
       last_error?: string;
       /** Format: date-time */
       first_delivered_at?: string;
+      /** Format: int64 */
+      step?: number;
+      data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      children?: components["schemas"]["ChildJob"][];
+      parent?: components["schemas"]["ParentJob"];
+    };
+    ChildJob: {
+      topic: string;
+      group: string;
+      id?: string;
+      /** @enum {string} */
+      state: "pending" | "done" | "dead" | "skipped" | "cancelled" | "moved" | "undeliverable";
     };
     TenantSettings: {
       /** @description At most 128 bytes in UTF-8 */
@@ -3562,6 +3636,10 @@ export interface components {
       /** @enum {string} */
       held_by?: "paused" | "webhook_disabled" | "webhook_paused" | "webhook_backoff" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
       finished?: boolean;
+      /** Format: int64 */
+      step?: number;
+      children?: components["schemas"]["ChildCounts"];
+      parent?: components["schemas"]["ParentJob"];
     };
     AccountEvent: {
       /** @enum {string} */
@@ -14759,6 +14837,60 @@ export interface operations {
           receipts: string[];
           /** @description At most 1024 bytes in UTF-8 */
           reason?: string;
+        };
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "results": [
+           *     "ok"
+           *     ]
+           *   }
+           */
+          "application/json": components["schemas"]["Settled"];
+        };
+      };
+    };
+  };
+  forkJob: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example workers */
+        group: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "receipt": "RECEIPT_OF_A_DELIVERY",
+         *     "children": [
+         *     {
+         *       "body": "resize photo 7"
+         *     }
+         *     ],
+         *     "data": {
+         *     "album": 3
+         *     }
+         *   }
+         */
+        "application/json": {
+          /** @description At most 128 bytes in UTF-8 */
+          receipt: string;
+          children?: components["schemas"]["NewChild"][];
+          /** @description At most 16384 bytes in UTF-8 */
+          data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+          /** Format: int64 */
+          timeout_ms?: number;
         };
       };
     };

@@ -2,6 +2,7 @@
 // python/belfry_client/dispatcher.py has the same state machine.
 import { requireVisible } from "./bodies.js";
 import { BelfryError, isForeign } from "./errors.js";
+import { isFork } from "./flows.js";
 import { Group, isUnsupported } from "./group.js";
 import { HeldJob, isPermanent, isSnooze } from "./job.js";
 import { reasonOf } from "./reasons.js";
@@ -14,6 +15,7 @@ const ACK_DELAY_MS = 20; // how long an acknowledgement waits for a receive that
 const TURN_MS = 2; // how long handlers may follow each other without a turn of the event loop
 const CLEANUP_MS = 1_000; // how long a cancelled handler may take to end
 const STOP_RESERVE_MS = 2_000; // the end of a stop's deadline, for cleaning up and returning jobs
+const FORK_RETRY_MS = 5_000; // how long a job waits if the cluster cannot take its fork
 const DRAIN_MS = 10_000; // how long a busy worker takes no jobs, to make room for one that must run alone
 
 /** Takes a handler, or its result: a wrapper hides that it is a generator. */
@@ -193,7 +195,7 @@ class Dispatcher {
     const now = performance.now(), hasDrained = this.#drainUntil > 0, jobs = [];
     this.#extendAt = Math.min(this.#held.size > 0 ? this.#extendAt : Infinity, now + leaseMs / 3);
     for (const message of messages) {
-      const held = new HeldJob(message, now + leaseMs, this.#onProgress);
+      const held = new HeldJob(message, now + leaseMs, this.#onProgress, this.#client.api);
       this.#held.add(held);
       if (!this.#reuseSuccess(held)) jobs.push(held);
       if (held.attempt === 1) continue;
@@ -210,6 +212,7 @@ class Dispatcher {
     const earlier = this.#unconfirmed.get(held.id);
     this.#unconfirmed.delete(held.id);
     if (!earlier || earlier.publishedAt !== held.publishedAt || earlier.attempt >= held.attempt) return false;
+    if (earlier.step !== held.step) return false;
     held.result = earlier.result;
     this.#succeed(held);
     return true;
@@ -285,6 +288,8 @@ class Dispatcher {
       this.#settle(held, this.#group.snooze(receipt, 0, cancellation.message));
     } else if (cancellation && (mayHaveQuit || cancellation.code === "timeout")) {
       this.#retry(held, cancellation);
+    } else if (isFork(value)) {
+      this.#spawn(this.#fork(held, value), held.job);
     } else if (isSnooze(value)) {
       this.#settle(held, this.#group.snooze(receipt, value.delayMs, value.message));
     } else if (failed || isPermanent(value)) {
@@ -306,6 +311,22 @@ class Dispatcher {
 
   #settle(held, request) {
     this.#spawn(request.finally(() => this.#held.delete(held)), held.job);
+  }
+
+  /** Only a fork that is refused for its content uses an attempt. `gone` is also the response to a repeated request. */
+  async #fork(held, fork) {
+    const mayBeLate = held.cancellation?.code === "lease_lost" || performance.now() >= held.leaseEndsAt;
+    try {
+      const [result] = await this.#group.fork(held.receipt, fork);
+      this.#held.delete(held);
+      if (result === "gone" && mayBeLate) {
+        this.#report(new Error("the lease was lost before the fork, so this step may run again"), held.job);
+      }
+    } catch (error) {
+      if (!(error?.transient || error?.code === "upgrading" || error?.status === 404)) return this.#retry(held, error);
+      this.#report(error, held.job);
+      this.#settle(held, this.#group.release([held.receipt], FORK_RETRY_MS));
+    }
   }
 
   #retry(held, error) {

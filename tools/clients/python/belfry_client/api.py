@@ -1974,6 +1974,18 @@ DeadLettersDone = TypedDict('DeadLettersDone', {
     'count': 'int',
     'left': 'int',
 })
+NewChild = TypedDict('NewChild', {
+    'topic': NotRequired['str'],
+    'group': NotRequired['str'],
+    'body': 'Any',
+    'encoding': NotRequired["Literal['utf8', 'base64']"],
+    'headers': NotRequired['dict[str, str]'],
+    'key': NotRequired['str'],
+    'priority': NotRequired['int'],
+    'ttl_ms': NotRequired['int'],
+    'max_attempts': NotRequired['int'],
+    'tenant': NotRequired['str'],
+})
 GroupHistory = TypedDict('GroupHistory', {
     'date': 'str',
     'sample_ms': 'int',
@@ -2004,11 +2016,24 @@ ListedJob = TypedDict('ListedJob', {
     'deliver_at': NotRequired['str'],
     'lease_until': NotRequired['str'],
     'parked': NotRequired['bool'],
+    'step': NotRequired['int'],
+    'children': NotRequired['ChildCounts'],
+    'parent': NotRequired['ParentJob'],
 })
 ListedJobPage = TypedDict('ListedJobPage', {
     'items': 'list[ListedJob]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
+})
+ChildCounts = TypedDict('ChildCounts', {
+    'total': 'int',
+    'done': 'int',
+    'failed': 'int',
+})
+ParentJob = TypedDict('ParentJob', {
+    'topic': 'str',
+    'group': 'str',
+    'id': 'str',
 })
 Deliveries = TypedDict('Deliveries', {
     'messages': 'list[Delivery]',
@@ -2034,6 +2059,16 @@ Delivery = TypedDict('Delivery', {
     'last_attempt': NotRequired['bool'],
     'last_error': NotRequired['str'],
     'first_delivered_at': NotRequired['str'],
+    'step': NotRequired['int'],
+    'data': NotRequired['Any'],
+    'children': NotRequired['list[ChildJob]'],
+    'parent': NotRequired['ParentJob'],
+})
+ChildJob = TypedDict('ChildJob', {
+    'topic': 'str',
+    'group': 'str',
+    'id': NotRequired['str'],
+    'state': "Literal['pending', 'done', 'dead', 'skipped', 'cancelled', 'moved', 'undeliverable']",
 })
 TenantSettings = TypedDict('TenantSettings', {
     'tenant': 'str',
@@ -2165,6 +2200,9 @@ JobState = TypedDict('JobState', {
     'result': NotRequired['Any'],
     'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'webhook_paused', 'webhook_backoff', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
     'finished': NotRequired['bool'],
+    'step': NotRequired['int'],
+    'children': NotRequired['ChildCounts'],
+    'parent': NotRequired['ParentJob'],
 })
 AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValueReminderUpcoming | AccountEventValueListChanged | AccountEventValueInvitationReceived | AccountEventValueInvitationEnded | AccountEventValueDoNotDisturbChanged | AccountEventValueNotificationsChanged'
 ReminderEvent: TypeAlias = 'ReminderEventValue | ReminderEventValue_'
@@ -2553,6 +2591,17 @@ ExportedMessageJobsItem = TypedDict('ExportedMessageJobsItem', {
     'last_error': NotRequired['str'],
     'progress': NotRequired['Any'],
     'first_delivered_at': NotRequired['str'],
+    'fork': NotRequired['ExportedMessageJobsItemFork'],
+})
+ExportedMessageJobsItemFork = TypedDict('ExportedMessageJobsItemFork', {
+    'step': 'int',
+    'data': NotRequired['Any'],
+    'targets': NotRequired['list[ExportedMessageJobsItemForkTargetsItem]'],
+    'children': NotRequired['str'],
+})
+ExportedMessageJobsItemForkTargetsItem = TypedDict('ExportedMessageJobsItemForkTargetsItem', {
+    'topic': 'str',
+    'group': 'str',
 })
 ImportedMessageMetadata = TypedDict('ImportedMessageMetadata', {
     'attributes': NotRequired['list[ImportedMessageMetadataAttributesItem]'],
@@ -2586,6 +2635,17 @@ ImportedMessageJobsItem = TypedDict('ImportedMessageJobsItem', {
     'last_error': NotRequired['str'],
     'progress': NotRequired['Any'],
     'first_delivered_at': NotRequired['str'],
+    'fork': NotRequired['ImportedMessageJobsItemFork'],
+})
+ImportedMessageJobsItemFork = TypedDict('ImportedMessageJobsItemFork', {
+    'step': 'int',
+    'data': NotRequired['Any'],
+    'targets': NotRequired['list[ImportedMessageJobsItemForkTargetsItem]'],
+    'children': NotRequired['str'],
+})
+ImportedMessageJobsItemForkTargetsItem = TypedDict('ImportedMessageJobsItemForkTargetsItem', {
+    'topic': 'str',
+    'group': 'str',
 })
 DelayedMessageAttributesItem = TypedDict('DelayedMessageAttributesItem', {
     'name': 'str',
@@ -3094,6 +3154,12 @@ FailMessagesBody = TypedDict('FailMessagesBody', {
     'receipts': 'list[str]',
     'reason': NotRequired['str'],
 })
+ForkJobBody = TypedDict('ForkJobBody', {
+    'receipt': 'str',
+    'children': NotRequired['list[NewChild]'],
+    'data': NotRequired['Any'],
+    'timeout_ms': NotRequired['int'],
+})
 NackMessagesBody = TypedDict('NackMessagesBody', {
     'receipts': 'list[str]',
     'delay_ms': NotRequired['int'],
@@ -3436,6 +3502,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'redrive_dead_letters': ('POST', '/v1/topics/{topic}/groups/{group}/dead-letters/redrive', 'once', 'application/json', True),
     'extend_messages': ('POST', '/v1/topics/{topic}/groups/{group}/extend', 'safe', 'application/json', True),
     'fail_messages': ('POST', '/v1/topics/{topic}/groups/{group}/fail', 'safe', 'application/json', True),
+    'fork_job': ('POST', '/v1/topics/{topic}/groups/{group}/fork', 'once', 'application/json', True),
     'get_group_history': ('GET', '/v1/topics/{topic}/groups/{group}/history', 'safe', None, True),
     'list_jobs': ('GET', '/v1/topics/{topic}/groups/{group}/jobs', 'safe', None, True),
     'nack_messages': ('POST', '/v1/topics/{topic}/groups/{group}/nack', 'safe', 'application/json', True),
@@ -4662,6 +4729,10 @@ class Api:
     def fail_messages(self, topic: str, group: str, body: FailMessagesBody | None = None, *, headers: Mapping[str, str] | None = None) -> Settled:
         'Make messages dead letters at once (POST /v1/topics/{topic}/groups/{group}/fail)'
         return cast('Settled', self._call('fail_messages', {'topic': topic, 'group': group}, body, headers))
+
+    def fork_job(self, topic: str, group: str, body: ForkJobBody, *, headers: Mapping[str, str] | None = None) -> Settled:
+        "Publish a job's children, and let it wait for them (POST /v1/topics/{topic}/groups/{group}/fork)"
+        return cast('Settled', self._call('fork_job', {'topic': topic, 'group': group}, body, headers))
 
     def get_group_history(self, topic: str, group: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> GroupHistory:
         "Get a group's backlog and rates in the last hour (GET /v1/topics/{topic}/groups/{group}/history)"
@@ -6260,6 +6331,10 @@ class AsyncApi:
     async def fail_messages(self, topic: str, group: str, body: FailMessagesBody | None = None, *, headers: Mapping[str, str] | None = None) -> Settled:
         'Make messages dead letters at once (POST /v1/topics/{topic}/groups/{group}/fail)'
         return cast('Settled', await self._call('fail_messages', {'topic': topic, 'group': group}, body, headers))
+
+    async def fork_job(self, topic: str, group: str, body: ForkJobBody, *, headers: Mapping[str, str] | None = None) -> Settled:
+        "Publish a job's children, and let it wait for them (POST /v1/topics/{topic}/groups/{group}/fork)"
+        return cast('Settled', await self._call('fork_job', {'topic': topic, 'group': group}, body, headers))
 
     async def get_group_history(self, topic: str, group: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> GroupHistory:
         "Get a group's backlog and rates in the last hour (GET /v1/topics/{topic}/groups/{group}/history)"

@@ -12,6 +12,7 @@ from belfry_client.calls import Caller, next_page
 from belfry_client.chat import MessageFilter, Replies
 from belfry_client.credentials import Credentials, SessionStore
 from belfry_client.dispatcher import Settings, log_error
+from belfry_client.flows import read_child_results_async
 from belfry_client.stream import Event, EventStream
 from belfry_client.transport import Response, Transport
 
@@ -98,6 +99,9 @@ class AsyncBelfry:
                            own: bool = False) -> JobState:
         get_job = self.api.get_own_job if own else self.api.get_job
         return await self._caller.wait_for_job(get_job, (topic, group, id), wait)
+
+    async def child_results(self, job: Delivery) -> list[Any]:
+        return await read_child_results_async(self.api, job)
 
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], Awaitable[object]], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,

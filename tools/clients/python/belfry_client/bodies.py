@@ -6,7 +6,7 @@ import json
 from typing import Any, NoReturn
 
 BYTES = (bytes, bytearray, memoryview)
-LISTS = ("messages", "items", "acks")  # the members whose items can have a `body`
+LISTS = ("messages", "items", "acks", "children")  # the members whose items can have a `body`
 READ_BYTES = 65536
 INT_DIGITS_MAX = 4300  # Python's default limit
 

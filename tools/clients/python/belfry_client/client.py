@@ -11,6 +11,7 @@ from belfry_client.calls import Caller, next_page
 from belfry_client.chat import MessageFilter, Replies
 from belfry_client.credentials import Credentials, SessionStore
 from belfry_client.dispatcher import Settings, log_error
+from belfry_client.flows import read_child_results
 from belfry_client.runtime import finish
 from belfry_client.stream import Event, EventStream
 from belfry_client.transport import Response, Transport
@@ -120,6 +121,13 @@ class Belfry:
         """
         get_job = self.api.get_own_job if own else self.api.get_job
         return finish(self.__caller.wait_for_job(get_job, (topic, group, id), wait))
+
+    def child_results(self, job: Delivery) -> list[Any]:
+        """Reads the results of a job's `children`, in their order: None for one that is not done.
+
+        Raises LookupError if one is erased.
+        """
+        return read_child_results(self.api, job)
 
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], object], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,

@@ -18,6 +18,7 @@ from belfry_client import bodies
 from belfry_client.api import Delivery
 from belfry_client.deadlines import ENDS_AT, require_seconds
 from belfry_client.errors import BelfryError, is_foreign
+from belfry_client.flows import Fork
 from belfry_client.group import Group
 from belfry_client.job import CANCELLATIONS, HeldJob, JobCancelled, PermanentError, RunningJob, Snooze
 from belfry_client.reasons import reason_of
@@ -29,6 +30,7 @@ RESULT_BYTES, RESULTS_MAX = 16384, 100  # a request has at most 2 MiB
 ACK_DELAY_S = 0.02  # how long an acknowledgement waits for a receive that would carry it
 CLEANUP_S = 1  # how long a cancelled handler may take to end
 STOP_RESERVE_S = 2  # the end of a stop's deadline, for cleaning up and returning jobs
+FORK_RETRY_S = 5  # how long a job waits if the cluster cannot take its fork
 DRAIN_S = 10  # how long a busy worker takes no jobs, to make room for one that must run alone
 ABANDONED_MAX = 256  # further handlers that ignore their timeout keep their slots
 Outcome = tuple[Any, bool]  # what a handler returned or raised, and whether it raised
@@ -278,6 +280,8 @@ class Dispatcher:
         earlier = self._unconfirmed.pop(held.id, None)
         if not earlier or earlier.published_at != held.published_at or earlier.attempt >= held.attempt:
             return False
+        if earlier.step != held.step:
+            return False
         held.result = earlier.result
         self._succeed(held)
         return True
@@ -346,6 +350,8 @@ class Dispatcher:
             held.after_report = lambda: self._conclude(held, value, failed, may_have_quit)
         elif held.cancellation and (may_have_quit or held.cancellation.code == "timeout"):
             self._spawn(self._put_back(held, held.cancellation), held.job)
+        elif isinstance(value, Fork):
+            self._spawn(self._fork(held, value), held.job)
         elif failed or isinstance(value, (Snooze, PermanentError)):
             self._spawn(self._put_back(held, value), held.job)
         else:
@@ -361,6 +367,23 @@ class Dispatcher:
         self._queue_ack(held)
 
     # ---- settling ----
+
+    async def _fork(self, held: HeldJob, fork: Fork) -> None:
+        """Only a fork that is refused for its content uses an attempt. `gone` is also the response to a repeat."""
+        cause = held.cancellation and held.cancellation.code
+        may_be_late = cause == "lease_lost" or time.monotonic() >= held.lease_ends_at
+        try:
+            if await self._group.fork(held.receipt, fork) == ["gone"] and may_be_late:
+                lost = RuntimeError("the lease was lost before the fork, so this step may run again")
+                await self._report(lost, held.job)
+        except Exception as error:
+            if isinstance(error, BelfryError) and (error.transient or error.code == "upgrading" or error.status == 404):
+                await self._report(error, held.job)
+                await self._group.release([held.receipt], FORK_RETRY_S * 1000)
+            else:
+                await self._put_back(held, error)
+        finally:
+            self._forget([held])
 
     async def _put_back(self, held: HeldJob, error: BaseException) -> None:
         try:

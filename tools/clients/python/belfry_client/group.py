@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from belfry_client.errors import BelfryError, is_foreign
+from belfry_client.flows import Fork, fork_request
 from belfry_client.job import HeldJob
 from belfry_client.transport import Response
 
@@ -129,6 +130,9 @@ class Group:
     async def snooze(self, receipt: str, delay_ms: int, reason: str) -> None:
         if not await self.release([receipt], delay_ms):
             await self.nack(receipt, delay_ms, reason)
+
+    async def fork(self, receipt: str, fork: Fork) -> list[str]:
+        return await self._settle("fork_job", fork_request(fork, receipt))
 
     async def extend(self, receipts: list[str], lease_ms: int, progress: object, **limits: float) -> list[str]:
         body = {"receipts": receipts, "visibility_ms": lease_ms} | ({} if progress is None else {"progress": progress})

@@ -49,7 +49,7 @@ class HeldJob:
     def __init__(self, job: Any, lease_ends_at: float) -> None:
         self.job: Delivery = job
         self.id, self.receipt, self.attempt, self.alone = job["id"], job["receipt"], job["attempt"], job.get("alone")
-        self.published_at = job.get("published_at")
+        self.published_at, self.step = job.get("published_at"), job.get("step")
         self.has_returned = False  # the handler has, but the worker may not know yet
         self.is_late = False  # the handler has succeeded, but the lease may have ended
         self.lease_ends_at, self.timeout_at = lease_ends_at, math.inf
