@@ -9,6 +9,7 @@ from accessibility import Looks
 
 from belfry import Node, wait_until
 from cluster import Cluster
+from forks import ForkTopic
 from harness.cli import succeeds
 from village import GO, Village
 
@@ -227,6 +228,22 @@ class OneNode(Work):
         confirm(".erase-all")
         self.tab(page, "retained")
         self.shows(page, ".bodies pre", [])
+
+    def test_a_parent_shows_its_progress_and_a_child_its_parent(self):
+        self.expect_errors("status of 404 .*/webhook")
+        page, api = self.enter(self.node, "forker")
+        topic = ForkTopic(api(), "albums")
+        parent = topic.fork(topic.begin(), topic.children(3))
+        for verb in "ack", "fail":
+            topic.settle(verb, topic.take())
+        wait_until("the reports arrive", lambda: topic.state(parent)["children"]["failed"] == 1)
+        self.go(page, "me/topics/albums/g", ".charts")
+        self.shows(page, ".tab-panel .fork", [f"Child of job {parent['id']} in albums, group g"])
+        self.tab(page, "jobs-waiting")
+        progress = ["Step 1", "Children done: 1 of 3", "Failed: 1"]
+        self.shows(page, ".tab-panel .fork small", progress)
+        self.send(page, ".find-job form", job=parent["id"])
+        self.shows(page, ".find-job .state, .find-job .fork small", ["waits for its children", *progress])
 
     def test_a_group_says_why_its_jobs_wait_and_opens_with_its_last_hour(self):
         self.expect_errors("status of 404 .*/webhook")

@@ -2,7 +2,7 @@
 import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
-import { Format, asText, getExact } from "./operate_message.js"
+import { ForkSummary, Format, asText, getExact } from "./operate_message.js"
 import { Table, count } from "./operate_parts.js"
 import { Name, Refusal } from "./operate_topic.js"
 import { Field, complain, tell, useSubmit } from "../ui/parts.js"
@@ -90,10 +90,15 @@ const Detail = ({ name, value }) =>
   value !== undefined &&
   html`<li><p>${say(name)} <${Format} of=${{ body: value }} /></p><pre dir="auto">${asText(value)}</pre></li>`
 
+const stateOf = ({ state, children }) =>
+  state === "waiting" && children && children.done + children.failed < children.total
+    ? say("waitsForChildren") : say("job_" + state)
+
 export const JobState = ({ job }) => html`<ul class="bodies job-state">
-  <li><p><b class="code">${job.id}</b> <span class="state">${say("job_" + job.state)}</span>
+  <li><p><b class="code">${job.id}</b> <span class="state">${stateOf(job)}</span>
     ${job.attempts > 0 && html`<small>${say("attemptCount", { n: job.attempts })}</small>`}
     ${job.deliver_at && html`<small>${say("dueAt", { when: inFull(new Date(job.deliver_at)) })}</small>`}</p>
+    <${ForkSummary} job=${job} />
     ${job.held_by && html`<p class="late">${say("held_" + job.held_by)}</p>`}</li>
   <${Detail} name="jobProgress" value=${job.progress} /><${Detail} name="jobResult" value=${job.result} />
   <${Detail} name="jobError" value=${job.last_error} /></ul>`

@@ -44,6 +44,13 @@ export function checkDigits(body) {
 /** The text {"a":1} and the object look alike, and are different things for a worker. */
 export const Format = ({ of }) => html`<small class="format">${say("format_" + formatOf(of))}</small>`
 
+/** A parent's progress, and a child's parent. */
+export const ForkSummary = ({ job: { step, children, parent } }) => (step || parent) && html`<p class="fork">
+  ${step && html`<small>${say("forkStep", { step })}</small>`}
+  ${children?.total > 0 && html` <small>${say("childrenDone", children)}</small>`}
+  ${children?.failed > 0 && html` <small class="late">${say("childrenFailed", children)}</small>`}
+  ${parent && html` <small>${say("childOf", parent)}</small>`}</p>`
+
 export function Message({ message, children, footer }) {
   const [open, setOpen] = useState(false)
   const { id, key, headers, published_at, reason, attempts, last_error, deliver_at, lease_until, tenant } = message
@@ -61,6 +68,7 @@ export function Message({ message, children, footer }) {
       ${!reason && attempts > 0 && html` <small>${say("attemptCount", { n: attempts })}</small>`}
       ${reason && html` <small class="late">${say("death_" + reason)} ${say("attempts", { n: attempts })}</small>`}
       ${children}</p>
+    <${ForkSummary} job=${message} />
     ${last_error && html`<p class="late"><bdi>${last_error}</bdi></p>`}
     <pre dir="auto">${isCut ? body.slice(0, LONG) + "…" : body}</pre>
     ${Object.entries(headers ?? {}).map(header)}
