@@ -35,6 +35,8 @@ TARGETS = [
     Target("messages *published*/s", "NATS", goal=1),
     Target("JavaScript, concurrency 1: jobs/s", "BullMQ", goal=1),
     Target("JavaScript, concurrency 100: jobs/s", "BullMQ", floor=1, goal=3),
+    Target("A parent with 1,000 children: children/s", "BullMQ", goal=3),
+    Target("Server's CPU per job, a child over a plain job", floor=2),
 
     Target("even: capacity over that of three nodes @ 12 nodes", goal=3.6, more_is_better=True),
     Target("skewed: capacity over that of three nodes @ 12 nodes", goal=3, more_is_better=True),

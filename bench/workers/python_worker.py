@@ -12,7 +12,7 @@ from belfry_client import AsyncBelfry, AsyncWorker, Belfry, Worker
 
 
 def main(mode: str, port: str, topic: str, token: str, jobs: int, concurrency: int) -> None:
-    counter, warm_up, url = itertools.count(1), jobs // 4, f"http://127.0.0.1:{port}"
+    counter, warm_up, url = itertools.count(1), int(os.environ["WARM_UP_JOBS"]), f"http://127.0.0.1:{port}"
     clocks: list[tuple[float, float]] = []
     worker: Worker | AsyncWorker
 

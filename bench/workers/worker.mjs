@@ -1,5 +1,5 @@
 // For workloads/workers.py: runs a worker until it has finished so many jobs, and prints what that took.
-// $CLIENTS is a tools/clients folder.
+// $CLIENTS is a tools/clients folder. The first $WARM_UP_JOBS jobs are not measured.
 //   belfry PORT TOPIC TOKEN JOBS CONCURRENCY
 //   bullmq PORT QUEUE NODE_MODULES JOBS CONCURRENCY
 //   fill   PORT QUEUE NODE_MODULES JOBS             adds BullMQ's jobs
@@ -8,7 +8,7 @@ import { createRequire } from "node:module";
 
 const BATCH = 1000, BODY_BYTES = 200;
 const [mode, port, name, access, ...numbers] = process.argv.slice(2), [jobs, concurrency] = numbers.map(Number);
-const warmUp = Math.floor(jobs / 4), connection = { host: "127.0.0.1", port: Number(port) };
+const warmUp = Number(process.env.WARM_UP_JOBS), connection = { host: "127.0.0.1", port: Number(port) };
 const bullmq = () => createRequire(`${access}/`)("bullmq");
 
 function clocks() {

@@ -1,8 +1,11 @@
 """The clients' workers on one node, beside BullMQ on a Valkey that syncs every write.
 
 Each worker empties a backlog of jobs of 200 bytes with a handler that does nothing. All options but the concurrency are
-the defaults, so both systems keep finished jobs. The rate and the worker's CPU time leave out the first quarter.
+the defaults, so both systems keep finished jobs. The rate and the worker's CPU time leave out the first 5,000 jobs.
 A baseline that is named by its commit runs with that commit's clients.
+
+The row `flows` runs parents with 1,000 children one after another, at a concurrency of 100, and includes adding the
+jobs. The plain jobs beside them are published in batches of 1,000, each after the last has run.
 """
 import contextlib
 import functools
@@ -24,7 +27,7 @@ from peers.valkey import Valkey
 
 PROGRAMS = ["bench_queue_load"]
 FOLDER = ROOT / "bench/workers"
-BATCH, BODY_BYTES = 1000, 200
+BATCH, BODY_BYTES, WARM_UP_JOBS = 1000, 200, 5000
 JOBS_PER_SECOND = {1: 1000, 100: 20_000}  # sizes the backlog, by concurrency
 COMMANDS = {"JavaScript": ["node", str(FOLDER / "worker.mjs"), "belfry"],
             "Python": [sys.executable, str(FOLDER / "python_worker.py"), "threads"],
@@ -76,6 +79,10 @@ def bullmq_backlog(valkey: Servers, count: int) -> Iterator[list[str]]:
     program, place = ["node", str(FOLDER / "worker.mjs")], [str(valkey.ports[0]), "jobs", node_modules()]
     programs.run(*program, "fill", *place, str(count))
     yield [*program, "bullmq", *place]
+    check_and_flush(valkey, count)
+
+
+def check_and_flush(valkey: Servers, count: int) -> None:
     with socket.create_connection(("127.0.0.1", valkey.ports[0])) as connection, connection.makefile("rb") as replies:
         connection.sendall(b"ZCARD bull:jobs:completed\r\nFLUSHALL\r\n")
         completed, _ = replies.readline(), replies.readline()
@@ -83,16 +90,21 @@ def bullmq_backlog(valkey: Servers, count: int) -> Iterator[list[str]]:
         raise Failed(f"{int(completed[1:])} of {count} jobs are completed")
 
 
+def run_worker(trial: Trial, *command: object) -> dict[str, float]:
+    clients = clients_of(trial.options.against_commit if trial.system.name == BASELINE else None)
+    output = programs.run("env", f"CLIENTS={clients}", f"WARM_UP_JOBS={WARM_UP_JOBS}", *map(str, command))
+    return dict(json.loads(output))
+
+
 def jobs(language: str, concurrency: int) -> Callable[[Trial], Figures]:
     def measure(trial: Trial) -> Figures:
-        servers, count = trial.kept(Servers, 1), trial.seconds * JOBS_PER_SECOND[concurrency]
+        servers, count = trial.kept(Servers, 1), WARM_UP_JOBS + trial.seconds * JOBS_PER_SECOND[concurrency]
         backlog = (belfry_backlog(servers, language, count) if isinstance(servers, Belfry)
                    else bullmq_backlog(servers, count))
-        clients = clients_of(trial.options.against_commit if trial.system.name == BASELINE else None)
         with backlog as command:
             servers.drain()
             with servers.metered() as usage:
-                result = json.loads(programs.run("env", f"CLIENTS={clients}", *command, str(count), str(concurrency)))
+                result = run_worker(trial, *command, count, concurrency)
         name = f"{language}, concurrency {concurrency}"
         yield f"{name}: jobs/s", result["jobs"] / result["seconds"]
         yield f"{name}: worker's CPU per job, µs", 1e6 * result["cpu_seconds"] / result["jobs"]
@@ -100,6 +112,46 @@ def jobs(language: str, concurrency: int) -> Callable[[Trial], Figures]:
     return measure
 
 
+def flow_topics(node: Belfry) -> tuple[str, str]:
+    """Returns the children's topic, and a token."""
+    topic, token = f"jobs{next(numbers)}", node.tokens()[0]
+    with contextlib.closing(node.nodes[0].client(token)) as client:
+        for path in topic, f"{topic}/groups/g", f"{topic}-parents", f"{topic}-parents/groups/g":
+            ok(client.put(f"/v1/topics/{path}", {}))
+    return topic, token
+
+
+def can_fork(node: Belfry) -> bool:
+    with contextlib.closing(node.nodes[0].client()) as client:
+        return '/fork"' in client.get("/openapi.json").text
+
+
+def flows(trial: Trial) -> Figures:
+    servers, count = trial.kept(Servers, 1), WARM_UP_JOBS + trial.seconds * JOBS_PER_SECOND[100]
+
+    def run_batches(mode: str, name: str, access: str) -> tuple[float, float]:
+        """Returns jobs a second, and the server's CPU time per job in µs."""
+        servers.drain()
+        with servers.metered() as usage:
+            result = run_worker(trial, "node", FOLDER / "flows.mjs", mode, servers.ports[0], name, access,
+                                count // BATCH, WARM_UP_JOBS // BATCH)
+        return result["jobs"] / result["seconds"], 1e6 * usage.cpu_seconds / count
+
+    if not isinstance(servers, Belfry):
+        rate, child_us = run_batches("bullmq", "jobs", node_modules())
+        check_and_flush(servers, count)
+    elif can_fork(servers):
+        rate, child_us = run_batches("fork", *flow_topics(servers))
+    else:
+        return
+    yield "A parent with 1,000 children: children/s", rate
+    yield "A parent with 1,000 children: server's CPU per child, µs", child_us
+    if isinstance(servers, Belfry):
+        _, plain_us = run_batches("plain", *flow_topics(servers))
+        yield "Server's CPU per job, a child over a plain job", child_us / plain_us
+
+
 ROWS = [*(Row(f"javascript_{size}", jobs("JavaScript", size), [Bullmq], rounds=3, seconds=2) for size in (1, 100)),
         *(Row(f"{language.lower()}_{size}", jobs(language, size), rounds=3, seconds=1)
-          for language in ("Python", "asyncio") for size in (1, 100))]
+          for language in ("Python", "asyncio") for size in (1, 100)),
+        Row("flows", flows, [Bullmq], rounds=3, seconds=2)]
