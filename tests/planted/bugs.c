@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "actors/events/relay.h"
+#include "actors/queue/rows/fork_report.h"
 #include "node/backup/backup_cut.h"
 #include "node/backup/restore_epoch.h"
 #include "node/base/endian.h"
@@ -29,6 +30,9 @@ HOOK(restore_epoch_begin);
 HOOK(file_bytes_write);
 HOOK(state_free_pages);
 HOOK(node_start);
+HOOK(fork_report_end);
+HOOK(fork_report_erasure);
+HOOK(fork_link_is_current);
 
 unsigned raft_group_without; /* bit n switches guard Gn off (cluster/README.md) */
 
@@ -147,4 +151,24 @@ enum err hooked_node_start(const struct config *config, struct log *log, struct 
         raft_group_without = 1U << 21;
     }
     return real_node_start(&changed, log, out, out_why, why_cap);
+}
+
+/* ---- for the trees of the queue model ---- */
+
+enum err hooked_fork_report_end(struct queue *queue, struct queue_group *group, uint64_t number, enum child_state state)
+{
+    static const char *const bugs[CHILD_STATES] = {[CHILD_DONE] = "unreported-done-child",
+                                                   [CHILD_DEAD] = "unreported-dead-child",
+                                                   [CHILD_SKIPPED] = "unreported-expired-child"};
+    return bugs[state] != NULL && is_planted(bugs[state]) ? OK : real_fork_report_end(queue, group, number, state);
+}
+
+enum err hooked_fork_report_erasure(struct queue *queue, uint64_t number, enum drop_reason reason)
+{
+    return is_planted("unreported-erased-child") ? OK : real_fork_report_erasure(queue, number, reason);
+}
+
+bool hooked_fork_link_is_current(const struct fork_link *link, const struct fork_state *fork)
+{
+    return is_planted("report-for-any-fork") || real_fork_link_is_current(link, fork);
 }

@@ -109,6 +109,7 @@ def test_a_listener_must_hear_exactly_the_history():
 def test_the_queue_model_accounts_for_every_message(simulate, seed, nodes):
     done = simulate(f"--search queue --seed {seed} --nodes {nodes}")
     assert (done.returncode, "120 steps" in done.stdout, "5 workloads" in done.stdout) == (0, True, True)
+    assert "5 trees" in done.stdout
 
 
 @pytest.mark.needs("history")
@@ -164,12 +165,15 @@ def test_a_scenario_passes(simulate, name):
     ("restore-drops-files", "--scenario restore", r"lost \(files\)"),
     ("free-pages-do-not-count", "--scenario full-cluster", "the disks stay full"),
     ("voters-never-replaced", "--scenario lose --nodes 6", "the lost copies are back"),
+    *((f"unreported-{end}-child", "--search queue --only trees --nodes 1", "; (late|slot): ")
+      for end in ("done", "dead", "expired", "erased")),
+    ("report-for-any-fork", "--search queue --only trees --nodes 1", "; slot: "),
 ])
 def test_a_planted_bug_is_found(simulate, tmp_path, bug, arguments, expected):
     done = simulate(f"--seed {os.environ['SEED']} --runs 20 --fail-fast --plant {bug} {arguments}", BINARY + "_planted")
     assert done.returncode == 1
     [report] = tmp_path.glob("*/report.log")
-    assert re.search(expected, report.read_text())
+    assert re.search(expected, report.read_text() + done.stdout)
 
 
 @pytest.mark.soak

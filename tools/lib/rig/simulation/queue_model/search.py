@@ -17,12 +17,13 @@ from rig.simulation.queue_model.jobs.workers import WORKERS
 from rig.simulation.queue_model.jobs.workload import run_workload
 from rig.simulation.queue_model.ledger import Violation, require
 from rig.simulation.queue_model.topic import Topic
+from rig.simulation.queue_model.trees.workload import run_trees
 from rig.simulation.queue_model.webhook_server import serve_webhooks
 
 PARTITIONS = 8
 STEPS = 60
 ADMIN = "model-admin"
-KINDS = [*WORKERS, *ACTIONS, group_limits.KIND]
+KINDS = [*WORKERS, *ACTIONS, group_limits.KIND, "trees"]
 FLAGS = ("--limits", "off", "--partitions", str(PARTITIONS), "--workers", "1", "--log-segment-mib", "4",
          "--election-timeout-ms", "1000", "--heartbeat-ms", "250", "--webhook-allow", DRILL_ADDRESS)
 
@@ -97,4 +98,8 @@ def run(job: Job) -> Verdict:
         for partitions in (1, PARTITIONS):
             with checked_topic(group_limits.KIND, partitions) as topic:
                 group_limits.check_group_limits(topic, random.Random(f"{job.seed} limits"))
+    if "trees" in kinds:
+        chance = random.Random(f"{job.seed} trees")
+        with checked_topic("trees", chance.choice((1, PARTITIONS))) as topic:
+            run_trees(topic, chance)
     return Verdict(world.digest(), "\n".join(failures) or None, dict(figures))

@@ -1,0 +1,1 @@
+"""Trees of jobs that fork, checked against docs/guides/flows.md."""
