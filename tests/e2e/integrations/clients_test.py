@@ -667,8 +667,9 @@ def test_a_worker_extends_backs_off_and_settles_before_it_stops(app, mock, langu
         os._exit(0)
         """)
     assert extended.is_set()
+    assert bodies("receive")[0].pop("receive_id")
     assert bodies("receive") == [{"max": 3, "wait_ms": 2000, "visibility_ms": 1000}]
-    assert bodies("ack") == [{"receipts": ["good"]}]
+    assert [body["receipts"] for body in bodies("ack")] == [["good"]]
     delays = {body["receipts"][0]: body["delay_ms"] for body in bodies("nack") if "reason" not in body}
     assert delays == {"third": 280, "late": 600000}
 
