@@ -148,6 +148,12 @@ enum {
     WEBHOOK_AWAITS_GROUP_SINCE = 5, /* a webhook whose group cannot exist yet is stored, with that as its failure */
 
     /* Release 0.6.0 */
+    ABANDONED_MAIL_SINCE = 6,      /* in a full queue, a new email replaces an abandoned one */
+    AWAITED_MAIL_SINCE = 6,        /* an email for which a user waits goes first */
+    ES256_SINCE = 6,               /* a signing key has an algorithm */
+    IMPORTED_ACCESS_SINCE = 6,     /* an import brings identities and second factors, and may omit values */
+    REVOKED_SCHEDULES_SINCE = 6,   /* revoking an account's credentials keeps its schedules on others' topics */
+    SWEEP_AUDIT_SINCE = 6,         /* the audit log names each delegation that is revoked */
     CANCELLED_LEASE_END_SINCE = 6, /* erasing a cancelled job by force ends its lease */
     FORK_SINCE = 6,                /* a job publishes children, and waits for them */
     MAIL_TAG_LIMITS_SINCE = 6,     /* each +tag of a mailbox has its own limit of emails */

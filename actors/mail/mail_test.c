@@ -197,16 +197,50 @@ static void test_abandoned_emails_do_not_keep_a_reset_out(void **state)
         ctx.key = id_bytes(&ids[i]);
         assert_int_equal(mail_settle_reduce(&ctx, &settle, NULL), OK);
     }
-    put_be(full, sizeof full, LIMIT_MAILS);
+    put_be(full, sizeof full, LIMIT_MAILS * 3 / 2);
     assert_int_equal(rows_put(ctx.rows, TABLE_MAIL_QUEUE, BYTES_LIT("mails"), bytes_of(full, sizeof full)), OK);
 
-    ctx.known = MAIL_TAG_LIMITS_SINCE - 1;
+    ctx.known = ABANDONED_MAIL_SINCE - 1;
     assert_true(id_is_none(put_reset(&ctx)));
-    ctx.known = MAIL_TAG_LIMITS_SINCE;
+    ctx.known = ABANDONED_MAIL_SINCE;
     for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {
         const bool is_abandoned = verbs[i] == MAIL_GIVE_UP;
         assert_int_equal(!id_is_none(put_reset(&ctx)), is_abandoned);
         assert_int_equal(mail_find(ctx.rows, ids[i], &arena, &mail), is_abandoned ? ERR_NOT_FOUND : OK);
+    }
+    arena_close(&arena);
+    model_rows_close(&model);
+}
+
+static void test_an_awaited_email_passes_a_full_queue_of_reminders(void **state)
+{
+    const enum mail_type types[] = {MAIL_SIGN_IN_CODE, MAIL_PASSWORD, MAIL_ADDRESS, MAIL_REMINDER};
+    const struct id account = id_make(1, 1, 1);
+    struct model_rows model;
+    struct arena arena = {0};
+    struct command_context ctx = {.rows = &model.rows,
+                                  .arena = &arena,
+                                  .partition = 1,
+                                  .partitions = 1,
+                                  .now_ms = 2 * LIMIT_MAIL_AGE_MS,
+                                  .known = AWAITED_MAIL_SINCE};
+    (void)state;
+    model_rows_init_strict(&model);
+    for (unsigned i = 0; i < LIMIT_MAILS_ACCOUNT + ARRAY_LEN(types); i++) {
+        ctx.order_ms = ++ctx.now_ms;
+        ctx.ids = 0;
+        enum mail_type type = i < LIMIT_MAILS_ACCOUNT ? MAIL_REMINDER : types[i - LIMIT_MAILS_ACCOUNT];
+        assert_int_equal(mail_put(&ctx, account, type, id_make(i, 1, 1)), OK);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        struct mail mail;
+        struct id id;
+        int64_t due_ms;
+        assert_int_equal(mail_find_due(ctx.rows, &id, &due_ms), OK);
+        assert_int_equal(mail_find(ctx.rows, id, &arena, &mail), OK);
+        assert_int_equal(mail.type, types[i]);
+        ctx.key = id_bytes(&id);
+        assert_int_equal(mail_settle_reduce(&ctx, &(struct mail_settle){.verb = MAIL_DROP}, NULL), OK);
     }
     arena_close(&arena);
     model_rows_close(&model);
@@ -219,6 +253,7 @@ int main(void)
                                        cmocka_unit_test(test_addresses),
                                        cmocka_unit_test(test_domains_become_ascii),
                                        cmocka_unit_test(test_random_commands),
+                                       cmocka_unit_test(test_an_awaited_email_passes_a_full_queue_of_reminders),
                                        cmocka_unit_test(test_abandoned_emails_do_not_keep_a_reset_out)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

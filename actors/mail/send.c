@@ -134,7 +134,7 @@ static enum err make_secret(struct procedure *p)
     if (p->err == ERR_LIMIT_REACHED) {
         p->services->audit(p, "email_rate_limited", run->username, BYTES_NONE);
         /* In earlier versions, abandoned emails can fill the queue. */
-        return end_without_sending(p, p->known >= MAIL_TAG_LIMITS_SINCE ? MAIL_GIVE_UP : MAIL_DROP,
+        return end_without_sending(p, p->known >= ABANDONED_MAIL_SINCE ? MAIL_GIVE_UP : MAIL_DROP,
                                    "the recipient has reached the limit of requested emails for an hour");
     }
     if (!mail_can_reach(run->to)) {

@@ -1,5 +1,7 @@
 #include "actors/shared/mail_queue.h"
 
+#include <sys/param.h>
+
 #include "actors/features.h"
 #include "node/base/endian.h"
 #include "node/base/mail_end.h"
@@ -181,6 +183,12 @@ static enum err find_abandoned(struct command_context *ctx, struct mail *out)
     return out->status == MAIL_GIVEN_UP ? OK : ERR_NOT_FOUND;
 }
 
+/* Whether a user has just requested it, and is watching their inbox. */
+static bool is_awaited(enum mail_type type)
+{
+    return type != MAIL_REMINDER && !mail_is_notice(type);
+}
+
 static enum err put(struct command_context *ctx, struct id account, enum mail_type type, struct id about,
                     struct bytes recipient, struct bytes username)
 {
@@ -188,15 +196,17 @@ static enum err put(struct command_context *ctx, struct id account, enum mail_ty
     uint64_t number;
     TRY(look(ctx, account, (int)type, about, recipient, &own));
     TRY(count(ctx->rows, &number));
-    /* Notices may fill the queue to twice its limits, so that other mails cannot keep them out. */
-    uint64_t factor = recipient.len > 0 ? 2 : 1;
+    bool goes_first = ctx->known >= AWAITED_MAIL_SINCE && is_awaited(type);
+    /* These two may exceed the queue's limits, so that reminders cannot keep them out, and nothing can keep notices
+     * out. */
+    uint64_t percent = recipient.len > 0 ? 200 : goes_first ? 150 : 100;
     /* A new mail takes the place of the one that waits. A node may be sending that one just now, to the address that
      * was the account's before: then it finds no row any more, and hands nothing over. */
-    bool full = own.number >= factor * LIMIT_MAILS_ACCOUNT;
+    bool full = own.number >= LIMIT_MAILS_ACCOUNT * percent / 100;
     const struct mail *old = !id_is_none(own.waiting.id) ? &own.waiting : full ? &own.given_up : NULL;
     struct mail abandoned;
-    if (old == NULL && number >= factor * LIMIT_MAILS) {
-        enum err err = ctx->known >= MAIL_TAG_LIMITS_SINCE ? find_abandoned(ctx, &abandoned) : ERR_NOT_FOUND;
+    if (old == NULL && number >= LIMIT_MAILS * percent / 100) {
+        enum err err = ctx->known >= ABANDONED_MAIL_SINCE ? find_abandoned(ctx, &abandoned) : ERR_NOT_FOUND;
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
@@ -216,7 +226,7 @@ static enum err put(struct command_context *ctx, struct id account, enum mail_ty
     SET(status, MAIL_WAITING);
     SET(created_at, ctx->wall_ms);
     SET(created_ms, ctx->now_ms);
-    SET(due_ms, ctx->now_ms);
+    SET(due_ms, goes_first ? MAX(ctx->now_ms - LIMIT_MAIL_AGE_MS, 0) : ctx->now_ms);
     if (old == &own.waiting && ctx->known >= MAIL_LIMITS_SINCE) {
         SET(ticket, mail_ticket(old));
     }
