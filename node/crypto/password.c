@@ -80,6 +80,15 @@ static bool is_foreign(const char *phc, struct old_hash *out)
     return !bytes_start_with(bytes_str(phc), BYTES_LIT("$argon2")) && old_hash_read(bytes_str(phc), out) == NULL;
 }
 
+size_t password_imported_memory_bytes(const char *phc)
+{
+    struct old_hash old;
+    if (!is_foreign(phc, &old)) {
+        return 0;
+    }
+    return old.type == OLD_HASH_ARGON2 ? old.cost * 1024 : old.type == OLD_HASH_SCRYPT ? 128 * old.r * old.cost : 0;
+}
+
 bool password_verify(const char *phc, struct bytes password)
 {
     struct buf text = {0};

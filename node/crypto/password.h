@@ -16,6 +16,8 @@ struct password_cost {
 enum err password_hash(const struct password_cost *cost, struct bytes password, char phc[LIMIT_PHC_BYTES]) MUST_USE;
 /* phc may be the hash of another product, too (node/codec/formats/old_hash.h). */
 bool password_verify(const char *phc, struct bytes password);
+/* The memory that verifying an imported hash needs; 0 if that is little, or if the hash is our own. */
+size_t password_imported_memory_bytes(const char *phc);
 /* Whether the password was hashed with other parameters than these, or by another product. */
 bool password_needs_rehash(const struct password_cost *cost, const char *phc);
 

@@ -17,7 +17,7 @@
 #include "node/base/limits.h"
 #include "node/crypto/hash_memory.h"
 
-enum { HELPER_FD = 3, INSISTING_NICE = 5, INSIST = 16, KEEP_MEMORY_MS = 1000 };
+enum { HELPER_FD = 3, INSISTING_NICE = 5, INSIST = 16, KEEP_MEMORY_MS = 1000, LARGE_HASH_BYTES = 32 << 20 };
 _Static_assert(sizeof((struct hash_job){0}.password) == LIMIT_PASSWORD_BYTES, "the longest password fits");
 
 extern char **environ;
@@ -42,6 +42,8 @@ struct hashers {
     unsigned count, idle_len;
     struct place *places;
     unsigned *idle; /* stack of the places that have no job */
+    pthread_mutex_t large_in_use;
+    struct helper large;
 };
 
 static enum err start(struct helper *helper)
@@ -94,6 +96,8 @@ struct hashers *hashers_new(unsigned count, const struct password_cost *cost)
     while (waitpid(-1, NULL, WNOHANG) > 0) { /* children of the run before: the process started anew in place */
     }
     CHECK(pthread_mutex_init(&hashers->mutex, NULL) == 0);
+    CHECK(pthread_mutex_init(&hashers->large_in_use, NULL) == 0);
+    hashers->large.insists = true;
     hashers->cost = *cost;
     hashers->count = hashers->idle_len = count;
     hashers->places = mem_zalloc(count * sizeof *hashers->places);
@@ -114,6 +118,8 @@ void hashers_free(struct hashers *hashers)
             end(&hashers->places[i].insisting);
             (void)pthread_mutex_destroy(&hashers->places[i].in_use);
         }
+        end(&hashers->large);
+        (void)pthread_mutex_destroy(&hashers->large_in_use);
         (void)pthread_mutex_destroy(&hashers->mutex);
         free(hashers->places);
         free(hashers->idle);
@@ -272,10 +278,23 @@ static enum outcome ask_any_running(struct hashers *hashers, struct hash_job *jo
     return outcome;
 }
 
+static void run_large(struct hashers *hashers, struct hash_job *job)
+{
+    CHECK(pthread_mutex_lock(&hashers->large_in_use) == 0);
+    if (ask(&hashers->large, job) != DONE && ask_any_running(hashers, job) != DONE) {
+        job->err = ERR_OVERLOADED;
+    }
+    CHECK(pthread_mutex_unlock(&hashers->large_in_use) == 0);
+}
+
 void hashers_run(struct hashers *hashers, struct hash_job *job)
 {
-    struct place *place = take_idle(hashers);
     job->cost = hashers->cost;
+    if (job->verify && password_imported_memory_bytes(job->phc) > LARGE_HASH_BYTES) {
+        run_large(hashers, job);
+        return;
+    }
+    struct place *place = take_idle(hashers);
     CHECK(pthread_mutex_lock(&place->in_use) == 0);
     enum outcome outcome = yield(place, job);
     if (outcome == STARVED) {
@@ -299,6 +318,10 @@ static void reap(struct helper *helper)
 
 void hashers_reap(struct hashers *hashers)
 {
+    if (pthread_mutex_trylock(&hashers->large_in_use) == 0) {
+        reap(&hashers->large);
+        CHECK(pthread_mutex_unlock(&hashers->large_in_use) == 0);
+    }
     CHECK(pthread_mutex_lock(&hashers->mutex) == 0); /* so no process gets a job meanwhile */
     for (unsigned i = 0; i < hashers->idle_len; i++) {
         struct place *place = &hashers->places[hashers->idle[i]];

@@ -11,7 +11,10 @@
  * it gets at most 0.3 % of a core. Its priority cannot be raised then, because only root may take a process out of that
  * class. So when a hash has had almost no CPU time for LIMIT_HASH_STARVED_MS, the second process, with a slightly
  * lowered priority (nice), computes the same hash. It also computes the following ones: at least 16, and until the
- * first process has finished its own. */
+ * first process has finished its own.
+ *
+ * An imported hash may need 128 MiB, which a small node cannot give to each of these processes. So one further process
+ * computes all imported hashes of over 32 MiB, one at a time. It has the lowered priority, and so needs no second. */
 #ifndef BELFRY_CRYPTO_HASHERS_H
 #define BELFRY_CRYPTO_HASHERS_H
 
