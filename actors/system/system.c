@@ -36,6 +36,7 @@ const struct field signing_key_fields[] = {
     FIELD_BLOB(3, signing_key, public, 32),
     FIELD_TIME(4, signing_key, created_at, 0),
     {FIELD_AT(TYPE_INT, 5, signing_key, ahead_ms, 0), .max = INT32_MAX, .since = KEY_AHEAD_SINCE},
+    {FIELD_AT(TYPE_BOOL, 6, signing_key, is_es256, 0), .since = ES256_SINCE},
     FIELDS_END};
 
 static void revoked_key(struct buf *key, const struct revoke *in)

@@ -61,6 +61,7 @@ struct signing_key {
     struct bytes public; /* 32 bytes */
     int64_t created_at;
     int64_t ahead_ms; /* for so long it is only published, so that other servers can fetch it */
+    bool is_es256;    /* access tokens are signed with a key of P-256 that is derived from the secret */
 };
 extern const struct field signing_key_fields[];
 

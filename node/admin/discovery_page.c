@@ -4,7 +4,9 @@
 
 #include "node/base/json_out.h"
 #include "node/core/public_url.h"
+#include "node/crypto/token.h"
 #include "node/exec/services/signing.h"
+#include "node/time/stamp.h"
 
 /* Without --public-url it is where the client has asked; no cache keeps the page. Behind a proxy that ends TLS, only an
  * issuer with that host tells the scheme. */
@@ -35,8 +37,13 @@ int discovery_page(struct node *node, const struct http_request *request, struct
     json_out_text(&out->body, "jwks_uri", buf_bytes(&keys_url));
     json_out_raw(&out->body, "response_types_supported", BYTES_LIT("[\"token\"]"));
     json_out_raw(&out->body, "subject_types_supported", BYTES_LIT("[\"public\"]"));
-    json_out_raw(&out->body, "id_token_signing_alg_values_supported", BYTES_LIT("[\"EdDSA\"]"));
-    buf_add_char(&out->body, '}');
+    json_out_open(&out->body, "id_token_signing_alg_values_supported", '[');
+    for (enum token_algorithm algorithm = TOKEN_EDDSA; algorithm < TOKEN_ALGORITHMS; algorithm++) {
+        if (keyring_publishes(node->keyring, algorithm, stamp_now(node).now_ms)) {
+            json_out_str(&out->body, NULL, token_algorithm_names[algorithm]);
+        }
+    }
+    buf_add_lit(&out->body, "]}");
     buf_free(&keys_url);
     return 200;
 }

@@ -318,6 +318,9 @@ const struct flag config_flags[] = {
            "rotation interval of the key that signs access tokens; a new key is published half an interval, at most a "
            "day, before it signs; 0: only when the secret changes",
            .is_cluster_wide = true),
+    CHECKED("token-algorithm", TOKENS, token_algorithm, "EdDSA",
+            "signature of access tokens: EdDSA, or ES256, which more JWT libraries can verify", setting_token_algorithm,
+            .is_cluster_wide = true),
     CHECKED("token-issuer", TOKENS, token_issuer, TOKEN_ISSUER_DEFAULT,
             "the claim `iss` of access tokens; for OpenID Connect discovery, the cluster's URL", setting_token_issuer,
             .is_cluster_wide = true),

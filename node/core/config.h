@@ -57,7 +57,7 @@ struct config {
         backup_increment_s, backup_keep, verify_backups, disk_reserve_mib, log_segment_mib, log_keep_mib,
         log_history_mib, log_history_days, actor_idle_ms, signing_key_every_s;
     int64_t log_segment_kib, scrub_interval_s, scrub_rate_mib, backup_keep_s;
-    char token_issuer[CONFIG_TEXT], token_audience[CONFIG_TEXT];
+    char token_issuer[CONFIG_TEXT], token_audience[CONFIG_TEXT], token_algorithm[CONFIG_TEXT];
     int64_t refresh_grace_s;
     int64_t session_idle_s, session_max_s, sso_session_max_s; /* actors/services/sign_in_policy.h */
     bool end_sessions_with_identity, email_sign_in, reauthenticate_email_change;

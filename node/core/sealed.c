@@ -282,7 +282,8 @@ enum err sealed_add_key(struct node *node, struct bytes packed)
     enum err err = node->config.secret_file[0] != 0 ? seals_open(sealed_of(node)->seals, &place, key.secret, &secret)
                                                     : open_even_if_public(node, &place, key.secret, &secret);
     if (err == OK && secret.len == crypto_sign_SECRETKEYBYTES) {
-        keyring_add(node->keyring, key.kid, buf_bytes(&secret), key.created_at, key.ahead_ms);
+        keyring_add(node->keyring, key.kid, buf_bytes(&secret), key.created_at, key.ahead_ms,
+                    key.is_es256 ? TOKEN_ES256 : TOKEN_EDDSA);
         atomic_store(&sealed_of(node)->unopened, 0); /* keys arrive oldest first, and only the newest counts */
         if (seals_is_current(sealed_of(node)->seals, key.secret)) {
             atomic_store(&sealed_of(node)->key_is_current, true);

@@ -176,6 +176,12 @@ static bool is_claim(const char *value, struct buf *why)
     return true;
 }
 
+bool setting_token_algorithm(const char *value, struct buf *why)
+{
+    buf_printf(why, "'%s' is not EdDSA or ES256", value);
+    return strcmp(value, "EdDSA") == 0 || strcmp(value, "ES256") == 0;
+}
+
 bool setting_token_issuer(const char *value, struct buf *why)
 {
     return is_claim(value, why) && value[0] != 0;

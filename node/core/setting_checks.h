@@ -24,6 +24,7 @@ bool setting_mail_link_url(const char *value, struct buf *why) MUST_USE;
 bool setting_password_policy(const char *value, struct buf *why) MUST_USE;
 bool setting_oidc_signup(const char *value, struct buf *why) MUST_USE;
 bool setting_issuer(const char *value, struct buf *why) MUST_USE;
+bool setting_token_algorithm(const char *value, struct buf *why) MUST_USE;
 bool setting_token_issuer(const char *value, struct buf *why) MUST_USE;
 bool setting_token_audience(const char *value, struct buf *why) MUST_USE;
 bool setting_quotas(const char *value, struct buf *why) MUST_USE;

@@ -8,15 +8,19 @@
 #include "node/base/json_out.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
+#include "node/crypto/es256.h"
 
 enum { KEYS_MAX = 128, KID_MAX = 64, TOKEN_MAX = 4096, ISSUER_LEEWAY_MS = 1000, KEY_REST_MS = 10000 };
 
 static const char *const role_names[] = {"", "user", "admin"};
+const char *const token_algorithm_names[TOKEN_ALGORITHMS] = {"EdDSA", "ES256"};
 
 struct key {
     char kid[KID_MAX + 1];
     uint8_t secret[crypto_sign_SECRETKEYBYTES];
     uint8_t public[crypto_sign_PUBLICKEYBYTES];
+    enum token_algorithm algorithm;
+    struct p256_pair p256;
     int64_t created_ms;
     int64_t due_ms; /* it signs from KEY_REST_MS later on */
 };
@@ -53,7 +57,8 @@ static struct key *find_key(struct keyring *keyring, struct bytes kid)
     return NULL;
 }
 
-void keyring_add(struct keyring *keyring, struct bytes kid, struct bytes secret, int64_t created_ms, int64_t ahead_ms)
+void keyring_add(struct keyring *keyring, struct bytes kid, struct bytes secret, int64_t created_ms, int64_t ahead_ms,
+                 enum token_algorithm algorithm)
 {
     CHECK(kid.len <= KID_MAX && secret.len == crypto_sign_SECRETKEYBYTES);
     CHECK(pthread_rwlock_wrlock(&keyring->lock) == 0);
@@ -68,10 +73,13 @@ void keyring_add(struct keyring *keyring, struct bytes kid, struct bytes secret,
             at--;
         }
         struct key *key = &keyring->keys[at];
-        *key = (struct key){.created_ms = created_ms, .due_ms = created_ms + ahead_ms};
+        *key = (struct key){.algorithm = algorithm, .created_ms = created_ms, .due_ms = created_ms + ahead_ms};
         memcpy(key->kid, kid.ptr, kid.len);
         memcpy(key->secret, secret.ptr, secret.len);
         CHECK(crypto_sign_ed25519_sk_to_pk(key->public, key->secret) == 0);
+        if (algorithm == TOKEN_ES256) {
+            p256_derive(secret, &key->p256);
+        }
     }
     CHECK(pthread_rwlock_unlock(&keyring->lock) == 0);
 }
@@ -104,18 +112,58 @@ bool keyring_can_sign(struct keyring *keyring)
     return can;
 }
 
+enum token_algorithm keyring_newest_algorithm(struct keyring *keyring)
+{
+    CHECK(pthread_rwlock_rdlock(&keyring->lock) == 0);
+    enum token_algorithm algorithm = keyring->len == 0 ? TOKEN_EDDSA : keyring->keys[keyring->len - 1].algorithm;
+    CHECK(pthread_rwlock_unlock(&keyring->lock) == 0);
+    return algorithm;
+}
+
+bool keyring_publishes(struct keyring *keyring, enum token_algorithm algorithm, int64_t now_ms)
+{
+    bool is_found = false;
+    CHECK(pthread_rwlock_rdlock(&keyring->lock) == 0);
+    for (size_t i = 0; i < keyring->len && !is_found; i++) {
+        is_found = keyring->keys[i].algorithm == algorithm && !is_over(keyring, &keyring->keys[i], now_ms);
+    }
+    CHECK(pthread_rwlock_unlock(&keyring->lock) == 0);
+    return is_found;
+}
+
+static void add_coordinate(struct buf *out, const char *name, struct bytes value)
+{
+    json_out_key(out, name);
+    buf_add_char(out, '"');
+    text_base64url_add(out, value);
+    buf_add_char(out, '"');
+}
+
 static void add_key(struct buf *out, const struct key *key)
 {
+    bool is_es256 = key->algorithm == TOKEN_ES256;
     json_out_open(out, NULL, '{');
-    json_out_str(out, "kty", "OKP");
-    json_out_str(out, "crv", "Ed25519");
+    json_out_str(out, "kty", is_es256 ? "EC" : "OKP");
+    json_out_str(out, "crv", is_es256 ? "P-256" : "Ed25519");
     json_out_str(out, "use", "sig");
-    json_out_str(out, "alg", "EdDSA");
+    json_out_str(out, "alg", token_algorithm_names[key->algorithm]);
     json_out_str(out, "kid", key->kid);
-    json_out_key(out, "x");
-    buf_add_char(out, '"');
-    text_base64url_add(out, bytes_of(key->public, sizeof key->public));
-    buf_add_lit(out, "\"}");
+    if (is_es256) {
+        add_coordinate(out, "x", bytes_of(key->p256.point + 1, P256_SCALAR_BYTES));
+        add_coordinate(out, "y", bytes_of(key->p256.point + 1 + P256_SCALAR_BYTES, P256_SCALAR_BYTES));
+    } else {
+        add_coordinate(out, "x", bytes_of(key->public, sizeof key->public));
+    }
+    buf_add_char(out, '}');
+}
+
+static void add_keys(struct buf *out, const struct keyring *keyring, enum token_algorithm algorithm, int64_t now_ms)
+{
+    for (size_t i = 0; i < keyring->len; i++) {
+        if (keyring->keys[i].algorithm == algorithm && !is_over(keyring, &keyring->keys[i], now_ms)) {
+            add_key(out, &keyring->keys[i]);
+        }
+    }
 }
 
 void keyring_jwks(struct keyring *keyring, int64_t now_ms, struct buf *out)
@@ -123,11 +171,8 @@ void keyring_jwks(struct keyring *keyring, int64_t now_ms, struct buf *out)
     CHECK(pthread_rwlock_rdlock(&keyring->lock) == 0);
     json_out_open(out, NULL, '{');
     json_out_open(out, "keys", '[');
-    for (size_t i = 0; i < keyring->len; i++) {
-        if (!is_over(keyring, &keyring->keys[i], now_ms)) {
-            add_key(out, &keyring->keys[i]);
-        }
-    }
+    add_keys(out, keyring, TOKEN_ES256, now_ms); /* first, because python-jose gives up at an Ed25519 key */
+    add_keys(out, keyring, TOKEN_EDDSA, now_ms);
     buf_add_lit(out, "]}");
     CHECK(pthread_rwlock_unlock(&keyring->lock) == 0);
 }
@@ -172,6 +217,30 @@ static enum err signing_key(struct keyring *keyring, int64_t now_ms, struct key 
     return can ? OK : ERR_NOT_LEADER;
 }
 
+_Static_assert(ES256_SIGNATURE_BYTES == crypto_sign_BYTES, "one buffer serves both");
+
+static void sign(const struct key *key, struct bytes text, uint8_t out[crypto_sign_BYTES])
+{
+    if (key->algorithm == TOKEN_EDDSA) {
+        CHECK(crypto_sign_detached(out, NULL, text.ptr, text.len, key->secret) == 0);
+        return;
+    }
+    EVP_PKEY *signer = p256_import(bytes_of(key->p256.point, P256_POINT_BYTES), key->p256.scalar);
+    es256_sign(signer, text, out);
+    EVP_PKEY_free(signer);
+}
+
+static bool is_signed_by(const struct key *key, struct bytes text, const uint8_t signature[crypto_sign_BYTES])
+{
+    if (key->algorithm == TOKEN_EDDSA) {
+        return crypto_sign_verify_detached(signature, text.ptr, text.len, key->public) == 0;
+    }
+    EVP_PKEY *verifier = p256_import(bytes_of(key->p256.point, P256_POINT_BYTES), NULL);
+    bool is_valid = es256_verify(verifier, text, signature);
+    EVP_PKEY_free(verifier);
+    return is_valid;
+}
+
 enum err token_sign(struct keyring *keyring, const struct claims *claims, const struct token_parties *parties,
                     struct bytes more, int64_t issued_s, struct buf *out)
 {
@@ -180,7 +249,7 @@ enum err token_sign(struct keyring *keyring, const struct claims *claims, const 
     struct key key;
     TRY(signing_key(keyring, id_ms(claims->jti), &key));
     size_t start = out->len;
-    add_header(out, "EdDSA", &key);
+    add_header(out, token_algorithm_names[key.algorithm], &key);
     json_out_open(&json, NULL, '{');
     json_out_str(&json, "iss", parties->issuer);
     if (parties->audience[0] != 0) {
@@ -195,7 +264,7 @@ enum err token_sign(struct keyring *keyring, const struct claims *claims, const 
         buf_add_bytes(&json, more);
     }
     add_claims(out, &json, issued_s, claims->lifetime_s);
-    CHECK(crypto_sign_detached(signature, NULL, out->ptr + start, out->len - start, key.secret) == 0);
+    sign(&key, bytes_of(out->ptr + start, out->len - start), signature);
     sodium_memzero(&key, sizeof key);
     buf_add_char(out, '.');
     text_base64url_add(out, bytes_of(signature, sizeof signature));
@@ -218,16 +287,17 @@ static struct bytes text_of(json_t *json, const char *name)
     return json_is_string(value) ? bytes_of(json_string_value(value), json_string_length(value)) : BYTES_NONE;
 }
 
-/* The key that the header names, if the header also names this algorithm. */
+/* The key that the header names, if the header also names this algorithm, or for NULL the key's own. */
 static bool header_key(struct keyring *keyring, struct bytes header, const char *algorithm, int64_t now_ms,
                        struct key *out)
 {
     json_t *json = load_part(header);
-    bool good = json != NULL && bytes_is(text_of(json, "alg"), algorithm) && json_object_get(json, "crit") == NULL;
+    bool good = json != NULL && json_object_get(json, "crit") == NULL;
     if (good) {
         CHECK(pthread_rwlock_rdlock(&keyring->lock) == 0);
         const struct key *key = find_key(keyring, text_of(json, "kid"));
-        good = key != NULL && !is_over(keyring, key, now_ms);
+        good = key != NULL && !is_over(keyring, key, now_ms) &&
+               bytes_is(text_of(json, "alg"), algorithm != NULL ? algorithm : token_algorithm_names[key->algorithm]);
         if (good) {
             *out = *key;
         }
@@ -288,10 +358,10 @@ enum err token_verify(struct keyring *keyring, struct bytes token, int64_t now_m
     uint8_t raw[crypto_sign_BYTES];
     size_t len;
     bool good = split(token, &parts) && text_base64url_decode(parts.signature, raw, sizeof raw, &len) &&
-                len == sizeof raw && header_key(keyring, parts.header, "EdDSA", now_ms, &key);
+                len == sizeof raw && header_key(keyring, parts.header, NULL, now_ms, &key);
     if (good) {
-        sodium_memzero(key.secret, sizeof key.secret);
-        good = crypto_sign_verify_detached(raw, parts.signed_part.ptr, parts.signed_part.len, key.public) == 0;
+        good = is_signed_by(&key, parts.signed_part, raw);
+        sodium_memzero(&key, sizeof key);
     }
     *out = (struct claims){0};
     return good && read_claims(parts.payload, now_ms, out) ? OK : ERR_UNAUTHORIZED;

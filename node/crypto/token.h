@@ -1,5 +1,5 @@
-/* Access tokens: JWT (RFC 7519) signed with Ed25519 (RFC 8037); no other algorithm is accepted (RFC 8725). Any node can
- * verify any token without asking another one, with the public keys of the system partition.
+/* Access tokens: JWT (RFC 7519) signed with EdDSA (RFC 8037) or ES256. A key accepts only its own algorithm (RFC 8725).
+ * Any node can verify any token without asking another one, with the public keys of the system partition.
  *
  * The life of a token is counted in the cluster's time, and begins with the time in its jti. iat and exp are dates, for
  * clients and other servers. This code uses only the difference between them, so no wall clock can end a token or make
@@ -30,16 +30,23 @@ static inline int64_t claims_end_ms(const struct claims *claims)
     return id_ms(claims->jti) + claims->lifetime_s * 1000;
 }
 
+enum token_algorithm { TOKEN_EDDSA, TOKEN_ES256, TOKEN_ALGORITHMS };
+extern const char *const token_algorithm_names[TOKEN_ALGORITHMS];
+
 struct keyring;
 struct keyring *keyring_new(void);
 void keyring_free(struct keyring *keyring);
 /* Any thread. A key is published for `ahead_ms`, and then for ten seconds, in which every node learns it. The newest
  * key that has waited so long signs, or else the oldest. Earlier ones verify as long as a token of theirs can live;
- * whoever steals one later has nothing. */
-void keyring_add(struct keyring *keyring, struct bytes kid, struct bytes secret, int64_t created_ms, int64_t ahead_ms);
+ * whoever steals one later has nothing. `secret` is an Ed25519 key, from which one of ES256 is derived. */
+void keyring_add(struct keyring *keyring, struct bytes kid, struct bytes secret, int64_t created_ms, int64_t ahead_ms,
+                 enum token_algorithm algorithm);
 bool keyring_can_sign(struct keyring *keyring);
 /* When the newest key was made; 0: there is none. */
 int64_t keyring_newest_ms(struct keyring *keyring);
+enum token_algorithm keyring_newest_algorithm(struct keyring *keyring);
+/* Whether the JWK set has a key of this algorithm. */
+bool keyring_publishes(struct keyring *keyring, enum token_algorithm algorithm, int64_t now_ms);
 /* Appends a JWK set (RFC 7517). */
 void keyring_jwks(struct keyring *keyring, int64_t now_ms, struct buf *out);
 

@@ -16,7 +16,7 @@ static struct keyring *keyring_with(const char *kid, uint8_t seed_byte)
         seed[crypto_sign_SEEDBYTES] = {seed_byte};
     struct keyring *keyring = keyring_new();
     assert_int_equal(crypto_sign_seed_keypair(public, secret, seed), 0);
-    keyring_add(keyring, bytes_str(kid), bytes_of(secret, sizeof secret), 1, 0);
+    keyring_add(keyring, bytes_str(kid), bytes_of(secret, sizeof secret), 1, 0, TOKEN_EDDSA);
     return keyring;
 }
 
@@ -98,8 +98,8 @@ static void test_new_key_signs_once_every_node_has_it(void **state)
     (void)state;
     struct keyring *keyring = keyring_with("first", 1), *alone = keyring_new();
     uint8_t secret[crypto_sign_SECRETKEYBYTES] = {2};
-    keyring_add(keyring, BYTES_LIT("later"), bytes_of(secret, sizeof secret), now_ms, 0);
-    keyring_add(alone, BYTES_LIT("later"), bytes_of(secret, sizeof secret), now_ms, 0);
+    keyring_add(keyring, BYTES_LIT("later"), bytes_of(secret, sizeof secret), now_ms, 0, TOKEN_EDDSA);
+    keyring_add(alone, BYTES_LIT("later"), bytes_of(secret, sizeof secret), now_ms, 0, TOKEN_EDDSA);
     assert_true(is_signed_with(keyring, "first", now_ms) && is_signed_with(keyring, "first", now_ms + 9999));
     assert_true(is_signed_with(keyring, "later", now_ms + 10000));
     assert_true(is_signed_with(alone, "later", now_ms));
@@ -129,7 +129,7 @@ static void test_old_key_verifies_until_its_last_token_is_over(void **state)
     uint8_t secret[crypto_sign_SECRETKEYBYTES] = {2};
     struct buf jwks = {0};
     assert_int_equal(try_stolen(keyring, now_ms), OK);
-    keyring_add(keyring, BYTES_LIT("later"), bytes_of(secret, sizeof secret), now_ms, 0);
+    keyring_add(keyring, BYTES_LIT("later"), bytes_of(secret, sizeof secret), now_ms, 0, TOKEN_EDDSA);
     assert_int_equal(keyring_newest_ms(keyring), now_ms);
     assert_int_equal(try_stolen(keyring, now_ms + LIMIT_OLD_KEY_MS), OK);
     assert_int_equal(try_stolen(keyring, now_ms + LIMIT_OLD_KEY_MS + 1), ERR_UNAUTHORIZED);
@@ -146,12 +146,12 @@ static void test_a_planned_key_waits_and_an_emergency_key_overtakes_it(void **st
     enum { DAY_MS = 24 * 3600 * 1000 };
     struct keyring *keyring = keyring_with("first", 1);
     uint8_t secret[crypto_sign_SECRETKEYBYTES] = {2};
-    keyring_add(keyring, BYTES_LIT("planned"), bytes_of(secret, sizeof secret), now_ms, DAY_MS);
+    keyring_add(keyring, BYTES_LIT("planned"), bytes_of(secret, sizeof secret), now_ms, DAY_MS, TOKEN_EDDSA);
     assert_true(is_signed_with(keyring, "first", now_ms + DAY_MS));
     assert_true(is_signed_with(keyring, "planned", now_ms + DAY_MS + 10000));
     assert_int_equal(try_stolen(keyring, now_ms + DAY_MS + LIMIT_OLD_KEY_MS), OK);
     assert_int_equal(try_stolen(keyring, now_ms + DAY_MS + LIMIT_OLD_KEY_MS + 1), ERR_UNAUTHORIZED);
-    keyring_add(keyring, BYTES_LIT("emergency"), bytes_of(secret, sizeof secret), now_ms + 1, 0);
+    keyring_add(keyring, BYTES_LIT("emergency"), bytes_of(secret, sizeof secret), now_ms + 1, 0, TOKEN_EDDSA);
     assert_true(is_signed_with(keyring, "emergency", now_ms + 10001));
     assert_true(is_signed_with(keyring, "emergency", now_ms + 2LL * DAY_MS));
     assert_int_equal(try_stolen(keyring, now_ms + LIMIT_OLD_KEY_MS + 2), ERR_UNAUTHORIZED);
@@ -207,9 +207,30 @@ static void test_revocations_end_facade_tokens_whatever_they_except(void **state
     revocations_free(revocations);
 }
 
+static void test_a_key_verifies_only_its_own_algorithm(void **state)
+{
+    uint8_t public[crypto_sign_PUBLICKEYBYTES], secret[crypto_sign_SECRETKEYBYTES], seed[crypto_sign_SEEDBYTES] = {1};
+    struct keyring *keyrings[TOKEN_ALGORITHMS] = {keyring_with("same", 1), keyring_new()};
+    struct claims claims = claims_of(NULL), read;
+    (void)state;
+    claims.session = id_make(now_ms, 3, 44);
+    assert_int_equal(crypto_sign_seed_keypair(public, secret, seed), 0);
+    keyring_add(keyrings[TOKEN_ES256], BYTES_LIT("same"), bytes_of(secret, sizeof secret), 1, 0, TOKEN_ES256);
+    for (size_t i = 0; i < TOKEN_ALGORITHMS; i++) {
+        struct buf token = {0};
+        assert_int_equal(token_sign(keyrings[i], &claims, &token_parties_default, BYTES_NONE, DATE_S, &token), OK);
+        assert_int_equal(token_verify(keyrings[i], buf_bytes(&token), now_ms, &read), OK);
+        assert_int_equal(token_verify(keyrings[1 - i], buf_bytes(&token), now_ms, &read), ERR_UNAUTHORIZED);
+        buf_free(&token);
+    }
+    keyring_free(keyrings[TOKEN_EDDSA]);
+    keyring_free(keyrings[TOKEN_ES256]);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_facade_token_is_good_for_its_facade_alone),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_key_verifies_only_its_own_algorithm),
+                                       cmocka_unit_test(test_facade_token_is_good_for_its_facade_alone),
                                        cmocka_unit_test(test_new_key_signs_once_every_node_has_it),
                                        cmocka_unit_test(test_old_key_verifies_until_its_last_token_is_over),
                                        cmocka_unit_test(test_a_planned_key_waits_and_an_emergency_key_overtakes_it),

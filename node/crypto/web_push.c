@@ -6,50 +6,20 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/kdf.h>
-#include <openssl/param_build.h>
 #include <sodium.h>
 
 #include "node/base/endian.h"
 #include "node/base/json_out.h"
 #include "node/base/text.h"
+#include "node/crypto/es256.h"
 
-enum { UNCOMPRESSED = 4, SCALAR_BYTES = 32, SIGNATURE_DER_BYTES = 72 };
 enum { RECORD_BYTES = 4096, CONTENT_KEY_BYTES = 16, NONCE_BYTES = 12, TAG_BYTES = 16, LAST_RECORD = 2 };
 
 /* ---- keys ---- */
 
-/* OpenSSL checks that the point is on the curve. `scalar` may be NULL. Returns NULL if the key is invalid. */
-static EVP_PKEY *import_key(struct bytes point, const uint8_t *scalar)
-{
-    if (point.len != WEB_PUSH_PUBLIC_BYTES || point.ptr[0] != UNCOMPRESSED) {
-        return NULL;
-    }
-    OSSL_PARAM_BLD *builder = OSSL_PARAM_BLD_new();
-    EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
-    BIGNUM *number = BN_secure_new();
-    CHECK(builder != NULL && ctx != NULL && number != NULL);
-    CHECK(OSSL_PARAM_BLD_push_utf8_string(builder, OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) == 1);
-    CHECK(OSSL_PARAM_BLD_push_octet_string(builder, OSSL_PKEY_PARAM_PUB_KEY, point.ptr, point.len) == 1);
-    if (scalar != NULL) {
-        CHECK(BN_bin2bn(scalar, WEB_PUSH_PRIVATE_BYTES, number) != NULL);
-        CHECK(OSSL_PARAM_BLD_push_BN(builder, OSSL_PKEY_PARAM_PRIV_KEY, number) == 1);
-    }
-    OSSL_PARAM *params = OSSL_PARAM_BLD_to_param(builder);
-    EVP_PKEY *key = NULL;
-    CHECK(params != NULL && EVP_PKEY_fromdata_init(ctx) == 1);
-    if (EVP_PKEY_fromdata(ctx, &key, scalar != NULL ? EVP_PKEY_KEYPAIR : EVP_PKEY_PUBLIC_KEY, params) != 1) {
-        ERR_clear_error(); /* TLS on this thread reads the same queue */
-    }
-    OSSL_PARAM_free(params);
-    BN_clear_free(number);
-    EVP_PKEY_CTX_free(ctx);
-    OSSL_PARAM_BLD_free(builder);
-    return key;
-}
-
 static EVP_PKEY *import_pair(const struct web_push_key *key)
 {
-    return import_key(bytes_of(key->public_key, sizeof key->public_key), key->private_key);
+    return p256_import(bytes_of(key->public_key, sizeof key->public_key), key->private_key);
 }
 
 void web_push_key_generate(struct web_push_key *out)
@@ -68,7 +38,7 @@ void web_push_key_generate(struct web_push_key *out)
 
 bool web_push_is_public_key(struct bytes point)
 {
-    EVP_PKEY *key = import_key(point, NULL);
+    EVP_PKEY *key = p256_import(point, NULL);
     bool valid = key != NULL;
     EVP_PKEY_free(key);
     return valid;
@@ -76,13 +46,13 @@ bool web_push_is_public_key(struct bytes point)
 
 /* ---- encryption ---- */
 
-static bool agree(const struct web_push_key *own, struct bytes peer_point, uint8_t out[SCALAR_BYTES])
+static bool agree(const struct web_push_key *own, struct bytes peer_point, uint8_t out[P256_SCALAR_BYTES])
 {
-    EVP_PKEY *key = import_pair(own), *peer = import_key(peer_point, NULL);
+    EVP_PKEY *key = import_pair(own), *peer = p256_import(peer_point, NULL);
     EVP_PKEY_CTX *ctx = key == NULL || peer == NULL ? NULL : EVP_PKEY_CTX_new(key, NULL);
-    size_t len = SCALAR_BYTES;
+    size_t len = P256_SCALAR_BYTES;
     bool agreed = ctx != NULL && EVP_PKEY_derive_init(ctx) == 1 && EVP_PKEY_derive_set_peer(ctx, peer) == 1 &&
-                  EVP_PKEY_derive(ctx, out, &len) == 1 && len == SCALAR_BYTES;
+                  EVP_PKEY_derive(ctx, out, &len) == 1 && len == P256_SCALAR_BYTES;
     ERR_clear_error();
     EVP_PKEY_CTX_free(ctx);
     EVP_PKEY_free(peer);
@@ -90,12 +60,12 @@ static bool agree(const struct web_push_key *own, struct bytes peer_point, uint8
     return agreed;
 }
 
-static void hkdf(struct bytes salt, const uint8_t key[SCALAR_BYTES], struct bytes info, uint8_t *out, size_t len)
+static void hkdf(struct bytes salt, const uint8_t key[P256_SCALAR_BYTES], struct bytes info, uint8_t *out, size_t len)
 {
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_id(EVP_PKEY_HKDF, NULL);
     CHECK(ctx != NULL && EVP_PKEY_derive_init(ctx) == 1 && EVP_PKEY_CTX_set_hkdf_md(ctx, EVP_sha256()) == 1);
     CHECK(EVP_PKEY_CTX_set1_hkdf_salt(ctx, salt.ptr, (int)salt.len) == 1);
-    CHECK(EVP_PKEY_CTX_set1_hkdf_key(ctx, key, SCALAR_BYTES) == 1);
+    CHECK(EVP_PKEY_CTX_set1_hkdf_key(ctx, key, P256_SCALAR_BYTES) == 1);
     CHECK(EVP_PKEY_CTX_add1_hkdf_info(ctx, info.ptr, (int)info.len) == 1);
     CHECK(EVP_PKEY_derive(ctx, out, &len) == 1);
     EVP_PKEY_CTX_free(ctx);
@@ -103,7 +73,7 @@ static void hkdf(struct bytes salt, const uint8_t key[SCALAR_BYTES], struct byte
 
 /* The values of RFC 8291, section 3.4. */
 struct secrets_of_message {
-    uint8_t ecdh[SCALAR_BYTES], ikm[SCALAR_BYTES], content_key[CONTENT_KEY_BYTES], nonce[NONCE_BYTES];
+    uint8_t ecdh[P256_SCALAR_BYTES], ikm[P256_SCALAR_BYTES], content_key[CONTENT_KEY_BYTES], nonce[NONCE_BYTES];
 };
 
 static void add_record(struct buf *out, const struct secrets_of_message *secrets, struct bytes plaintext)
@@ -161,27 +131,10 @@ bool web_push_encrypt(const struct web_push_receiver *to, struct bytes plaintext
 
 /* ---- VAPID ---- */
 
-/* ES256: OpenSSL signs in DER, and a JWS has the two numbers side by side (RFC 7518, section 3.4). */
-static void sign(EVP_PKEY *key, struct bytes text, uint8_t out[2 * SCALAR_BYTES])
-{
-    uint8_t der[SIGNATURE_DER_BYTES];
-    const uint8_t *at = der;
-    size_t len = sizeof der;
-    EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-    CHECK(ctx != NULL && EVP_DigestSignInit(ctx, NULL, EVP_sha256(), NULL, key) == 1);
-    CHECK(EVP_DigestSign(ctx, der, &len, text.ptr, text.len) == 1);
-    ECDSA_SIG *signature = d2i_ECDSA_SIG(NULL, &at, (long)len);
-    CHECK(signature != NULL);
-    CHECK(BN_bn2binpad(ECDSA_SIG_get0_r(signature), out, SCALAR_BYTES) == SCALAR_BYTES);
-    CHECK(BN_bn2binpad(ECDSA_SIG_get0_s(signature), out + SCALAR_BYTES, SCALAR_BYTES) == SCALAR_BYTES);
-    ECDSA_SIG_free(signature);
-    EVP_MD_CTX_free(ctx);
-}
-
 bool vapid_authorization_add(struct buf *out, const struct web_push_key *key, const struct vapid_claims *claims)
 {
     EVP_PKEY *signer = import_pair(key);
-    uint8_t signature[2 * SCALAR_BYTES];
+    uint8_t signature[ES256_SIGNATURE_BYTES];
     struct buf json = {0};
     if (signer == NULL) {
         return false;
@@ -198,7 +151,7 @@ bool vapid_authorization_add(struct buf *out, const struct web_push_key *key, co
     text_base64url_add(out, BYTES_LIT("{\"typ\":\"JWT\",\"alg\":\"ES256\"}"));
     buf_add_char(out, '.');
     text_base64url_add(out, buf_bytes(&json));
-    sign(signer, bytes_of(out->ptr + token, out->len - token), signature);
+    es256_sign(signer, bytes_of(out->ptr + token, out->len - token), signature);
     buf_add_char(out, '.');
     text_base64url_add(out, bytes_of(signature, sizeof signature));
     buf_add_lit(out, ", k=");

@@ -1,5 +1,6 @@
 /* Makes the keys that sign tokens. The leader of the system partition makes a new one if the newest is not sealed with
- * this node's first secret (node/core/sealed.h), or is older than --signing-key-every-s. */
+ * this node's first secret (node/core/sealed.h), is older than --signing-key-every-s, or is not of --token-algorithm.
+ */
 #include <sodium.h>
 #include <sys/param.h>
 
@@ -17,11 +18,35 @@
 extern struct module signing_keys_module;
 
 enum { ASK_MS = 3000, AHEAD_MAX_MS = 24 * 3600 * 1000 };
+enum { SWITCH_AHEAD_MS = 50000 /* until another algorithm signs */, VERSION_WAIT_MS = 5000 };
+
+struct signing_keys {
+    int64_t asked_ms;        /* the last request for a new key */
+    int64_t first_needed_ms; /* when a new cluster began to wait for its version */
+};
+
+static bool is_es256_set(const struct node *node)
+{
+    return strcmp(node->config.token_algorithm, token_algorithm_names[TOKEN_ES256]) == 0;
+}
+
+static enum token_algorithm next_algorithm(const struct node *node)
+{
+    return is_es256_set(node) && upgrade_version(node) >= ES256_SINCE ? TOKEN_ES256 : TOKEN_EDDSA;
+}
+
+static bool switches_algorithm(const struct node *node)
+{
+    return upgrade_version(node) >= ES256_SINCE && keyring_newest_algorithm(node->keyring) != next_algorithm(node);
+}
 
 /* Other servers cache the published keys, so a planned key waits. One that follows a new secret must not. */
 static int64_t ahead_ms_of(const struct node *node)
 {
     bool is_planned = sealed_newest_key_is_current(node) && upgrade_version(node) >= KEY_AHEAD_SINCE;
+    if (is_planned && switches_algorithm(node)) {
+        return SWITCH_AHEAD_MS;
+    }
     return is_planned ? MIN(node->config.signing_key_every_s * 1000 / 2, AHEAD_MAX_MS) : 0;
 }
 
@@ -43,9 +68,24 @@ static void propose_key(struct node_worker *worker)
     if (ahead_ms > 0) {
         FIELD_SET(signing_key_fields, &key, struct signing_key, ahead_ms, ahead_ms);
     }
+    if (next_algorithm(node) == TOKEN_ES256) {
+        FIELD_SET(signing_key_fields, &key, struct signing_key, is_es256, true);
+    }
     forward_system(worker, SYSTEM_ADD_KEY, &key);
     sodium_memzero(secret, sizeof secret);
     buf_free(&sealed);
+}
+
+/* A new cluster agrees on its version within moments. Before that, its first key could only be of EdDSA. */
+static bool awaits_version(struct node *node)
+{
+    struct signing_keys *keys = module_state(node, &signing_keys_module);
+    int64_t now_ms = clock_boot_ms(node->clock);
+    if (keys->first_needed_ms == 0) {
+        keys->first_needed_ms = now_ms;
+    }
+    return is_es256_set(node) && upgrade_version(node) < ES256_SINCE &&
+           now_ms - keys->first_needed_ms < VERSION_WAIT_MS;
 }
 
 static bool needs_key(struct node_worker *worker)
@@ -53,13 +93,16 @@ static bool needs_key(struct node_worker *worker)
     struct node *node = worker->node;
     int64_t every_ms = node->config.signing_key_every_s * 1000;
     if (!keyring_can_sign(node->keyring)) {
-        return true;
+        return !awaits_version(node);
     }
     if (!sealed_key_is_current(node)) {
         return secret_reports_spread(worker) != SECRET_MISSING; /* such a member would refuse the key's tokens */
     }
     if (!sealed_newest_key_is_current(node) && secret_reports_spread(worker) == SECRET_FIRST) {
         return true; /* a rotation was undone, or a leader made a planned key in the middle of one */
+    }
+    if (switches_algorithm(node)) {
+        return true;
     }
     return every_ms != 0 && stamp_now(node).now_ms >= keyring_newest_ms(node->keyring) + every_ms;
 }
@@ -69,16 +112,17 @@ static void signing_keys_tend(struct node_worker *worker)
     struct node *node = worker->node;
     struct partition *system = &node->partitions[0];
     int64_t now_ms = clock_boot_ms(node->clock);
-    int64_t *asked_ms = module_state(node, &signing_keys_module); /* the last request for a new key */
+    struct signing_keys *keys = module_state(node, &signing_keys_module);
     if (system->home != worker) {
         return;
     }
-    bool asked = *asked_ms != 0 && now_ms - *asked_ms < ASK_MS; /* such a request is under way */
+    bool asked = keys->asked_ms != 0 && now_ms - keys->asked_ms < ASK_MS; /* such a request is under way */
     if (!asked && partition_is_led_here(system) && needs_key(worker) &&
         atomic_load(&system->applied) == atomic_load(&system->last)) {
-        *asked_ms = now_ms;
+        keys->asked_ms = now_ms;
         propose_key(worker);
     }
 }
 
-struct module signing_keys_module = {.size = sizeof(int64_t), .worker_tick = signing_keys_tend, .needs_storage = true};
+struct module signing_keys_module = {
+    .size = sizeof(struct signing_keys), .worker_tick = signing_keys_tend, .needs_storage = true};

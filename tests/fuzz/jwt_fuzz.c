@@ -100,7 +100,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
     (void)argv;
     CHECK(sodium_init() >= 0 && crypto_sign_seed_keypair(public, secret, seed) == 0);
     keyring = keyring_new();
-    keyring_add(keyring, BYTES_LIT("k1"), bytes_of(secret, sizeof secret), 1, 0);
+    keyring_add(keyring, BYTES_LIT("k1"), bytes_of(secret, sizeof secret), 1, 0, TOKEN_EDDSA);
     if (fuzz_wants_seeds()) {
         struct id id = id_make(now_ms, 3, 99);
         struct claims claims = {.account = id, .session = id, .jti = id, .role = ROLE_ADMIN, .lifetime_s = 900};
