@@ -6,6 +6,7 @@
 
 #include "node/base/text.h"
 #include "node/codec/formats/html_prescan.h"
+#include "node/codec/formats/html_references.h"
 #include "node/codec/formats/page_encoding.h"
 #include "node/codec/json_parse.h"
 
@@ -196,13 +197,25 @@ static const char *string_member(const json_t *object, const char *name)
     return text != NULL ? text : "";
 }
 
+/* WordPress writes character references into its JSON. If one of a title is unknown here, the page's own title stays.
+ */
+static void keep_decoded(struct buf *out, const char *value, enum part part)
+{
+    struct buf text = {0};
+    if (html_references_decode(value, &text) || part != TITLE) {
+        buf_add_char(&text, 0);
+        keep_line(out, (const char *)text.ptr, part);
+    }
+    buf_free(&text);
+}
+
 void page_summary_read_oembed(struct bytes json, struct buf *out)
 {
     struct findings found = {0};
     json_t *object = json_parse(json, JSON_DECODE_INT_AS_REAL, NULL);
-    keep_line(found.texts[TITLE], string_member(object, "title"), TITLE);
-    keep_line(found.texts[AUTHOR], string_member(object, "author_name"), AUTHOR);
-    keep_line(found.texts[SITE_NAME], string_member(object, "provider_name"), SITE_NAME);
+    keep_decoded(found.texts[TITLE], string_member(object, "title"), TITLE);
+    keep_decoded(found.texts[AUTHOR], string_member(object, "author_name"), AUTHOR);
+    keep_decoded(found.texts[SITE_NAME], string_member(object, "provider_name"), SITE_NAME);
     keep_line(found.texts[IMAGE_URL], string_member(object, "thumbnail_url"), IMAGE_URL);
     if (strcmp(string_member(object, "type"), "photo") == 0) {
         keep_line(found.texts[IMAGE_URL], string_member(object, "url"), IMAGE_URL);

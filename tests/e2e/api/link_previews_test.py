@@ -195,6 +195,14 @@ def test_oembed_gives_title_author_and_image_but_no_html(ada, site):
     assert site.requests.count("/api/oembed?a=1&b=2") == 1
 
 
+def test_character_references_in_oembed(ada, site):
+    for title, shown in (("Tom &#038; Ann&#8217;s caf&#xE9; &amp;lt; R&D", "Tom & Ann’s café &lt; R&D"),
+                         ("caf&eacute;", "Own"), ("&#xD800; &#99999999999999999999;", "Own")):
+        link = oembed_link(site.add(json.dumps({"title": title, "author_name": "O&#039;Neil"})))
+        assert preview(ada, site.add("<title>Own</title>" + link)).items() >= {"title": shown,
+                                                                               "author": "O'Neil"}.items()
+
+
 def test_oembed_alone_makes_a_preview(ada, site):
     for document, expected in (({"title": None, "author_name": "é" * 500}, {"author": "é" * 99 + "…"}),
                                ({"type": "photo", "url": site.add(GIF).removeprefix("http:")}, {"has_image": True})):
