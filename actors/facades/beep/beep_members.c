@@ -183,15 +183,18 @@ void beep_prepare_role(struct procedure *p, struct ask *ask)
 
 static enum err give_ask(struct procedure *p)
 {
-    enum { MOST = 100 };
     const struct facade_in *in = p->in;
     struct beep_state *st = p->state;
-    char name[32];
-    (void)snprintf(name, sizeof name, "memberIds.%u", st->pages++);
-    struct bytes member = form_text(&in->form, name);
-    if (member.len == 0 || st->pages > MOST) {
+    if (form_find(&in->form, "memberIds.500") != NULL || in->form.len >= FORM_MEMBERS) {
+        return beep_refuse(p, 422, "E_VALIDATION_ERROR", "A request can give a role to at most 500 members");
+    }
+    while (st->pages < in->form.len && !bytes_start_with(in->form.members[st->pages].name, BYTES_LIT("memberIds."))) {
+        st->pages++;
+    }
+    if (st->pages == in->form.len) {
         return beep_say(p, 201, "Role given");
     }
+    struct bytes member = in->form.members[st->pages++].text;
     struct ask *ask = ask_begin(p, &spaces_kind, ROLE_GIVE);
     ask_param(ask, "id", in->params[0]);
     ask_param(ask, "role", in->params[1]);

@@ -244,7 +244,10 @@ class Steps(FacadeTest):
         of_role = "/v1/servers/%s/roles/%s" % (self.server, role["id"])
         create = lambda: self.grace.post("/servers/%s/channels" % self.server, {"name": "of grace", "type": 0})
         self.expect(create(), 403)
-        self.expect(self.ada.post(of_role + "/assignation", {"memberIds": [self.grace.me]}), 201)
+        self.expect(self.ada.post(of_role + "/assignation", {"memberIds": [self.grace.me] * 501}), 422)
+        self.assertGreaterEqual(self.ada.post(of_role + "/assignation", {"memberIds": ["", self.grace.me]}).status, 400)
+        self.expect(self.ada.post(of_role + "/assignation", {"memberIds": [self.ada.me] * 499 + [self.grace.me]}), 201)
+        self.expect(self.ada.delete("/v1/servers/%s/members/%s/roles/%s" % (self.server, self.ada.me, role["id"])), 200)
         self.assertEqual(self.rights(self.grace)["Engineers"], 0x10)
         self.assertEqual([m["userId"] for m in self.ada.get(of_role + "/members").json], [self.grace.me])
         made = self.expect(create(), 201).json
