@@ -38,8 +38,8 @@ _Static_assert(LIMIT_TARGET_BYTES == 8192 && LIMIT_HEAD_BYTES == 16384 && LIMIT_
 static const char *const details[ERR_COUNT] = {
     [ERR_INVALID_CURSOR] =
         "The cursor is not valid: pass a cursor from an earlier response of this endpoint, unchanged",
-    [ERR_UNAUTHORIZED] =
-        "A valid access token is required: sign in or refresh the token, and send it as a Bearer token",
+    [ERR_UNAUTHORIZED] = "A valid access token or API key is required: sign in, refresh the token or create a key, and "
+                         "send it as a Bearer token",
     [ERR_INVALID_REFRESH_TOKEN] = "The refresh token is not valid: sign in again",
     [ERR_REQUEST_TIMEOUT] =
         "The request was not received in time: send the headers within 10 s, and 16 KiB of the body every 30 s",
