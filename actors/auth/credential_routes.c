@@ -9,6 +9,8 @@
 #include "actors/auth/session_lifetime.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/packed_row.h"
+#include "actors/system/api_keys.h"
+#include "node/base/walk.h"
 
 const struct field revoke_credentials_fields[] = {
     FIELD_STRING(1, revoke_credentials_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_IN_BYTES | FIELD_SECRET),
@@ -50,11 +52,30 @@ enum err credentials_revoke_reduce(struct command_context *ctx, const void *raw,
     return packed_row_put(ctx->rows, TABLE_ACCOUNT, ctx->key, account_fields, &account);
 }
 
+/* The sweeps name the delegations. The API keys are those of this node's replica. */
+static void audit_revocation(struct procedure *p)
+{
+    const struct change_state *st = p->state;
+    struct walk walk = walk_of(procedure_rows(p, system_address.partition), TABLE_API_KEY, id_bytes(&st->account));
+    struct bytes id, value;
+    struct buf label = {0};
+    procedure_audit_command(p, "credentials_revoked", st->username, BYTES_NONE);
+    while (walk_next(&walk, &id, &value) == OK) {
+        struct api_key key = {0};
+        if (field_unpack(api_key_fields, value, &key) == OK) {
+            label.len = 0;
+            delegation_add_id(&label, "API key ", key.id);
+            procedure_audit_command(p, "credential_revoked", st->username, buf_bytes(&label));
+        }
+    }
+    buf_free(&label);
+}
+
 void credentials_revoke_with_password(struct procedure *p)
 {
     struct change_state *st = p->state;
     FIELD_SET(set_password_fields, &st->set_password, struct set_password, revokes_all, true);
-    procedure_audit_command(p, "credentials_revoked", st->username, BYTES_NONE);
+    audit_revocation(p);
 }
 
 enum err credentials_finish_revoking(struct procedure *p)
@@ -91,7 +112,7 @@ static enum err revoke_send(struct procedure *p)
     }
     FIELD_SET(set_password_fields, &st->set_password, struct set_password, old, bytes_str(st->job.phc));
     FIELD_SET(set_password_fields, &st->set_password, struct set_password, keep, p->caller.session);
-    procedure_audit_command(p, "credentials_revoked", st->username, BYTES_NONE);
+    audit_revocation(p);
     procedure_command(p, KIND_AUTH, AUTH_END_CREDENTIALS, address_of_account(&st->account), &st->set_password, true);
     procedure_chain(p, sweep_delegations_steps);
     return OK;

@@ -4,7 +4,9 @@
 #include "actors/auth/ask.h"
 #include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/services/parallel_commands.h"
+#include "actors/shared/audit_lines.h"
 #include "actors/shared/follow_up.h"
 #include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
@@ -47,20 +49,24 @@ enum err delegation_sweep_begin(struct command_context *ctx, const void *in, str
 }
 
 static enum err revoke_if_own(struct command_context *ctx, const struct table *table, struct bytes key,
-                              struct bytes value)
+                              struct bytes value, struct buf *audit_lines)
 {
     struct delegation_row row = {.rows = ctx->rows, .key = key, .value = value, .wall_ms = ctx->wall_ms};
     enum err err = delegation_row_describe(table, &row);
-    delegation_row_close(&row);
     if (err == OK && bytes_eq(id_bytes(&row.account), ctx->key)) {
         err = table->acts->revoke == NULL ? rows_del(ctx->rows, table->id, key)
                                           : table->acts->revoke(ctx, key, arena_copy(ctx->arena, value));
+        if (err == OK && ctx->known >= SWEEP_AUDIT_SINCE) {
+            audit_lines_add(audit_lines, "credential_revoked", BYTES_NONE, buf_bytes(&row.label));
+        }
     }
+    delegation_row_close(&row);
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
 /* Moves the sweep to the next table, or to the first row that is left for the next command. */
-static enum err sweep_table(struct command_context *ctx, struct delegation_sweep *sweep, unsigned *rows_left)
+static enum err sweep_table(struct command_context *ctx, struct delegation_sweep *sweep, unsigned *rows_left,
+                            struct buf *audit_lines)
 {
     const struct table *table = table_of_delegation((enum delegation_type)sweep->type);
     struct walk walk = walk_of(ctx->rows, table->id, table_is_by_account(table) ? ctx->key : BYTES_NONE);
@@ -75,11 +81,27 @@ static enum err sweep_table(struct command_context *ctx, struct delegation_sweep
             return OK;
         }
         --*rows_left;
-        TRY(revoke_if_own(ctx, table, walk_key(&walk), value));
+        TRY(revoke_if_own(ctx, table, walk_key(&walk), value, audit_lines));
     }
     SET(sweep, type, sweep->type + 1);
     SET(sweep, from, BYTES_LIT(""));
     return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err sweep_tables(struct command_context *ctx, struct delegation_sweep *sweep)
+{
+    struct buf audit_lines = {0};
+    enum err err = OK;
+    for (unsigned rows_left = SWEEP_ROWS; err == OK && rows_left > 0 && sweep->type < DELEGATION_UNLISTED;) {
+        err = sweep_table(ctx, sweep, &rows_left, &audit_lines);
+    }
+    if (err == OK && audit_lines.len > 0) {
+        struct id account;
+        memcpy(account.b, ctx->key.ptr, sizeof account.b);
+        err = audit_lines_store(ctx, account, buf_bytes(&audit_lines));
+    }
+    buf_free(&audit_lines);
+    return err;
 }
 
 enum err delegation_sweep_continue(struct command_context *ctx, const void *in, struct reply *reply)
@@ -91,9 +113,7 @@ enum err delegation_sweep_continue(struct command_context *ctx, const void *in, 
     enum err err = rows_get(ctx->rows, TABLE_DELEGATION_SWEEP, ctx->key, &value);
     if (err == OK) {
         TRY(field_unpack(sweep_fields, arena_copy(ctx->arena, value), &sweep));
-        for (unsigned rows_left = SWEEP_ROWS; rows_left > 0 && sweep.type < DELEGATION_UNLISTED;) {
-            TRY(sweep_table(ctx, &sweep, &rows_left));
-        }
+        TRY(sweep_tables(ctx, &sweep));
         FIELD_SET(auth_forgot_fields, &out, struct auth_forgot, more, sweep.type < DELEGATION_UNLISTED);
         err = out.more ? packed_row_put(ctx->rows, TABLE_DELEGATION_SWEEP, ctx->key, sweep_fields, &sweep)
                        : rows_del(ctx->rows, TABLE_DELEGATION_SWEEP, ctx->key);

@@ -90,7 +90,7 @@ static void keep_progress(struct topic_schedule *schedule, const struct topic_sc
     if (SCHEDULE_HAS(stored, last_id)) {
         SCHEDULE_SET(schedule, last_id, stored->last_id);
     }
-    if (schedule_has_same_timing(schedule, stored)) {
+    if (schedule_has_same_timing(schedule, stored) && !SCHEDULE_HAS(stored, revoked_at)) {
         schedule_set_next(schedule, SCHEDULE_HAS(stored, next_at) ? stored->next_at : SCHEDULE_NEVER, 0);
     }
 }
@@ -162,6 +162,9 @@ enum err schedule_resume_reduce(struct command_context *ctx, const void *raw, st
     TRY(authorize(ctx, change, &key));
     TRY(schedule_load(ctx->rows, ctx->arena, key_of(&key), &stored));
     struct topic_schedule schedule = stored;
+    if (SCHEDULE_HAS(&stored, revoked_at)) {
+        return context_limit(ctx, ERR_CONFLICT, "The schedule is " SCHEDULE_REVOKED);
+    }
     if (stored.paused || schedule_is_ahead(&stored, ctx->wall_ms)) {
         if (stored.version != change->version) { /* next_at may be that of another timing */
             return context_limit(ctx, ERR_CONFLICT, "The schedule was changed meanwhile: resume it again");

@@ -148,10 +148,12 @@ static enum err send_resume(struct procedure *p)
     return OK;
 }
 
-/* No command runs for a schedule that is ahead, so this reason is not stored. */
+/* No command runs for a schedule that is revoked or ahead, so these reasons are not stored. */
 static const struct topic_schedule *with_reason(const struct procedure *p, struct topic_schedule *schedule)
 {
-    if (schedule_is_ahead(schedule, p->wall_ms)) {
+    if (SCHEDULE_HAS(schedule, revoked_at)) {
+        SCHEDULE_SET(schedule, failure, BYTES_LIT(SCHEDULE_REVOKED));
+    } else if (schedule_is_ahead(schedule, p->wall_ms)) {
         SCHEDULE_SET(
             schedule, failure,
             BYTES_LIT("waiting: it was planned while the cluster's clock was ahead; resume it to count from now"));

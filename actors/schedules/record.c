@@ -63,11 +63,12 @@ const struct field topic_schedule_fields[] = {
     {CONTROL_FIELD(TYPE_TIME, 28, planned_at, FIELD_HIDDEN)},
     {FIELD_AT(TYPE_TIME, 50, topic_schedule, sent_at, FIELD_HIDDEN), .since = TENANT_CONTROL_SINCE},
     {FIELD_AT(TYPE_BYTES, 51, topic_schedule, uncounted, FIELD_HIDDEN), .since = TENANT_CONTROL_SINCE},
+    {FIELD_AT(TYPE_TIME, 52, topic_schedule, revoked_at, 0), .since = REVOKED_SCHEDULES_SINCE},
     FIELDS_NAMED("Schedule")};
 
 void schedule_set_next(struct topic_schedule *schedule, int64_t next_at, int64_t not_before)
 {
-    if (next_at == SCHEDULE_NEVER) {
+    if (next_at == SCHEDULE_NEVER || SCHEDULE_HAS(schedule, revoked_at)) {
         SCHEDULE_CLEAR(schedule, next_at);
         SCHEDULE_CLEAR(schedule, wake_at);
         return;

@@ -39,6 +39,7 @@ struct topic_schedule {
     int64_t dropped, skips_in_a_row;
     struct bytes blocked_by;
     int64_t planned_at; /* when next_at was computed */
+    int64_t revoked_at; /* its account has revoked all credentials: it has no next_at until a PUT replaces it */
     /* remote_run.h */
     int64_t sent_at;        /* of the run that is under way, by now_ms */
     struct bytes uncounted; /* the packed struct schedule_result of the last one, until the metrics have it */
@@ -50,6 +51,7 @@ extern const struct field schedule_message_fields[], schedule_put_fields[], topi
     FIELD_SET(topic_schedule_fields, schedule, struct topic_schedule, member, value)
 #define SCHEDULE_CLEAR(schedule, member) FIELD_CLEAR(topic_schedule_fields, schedule, struct topic_schedule, member)
 
+#define SCHEDULE_REVOKED "revoked: the account that set it up has revoked its credentials; check it, and PUT it again"
 #define SCHEDULE_NEVER INT64_MAX
 /* Sets next_at, which may be SCHEDULE_NEVER, and wake_at. */
 void schedule_set_next(struct topic_schedule *schedule, int64_t next_at, int64_t not_before);

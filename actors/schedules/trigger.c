@@ -41,6 +41,9 @@ static enum err publish(struct procedure *p)
     TRY(topic_authorize(p, &trigger->handle, USE_MANAGE));
     const struct queue_key key = schedule_key((uint64_t)trigger->handle.topic.tid, in->name);
     TRY(schedule_load(procedure_rows(p, trigger->handle.home), p->arena, key_of(&key), &schedule));
+    if (SCHEDULE_HAS(&schedule, revoked_at)) {
+        return reply_limit(p->reply, p->arena, ERR_CONFLICT, "The schedule is " SCHEDULE_REVOKED);
+    }
     TRY(schedule_build_message(p, &schedule, p->wall_ms, &message));
     const struct publish_request request = {.handle = &trigger->handle,
                                             .source = SOURCE_SCHEDULE,

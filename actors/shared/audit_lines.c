@@ -2,6 +2,7 @@
 #include "actors/shared/audit_lines.h"
 
 #include "actors/shared/outbox.h"
+#include "actors/shared/packed_row.h"
 
 const struct field audit_action_fields[] = {FIELD_BLOB(1, audit_action, action, 0),
                                             FIELD_BLOB(2, audit_action, user, 0),
@@ -15,15 +16,20 @@ const struct field audit_record_fields[] = {{FIELD_AT(TYPE_OBJECTS, 1, audit_rec
                                             FIELD_TIME(6, audit_record, changed_at, 0),
                                             FIELDS_END};
 
-void procedure_audit_command(struct procedure *p, const char *action, struct bytes user, struct bytes detail)
+void audit_lines_add(struct buf *lines, const char *action, struct bytes user, struct bytes detail)
 {
     struct audit_action line = {0};
-    struct buf lines = {0};
     FIELD_SET(audit_action_fields, &line, struct audit_action, action, bytes_str(action));
     FIELD_SET(audit_action_fields, &line, struct audit_action, user, user);
     FIELD_SET(audit_action_fields, &line, struct audit_action, detail, detail);
+    field_objects_add(lines, audit_action_fields, &line);
+}
+
+void procedure_audit_command(struct procedure *p, const char *action, struct bytes user, struct bytes detail)
+{
+    struct buf lines = {0};
     buf_add_bytes(&lines, p->audit_lines);
-    field_objects_add(&lines, audit_action_fields, &line);
+    audit_lines_add(&lines, action, user, detail);
     p->audit_lines = arena_copy(p->arena, buf_bytes(&lines));
     buf_free(&lines);
 }
@@ -40,4 +46,14 @@ enum err audit_record_store(struct rows *rows, uint64_t index, struct bytes pack
     enum err err = rows_put(rows, TABLE_OUTBOX, outbox_key_bytes(&key), buf_bytes(&row));
     buf_free(&row);
     return err;
+}
+
+/* No entry node will write them, so the record gets the time 0, and is overdue immediately. */
+enum err audit_lines_store(struct command_context *ctx, struct id by, struct bytes lines)
+{
+    struct audit_record record = {0};
+    AUDIT_RECORD_SET(&record, lines, lines);
+    AUDIT_RECORD_SET(&record, by, by);
+    return audit_record_store(ctx->rows, ctx->version, record_pack(ctx->arena, audit_record_fields, &record), 0,
+                              ctx->wall_ms);
 }

@@ -28,6 +28,10 @@ extern const struct field audit_action_fields[], audit_record_fields[];
 #define AUDIT_RECORD_SET(record, member, value) \
     FIELD_SET(audit_record_fields, record, struct audit_record, member, value)
 
+/* For lines that only a reducer knows. Its command must carry none of its own. The leader writes them. */
+void audit_lines_add(struct buf *lines, const char *action, struct bytes user, struct bytes detail);
+enum err audit_lines_store(struct command_context *ctx, struct id by, struct bytes lines) MUST_USE;
+
 /* Stores the packed record of the log entry `index`. */
 enum err audit_record_store(struct rows *rows, uint64_t index, struct bytes packed, int64_t now_ms,
                             int64_t wall_ms) MUST_USE;

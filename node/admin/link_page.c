@@ -4,12 +4,15 @@
 #include "node/api/responses/html.h"
 #include "node/core/upgrade.h"
 
-#define CONTENT(box_state)                                                                                            \
+#define CONTENT(state)                                                                                                \
     "<h1><img src=/favicon.ico alt=''>belfry</h1>\n"                                                                  \
     "<form hidden>\n"                                                                                                 \
     "<p><label>New password: <input name=new type=password minlength=8 required autocomplete=new-password></label>\n" \
-    "<p><label><input name=revoke type=checkbox " box_state "> Also revoke all other access: API keys, "              \
-    "linked identities, the calendar feed, webhooks, invitations, schedules and scripts</label>\n"                    \
+    "<fieldset " state "><legend>Why do you need a new password?</legend>\n"                                          \
+    "<p><label><input name=revoke type=radio value=no required> I only forgot it</label>\n"                           \
+    "<p><label><input name=revoke type=radio value=yes> Somebody else may have had access: also revoke my API keys, " \
+    "linked identities, calendar feed, webhooks, invitations, schedules and scripts</label>\n"                        \
+    "</fieldset>\n"                                                                                                   \
     "<p><button></button>\n"                                                                                          \
     "</form>\n"                                                                                                       \
     "<p id=said>This page needs JavaScript, and a link from an email.\n"
@@ -27,13 +30,13 @@ static const char script[] =
     "if (link && token) {\n"
     "  history.replaceState(null, '', location.pathname)\n"
     "  button.textContent = link.button\n"
-    "  if (what === 'email') for (const input of [field, revoke]) input.closest('p').remove()\n"
+    "  if (what === 'email') for (const part of [field.closest('p'), form.querySelector('fieldset')]) part.remove()\n"
     "  said.textContent = ''\n"
     "  form.hidden = false\n"
     "}\n"
     "form.onsubmit = async event => {\n"
     "  event.preventDefault()\n"
-    "  const reset = {token, new: field.value, revoke_credentials: revoke.checked || undefined}\n"
+    "  const reset = {token, new: field.value, revoke_credentials: revoke.value === 'yes' || undefined}\n"
     "  const body = JSON.stringify(what === 'email' ? {token} : reset)\n"
     "  button.disabled = true\n"
     "  const request = {method: 'POST', headers: {'Content-Type': 'application/json'}, body}\n"
@@ -50,5 +53,5 @@ int link_page(struct node *node, const struct http_request *request, struct page
     bool can_revoke = upgrade_is_unknown(node) || upgrade_version(node) >= CREDENTIALS_SINCE;
     (void)request;
     out->kept_s = PAGE_KEPT_SHORTLY;
-    return html_script_page(out, "belfry", can_revoke ? CONTENT("checked") : CONTENT("disabled"), script);
+    return html_script_page(out, "belfry", can_revoke ? CONTENT("") : CONTENT("disabled"), script);
 }

@@ -101,6 +101,10 @@ static int write_group(struct exporter *exporter, struct bytes group)
 
 static int write_schedule(struct exporter *exporter, struct bytes schedule)
 {
+    if (topic_json_word(schedule, "revoked_at").len > 0) {
+        leave_out(exporter, "the revoked schedule ", topic_json_word(schedule, "name"));
+        return END_GOOD;
+    }
     exporter->schedules++;
     json_out_text(begin_line(exporter), "schedule", topic_json_word(schedule, "name"));
     add_settings(exporter, schedule, schedule_put_fields);

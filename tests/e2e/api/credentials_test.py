@@ -8,6 +8,7 @@ from chat_users import PASSWORD, Community
 from credential_site import Owner, credential_site
 from explorer.vocabulary import totp
 from harness import wait
+from harness.cli import belfry, operate
 from harness.client import expect
 from harness.hooks import advance, now_ms, settle
 
@@ -86,6 +87,36 @@ def test_a_sweep_of_several_commands_spares_other_users(site):
     assert [one for garden in gardens for one in ada.items(garden.path + "/invitations")] == []
     assert bob.items(bobs) == before
     ada.call(201, "POST", gardens[0].path + "/invitations", {})  # the revoked ones no longer fill its limit
+
+
+def test_a_schedule_on_another_accounts_topic_stops_but_stays(site, tmp_path):
+    owner, admin = Owner(site), Owner(site)
+    operate(site, "admin", admin.name)
+    admin.sign_in(site)
+    path, settings = "/topics/billing/schedules/nightly", {"every_ms": 60_000, "message": {"body": "bill"}}
+    for user, topic in (owner, "billing"), (admin, "chores"):
+        user.call(201, "PUT", "/topics/" + topic, {})
+        admin.call(201, "PUT", f"/topics/{topic}/schedules/nightly", settings)
+    key = admin.call(201, "POST", "/api-keys", {"name": "deploy"})
+    expect(site.post("password", token=admin.reset_token(), new=PASSWORD, revoke_credentials=True), 204)
+    assert "API key" in expect(site.client(key["key"]).get("/v1/reminders"), 401)["detail"]
+    admin.sign_in(site)
+    admin.call(404, "GET", "/topics/chores/schedules/nightly")
+    for label in "schedule nightly of topic billing", "schedule nightly of topic chores", "API key " + key["id"]:
+        wait("the audit log has " + label, lambda: label in site.log_text())
+
+    revoked = owner.get(path)
+    assert revoked["failure"].startswith("revoked: ") and "revoked_at" in revoked and "next_at" not in revoked
+    for verb in "trigger", "resume":
+        assert "revoked" in owner.call(409, "POST", f"{path}/{verb}")["detail"]
+    export = belfry("topics", "export", "billing", tmp_path / "export", "--data", site.data, status=0)
+    assert "the revoked schedule nightly" in export.stderr and "every_ms" not in (tmp_path / "export").read_text()
+    advance(site, seconds=61)
+    settle(site)
+    assert owner.get(path) == revoked
+    assert "revoked_at" not in owner.call(200, "PUT", path, revoked)
+    advance(site, seconds=61)
+    wait("it runs again", lambda: owner.get(path)["published"] > revoked["published"])
 
 
 def test_an_alarm_finishes_the_sweep_after_a_crash(site):

@@ -129,6 +129,8 @@ class Links(FullBrowserTest):
         page = self.page("http://127.0.0.1:%d/link#password=%s" % (self.node.port, link))
         self.assertEqual(page.js("location.hash"), "")  # nobody finds it in the history
         page.type("input", "battery staple")
+        self.assertFalse(page.js("document.forms[0].checkValidity()"))  # no reason is preselected
+        page.click("[value=no]")
         page.click("button")
         page.sees("You have a new password")
         self.expect(self.node.client().post("/v1/auth/login", {"login": "ann", "password": "battery staple"}), 200)
@@ -137,6 +139,7 @@ class Links(FullBrowserTest):
             page.sees(button)
             if again.startswith("password"):
                 page.type("input", "battery staple")
+                page.click("[value=no]")
             page.click("button")
             page.sees("This link has expired or was already used")
 

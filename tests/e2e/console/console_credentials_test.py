@@ -55,6 +55,7 @@ def test_a_user_gets_their_account_back():
         ada.client.token = site.post("login", login=ada.name, password=PASSWORD, code=recovery[1]).json["access_token"]
         key = ada.call(201, "POST", "/api-keys", {"name": "another"})["key"]
         page.open(f"{origin}/link#password={ada.reset_token()}")
+        page.click("[value=yes]")
         page.type("[name=new]", NEW_PASSWORD)
         page.press("Enter")
         page.sees("You have a new password")
