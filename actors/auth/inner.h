@@ -75,6 +75,7 @@ struct list_users {
     struct fieldset set;
     int64_t limit;
     struct bytes cursor, q; /* q: a part of a name or an address */
+    struct bytes email;
     int role;
     bool disabled, bot;
 };

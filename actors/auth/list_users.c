@@ -1,6 +1,8 @@
 /* The accounts for administrators: a list, newest first, or those of it that fit a search. */
+#include "actors/auth/claim.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/login.h"
 #include "actors/shared/page.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
@@ -12,6 +14,7 @@ const struct field list_users_fields[] = {
     FIELD_ENUM(4, list_users, role, account_roles, FIELD_QUERY),
     FIELD_BOOL(5, list_users, disabled, FIELD_QUERY),
     FIELD_BOOL(6, list_users, bot, FIELD_QUERY),
+    FIELD_STRING(7, list_users, email, 1, LIMIT_EMAIL_BYTES, FIELD_QUERY | FIELD_IN_BYTES),
     FIELDS_END};
 #define HAS(member) FIELD_HAS(list_users_fields, in, struct list_users, member)
 
@@ -50,6 +53,28 @@ static bool want(void *ctx, const struct page_row *row, struct bytes *out_packed
            (filter->needle.len == 0 || id_eq(account.id, filter->id) || is_named(filter, &account));
 }
 
+/* Lists the account to which the address signs in, if it passes the other filters. */
+static enum err look_up_email(struct query_context *ctx, struct filter *filter, struct reply *reply)
+{
+    struct bytes key = name_key(NAME_EMAIL, login_trim(filter->in->email), ctx->arena), packed;
+    struct page_row row = {0};
+    bool is_held;
+    reply->fields = account_fields;
+    if (key.len == 0) {
+        return OK;
+    }
+    enum err err = name_find(ctx->rows(ctx, partition_of_name(key, ctx->partitions)), key, &row.id);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    row.rows = ctx->rows(ctx, id_partition(row.id));
+    TRY(claim_is_held(row.rows, row.id, key, ctx->arena, &is_held));
+    if (is_held && want(filter, &row, &packed, &err)) {
+        reply_item(reply, account_fields, packed);
+    }
+    return err;
+}
+
 enum err list_users_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct list_users *in = raw;
@@ -63,7 +88,7 @@ enum err list_users_query(struct query_context *ctx, const void *raw, struct rep
     page_add_all(&page, TABLE_ACCOUNT, BYTES_NONE);
     enum err err = HAS(q) && !text_fold(in->q, &filter.needle) ? ERR_BAD_REQUEST : OK;
     if (err == OK) {
-        err = page_fill(&page, account_fields, want, &filter, reply);
+        err = HAS(email) ? look_up_email(ctx, &filter, reply) : page_fill(&page, account_fields, want, &filter, reply);
     }
     buf_free(&filter.needle);
     buf_free(&filter.hay);
