@@ -4,6 +4,7 @@
 #include "actors/auth/email.h"
 #include "actors/auth/first_admin.h"
 #include "actors/auth/identity.h"
+#include "actors/auth/imported_access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/links.h"
@@ -356,7 +357,7 @@ enum err account_set_password(struct command_context *ctx, const void *raw, stru
     FIELD_SET(account_fields, &account, struct account, password, in->password);
     enum err err = store(ctx, &account, &packed);
     buf_free(&packed);
-    return err;
+    return err == OK && in->link.len > 0 ? imported_link_used(ctx, &account) : err;
 }
 
 enum err account_change(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -405,6 +406,7 @@ enum err account_put_link(struct command_context *ctx, const void *raw, struct r
     (void)reply;
     TRY(load_own(ctx, &account));
     TRY(links_check_recipient(ctx, in->recipient, account.email));
+    TRY(imported_link_issued(ctx, &account, in->recipient.len > 0));
     FIELD_SET(account_fields, &account, struct account, link, in->link);
     FIELD_SET(account_fields, &account, struct account, link_until_ms, ctx->now_ms + LIMIT_LINK_MS);
     enum err err = store(ctx, &account, &packed);

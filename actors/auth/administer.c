@@ -2,6 +2,7 @@
 
 #include "actors/auth/access.h"
 #include "actors/auth/credential_routes.h"
+#include "actors/auth/imported_access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
@@ -207,6 +208,30 @@ static enum err use_read(struct procedure *p)
     return OK;
 }
 
+/* Another account may have verified an imported address since the link was mailed, and so taken it. */
+static enum err use_read_address(struct procedure *p)
+{
+    struct administer_state *st = p->state;
+    struct rows *rows = procedure_rows(p, id_partition(st->link.account));
+    struct account account;
+    struct email email;
+    TRY(email_read(rows, st->link.account, p->arena, &email));
+    if (imported_link_verifies(&email)) {
+        TRY(account_find(rows, st->link.account, &account));
+        st->shared.key = name_key(NAME_EMAIL, account.email, p->arena);
+        procedure_read(p, partition_of_name(st->shared.key, p->partitions));
+    }
+    return OK;
+}
+
+static enum err check_address(struct procedure *p, struct bytes key, struct id account)
+{
+    struct id holder = {{0}};
+    enum err err = name_find(procedure_rows(p, partition_of_name(key, p->partitions)), key, &holder);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    return id_eq(holder, account) ? OK : ERR_INVALID_LINK;
+}
+
 /* Nothing is hashed for a link that is not good. */
 static enum err use_hash(struct procedure *p)
 {
@@ -219,6 +244,7 @@ static enum err use_hash(struct procedure *p)
         return ERR_INVALID_LINK;
     }
     TRY(err);
+    TRY(st->shared.key.len > 0 ? check_address(p, st->shared.key, account.id) : OK);
     st->shared.account = st->link.account;
     st->shared.username = arena_copy(p->arena, account.username);
     FIELD_SET(set_password_fields, &st->shared.set_password, struct set_password, link,
@@ -253,6 +279,7 @@ static enum err use_revoke(struct procedure *p)
 }
 
 const struct step use_link_steps[] = {{"read", use_read, false},
+                                      {"address", use_read_address, false},
                                       {"hash", use_hash, false},
                                       {"set", use_set, false},
                                       {"revoke", use_revoke, false},

@@ -2,6 +2,7 @@
 
 #include "actors/auth/credentials.h"
 #include "actors/auth/identity.h"
+#include "actors/auth/imported_access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/links.h"
@@ -20,9 +21,16 @@
 #include "node/base/walk.h"
 
 const struct field email_fields[] = {
-    FIELD_BOOL(1, email, verified, 0),  FIELD_STRING(2, email, wanted, 0, 0, 0),
-    FIELD_BLOB(3, email, link, 0),      FIELD_INT(4, email, link_until_ms, 0, INT64_MAX, FIELD_HIDDEN),
-    FIELD_BOOL(5, email, reminders, 0), FIELDS_END};
+    FIELD_BOOL(1, email, verified, 0),
+    FIELD_STRING(2, email, wanted, 0, 0, 0),
+    FIELD_BLOB(3, email, link, 0),
+    FIELD_INT(4, email, link_until_ms, 0, INT64_MAX, FIELD_HIDDEN),
+    FIELD_BOOL(5, email, reminders, 0),
+    {FIELD_AT(TYPE_BOOL, 6, email, needs_administrator, FIELD_HIDDEN), .since = IMPORTED_ACCESS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 7, email, allows_reset, FIELD_HIDDEN), .since = IMPORTED_ACCESS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 8, email, was_reset_mailed, FIELD_HIDDEN), .since = IMPORTED_ACCESS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 9, email, has_unlinked, FIELD_HIDDEN), .since = IMPORTED_ACCESS_SINCE},
+    FIELDS_END};
 const struct field put_email_fields[] = {
     FIELD_STRING(1, email_in, email, 3, LIMIT_EMAIL_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES),
     FIELD_STRING(2, email_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_IN_BYTES | FIELD_SECRET),
@@ -213,6 +221,11 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
     struct email fresh = {0};
     FIELD_SET(email_fields, &fresh, struct email, verified, by_link || in->by_provider);
     FIELD_SET(email_fields, &fresh, struct email, reminders, email->reminders);
+    if (ctx->known >= IMPORTED_ACCESS_SINCE && account->external_id.len > 0) {
+        EMAIL_SET_FLAG(&fresh, needs_administrator, email->needs_administrator);
+        EMAIL_SET_FLAG(&fresh, has_unlinked, email->has_unlinked);
+        EMAIL_SET_FLAG(&fresh, allows_reset, email->allows_reset && bytes_eq(before, in->email));
+    }
     FIELD_SET(account_fields, account, struct account, email, in->email);
     FIELD_SET(account_fields, account, struct account, updated_at, ctx->wall_ms);
     TRY(store(ctx->rows, TABLE_EMAIL, account->id, email_fields, &fresh));
@@ -262,9 +275,13 @@ static void send_ask(struct procedure *p, enum email_verb verb, bool main)
 
 /* An account that only a provider can open gets no password by email: its user would get back in after the provider
  * has removed them. Errors: ERR_NOT_FOUND. */
-static enum err check_may_reset(struct rows *rows, const struct account *account, struct arena *arena)
+static enum err check_may_reset(struct rows *rows, const struct account *account, const struct email *email,
+                                struct arena *arena)
 {
     struct identity identity;
+    if (email->needs_administrator) {
+        return ERR_NOT_FOUND;
+    }
     enum err err = account->password.len > 0 ? ERR_NOT_FOUND : identity_first(rows, account->id, arena, &identity);
     return err == OK ? ERR_NOT_FOUND : err == ERR_NOT_FOUND ? OK : err;
 }
@@ -275,13 +292,14 @@ enum err email_find(struct rows *rows, struct id id, enum mail_type type, struct
     struct email email;
     TRY(load_account(rows, id, arena, &account));
     TRY(load(rows, id, arena, &email));
-    TRY(type == MAIL_PASSWORD || type == MAIL_UNVERIFIED ? check_may_reset(rows, &account, arena) : OK);
+    TRY(type == MAIL_PASSWORD || type == MAIL_UNVERIFIED ? check_may_reset(rows, &account, &email, arena) : OK);
     if (type == MAIL_SIGN_IN_CODE) {
-        TRY(account.bot ? ERR_NOT_FOUND : check_may_reset(rows, &account, arena));
+        TRY(account.bot ? ERR_NOT_FOUND : check_may_reset(rows, &account, &email, arena));
     }
     out->username = account.username;
     bool wanted =
         type == MAIL_UNVERIFIED ? !email.verified : email.verified && (type != MAIL_REMINDER || email.reminders);
+    wanted = wanted || (type == MAIL_PASSWORD && email.allows_reset);
     out->address = type == MAIL_ADDRESS ? to_verify(&account, &email) : wanted ? account.email : BYTES_NONE;
     return out->address.len > 0 && !account.disabled ? OK : ERR_NOT_FOUND;
 }

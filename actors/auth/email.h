@@ -30,7 +30,8 @@ struct email {
     struct bytes wanted; /* replaces the account's address as soon as it is verified */
     struct bytes link;   /* digest of the newest link that verifies, and its end by command.now_ms */
     int64_t link_until_ms;
-    bool reminders; /* those that ring come by mail, too */
+    bool reminders;                                                         /* those that ring come by mail, too */
+    bool needs_administrator, allows_reset, was_reset_mailed, has_unlinked; /* imported_access.h */
 };
 extern const struct field email_fields[];
 /* The account's row, or an empty one. What it points to is arena memory. */

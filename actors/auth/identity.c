@@ -3,6 +3,7 @@
 
 #include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
+#include "actors/auth/imported_access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
@@ -154,7 +155,7 @@ static enum err find_unlinkable(struct rows *rows, struct id me, struct id id, s
     return !account.deleted && account.password.len == 0 && count == 1 ? ERR_CONFLICT : OK;
 }
 
-static enum err unlink_row(struct command_context *ctx, struct id account, struct id id, struct bytes name)
+enum err identity_unlink(struct command_context *ctx, struct id account, struct id id, struct bytes name)
 {
     struct id_pair key = id_pair(account, id);
     TRY(rows_del(ctx->rows, TABLE_IDENTITY, id_pair_bytes(&key)));
@@ -167,7 +168,10 @@ enum err identities_unlink(struct command_context *ctx, struct id account, struc
     struct identity row;
     enum err err;
     while ((err = next_row(&walk, &row)) == OK) {
-        TRY(id_eq(row.id, keep) ? OK : unlink_row(ctx, account, row.id, arena_copy(ctx->arena, row.key)));
+        if (!id_eq(row.id, keep)) {
+            TRY(identity_unlink(ctx, account, row.id, arena_copy(ctx->arena, row.key)));
+            TRY(imported_identity_unlinked(ctx, account));
+        }
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -191,7 +195,7 @@ enum err identity_link_reduce(struct command_context *ctx, const void *raw, stru
     if (!id_is_none(in->replaces)) { /* this makes room, so identity_add cannot refuse */
         struct bytes legacy;
         TRY(find_key(ctx->rows, me, in->replaces, ctx->arena, &legacy));
-        TRY(unlink_row(ctx, me, in->replaces, legacy));
+        TRY(identity_unlink(ctx, me, in->replaces, legacy));
     }
     TRY(identity_add(ctx, me, &row));
     TRY(identity_find(ctx->rows, me, in->identity.key, &row));
@@ -222,7 +226,8 @@ enum err identity_drop(struct command_context *ctx, const void *raw, struct repl
     if (ctx->known >= CLAIM_CHECKS_SINCE) {
         struct bytes name;
         TRY(find_unlinkable(ctx->rows, me, in->id, ctx->arena, &name));
-        return unlink_row(ctx, me, in->id, name);
+        TRY(identity_unlink(ctx, me, in->id, name));
+        return imported_identity_unlinked(ctx, me);
     }
     struct id_pair key = id_pair(me, in->id);
     enum err err = rows_del(ctx->rows, TABLE_IDENTITY, id_pair_bytes(&key));

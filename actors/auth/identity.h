@@ -1,6 +1,6 @@
 /* Accounts of people whom others know: an OpenID Connect issuer, or an LDAP directory. An identity belongs to issuer
- * and subject, and leads to one account. Only whoever is signed in to an account can join an identity to it; a name or
- * a mail address never does (auth.md, "Identities"). */
+ * and subject, and leads to one account. Only an import, or whoever is signed in to an account, can join an identity to
+ * it; a name or a mail address never does (auth.md, "Identities"). */
 #ifndef BELFRY_ACTORS_AUTH_IDENTITY_H
 #define BELFRY_ACTORS_AUTH_IDENTITY_H
 
@@ -66,6 +66,8 @@ void identity_send_link(struct procedure *p, const struct claim *claim, struct i
                         const struct identity *identity, bool main);
 enum err identity_drop(struct command_context *ctx, const void *in, struct reply *reply);
 enum err identity_drop_with_sessions(struct command_context *ctx, const void *in, struct reply *reply);
+/* In a reducer. `name` is the identity's key. */
+enum err identity_unlink(struct command_context *ctx, struct id account, struct id id, struct bytes name) MUST_USE;
 /* In a reducer: unlinks all but `keep`, which may be none. */
 enum err identities_unlink(struct command_context *ctx, struct id account, struct id keep) MUST_USE;
 /* The account's identity with this key; its strings point into the row. Errors: ERR_NOT_FOUND. */

@@ -85,6 +85,24 @@ enum err second_factor_erase(struct rows *rows, struct id account)
 
 static const struct bytes seals_key = {(const uint8_t *)"all", 3}; /* the key of the only row of TABLE_FACTOR_SEALS */
 
+enum err second_factor_import(struct command_context *ctx, struct id account, struct bytes sealed)
+{
+    struct second_factor factor = {0};
+    SET(&factor, secret, sealed);
+    SET(&factor, confirmed_at, ctx->wall_ms);
+    SET(&factor, recovery_codes, 0);
+    TRY(rows_put(ctx->rows, TABLE_FACTOR_SEALS, seals_key, BYTES_NONE));
+    return store(ctx->rows, account, &factor);
+}
+
+enum err second_factor_is_imported(struct rows *rows, struct id account, struct arena *arena, bool *out)
+{
+    struct second_factor factor;
+    TRY(load(rows, account, arena, &factor));
+    *out = !FIELD_HAS(second_factor_fields, &factor, struct second_factor, recovery);
+    return OK;
+}
+
 enum err second_factors_check(struct rows *rows)
 {
     struct bytes key, value;

@@ -54,7 +54,11 @@ enum err second_factor_use(struct command_context *ctx, const struct account *ac
 /* The invariant: where there are second factors, there is the row by which releases before 0.4.0 reseal them. */
 enum err second_factors_check(struct rows *rows) MUST_USE;
 enum err second_factors_repair(struct rows *rows) MUST_USE;
-/* The account is being deleted. */
+/* Stores a confirmed factor without recovery codes. The caller sets account.second_factor. */
+enum err second_factor_import(struct command_context *ctx, struct id account, struct bytes sealed) MUST_USE;
+/* Whether the account's factor is still as that has stored it. */
+enum err second_factor_is_imported(struct rows *rows, struct id account, struct arena *arena, bool *out) MUST_USE;
+/* The account is being deleted, or an import removes its factor. */
 enum err second_factor_erase(struct rows *rows, struct id account) MUST_USE;
 
 /* Secrets that people type: letters and digits that look different, in groups of four. `plain` drops what stands

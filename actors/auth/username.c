@@ -131,9 +131,8 @@ enum err username_want(struct command_context *ctx, const void *raw, struct repl
 }
 
 /* The row of the new name goes, and the old one gets one. Other kinds hear of it. */
-enum err username_set(struct command_context *ctx, const void *raw, struct reply *reply)
+enum err username_replace(struct command_context *ctx, const struct username_in *in, struct reply *reply)
 {
-    const struct username_in *in = raw;
     struct account account;
     struct buf packed = {0};
     TRY(find(ctx, &account));
@@ -153,9 +152,18 @@ enum err username_set(struct command_context *ctx, const void *raw, struct reply
     for (size_t i = 0; kinds[i] != NULL && err == OK; i++) {
         err = kinds[i]->renamed == NULL ? OK : kinds[i]->renamed(ctx, id, in->username);
     }
-    TRY(err);
-    TRY(bytes_eq(old, in->username) ? OK : account_notify_by_id(ctx, id, MAIL_USERNAME_CHANGED));
-    return route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, id);
+    return err;
+}
+
+enum err username_set(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct username_in *in = raw;
+    struct account account;
+    TRY(find(ctx, &account));
+    bool is_same = bytes_eq(account.username, in->username);
+    TRY(username_replace(ctx, in, reply));
+    TRY(is_same ? OK : account_notify_by_id(ctx, account.id, MAIL_USERNAME_CHANGED));
+    return route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, account.id);
 }
 
 enum err username_rename_reduce(struct command_context *ctx, const void *raw, struct reply *reply)

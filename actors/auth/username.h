@@ -37,6 +37,8 @@ struct username_state {
 };
 enum err username_want(struct command_context *ctx, const void *in, struct reply *reply);
 enum err username_set(struct command_context *ctx, const void *in, struct reply *reply);
+/* The same without a notice or an event. */
+enum err username_replace(struct command_context *ctx, const struct username_in *in, struct reply *reply) MUST_USE;
 extern const struct step put_username_steps[], username_of_steps[];
 
 /* Whether somebody may be called so, by the name's key: the answer says why not. pointer: static text. */

@@ -1,16 +1,23 @@
 /* Validates an imported user, and finds the account of an external id. */
 #include "actors/imports/user.h"
 
+#include <ctype.h>
+
 #include "actors/auth/details.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/token_claims.h"
 #include "actors/auth/username.h"
+#include "actors/features.h"
 #include "actors/imports/limits.h"
 #include "actors/shared/mail_text.h"
 #include "node/codec/field_any.h"
 #include "node/codec/formats/old_hash.h"
 
 const char *const user_outcome_names[] = {"created", "updated", "unchanged", "deleted", "conflict", "refused", NULL};
+
+enum { TOTP_CHARS_MIN = 16, TOTP_CHARS_MAX = 256 };
+#define ACCESS_FIELD(type, tag, record, member, flags) \
+    FIELD_AT(type, tag, record, member, flags), .since = IMPORTED_ACCESS_SINCE
 
 const struct field imported_user_fields[] = {
     FIELD_STRING(1, imported_user, external_id, 1, LIMIT_EXTERNAL_ID_BYTES, FIELD_IN_BYTES | FIELD_REQUIRED),
@@ -22,7 +29,24 @@ const struct field imported_user_fields[] = {
     FIELD_STRING(7, imported_user, last_name, 0, LIMIT_NAME_CHARS, 0),
     FIELD_BOOL(8, imported_user, disabled, 0),
     FIELD_ANY(9, imported_user, claims, LIMIT_CLAIMS_BYTES, FIELD_IN_BYTES | FIELD_TEXT),
+    {ACCESS_FIELD(TYPE_STRING, 10, imported_user, oidc_subject, FIELD_IN_BYTES), .max = LIMIT_EXTERNAL_ID_BYTES},
+    {ACCESS_FIELD(TYPE_STRING, 11, imported_user, totp_secret, FIELD_IN_BYTES | FIELD_SECRET), .max = TOTP_CHARS_MAX},
+    {ACCESS_FIELD(TYPE_BOOL, 12, imported_user, has_second_factor, 0)},
+    {ACCESS_FIELD(TYPE_BOOL, 13, imported_user, uses_provider, 0)},
+    {ACCESS_FIELD(TYPE_BOOL, 14, imported_user, omits_username, 0)},
+    {ACCESS_FIELD(TYPE_BOOL, 15, imported_user, omits_email, 0)},
+    {ACCESS_FIELD(TYPE_BOOL, 16, imported_user, omits_password, 0)},
+    {ACCESS_FIELD(TYPE_BOOL, 17, imported_user, only_disables, 0)},
     FIELDS_NAMED("ImportedUser")};
+const struct field user_write_fields[] = {FIELD_ID(1, user_write, account, 0),
+                                          FIELD_INT(2, user_write, tag, 0, INT64_MAX, 0),
+                                          FIELD_OBJECT(3, user_write, user, imported_user_fields, 0),
+                                          {ACCESS_FIELD(TYPE_BYTES, 4, user_write, identity, FIELD_HIDDEN)},
+                                          {ACCESS_FIELD(TYPE_BYTES, 5, user_write, totp_sealed, FIELD_HIDDEN)},
+                                          {ACCESS_FIELD(TYPE_BYTES, 6, user_write, totp_digest, FIELD_HIDDEN)},
+                                          {ACCESS_FIELD(TYPE_INT, 7, user_write, reset, 0), .max = RESET_DENIED},
+                                          {ACCESS_FIELD(TYPE_INT, 8, user_write, epoch, 0), .max = INT64_MAX},
+                                          FIELDS_END};
 const struct field imported_user_id_fields[] = {FIELD_STRING(1, imported_user, external_id, 1, LIMIT_EXTERNAL_ID_BYTES,
                                                              FIELD_IN_BYTES | FIELD_REQUIRED | FIELD_QUERY),
                                                 FIELDS_END};
@@ -60,27 +84,136 @@ static const char *normalize_hash(struct bytes *text, struct arena *arena)
     return fault;
 }
 
-const char *imported_user_normalize(struct imported_user *user, struct arena *arena)
+/* Apps show base32 in lower case, in groups and without padding. */
+static const char *normalize_totp(struct bytes *secret, struct arena *arena)
+{
+    static const char fault[] = "The TOTP secret must be base32, of at least 16 characters";
+    uint8_t *text = arena_alloc(arena, secret->len + 8);
+    size_t len = 0;
+    for (size_t i = 0; i < secret->len; i++) {
+        uint8_t c = (uint8_t)toupper(secret->ptr[i]);
+        if ((c >= 'A' && c <= 'Z') || (c >= '2' && c <= '7')) {
+            text[len++] = c;
+        } else if (c != ' ' && c != '=') {
+            return fault;
+        }
+    }
+    if (len < TOTP_CHARS_MIN || len * 5 % 8 >= 5) {
+        return fault;
+    }
+    while (len % 8 != 0) {
+        text[len++] = '=';
+    }
+    *secret = bytes_of(text, len);
+    return NULL;
+}
+
+const char *imported_user_check(const struct imported_user *user, enum user_part part, struct arena *arena)
 {
     struct reply refusal = {0};
+    struct old_hash hash;
+    if (part == PART_USERNAME && user->username.len > 0 &&
+        username_check(name_key(NAME_USERNAME, user->username, arena), "/username", &refusal) != OK) {
+        return refusal.detail;
+    }
+    if (part == PART_EMAIL && user->email.len > 0 &&
+        !(email_is_good(name_key(NAME_EMAIL, user->email, arena)) && mail_can_reach(user->email))) {
+        return "The email address is not valid";
+    }
+    return part == PART_PASSWORD && user->password_hash.len > 0 ? old_hash_read(user->password_hash, &hash) : NULL;
+}
+
+void imported_user_omit(struct imported_user *user, enum user_part name)
+{
+    if (name == PART_USERNAME) {
+        IMPORTED_USER_SET(user, omits_username, true);
+    } else {
+        IMPORTED_USER_SET(user, omits_email, true);
+    }
+}
+
+bool imported_user_is_named(const struct imported_user *user, struct arena *arena)
+{
+    return user->username.len > 0 && !bytes_eq(user->username, generate_username(user->external_id, arena));
+}
+
+struct imported_user imported_user_ban(const struct imported_user *user, struct arena *arena)
+{
+    struct imported_user ban = {0};
+    IMPORTED_USER_SET(&ban, external_id, user->external_id);
+    IMPORTED_USER_SET(&ban, disabled, true);
+    IMPORTED_USER_SET(&ban, only_disables, true);
+    if (imported_user_is_named(user, arena) && imported_user_check(user, PART_USERNAME, arena) == NULL) {
+        IMPORTED_USER_SET(&ban, username, user->username);
+    }
+    if (user->email.len > 0 && imported_user_check(user, PART_EMAIL, arena) == NULL) {
+        IMPORTED_USER_SET(&ban, email, user->email);
+    }
+    return ban;
+}
+
+enum reset_rule imported_user_reset_rule(const struct imported_user *user)
+{
+    if (user->email.len == 0 || user->email_verified) {
+        return RESET_UNSTATED;
+    }
+    if (IMPORTED_USER_HAS(user, email_verified)) {
+        return RESET_DENIED;
+    }
+    return user->password_hash.len > 0 || user->omits_password ? RESET_ALLOWED : RESET_UNSTATED;
+}
+
+/* Neither a password nor a provider may open an account alone that also needed a second factor. */
+static void drop_unusable(struct imported_user *user)
+{
+    if (user->omits_username) {
+        user->username = BYTES_LIT("");
+    }
+    if (user->omits_email) {
+        user->email = BYTES_LIT("");
+        FIELD_CLEAR(imported_user_fields, user, struct imported_user, email_verified);
+    }
+    if (user->email.len == 0) {
+        user->email_verified = false;
+    }
+    if (user->has_second_factor && user->totp_secret.len == 0) {
+        IMPORTED_USER_SET(user, password_hash, BYTES_LIT(""));
+        IMPORTED_USER_SET(user, oidc_subject, BYTES_LIT(""));
+        user->omits_password = false;
+    }
+}
+
+/* An administrator's link counts for those who would need it without any omission. */
+static bool has_way_in(const struct imported_user *user)
+{
+    return user->password_hash.len > 0 || user->oidc_subject.len > 0 || user->email_verified ||
+           imported_user_reset_rule(user) == RESET_ALLOWED || user->has_second_factor || user->uses_provider;
+}
+
+const char *imported_user_normalize(struct imported_user *user, struct arena *arena)
+{
+    const char *fault = NULL;
+    drop_unusable(user);
     if (user->username.len == 0 && user->email.len == 0) {
         return "The user needs a username or an email address";
     }
     if (user->username.len == 0) {
-        FIELD_SET(imported_user_fields, user, struct imported_user, username,
-                  generate_username(user->external_id, arena));
+        IMPORTED_USER_SET(user, username, generate_username(user->external_id, arena));
     }
-    if (username_check(name_key(NAME_USERNAME, user->username, arena), "/username", &refusal) != OK) {
-        return refusal.detail;
+    for (enum user_part part = PART_USERNAME; fault == NULL && part <= PART_EMAIL; part++) {
+        fault = imported_user_check(user, part, arena);
     }
-    if (user->email.len == 0) {
-        user->email_verified = false;
-    } else if (!email_is_good(name_key(NAME_EMAIL, user->email, arena)) || !mail_can_reach(user->email)) {
-        return "The email address is not valid";
+    if (fault == NULL && IMPORTED_USER_HAS(user, claims)) {
+        fault = token_claims_normalize(&user->claims);
     }
-    const char *fault = IMPORTED_USER_HAS(user, claims) ? token_claims_normalize(&user->claims) : NULL;
     if (fault == NULL && user->password_hash.len > 0) {
         fault = normalize_hash(&user->password_hash, arena);
+    }
+    if (fault == NULL && user->totp_secret.len > 0) {
+        fault = normalize_totp(&user->totp_secret, arena);
+    }
+    if (fault == NULL && (user->omits_username || user->omits_email || user->omits_password) && !has_way_in(user)) {
+        return "Without its unfit values the user has no way to sign in";
     }
     return fault;
 }

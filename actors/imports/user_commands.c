@@ -3,18 +3,21 @@
 
 #include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
+#include "actors/auth/username.h"
+#include "actors/features.h"
 #include "actors/imports/user_merge.h"
 #include "actors/shared/packed_row.h"
 #include "actors/shared/routed_event.h"
 
-const struct field user_name_fields[] = {FIELD_BLOB(1, user_name, key, LIMIT_ACTOR_KEY_BYTES),
-                                         FIELD_ID(2, user_name, account, 0), FIELD_BOOL(3, user_name, is_held, 0),
-                                         FIELD_BOOL(4, user_name, verified, 0), FIELDS_END};
-const struct field user_write_fields[] = {FIELD_ID(1, user_write, account, 0),
-                                          FIELD_INT(2, user_write, tag, 0, INT64_MAX, 0),
-                                          FIELD_OBJECT(3, user_write, user, imported_user_fields, 0), FIELDS_END};
+const struct field user_name_fields[] = {
+    FIELD_BLOB(1, user_name, key, LIMIT_ACTOR_KEY_BYTES),
+    FIELD_ID(2, user_name, account, 0),
+    FIELD_BOOL(3, user_name, is_held, 0),
+    FIELD_BOOL(4, user_name, verified, 0),
+    {FIELD_AT(TYPE_INT, 5, user_name, epoch, 0), .max = INT64_MAX, .since = IMPORTED_ACCESS_SINCE},
+    FIELDS_END};
 const struct field user_names_fields[] = {
-    FIELD_OBJECTS(1, user_batch, items, user_name_fields, struct user_name, 0, 2LL * LIMIT_IMPORT_USERS, 0),
+    FIELD_OBJECTS(1, user_batch, items, user_name_fields, struct user_name, 0, 3LL * LIMIT_IMPORT_USERS, 0),
     FIELDS_END};
 const struct field user_writes_fields[] = {
     FIELD_OBJECTS(1, user_batch, items, user_write_fields, struct user_write, 0, LIMIT_IMPORT_USERS, 0), FIELDS_END};
@@ -52,20 +55,37 @@ static enum err each_name(struct command_context *ctx, const struct user_batch *
 
 static enum err check_name(struct command_context *ctx, const struct user_name *name)
 {
-    (void)ctx;
-    return name->key.ptr[0] == NAME_USERNAME || name->key.ptr[0] == NAME_EMAIL ? OK : ERR_BAD_REQUEST;
+    uint8_t type = name->key.ptr[0];
+    bool is_identity = type == NAME_IDENTITY && ctx->known >= IMPORTED_ACCESS_SINCE;
+    return type == NAME_USERNAME || type == NAME_EMAIL || is_identity ? OK : ERR_BAD_REQUEST;
 }
 
+static bool is_claim(const struct user_name *name)
+{
+    return FIELD_HAS(user_name_fields, name, struct user_name, epoch);
+}
+
+/* An earlier attempt may have left its claim open. */
 static enum err check_name_is_free(struct command_context *ctx, const struct user_name *name)
 {
+    struct name row = {0};
+    struct bytes value;
     TRY(check_name(ctx, name));
-    return expect_no_row(ctx->rows, TABLE_NAME, name->key);
+    enum err err = rows_get(ctx->rows, TABLE_NAME, name->key, &value);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(field_unpack(name_fields, value, &row));
+    return is_claim(name) && id_eq(row.account, name->account) && id_eq(row.claimant, name->account) ? OK
+                                                                                                     : ERR_CONFLICT;
 }
 
 /* No request repeats a name, but a reducer that has written must not fail for any input. */
 static enum err reserve_name(struct command_context *ctx, const struct user_name *name)
 {
-    enum err err = name_reserve(ctx, &(struct name_in){.account = name->account}, NULL);
+    const struct claim_in claim = {.account = name->account, .epoch = name->epoch};
+    enum err err = is_claim(name) ? name_open_claim(ctx, &claim, NULL)
+                                  : name_reserve(ctx, &(struct name_in){.account = name->account}, NULL);
     return err == ERR_USERNAME_TAKEN || err == ERR_EMAIL_TAKEN ? OK : err;
 }
 
@@ -121,11 +141,19 @@ static enum err check_write(struct command_context *ctx, const struct user_write
 {
     struct id imported;
     uint64_t tag = 0;
+    if ((write->identity.len > 0 && write->identity.len != IDENTITY_KEY_BYTES) ||
+        (write->totp_digest.len > 0 && write->totp_digest.len != BASE_DIGEST_BYTES)) {
+        return ERR_BAD_REQUEST;
+    }
     if (write->tag == 0) {
         struct digest key = imported_user_key(write->user.external_id);
         TRY(expect_no_row(ctx->rows, TABLE_IMPORTED_USER, digest_bytes(&key)));
         TRY(expect_no_row(ctx->rows, TABLE_ABORTED, ctx->key)); /* the alarm has freed its names */
         return expect_no_row(ctx->rows, TABLE_ACCOUNT, ctx->key);
+    }
+    if (USER_WRITE_HAS(write, epoch)) {
+        enum err ended = claim_check_epoch(ctx, write->account, write->epoch);
+        TRY(ended == ERR_OVERLOADED ? ERR_CONFLICT : ended);
     }
     TRY(imported_user_find(ctx->rows, write->user.external_id, &imported));
     enum err err = context_tag(ctx, TABLE_ACCOUNT, ctx->key, &tag);
@@ -142,19 +170,15 @@ static enum err store_account(struct command_context *ctx, struct account *accou
 static enum err create_account(struct command_context *ctx, const struct user_write *write)
 {
     struct digest key = imported_user_key(write->user.external_id);
-    struct account account = {0};
-    FIELD_SET(account_fields, &account, struct account, id, write->account);
-    FIELD_SET(account_fields, &account, struct account, role, 0);
-    FIELD_SET(account_fields, &account, struct account, created_at, ctx->wall_ms - (ctx->now_ms - id_ms(account.id)));
-    user_merge_into_new(&write->user, ctx->arena, &account);
-    TRY(store_account(ctx, &account));
+    struct user_merge merge;
+    struct account *account = &merge.account;
+    TRY(user_merge_new(write, ctx->arena, &merge));
+    FIELD_SET(account_fields, account, struct account, role, 0);
+    FIELD_SET(account_fields, account, struct account, created_at, ctx->wall_ms - (ctx->now_ms - id_ms(account->id)));
+    TRY(store_account(ctx, account));
     TRY(rows_put(ctx->rows, TABLE_IMPORTED_USER, digest_bytes(&key), ctx->key));
-    if (write->user.email_verified) {
-        struct email email = {0};
-        FIELD_SET(email_fields, &email, struct email, verified, true);
-        TRY(packed_row_put(ctx->rows, TABLE_EMAIL, ctx->key, email_fields, &email));
-    }
-    return route_account_event(ctx, ROUTED_ACCOUNT_CREATED, account.id);
+    TRY(access_merge_store(ctx, &merge.access));
+    return route_account_event(ctx, ROUTED_ACCOUNT_CREATED, account->id);
 }
 
 /* Runs an administrator's command, so that the same credentials end. */
@@ -179,23 +203,42 @@ static enum err end_old_credentials(struct command_context *ctx, struct account 
     return OK;
 }
 
+static enum err take_new_names(struct command_context *ctx, const struct user_write *write,
+                               const struct user_merge *merge)
+{
+    const struct imported_user *user = &write->user;
+    if (merge->supplies_username) {
+        struct reply reply = {0};
+        enum err err = username_replace(ctx, &(struct username_in){.username = user->username}, &reply);
+        reply_close(&reply);
+        TRY(err);
+        TRY(claim_announce(ctx, write->account, name_key(NAME_USERNAME, user->username, ctx->arena)));
+    }
+    if (merge->supplies_email) {
+        TRY(claim_announce(ctx, write->account, name_key(NAME_EMAIL, user->email, ctx->arena)));
+    }
+    return merge->access.links_identity ? claim_announce(ctx, write->account, write->identity) : OK;
+}
+
 static enum err apply_write(struct command_context *ctx, const struct user_write *write)
 {
     struct user_merge merge;
     if (write->tag == 0) {
         return create_account(ctx, write);
     }
-    TRY(user_merge(ctx->rows, write->account, &write->user, ctx->arena, &merge));
+    TRY(user_merge(ctx->rows, write, ctx->arena, &merge));
     if (!merge.has_changes) {
         return OK;
     }
-    if (merge.replaces_password) {
+    TRY(access_merge_store(ctx, &merge.access));
+    if (merge.replaces_password || merge.access.ends_sessions) {
         TRY(end_old_credentials(ctx, &merge.account));
     }
     TRY(store_account(ctx, &merge.account));
     if (merge.verifies_email) {
         TRY(email_note_verified(ctx, write->account, write->user.email));
     }
+    TRY(take_new_names(ctx, write, &merge));
     if (merge.toggles_disabled) {
         TRY(set_disabled(ctx, write->user.disabled));
     }

@@ -10,19 +10,14 @@ struct user_name {
     struct bytes key;
     struct id account;
     bool is_held, verified; /* when it is closed: the account was created, and with this verified address */
+    int64_t epoch;          /* present if the account exists: the name is claimed, and the account sends the verdict */
 };
-struct user_write {
-    struct fieldset set;
-    struct id account;
-    int64_t tag; /* of the account's row, as the request has read it; 0: the account is new */
-    struct imported_user user;
-};
-/* The input of each command: objects of one of the two. */
+/* The input of each command: objects of struct user_name or struct user_write. */
 struct user_batch {
     struct fieldset set;
     struct bytes items;
 };
-extern const struct field user_name_fields[], user_write_fields[], user_names_fields[], user_writes_fields[];
+extern const struct field user_name_fields[], user_names_fields[], user_writes_fields[];
 
 /* These two do all or nothing. Errors: ERR_CONFLICT, a row has changed since the request has read it. */
 enum err user_names_reserve(struct command_context *ctx, const void *in, struct reply *reply);

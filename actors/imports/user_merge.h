@@ -9,7 +9,7 @@
 #define BELFRY_ACTORS_IMPORTS_USER_MERGE_H
 
 #include "actors/auth/auth.h"
-#include "actors/imports/user.h"
+#include "actors/imports/user_access.h"
 
 struct user_merge {
     enum user_outcome outcome;
@@ -18,12 +18,13 @@ struct user_merge {
     bool has_changes;       /* the following must be stored */
     struct account account; /* with the merged texts and the new base */
     bool replaces_password, toggles_disabled, verifies_email;
+    bool supplies_username, supplies_email; /* which an earlier import has omitted */
+    struct access_merge access;
 };
 
-/* Fills a new account with the user's values, and with their base. Both functions take a normalized user. */
-void user_merge_into_new(const struct imported_user *user, struct arena *arena, struct account *account);
-/* Writes nothing. The result is arena memory. */
-enum err user_merge(struct rows *rows, struct id id, const struct imported_user *user, struct arena *arena,
+/* Both take a normalized user, and write nothing. The result points into itself, the arena and `write`. */
+enum err user_merge_new(const struct user_write *write, struct arena *arena, struct user_merge *out) MUST_USE;
+enum err user_merge(struct rows *rows, const struct user_write *write, struct arena *arena,
                     struct user_merge *out) MUST_USE;
 
 #endif

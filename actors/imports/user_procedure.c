@@ -2,24 +2,33 @@
 #include "actors/imports/user_procedure.h"
 
 #include "actors/auth/names.h"
+#include "actors/features.h"
 #include "actors/imports/imports.h"
-#include "actors/imports/user_merge.h"
+#include "actors/imports/user_plan.h"
+#include "actors/services/identity_ask.h"
+#include "actors/services/secrets.h"
 #include "actors/shared/audit_lines.h"
 
 enum { ATTEMPTS_MAX = 8 /* then 503 */, PAUSE_MS = 20 /* times the attempts so far */ };
 enum { STEP_CHECK, STEP_READ, STEP_PLAN, STEP_RESERVE, STEP_STORE, STEP_CLOSE, STEP_RESPOND };
-enum { KEY_USERNAME, KEY_EMAIL, KEYS };
 
 struct user_result {
     struct fieldset set;
     struct bytes external_id, detail;
     int outcome;
     struct id id;
+    bool needs_administrator, omits_username, omits_email;
 };
 static const struct field user_result_fields[] = {
     FIELD_STRING(1, user_result, external_id, 0, 0, FIELD_REQUIRED),
-    FIELD_ENUM(2, user_result, outcome, user_outcome_names, FIELD_REQUIRED), FIELD_ID(3, user_result, id, 0),
-    FIELD_STRING(4, user_result, detail, 0, 0, 0), FIELDS_NAMED("UserImportResult")};
+    FIELD_ENUM(2, user_result, outcome, user_outcome_names, FIELD_REQUIRED),
+    FIELD_ID(3, user_result, id, 0),
+    FIELD_STRING(4, user_result, detail, 0, 0, 0),
+    FIELD_BOOL(5, user_result, needs_administrator, 0),
+    FIELD_BOOL(6, user_result, omits_username, 0),
+    FIELD_BOOL(7, user_result, omits_email, 0),
+    FIELDS_NAMED("UserImportResult")};
+#define RESULT_SET(member, value) FIELD_SET(user_result_fields, &result, struct user_result, member, value)
 
 struct user_import_out {
     struct fieldset set;
@@ -28,65 +37,32 @@ struct user_import_out {
 const struct field user_import_out_fields[] = {FIELD_OBJECTS(1, user_import_out, results, user_result_fields,
                                                              struct user_result, 0, LIMIT_IMPORT_USERS, FIELD_REQUIRED),
                                                FIELDS_NAMED("UserImportResults")};
-const struct field user_import_in_fields[] = {FIELD_OBJECTS(1, user_import_in, users, imported_user_fields,
-                                                            struct imported_user, 1, LIMIT_IMPORT_USERS,
-                                                            FIELD_REQUIRED),
-                                              FIELD_BOOL(2, user_import_in, dry_run, 0), FIELDS_NAMED("UserImport")};
-
-struct user_plan {
-    struct imported_user user;
-    unsigned home;
-    struct address names[KEYS]; /* partition 0: the user has no such name */
-    bool is_final;              /* invalid or stored, so not planned again */
-    /* Each run of the step `plan` sets all of the following anew, because a remote read repeats the step. */
-    enum user_outcome outcome;
-    const char *detail;
-    struct id account;
-    uint64_t tag;
-    bool writes, reserves;
-};
+const struct field user_import_in_fields[] = {
+    FIELD_OBJECTS(1, user_import_in, users, imported_user_fields, struct imported_user, 1, LIMIT_IMPORT_USERS,
+                  FIELD_REQUIRED),
+    FIELD_BOOL(2, user_import_in, dry_run, 0),
+    {FIELD_AT(TYPE_BOOL, 3, user_import_in, omit_taken, 0), .since = IMPORTED_ACCESS_SINCE},
+    FIELDS_NAMED("UserImport")};
 
 /* ---- the plan ---- */
 
-static const char *find_repetition(const struct user_plan *first, const struct user_plan *plan)
-{
-    for (const struct user_plan *other = first; other < plan; other++) {
-        if (other->is_final) {
-            continue;
-        }
-        if (bytes_eq(other->user.external_id, plan->user.external_id)) {
-            return "An earlier user of this request has the same id";
-        }
-        for (size_t i = 0; i < KEYS; i++) {
-            if (plan->names[i].partition != 0 && bytes_eq(other->names[i].key, plan->names[i].key)) {
-                return "An earlier user of this request has the same username or email address";
-            }
-        }
-    }
-    return NULL;
-}
-
+/* An identity's key has the issuer as its metadata spells it, which may differ from the setting. */
 static enum err check_users(struct procedure *p)
 {
     struct user_import_state *st = p->state;
     struct bytes rest = ((const struct user_import_in *)p->in)->users, item;
+    bool has_subjects = false;
     st->plans = arena_zalloc(p->arena, LIMIT_IMPORT_USERS * sizeof *st->plans);
+    st->provider = arena_zalloc(p->arena, sizeof *st->provider);
     while (st->len < LIMIT_IMPORT_USERS && field_objects_next(&rest, &item)) {
         struct user_plan *plan = &st->plans[st->len++];
-        struct imported_user *user = &plan->user;
-        TRY(field_unpack(imported_user_fields, item, user));
-        plan->outcome = USER_REFUSED;
-        plan->detail = imported_user_normalize(user, p->arena);
-        if (plan->detail == NULL) {
-            plan->home = partition_of_name(user->external_id, p->partitions);
-            plan->names[KEY_USERNAME] =
-                address_of_name(name_key(NAME_USERNAME, user->username, p->arena), p->partitions);
-            if (user->email.len > 0) {
-                plan->names[KEY_EMAIL] = address_of_name(name_key(NAME_EMAIL, user->email, p->arena), p->partitions);
-            }
-            plan->detail = find_repetition(st->plans, plan);
-        }
-        plan->is_final = plan->detail != NULL;
+        TRY(field_unpack(imported_user_fields, item, &plan->given));
+        plan->home = partition_of_name(plan->given.external_id, p->partitions);
+        has_subjects |= plan->given.oidc_subject.len > 0;
+    }
+    if (has_subjects && procedure_identities(p) != NULL && procedure_identities(p)->oidc.len > 0) {
+        st->provider->question = IDENTITY_ADDRESS;
+        procedure_identify(p, st->provider);
     }
     return OK;
 }
@@ -95,84 +71,6 @@ static enum err read_partitions(struct procedure *p)
 {
     procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     return OK;
-}
-
-/* Finds the confirmed holder of a name, or none. Errors: ERR_CONFLICT, a sign-up or an import has only reserved it. */
-static enum err find_holder(struct procedure *p, struct address name, struct id *out)
-{
-    struct name row = {0};
-    struct bytes value;
-    *out = row.account;
-    if (name.partition == 0) {
-        return OK;
-    }
-    enum err err = rows_get(procedure_rows(p, name.partition), TABLE_NAME, name.key, &value);
-    if (err != OK) {
-        return err == ERR_NOT_FOUND ? OK : err;
-    }
-    TRY(field_unpack(name_fields, value, &row));
-    *out = row.account;
-    return row.confirmed ? OK : ERR_CONFLICT;
-}
-
-static enum err plan_new_user(struct procedure *p, struct user_plan *plan)
-{
-    const struct user_import_state *st = p->state;
-    for (size_t i = 0; i < KEYS; i++) {
-        struct id holder;
-        struct account account;
-        TRY(find_holder(p, plan->names[i], &holder));
-        if (id_is_none(holder)) {
-            continue;
-        }
-        /* Partitions are read at different moments, so a concurrent import of this user may show only their name. */
-        if (id_partition(holder) == plan->home && st->attempts + 1 < ATTEMPTS_MAX) {
-            enum err err = account_find(procedure_rows(p, plan->home), holder, &account);
-            TRY(err == ERR_NOT_FOUND ? ERR_CONFLICT : err);
-        }
-        plan->outcome = USER_REFUSED;
-        plan->detail = i == KEY_EMAIL ? "Another account has this email address" : "Another account has this username";
-        return OK;
-    }
-    plan->outcome = USER_CREATED;
-    plan->writes = plan->reserves = true;
-    return OK;
-}
-
-static enum err plan_known_user(struct procedure *p, struct user_plan *plan)
-{
-    struct user_merge merge;
-    TRY(user_merge(procedure_rows(p, plan->home), plan->account, &plan->user, p->arena, &merge));
-    if (merge.verifies_email) { /* another account may have verified the address here, and so taken it */
-        struct id holder;
-        TRY(find_holder(p, plan->names[KEY_EMAIL], &holder));
-        if (!id_eq(holder, plan->account)) {
-            merge = (struct user_merge){.outcome = USER_REFUSED, .detail = "Another account has this email address"};
-        }
-    }
-    plan->outcome = merge.outcome;
-    plan->detail = merge.detail;
-    plan->tag = merge.tag;
-    plan->writes = merge.has_changes;
-    return OK;
-}
-
-/* Errors: ERR_CONFLICT, the outcome depends on a request that has not ended. */
-static enum err plan_user(struct procedure *p, struct user_plan *plan)
-{
-    plan->writes = plan->reserves = false;
-    if (plan->is_final) {
-        return OK;
-    }
-    plan->detail = NULL;
-    plan->tag = 0;
-    plan->account = (struct id){{0}};
-    enum err err = imported_user_find(procedure_rows(p, plan->home), plan->user.external_id, &plan->account);
-    if (err == ERR_NOT_FOUND) {
-        return plan_new_user(p, plan);
-    }
-    TRY(err);
-    return plan_known_user(p, plan);
 }
 
 static enum err try_again(struct procedure *p)
@@ -190,24 +88,43 @@ static enum err try_again(struct procedure *p)
     return OK;
 }
 
+static void complete_write(struct procedure *p, struct user_plan *plan)
+{
+    struct user_write *write = &plan->decision.write;
+    if (write->tag == 0) {
+        uint64_t chance;
+        p->services->random(p, &chance, sizeof chance);
+        write->account = id_make(p->now_ms, plan->home, chance);
+    }
+    if (plan->decision.totp_secret.len > 0) {
+        const struct sealed_secret row = {.table = TABLE_SECOND_FACTOR, .key = id_bytes(&write->account)};
+        struct buf sealed = {0};
+        procedure_seal(p, &row, plan->decision.totp_secret, &sealed);
+        USER_WRITE_SET(write, totp_sealed, arena_copy(p->arena, buf_bytes(&sealed)));
+        buf_free(&sealed);
+    }
+}
+
 static enum err plan_users(struct procedure *p)
 {
+    const struct user_import_in *in = p->in;
     struct user_import_state *st = p->state;
-    for (size_t i = 0; i < st->len; i++) {
-        enum err err = plan_user(p, &st->plans[i]);
+    const struct user_planner planner = {st->plans, st->provider->issuer, in->omit_taken,
+                                         st->attempts + 1 == ATTEMPTS_MAX};
+    for (struct user_plan *plan = st->plans; plan < st->plans + st->len; plan++) {
+        plan->decision.writes = false;
+        enum err err = plan->is_stored ? OK : user_plan_make(p, &planner, plan);
         if (err != OK) {
             return err == ERR_CONFLICT ? try_again(p) : err;
         }
     }
-    if (((const struct user_import_in *)p->in)->dry_run) {
+    if (in->dry_run) {
         procedure_goto(p, STEP_RESPOND);
         return OK;
     }
     for (struct user_plan *plan = st->plans; plan < st->plans + st->len; plan++) {
-        if (plan->reserves) {
-            uint64_t chance;
-            p->services->random(p, &chance, sizeof chance);
-            plan->account = id_make(p->now_ms, plan->home, chance);
+        if (plan->decision.writes) {
+            complete_write(p, plan);
         }
     }
     return OK;
@@ -218,13 +135,18 @@ static enum err plan_users(struct procedure *p)
 static void add_names(struct procedure *p, const struct user_plan *plan, struct buf *items)
 {
     const struct user_import_state *st = p->state;
-    for (size_t i = 0; i < KEYS && plan->reserves; i++) {
-        if (plan->names[i].partition == st->partition) {
+    const struct user_write *write = &plan->decision.write;
+    for (size_t i = 0; i < USER_KEYS && plan->decision.writes; i++) {
+        if (plan->decision.names[i].partition == st->partition) {
             struct user_name name = {0};
-            FIELD_SET(user_name_fields, &name, struct user_name, key, plan->names[i].key);
-            FIELD_SET(user_name_fields, &name, struct user_name, account, plan->account);
-            FIELD_SET(user_name_fields, &name, struct user_name, is_held, plan->is_final);
-            FIELD_SET(user_name_fields, &name, struct user_name, verified, i == KEY_EMAIL && plan->user.email_verified);
+            FIELD_SET(user_name_fields, &name, struct user_name, key, plan->decision.names[i].key);
+            FIELD_SET(user_name_fields, &name, struct user_name, account, write->account);
+            FIELD_SET(user_name_fields, &name, struct user_name, is_held, plan->is_stored);
+            FIELD_SET(user_name_fields, &name, struct user_name, verified,
+                      i == KEY_EMAIL && write->user.email_verified);
+            if (write->tag != 0) {
+                FIELD_SET(user_name_fields, &name, struct user_name, epoch, write->epoch);
+            }
             field_objects_add(items, user_name_fields, &name);
         }
     }
@@ -233,14 +155,12 @@ static void add_names(struct procedure *p, const struct user_plan *plan, struct 
 static void add_write(struct procedure *p, const struct user_plan *plan, struct buf *items)
 {
     const struct user_import_state *st = p->state;
-    if (plan->writes && plan->home == st->partition) {
-        struct user_write write = {0};
-        FIELD_SET(user_write_fields, &write, struct user_write, account, plan->account);
-        FIELD_SET(user_write_fields, &write, struct user_write, tag, (int64_t)plan->tag);
-        FIELD_SET(user_write_fields, &write, struct user_write, user, plan->user);
-        field_objects_add(items, user_write_fields, &write);
-        procedure_audit_command(p, "user_imported", plan->user.username,
-                                bytes_str(user_outcome_names[plan->reserves ? USER_CREATED : USER_UPDATED]));
+    const struct user_write *write = &plan->decision.write;
+    if (plan->decision.writes && plan->home == st->partition) {
+        field_objects_add(items, user_write_fields, write);
+        procedure_audit_command(p, "user_imported",
+                                write->user.username.len > 0 ? write->user.username : write->user.external_id,
+                                bytes_str(user_outcome_names[write->tag == 0 ? USER_CREATED : USER_UPDATED]));
     }
 }
 
@@ -296,8 +216,8 @@ static enum err store_users(struct procedure *p)
         return abandon_attempt(p);
     }
     for (struct user_plan *plan = st->plans; plan < st->plans + st->len; plan++) {
-        if (plan->writes && plan->home == st->partition) {
-            plan->is_final = true;
+        if (plan->decision.writes && plan->home == st->partition) {
+            plan->is_stored = true;
         }
     }
     send_next(p, STEP_STORE, IMPORTS_STORE_USERS, add_write);
@@ -310,6 +230,30 @@ static enum err close_names(struct procedure *p)
     return OK;
 }
 
+static void add_result(struct buf *results, const struct user_plan *plan)
+{
+    const struct user_decision *decision = &plan->decision;
+    struct user_result result = {0};
+    RESULT_SET(external_id, plan->given.external_id);
+    RESULT_SET(outcome, (int)decision->outcome);
+    if (!id_is_none(decision->write.account) && decision->outcome != USER_REFUSED) {
+        RESULT_SET(id, decision->write.account);
+    }
+    if (decision->detail != NULL) {
+        RESULT_SET(detail, bytes_str(decision->detail));
+    }
+    if (decision->needs_administrator) {
+        RESULT_SET(needs_administrator, true);
+    }
+    if (decision->write.user.omits_username && !plan->given.omits_username) {
+        RESULT_SET(omits_username, true);
+    }
+    if (decision->write.user.omits_email && !plan->given.omits_email) {
+        RESULT_SET(omits_email, true);
+    }
+    field_objects_add(results, user_result_fields, &result);
+}
+
 static enum err respond(struct procedure *p)
 {
     const struct user_import_state *st = p->state;
@@ -319,16 +263,7 @@ static enum err respond(struct procedure *p)
         return try_again(p);
     }
     for (const struct user_plan *plan = st->plans; plan < st->plans + st->len; plan++) {
-        struct user_result result = {0};
-        FIELD_SET(user_result_fields, &result, struct user_result, external_id, plan->user.external_id);
-        FIELD_SET(user_result_fields, &result, struct user_result, outcome, (int)plan->outcome);
-        if (!id_is_none(plan->account) && plan->outcome != USER_REFUSED) {
-            FIELD_SET(user_result_fields, &result, struct user_result, id, plan->account);
-        }
-        if (plan->detail != NULL) {
-            FIELD_SET(user_result_fields, &result, struct user_result, detail, bytes_str(plan->detail));
-        }
-        field_objects_add(&results, user_result_fields, &result);
+        add_result(&results, plan);
     }
     FIELD_SET(user_import_out_fields, &out, struct user_import_out, results, buf_bytes(&results));
     reply_struct(p->reply, user_import_out_fields, &out);

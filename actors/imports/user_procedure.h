@@ -11,13 +11,14 @@
 struct user_import_in {
     struct fieldset set;
     struct bytes users;
-    bool dry_run;
+    bool dry_run, omit_taken;
 };
 extern const struct field user_import_in_fields[], user_import_out_fields[];
 
 struct user_import_state {
     struct user_plan *plans;
     size_t len;
+    struct identity_ask *provider; /* has the name of the issuer, if a user needs it */
     unsigned attempts;
     unsigned partition; /* of the step's last command; 0 before its first */
     bool is_stale;      /* a command of this attempt was refused */

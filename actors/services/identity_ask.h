@@ -12,7 +12,7 @@ struct identity_sources {
 };
 
 enum identity_question {
-    IDENTITY_ADDRESS, /* where a browser signs in: state, nonce, verifier -> url */
+    IDENTITY_ADDRESS, /* where a browser signs in: state, nonce, verifier -> url, issuer */
     IDENTITY_CODE,    /* who came back from there: code, nonce, verifier -> the person */
     IDENTITY_PASSWORD /* whose are they: login, password -> the person */
 };

@@ -47,6 +47,8 @@ static const struct {
     [OPTION_PRUNE] = {"--prune", NULL, NULL, "delete previously imported records that are no longer in the file"},
     [OPTION_PRUNE_MISSING] = {"--prune-missing", NULL, NULL, "as --prune, but also where the file lacks a whole table"},
     [OPTION_DRY_RUN] = {"--dry-run", NULL, NULL, "report what would happen, and change nothing"},
+    [OPTION_OMIT_INVALID] = {"--omit-invalid", NULL, NULL,
+                             "import a user without an unfit username, address, name or hash"},
     [OPTION_ENCODING] = {"--encoding", "NAME", NULL, "of the file, such as windows-1252; default: UTF-8 or UTF-16"},
     [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the backup's encryption key, created by belfry secret"},
     [OPTION_INVARIANTS] = {"--invariants", NULL, NULL,

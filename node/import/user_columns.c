@@ -69,11 +69,25 @@ static json_t *read_id(json_t *value, struct user_conversion *conversion)
     return id;
 }
 
-/* Django marks a user without a password by "!" and random characters. */
+static json_t *read_subject(json_t *value, struct user_conversion *conversion)
+{
+    return is_null(value) ? json_string("") : read_id(value, conversion);
+}
+
+/* A flag that is true stays so. */
+static void raise_flag(json_t *user, const char *member, bool value)
+{
+    CHECK(json_object_set_new(user, member, json_boolean(value || json_is_true(json_object_get(user, member)))) == 0);
+}
+
+/* Django marks a user who signs in elsewhere by "!" and random characters, and sends them no reset link. */
 static json_t *read_hash(json_t *value, struct user_conversion *conversion)
 {
     struct bytes text = trimmed(value);
     bool is_unusable = bytes_start_with(text, BYTES_LIT("!")) && (text.len == 1 || text.len == DJANGO_UNUSABLE_CHARS);
+    if (is_unusable) {
+        raise_flag(conversion->user, "uses_provider", true);
+    }
     return is_unusable ? json_string("") : read_text(value, conversion);
 }
 
@@ -155,17 +169,35 @@ static json_t *read_claims(json_t *value, struct user_conversion *conversion)
     return read_json(value, JSON_OBJECT);
 }
 
-/* The password alone must not open an account that needed a second factor. */
 static json_t *read_credentials(json_t *value, struct user_conversion *conversion)
 {
     json_t *credentials = read_json(value, JSON_ARRAY);
     if (credentials == NULL) {
         return NULL;
     }
-    conversion->has_second_factor = keycloak_has_second_factor(credentials);
-    json_t *hash = conversion->has_second_factor ? json_string("") : keycloak_password_hash(credentials);
+    json_t *secret = keycloak_totp_secret(credentials), *hash = keycloak_password_hash(credentials);
+    CHECK(secret == NULL || json_object_set_new(conversion->user, "totp_secret", secret) == 0);
+    raise_flag(conversion->user, "has_second_factor", keycloak_has_second_factor(credentials));
+    if (keycloak_has_passkey(credentials)) {
+        raise_flag(conversion->user, "uses_provider", true);
+    }
     json_decref(credentials);
     return hash;
+}
+
+static json_t *read_has_items(json_t *value, struct user_conversion *conversion)
+{
+    json_t *items = read_json(value, JSON_ARRAY);
+    json_t *flag = items == NULL ? NULL : json_boolean(json_array_size(items) > 0);
+    (void)conversion;
+    json_decref(items);
+    return flag;
+}
+
+static json_t *read_is_set(json_t *value, struct user_conversion *conversion)
+{
+    (void)conversion;
+    return json_boolean(!is_null(value));
 }
 
 /* ---- columns ---- */
@@ -188,6 +220,15 @@ static const struct user_column columns[] = {
     {{"emailconfirmedat", "emailverifiedat"}, "email_verified", read_time_is_set, "a time, or empty"},
     {{"passwordhash", "password", "encryptedpassword"}, "password_hash", read_hash, "text"},
     {{"credentials"}, "password_hash", read_credentials, "credentials with secretData, as kc.sh export writes them"},
+    {{"oidcsubject"},
+     "oidc_subject",
+     read_subject,
+     "text, and no formatted number; in a spreadsheet, make it a column of text"},
+    {{"totpsecret"}, "totp_secret", read_text, "text"},
+    {{"hassecondfactor"}, "has_second_factor", read_flag, "true or false"},
+    {{"usesprovider", "isssouser"}, "uses_provider", read_flag, "true or false"},
+    {{"federatedidentities"}, "uses_provider", read_has_items, "a JSON array"},
+    {{"federationlink"}, "uses_provider", read_is_set, "text"},
     {{"firstname"}, "first_name", read_name, "text"},
     {{"lastname"}, "last_name", read_name, "text"},
     {{"disabled"}, "disabled", read_flag, "true or false"},
@@ -238,26 +279,34 @@ bool user_columns_suffice(const json_t *names)
            (has_column_for(names, "username") || has_column_for(names, "email"));
 }
 
-/* Any one column can disable the user. Other columns for one member must agree. */
+static bool is_restriction(const char *member)
+{
+    return strcmp(member, "disabled") == 0 || strcmp(member, "has_second_factor") == 0 ||
+           strcmp(member, "uses_provider") == 0;
+}
+
+/* Any one column can restrict the user. Other columns for one member must agree. */
 static bool convert_column(const struct user_column *column, const char *name, json_t *given,
                            struct user_conversion *conversion)
 {
     json_t *value = column->read(given, conversion);
     const json_t *earlier = json_object_get(conversion->user, column->member);
     if (value == NULL) {
-        bool is_secret = strcmp(column->member, "password_hash") == 0;
+        bool is_secret = strcmp(column->member, "password_hash") == 0 || strcmp(column->member, "totp_secret") == 0;
         (void)snprintf(conversion->fault, sizeof conversion->fault, "The column %s%s%s must be %s", name,
                        is_secret ? "" : " with ", is_secret ? "" : report_quote(given).text, column->expected);
         return false;
     }
+    if (is_restriction(column->member)) {
+        raise_flag(conversion->user, column->member, json_is_true(value));
+        return true;
+    }
     if (earlier != NULL && !json_equal(earlier, value)) {
         json_decref(value);
-        if (strcmp(column->member, "disabled") != 0) {
-            (void)snprintf(conversion->fault, sizeof conversion->fault,
-                           "The column %s contradicts another column for %s; remove one", name, column->member);
-            return false;
-        }
-        value = json_true();
+        CHECK(json_object_set_new(conversion->user, column->member, json_string("")) == 0);
+        (void)snprintf(conversion->fault, sizeof conversion->fault,
+                       "The column %s contradicts another column for %s; remove one", name, column->member);
+        return false;
     }
     CHECK(json_object_set_new(conversion->user, column->member, value) == 0);
     return true;
@@ -297,14 +346,12 @@ static void take_username_as_address(json_t *user)
 bool user_columns_convert(json_t *record, struct user_conversion *conversion)
 {
     conversion->user = json_object();
-    conversion->has_second_factor = false;
+    bool is_valid = true;
     for (void *at = json_object_iter(record); at != NULL; at = json_object_iter_next(record, at)) {
         const char *name = json_object_iter_key(at);
         const struct user_column *column = find_column(name);
         if (column != NULL) {
-            if (!convert_column(column, name, json_object_iter_value(at), conversion)) {
-                return false;
-            }
+            is_valid &= convert_column(column, name, json_object_iter_value(at), conversion);
         } else if (name[0] != 0 && !is_claim_column(name) && json_object_size(conversion->ignored) < IGNORED_MAX) {
             CHECK(json_object_set_new(conversion->ignored, name, json_true()) == 0);
         }
@@ -315,5 +362,5 @@ bool user_columns_convert(json_t *record, struct user_conversion *conversion)
         }
     }
     take_username_as_address(conversion->user);
-    return true;
+    return is_valid;
 }

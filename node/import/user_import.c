@@ -1,4 +1,4 @@
-/* Checks the users of a file, sends them to a node in batches, and reports the outcomes. */
+/* Sends the users of a file to a node in batches, and reports the outcomes. */
 #include "node/import/user_import.h"
 
 #include <stdio.h>
@@ -6,29 +6,22 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "actors/auth/auth.h"
 #include "actors/imports/user.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
-#include "node/base/map.h"
 #include "node/cli/operator.h"
 #include "node/codec/json_parse.h"
-#include "node/codec/json_tree.h"
 #include "node/import/operator_import_report.h"
+#include "node/import/user_check.h"
 #include "node/import/user_columns.h"
 #include "node/import/user_file.h"
 #include "node/outbound/json_members.h"
 
 enum { TRIES_MAX = 60 /* in a row, a second apart */, PROGRESS_USERS = 1000 };
 
-/* An id, a username or an address of an earlier line. A dry run stores nothing, so the node cannot find repetitions. */
-struct seen_name {
-    struct digest digest;
-    size_t line;
-};
-
 struct queued_user {
-    char *json;
+    json_t *user;
+    struct buf faults; /* a C string: why values are omitted, or why the line only disables */
     size_t line;
 };
 
@@ -37,13 +30,18 @@ struct user_import {
     bool is_dry_run;
     struct user_file file;
     struct user_conversion conversion;
-    struct map seen;
-    struct arena seen_memory;
+    struct user_checker checker;
+    bool is_legacy; /* the cluster knows only the members of command version 5 */
     struct queued_user queue[LIMIT_IMPORT_USERS];
     size_t queued;
     size_t batch_max; /* halved after a failure, so that a slow cluster gets requests that it can finish in time */
-    size_t counts[USER_REFUSED + 1], total, without_password;
+    size_t counts[USER_REFUSED + 1], total, without_password, with_omissions, need_administrator;
 };
+
+static bool is_true(const json_t *object, const char *member)
+{
+    return json_is_true(json_object_get(object, member));
+}
 
 /* ---- the report ---- */
 
@@ -73,6 +71,16 @@ static void print_notes(const struct user_import *import)
     if (import->without_password > 0) {
         report_line("note: users without a password in the file: %zu", import->without_password);
     }
+    if (import->with_omissions > 0) {
+        report_line("note: users with omitted values: %zu", import->with_omissions);
+    }
+    if (import->need_administrator > 0) {
+        report_line("note: users who need an administrator's password link: %zu", import->need_administrator);
+    }
+    if (import->is_legacy) {
+        report_line(
+            "note: the cluster takes no identities or second factors yet; finish its upgrade, and import again");
+    }
     buf_free(&names);
 }
 
@@ -98,14 +106,61 @@ static void print_counts(const struct user_import *import)
 
 /* ---- requests ---- */
 
+/* Such a cluster cannot note what was left behind. So those users get neither a password nor a verified address. */
+static void make_legacy(json_t *user)
+{
+    bool has_factor = is_true(user, "has_second_factor") || member_text(user, "totp_secret").len > 0;
+    bool has_provider = is_true(user, "uses_provider") || member_text(user, "oidc_subject").len > 0;
+    if (has_factor) {
+        CHECK(json_object_set_new(user, "password_hash", json_string("")) == 0);
+    }
+    if (has_factor || (has_provider && member_text(user, "password_hash").len == 0)) {
+        (void)json_object_del(user, "email_verified");
+    }
+    if (is_true(user, "only_disables")) { /* without names it is refused, and creates no account */
+        (void)json_object_del(user, "username");
+        (void)json_object_del(user, "email");
+        CHECK(json_object_set_new(user, "disabled", json_true()) == 0);
+    }
+    for (const struct field *field = imported_user_fields; field->name != NULL; field++) {
+        if (field->since != 0) {
+            (void)json_object_del(user, field->name);
+        }
+    }
+}
+
+/* A request takes each id once, and a line that disables may repeat one. */
+static size_t batch_len(const struct user_import *import)
+{
+    size_t max = MIN(import->queued, import->batch_max);
+    for (size_t len = 1; len < max; len++) {
+        const json_t *user = import->queue[len].user;
+        for (size_t i = 0; i < len && is_true(user, "only_disables"); i++) {
+            if (bytes_eq(member_text(user, "external_id"), member_text(import->queue[i].user, "external_id"))) {
+                return len;
+            }
+        }
+    }
+    return max;
+}
+
 static int post_users(struct user_import *import, size_t count, struct buf *response)
 {
     struct buf body = {0};
     json_out_open(&body, NULL, '{');
     json_out_bool(&body, "dry_run", import->is_dry_run);
+    if (import->checker.omits_invalid) {
+        json_out_bool(&body, "omit_taken", true);
+    }
     json_out_open(&body, "users", '[');
     for (size_t i = 0; i < count; i++) {
-        json_out_raw(&body, NULL, bytes_str(import->queue[i].json));
+        if (import->is_legacy) {
+            make_legacy(import->queue[i].user);
+        }
+        char *json = json_dumps(import->queue[i].user, JSON_COMPACT | JSON_SORT_KEYS);
+        CHECK(json != NULL);
+        json_out_raw(&body, NULL, bytes_str(json));
+        free(json);
     }
     buf_add_lit(&body, "]}");
     int status = operator_ask(import->command, "POST", "/v1/imported-users", buf_bytes(&body), response);
@@ -116,10 +171,36 @@ static int post_users(struct user_import *import, size_t count, struct buf *resp
 static void dequeue(struct user_import *import, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        free(import->queue[i].json);
+        json_decref(import->queue[i].user);
+        buf_free(&import->queue[i].faults);
     }
     import->queued -= count;
     memmove(import->queue, import->queue + count, import->queued * sizeof *import->queue);
+}
+
+static void record_result(struct user_import *import, const struct queued_user *queued, const json_t *result)
+{
+    const char *faults = (const char *)queued->faults.ptr, *detail = member_string_or_empty(result, "detail");
+    struct buf text = {0};
+    enum user_outcome outcome = USER_CREATED;
+    while (outcome < USER_REFUSED && !member_has(result, "outcome", user_outcome_names[outcome])) {
+        outcome++;
+    }
+    buf_printf(&text, "%s%s%s%c", faults, faults[0] != 0 && detail[0] != 0 ? ". " : "", detail, 0);
+    bool is_imported = outcome != USER_REFUSED && outcome != USER_DELETED && !is_true(queued->user, "only_disables");
+    bool omits = is_imported && (faults[0] != 0 || is_true(result, "omits_username") || is_true(result, "omits_email"));
+    if (omits) {
+        import->with_omissions++;
+        report_line("omitted: line %zu: %s", queued->line, (const char *)text.ptr);
+    }
+    if (is_true(result, "needs_administrator")) {
+        import->need_administrator++;
+        report_line("note: line %zu: The user %s needs an administrator's password link", queued->line,
+                    report_quote(json_object_get(queued->user, "external_id")).text);
+    }
+    bool has_detail = detail[0] != 0 && (!omits || outcome == USER_CONFLICT);
+    record_outcome(import, queued->line, outcome, has_detail ? (const char *)text.ptr : NULL);
+    buf_free(&text);
 }
 
 static int record_results(struct user_import *import, const json_t *results, size_t count)
@@ -129,12 +210,7 @@ static int record_results(struct user_import *import, const json_t *results, siz
         return END_FAILED;
     }
     for (size_t i = 0; i < count; i++) {
-        const json_t *result = json_array_get(results, i);
-        enum user_outcome outcome = USER_CREATED;
-        while (outcome < USER_REFUSED && !member_has(result, "outcome", user_outcome_names[outcome])) {
-            outcome++;
-        }
-        record_outcome(import, import->queue[i].line, outcome, member_string(result, "detail"));
+        record_result(import, &import->queue[i], json_array_get(results, i));
     }
     dequeue(import, count);
     return END_GOOD;
@@ -145,15 +221,17 @@ static int flush(struct user_import *import)
     int end = END_GOOD;
     for (unsigned tries = 1; end == END_GOOD && import->queued > 0; tries++) {
         struct buf body = {0};
-        size_t count = MIN(import->queued, import->batch_max);
+        size_t count = batch_len(import);
         int status = post_users(import, count, &body);
         json_t *response = body.len == 0 ? NULL : json_parse(buf_bytes(&body), 0, NULL);
-        bool is_transient =
-            (status == 429 || status == 503 || status == 504) && !member_has(response, "code", err_code(ERR_UPGRADING));
+        bool is_too_new = status == 422 || member_has(response, "code", err_code(ERR_UPGRADING));
+        bool is_transient = (status == 429 || status == 503 || status == 504) && !is_too_new;
         if (status == 200) {
             end = record_results(import, json_object_get(response, "results"), count);
             import->batch_max = MIN(import->batch_max + 1, LIMIT_IMPORT_USERS);
             tries = 0;
+        } else if (is_too_new && !import->is_legacy) {
+            import->is_legacy = true;
         } else if (is_transient && tries < TRIES_MAX) {
             if (status != 429) {
                 import->batch_max = (import->batch_max + 1) / 2;
@@ -172,97 +250,40 @@ static int flush(struct user_import *import)
 
 /* ---- lines ---- */
 
-static bool is_seen_name(const void *item, const void *digest)
+static void note_password(struct user_import *import, json_t *user)
 {
-    return memcmp(&((const struct seen_name *)item)->digest, digest, sizeof(struct digest)) == 0;
+    if (is_true(user, "has_second_factor") && member_text(user, "totp_secret").len == 0) {
+        report_line("note: line %zu: The password is left out, because the second factor cannot be imported",
+                    import->file.line);
+        CHECK(json_object_set_new(user, "password_hash", json_string("")) == 0);
+    } else if (member_text(user, "password_hash").len == 0) {
+        import->without_password++;
+    }
 }
 
-/* Returns a fault if an earlier line has one of the user's names. Otherwise remembers them. */
-static const char *check_unique(struct user_import *import, const struct imported_user *user, struct arena *arena)
-{
-    static const char *const nouns[] = {"id", "username", "email address"};
-    const struct bytes keys[] = {user->external_id, name_key(NAME_USERNAME, user->username, arena),
-                                 name_key(NAME_EMAIL, user->email, arena)};
-    size_t count = ARRAY_LEN(keys) - (user->email.len == 0);
-    struct seen_name *names = arena_alloc(&import->seen_memory, count * sizeof *names);
-    for (size_t i = 0; i < count; i++) {
-        names[i] = (struct seen_name){digest_of(bytes_str(nouns[i]), keys[i]), import->file.line};
-        const struct seen_name *seen =
-            map_find(&import->seen, map_hash(digest_bytes(&names[i].digest)), &names[i].digest);
-        if (seen != NULL) {
-            (void)snprintf(import->conversion.fault, USER_FAULT_BYTES, "Line %zu has the same %s", seen->line,
-                           nouns[i]);
-            return import->conversion.fault;
-        }
-    }
-    for (size_t i = 0; i < count; i++) {
-        map_add(&import->seen, map_hash(digest_bytes(&names[i].digest)), &names[i]);
-    }
-    return NULL;
-}
-
-/* A request nests the user two levels deeper. Returns a fault, or NULL. */
-static const char *check_depth(const char *json, struct arena *arena)
-{
-    struct json_tree tree = {0};
-    struct buf nested = {0};
-    const char *detail = NULL;
-    buf_printf(&nested, "[[%s]]", json);
-    bool is_valid = json_tree_parse(&tree, buf_bytes(&nested), arena, &detail);
-    json_tree_close(&tree);
-    buf_free(&nested);
-    return is_valid ? NULL : detail;
-}
-
-/* Checks as the node would, which refuses a whole request for one value that is too long. Returns a fault, or NULL. */
-static const char *check_user(struct user_import *import, const char *json, struct arena *arena)
-{
-    struct imported_user user = {0};
-    struct field_errors errors = {0};
-    enum err err = field_decode_json(imported_user_fields, NULL, bytes_str(json), arena, &user, &errors);
-    if (errors.len > 0) {
-        (void)snprintf(import->conversion.fault, USER_FAULT_BYTES, "%s: %s", errors.rows[0].pointer + 1,
-                       errors.rows[0].detail);
-        return import->conversion.fault;
-    }
-    if (err != OK) {
-        return errors.json_detail != NULL ? errors.json_detail : err_title(err);
-    }
-    if (user.external_id.len == 0) {
-        return "The user has no id";
-    }
-    const char *fault = imported_user_normalize(&user, arena);
-    if (fault == NULL && user.claims.len > 0) {
-        fault = check_depth(json, arena);
-    }
-    return fault != NULL ? fault : check_unique(import, &user, arena);
-}
-
+/* A refused line that disables its user is sent all the same, with nothing else. */
 static void enqueue(struct user_import *import, json_t *record)
 {
     struct user_conversion *conversion = &import->conversion;
-    struct arena arena = {0};
-    const char *fault = conversion->fault;
-    char *json = NULL;
-    if (user_columns_convert(record, conversion)) {
-        json = json_dumps(conversion->user, JSON_COMPACT | JSON_SORT_KEYS);
-        CHECK(json != NULL);
-        fault = check_user(import, json, &arena);
-    }
-    if (fault != NULL) {
-        record_outcome(import, import->file.line, USER_REFUSED, fault);
-        free(json);
+    struct queued_user queued = {.line = import->file.line};
+    bool is_converted = user_columns_convert(record, conversion);
+    json_t *ban = user_check_ban(conversion->user);
+    if (is_converted) {
+        note_password(import, conversion->user);
     } else {
-        import->queue[import->queued++] = (struct queued_user){json, import->file.line};
-        if (conversion->has_second_factor) {
-            report_line("note: line %zu: The password is left out, because the second factor cannot be imported",
-                        import->file.line);
-        } else if (member_text(conversion->user, "password_hash").len == 0) {
-            import->without_password++;
-        }
+        buf_add_str(&queued.faults, conversion->fault);
     }
+    bool is_accepted = is_converted && user_check(&import->checker, conversion->user, queued.line, &queued.faults);
+    queued.user = json_incref(is_accepted ? conversion->user : ban);
+    buf_add_char(&queued.faults, 0);
+    if (queued.user == NULL) {
+        record_outcome(import, queued.line, USER_REFUSED, (const char *)queued.faults.ptr);
+        buf_free(&queued.faults);
+    } else {
+        import->queue[import->queued++] = queued;
+    }
+    json_decref(ban);
     json_decref(conversion->user);
-    arena_close(&arena);
 }
 
 static int import_file(struct user_import *import)
@@ -287,7 +308,8 @@ static int import_file(struct user_import *import)
         report_line("belfry: the import stopped at line %zu; run the same command to resume it", import->queue[0].line);
         return end;
     }
-    return import->counts[USER_REFUSED] + import->counts[USER_CONFLICT] > 0 ? END_FAILED : END_GOOD;
+    return import->counts[USER_REFUSED] + import->counts[USER_CONFLICT] + import->with_omissions > 0 ? END_FAILED
+                                                                                                     : END_GOOD;
 }
 
 int operator_import_users(struct line *line)
@@ -297,7 +319,7 @@ int operator_import_users(struct line *line)
                                  .conversion = {.wall_ms = clock_wall_ms(clock_system()), .ignored = json_object()},
                                  .batch_max = LIMIT_IMPORT_USERS};
     int end = END_FAILED;
-    map_init(&import.seen, is_seen_name);
+    user_checker_init(&import.checker, line->options[OPTION_OMIT_INVALID] != NULL);
     if (user_file_open(&import.file, line->words[0], line->options[OPTION_ENCODING])) {
         end = import_file(&import);
     } else {
@@ -306,7 +328,6 @@ int operator_import_users(struct line *line)
     dequeue(&import, import.queued);
     user_file_close(&import.file);
     json_decref(import.conversion.ignored);
-    map_close(&import.seen);
-    arena_close(&import.seen_memory);
+    user_checker_close(&import.checker);
     return end;
 }

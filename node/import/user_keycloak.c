@@ -1,4 +1,4 @@
-/* Turns Keycloak's password credential, which is two JSON texts inside JSON, into a PHC string. */
+/* Reads Keycloak's credentials, each of which is two JSON texts inside JSON. */
 #include "node/import/user_keycloak.h"
 
 #include "node/codec/json_parse.h"
@@ -17,6 +17,47 @@ static const json_t *find_credential(const json_t *credentials, const char *type
 bool keycloak_has_second_factor(const json_t *credentials)
 {
     return find_credential(credentials, "otp") != NULL || find_credential(credentials, "webauthn") != NULL;
+}
+
+bool keycloak_has_passkey(const json_t *credentials)
+{
+    return find_credential(credentials, "webauthn-passwordless") != NULL;
+}
+
+static json_t *base32_of(struct bytes raw)
+{
+    struct buf text = {0};
+    for (size_t bit = 0; bit < 8 * raw.len; bit += 5) {
+        unsigned pair = (unsigned)raw.ptr[bit / 8] << 8 | (bit / 8 + 1 < raw.len ? raw.ptr[bit / 8 + 1] : 0U);
+        buf_add_char(&text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"[pair >> (11 - bit % 8) & 31]);
+    }
+    json_t *string = json_stringn((const char *)text.ptr, text.len);
+    buf_free(&text);
+    return string;
+}
+
+/* Without secretEncoding, the key is the text's own bytes. A realm may demand a security key in addition. */
+json_t *keycloak_totp_secret(const json_t *credentials)
+{
+    enum { DIGITS = 6, PERIOD_S = 30, KEY_BYTES_MIN = 10 };
+    const json_t *otp = find_credential(credentials, "otp");
+    if (otp == NULL || find_credential(credentials, "webauthn") != NULL) {
+        return NULL;
+    }
+    json_t *secret = json_parse(bytes_str(member_string_or_empty(otp, "secretData")), 0, NULL);
+    json_t *data = json_parse(bytes_str(member_string_or_empty(otp, "credentialData")), 0, NULL), *text = NULL;
+    struct bytes key = member_text(secret, "value"), encoding = member_text(data, "secretEncoding");
+    bool is_usual = member_has(data, "subType", "totp") && member_has(data, "algorithm", "HmacSHA1") &&
+                    json_integer_value(json_object_get(data, "digits")) == DIGITS &&
+                    json_integer_value(json_object_get(data, "period")) == PERIOD_S && key.len >= KEY_BYTES_MIN;
+    if (is_usual && encoding.len == 0) {
+        text = base32_of(key);
+    } else if (is_usual && bytes_is_nocase(encoding, "base32")) {
+        text = json_incref(json_object_get(secret, "value"));
+    }
+    json_decref(secret);
+    json_decref(data);
+    return text;
 }
 
 static const char *parameter(const json_t *data, const char *name)

@@ -9,5 +9,9 @@
  * the credential lacks its hash. */
 json_t *keycloak_password_hash(const json_t *credentials);
 bool keycloak_has_second_factor(const json_t *credentials);
+bool keycloak_has_passkey(const json_t *credentials);
+/* Returns the secret in base32 as a new string, or NULL unless the second factor is TOTP of the kind that belfry has.
+ */
+json_t *keycloak_totp_secret(const json_t *credentials);
 
 #endif

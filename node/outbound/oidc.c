@@ -110,6 +110,11 @@ static bool withholds_groups(const struct oidc *oidc, const json_t *tokens)
     return withholds;
 }
 
+struct bytes oidc_issuer_name(const struct oidc *oidc)
+{
+    return member_text(metadata_of(oidc), "issuer");
+}
+
 /* ---- the authorization URL ---- */
 
 enum provider_end oidc_begin(struct oidc *oidc, const char *state, const char *nonce, const char *verifier,
@@ -281,7 +286,7 @@ static void read_person(struct oidc *oidc, const json_t *tokens, const json_t *t
     } else if (withholds_groups(oidc, tokens)) {
         claims.incomplete = "the issuer did not grant the scope groups";
     }
-    buf_add_bytes(&out->issuer, member_text(metadata_of(oidc), "issuer"));
+    buf_add_bytes(&out->issuer, oidc_issuer_name(oidc));
     oidc_read_person(&claims, oidc->settings.admin_group, out);
     json_decref(userinfo);
 }

@@ -22,6 +22,8 @@ struct oidc_settings {
 
 struct oidc *oidc_new(const struct oidc_settings *settings);
 void oidc_free(struct oidc *oidc);
+/* The issuer as its metadata spells it; empty until oidc_begin has succeeded. */
+struct bytes oidc_issuer_name(const struct oidc *oidc);
 
 /* Makes the address at which a browser signs in. The issuer sends it back with a code, and with `state`. */
 enum provider_end oidc_begin(struct oidc *oidc, const char *state, const char *nonce, const char *verifier,

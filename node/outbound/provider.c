@@ -44,6 +44,7 @@ static void answer(struct job *job)
     case ASK_ADDRESS:
         ask->end =
             oidc_begin(oidc, text_of(&ask->state), text_of(&ask->nonce), text_of(&ask->verifier), &ask->url, ask->why);
+        buf_add_bytes(&ask->person.issuer, oidc_issuer_name(oidc));
         break;
     case ASK_CODE:
         ask->end = oidc_finish(oidc, text_of(&ask->code), text_of(&ask->nonce), text_of(&ask->verifier), ask->now_s,

@@ -66,10 +66,10 @@ def send(request: Request) -> Any:
 
 
 @contextlib.contextmanager
-def claim_site(binary: str | None = None) -> Iterator[Site]:
+def claim_site(binary: str | None = None, flags: tuple[str, ...] = ()) -> Iterator[Site]:
     with contextlib.closing(MailServer()) as smtp, contextlib.closing(Issuer()) as issuer, contextlib.closing(Node(
             "--partitions", "4", "--limits", "off", *smtp.flags[2:], "--public-url", REDIRECT,
-            "--oidc-client-id", CLIENT, "--oidc-issuer", issuer.url, binary=binary)) as node:
+            "--oidc-client-id", CLIENT, "--oidc-issuer", issuer.url, *flags, binary=binary)) as node:
         secret = Path(node.dir, "oidc.secret")
         secret.touch(0o600)
         secret.write_text(SECRET + "\n")

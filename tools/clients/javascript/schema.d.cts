@@ -819,6 +819,7 @@ export interface components {
     UserImport: {
       users: components["schemas"]["ImportedUser"][];
       dry_run?: boolean;
+      omit_taken?: boolean;
     };
     ImportedUser: {
       /** @description At most 255 bytes in UTF-8 */
@@ -837,6 +838,19 @@ export interface components {
       disabled?: boolean;
       /** @description At most 1024 bytes in UTF-8 */
       claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      /** @description At most 255 bytes in UTF-8 */
+      oidc_subject?: string;
+      /**
+       * Format: password
+       * @description At most 256 bytes in UTF-8
+       */
+      totp_secret?: string;
+      has_second_factor?: boolean;
+      uses_provider?: boolean;
+      omits_username?: boolean;
+      omits_email?: boolean;
+      omits_password?: boolean;
+      only_disables?: boolean;
     };
     UserImportResults: {
       results: components["schemas"]["UserImportResult"][];
@@ -848,6 +862,9 @@ export interface components {
       /** Format: uuid */
       id?: string;
       detail?: string;
+      needs_administrator?: boolean;
+      omits_username?: boolean;
+      omits_email?: boolean;
     };
     ChannelMessage: {
       /** Format: uuid */
@@ -1534,6 +1551,7 @@ export interface components {
       updated_at: string;
       claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       external_id?: string;
+      needs_administrator?: boolean;
     };
     AccountClaims: {
       /** @description At most 1024 bytes in UTF-8 */
@@ -3011,6 +3029,8 @@ export interface components {
       /** Format: int64 */
       dropped?: number;
       blocked_by?: string;
+      /** Format: date-time */
+      revoked_at?: string;
     };
     SchedulePage: {
       items: components["schemas"]["Schedule"][];
@@ -3538,6 +3558,7 @@ export interface components {
       readonly paused_at?: unknown;
       readonly dropped?: unknown;
       readonly blocked_by?: unknown;
+      readonly revoked_at?: unknown;
     };
     TriggeredSchedule: {
       id: string;
@@ -7424,6 +7445,11 @@ export interface operations {
         role?: "user" | "admin";
         disabled?: boolean;
         bot?: boolean;
+        /**
+         * @description A whole address, in any case. It is looked up in an index, so the first page has the account.
+         * @example ada@example.org
+         */
+        email?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };

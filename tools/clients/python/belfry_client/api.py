@@ -558,6 +558,7 @@ ContactPage = TypedDict('ContactPage', {
 UserImport = TypedDict('UserImport', {
     'users': 'list[ImportedUser]',
     'dry_run': NotRequired['bool'],
+    'omit_taken': NotRequired['bool'],
 })
 ImportedUser = TypedDict('ImportedUser', {
     'external_id': 'str',
@@ -569,6 +570,14 @@ ImportedUser = TypedDict('ImportedUser', {
     'last_name': NotRequired['str'],
     'disabled': NotRequired['bool'],
     'claims': NotRequired['Any'],
+    'oidc_subject': NotRequired['str'],
+    'totp_secret': NotRequired['str'],
+    'has_second_factor': NotRequired['bool'],
+    'uses_provider': NotRequired['bool'],
+    'omits_username': NotRequired['bool'],
+    'omits_email': NotRequired['bool'],
+    'omits_password': NotRequired['bool'],
+    'only_disables': NotRequired['bool'],
 })
 UserImportResults = TypedDict('UserImportResults', {
     'results': 'list[UserImportResult]',
@@ -578,6 +587,9 @@ UserImportResult = TypedDict('UserImportResult', {
     'outcome': "Literal['created', 'updated', 'unchanged', 'deleted', 'conflict', 'refused']",
     'id': NotRequired['str'],
     'detail': NotRequired['str'],
+    'needs_administrator': NotRequired['bool'],
+    'omits_username': NotRequired['bool'],
+    'omits_email': NotRequired['bool'],
 })
 ChannelMessage = TypedDict('ChannelMessage', {
     'id': 'str',
@@ -1063,6 +1075,7 @@ AccountDetails = TypedDict('AccountDetails', {
     'updated_at': 'str',
     'claims': NotRequired['Any'],
     'external_id': NotRequired['str'],
+    'needs_administrator': NotRequired['bool'],
 })
 AccountClaims = TypedDict('AccountClaims', {
     'claims': 'Any',
@@ -1752,6 +1765,7 @@ Schedule = TypedDict('Schedule', {
     'paused_at': NotRequired['str'],
     'dropped': NotRequired['int'],
     'blocked_by': NotRequired['str'],
+    'revoked_at': NotRequired['str'],
 })
 SchedulePage = TypedDict('SchedulePage', {
     'items': 'list[Schedule]',
@@ -2130,6 +2144,7 @@ ScheduleSettings = TypedDict('ScheduleSettings', {
     'paused_at': NotRequired['Any'],
     'dropped': NotRequired['Any'],
     'blocked_by': NotRequired['Any'],
+    'revoked_at': NotRequired['Any'],
 })
 TriggeredSchedule = TypedDict('TriggeredSchedule', {
     'id': 'str',
@@ -3914,9 +3929,9 @@ class Api:
         'List channels and direct conversations with unread messages (GET /v1/unread)'
         return cast('UnreadChannelPage', self._call('list_unread', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_users(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, role: Literal['user', 'admin'] | None = None, disabled: bool | None = None, bot: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AccountPage:
+    def list_users(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, role: Literal['user', 'admin'] | None = None, disabled: bool | None = None, bot: bool | None = None, email: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AccountPage:
         'List or search accounts, newest first (GET /v1/users)'
-        return cast('AccountPage', self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'consistency': consistency}, None, headers))
+        return cast('AccountPage', self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'email': email, 'consistency': consistency}, None, headers))
 
     def make_user(self, body: Signup, *, headers: Mapping[str, str] | None = None) -> Account:
         'Create an account for a user (POST /v1/users)'
@@ -4993,9 +5008,9 @@ class Lists:
         'List channels and direct conversations with unread messages (GET /v1/unread)'
         return cast('Iterator[UnreadChannel]', self._call('list_unread', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_users(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, role: Literal['user', 'admin'] | None = None, disabled: bool | None = None, bot: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Account]:
+    def list_users(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, role: Literal['user', 'admin'] | None = None, disabled: bool | None = None, bot: bool | None = None, email: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Account]:
         'List or search accounts, newest first (GET /v1/users)'
-        return cast('Iterator[Account]', self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'consistency': consistency}, None, headers))
+        return cast('Iterator[Account]', self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'email': email, 'consistency': consistency}, None, headers))
 
     def list_app_passwords(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[AppPassword]:
         'List app passwords (GET /v1/users/me/app-passwords)'
@@ -5516,9 +5531,9 @@ class AsyncApi:
         'List channels and direct conversations with unread messages (GET /v1/unread)'
         return cast('UnreadChannelPage', await self._call('list_unread', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    async def list_users(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, role: Literal['user', 'admin'] | None = None, disabled: bool | None = None, bot: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AccountPage:
+    async def list_users(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, role: Literal['user', 'admin'] | None = None, disabled: bool | None = None, bot: bool | None = None, email: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AccountPage:
         'List or search accounts, newest first (GET /v1/users)'
-        return cast('AccountPage', await self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'consistency': consistency}, None, headers))
+        return cast('AccountPage', await self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'email': email, 'consistency': consistency}, None, headers))
 
     async def make_user(self, body: Signup, *, headers: Mapping[str, str] | None = None) -> Account:
         'Create an account for a user (POST /v1/users)'
@@ -6595,9 +6610,9 @@ class AsyncLists:
         'List channels and direct conversations with unread messages (GET /v1/unread)'
         return cast('AsyncIterator[UnreadChannel]', self._call('list_unread', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_users(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, role: Literal['user', 'admin'] | None = None, disabled: bool | None = None, bot: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Account]:
+    def list_users(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, role: Literal['user', 'admin'] | None = None, disabled: bool | None = None, bot: bool | None = None, email: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Account]:
         'List or search accounts, newest first (GET /v1/users)'
-        return cast('AsyncIterator[Account]', self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[Account]', self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'email': email, 'consistency': consistency}, None, headers))
 
     def list_app_passwords(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[AppPassword]:
         'List app passwords (GET /v1/users/me/app-passwords)'

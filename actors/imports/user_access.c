@@ -1,0 +1,163 @@
+/* Merges and stores an imported user's second factor, identity and rules for emailed links. */
+#include "actors/imports/user_access.h"
+
+#include "actors/auth/identity.h"
+#include "actors/auth/imported_access.h"
+#include "actors/auth/limits.h"
+#include "actors/shared/packed_row.h"
+#include "node/base/walk.h"
+
+/* A line that does not say has the base's. */
+static enum imported_factor factor_of(const struct user_write *write, const struct access_base *base)
+{
+    if (write->totp_digest.len > 0) {
+        return FACTOR_TOTP;
+    }
+    if (!IMPORTED_USER_HAS(&write->user, has_second_factor)) {
+        return (enum imported_factor)base->factor;
+    }
+    return write->user.has_second_factor ? FACTOR_LEFT_BEHIND : FACTOR_NONE;
+}
+
+static enum err merge_factor(struct access_merge *merge)
+{
+    struct access_base *base = merge->base;
+    struct account *account = merge->account;
+    struct bytes digest = merge->write->totp_digest;
+    enum imported_factor theirs = factor_of(merge->write, base);
+    bool is_imported = false;
+    merge->lacks_factor = theirs == FACTOR_LEFT_BEHIND;
+    if (theirs == base->factor && (digest.len == 0 || bytes_eq(digest, bytes_of(base->totp, sizeof base->totp)))) {
+        return OK;
+    }
+    TRY(account->second_factor ? second_factor_is_imported(merge->rows, account->id, merge->arena, &is_imported) : OK);
+    if (theirs == FACTOR_TOTP) {
+        bool is_changed_here = account->second_factor ? !is_imported : base->factor == FACTOR_TOTP;
+        if (is_changed_here) {
+            merge->has_factor_conflict = merge->lacks_factor = true;
+            return OK;
+        }
+        memcpy(base->totp, digest.ptr, sizeof base->totp);
+        merge->stores_factor = merge->ends_sessions = true;
+        FIELD_SET(account_fields, account, struct account, second_factor, true);
+    } else if (theirs == FACTOR_NONE && is_imported) {
+        merge->erases_factor = true;
+        FIELD_SET(account_fields, account, struct account, second_factor, false);
+    }
+    base->factor = (uint8_t)theirs;
+    return OK;
+}
+
+static struct bytes imported_identity(const struct access_base *base)
+{
+    return bytes_of(base->identity, base->identity[0] == 0 ? 0 : sizeof base->identity);
+}
+
+/* Finds the id of the account's identity with this key, or none. */
+static enum err find_linked(const struct access_merge *merge, struct bytes key, struct id *out)
+{
+    struct identity row = {0};
+    enum err err =
+        merge->rows == NULL || key.len == 0 ? ERR_NOT_FOUND : identity_find(merge->rows, merge->account->id, key, &row);
+    *out = err == OK ? row.id : (struct id){{0}};
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err merge_identity(struct access_merge *merge)
+{
+    struct access_base *base = merge->base;
+    struct bytes theirs = merge->write->identity;
+    struct id linked;
+    uint64_t count = 0;
+    if (!USER_WRITE_HAS(merge->write, identity) || bytes_eq(theirs, imported_identity(base))) {
+        return OK;
+    }
+    TRY(find_linked(merge, theirs, &linked));
+    if (theirs.len > 0 && id_is_none(linked)) {
+        TRY(merge->rows == NULL ? OK : walk_count(merge->rows, TABLE_IDENTITY, id_bytes(&merge->account->id), &count));
+        merge->has_identity_conflict = merge->lacks_factor || merge->email.has_unlinked || count >= LIMIT_IDENTITIES;
+        if (merge->has_identity_conflict) {
+            return OK;
+        }
+        merge->links_identity = true;
+    }
+    merge->unlinked_key = arena_copy(merge->arena, imported_identity(base));
+    TRY(find_linked(merge, merge->unlinked_key, &merge->unlinked));
+    merge->ends_sessions |= !id_is_none(merge->unlinked);
+    memset(base->identity, 0, sizeof base->identity);
+    if (theirs.len > 0) {
+        memcpy(base->identity, theirs.ptr, sizeof base->identity);
+    }
+    return OK;
+}
+
+enum err access_merge_credentials(struct access_merge *merge)
+{
+    const struct imported_user *user = &merge->write->user;
+    if (IMPORTED_USER_HAS(user, uses_provider)) {
+        merge->base->uses_provider = user->uses_provider;
+    }
+    TRY(merge_factor(merge));
+    return merge_identity(merge);
+}
+
+/* A denial lasts, so that a later file without the column allows nothing. */
+static void merge_reset_rule(struct access_merge *merge)
+{
+    int64_t theirs = merge->write->reset;
+    if (theirs == RESET_UNSTATED || theirs == merge->base->reset || merge->base->reset == RESET_DENIED) {
+        return;
+    }
+    if (theirs == RESET_DENIED && imported_link_verifies(&merge->email)) {
+        FIELD_CLEAR(account_fields, merge->account, struct account, link);
+    }
+    merge->base->reset = (uint8_t)theirs;
+    EMAIL_SET_FLAG(&merge->email, allows_reset, theirs == RESET_ALLOWED);
+}
+
+/* The flag changes only with its base, so the same file does not undo what an administrator's link has done. */
+void access_merge_mailbox(struct access_merge *merge, bool has_imported_password, bool has_imported_address)
+{
+    struct access_base *base = merge->base;
+    bool lacks_provider = base->uses_provider && !has_imported_password && imported_identity(base).len == 0;
+    bool needs_administrator = base->factor == FACTOR_LEFT_BEHIND || lacks_provider;
+    if (needs_administrator != base->needs_administrator) {
+        base->needs_administrator = needs_administrator;
+        EMAIL_SET_FLAG(&merge->email, needs_administrator, needs_administrator);
+        merge->ends_sessions |= needs_administrator;
+    }
+    if (has_imported_address) {
+        merge_reset_rule(merge);
+    }
+}
+
+bool access_needs_administrator(const struct access_merge *merge)
+{
+    const struct email *email = &merge->email;
+    bool has_credential = merge->account->password.len > 0 || imported_identity(merge->base).len > 0;
+    bool gets_link = email->verified || email->allows_reset || merge->write->user.email_verified;
+    return email->needs_administrator || !(has_credential || gets_link);
+}
+
+/* The identity does not count as having made the account, so the issuer's groups make nobody an administrator. */
+static enum err link_identity(struct command_context *ctx, const struct account *account, struct bytes key)
+{
+    struct identity identity = {0};
+    FIELD_SET(identity_fields, &identity, struct identity, provider, PROVIDER_OIDC);
+    FIELD_SET(identity_fields, &identity, struct identity, name,
+              account->email.len > 0 ? account->email : account->username);
+    FIELD_SET(identity_fields, &identity, struct identity, key, key);
+    return identity_add(ctx, account->id, &identity);
+}
+
+enum err access_merge_store(struct command_context *ctx, const struct access_merge *merge)
+{
+    struct id id = merge->account->id;
+    if (merge->email.set.has != 0) {
+        TRY(packed_row_put(ctx->rows, TABLE_EMAIL, id_bytes(&id), email_fields, &merge->email));
+    }
+    TRY(merge->stores_factor ? second_factor_import(ctx, id, merge->write->totp_sealed) : OK);
+    TRY(merge->erases_factor ? second_factor_erase(ctx->rows, id) : OK);
+    TRY(id_is_none(merge->unlinked) ? OK : identity_unlink(ctx, id, merge->unlinked, merge->unlinked_key));
+    return merge->links_identity ? link_identity(ctx, merge->account, merge->write->identity) : OK;
+}

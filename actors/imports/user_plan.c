@@ -1,0 +1,259 @@
+/* Decides what becomes of an imported user: which names they can have, and what their command stores. */
+#include "actors/imports/user_plan.h"
+
+#include "actors/auth/identity.h"
+#include "actors/features.h"
+#include "actors/imports/user_merge.h"
+
+static const char *const taken_details[USER_KEYS] = {"Another account has this username",
+                                                     "Another account has this email address",
+                                                     "Another account has the identity of oidc_subject"};
+
+static void refuse(struct user_decision *decision, const char *detail)
+{
+    *decision = (struct user_decision){.outcome = USER_REFUSED, .detail = detail};
+}
+
+/* Either may be NULL. */
+static const char *join(struct arena *arena, const char *first, const char *second)
+{
+    if (first == NULL || second == NULL) {
+        return first == NULL ? second : first;
+    }
+    struct buf text = {0};
+    buf_printf(&text, "%s. %s%c", first, second, 0);
+    const char *copy = arena_text(arena, (const char *)text.ptr);
+    buf_free(&text);
+    return copy;
+}
+
+/* Normalizes the user, and replaces their subject and secret by what a command may hold. Returns a fault, or NULL. */
+static const char *prepare(struct procedure *p, struct bytes issuer, struct user_decision *decision)
+{
+    struct user_write *write = &decision->write;
+    struct imported_user *user = &write->user;
+    const char *fault = imported_user_normalize(user, p->arena);
+    if (fault != NULL) {
+        return fault;
+    }
+    if (user->oidc_subject.len > 0) {
+        if (issuer.len == 0) {
+            return "The user has an oidc_subject, but the node has no --oidc-issuer";
+        }
+        USER_WRITE_SET(write, identity, identity_key(issuer, user->oidc_subject, p->arena));
+        IMPORTED_USER_SET(user, uses_provider, true);
+    } else if (IMPORTED_USER_HAS(user, oidc_subject)) {
+        USER_WRITE_SET(write, identity, BYTES_LIT(""));
+    }
+    if (user->totp_secret.len > 0) {
+        struct digest digest = digest_of(user->external_id, user->totp_secret);
+        USER_WRITE_SET(write, totp_digest, arena_copy(p->arena, bytes_of(digest.b, BASE_DIGEST_BYTES)));
+        decision->totp_secret = user->totp_secret;
+    }
+    if (p->known >= IMPORTED_ACCESS_SINCE) {
+        USER_WRITE_SET(write, reset, imported_user_reset_rule(user));
+    }
+    FIELD_CLEAR(imported_user_fields, user, struct imported_user, oidc_subject);
+    FIELD_CLEAR(imported_user_fields, user, struct imported_user, totp_secret);
+    return NULL;
+}
+
+/* ---- names ---- */
+
+/* Finds the confirmed holder of a name, or none. An open claim of the account `own` does not count.
+ * Errors: ERR_CONFLICT, a sign-up or an import has only reserved it. */
+static enum err find_holder(struct procedure *p, struct address name, struct id own, struct id *out)
+{
+    struct name row = {0};
+    struct bytes value;
+    *out = row.account;
+    enum err err = rows_get(procedure_rows(p, name.partition), TABLE_NAME, name.key, &value);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(field_unpack(name_fields, value, &row));
+    if (!row.confirmed) {
+        return !id_is_none(own) && id_eq(row.claimant, own) ? OK : ERR_CONFLICT;
+    }
+    *out = row.account;
+    return OK;
+}
+
+static enum err check_taken(struct procedure *p, const struct user_planner *planner, const struct user_plan *plan,
+                            size_t key, bool *out)
+{
+    struct address name = plan->decision.names[key];
+    struct id own = plan->decision.write.account, holder;
+    struct account account;
+    TRY(find_holder(p, name, own, &holder));
+    *out = !id_is_none(holder);
+    /* Partitions are read at different moments, so a concurrent import of this user may show only their name. */
+    if (*out && id_partition(holder) == plan->home && !planner->is_last_attempt) {
+        enum err err = account_find(procedure_rows(p, plan->home), holder, &account);
+        TRY(err == ERR_NOT_FOUND || id_eq(holder, own) ? ERR_CONFLICT : err);
+    }
+    for (const struct user_plan *other = planner->plans; other < plan && !*out; other++) {
+        *out = bytes_eq(other->decision.names[key].key, name.key);
+    }
+    return OK;
+}
+
+static struct address address_of(struct procedure *p, enum name_type type, struct bytes name)
+{
+    return address_of_name(name_key(type, name, p->arena), p->partitions);
+}
+
+static void list_new_names(struct procedure *p, const struct user_merge *merge, struct user_decision *decision)
+{
+    const struct imported_user *user = &decision->write.user;
+    bool is_new = merge->outcome == USER_CREATED;
+    if (is_new || merge->supplies_username) {
+        decision->names[KEY_USERNAME] = address_of(p, NAME_USERNAME, user->username);
+    }
+    if (is_new ? user->email.len > 0 : merge->supplies_email) {
+        decision->names[KEY_EMAIL] = address_of(p, NAME_EMAIL, user->email);
+    }
+    if (merge->access.links_identity) {
+        decision->names[KEY_IDENTITY] = address_of_name(decision->write.identity, p->partitions);
+    }
+}
+
+/* ---- the decision ---- */
+
+static void begin(struct user_decision *decision, struct id account, const struct imported_user *user)
+{
+    *decision = (struct user_decision){0};
+    USER_WRITE_SET(&decision->write, account, account);
+    USER_WRITE_SET(&decision->write, user, *user);
+}
+
+static enum err merge_user(struct procedure *p, struct user_plan *plan, struct user_merge *out)
+{
+    struct user_decision *decision = &plan->decision;
+    struct user_write *write = &decision->write;
+    TRY(id_is_none(write->account) ? user_merge_new(write, p->arena, out)
+                                   : user_merge(procedure_rows(p, plan->home), write, p->arena, out));
+    USER_WRITE_SET(write, tag, (int64_t)out->tag);
+    decision->outcome = out->outcome;
+    decision->detail = out->detail;
+    decision->writes = out->has_changes;
+    decision->needs_administrator = out->outcome != USER_DELETED && out->outcome != USER_REFUSED &&
+                                    out->account.disabled == out->toggles_disabled &&
+                                    access_needs_administrator(&out->access);
+    return OK;
+}
+
+/* Sets *out_taken to the first name that another account has, or leaves it. */
+static enum err try_user(struct procedure *p, const struct user_planner *planner, struct user_plan *plan,
+                         size_t *out_taken)
+{
+    struct user_decision *decision = &plan->decision;
+    struct user_write *write = &decision->write;
+    struct user_merge merge;
+    const char *fault = prepare(p, planner->issuer, decision);
+    if (fault != NULL) {
+        refuse(decision, fault);
+        return OK;
+    }
+    TRY(merge_user(p, plan, &merge));
+    if (!decision->writes) {
+        return OK;
+    }
+    list_new_names(p, &merge, decision);
+    for (size_t key = 0; key < USER_KEYS; key++) {
+        bool is_taken = false;
+        TRY(decision->names[key].partition == 0 ? OK : check_taken(p, planner, plan, key, &is_taken));
+        if (is_taken) {
+            *out_taken = key;
+            return OK;
+        }
+    }
+    if (merge.verifies_email &&
+        !merge.supplies_email) { /* another account may have verified it here, and so taken it */
+        struct id holder;
+        TRY(find_holder(p, address_of(p, NAME_EMAIL, write->user.email), (struct id){{0}}, &holder));
+        if (!id_eq(holder, write->account)) {
+            *out_taken = KEY_EMAIL;
+        }
+    }
+    /* Each change of an identity ends the epoch, so the reducer finds the identities that the plan has seen. */
+    if (write->tag != 0 && (merge.supplies_username || merge.supplies_email || write->identity.len > 0)) {
+        int64_t epoch;
+        TRY(claim_epoch(procedure_rows(p, plan->home), write->account, &epoch));
+        USER_WRITE_SET(write, epoch, epoch);
+    }
+    return OK;
+}
+
+/* Tries again without each name that is taken, where that is allowed. A known user can do without their identity. */
+static enum err plan_whole_user(struct procedure *p, const struct user_planner *planner, struct user_plan *plan,
+                                struct id account)
+{
+    struct user_decision *decision = &plan->decision;
+    struct imported_user user = plan->given;
+    bool is_dropped[USER_KEYS] = {false};
+    const char *reasons = NULL;
+    for (;;) {
+        size_t taken = USER_KEYS;
+        begin(decision, account, &user);
+        TRY(try_user(p, planner, plan, &taken));
+        if (taken == USER_KEYS) {
+            break;
+        }
+        if (is_dropped[taken] || (taken == KEY_IDENTITY ? id_is_none(account) : !planner->omits_taken)) {
+            refuse(decision, taken_details[taken]);
+            return OK;
+        }
+        is_dropped[taken] = true;
+        reasons = join(p->arena, reasons, taken_details[taken]);
+        if (taken == KEY_IDENTITY) {
+            IMPORTED_USER_SET(&user, oidc_subject, BYTES_LIT(""));
+            IMPORTED_USER_SET(&user, uses_provider, true);
+        } else {
+            imported_user_omit(&user, (enum user_part)taken);
+        }
+    }
+    if (is_dropped[KEY_IDENTITY] && decision->outcome != USER_REFUSED) {
+        decision->outcome = USER_CONFLICT;
+    }
+    decision->detail = join(p->arena, reasons, decision->detail);
+    return OK;
+}
+
+/* Whatever else is wrong with a line, its user must not keep the access that it ends. */
+static enum err plan_ban(struct procedure *p, struct user_plan *plan, struct id account)
+{
+    struct user_decision *decision = &plan->decision;
+    const struct imported_user ban = imported_user_ban(&plan->given, p->arena);
+    const char *fault = decision->detail;
+    struct user_merge merge;
+    begin(decision, account, &ban);
+    TRY(merge_user(p, plan, &merge));
+    if (decision->outcome == USER_REFUSED || (decision->writes && p->known < IMPORTED_ACCESS_SINCE)) {
+        refuse(decision, join(p->arena, merge.detail != NULL ? merge.detail : fault,
+                              merge.account.disabled ? NULL : "The account stays enabled"));
+    } else if (decision->writes) {
+        decision->detail = join(p->arena, fault, "The account is disabled, and nothing else is imported");
+    }
+    return OK;
+}
+
+enum err user_plan_make(struct procedure *p, const struct user_planner *planner, struct user_plan *plan)
+{
+    struct id account = {{0}};
+    for (const struct user_plan *other = planner->plans; other < plan; other++) {
+        if (other->decision.outcome != USER_REFUSED && bytes_eq(other->given.external_id, plan->given.external_id)) {
+            refuse(&plan->decision, "An earlier user of this request has the same id");
+            return OK;
+        }
+    }
+    enum err err = imported_user_find(procedure_rows(p, plan->home), plan->given.external_id, &account);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (plan->given.only_disables) {
+        refuse(&plan->decision, id_is_none(account) ? "No account has this id" : NULL);
+    } else {
+        TRY(plan_whole_user(p, planner, plan, account));
+    }
+    bool disables = plan->given.disabled || plan->given.only_disables;
+    return disables && plan->decision.outcome == USER_REFUSED && !id_is_none(account) ? plan_ban(p, plan, account) : OK;
+}
