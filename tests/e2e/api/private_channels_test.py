@@ -170,7 +170,7 @@ HARMLESS = set("""
     accepted bot creator creator_id session paused paused_reason claims external_id held_until result_bytes tenant
     biography channels invitee invitee_id moved started_at total daily_active daily_changes_at history_hidden
     acked active_at busy_id busy_key dead_letters delivered depth died expired group in_flight oldest_age_ms oldest_at
-    oldest_id parked paused_until redelivered waiting last_at last_id next_at skipped problem status
+    oldest_id parked paused_until redelivered waiting last_at last_id next_at skipped problem status revoked_at
     duplicates edited_at email event failed_at failure files fired_at first_name groups id ids last_name members
     mentions messages minitwit name owner parent pinned position provider published reactions reply_to role
     completed_at completed_by completed_by_id assignee_id owner_id

@@ -138,6 +138,11 @@ def test_gateway_gives_the_pages_of_the_holder(gateway, readers, path):
             assert expected[0]["items"] and "secret rose" not in str(expected)
 
 
+def test_an_address_is_looked_up_at_a_gateway(gateway, readers):
+    admin = gateway.storage.login("user5", PASSWORD)
+    assert [user["username"] for user in items(gateway, admin, "users?email=user1@example.org")] == ["user1"]
+
+
 @pytest.mark.parametrize("path", OF_ADMINISTRATORS)
 def test_lists_of_administrators(gateway, readers, path):
     admin = gateway.storage.login("user5", PASSWORD)

@@ -339,7 +339,8 @@ def test_each_entry_has_a_kind_and_a_reason_and_is_narrow():
     for entry in read_entries():
         assert entry.kind in kinds and entry.reason and entry.condition in ("", *CONDITIONS)
         assert not entry.unmatched_items or re.fullmatch(r"body\\\.\w+", entry.place)
-        assert entry.time_of and entry.within or not re.fullmatch(entry.operation, "GET /v1/anything")
+        is_one_text = entry.kind == "reworded" and all(re.fullmatch(r"[\w :]{30,}", t) for t in (entry.old, entry.new))
+        assert entry.time_of and entry.within or is_one_text or not re.fullmatch(entry.operation, "GET /v1/anything")
         if entry.releases:
             assert set(entry.releases) <= set(COMMITS)
             assert (entry.old and entry.new or entry.ignore or entry.condition or entry.unmatched_items

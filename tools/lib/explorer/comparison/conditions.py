@@ -76,6 +76,14 @@ def _has_refused_script(evidence: Evidence, _: Any) -> bool:
     return SCRIPT_REFUSAL in evidence.exchange.response or SCRIPT_REFUSAL in evidence.candidate_response
 
 
+def _omits_verification(evidence: Evidence, _: Any) -> bool:
+    return any("password_hash" in user and "email_verified" not in user for user in evidence.request.body["users"])
+
+
+def _has_put_schedule(evidence: Evidence, _: Any) -> bool:
+    return any(re.match(r"PUT \S+/schedules/", exchange.request) for exchange in evidence.earlier)
+
+
 CONDITIONS: dict[str, Callable[[Evidence, Any], bool]] = {
     "is_too_old": _is_too_old,
     "is_ready_at_release": _is_ready_at_release,
@@ -84,6 +92,8 @@ CONDITIONS: dict[str, Callable[[Evidence, Any], bool]] = {
     "postpones_fourth_receive": _postpones_fourth_receive,
     "repeats_address": _repeats_address,
     "has_completed_series": _has_completed_series,
+    "omits_verification": _omits_verification,
+    "has_put_schedule": _has_put_schedule,
     "has_refused_script": _has_refused_script,
 }
 
