@@ -61,7 +61,7 @@ def clone():
         folder = Path(name)
         for part in ("tools", "build", "stubs"):
             (folder / part).mkdir()
-        for path in ("tools/up", "tools/down", "tools/pid", "tools/drill", "tools/clients", "tools/lib", "bench"):
+        for path in ("tools/up", "tools/down", "tools/pid", "tools/drill", "tools/clients", "bench"):
             (folder / path).symlink_to(ROOT / path)
         (folder / "build/belfry").symlink_to(os.path.abspath(BINARY))
         for stub in ("tools/deps", "stubs/cmake"):
