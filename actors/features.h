@@ -154,8 +154,11 @@ enum {
     IMPORTED_ACCESS_SINCE = 6,     /* an import brings identities and second factors, and may omit values */
     REVOKED_SCHEDULES_SINCE = 6,   /* revoking an account's credentials keeps its schedules on others' topics */
     SWEEP_AUDIT_SINCE = 6,         /* the audit log names each delegation that is revoked */
+    BATCHED_ERASURE_SINCE = 6,     /* expired deduplication ids and finished messages are erased once a second */
     CANCELLED_LEASE_END_SINCE = 6, /* erasing a cancelled job by force ends its lease */
     FORK_SINCE = 6,                /* a job publishes children, and waits for them */
+    FEWER_ROWS_SINCE = 6,          /* a key's row has its request id, and reminders' index rows have hints */
+    HASHED_PUBLISH_SINCE = 6,      /* a retry of a publish is recognized by a fast hash of its messages */
     MAIL_TAG_LIMITS_SINCE = 6,     /* each +tag of a mailbox has its own limit of emails */
     NAMED_RECEIVE_SINCE = 6,       /* the retry of a receive gets the delivery of its first try */
     RECEIVE_RACES_SINCE = 6,       /* an empty receive reports whether it has parked or skipped messages */

@@ -1,5 +1,6 @@
 /* Files that go by themselves: their owner deletes them, no message showed them in time, or his account goes. */
 #include "actors/files/inner.h"
+#include "actors/shared/erasure_time.h"
 #include "actors/shared/quota.h"
 #include "node/base/walk.h"
 
@@ -36,7 +37,7 @@ const struct step file_delete_steps[] = {{"command", delete_command, false}, {"a
 int64_t files_expire_due(struct rows *rows)
 {
     struct id id;
-    return walk_first_id(rows, TABLE_FILE_LOOSE, &id) == OK ? id_ms(id) + LIMIT_FILE_LOOSE_MS : INT64_MAX;
+    return walk_first_id(rows, TABLE_FILE_LOOSE, &id) == OK ? erasure_time(id_ms(id) + LIMIT_FILE_LOOSE_MS) : INT64_MAX;
 }
 
 enum err files_expire_reduce(struct command_context *ctx, const void *in, struct reply *reply)

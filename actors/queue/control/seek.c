@@ -4,6 +4,7 @@
 #include "actors/features.h"
 #include "actors/queue/control/control.h"
 #include "actors/queue/copies/copy.h"
+#include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/request_record.h"
 
@@ -73,7 +74,7 @@ static enum err begin_anew(struct queue *queue, struct queue_group *old, uint64_
     struct queue_group *group;
     struct bytes name = old->name;
     TRY(queue_group_end(queue, old));
-    TRY(queue_group_new(queue, name, &group));
+    TRY(queue_group_recreate(queue, name, &group));
     group->state.start = group->state.cursor = start;
     group->state.passed = passed;
     queue->touched = true;
@@ -104,6 +105,7 @@ enum err group_seek(struct queue *queue, struct queue_group *group, const struct
 {
     uint64_t number = 0, passed = 0;
     TRY(find_position(queue, in, &number, &passed));
+    TRY(erasure_catch_up(queue, number, &passed));
     return begin_anew(queue, group, number, passed);
 }
 

@@ -4,15 +4,23 @@
 #include "actors/features.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/copies/copy.h"
+#include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/retention.h"
 #include "actors/queue/reducers/successor.h"
 #include "actors/queue/rows/returned.h"
 #include "actors/queue/tenants/subqueue.h"
 
-enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_group **out)
+enum err queue_group_recreate(struct queue *queue, struct bytes name, struct queue_group **out)
 {
     TRY(queue_group_insert(queue, name, out));
     return queue_has_tenants(queue) ? subqueues_catch_up_soon(queue) : OK;
+}
+
+enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_group **out)
+{
+    uint64_t erased = 0;
+    TRY(erasure_catch_up(queue, 0, &erased));
+    return queue_group_recreate(queue, name, out);
 }
 
 bool queue_may_add_group(const struct topic *topic, const struct topic_state *state)

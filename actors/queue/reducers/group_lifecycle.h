@@ -5,6 +5,8 @@
 #include "actors/queue/rows/group.h"
 
 enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
+/* The same for a seek, which calls erasure_catch_up itself. */
+enum err queue_group_recreate(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
 /* The one of that name; made if it is not there yet. Errors: ERR_LIMIT_REACHED; ERR_NOT_FOUND if the topic has copies,
  * whose groups begin at its home (topic_sync.h). */
 enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;

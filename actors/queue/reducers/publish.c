@@ -6,6 +6,7 @@
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/debounce.h"
 #include "actors/queue/reducers/routing_slip.h"
@@ -111,7 +112,7 @@ enum err publish_keep_dedup_row(struct queue *queue, struct bytes key, int64_t a
         struct queue_key time = dedup_time_key(queue, old.at, key);
         TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&time)));
     } else if (err == ERR_NOT_FOUND) {
-        TRY(queue->state.dedups++ == 0 ? queue_dedup_at(queue, at + queue->topic.dedup_window_ms) : OK);
+        TRY(queue->state.dedups++ == 0 ? erasure_schedule_dedup(queue, at + queue->topic.dedup_window_ms) : OK);
     } else {
         return err;
     }

@@ -9,6 +9,7 @@
 #include "actors/queue/control/purge.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/receipts.h"
@@ -27,11 +28,6 @@ static int64_t first_of(struct rows *rows, uint8_t table)
 {
     struct bytes key, value;
     return rows_seek_ge(rows, table, BYTES_NONE, &key, &value) == OK ? (int64_t)key_read_u64(key.ptr) : INT64_MAX;
-}
-
-int64_t queue_next_due(struct rows *rows)
-{
-    return first_of(rows, TABLE_QUEUE_TIME);
 }
 
 int64_t queue_next_date_due(struct rows *rows)
@@ -301,18 +297,16 @@ static enum err retention_ends(struct due_run *run)
     struct queue *queue = &run->queue;
     int64_t now = run->ctx->now_ms;
     for (;;) {
-        const struct topic_state *state = &queue->state;
-        uint64_t number = state->aged > state->first ? state->aged : state->first;
+        uint64_t number;
+        int64_t end;
         bool kept;
-        struct queue_message message;
-        enum err err = queue_message_seek(queue, number, &number, &message);
+        enum err err = erasure_find_oldest(queue, &number, &end);
         if (err == ERR_NOT_FOUND) {
             return must(queue_retain_at(queue, 0));
         }
         TRY(err);
-        int64_t end = message.available_at + queue->topic.retention_ms;
         if (end > now) {
-            return must(queue_retain_at(queue, end));
+            return must(erasure_schedule_retention(queue, number, end));
         }
         if (is_over(run)) {
             return OK;
@@ -335,7 +329,7 @@ static enum err dedup_ends(struct due_run *run)
         TRY(err);
         int64_t end = (int64_t)key_read_u64(found.ptr + key.len) + queue->topic.dedup_window_ms;
         if (end > now) {
-            return must(queue_dedup_at(queue, end));
+            return must(erasure_schedule_dedup(queue, end));
         }
         if (is_over(run)) {
             return OK;
