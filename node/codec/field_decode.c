@@ -28,7 +28,7 @@ struct decoder {
     const struct field *shown; /* members of the body itself that are skipped; NULL: none */
     bool in_item;              /* the values are packed at once, so strings need no copy */
     const struct json_node *root;
-    struct json_source source; /* for FIELD_ANY */
+    struct json_source source; /* for a FIELD_ANY that was not skimmed */
 };
 
 static void *member(void *out, const struct field *field)
@@ -361,7 +361,7 @@ struct packed_items {
     size_t source_node, source_len; /* when the list began; source_len is 0 once there is room for that text */
 };
 
-/* packed_size_max does not know the text of a FIELD_ANY's value. With the first one, the list gets room for all. */
+/* packed_size_max does not know the text of an unskimmed FIELD_ANY. With the first one, the list gets room for all. */
 static void make_room_for_json(const struct decoder *d, struct packed_items *packed)
 {
     if (UNLIKELY(d->source.node != packed->source_node) && packed->source_len > 0) {
@@ -403,7 +403,7 @@ static size_t packed_size_max(const struct json_node *array)
     enum { NODE_BYTES_MAX = 9 };
     size_t size = NODE_BYTES_MAX * array->descendants;
     for (const struct json_node *at = array + 1, *end = json_node_after(array); at < end; at++) {
-        size += at->type == JSON_NODE_STRING ? at->len : 0;
+        size += at->type == JSON_NODE_STRING || at->type == JSON_NODE_ANY ? at->len : 0;
     }
     return size;
 }
@@ -459,11 +459,18 @@ static bool decode_strings(struct decoder *d, const struct field *field, const s
 
 static bool decode_any(struct decoder *d, const struct field *field, const struct json_node *json, struct bytes *out)
 {
+    static const uint8_t null[] = {ANY_MARK, 'n', 'u', 'l', 'l'};
+    struct bytes value = bytes_of(null, sizeof null);
     struct buf text = {0};
-    field_any_add(&text, &d->source, (size_t)(json - d->root), (size_t)(json_node_after(json) - d->root));
-    bool fits = field->max == 0 || text.len - 1 <= (size_t)field->max;
+    if (json->type == JSON_NODE_ANY) {
+        value = json_node_text(json);
+    } else if (json->type != JSON_NODE_NULL) {
+        field_any_add(&text, &d->source, (size_t)(json - d->root), (size_t)(json_node_after(json) - d->root));
+        value = buf_bytes(&text);
+    }
+    bool fits = field->max == 0 || value.len - 1 <= (size_t)field->max;
     if (fits) {
-        *out = arena_copy(d->arena, buf_bytes(&text));
+        *out = d->in_item && text.len == 0 ? value : arena_copy(d->arena, value);
     } else {
         too_long(d, field);
     }
@@ -520,7 +527,7 @@ enum err field_decode_json(const struct field *fields, const struct field *shown
                            struct arena *arena, void *out, struct field_errors *errors)
 {
     struct json_tree tree = {0};
-    bool parsed = json_tree_scan(&tree, body) || json_tree_parse(&tree, body, arena, &errors->json_detail);
+    bool parsed = json_tree_skim(&tree, body, fields) || json_tree_parse(&tree, body, arena, &errors->json_detail);
     if (!parsed && tree.has_overflow && field_any_is_in(fields)) {
         errors->json_detail = NULL;
         parsed = json_tree_parse(&tree, field_any_mask_numbers(body, &tree.strings), arena, &errors->json_detail);

@@ -10,10 +10,13 @@
 #include "node/base/json_plain.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
+#include "node/codec/field_any.h"
+#include "node/codec/json_block.h"
 #include "node/codec/json_tree.h"
 
 enum {
     DIGITS_MAX = 19, /* these cannot overflow a uint64_t */
+    BLOCK_BYTES = 32,
     FEW_MEMBERS = 32 /* bounds the quadratic search for duplicate names */
 };
 
@@ -21,6 +24,10 @@ struct scanner {
     const uint8_t *at, *end;
     struct json_tree *tree;
     uint8_t *unescaped; /* where the next string with escapes goes; NULL before the first */
+    /* For skimming. */
+    uint8_t *copied;         /* where the next bytes of a value go; NULL before the first value */
+    const uint8_t *uncopied; /* the text from here on has no white space so far */
+    struct buf names;        /* a stack of struct bytes, with the names of the open objects */
 };
 
 static inline struct bytes rest(const struct scanner *s)
@@ -249,6 +256,16 @@ static int compare_names(const void *a, const void *b)
 }
 
 /* For an object with many members. It sorts them, since a sender could choose names that collide in a hash set. */
+static bool are_distinct(struct bytes *names, size_t len)
+{
+    qsort(names, len, sizeof *names, compare_names);
+    size_t distinct = 1;
+    while (distinct < len && !bytes_eq(names[distinct - 1], names[distinct])) {
+        distinct++;
+    }
+    return distinct == len;
+}
+
 static bool has_distinct_names(const struct json_node *object)
 {
     struct bytes *names = mem_alloc(object->len * sizeof *names);
@@ -256,19 +273,226 @@ static bool has_distinct_names(const struct json_node *object)
     for (size_t i = 0; i < object->len; i++, name = json_node_after(name + 1)) {
         names[i] = json_node_text(name);
     }
-    qsort(names, object->len, sizeof *names, compare_names);
-    size_t distinct = 1;
-    while (distinct < object->len && !bytes_eq(names[distinct - 1], names[distinct])) {
-        distinct++;
-    }
+    const bool is_valid = are_distinct(names, object->len);
     free(names);
-    return distinct == object->len;
+    return is_valid;
 }
 
-static bool scan_value(struct scanner *s, int levels_left);
+/* `fields` describes the value, or its items; NULL: nothing in it is skimmed. */
+static bool scan_value(struct scanner *s, const struct field *fields, int levels_left);
+
+/* ---- skimming ----
+ *
+ * These functions keep the position in a register: each takes it, and returns the next one, or NULL to give up. They
+ * read plain strings and short numbers themselves, and leave other tokens to scan_value. */
+
+static inline void copy_up_to(struct scanner *s, const uint8_t *at)
+{
+    const size_t len = (size_t)(at - s->uncopied);
+    if (len <= BLOCK_BYTES && s->end - s->uncopied >= BLOCK_BYTES) { /* a fixed size needs no call */
+        memcpy(s->copied, s->uncopied, BLOCK_BYTES);
+    } else {
+        memcpy(s->copied, s->uncopied, len);
+    }
+    s->copied += len;
+}
+
+static const uint8_t *drop_space(struct scanner *s, const uint8_t *at)
+{
+    copy_up_to(s, at);
+    while (at < s->end && (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t')) {
+        at++;
+    }
+    s->uncopied = at;
+    return at < s->end ? at : NULL;
+}
+
+/* Moves to the next token, whose first byte is readable. */
+static inline const uint8_t *skim_space(struct scanner *s, const uint8_t *at)
+{
+    return LIKELY(at<s->end && * at> ' ') ? at : drop_space(s, at);
+}
+
+__attribute__((always_inline)) static inline const uint8_t *skim_separator(struct scanner *s, const uint8_t *at,
+                                                                           uint8_t separator)
+{
+    if (at == NULL || *at++ != separator) {
+        return NULL;
+    }
+    if (s->end - at > BLOCK_BYTES && *at == ' ' && at - s->uncopied <= BLOCK_BYTES) { /* as Python writes JSON */
+        const uint8_t *from = s->uncopied;
+        uint8_t *to = s->copied;
+        memcpy(to, from, BLOCK_BYTES);
+        s->copied = to + (at - from);
+        s->uncopied = ++at;
+    }
+    return skim_space(s, at);
+}
+
+static const uint8_t *skim_rare_token(struct scanner *s, const uint8_t *at, struct json_node *out)
+{
+    s->at = at;
+    if (!scan_value(s, NULL, 0)) {
+        return NULL;
+    }
+    s->tree->nodes.len -= sizeof *out;
+    *out = *json_tree_at(s->tree, json_tree_len(s->tree));
+    return s->at;
+}
+
+__attribute__((always_inline)) static inline const uint8_t *skip_plain_string(const uint8_t *at, const uint8_t *end)
+{
+    at++;
+    if (LIKELY((size_t)(end - at) >= sizeof(json_block))) { /* most strings end in their first block */
+        const json_block bytes = json_block_at(at);
+        const uint64_t stops = json_block_bits((json_block)(((bytes & 0xe0) == 0) | (bytes == '"') | (bytes == '\\')));
+        if (LIKELY(stops != 0)) {
+            at += __builtin_ctzll(stops);
+            return LIKELY(*at == '"') ? at + 1 : NULL;
+        }
+    }
+    at += json_plain_prefix(bytes_of(at, (size_t)(end - at)));
+    return LIKELY(at < end && *at == '"') ? at + 1 : NULL;
+}
+
+static inline const uint8_t *skip_digits(const uint8_t *at, const uint8_t *end)
+{
+    while (at < end && *at >= '0' && *at <= '9') {
+        at++;
+    }
+    return at;
+}
+
+static inline const uint8_t *skip_short_number(const uint8_t *at, const uint8_t *end)
+{
+    const uint8_t *first = at + (*at == '-');
+    at = skip_digits(first, end);
+    if (at == first || at == end || at - first >= DIGITS_MAX || (*first == '0' && at - first > 1)) {
+        return NULL;
+    }
+    if (*at == '.') {
+        first = at + 1;
+        at = skip_digits(first, end);
+    }
+    return at == first || at == end || *at == 'e' || *at == 'E' ? NULL : at;
+}
+
+/* Reads the name and the colon of a member that follows `len` others. */
+static inline const uint8_t *skim_name(struct scanner *s, const uint8_t *at, size_t len)
+{
+    if (*at != '"') {
+        return NULL;
+    }
+    struct bytes name;
+    const uint8_t *after = skip_plain_string(at, s->end);
+    if (LIKELY(after != NULL)) {
+        name = bytes_of(at + 1, (size_t)(after - at - 2));
+    } else {
+        struct json_node node;
+        after = skim_rare_token(s, at, &node);
+        if (after == NULL || memchr(node.text, 0, node.len) != NULL) {
+            return NULL;
+        }
+        name = json_node_text(&node);
+    }
+    struct bytes *top = (struct bytes *)(void *)buf_room(&s->names, sizeof name);
+    for (const struct bytes *other = len < FEW_MEMBERS ? top - len : top; other < top; other++) {
+        if (bytes_eq(*other, name)) {
+            return NULL;
+        }
+    }
+    *top = name;
+    s->names.len += sizeof name;
+    return skim_separator(s, skim_space(s, after), ':');
+}
+
+static const uint8_t *skim_container(struct scanner *s, const uint8_t *at, int levels_left);
+
+__attribute__((always_inline)) static inline const uint8_t *skim_value(struct scanner *s, const uint8_t *at,
+                                                                       int levels_left)
+{
+    if (*at == '{' || *at == '[') {
+        return levels_left > 0 ? skim_container(s, at, levels_left - 1) : NULL;
+    }
+    struct json_node unused;
+    const uint8_t *after = *at == '"' ? skip_plain_string(at, s->end) : skip_short_number(at, s->end);
+    return LIKELY(after != NULL) ? after : skim_rare_token(s, at, &unused);
+}
+
+static const uint8_t *skim_container(struct scanner *s, const uint8_t *at, int levels_left)
+{
+    const bool is_object = *at == '{';
+    const uint8_t closing = is_object ? '}' : ']';
+    const size_t names_at = s->names.len;
+    size_t len = 0;
+    for (at = skim_space(s, at + 1); at != NULL && *at != closing; len++) {
+        if (len > 0) {
+            at = skim_separator(s, at, ',');
+        }
+        if (at != NULL && is_object) {
+            at = skim_name(s, at, len);
+        }
+        if (at != NULL) {
+            at = skim_value(s, at, levels_left);
+        }
+        if (at != NULL) {
+            at = skim_space(s, at);
+        }
+    }
+    if (at == NULL ||
+        (is_object && len > FEW_MEMBERS && !are_distinct((struct bytes *)(void *)(s->names.ptr + names_at), len))) {
+        return NULL;
+    }
+    s->names.len = names_at;
+    return at + 1;
+}
+
+/* A mark is shorter than the name before its value, so one more byte than the rest of the text holds all copies. */
+static bool scan_any(struct scanner *s, int levels_left)
+{
+    if (s->copied == NULL) {
+        s->copied = arena_alloc(&s->tree->strings, 1 + rest(s).len);
+    }
+    const uint8_t *text = s->copied;
+    *s->copied++ = ANY_MARK;
+    s->uncopied = s->at;
+    const uint8_t *after = skim_value(s, s->at, levels_left);
+    if (after == NULL) {
+        return false;
+    }
+    copy_up_to(s, after);
+    s->at = after;
+    json_tree_add(s->tree, (struct json_node){JSON_NODE_ANY, (uint32_t)(s->copied - text), .text = text});
+    return true;
+}
+
+/* ---- arrays and objects ---- */
+
+/* Returns the `sub` of the field with this name, or NULL. */
+static const struct field *find_sub(const struct field *fields, struct bytes name)
+{
+    for (; fields->name != NULL; fields++) {
+        if (fields->sub != NULL &&
+            (bytes_is(name, fields->name) || (fields->alias != NULL && bytes_is(name, fields->alias)))) {
+            return fields->sub;
+        }
+    }
+    return NULL;
+}
+
+/* Reads the value of the member whose name is the last node. */
+static inline bool scan_member(struct scanner *s, const struct field *fields, int levels_left)
+{
+    const uint8_t first = peek(s);
+    if (fields == NULL || first == '"' || first == 'n' || first == 0) {
+        return scan_value(s, NULL, levels_left);
+    }
+    const struct field *sub = find_sub(fields, json_node_text(json_tree_at(s->tree, json_tree_len(s->tree) - 1)));
+    return sub == field_any ? scan_any(s, levels_left) : scan_value(s, sub, levels_left);
+}
 
 /* Reads what follows the opening bracket. */
-static bool scan_container(struct scanner *s, enum json_node_type type, int levels_left)
+static bool scan_container(struct scanner *s, enum json_node_type type, const struct field *fields, int levels_left)
 {
     const uint8_t closing = type == JSON_NODE_OBJECT ? '}' : ']';
     size_t index = json_tree_len(s->tree);
@@ -281,7 +505,7 @@ static bool scan_container(struct scanner *s, enum json_node_type type, int leve
         if (type == JSON_NODE_OBJECT && !scan_name(s, index, len)) {
             return false;
         }
-        if (!scan_value(s, levels_left)) {
+        if (!(type == JSON_NODE_OBJECT ? scan_member(s, fields, levels_left) : scan_value(s, fields, levels_left))) {
             return false;
         }
     }
@@ -289,12 +513,12 @@ static bool scan_container(struct scanner *s, enum json_node_type type, int leve
     return len <= FEW_MEMBERS || type == JSON_NODE_ARRAY || has_distinct_names(json_tree_at(s->tree, index));
 }
 
-static bool scan_value(struct scanner *s, int levels_left)
+static bool scan_value(struct scanner *s, const struct field *fields, int levels_left)
 {
     switch (peek(s)) {
     case '"': s->at++; return scan_string(s);
-    case '{': s->at++; return levels_left > 0 && scan_container(s, JSON_NODE_OBJECT, levels_left - 1);
-    case '[': s->at++; return levels_left > 0 && scan_container(s, JSON_NODE_ARRAY, levels_left - 1);
+    case '{': s->at++; return levels_left > 0 && scan_container(s, JSON_NODE_OBJECT, fields, levels_left - 1);
+    case '[': s->at++; return levels_left > 0 && scan_container(s, JSON_NODE_ARRAY, fields, levels_left - 1);
     case 't': return scan_literal(s, BYTES_LIT("true"), JSON_NODE_BOOL, 1);
     case 'f': return scan_literal(s, BYTES_LIT("false"), JSON_NODE_BOOL, 0);
     case 'n': return scan_literal(s, BYTES_LIT("null"), JSON_NODE_NULL, 0);
@@ -304,11 +528,18 @@ static bool scan_value(struct scanner *s, int levels_left)
 
 bool json_tree_scan(struct json_tree *tree, struct bytes text)
 {
+    return json_tree_skim(tree, text, NULL);
+}
+
+bool json_tree_skim(struct json_tree *tree, struct bytes text, const struct field *fields)
+{
     if (text.len == 0 || text.len > UINT32_MAX || text_utf8_prefix(text) < text.len) {
         return false;
     }
     struct scanner s = {.at = text.ptr, .end = text.ptr + text.len, .tree = tree};
-    if (peek(&s) == '{' && scan_value(&s, LIMIT_JSON_DEPTH) && peek(&s) == 0 && s.at == s.end) {
+    const bool is_valid = peek(&s) == '{' && scan_value(&s, fields, LIMIT_JSON_DEPTH) && peek(&s) == 0 && s.at == s.end;
+    buf_free(&s.names);
+    if (is_valid) {
         tree->text = text;
         return true;
     }

@@ -10,6 +10,7 @@ enum json_node_type {
     JSON_NODE_INT,
     JSON_NODE_REAL, /* without its value: no field takes one */
     JSON_NODE_STRING,
+    JSON_NODE_ANY,   /* a skimmed value: its text is that of a decoded FIELD_ANY (field_any.h) */
     JSON_NODE_ARRAY, /* its items follow */
     JSON_NODE_OBJECT /* its members follow: each is a string node with the name, then the value */
 };
@@ -35,6 +36,10 @@ struct json_tree {
 /* The fast parser. It accepts only texts that json_tree_parse accepts, and builds the same tree. If it returns false,
  * the tree stays empty, and json_tree_parse decides. */
 bool json_tree_scan(struct json_tree *tree, struct bytes text) MUST_USE;
+/* The same for a body of this table. The value of a FIELD_ANY is only skimmed, unless it is a string or null: it is
+ * validated and copied, and becomes one JSON_NODE_ANY. */
+struct field;
+bool json_tree_skim(struct json_tree *tree, struct bytes text, const struct field *fields) MUST_USE;
 /* Parses with libjansson. If it returns false, *out_detail says what is wrong, in `arena` or in static memory. */
 bool json_tree_parse(struct json_tree *tree, struct bytes text, struct arena *arena, const char **out_detail) MUST_USE;
 void json_tree_close(struct json_tree *tree);
