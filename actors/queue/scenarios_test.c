@@ -1,28 +1,22 @@
 /* Scenarios that random commands rarely reach: limits, costs, poison messages and wrong clocks. */
 #include "actors/features.h"
+#include "actors/queue/limits.h"
+#include "actors/queue/procedures/publish_digest.h"
+#include "actors/queue/reducers/publish_key.h"
 #include "actors/shared/ordered_key.h"
+#include "node/base/endian.h"
 #include "tests/queue_model/model.h"
 
 static const struct queue_message usual = {.priority = PRIORITY_DEFAULT};
 
-/* Publishes with digests that consist of these bytes. Without `messages`, as a node that knows only version 3. */
-static enum err publish_with_key(struct world *world, int64_t time, uint8_t key, uint8_t body, uint8_t messages,
-                                 bool *out_replayed)
+/* Adds a message to the head in `item`, which it frees. */
+static enum err publish_after(struct world *world, uint8_t op, struct buf item, bool *out_replayed)
 {
     struct caller caller = caller_of(ADMIN);
-    struct publish_canonical head = {.once.key.b[0] = key};
-    struct buf item = {0}, items = {0};
+    struct buf items = {0};
     struct reply reply = {0};
     struct bytes rest, part;
     enum err err;
-    memset(&head.once.body, body, sizeof head.once.body);
-    memset(&head.messages, messages, sizeof head.messages);
-    uint8_t op = messages != 0 ? QUEUE_DO_PUBLISH_CANONICAL : QUEUE_DO_PUBLISH_ONCE;
-    if (time != KEY_TIME_UNKNOWN) {
-        buf_add(&item, &(struct publish_ordered){time, op}, sizeof(struct publish_ordered));
-        op = QUEUE_DO_PUBLISH_ORDERED;
-    }
-    buf_add(&item, &head, messages != 0 ? sizeof head : sizeof head.once);
     publish_add(&item, world->known, (struct publish_head){0}, &usual);
     coalesced_add(&items, &caller, buf_bytes(&item));
     assert_int_equal(run_coalesced(world, op, RICH, &items, &reply), OK);
@@ -33,6 +27,23 @@ static enum err publish_with_key(struct world *world, int64_t time, uint8_t key,
     buf_free(&item);
     buf_free(&items);
     return err;
+}
+
+/* Publishes with digests that consist of these bytes. Without `messages`, as a node that knows only version 3. */
+static enum err publish_with_key(struct world *world, int64_t time, uint8_t key, uint8_t body, uint8_t messages,
+                                 bool *out_replayed)
+{
+    struct publish_canonical head = {.once.key.b[0] = key};
+    struct buf item = {0};
+    memset(&head.once.body, body, sizeof head.once.body);
+    memset(&head.messages, messages, sizeof head.messages);
+    uint8_t op = messages != 0 ? QUEUE_DO_PUBLISH_CANONICAL : QUEUE_DO_PUBLISH_ONCE;
+    if (time != KEY_TIME_UNKNOWN) {
+        buf_add(&item, &(struct publish_ordered){time, op}, sizeof(struct publish_ordered));
+        op = QUEUE_DO_PUBLISH_ORDERED;
+    }
+    buf_add(&item, &head, messages != 0 ? sizeof head : sizeof head.once);
+    return publish_after(world, op, item, out_replayed);
 }
 
 static bool is_replayed_at(struct world *world, int64_t time, uint8_t key, uint8_t body, uint8_t messages)
@@ -91,6 +102,71 @@ static void test_a_retry_is_known_on_both_sides_of_an_upgrade(void **state)
         assert_true(is_replayed(world, 1, 'x' + reuse, 'A' + reuse));
     }
     queue_world_close(world);
+}
+
+enum hashed_outcome { STORED, REPEATED, ASKED_FOR_BOTH };
+
+/* The hash follows from `messages`. Without `body`, the item has no digests. */
+static enum hashed_outcome publish_hashed(struct world *world, uint8_t key, uint8_t body, uint8_t messages)
+{
+    const struct publish_ordered form = {7, body != 0 ? PUBLISH_HASHED_WITH_DIGESTS : PUBLISH_HASHED};
+    const struct publish_once hashed = {.key.b[0] = key, .body.b[1] = messages};
+    struct publish_canonical digests = {.once.key = hashed.key};
+    struct buf item = {0};
+    bool replayed;
+    memset(&digests.once.body, body, sizeof digests.once.body);
+    memset(&digests.messages, messages, sizeof digests.messages);
+    buf_add(&item, &form, sizeof form);
+    buf_add(&item, &hashed, sizeof hashed);
+    buf_add(&item, &digests, body != 0 ? sizeof digests : 0);
+    const enum err err = publish_after(world, QUEUE_DO_PUBLISH_ORDERED, item, &replayed);
+    if (err == ERR_OVERLOADED) {
+        return ASKED_FOR_BOTH;
+    }
+    assert_int_equal(err, OK);
+    return replayed ? REPEATED : STORED;
+}
+
+static void test_digests_are_needed_while_a_row_has_them(void **state)
+{
+    (void)state;
+    struct world *world = large_world(&large);
+    bool replayed;
+    world->known = ORDERED_KEYS_SINCE;
+    assert_false(is_replayed_at(world, 7, 1, 'a', 'A'));
+    world->now += LIMIT_PUBLISH_KEY_MS / 2;
+    assert_false(is_replayed_at(world, 7, 1, 'b', 'B')); /* these rows outlive the one at the plain key */
+    world->known = HASHED_PUBLISH_SINCE;
+    assert_false(is_replayed_at(world, 7, 2, 'a', 0)); /* from a node that has not learned of the upgrade */
+    assert_int_equal(publish_hashed(world, 1, 0, 'A'), ASKED_FOR_BOTH);
+    assert_int_equal(publish_hashed(world, 1, 'x', 'A'), REPEATED);
+    world->now += LIMIT_PUBLISH_KEY_MS - 1;
+    assert_int_equal(publish_hashed(world, 1, 0, 'B'), ASKED_FOR_BOTH);
+    assert_int_equal(publish_hashed(world, 1, 'x', 'B'), REPEATED);
+    assert_int_equal(publish_hashed(world, 2, 'a', 'A'), REPEATED);
+    assert_int_equal(publish_hashed(world, 1, 'c', 'C'), STORED);
+    assert_int_equal(publish_with_key(world, 7, 1, 'c', 'C', &replayed), ERR_OVERLOADED);
+    assert_int_equal(publish_with_key(world, KEY_TIME_UNKNOWN, 1, 'c', 0, &replayed), ERR_OVERLOADED);
+    world->now++;
+    assert_int_equal(publish_hashed(world, 1, 0, 'C'), REPEATED);
+    assert_int_equal(publish_hashed(world, 1, 0, 'B'), STORED);
+    check_rows(world);
+    queue_world_close(world);
+}
+
+/* Otherwise a retry across the next upgrade would be stored twice. */
+static void test_the_hash_of_messages_never_changes(void **state)
+{
+    static const uint8_t zeros[2000];
+    struct queue_message_in messages[] = {
+        {.body = BYTES_LIT("\xC1{\"a\":[1.5,\"\\n\",{}],\"a longer name of a member\":null}")},
+        {.body = bytes_of(zeros, sizeof zeros), .headers = BYTES_LIT("\x81\xA1n\xA1v")}};
+    (void)state;
+    NEW_MESSAGE_SET(&messages[0], priority, 3);
+    struct digest hash = {{1}};
+    publish_hash_add(&hash, &messages[0]);
+    publish_hash_add(&hash, &messages[1]);
+    assert_int_equal(get_be(hash.b, 8), 0xd82c9dfc0ef39c2f);
 }
 
 static void test_a_receive_looks_at_so_many_messages(void **state)
@@ -693,6 +769,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_retry_is_known_on_both_sides_of_an_upgrade),
                                        cmocka_unit_test(test_an_ordered_key_is_found_by_a_node_that_sends_no_time),
+                                       cmocka_unit_test(test_digests_are_needed_while_a_row_has_them),
+                                       cmocka_unit_test(test_the_hash_of_messages_never_changes),
                                        cmocka_unit_test(test_a_receive_looks_at_so_many_messages),
                                        cmocka_unit_test(test_parked_messages_are_freed),
                                        cmocka_unit_test(test_a_crowd_does_not_keep_others_waiting),

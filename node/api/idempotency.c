@@ -32,11 +32,15 @@ enum err idempotency_digests(const struct http_request *http, const struct route
     }
     struct digest scope = digest_of(bytes_str(http_method_name(http->method)), http->path);
     const struct timed_digest key_digest = {digest_of(digest_bytes(&scope), key), ordered_key_time(key)};
+    *out_key = arena_copy(arena, bytes_of(&key_digest, sizeof key_digest));
+    if (op->take_idempotency_key != NULL) {
+        *out_body = http->body;
+        return OK;
+    }
     struct digest body_digest = digest_of(id_bytes(&account), http->body);
     if ((op->flags & OP_RAW) != 0) { /* a raw request's headers matter as much as its body */
         body_digest = decode_raw_digest(op->in, in, &body_digest);
     }
-    *out_key = arena_copy(arena, bytes_of(&key_digest, sizeof key_digest));
     *out_body = arena_copy(arena, digest_bytes(&body_digest));
     return OK;
 }

@@ -13,8 +13,8 @@ bool idempotency_counts(const struct kind *kind, const struct op *op);
  * decoded input, for a raw operation. Errors: ERR_BAD_REQUEST. */
 enum err idempotency_digests(const struct http_request *http, const struct route *route, void *in, struct id account,
                              struct arena *arena, struct bytes *out_key, struct bytes *out_body) MUST_USE;
-/* An operation that keeps keys by itself gets the digests in its input, and they become empty. known: the
- * cluster's command version. */
+/* An operation that keeps keys by itself gets the key's digest and the undigested body in its input, and they become
+ * empty. known: the cluster's command version. */
 void idempotency_hand_over(const struct op *op, void *in, struct id account, unsigned known, struct bytes *key,
                            struct bytes *body);
 

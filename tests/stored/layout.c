@@ -5,6 +5,7 @@
 
 #include "actors/queue/control/control.h"
 #include "actors/queue/reducers/publish_item.h"
+#include "actors/queue/reducers/publish_key.h"
 #include "actors/queue/rows/delivery.h"
 #include "actors/queue/rows/group.h"
 #include "actors/spaces/spaces.h"
@@ -270,6 +271,9 @@ static const struct {
                  CONSTANT(ROW_MOVED),
                  CONSTANT(ROW_DEDUP),
                  CONSTANT(ROW_DEDUP_TIME),
+                 CONSTANT(ROW_DIGESTS_END),
+                 CONSTANT(PUBLISH_HASHED),
+                 CONSTANT(PUBLISH_HASHED_WITH_DIGESTS),
                  CONSTANT(ROW_GROUP_NAME),
                  CONSTANT(ROW_ORDINAL),
                  CONSTANT(ROW_ORDINALS),

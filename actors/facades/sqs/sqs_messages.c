@@ -400,8 +400,8 @@ static void take_invocation_id(struct procedure *p)
     if (request->headers[SQS_INVOCATION_ID].len > 0) {
         st->key.use = PUBLISH_KEY_OF_REQUEST;
         st->key.key = digest_of(id_bytes(&p->caller.account), request->headers[SQS_INVOCATION_ID]);
-        st->key.body = request->query.len == 0 ? request->body_digest
-                                               : digest_of(digest_bytes(&request->body_digest), request->query);
+        st->key.digest = request->query.len == 0 ? request->body_digest
+                                                 : digest_of(digest_bytes(&request->body_digest), request->query);
     }
 }
 

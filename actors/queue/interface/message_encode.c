@@ -100,7 +100,7 @@ static struct bytes with_trace(struct procedure *p, struct bytes headers)
 /* The request's body is part of the id, so that a reused key loses no message. */
 static void dedup_by_key(const struct publish_key *key, uint64_t at, struct publish_head *head)
 {
-    struct digest request = digest_of(digest_bytes(&key->key), digest_bytes(&key->body));
+    struct digest request = digest_of(digest_bytes(&key->key), digest_bytes(&key->digest));
     struct digest digest = digest_of(digest_bytes(&request), bytes_of(&at, sizeof at));
     head->has_dedup = 1;
     memcpy(head->dedup, digest.b, sizeof head->dedup);

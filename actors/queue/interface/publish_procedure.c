@@ -7,9 +7,23 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/publish_digest.h"
 #include "actors/queue/reducers/ownership.h"
+#include "actors/queue/reducers/publish_key.h"
 #include "actors/services/storage_usage.h"
 
 enum { PUBLISH_SURVEY, PUBLISH_SEND, PUBLISH_SENT };
+
+static unsigned keyed_form(struct procedure *p, const struct publish_request *request)
+{
+    const struct topic_handle *handle = request->handle;
+    if (p->known < HASHED_PUBLISH_SINCE) {
+        return request->digest_messages != NULL && p->known >= PUBLISH_CANONICAL_SINCE ? QUEUE_DO_PUBLISH_CANONICAL
+                                                                                       : QUEUE_DO_PUBLISH_ONCE;
+    }
+    const bool is_digest_free = request->key->compare != COMPARE_MESSAGES;
+    return is_digest_free || publish_may_need_digests(procedure_rows(p, handle->home), &handle->topic, p->now_ms)
+               ? PUBLISH_HASHED_WITH_DIGESTS
+               : PUBLISH_HASHED;
+}
 
 /* A request with an Idempotency-Key goes to the same shards each time, also if they are down: an earlier attempt may
  * have been stored there. */
@@ -18,17 +32,22 @@ void queue_publish_init(struct procedure *p, struct queue_publish *publish, cons
     const struct publish_key *key = request->key;
     *publish = (struct queue_publish){.messages = arena_alloc(p->arena, request->count * sizeof *publish->messages),
                                       .request = *request,
-                                      .op = QUEUE_DO_PUBLISH};
+                                      .form = QUEUE_DO_PUBLISH};
     if (key == NULL || key->use == PUBLISH_KEY_NONE) {
         publish->default_shard = topic_some_shard(p, request->handle);
         return;
     }
     publish->default_shard = key_read_u32(key->key.b) % request->handle->shards;
-    if (key->use == PUBLISH_KEY_OF_REQUEST) {
-        bool is_canonical = request->may_vary && p->known >= PUBLISH_CANONICAL_SINCE;
-        publish->op = is_canonical ? QUEUE_DO_PUBLISH_CANONICAL : QUEUE_DO_PUBLISH_ONCE;
-        publish->is_replay = true;
+    if (key->use == PUBLISH_KEY_OF_MESSAGES) {
+        struct publish_key *digested = arena_alloc(p->arena, sizeof *digested);
+        *digested = *key;
+        digested->digest = publish_digest_of_request(key, p->caller.account);
+        publish->request.key = digested;
+        return;
     }
+    publish->hash = key->key;
+    publish->form = keyed_form(p, request);
+    publish->is_replay = true;
 }
 
 enum err queue_publish_add(struct procedure *p, struct queue_publish *publish, const struct queue_message_in *message)
@@ -44,30 +63,33 @@ enum err queue_publish_add(struct procedure *p, struct queue_publish *publish, c
         TRY(topic_require(p, request->handle, shard));
         partition = topic_partition(p, request->handle, shard);
     }
-    if (publish->op == QUEUE_DO_PUBLISH_CANONICAL) {
-        publish_digest_add(&publish->digest, message, message->form == BODY_BYTES);
+    if (publish->form != QUEUE_DO_PUBLISH && request->key->compare == COMPARE_MESSAGES) {
+        publish_hash_add(&publish->hash, message);
     }
     publish->messages[publish->len++] = (struct published){.partition = partition, .item = encoded.item};
     return OK;
 }
 
-/* The messages for the present shard, in one piece. A single one is not copied. */
+/* The key's head and the messages for the present shard, in one piece. A single part is not copied. */
 static struct bytes join_items(struct procedure *p)
 {
     const struct queue_publish *st = p->state;
     const unsigned partition = topic_partition(p, st->request.handle, st->shard);
     struct bytes last = BYTES_NONE;
-    size_t size = 0, at = 0;
+    size_t at = st->key_head.len, size = at;
     for (size_t i = 0; i < st->len; i++) {
         if (st->messages[i].partition == partition) {
             last = st->messages[i].item;
             size += last.len;
         }
     }
-    if (size == last.len) {
+    if (size == last.len || last.len == 0) {
         return last;
     }
     uint8_t *all = arena_alloc(p->arena, size);
+    if (at > 0) {
+        memcpy(all, st->key_head.ptr, at);
+    }
     for (size_t i = 0; i < st->len; i++) {
         if (st->messages[i].partition == partition) {
             memcpy(all + at, st->messages[i].item.ptr, st->messages[i].item.len);
@@ -80,21 +102,38 @@ static struct bytes join_items(struct procedure *p)
 static enum queue_op sent_op(const struct procedure *p)
 {
     const struct queue_publish *st = p->state;
-    return st->op != QUEUE_DO_PUBLISH && p->known >= ORDERED_KEYS_SINCE ? QUEUE_DO_PUBLISH_ORDERED : st->op;
+    const bool is_ordered =
+        st->form >= PUBLISH_HASHED || (st->form != QUEUE_DO_PUBLISH && p->known >= ORDERED_KEYS_SINCE);
+    return is_ordered ? QUEUE_DO_PUBLISH_ORDERED : (enum queue_op)st->form;
 }
 
-static struct bytes with_key(struct procedure *p, struct bytes messages)
+static struct bytes make_key_head(struct procedure *p)
 {
     const struct queue_publish *st = p->state;
-    const struct publish_canonical head = {{st->request.key->key, st->request.key->body}, st->digest};
-    size_t head_len = st->op == QUEUE_DO_PUBLISH_CANONICAL ? sizeof head : sizeof head.once;
-    const struct publish_ordered ordered = {st->request.key->time, st->op};
-    const size_t head_at = sent_op(p) == QUEUE_DO_PUBLISH_ORDERED ? sizeof ordered : 0;
-    uint8_t *item = arena_alloc(p->arena, head_at + head_len + messages.len);
-    memcpy(item, &ordered, head_at);
-    memcpy(item + head_at, &head, head_len);
-    memcpy(item + head_at + head_len, messages.ptr, messages.len);
-    return bytes_of(item, head_at + head_len + messages.len);
+    const struct publish_key *key = st->request.key;
+    const struct publish_ordered ordered = {key->time, st->form};
+    struct publish_canonical digests = {.once.key = key->key};
+    const size_t cap = sizeof ordered + sizeof digests.once + sizeof digests;
+    struct buf head = {.ptr = arena_alloc(p->arena, cap), .cap = cap}; /* the longest form, so it never grows */
+    if (st->form != PUBLISH_HASHED) {
+        digests.once.body = publish_digest_of_request(key, p->caller.account);
+    }
+    if (sent_op(p) == QUEUE_DO_PUBLISH_ORDERED) {
+        buf_add(&head, &ordered, sizeof ordered);
+    }
+    if (st->form >= PUBLISH_HASHED) {
+        const struct publish_once hashed = {key->key, key->compare == COMPARE_MESSAGES ? st->hash : digests.once.body};
+        buf_add(&head, &hashed, sizeof hashed);
+    }
+    if (st->form == QUEUE_DO_PUBLISH_ONCE) {
+        buf_add(&head, &digests.once, sizeof digests.once);
+    } else if (st->form != PUBLISH_HASHED) {
+        if (st->request.digest_messages != NULL) {
+            st->request.digest_messages(p->in, &digests.messages);
+        }
+        buf_add(&head, &digests, sizeof digests);
+    }
+    return buf_bytes(&head);
 }
 
 static struct bytes with_survey(struct procedure *p, struct bytes item)
@@ -123,11 +162,13 @@ static enum err publish_send(struct procedure *p)
 {
     struct queue_publish *st = p->state;
     const struct topic_handle *handle = st->request.handle;
+    if (st->form != QUEUE_DO_PUBLISH && st->key_head.len == 0) {
+        st->key_head = make_key_head(p);
+    }
     for (; st->shard < handle->shards; st->shard++) {
-        struct bytes all = join_items(p);
-        if (all.len > 0) {
+        const struct bytes item = join_items(p);
+        if (item.len > 0) {
             p->payer = handle->has_accepted ? &p->caller.account : topic_storage_payer(&handle->topic);
-            const struct bytes item = st->op == QUEUE_DO_PUBLISH ? all : with_key(p, all);
             const struct address address = topic_address(p, handle, st->shard);
             if (st->survey.len > 0) {
                 procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_PUBLISH_SURVEYED, address, with_survey(p, item));
@@ -212,8 +253,14 @@ static enum err publish_sent(struct procedure *p)
         procedure_goto(p, PUBLISH_SURVEY);
         return OK;
     }
+    if (p->err == ERR_OVERLOADED && bytes_eq(runs, PUBLISH_NEEDS_BOTH) && st->form != PUBLISH_HASHED_WITH_DIGESTS) {
+        st->form = PUBLISH_HASHED_WITH_DIGESTS;
+        st->key_head = BYTES_NONE;
+        procedure_goto(p, PUBLISH_SEND);
+        return OK;
+    }
     TRY(p->err == OK ? OK : publish_refuse(p));
-    if (st->op != QUEUE_DO_PUBLISH) {
+    if (st->form != QUEUE_DO_PUBLISH) {
         TRY(runs.len > 0 ? OK : ERR_INTERNAL);
         st->is_replay = st->is_replay && runs.ptr[0] != 0;
         runs = bytes_of(runs.ptr + 1, runs.len - 1);

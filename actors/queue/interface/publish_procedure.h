@@ -10,8 +10,9 @@ struct publish_request {
     enum message_source source;
     size_t count;
     const struct publish_key *key; /* optional; it must outlive the procedure */
-    bool may_vary;                 /* a retry with that key can have the same messages in other bytes */
     bool stays_at_home;            /* all messages go to shard 0, whatever their ids, as a schedule's occurrences do */
+    /* Calls publish_digest_add for each message of the procedure's input. NULL: a retry has the same bytes. */
+    void (*digest_messages)(const void *in, struct digest *digest);
 };
 
 struct published {
@@ -30,9 +31,10 @@ struct queue_publish {
     struct procedure_frame frame;
     struct publish_request request;
     unsigned default_shard, shard;
-    enum queue_op op;
-    struct digest digest; /* of DO_PUBLISH_CANONICAL (publish_digest.h) */
-    struct bytes survey;  /* empty until a shard has asked for one (activity/survey.h) */
+    unsigned form;         /* an enum queue_op, or a form of publish_key.h */
+    struct digest hash;    /* of the messages, with COMPARE_MESSAGES */
+    struct bytes key_head; /* what precedes the messages in that form; empty: not made yet */
+    struct bytes survey;   /* empty until a shard has asked for one (activity/survey.h) */
     bool has_refreshed_usage;
 };
 

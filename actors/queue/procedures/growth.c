@@ -3,6 +3,7 @@
 
 #include "actors/queue/activity/survey.h"
 #include "actors/queue/reducers/ownership.h"
+#include "actors/queue/reducers/publish_key.h"
 #include "actors/queue/rows/topic_usage.h"
 
 static size_t size_with_head(struct bytes item, size_t head)
@@ -28,7 +29,11 @@ size_t publish_ordered_size(struct bytes item)
     }
     memcpy(&head, item.ptr, sizeof head);
     item = bytes_of(item.ptr + sizeof head, item.len - sizeof head);
-    return head.op == QUEUE_DO_PUBLISH_ONCE ? publish_once_size(item) : publish_canonical_size(item);
+    if (head.op == PUBLISH_HASHED_WITH_DIGESTS) {
+        return size_with_head(item, sizeof(struct publish_once) + sizeof(struct publish_canonical));
+    }
+    return head.op == QUEUE_DO_PUBLISH_ONCE || head.op == PUBLISH_HASHED ? publish_once_size(item)
+                                                                         : publish_canonical_size(item);
 }
 
 size_t publish_surveyed_size(struct bytes item)

@@ -3,6 +3,7 @@
 
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
+#include "actors/queue/procedures/publish_digest.h"
 #include "actors/queue/reducers/named_receive.h"
 #include "actors/queue/rows/job_note.h"
 #include "node/base/json_out.h"
@@ -39,6 +40,16 @@ static enum err publish_open(struct procedure *p)
     return topic_open(p, &st->handle, USE_PUBLISH, TOPIC_ACCEPT);
 }
 
+static void digest_messages(const void *in, struct digest *digest)
+{
+    struct bytes rest = ((const struct publish_in *)in)->messages, item;
+    while (field_objects_next(&rest, &item)) {
+        struct queue_message_in message = {0};
+        CHECK(field_unpack(queue_message_in_fields, item, &message) == OK); /* publish_call has unpacked it */
+        publish_digest_add(digest, &message);
+    }
+}
+
 static enum err publish_call(struct procedure *p)
 {
     const struct publish_in *in = p->in;
@@ -47,7 +58,7 @@ static enum err publish_call(struct procedure *p)
                                             .source = SOURCE_PUBLISH,
                                             .count = count_objects(in->messages),
                                             .key = &in->idempotency,
-                                            .may_vary = true};
+                                            .digest_messages = digest_messages};
     struct bytes rest = in->messages, item;
     st->shows_outcomes = in->outcomes;
     queue_publish_init(p, &st->publish, &request);
@@ -67,15 +78,8 @@ static enum err publish_call(struct procedure *p)
         }                                                  \
     } while (0)
 
-static enum err publish_raw_call(struct procedure *p)
+static struct queue_message_in raw_message(const struct raw_in *in)
 {
-    const struct raw_in *in = p->in;
-    struct publish_state *st = p->state;
-    const struct publish_request request = {.handle = &st->handle,
-                                            .source = SOURCE_PUBLISH,
-                                            .count = 1,
-                                            .key = &in->idempotency,
-                                            .may_vary = field_map_of(in->headers).entries > 1};
     struct queue_message_in message = {.body = in->body, .headers = in->headers, .form = BODY_BYTES};
     RAW_COPY(key);
     RAW_COPY(tenant);
@@ -88,6 +92,26 @@ static enum err publish_raw_call(struct procedure *p)
     RAW_COPY(unique_mode);
     RAW_COPY(max_attempts);
     RAW_COPY(max_delay_ms);
+    return message;
+}
+
+static void digest_raw(const void *in, struct digest *digest)
+{
+    const struct queue_message_in message = raw_message(in);
+    publish_digest_add(digest, &message);
+}
+
+static enum err publish_raw_call(struct procedure *p)
+{
+    const struct raw_in *in = p->in;
+    struct publish_state *st = p->state;
+    const struct publish_request request = {.handle = &st->handle,
+                                            .source = SOURCE_PUBLISH,
+                                            .count = 1,
+                                            .key = &in->idempotency,
+                                            .digest_messages =
+                                                field_map_of(in->headers).entries > 1 ? digest_raw : NULL};
+    const struct queue_message_in message = raw_message(in);
     st->shows_outcomes = in->outcomes;
     queue_publish_init(p, &st->publish, &request);
     TRY(queue_publish_add(p, &st->publish, &message));

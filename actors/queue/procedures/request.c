@@ -29,15 +29,21 @@ void publish_key_init(struct publish_key *out, const struct idempotency_key *key
     out->time = ordered_key_take_time(&digest);
     out->use = key->known < PUBLISH_ONCE_SINCE ? PUBLISH_KEY_OF_MESSAGES : PUBLISH_KEY_OF_REQUEST;
     memcpy(out->key.b, key->key.ptr, sizeof out->key.b);
-    memcpy(out->body.b, key->body.ptr, sizeof out->body.b);
+    out->compare = COMPARE_BODY;
+    out->body = key->body;
 }
 
 void publish_take_key(void *in, const struct idempotency_key *key)
 {
-    publish_key_init(&((struct publish_in *)in)->idempotency, key);
+    struct publish_key *out = &((struct publish_in *)in)->idempotency;
+    publish_key_init(out, key);
+    out->compare = COMPARE_MESSAGES;
 }
 
 void publish_raw_take_key(void *in, const struct idempotency_key *key)
 {
-    publish_key_init(&((struct raw_in *)in)->idempotency, key);
+    struct publish_key *out = &((struct raw_in *)in)->idempotency;
+    publish_key_init(out, key);
+    out->compare = COMPARE_MESSAGES;
+    out->raw = in;
 }

@@ -13,11 +13,16 @@ unsigned ack_values_since(const void *in);
 struct publish_key {
     enum {
         PUBLISH_KEY_NONE,
-        PUBLISH_KEY_OF_REQUEST, /* DO_PUBLISH_ONCE or DO_PUBLISH_CANONICAL */
+        PUBLISH_KEY_OF_REQUEST, /* the topic keeps the response (publish_key.h) */
         PUBLISH_KEY_OF_MESSAGES /* a member lacks that command: each message gets a deduplication id from the key */
     } use;
-    struct digest key, body; /* the first of path, key and account */
-    int64_t time;            /* ordered_key.h */
+    struct digest key; /* of path, key and account */
+    int64_t time;      /* ordered_key.h */
+    /* What tells a retry from another request with that key (publish_digest.h). */
+    enum { COMPARE_DIGEST, COMPARE_BODY, COMPARE_MESSAGES } compare;
+    struct digest digest;     /* only with COMPARE_DIGEST */
+    struct bytes body;        /* else the request's, in its memory */
+    const struct raw_in *raw; /* of a raw publish */
 };
 void publish_key_init(struct publish_key *out, const struct idempotency_key *key);
 /* For struct op.take_idempotency_key. */

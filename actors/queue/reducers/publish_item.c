@@ -50,6 +50,7 @@ static void add_short(struct buf *out, const struct publish_head *head, const st
     uint8_t raw[MASK_BYTES + sizeof numbers];
     size_t len = MASK_BYTES;
     uint32_t mask = SHORT_FORM;
+#pragma GCC unroll 16
     for (unsigned i = 0; i < NUMBERS; i++) {
         if (numbers[i] != 0) {
             mask |= 1U << i;
@@ -92,19 +93,19 @@ static bool is_short(struct bytes rest)
 
 static bool next_short(struct bytes *rest, struct publish_head *out_head, struct queue_message *out)
 {
-    uint64_t numbers[NUMBERS] = {0};
+    uint64_t numbers[NUMBERS];
     uint32_t mask = (uint32_t)get_le(cut(rest, MASK_BYTES).ptr, MASK_BYTES) & ~SHORT_FORM;
     if (mask >> NUMBERS != 0) {
         return false;
     }
-    for (; mask != 0; mask &= mask - 1) {
-        unsigned i = (unsigned)__builtin_ctz(mask);
-        if (rest->len < widths[i]) {
-            return false;
-        }
-        struct bytes raw = cut(rest, widths[i]);
-        for (size_t n = 0; n < raw.len; n++) {
-            numbers[i] |= (uint64_t)raw.ptr[n] << 8 * n;
+#pragma GCC unroll 16 /* then each width is a constant */
+    for (unsigned i = 0; i < NUMBERS; i++) {
+        numbers[i] = 0;
+        if ((mask >> i & 1) != 0) {
+            if (rest->len < widths[i]) {
+                return false;
+            }
+            numbers[i] = get_le(cut(rest, widths[i]).ptr, widths[i]);
         }
     }
     if (numbers[KEY_LEN] + numbers[HEADERS_LEN] + numbers[DESTINATIONS_LEN] + numbers[BODY_LEN] > rest->len) {

@@ -1,4 +1,6 @@
 /* Publishes with an Idempotency-Key: the first response is stored, and a retry gets it again. */
+#include "actors/queue/reducers/publish_key.h"
+
 #include "actors/features.h"
 #include "actors/queue/activity/survey.h"
 #include "actors/queue/control/withdrawal.h"
@@ -6,6 +8,7 @@
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/publish.h"
 #include "actors/shared/ordered_key.h"
+#include "actors/shared/packed_row.h"
 
 enum { HALF_DIGEST = DIGEST_BYTES / 2 };
 
@@ -128,40 +131,135 @@ static enum err repeat_or_publish(struct queue *queue, const struct caller *call
     return OK;
 }
 
+/* ---- the change from digests to hashes ---- */
+
+/* ROW_DIGESTS_END. */
+struct digests_end {
+    struct fieldset set;
+    int64_t at; /* no row that is named by digests has a later dedup_row.at */
+    bool is_stored;
+};
+static const struct field digests_end_fields[] = {FIELD_INT(1, digests_end, at, 0, INT64_MAX, 0), FIELDS_END};
+
+/* Before the first hashed row, any of the topic's rows may be named by digests. */
+static enum err find_digests_end(struct rows *rows, uint64_t tid, struct digests_end *out)
+{
+    const struct queue_key own = queue_key(tid, ROW_DIGESTS_END), times = queue_key(tid, ROW_DEDUP_TIME);
+    struct bytes key, value;
+    enum err err = rows_get(rows, TABLE_QUEUE, key_of(&own), &value);
+    *out = (struct digests_end){.is_stored = err == OK};
+    if (err != ERR_NOT_FOUND) {
+        return err == OK ? field_unpack(digests_end_fields, value, out) : err;
+    }
+    struct queue_key last = times;
+    key_u64_add(&last, UINT64_MAX);
+    err = rows_seek_lt(rows, TABLE_QUEUE, key_of(&last), &key, &value);
+    if (err == OK && key.len >= last.len && bytes_start_with(key, key_of(&times))) {
+        FIELD_SET(digests_end_fields, out, struct digests_end, at, (int64_t)key_read_u64(key.ptr + times.len));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static bool needs_digests(const struct digests_end *end, const struct topic *topic, int64_t now_ms)
+{
+    return end->at > 0 && end->at + topic->dedup_window_ms > now_ms;
+}
+
+bool publish_may_need_digests(struct rows *rows, const struct topic *topic, int64_t now_ms)
+{
+    struct digests_end end;
+    return !rows_are_remote(rows) && find_digests_end(rows, (uint64_t)topic->tid, &end) == OK &&
+           needs_digests(&end, topic, now_ms);
+}
+
+static enum err ask_for_both(struct queue *queue)
+{
+    queue->refusal = PUBLISH_NEEDS_BOTH;
+    return ERR_OVERLOADED;
+}
+
+static enum err check_digests_suffice(struct queue *queue)
+{
+    struct digests_end end = {0};
+    TRY(queue->ctx->known >= HASHED_PUBLISH_SINCE ? find_digests_end(queue->rows, queue->tid, &end) : OK);
+    return end.is_stored ? ask_for_both(queue) : OK;
+}
+
+/* ---- the forms of an item ---- */
+
 static enum err publish_once_at(struct queue *queue, const struct caller *caller, struct bytes item, int64_t time,
                                 struct buf *out)
 {
     struct answer_row row = {.time = time};
     struct bytes first;
     TRY(take_key_head(queue, caller, &item, &row.once, sizeof row.once, out));
+    TRY(check_digests_suffice(queue));
     TRY(find_repeat(queue, &row, &first));
     return repeat_or_publish(queue, caller, item, first, &row, 1, out);
 }
 
 /* A key's first request has one row, at the plain key. A request that reuses the key has two: by its bytes, where
  * DO_PUBLISH_ONCE reads and writes, and by its messages. */
-static enum err publish_canonical_at(struct queue *queue, const struct caller *caller, struct bytes item, int64_t time,
-                                     struct buf *out)
+struct canonical_rows {
+    struct answer_row rows[3];
+    bool is_reused;
+};
+
+static enum err find_canonical(struct queue *queue, const struct publish_canonical *head, int64_t time,
+                               struct canonical_rows *out, struct bytes *first)
 {
-    struct publish_canonical head;
-    struct bytes first = BYTES_NONE;
-    bool is_reused = false;
-    TRY(take_key_head(queue, caller, &item, &head, sizeof head, out));
-    struct digest key = head.once.key, halves = head.messages;
-    memcpy(halves.b, head.once.body.b, HALF_DIGEST);
-    struct answer_row rows[] = {{.once = {key, halves}, .time = time},
-                                {.once = {key_with(key, &head.once.body), halves}, .time = time},
-                                {.once = {key_with(key, &head.messages), halves}, .time = time}};
-    for (size_t i = 0; i < ARRAY_LEN(rows) && first.len == 0; i++) {
-        enum err err = find_first_answer(queue, &rows[i], &first);
+    struct digest key = head->once.key, halves = head->messages;
+    memcpy(halves.b, head->once.body.b, HALF_DIGEST);
+    *out = (struct canonical_rows){.rows = {{.once = {key, halves}, .time = time},
+                                            {.once = {key_with(key, &head->once.body), halves}, .time = time},
+                                            {.once = {key_with(key, &head->messages), halves}, .time = time}}};
+    for (size_t i = 0; i < ARRAY_LEN(out->rows) && first->len == 0; i++) {
+        enum err err = find_first_answer(queue, &out->rows[i], first);
         if (err == ERR_IDEMPOTENCY_KEY_REUSE) {
-            is_reused = true;
-            first = BYTES_NONE;
+            out->is_reused = true;
+            *first = BYTES_NONE;
         } else {
             TRY(err);
         }
     }
-    return repeat_or_publish(queue, caller, item, first, is_reused ? rows + 1 : rows, is_reused ? 2 : 1, out);
+    return OK;
+}
+
+static enum err publish_canonical_at(struct queue *queue, const struct caller *caller, struct bytes item, int64_t time,
+                                     struct buf *out)
+{
+    struct publish_canonical head;
+    struct canonical_rows found;
+    struct bytes first = BYTES_NONE;
+    TRY(take_key_head(queue, caller, &item, &head, sizeof head, out));
+    TRY(check_digests_suffice(queue));
+    TRY(find_canonical(queue, &head, time, &found, &first));
+    return repeat_or_publish(queue, caller, item, first, found.rows + found.is_reused, found.is_reused ? 2 : 1, out);
+}
+
+static enum err publish_hashed(struct queue *queue, const struct caller *caller, struct bytes item,
+                               const struct publish_ordered *form, struct buf *out)
+{
+    const bool has_digests = form->op == PUBLISH_HASHED_WITH_DIGESTS;
+    struct answer_row row = {.time = form->time};
+    struct publish_canonical digests = {0};
+    struct digests_end end;
+    struct bytes first;
+    TRY(take_key_head(queue, caller, &item, &row.once, sizeof row.once, out));
+    TRY(has_digests ? take_key_head(queue, caller, &item, &digests, sizeof digests, out) : OK);
+    TRY(find_digests_end(queue->rows, queue->tid, &end));
+    row.once.key = key_with(row.once.key, &row.once.body);
+    TRY(find_first_answer(queue, &row, &first));
+    if (first.len == 0 && needs_digests(&end, &queue->topic, queue->ctx->now_ms)) {
+        struct canonical_rows unused;
+        TRY(has_digests ? find_canonical(queue, &digests, form->time, &unused, &first) : ask_for_both(queue));
+    }
+    TRY(repeat_or_publish(queue, caller, item, first, &row, 1, out));
+    if (end.is_stored) {
+        return OK;
+    }
+    const struct queue_key key = queue_key(queue->tid, ROW_DIGESTS_END);
+    return packed_row_put(queue->rows, TABLE_QUEUE, key_of(&key), digests_end_fields, &end);
 }
 
 static enum err publish_once(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
@@ -178,6 +276,9 @@ static enum err publish_ordered(struct queue *queue, const struct caller *caller
 {
     struct publish_ordered head;
     TRY(take_key_head(queue, caller, &item, &head, sizeof head, out));
+    if (queue->ctx->known >= HASHED_PUBLISH_SINCE && head.op >= PUBLISH_HASHED) {
+        return publish_hashed(queue, caller, item, &head, out);
+    }
     return head.op == QUEUE_DO_PUBLISH_ONCE ? publish_once_at(queue, caller, item, head.time, out)
                                             : publish_canonical_at(queue, caller, item, head.time, out);
 }

@@ -166,6 +166,8 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_MOVES = 'w',      /* message_move.h */
                  ROW_PURGE = 'P',      /* id (request_record.h) */
                  ROW_SEEK = 'S',       /* the same */
+                 /* publish_key.h */
+                 ROW_DIGESTS_END = 'H',
                  /* tenants/subqueue.h */
                  ROW_SUBQUEUE = 'Q',        /* tenant, priority -> struct subqueue */
                  ROW_SUBQUEUE_ENTRY = 'E',  /* tenant, priority, number -> ordinal in the subqueue */

@@ -57,6 +57,7 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
     case ROW_SEEK: return BOUND("LIMIT_REQUEST_RECORDS of a topic");
     case ROW_FENCE: return BOUND("256 rows");
     case ROW_STATE:
+    case ROW_DIGESTS_END:
     case ROW_GIVEN:
     case ROW_ORDINAL: return BOUND("one for each topic");
     case ROW_SURPLUS:
