@@ -15,6 +15,7 @@
 #include "actors/reminders/listed.h"
 #include "actors/reminders/notice_settings.h"
 #include "actors/reminders/notices.h"
+#include "actors/reminders/order.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/role.h"
 #include "actors/reminders/schedule.h"
@@ -199,7 +200,7 @@ enum err reminder_create_as(struct command_context *ctx, const struct reminder_b
         TRY(completion_set(ctx, in, &r));
     }
     TRY(due_add(ctx, &r, id_is_none(id)));
-    TRY(reminder_index(ctx->rows, &r));
+    TRY(reminder_index_new(ctx->rows, &r, order_run_hint(ctx, &r)));
     TRY(listed_update(ctx, NULL, &r));
     reply->location = r.id;
     TRY(reminder_store(ctx, &r, reply));

@@ -13,11 +13,6 @@ static bool is_armed(const struct reminder *r)
     return r != NULL && REMINDER_HAS(r, armed_at);
 }
 
-static bool is_punctual(const struct reminder *r)
-{
-    return is_armed(r) && r->armed_at == schedule_due(r);
-}
-
 static struct order_key position_of(const struct reminder *r)
 {
     return (struct order_key){r->owner, ORDER_OWN, (uint8_t)r->status, reminder_rank_of(r, SORT_DUE)};
@@ -33,12 +28,16 @@ static enum err find_predecessor(struct rows *rows, const struct reminder *r, in
 {
     struct order_key position = position_of(r);
     struct reminder predecessor = {0};
-    struct bytes packed;
-    enum err err = order_previous_row(rows, &position);
+    struct bytes packed, hint;
+    enum err err = order_previous_row(rows, &position, &hint);
+    if (err == OK && hint.len > 0) {
+        *out_ms = bytes_eq(hint, HINT_PUNCTUAL) ? reminder_rank_due(&position.rank) : INT64_MAX;
+        return OK;
+    }
     if (err == OK && reminder_rank_due(&position.rank) != RANK_DATED) {
         err = reminder_load(rows, reminder_rank_id(&position.rank), &predecessor, &packed);
     }
-    *out_ms = is_punctual(&predecessor) ? predecessor.armed_at : INT64_MAX;
+    *out_ms = reminder_is_punctual(&predecessor) ? predecessor.armed_at : INT64_MAX;
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
@@ -62,7 +61,7 @@ static enum err next_deferred(struct rows *rows, struct order_key *position, int
         return OK;
     }
     TRY(err);
-    return is_punctual(&successor) ? OK : ERR_NOT_FOUND;
+    return reminder_is_punctual(&successor) ? OK : ERR_NOT_FOUND;
 }
 
 /* ---- writing ---- */
@@ -94,7 +93,8 @@ static enum err disarm(struct rows *rows, const struct reminder *r, bool keeps_p
     enum err err = rows_del(rows, TABLE_REMINDER_DUE, due_key_bytes(&key));
     bool was_deferred = err == ERR_NOT_FOUND;
     TRY(was_deferred ? OK : err);
-    if (!is_punctual(r) || (was_deferred && !keeps_position)) { /* its predecessor then leads to its successor */
+    if (!reminder_is_punctual(r) ||
+        (was_deferred && !keeps_position)) { /* its predecessor then leads to its successor */
         return OK;
     }
     return promote_successor(rows, r, r->armed_at + 1, INT64_MAX);
@@ -110,9 +110,9 @@ static enum err insert(struct command_context *ctx, const struct reminder *r)
     bool is_deferred = false;
     TRY(find_predecessor(ctx->rows, r, &predecessor_ms));
     if (predecessor_ms != INT64_MAX) {
-        TRY(promote_successor(ctx->rows, r, due_ms, is_punctual(r) ? due_ms : INT64_MAX));
+        TRY(promote_successor(ctx->rows, r, due_ms, reminder_is_punctual(r) ? due_ms : INT64_MAX));
     }
-    if (is_punctual(r) && predecessor_ms < due_ms) {
+    if (reminder_is_punctual(r) && predecessor_ms < due_ms) {
         TRY(order_may_omit_rows(ctx, &is_deferred));
     }
     return is_armed(r) && !is_deferred ? put_row(ctx->rows, due_key(r->armed_at, r->id)) : OK;
@@ -139,7 +139,7 @@ enum err due_update(struct command_context *ctx, const struct reminder *before, 
     if (!is_unchanged) {
         TRY(disarm(ctx->rows, before, keeps_position));
     }
-    TRY(order_update(ctx->rows, before, after));
+    TRY(order_update(ctx, before, after));
     if (!keeps_position) {
         TRY(insert(ctx, after));
     } else if (!is_unchanged && is_armed(after)) {
@@ -178,7 +178,7 @@ static enum err load_punctual(struct rows *rows, struct bytes key, struct remind
     struct bytes packed;
     *out = (struct reminder){0};
     TRY(reminder_load(rows, due_key_id(key), out, &packed));
-    return is_punctual(out) && out->armed_at == due_key_time(key) ? OK : ERR_NOT_FOUND;
+    return reminder_is_punctual(out) && out->armed_at == due_key_time(key) ? OK : ERR_NOT_FOUND;
 }
 
 enum err due_walk_next(struct due_walk *walk, struct due_key *out_key, struct reminder *out)
@@ -257,7 +257,7 @@ enum err due_check(struct rows *rows, const struct reminder *r, uint64_t *count)
     int64_t predecessor_ms;
     TRY(index_is_complete(rows, &reminder_order, &is_complete));
     TRY(find_predecessor(rows, r, &predecessor_ms));
-    return is_complete && is_punctual(r) && predecessor_ms < r->armed_at ? OK : ERR_CORRUPT;
+    return is_complete && reminder_is_punctual(r) && predecessor_ms < r->armed_at ? OK : ERR_CORRUPT;
 }
 
 enum err due_repair(struct rows *rows, const struct reminder *r)

@@ -45,6 +45,7 @@ struct id reminder_rank_id(const struct reminder_rank *rank)
 struct order_keys {
     struct order_key list[3 * (ORDER_LIST + 1)];
     size_t len;
+    struct bytes hint; /* the value of the first row; the others have none */
 };
 
 static void add_keys(struct order_keys *keys, const struct reminder *r, struct id account, uint8_t scope)
@@ -115,11 +116,37 @@ static struct order_key dated_key(const struct reminder *r)
     return (struct order_key){r->owner, ORDER_OWN, TODO, reminder_rank(RANK_DATED, r->id)};
 }
 
-static enum err find_older(struct rows *rows, struct id owner, struct id id, struct id *out)
+static struct bytes run_hint(const struct reminder *r)
+{
+    if (is_plain(r)) {
+        return BYTES_LIT("u");
+    }
+    return is_dated_todo(r) ? BYTES_LIT("d") : BYTES_LIT("-");
+}
+
+struct bytes order_run_hint(const struct command_context *ctx, const struct reminder *r)
+{
+    return ctx->known >= FEWER_ROWS_SINCE ? run_hint(r) : BYTES_NONE;
+}
+
+bool reminder_is_punctual(const struct reminder *r)
+{
+    return r != NULL && REMINDER_HAS(r, armed_at) && r->armed_at == schedule_due(r);
+}
+
+static struct bytes due_hint(const struct reminder *r)
+{
+    if (r == NULL || !REMINDER_HAS(r, due_at) || r->completed) {
+        return BYTES_NONE;
+    }
+    return reminder_is_punctual(r) ? HINT_PUNCTUAL : HINT_NOT_PUNCTUAL;
+}
+
+static enum err find_older(struct rows *rows, struct id owner, struct id id, struct id *out, struct bytes *out_hint)
 {
     struct id_pair from = id_pair(owner, id);
-    struct bytes key, value;
-    TRY(rows_seek_lt(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&from), &key, &value));
+    struct bytes key;
+    TRY(rows_seek_lt(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&from), &key, out_hint));
     TRY(key.len == sizeof from.b && bytes_start_with(key, id_bytes(&owner)) ? OK : ERR_NOT_FOUND);
     memcpy(out->b, key.ptr + sizeof owner.b, sizeof out->b);
     return OK;
@@ -129,10 +156,10 @@ static enum err find_older(struct rows *rows, struct id owner, struct id id, str
 static enum err load_older(struct rows *rows, const struct reminder *r, struct reminder *record,
                            const struct reminder **out)
 {
-    struct bytes packed;
+    struct bytes packed, hint;
     struct id id;
     *record = (struct reminder){0};
-    enum err err = find_older(rows, r->owner, r->id, &id);
+    enum err err = find_older(rows, r->owner, r->id, &id, &hint);
     if (err == OK) {
         err = reminder_load(rows, id, record, &packed);
     }
@@ -159,21 +186,21 @@ enum err order_next_row(struct rows *rows, struct order_key *at)
     return move_to(at, key);
 }
 
-enum err order_previous_row(struct rows *rows, struct order_key *at)
+enum err order_previous_row(struct rows *rows, struct order_key *at, struct bytes *out_hint)
 {
-    struct bytes key, value;
-    TRY(rows_seek_lt(rows, TABLE_REMINDER_ORDER, bytes_of(at, sizeof *at), &key, &value));
+    struct bytes key;
+    TRY(rows_seek_lt(rows, TABLE_REMINDER_ORDER, bytes_of(at, sizeof *at), &key, out_hint));
     return move_to(at, key);
 }
 
 enum err order_next_sparse(struct rows *rows, struct order_key *at, struct reminder *out, struct bytes *out_packed)
 {
     int64_t due = reminder_rank_due(&at->rank);
-    struct bytes packed;
+    struct bytes packed, hint;
     struct id id;
     *out = (struct reminder){0};
     *out_packed = BYTES_NONE;
-    TRY(find_older(rows, at->account, reminder_rank_id(&at->rank), &id));
+    TRY(find_older(rows, at->account, reminder_rank_id(&at->rank), &id, &hint));
     enum err err = reminder_load(rows, id, out, &packed);
     if (err == OK && !(due == RANK_DATED ? is_dated_todo(out) : is_plain(out))) {
         return order_next_row(rows, at);
@@ -191,8 +218,9 @@ enum err order_next_sparse(struct rows *rows, struct order_key *at, struct remin
 static enum err put_keys(struct rows *rows, const struct order_keys *keys, const struct order_keys *present)
 {
     for (size_t i = 0; i < keys->len; i++) {
-        if (present == NULL || !contains(present, key_at(keys, i))) {
-            TRY(rows_put(rows, TABLE_REMINDER_ORDER, key_at(keys, i), BYTES_NONE));
+        if (present == NULL || !contains(present, key_at(keys, i)) ||
+            (i == 0 && !bytes_eq(keys->hint, present->hint))) {
+            TRY(rows_put(rows, TABLE_REMINDER_ORDER, key_at(keys, i), i == 0 ? keys->hint : BYTES_NONE));
         }
     }
     return OK;
@@ -214,14 +242,20 @@ static enum err end_dated_run(struct rows *rows, const struct reminder *r)
 }
 
 /* `extends_run`: it is a new dated reminder to do, and its row may replace that of the next older one. */
-static enum err update(struct rows *rows, const struct reminder *before, const struct reminder *after, bool extends_run)
+static enum err update(struct command_context *ctx, const struct reminder *before, const struct reminder *after,
+                       bool extends_run)
 {
+    struct rows *rows = ctx->rows;
     bool had_rows = before != NULL && !is_plain(before), is_begun = false;
     TRY(index_is_begun(rows, &reminder_order, &is_begun));
     if (!is_begun) {
         return OK;
     }
     struct order_keys old = keys_of(before), new = keys_of(after);
+    if (ctx->known >= FEWER_ROWS_SINCE) {
+        old.hint = due_hint(before);
+        new.hint = due_hint(after);
+    }
     for (size_t i = 0; i < old.len; i++) {
         TRY(contains(&new, key_at(&old, i)) ? OK : delete_row(rows, key_at(&old, i)));
     }
@@ -251,19 +285,57 @@ enum err order_may_omit_rows(const struct command_context *ctx, bool *out)
     return ctx->known >= SHORT_INDEX_SINCE ? index_is_complete(ctx->rows, &reminder_order, out) : OK;
 }
 
+/* `r` is the owner's newest now. If it ends the run of the next older one, that gets the row which it has not needed.
+ */
+static enum err end_older_run(struct rows *rows, const struct reminder *r)
+{
+    struct reminder older = {0};
+    struct bytes hint, packed;
+    struct id id;
+    TRY(find_older(rows, r->owner, r->id, &id, &hint));
+    if (bytes_eq(hint, run_hint(r))) {
+        return OK;
+    }
+    TRY(reminder_load(rows, id, &older, &packed));
+    if (is_plain(&older) && !is_plain(r)) {
+        const struct order_keys keys = keys_of(&older);
+        return put_keys(rows, &keys, NULL);
+    }
+    return is_dated_todo(&older) && !is_dated_todo(r) ? end_dated_run(rows, &older) : OK;
+}
+
+/* Errors: ERR_NOT_FOUND, there is no index yet, or no older reminder. */
+static enum err add_newest(struct rows *rows, const struct reminder *r)
+{
+    if (!is_plain(r)) {
+        struct index_state index;
+        TRY(index_state_load(rows, &reminder_order, &index));
+        struct order_keys keys = keys_of(r);
+        keys.hint = due_hint(r);
+        const struct order_keys omitted = {.list = {dated_key(r)}, .len = 1};
+        const bool is_complete = index.last.len == 0;
+        TRY(put_keys(rows, &keys, is_complete ? &omitted : NULL));
+    }
+    return end_older_run(rows, r);
+}
+
 enum err order_add(struct command_context *ctx, const struct reminder *r, bool is_newest)
 {
+    if (is_newest && ctx->known >= FEWER_ROWS_SINCE) {
+        const enum err err = add_newest(ctx->rows, r);
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
     if (is_newest && is_plain(r)) {
         return OK;
     }
     bool extends_run = false;
     TRY(is_dated_todo(r) ? order_may_omit_rows(ctx, &extends_run) : OK);
-    return update(ctx->rows, NULL, r, extends_run);
+    return update(ctx, NULL, r, extends_run);
 }
 
-enum err order_update(struct rows *rows, const struct reminder *before, const struct reminder *after)
+enum err order_update(struct command_context *ctx, const struct reminder *before, const struct reminder *after)
 {
-    return is_plain(before) && is_plain(after) ? OK : update(rows, before, after, false);
+    return is_plain(before) && is_plain(after) ? OK : update(ctx, before, after, false);
 }
 
 static enum err backfill(struct rows *rows, struct bytes key, struct bytes value)
@@ -289,31 +361,45 @@ static size_t count_present(struct rows *rows, const struct order_keys *keys)
     return count;
 }
 
-/* Whether the reminder does without its dated_key, and may: the owner's next newer one continues its run. */
-static bool omits_dated_row(struct rows *rows, const struct reminder *r)
+/* Errors: ERR_NOT_FOUND, `r` is its owner's newest. */
+static enum err load_newer(struct rows *rows, const struct reminder *r, struct reminder *out)
 {
-    struct order_keys own = {.list = {dated_key(r)}, .len = 1};
-    if (!is_dated_todo(r) || count_present(rows, &own) > 0) {
-        return false;
-    }
     struct walk walk = walk_of(rows, TABLE_REMINDER_BY_OWNER, id_bytes(&r->owner));
     uint8_t from[sizeof r->id + 1] = {0};
-    struct reminder newer = {0};
     struct bytes id, value;
     memcpy(from, &r->id, sizeof r->id);
     walk_begin(&walk, bytes_of(from, sizeof from));
-    return walk_next(&walk, &id, &value) == OK && rows_get(rows, TABLE_REMINDER, id, &value) == OK &&
-           field_unpack(reminder_fields, value, &newer) == OK && is_dated_todo(&newer);
+    TRY(walk_next(&walk, &id, &value));
+    TRY(rows_get(rows, TABLE_REMINDER, id, &value));
+    return field_unpack(reminder_fields, value, out);
 }
 
-/* A plain reminder needs its row if the next newer one, `r`, is not plain. */
-static enum err check_older(struct rows *rows, const struct reminder *r)
+/* Whether the reminder may do without the row of its run: the owner's next newer one continues that run, or it is the
+ * newest, and its hint does not hide it from the next one. */
+static bool may_omit_run_row(struct rows *rows, const struct reminder *r)
 {
-    struct reminder record;
-    const struct reminder *older;
-    TRY(load_older(rows, r, &record, &older));
-    struct order_keys keys = keys_of(is_plain(older) ? older : NULL);
-    return count_present(rows, &keys) == keys.len ? OK : ERR_CORRUPT;
+    const struct id_pair mine = id_pair(r->owner, r->id);
+    struct reminder newer = {0};
+    struct bytes hint;
+    const enum err err = load_newer(rows, r, &newer);
+    if (err != ERR_NOT_FOUND) {
+        return err == OK && bytes_eq(run_hint(&newer), run_hint(r));
+    }
+    return rows_get(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&mine), &hint) == OK &&
+           (hint.len == 0 || bytes_eq(hint, run_hint(r)));
+}
+
+static bool lacks_run_row(struct rows *rows, const struct reminder *r)
+{
+    const struct order_keys own = is_plain(r) ? keys_of(r) : (struct order_keys){.list = {dated_key(r)}, .len = 1};
+    return (is_plain(r) || is_dated_todo(r)) && count_present(rows, &own) == 0;
+}
+
+static bool has_wrong_due_hint(struct rows *rows, const struct reminder *r, const struct order_keys *keys)
+{
+    struct bytes hint;
+    return rows_get(rows, TABLE_REMINDER_ORDER, key_at(keys, 0), &hint) == OK && hint.len > 0 &&
+           !bytes_eq(hint, due_hint(r));
 }
 
 enum err order_check(struct rows *rows)
@@ -330,9 +416,11 @@ enum err order_check(struct rows *rows)
         struct order_keys keys = keys_of(&r);
         size_t present = count_present(rows, &keys);
         justified += present;
-        if (is_complete && !is_plain(&r)) {
-            TRY(present + omits_dated_row(rows, &r) == keys.len ? check_older(rows, &r) : ERR_CORRUPT);
+        if (is_complete && present < keys.len &&
+            !(present + 1 == keys.len && lacks_run_row(rows, &r) && may_omit_run_row(rows, &r))) {
+            return ERR_CORRUPT;
         }
+        TRY(has_wrong_due_hint(rows, &r, &keys) ? ERR_CORRUPT : OK);
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(walk_count(rows, TABLE_REMINDER_ORDER, BYTES_NONE, &all));

@@ -87,8 +87,13 @@ struct id due_key_id(struct bytes key)
 
 enum err reminder_index(struct rows *rows, const struct reminder *r)
 {
+    return reminder_index_new(rows, r, BYTES_NONE);
+}
+
+enum err reminder_index_new(struct rows *rows, const struct reminder *r, struct bytes run_hint)
+{
     struct id_pair mine = id_pair(r->owner, r->id), assigned = id_pair(r->assignee_id, r->id);
-    TRY(rows_put(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&mine), BYTES_NONE));
+    TRY(rows_put(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&mine), run_hint));
     if (r->public) {
         TRY(rows_put(rows, TABLE_REMINDER_PUBLIC, id_bytes(&r->id), BYTES_NONE));
     }

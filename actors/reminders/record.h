@@ -80,6 +80,8 @@ struct id due_key_id(struct bytes key);
 enum err reminder_load(struct rows *rows, struct id id, struct reminder *out, struct bytes *out_packed) MUST_USE;
 /* The indexes: written and erased in one place each. */
 enum err reminder_index(struct rows *rows, const struct reminder *r) MUST_USE;
+/* The same for a new reminder, with the result of order_run_hint. */
+enum err reminder_index_new(struct rows *rows, const struct reminder *r, struct bytes run_hint) MUST_USE;
 enum err reminder_unindex(struct rows *rows, const struct reminder *r) MUST_USE;
 
 /* See struct kind. */

@@ -1,7 +1,8 @@
-"""A random history of reminders gives the same lists, feeds and firings as on 0.4.0, whose indexes have all rows.
+"""A random history of reminders gives the same lists, feeds and firings as on 0.4.0, whose indexes have all rows,
+and as on 0.5.0, whose index rows have no hints.
 
-One node stays on 0.4.0. The other is upgraded, killed and restored meanwhile. Reminders are due at whole hours, and
-both clocks are set to ten past, so the machine's speed changes nothing.
+One node stays on that release. The other is upgraded, killed and restored meanwhile. Reminders are due at whole hours,
+and both clocks are set to ten past, so the machine's speed changes nothing.
 """
 import contextlib
 import datetime
@@ -24,6 +25,7 @@ from wall_clock import HOUR, can_lie
 pytestmark = [pytest.mark.needs("history"), pytest.mark.release]  # 0.4.0 cannot load a clock shim built with ASan
 SEED = int(os.environ.get("SEED", "1"))
 START = datetime.datetime(2080, 1, 1, tzinfo=datetime.UTC)
+RELEASES = ["0.4.0", "0.5.0"]
 USERS = ["ada", "bob"]
 COMPARED = ["title", "status", "due_at", "snoozed_until", "assignee", "public"]
 
@@ -39,8 +41,9 @@ def view(reminder):
 class Site:
     """A node. Its methods return what must be the same on both releases."""
 
-    def __init__(self, stack):
-        node = Node("--partitions", "1", "--limits", "off", binary=release_binary("0.4.0"))
+    def __init__(self, stack, release):
+        self.release = release
+        node = Node("--partitions", "1", "--limits", "off", binary=release_binary(release))
         self.node = stack.enter_context(contextlib.closing(can_lie(node))).start()
         self.users = {name: node.client(ok(node.signup(name).post("/v1/api-keys", {"name": "tests"}))["key"])
                       for name in [*USERS, "timer"]}
@@ -124,12 +127,12 @@ class Site:
         self.switch(None)
 
     def roll_back(self):
-        self.switch(release_binary("0.4.0"))
+        self.switch(release_binary(self.release))
 
     def finish(self):
         self.switch(None)
         operate(self.node, "upgrade", "finish", "--yes")
-        wait("the upgrade is finished", lambda: self.users["timer"].post("/v1/lists", {"name": "new"}).status == 201)
+        wait("the upgrade is finished", lambda: "owner_id" in ok(self.users["timer"].get(self.paths["timer"])))
 
     def kill(self):
         self.node.kill()
@@ -152,8 +155,8 @@ class Site:
 
 
 class History:
-    def __init__(self, stack, seed):
-        self.random, self.old, self.new = random.Random(seed), Site(stack), Site(stack)
+    def __init__(self, stack, release, seed):
+        self.random, self.old, self.new = random.Random(seed), Site(stack, release), Site(stack, release)
         self.hour, self.reminders, self.fired, self.listing = 0, [], 0, None
 
     def both(self, action, *args):
@@ -209,28 +212,30 @@ class History:
             self.both(Site.feed, user)
 
 
-def compare(seed, interruptions, steps):
+def compare(release, seed, interruptions, steps):
     print("seed", seed)
     with contextlib.ExitStack() as stack:
-        history = History(stack, seed)
+        history = History(stack, release, seed)
         for interruption in interruptions:
             history.run(interruption, steps)
         history.new.node.stop()
-        operate(history.new.node, "verify")
+        operate(history.new.node, "verify", "--invariants")
         print(history.fired, "reminders fired")
         assert history.fired > 0
 
 
-def test_a_history_is_the_same_as_on_0_4_0():
-    compare(SEED, [Site.hold, Site.finish, Site.crash, Site.restore], 30)
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_history_is_the_same_as_on(release):
+    compare(release, SEED, [Site.hold, Site.finish, Site.crash, Site.restore], 30)
 
 
 @pytest.mark.soak
 @pytest.mark.parametrize("number", range(int(os.environ.get("HISTORIES", "3"))))
-def test_long_histories_are_the_same_as_on_0_4_0(number):
+@pytest.mark.parametrize("release", RELEASES)
+def test_long_histories_are_the_same_as_on(release, number):
     seed = 1000 * SEED + number
     upgrades = [[Site.hold, Site.restore],  # the restored cluster is a new one, without the hold
                 [Site.hold, Site.kill, Site.roll_back, Site.finish],
                 [Site.hold, Site.crash, Site.roll_back, Site.finish]]
     later = random.Random(seed).sample(2 * [Site.kill, Site.crash, Site.restore], 5)
-    compare(seed, upgrades[number % len(upgrades)] + later, 50)
+    compare(release, seed, upgrades[number % len(upgrades)] + later, 50)
