@@ -10,8 +10,8 @@
 
 enum { DELAY_MS = 60000 }; /* so that one command erases many rows, and a busy partition needs none */
 
-static const struct expiring *const indexes[] = {&expiring_requests, &expiring_idempotency_keys, &expiring_events,
-                                                 &expiring_mail_tickets};
+static const struct expiring *const indexes[] = {&expiring_requests, &expiring_idempotency_keys, &expiring_ordered_keys,
+                                                 &expiring_events, &expiring_mail_tickets};
 
 static enum err erase_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
@@ -28,7 +28,9 @@ static int64_t due(struct rows *rows)
     int64_t first_ms = INT64_MAX - DELAY_MS;
     for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
         int64_t next_ms = expiring_next_ms(indexes[i], rows);
-        first_ms = MIN(first_ms, next_ms);
+        if (next_ms != INT64_MAX) {
+            first_ms = MIN(first_ms, next_ms - indexes[i]->lag_ms);
+        }
     }
     return first_ms + DELAY_MS;
 }

@@ -6,9 +6,6 @@
 
 enum { TABLE_REQUESTS = 2, TABLE_IDEM = 3, TABLE_IDEM_TIME = 4, TABLE_IDEM_COUNT = 5 };
 
-extern const struct expiring expiring_requests, expiring_idempotency_keys;
-
-/* Changes the number of the account's Idempotency-Keys. */
-enum err responses_count_keys(struct rows *rows, struct bytes account, int64_t by) MUST_USE;
+extern const struct expiring expiring_requests, expiring_idempotency_keys, expiring_ordered_keys;
 
 #endif

@@ -5,14 +5,20 @@
 
 static enum err find_oldest(const struct expiring *expiring, struct rows *rows, struct bytes *key, struct bytes *value)
 {
-    TRY(rows_seek_ge(rows, expiring->index, BYTES_NONE, key, value));
+    TRY(rows_seek_ge(rows, expiring->index, expiring->from != NULL ? bytes_str(expiring->from) : BYTES_NONE, key,
+                     value));
     return key->len >= expiring->key_len_min ? OK : ERR_CORRUPT;
+}
+
+static int64_t expires_ms(const struct expiring *expiring, struct bytes key, struct bytes value)
+{
+    return expiring->expires_ms != NULL ? expiring->expires_ms(key) : expiring->row_expires_ms(key, value);
 }
 
 int64_t expiring_next_ms(const struct expiring *expiring, struct rows *rows)
 {
     struct bytes key, value;
-    return find_oldest(expiring, rows, &key, &value) == OK ? expiring->expires_ms(key) : INT64_MAX;
+    return find_oldest(expiring, rows, &key, &value) == OK ? expires_ms(expiring, key, value) : INT64_MAX;
 }
 
 enum err expiring_erase(const struct expiring *expiring, struct rows *rows, int64_t now_ms, unsigned rows_max,
@@ -23,7 +29,7 @@ enum err expiring_erase(const struct expiring *expiring, struct rows *rows, int6
         uint8_t copy[LIMIT_KEY_BYTES];
         struct bytes key, value;
         enum err err = find_oldest(expiring, rows, &key, &value);
-        if (err != OK || expiring->expires_ms(key) > now_ms) {
+        if (err != OK || expires_ms(expiring, key, value) > now_ms) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
         bytes += value.len;

@@ -12,6 +12,10 @@ struct expiring {
     /* Erases a row of the index, and what it stands for. Adds the size of the latter to *bytes. NULL: the row
      * stands for nothing else. */
     enum err (*erase)(struct rows *rows, struct bytes key, size_t *bytes);
+    /* Only of a table that is its own index. */
+    const char *from; /* earlier keys are not part of it */
+    int64_t lag_ms;   /* a later row may expire so long before the first */
+    int64_t (*row_expires_ms)(struct bytes key, struct bytes value); /* in place of expires_ms */
 };
 
 /* When the oldest row expires; INT64_MAX: there is none. */

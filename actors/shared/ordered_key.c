@@ -58,6 +58,11 @@ int64_t ordered_key_take_time(struct bytes *key)
     return time;
 }
 
+int64_t ordered_key_row_time(struct bytes marked)
+{
+    return (int64_t)(key_u64(marked) & UINT64_MAX >> 8 * MARK_BYTES);
+}
+
 static void append(struct ordered_key *key, struct bytes part)
 {
     if (part.len > 0) {

@@ -24,6 +24,11 @@ enum { KEY_TIME_BYTES = 8 };
 /* Takes the time off such a key. Returns KEY_TIME_UNKNOWN if it has none. */
 int64_t ordered_key_take_time(struct bytes *key);
 
+/* What follows the prefix in every ordered row. */
+#define ORDERED_KEY_MARK "\xff\xff"
+/* The time in an ordered row's key, from that mark on. */
+int64_t ordered_key_row_time(struct bytes marked);
+
 struct ordered_lookup {
     struct rows *rows;
     uint8_t table;

@@ -2,14 +2,15 @@
 
 #include <stdlib.h>
 
+#include "actors/expiry/response_row.h"
 #include "actors/features.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/ordered_key.h"
+#include "actors/shared/packed_row.h"
 #include "actors/system/skips.h"
 #include "actors/system/system.h"
 #include "cluster/raft_group.h"
 #include "node/base/activity.h"
-#include "node/base/endian.h"
 #include "node/base/limits.h"
 #include "node/http/etag.h"
 #include "node/partition/command.h"
@@ -19,31 +20,7 @@
 _Static_assert((int)TABLE_IDEM_COUNT < (int)TABLE_SKIPS, "skips.h has the next tables");
 _Static_assert((int)TABLE_BLOCKS < (int)TABLE_FIRST && (int)TABLE_LAST < (int)STATE_TABLES, "kinds have the rest");
 
-/* A remembered answer, for rows of TABLE_REQUESTS and TABLE_IDEM. If the answer is a record of the state, a row of
- * TABLE_REQUESTS does not copy it, but names the record, which is read again when the answer is needed. */
-struct answer {
-    struct fieldset set;
-    int64_t err, status, tag;
-    struct bytes digest; /* of the command, or of the client's body */
-    struct bytes body;
-    int64_t record_table;
-    struct bytes record_key;
-    struct id location;
-    int64_t kept_at;
-    int64_t index; /* missing in rows of earlier versions */
-};
-static const struct field answer_fields[] = {FIELD_INT(1, answer, err, 0, INT64_MAX, 0),
-                                             FIELD_INT(2, answer, status, 0, 999, 0),
-                                             FIELD_INT(3, answer, tag, 0, INT64_MAX, 0),
-                                             FIELD_BLOB(4, answer, digest, 0),
-                                             FIELD_BLOB(5, answer, body, 0),
-                                             FIELD_INT(6, answer, record_table, 0, 255, 0),
-                                             FIELD_BLOB(7, answer, record_key, 0),
-                                             FIELD_ID(8, answer, location, 0),
-                                             FIELD_TIME(9, answer, kept_at, 0),
-                                             FIELD_INT(10, answer, index, 0, INT64_MAX, 0),
-                                             FIELDS_END};
-#define SET(a, member, value) FIELD_SET(answer_fields, a, struct answer, member, value)
+#define SET(a, member, value) FIELD_SET(response_row_fields, a, struct response_row, member, value)
 
 void outcome_free(struct outcome *outcome)
 {
@@ -62,7 +39,7 @@ void apply_drop(void *ctx, struct apply_entry *entry)
 
 /* ---- remembering ---- */
 
-static void fill_answer(struct answer *answer, const struct outcome *outcome, bool with_body)
+static void fill_answer(struct response_row *answer, const struct outcome *outcome, bool with_body)
 {
     const struct reply *reply = &outcome->reply;
     SET(answer, err, (int64_t)outcome->err);
@@ -80,7 +57,7 @@ static void fill_answer(struct answer *answer, const struct outcome *outcome, bo
     }
 }
 
-static void recall(struct rows *rows, const struct answer *answer, const struct op *op, struct outcome *out)
+static void recall(struct rows *rows, const struct response_row *answer, const struct op *op, struct outcome *out)
 {
     struct reply *reply = &out->reply;
     struct bytes body = answer->body;
@@ -100,23 +77,16 @@ static void recall(struct rows *rows, const struct answer *answer, const struct 
     }
 }
 
-static enum err put_answer(struct rows *rows, uint8_t table, struct bytes key, const struct answer *answer)
-{
-    struct buf packed = {0};
-    field_pack(&packed, answer_fields, answer);
-    enum err err = rows_put(rows, table, key, buf_bytes(&packed));
-    buf_free(&packed);
-    return err;
-}
-
-/* Deletes a row that should exist. It may be missing because of damage. */
-static enum err forget_row(struct rows *rows, uint8_t table, struct bytes key)
-{
-    enum err err = rows_del(rows, table, key);
-    return err == ERR_NOT_FOUND ? OK : err;
-}
-
 /* ---- Idempotency-Key ---- */
+
+/* Where a key's row is, or belongs. */
+struct key_slot {
+    struct ordered_key key;
+    bool has_expired_row; /* it is older than a day, and not erased yet */
+    int64_t kept_at;      /* of that row */
+    int64_t count;        /* of the account's keys, unless it has that row */
+    bool has_request;     /* the row has this command's request id, so TABLE_REQUESTS needs none */
+};
 
 static enum err idem_count(struct rows *rows, const struct command *command, int64_t *out)
 {
@@ -150,34 +120,38 @@ static enum err find_idem_row(struct rows *rows, const struct command *command, 
 }
 
 /* Finds the answer for this Idempotency-Key, or a reason to refuse. ERR_NOT_FOUND: carry out the command. */
-static enum err idem_find(struct rows *rows, const struct command *command, const struct op *op,
-                          struct ordered_key *out_key, struct outcome *out)
+static enum err idem_find(struct rows *rows, const struct command *command, const struct op *op, struct key_slot *slot,
+                          struct outcome *out)
 {
-    struct answer kept = {0};
+    struct response_row kept = {0};
     struct bytes value;
-    int64_t count;
-    enum err err = find_idem_row(rows, command, &out->arena, out_key, &value);
+    enum err err = find_idem_row(rows, command, &out->arena, &slot->key, &value);
     if (err == ERR_OVERLOADED || err == ERR_BAD_REQUEST) {
         out->err = err;
         return OK;
     }
     if (err == OK) {
-        TRY(field_unpack(answer_fields, value, &kept));
-        if (!bytes_eq(kept.digest, command->idem_body)) {
-            out->err = ERR_IDEMPOTENCY_KEY_REUSE;
-        } else if (kept.kept_at > command->stamp.now_ms - LIMIT_IDEMPOTENCY_MS) {
+        TRY(field_unpack(response_row_fields, value, &kept));
+        const bool is_same = bytes_eq(kept.digest, command->idem_body);
+        slot->kept_at = kept.kept_at;
+        slot->has_expired_row = kept.kept_at <= command->stamp.now_ms - LIMIT_IDEMPOTENCY_MS;
+        if (slot->has_expired_row && (is_same || command->version >= FEWER_ROWS_SINCE)) {
+            return ERR_NOT_FOUND;
+        }
+        if (is_same) {
             recall(rows, &kept, op, out);
-            out->replayed = true;
+            slot->has_request = !id_is_none(kept.request_id) && id_eq(kept.request_id, command->request_id);
+            out->replayed = !slot->has_request; /* a node has resent its command, and the client has not retried */
         } else {
-            return ERR_NOT_FOUND; /* older than a day, and not erased yet */
+            out->err = ERR_IDEMPOTENCY_KEY_REUSE;
         }
         return OK;
     }
     if (err != ERR_NOT_FOUND) {
         return err;
     }
-    TRY(idem_count(rows, command, &count));
-    if (count >= LIMIT_IDEMPOTENCY_KEYS) {
+    TRY(idem_count(rows, command, &slot->count));
+    if (slot->count >= LIMIT_IDEMPOTENCY_KEYS) {
         _Static_assert(LIMIT_IDEMPOTENCY_KEYS == 10000 && LIMIT_IDEMPOTENCY_MS == 86400000, "the detail names them");
         out->err = ERR_LIMIT_REACHED;
         out->reply.code = err_code(out->err);
@@ -188,34 +162,25 @@ static enum err idem_find(struct rows *rows, const struct command *command, cons
     return ERR_NOT_FOUND;
 }
 
-static struct bytes idem_time_key(int64_t kept_at, struct bytes key, struct arena *arena)
+static enum err idem_keep(struct rows *rows, const struct command *command, struct key_slot *slot,
+                          const struct outcome *out)
 {
-    struct buf time_key = {0};
-    buf_add_be(&time_key, 8, (uint64_t)kept_at);
-    buf_add_bytes(&time_key, key);
-    struct bytes out = arena_copy(arena, buf_bytes(&time_key));
-    buf_free(&time_key);
-    return out;
-}
-
-static enum err idem_keep(struct rows *rows, const struct command *command, struct bytes key, struct outcome *out)
-{
-    struct answer answer = {0}, old = {0};
-    struct bytes value;
-    enum err err = rows_get(rows, TABLE_IDEM, key, &value);
-    bool replaces = err == OK; /* an answer that is older than a day and was not erased yet */
-    if (replaces) {
-        TRY(field_unpack(answer_fields, value, &old));
-        TRY(forget_row(rows, TABLE_IDEM_TIME, idem_time_key(old.kept_at, key, &out->arena)));
-    } else if (err != ERR_NOT_FOUND) {
-        return err;
+    const struct bytes key = bytes_of(slot->key.b, slot->key.len);
+    struct response_row answer = {0};
+    if (slot->has_expired_row) {
+        TRY(responses_erase_key(rows, key, slot->kept_at));
+    } else {
+        slot->count++;
+        TRY(rows_put(rows, TABLE_IDEM_COUNT, id_bytes(&command->account), bytes_of(&slot->count, sizeof slot->count)));
     }
     fill_answer(&answer, out, true);
     SET(&answer, digest, command->idem_body);
     SET(&answer, kept_at, command->stamp.now_ms);
-    TRY(put_answer(rows, TABLE_IDEM, key, &answer));
-    TRY(rows_put(rows, TABLE_IDEM_TIME, idem_time_key(command->stamp.now_ms, key, &out->arena), BYTES_NONE));
-    return replaces ? OK : responses_count_keys(rows, id_bytes(&command->account), 1);
+    if (command->version >= FEWER_ROWS_SINCE) {
+        SET(&answer, request_id, command->request_id);
+        slot->has_request = true;
+    }
+    return responses_add_key(rows, key, &answer, command->stamp.wall_ms);
 }
 
 /* ---- commands ---- */
@@ -340,15 +305,15 @@ static enum err skip_command(struct state *state, uint16_t group, const struct a
 }
 
 static enum err run_command(struct state *state, unsigned partitions, uint16_t group, const struct apply_entry *entry,
-                            const struct command *command, const struct op *op, struct outcome *out)
+                            const struct command *command, const struct op *op, struct key_slot *slot,
+                            struct outcome *out)
 {
     struct rows *rows = state_rows(state, group);
-    struct ordered_key idem_key;
-    idem_key.len = 0;
     bool idem = command->idem_key.len > 0;
     if (idem) {
         TRY(expiring_erase(&expiring_idempotency_keys, rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
-        enum err err = idem_find(rows, command, op, &idem_key, out);
+        TRY(expiring_erase(&expiring_ordered_keys, rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
+        enum err err = idem_find(rows, command, op, slot, out);
         if (err != ERR_NOT_FOUND) {
             return err;
         }
@@ -378,14 +343,14 @@ static enum err run_command(struct state *state, unsigned partitions, uint16_t g
     }
     /* A command whose preconditions failed has done nothing, and may come again with others. */
     bool keeps = err_status(out->err) < 500 && out->err != ERR_PRECONDITION_FAILED && (op->flags & OP_SECRET) == 0;
-    return idem && keeps ? idem_keep(rows, command, bytes_of(idem_key.b, idem_key.len), out) : OK;
+    return idem && keeps ? idem_keep(rows, command, slot, out) : OK;
 }
 
 static enum err apply_command(struct state *state, unsigned partitions, uint16_t group, const struct apply_entry *entry,
                               struct outcome *out)
 {
     struct command command;
-    struct answer answer = {0};
+    struct response_row answer = {0};
     struct bytes value;
     struct rows *rows = state_rows(state, group);
     TRY(command_decode(entry->payload, &command));
@@ -411,19 +376,20 @@ static enum err apply_command(struct state *state, unsigned partitions, uint16_t
     }
     enum err err = rows_get(rows, TABLE_REQUESTS, id_bytes(&command.request_id), &value);
     if (err == OK) {
-        TRY(field_unpack(answer_fields, value, &answer));
+        TRY(field_unpack(response_row_fields, value, &answer));
         recall(rows, &answer, op, out);
         return OK;
     }
     if (err != ERR_NOT_FOUND) {
         return err;
     }
-    TRY(run_command(state, partitions, group, entry, &command, op, out));
-    if (op->is_idempotent) {
+    struct key_slot slot = {0};
+    TRY(run_command(state, partitions, group, entry, &command, op, &slot, out));
+    if (op->is_idempotent || slot.has_request) {
         return OK;
     }
     fill_answer(&answer, out, false);
-    return put_answer(rows, TABLE_REQUESTS, id_bytes(&command.request_id), &answer);
+    return packed_row_put(rows, TABLE_REQUESTS, id_bytes(&command.request_id), response_row_fields, &answer);
 }
 
 enum err apply_put_configuration(struct rows *rows, uint64_t index, struct bytes encoded)

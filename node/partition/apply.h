@@ -5,8 +5,8 @@
  * Every partition has these tables of the node itself:
  *   1 configuration  the group's present configuration, and its index
  *   2 requests       request id -> digest and answer, for LIMIT_REQUEST_WINDOW_MS of the cluster's time
- *   3 idempotency    account and key digest -> body digest and answer, for 24 hours
- *   4 idem_by_time   time | key, to find the rows of table 3 that expire next
+ *   3 idempotency    account and key digest -> body digest, request id and answer, for 24 hours
+ *   4 idem_by_time   time | key, to find the rows of table 3 that expire next (actors/expiry/response_row.h)
  *   5 idem_count     account -> number of its keys
  *   6 skips, 7 blocks: see actors/system/skips.h */
 #ifndef BELFRY_APPLY_H

@@ -1,5 +1,8 @@
 /* Applies commands to the state as the log brings them. A repeated command is carried out once, and a replay gives the
  * same state. */
+#include "actors/reminders/order.h"
+#include "actors/reminders/schedule.h"
+#include "actors/shared/packed_row.h"
 #include "node/partition/apply.h"
 
 #include "actors/auth/ask.h"
@@ -471,6 +474,187 @@ static void test_no_reducer_hides_a_storage_failure(void **state)
     buf_free(&items);
 }
 
+/* ---- keys whose row is all that remembers a command ---- */
+
+/* A request that creates a dated reminder. */
+struct keyed_write {
+    uint64_t key, request;
+    int64_t key_ms;
+    struct stamp at;
+    const char *if_match;
+};
+
+static struct bytes encode_at(struct command command, const void *in, struct stamp at)
+{
+    const struct field *fields = kind_op(kind_find(command.kind), command.op)->in;
+    struct buf params = {0};
+    field_pack(&params, fields, in);
+    command.account = account_of(1);
+    command.key = id_bytes(&command.account);
+    command.params = buf_bytes(&params);
+    command.version = FEWER_ROWS_SINCE;
+    struct bytes payload = command_encode(&command);
+    command_stamp(payload, at, at.now_ms);
+    buf_free(&params);
+    return payload;
+}
+
+static struct bytes keyed_write(struct keyed_write write)
+{
+    const struct {
+        struct digest digest;
+        int64_t time;
+    } key = {digest_of(bytes_of(&write.key, sizeof write.key), BYTES_NONE), write.key_ms};
+    struct reminder_body body = {0};
+    struct reminder after, times = {0};
+    BODY_SET(&body, title, BYTES_LIT("title"));
+    BODY_SET(&body, due_at, write.at.wall_ms + LIMIT_IDEMPOTENCY_MS + (int64_t)(write.key * 37 % 101));
+    assert_int_equal(schedule_change(&times, &body, true, write.at.wall_ms, &after, &(struct reply){0}), OK);
+    schedule_copy(&times, &after);
+    BODY_SET(&body, times, times);
+    return encode_at((struct command){.kind = KIND_REMINDERS,
+                                      .op = REMINDER_DO_CREATE,
+                                      .idem_key = bytes_of(&key, sizeof key),
+                                      .idem_body = digest_bytes(&key.digest),
+                                      .if_match = write.if_match != NULL ? bytes_str(write.if_match) : BYTES_NONE,
+                                      .request_id = id_make(write.at.now_ms, 1, write.request)},
+                     &body, write.at);
+}
+
+static struct keyed_write write_number(uint64_t n)
+{
+    const int64_t now_ms = NOW + (int64_t)n;
+    return (struct keyed_write){n, n, test_wall(now_ms), {now_ms, test_wall(now_ms)}, NULL};
+}
+
+static uint64_t rows_in(struct world *world, uint8_t table)
+{
+    return state_partition(world->state, 1)->counts[table];
+}
+
+static void test_a_resent_command_is_no_replay_and_needs_no_request_row(void **state)
+{
+    struct world *world = *state;
+    struct keyed_write write = write_number(1), refused = write_number(2);
+    uint64_t tag;
+    put_account(world, account_of(1), &tag);
+    expect(world, keyed_write(write), OK, false);
+    expect(world, keyed_write(write), OK, false);
+    assert_int_equal(rows_in(world, TABLE_REQUESTS) + rows_in(world, TABLE_IDEM_TIME), 0);
+    refused.if_match = "\"1\"";
+    expect(world, keyed_write(refused), ERR_PRECONDITION_FAILED, false);
+    refused.if_match = NULL; /* as if the precondition held by now */
+    expect(world, keyed_write(refused), ERR_PRECONDITION_FAILED, false);
+    write.request = 3;
+    expect(world, keyed_write(write), OK, true);
+    assert_int_equal(rows_in(world, TABLE_REMINDER), 1);
+}
+
+static int64_t expiry_due(struct world *world)
+{
+    assert_int_equal(state_begin(world->state), OK);
+    const int64_t due_ms = expiry_kind.alarms[0].due(state_rows(world->state, 1));
+    state_abort(world->state);
+    return due_ms;
+}
+
+/* Clients' clocks are wrong by any amount, and the date is set in both directions. */
+static void test_a_key_is_erased_within_a_minute_after_its_day(void **state)
+{
+    enum { COUNT = 300, APART_MS = 5000, MINUTE_MS = 60000 };
+    static const int64_t errors_ms[] = {0, 0, 0, -19000, 19000, -300000, 300000};
+    struct world *world = *state;
+    struct keyed_write writes[COUNT];
+    int64_t date_ms = test_wall(NOW);
+    uint64_t tag;
+    put_account(world, account_of(1), &tag);
+    for (uint64_t n = 0; n < COUNT; n++) {
+        date_ms += APART_MS + (n % 40 == 39 ? (n % 80 == 39 ? -150000 : 100000) : 0) - (n == 250 ? 86400000 : 0);
+        writes[n] = (struct keyed_write){
+            n, n, date_ms + errors_ms[n % ARRAY_LEN(errors_ms)], {NOW + (int64_t)n * APART_MS, date_ms}, NULL};
+        expect(world, keyed_write(writes[n]), OK, false);
+    }
+    assert_in_range(rows_in(world, TABLE_IDEM_TIME), COUNT / 4, 3 * COUNT / 4);
+    for (uint64_t n = 0; n < COUNT; n++) {
+        writes[n].at.now_ms = NOW + LIMIT_IDEMPOTENCY_MS - LIMIT_REQUEST_WINDOW_MS;
+        expect(world, keyed_write(writes[n]), OK, true);
+    }
+    for (int64_t n = 0; n < COUNT + MINUTE_MS / APART_MS; n++) {
+        const int64_t now_ms = NOW + LIMIT_IDEMPOTENCY_MS + n * APART_MS;
+        const struct command erase = {
+            .key = BYTES_LIT("expiry"), .kind = KIND_EXPIRY, .op = EXPIRY_ERASE, .request_id = id_make(now_ms, 1, 0)};
+        if (expiry_due(world) <= now_ms) {
+            const struct bytes payload = command_encode(&erase);
+            command_stamp(payload, (struct stamp){now_ms, date_ms}, now_ms);
+            expect(world, payload, OK, false);
+        }
+        const int64_t erased = COUNT - (int64_t)rows_in(world, TABLE_IDEM);
+        assert_true(erased <= n + 1 && erased >= n + 1 - MINUTE_MS / APART_MS);
+    }
+    assert_int_equal(rows_in(world, TABLE_IDEM_TIME) + rows_in(world, TABLE_IDEM_COUNT), 0);
+}
+
+static unsigned changes;
+
+static enum err count_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
+{
+    reads += table != TABLE_REMINDER_DUE;
+    return sound_ops->get(rows, table, key, out);
+}
+
+static enum err count_seek_ge(struct rows *rows, uint8_t table, struct bytes from, struct bytes *key,
+                              struct bytes *value)
+{
+    reads++;
+    return sound_ops->seek_ge(rows, table, from, key, value);
+}
+
+static enum err count_seek_lt(struct rows *rows, uint8_t table, struct bytes from, struct bytes *key,
+                              struct bytes *value)
+{
+    reads++;
+    return sound_ops->seek_lt(rows, table, from, key, value);
+}
+
+static enum err count_put(struct rows *rows, uint8_t table, struct bytes key, struct bytes value)
+{
+    changes += table != TABLE_REMINDER_DUE;
+    return sound_ops->put(rows, table, key, value);
+}
+
+static enum err count_del(struct rows *rows, uint8_t table, struct bytes key)
+{
+    changes += table != TABLE_REMINDER_DUE;
+    return sound_ops->del(rows, table, key);
+}
+
+static void test_a_dated_reminder_with_a_key_takes_5_changes_and_15_reads(void **state)
+{
+    static const struct rows_ops counting = {
+        .get = count_get, .seek_ge = count_seek_ge, .seek_lt = count_seek_lt, .put = count_put, .del = count_del};
+    struct world *world = *state;
+    uint64_t tag;
+    put_account(world, account_of(1), &tag);
+    assert_int_equal(state_begin(world->state), OK);
+    struct rows *rows = state_rows(world->state, 1);
+    const struct index_state complete = {0};
+    assert_int_equal(
+        packed_row_put(rows, TABLE_INDEX_STATE, bytes_of(&reminder_order.table, 1), index_state_fields, &complete), OK);
+    sound_ops = rows->ops;
+    for (uint64_t n = 1; n <= 50; n++) {
+        struct apply_entry entry = {ENTRY_COMMAND, ++world->index, 1, keyed_write(write_number(n)), NULL};
+        reads = changes = 0;
+        rows->ops = &counting;
+        assert_int_equal(apply_entry(&world->partitions, world->state, 1, &entry), OK);
+        rows->ops = sound_ops;
+        assert_int_equal(changes, 5);
+        assert_in_range(reads, 1, 15);
+        outcome_free(entry.outcome);
+        free((void *)(uintptr_t)entry.payload.ptr);
+    }
+    state_abort(world->state);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -481,6 +665,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_an_idempotency_key_lives_for_a_day, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_ordered_key_is_found_without_its_time_and_expires_by_cluster_time,
                                         open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_a_resent_command_is_no_replay_and_needs_no_request_row, open_world,
+                                        close_world),
+        cmocka_unit_test_setup_teardown(test_a_key_is_erased_within_a_minute_after_its_day, open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_a_dated_reminder_with_a_key_takes_5_changes_and_15_reads, open_world,
+                                        close_world),
         cmocka_unit_test(test_the_time_of_each_form_of_key),
         cmocka_unit_test_setup_teardown(test_expiry_is_bounded_never_early_and_leaves_no_response, open_world,
                                         close_world),
