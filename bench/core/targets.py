@@ -42,12 +42,21 @@ TARGETS = [
     Target("skewed: capacity over that of three nodes @ 12 nodes", goal=3, more_is_better=True),
     Target("chat message beside *: CPU over that without", floor=1.5),
 
-    Target("200 bytes, object * @ state bytes", BASELINE, 0.25, gain_over="0.4.0"),
-    Target("200 bytes, object * @ CPU, µs", BASELINE, 0.85, gain_over="0.4.0"),
-    Target("*, object * @ CPU, µs", BASELINE, 0.6, gain_over="0.4.0"),
+    Target("4 KiB, object * @ CPU, µs", BASELINE, 0.85, gain_over="0.5.0"),
+    Target("64 KiB, object * @ CPU, µs", BASELINE, 0.7, gain_over="0.5.0"),
+    Target("100 × 200 bytes, object * @ CPU, µs", BASELINE, 0.7, gain_over="0.5.0"),
     Target("* KiB, object * @ CPU over a string's", goal=1.2),
-    Target("dated reminder * @ state bytes", BASELINE, 0.65, gain_over="0.4.0"),
-    Target("dated reminder * @ CPU, µs", BASELINE, 0.8, gain_over="0.4.0"),
+    Target("log records for a publish, *", floor=1.3, goal=1.05),
+    Target("dated reminder with a key, * @ state bytes", BASELINE, 0.3, gain_over="0.5.0"),
+    Target("dated reminder with a key, * @ CPU, µs", BASELINE, 0.8, gain_over="0.5.0"),
+    *(Target(f"{write} @ {cost}", BASELINE, 1, gain_over="0.5.0")
+      for write in ("dated reminder with a random key", "edit of a reminder's date")
+      for cost in ("CPU, µs", "state bytes")),
+    *(Target(f"{request} @ CPU, µs", BASELINE, 1 + NOISE, goal=0.9)
+      for request in ("200 bytes, object *", "*, string without a key", "single receive *", "plain reminder",
+                      "GET of a reminder", "list of open reminders")),
+    Target("memory under load above the baseline's, MiB", floor=96),
+    *no_worse("memory when idle, MiB", "200 bytes, object * @ state bytes"),
     Target("publishes at three times capacity @ timeouts", BASELINE, 0.333, goal=0, gain_over="0.4.0"),
     Target("writes at three times capacity @ goodput/s", BASELINE, 0.9),
     Target("delivery on a slow disk, at a follower: p50, ms", BASELINE, 0.75, gain_over="0.4.0"),

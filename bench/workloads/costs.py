@@ -4,22 +4,24 @@ The figures are CPU time, bytes and counts, so a busy machine changes them littl
 a sync as they do on a loaded node. The rows `follower` and `timeouts` need root.
 
 examples:
-  sudo bench/run costs --against 01af9b88 --check
-  bench/run costs --against 01af9b88 --rows objects_4k --age-seconds 0 --no-wrap   # a quick look
+  sudo bench/run costs --against aa80f77b --check
+  bench/run costs --against aa80f77b --rows objects_4k --age-seconds 0 --no-wrap   # a quick look
 """
 import contextlib
+import dataclasses
 import functools
+import re
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Sequence
 from typing import NamedTuple
 
 from core import Failed, loads
 from core.belfry import CHECKPOINT_S, Belfry
 from core.flags import AddFlag, natural, positive
 from core.limits import PATIENT_FLAGS
-from core.requests import VALUE_BYTES
+from core.requests import DATE, NUMBER, VALUE_BYTES, Request, post, send
 from core.servers import cpu_seconds
 from core.trial import Figures, Order, Row, Trial
 from rig.real import sync_gate
@@ -30,6 +32,9 @@ from overload.works import WORKS
 PROGRAMS = ["bench_queue_load", "bench_store_load"]
 BURST = 32
 SLOW_SYNC_S, DELIVERY_RATE = 0.05, 3
+FLUSH_S = 30  # a partition's changes reach the state file within this time
+LONE_RATE, SHORT_LIFE_S = 30, 5
+RECEIVED_MESSAGES, READ_RATE, PAGE_ITEMS = 20_000, 2000, 20
 HEAVY_ACCOUNTS, CAPACITY_S = 4, 4
 
 
@@ -42,8 +47,8 @@ class Publishes(NamedTuple):
 
 
 def add_flags(add: AddFlag) -> None:
-    add("--reminders", type=natural, default=30_000, metavar="N", help="dated: stored beforehand (%(default)s)")
-    add("--reminder-rate", type=positive, default=1000, metavar="N", help="dated: writes a second (%(default)s)")
+    add("--reminders", type=natural, default=100_000, metavar="N", help="dated: stored beforehand (%(default)s)")
+    add("--reminder-rate", type=positive, default=1000, metavar="N", help="dated, plain: writes a second (%(default)s)")
 
 
 def costs(trial: Trial, name: str, node: Belfry,
@@ -83,19 +88,90 @@ def publishes(plan: Publishes, trial: Trial) -> Figures:
             yield f"{plan.name}, {form} @ CPU over a string's", own_us / plain_us
 
 
-def dated(trial: Trial) -> Figures:
-    """These keys last for a day, so none expires."""
-    options = trial.options
+def expiry(trial: Trial) -> Figures:
+    """Lone publishes with a key, while as many keys and messages expire. No group waits for the messages."""
+    with trial.started(trial.belfry(1)) as node:
+        queue = trial.queue(node)
+        topic, token = "/v1/topics/" + queue.full_name, node.tokens()[0]
+        send(node.ports, [Request("DELETE", topic, token)])
+        send(node.ports, [dataclasses.replace(post(topic, token, {"retention_ms": 1000 * SHORT_LIFE_S}), method="PUT")])
+
+        def load(seconds: float) -> float:
+            counts = queue.load("publish", body="object", keys=1, rate=LONE_RATE, burst=1, warm_up=0, seconds=seconds)
+            return counts["confirmed"]
+
+        def records() -> int:
+            page = node.nodes[0].probe("/metrics", 30)[1]
+            return sum(map(int, re.findall(r"^belfry_commands_total{.*} (\d+)$", page, re.M)))
+        load(max(trial.options.age_seconds, SHORT_LIFE_S))
+        before = records()
+        published = load(trial.seconds)
+        yield "log records for a publish, while keys and messages expire", (records() - before) / published
+
+
+def receives(trial: Trial) -> Figures:
+    """Consumers have no fixed rate. Both builds deliver the same backlog at the same time."""
     with trial.started(trial.belfry(1)) as node:
         trial.wrap(node)
-        routes = {node.ports[0]: node.dated_writes(options.dated_accounts)}
+        queue = trial.queue(node)
+        queue.load("publish", count=RECEIVED_MESSAGES, publishers=BURST, warm_up=0, seconds=600)
+        node.drain()
 
-        def load(seconds: float) -> loads.Result:
-            return loads.generate(options.binary, "http", routes, seconds, BURST, options.reminder_rate, in_bursts=True)
-        trial.partners.wait()
-        load(options.reminders / options.reminder_rate)
-        yield from costs(trial, f"dated reminder with a key, {options.dated_accounts:,} accounts", node,
-                         lambda: load(trial.seconds))
+        def load() -> loads.Result:
+            counts = queue.load("receive", batch=1, consumers=BURST, count=queue.confirmed, warm_up=0, seconds=600)
+            return loads.Result(int(counts["received"]), counts["seconds"], counts["p50_ms"], counts["p99_ms"])
+        yield from costs(trial, "single receive and its acknowledgement", node, load)
+
+
+def steady_costs(trial: Trial, name: str, node: Belfry, requests: Sequence[Request], rate: int,
+                 warm_up_s: float) -> Figures:
+    def load(seconds: float) -> loads.Result:
+        return loads.generate(trial.options.binary, "http", {node.ports[0]: requests}, seconds, BURST, rate,
+                              in_bursts=True)
+    trial.partners.wait()
+    load(warm_up_s)
+    yield from costs(trial, name, node, lambda: load(trial.seconds))
+
+
+def dated(trial: Trial) -> Figures:
+    """These keys last for a day, so none expires. The reads come right after writes, which may not be flushed yet."""
+    accounts, rate = trial.options.dated_accounts, trial.options.reminder_rate
+    warm_up_s = min(FLUSH_S, trial.seconds)
+    with trial.started(trial.belfry(1)) as node:
+        trial.wrap(node)
+        writes = node.dated_writes(accounts)
+        made = send(node.ports, [dataclasses.replace(write, idempotency_key="") for write in writes])
+        own = [("/v1/reminders/" + reminder["id"], write.token) for reminder, write in zip(made, writes)]
+        yield from steady_costs(trial, f"dated reminder with a key, {accounts:,} accounts", node, writes, rate,
+                                trial.options.reminders / rate)
+        memory_mib = node.memory_mib()
+        above_other_mib = 2 * (memory_mib - trial.partners.mean(memory_mib))
+        yield "memory under load, MiB", memory_mib
+        if trial.is_subject and trial.options.against:
+            yield "memory under load above the baseline's, MiB", above_other_mib
+        random_keys = [dataclasses.replace(write, idempotency_key="key " + NUMBER) for write in writes]
+        yield from steady_costs(trial, "dated reminder with a random key", node, random_keys, rate, warm_up_s)
+        edits = [dataclasses.replace(post(path, token, {"due_at": DATE}), method="PATCH") for path, token in own]
+        yield from steady_costs(trial, "edit of a reminder's date", node, edits, rate, warm_up_s)
+        gets = [Request("GET", path, token) for path, token in own]
+        yield from steady_costs(trial, "GET of a reminder", node, gets, READ_RATE, 1)
+        lists = [Request("GET", f"/v1/reminders?status=todo&limit={PAGE_ITEMS}", token) for _, token in own]
+        yield from steady_costs(trial, "list of open reminders", node, lists, rate, 1)
+
+
+def plain(trial: Trial) -> Figures:
+    with trial.started(trial.belfry(1)) as node:
+        trial.wrap(node)
+        yield from steady_costs(trial, "plain reminder", node, node.writes(), trial.options.reminder_rate,
+                                min(FLUSH_S, trial.seconds))
+
+
+def idle(trial: Trial) -> Figures:
+    """A node with a few accounts and reminders."""
+    with trial.started(trial.belfry(1)) as node:
+        send(node.ports, node.reads())
+        time.sleep(trial.seconds)
+        yield "memory when idle, MiB", node.memory_mib()
 
 
 def follower(trial: Trial) -> Figures:
@@ -155,6 +231,10 @@ PLANS = {"keys": Publishes("200 bytes", VALUE_BYTES, 2000), "objects_4k": Publis
          "objects_100": Publishes("100 × 200 bytes", VALUE_BYTES, 100, burst=8, batch=100)}
 ROWS = [*(Row(name, functools.partial(publishes, plan), rounds=1, order=Order.TOGETHER)
           for name, plan in PLANS.items()),
-        Row("dated", dated, rounds=1, seconds=20, order=Order.TOGETHER),
+        Row("expiry", expiry, rounds=1, order=Order.TOGETHER),
+        Row("receives", receives, rounds=3, order=Order.TOGETHER),
+        Row("dated", dated, rounds=1, seconds=FLUSH_S, order=Order.TOGETHER),
+        Row("plain", plain, rounds=1, seconds=FLUSH_S, order=Order.TOGETHER),
+        Row("idle", idle, rounds=1, order=Order.TOGETHER),
         Row("follower", follower, rounds=1, order=Order.TOGETHER),
         Row("timeouts", timeouts, rounds=3, order=Order.TOGETHER)]
