@@ -54,6 +54,15 @@ def test_other_messages_are_no_repeat(ada):
     assert len(set(first)) == len(requests) and again == first
 
 
+@pytest.mark.parametrize("key", "abcd")
+def test_a_partition_asks_for_the_digests_of_earlier_releases(ada, key):
+    """Any row from before a partition's first hash may have them. The entry node only knows those of the home."""
+    topic = Topic(ada, partitions=2)
+    expect(ada.post(topic.path + "/messages", {"messages": [{"body": "m", "key": key, "dedup_id": "d"}]}), 201)
+    assert len({publish(topic, spelling) for spelling in SPELLINGS}) == 1
+    assert topic.get()["messages"] == 1 + len(MESSAGES)
+
+
 def test_raw_headers_in_another_order(ada):
     topic = Topic(ada)
     first, reordered, other = (post(topic, "/messages/raw", body, {"Belfry-Header-" + name: name for name in names})
