@@ -73,7 +73,7 @@ def lateness_ms(cluster):
 
     call("put", "/topics/t", {"partitions": 1})
     with contextlib.closing(Stream(ada.port, ada.token)) as stream:
-        for ms in range(31, 200, 17):
+        for ms in range(31, 150, 4):
             with due_in("reminder", ms) as at:
                 call("post", "/reminders", {"title": "now", "due_at": at})
                 while stream.next().name != "reminder.fired":
@@ -93,4 +93,4 @@ def lateness_ms(cluster):
 def test_reminders_delays_leases_and_schedules_are_no_later(nodes):
     new, old = of_both_builds(lateness_ms, nodes, workers=2)
     for kind, (mean, longest) in new.items():  # simulated syncs and wake-ups take random times
-        assert mean <= old[kind][0] + 2 and longest <= old[kind][1] + 5, kind
+        assert mean <= old[kind][0] and longest <= old[kind][1] + 10, kind

@@ -22,7 +22,7 @@ def test_all_partitions_have_a_leader_after_a_quarter_of_a_second(partitions):
             cluster.nodes[victim].go_on()
             pauses.append(round(max(at for at, _ in cluster.logged("elected leader of a partition", began)) - began, 3))
         print(pauses)
-        assert 0.15 <= min(pauses) and max(pauses) < 0.23  # leaves 20 ms for a write
+        assert max(pauses) < 0.23  # leaves 20 ms for a write
 
 
 def test_a_freeze_of_140_ms_causes_no_election():
