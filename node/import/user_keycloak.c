@@ -14,9 +14,23 @@ static const json_t *find_credential(const json_t *credentials, const char *type
     return NULL;
 }
 
+/* Extensions add their own types, such as codes by SMS. So each unknown one counts, as a security key does. */
+static bool has_other_factor(const json_t *credentials)
+{
+    static const char *const known[] = {"password", "password-history", "otp", "recovery-authn-codes",
+                                        "webauthn-passwordless"};
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(credentials); i++) {
+        for (size_t j = 0; j < ARRAY_LEN(known); j++) {
+            count += member_has(json_array_get(credentials, i), "type", known[j]);
+        }
+    }
+    return count < json_array_size(credentials);
+}
+
 bool keycloak_has_second_factor(const json_t *credentials)
 {
-    return find_credential(credentials, "otp") != NULL || find_credential(credentials, "webauthn") != NULL;
+    return find_credential(credentials, "otp") != NULL || has_other_factor(credentials);
 }
 
 bool keycloak_has_passkey(const json_t *credentials)
@@ -41,7 +55,7 @@ json_t *keycloak_totp_secret(const json_t *credentials)
 {
     enum { DIGITS = 6, PERIOD_S = 30, KEY_BYTES_MIN = 10 };
     const json_t *otp = find_credential(credentials, "otp");
-    if (otp == NULL || find_credential(credentials, "webauthn") != NULL) {
+    if (otp == NULL || has_other_factor(credentials)) {
         return NULL;
     }
     json_t *secret = json_parse(bytes_str(member_string_or_empty(otp, "secretData")), 0, NULL);

@@ -37,7 +37,7 @@ KINDS = {
     "only another provider": [{"password": "", "provider": "saml"}],
     "only a directory or a passkey": [{"password": "", "provider": name} for name in ("ldap", "passkey")],
     "password and the usual TOTP": [{"factor": "totp"}, {"factor": "base32"}],
-    "any other second factor": [{"factor": "eight digits"}, {"factor": "key", "provider": "google"}],
+    "any other second factor": [{"factor": "eight digits"}, {"factor": "sms"}, {"factor": "key", "provider": "google"}],
     "banned": [{"is_banned": True, "provider": "google"}],
     "deleted": [{"deletion": "soft", "provider": "google"}, {"deletion": "hard"}],
     "unfit username or name": [{"username": "ann"}, {"username": "old@example.org"}, {"username": "system"},

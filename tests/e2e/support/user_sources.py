@@ -155,6 +155,7 @@ def keycloak_record(user: SourceUser) -> dict[str, Any]:
             "totp": credential("otp", {"value": TOTP_KEY}, **usual),
             "base32": credential("otp", {"value": TOTP_SECRET}, **usual, secretEncoding="BASE32"),
             "eight digits": credential("otp", {"value": TOTP_KEY}, **usual | {"digits": 8}),
+            "sms": credential("mobile-number", {}),
             "key": credential("webauthn", {}), "passkey": credential("webauthn-passwordless", {})}
     record = {"id": user.uuid, "username": user.username, "email": user.email, "firstName": user.first_name,
               "emailVerified": user.is_verified, "enabled": not user.is_banned, "requiredActions": [],
