@@ -85,6 +85,7 @@ def test_an_arrival_in_a_full_topic_with_100_groups_takes_several_commands(node,
 @pytest.mark.soak
 @pytest.mark.release
 @pytest.mark.needs("node")
+@pytest.mark.timeout(1800)
 def test_one_slot_finishes_a_tree_of_100_000_jobs(node, ada, tmp_path):
     topic, app = ForkTopic(ada, max_attempts=1, partitions=2), App.from_sources(tmp_path)
     root, = topic.publish([100, 1000])
