@@ -15,6 +15,7 @@ from overload.plot import Point
 from overload.verdicts import Verdicts
 
 MEMORY_MIB = 512
+QUOTA_NOTICED_S = 4.5  # a node rereads its quota every few seconds; in a container it has it from the start
 WARM_UP_S, BEFORE_PEAK_S = 1, 2
 NORMAL_MULTIPLE, LIGHT_RATE = 0.5, 10
 # Service is normal while this share of the requests succeeds so quickly.
@@ -105,6 +106,7 @@ def load(trial: Trial, verdicts: Verdicts, work_name: str,
         ports = nodes.ports[:1] if options.at_one_node else nodes.ports
         time.sleep(CHECKPOINT_S)  # or the quota would pay for the setup's background work
         nodes.throttle(cores)
+        time.sleep(QUOTA_NOTICED_S)
         beside = pool.submit(open_loop, ports, light_requests, time.monotonic(),
                              [Phase(0, WARM_UP_S + options.capacity_seconds, LIGHT_RATE)])
         clients = (options.clients or work.clients) * count
