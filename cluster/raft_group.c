@@ -340,6 +340,11 @@ enum err raft_group_open(const struct raft_group_options *options, const struct 
         raft_group_close(group);
         return ERR_CORRUPT;
     }
+    if (start->commit_index > group->raft.commit_index) {
+        group->raft.commit_index = start->commit_index;
+        CHECK(settle_membership(group) == 0);
+        raft_group_hand_out(group);
+    }
     *out = group;
     return OK;
 }

@@ -106,6 +106,9 @@ struct raft_group_ops {
     /* Optional: whether this committed entry must not go to `apply` yet. Later ones wait behind it, while the replica
      * votes and replicates as before. It is asked again after each step of the engine. */
     bool (*holds)(void *ctx, struct raft_group *group, const struct raft_group_entry *entry);
+    /* Optional: whether committed commands may go to `apply` before they are synced here. The driver must then keep
+     * their effects off its disk until raft_group_writes, as of that call of `apply`, is synced. */
+    bool (*applies_unsynced)(void *ctx);
 };
 
 struct raft_group_options {
@@ -135,6 +138,7 @@ struct raft_group_start {
     size_t runs_len;
     struct raft_group_entry *entries; /* after applied_index, synced; payloads are taken over */
     size_t entries_len;
+    uint64_t commit_index; /* one of these entries that is known to be committed; 0: none */
 };
 
 /* Errors: ERR_CORRUPT when what is on disk does not fit together. */

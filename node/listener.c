@@ -21,6 +21,7 @@
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
 #include "storage/state_drop.h"
+#include "storage/state_overlays.h"
 
 static void take_notice(struct partition *partition, const struct notice *notice)
 {
@@ -86,7 +87,7 @@ static void shown(struct node *node)
     remote_watch_shown(node);
 }
 
-const struct partition_listener node_listener = {carried_out, shown, replaced, brings, damaged};
+const struct partition_listener node_listener = {carried_out, replaced, brings, damaged};
 
 enum err listener_apply(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
 {
@@ -117,8 +118,8 @@ void listener_shown(void *ctx, struct state *state, bool committed)
     if (committed) {
         for (unsigned p = 0; p < node->partitions_len; p++) { /* a job may have installed or dropped any */
             publish_applied(node, state, p);
-            atomic_store_explicit(&node->partitions[p].halt.blocks, state_partition(state, p)->counts[TABLE_BLOCKS],
-                                  memory_order_relaxed);
+            atomic_store_explicit(&node->partitions[p].halt.blocks,
+                                  state_applied_metadata(state, p)->counts[TABLE_BLOCKS], memory_order_relaxed);
         }
         atomic_store_explicit(&node->state_full, state_is_full(state), memory_order_relaxed);
         replica_check_committed(node, state);

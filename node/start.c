@@ -25,6 +25,7 @@
 #include "node/data/recovery.h"
 #include "node/data/rejoin.h"
 #include "node/data/repair.h"
+#include "node/data/replay.h"
 #include "node/data/shortage.h"
 #include "node/departure.h"
 #include "node/exec/background/alarms.h"
@@ -58,6 +59,7 @@
 #include "node/tls_reload.h"
 #include "node/turn_end.h"
 #include "storage/compaction.h"
+#include "storage/flush_policy.h"
 #include "storage/map_size.h"
 #include "storage/space.h"
 #include "storage/state_drop.h"
@@ -210,7 +212,12 @@ static enum err open_damaged(struct node *node, struct recovery *recovery)
     if (recovery->status.start == DURABLE_CRASHED && recovery->status.has_point) {
         TRY(durable_restore(node->config.data, &recovery->status));
     }
-    return open_state(node, true);
+    TRY(open_state(node, true));
+    enum err err = replay_committed(recovery, node->state);
+    if (err != OK) {
+        log_text(node->log, LOG_ERROR, "cannot replay the log: reads may lack the last writes", "%s", err_code(err));
+    }
+    return OK;
 }
 
 static enum err open_whole(struct node *node, struct recovery *recovery, char *why, size_t why_cap)
@@ -351,7 +358,7 @@ static enum err listen_all(struct node *node, struct waiting_room *room, char *w
     return waiting_room_hand_over(room, &first->server, services);
 }
 
-static void start_storage(struct node *node)
+static void start_storage(struct node *node, const struct recovery *recovery)
 {
     process_of(node)->io_pool = job_pool_new();
     node->io_thread = job_queue_new(process_of(node)->io_pool, &(struct job_kind){.name = "background", .threads = 1});
@@ -359,8 +366,16 @@ static void start_storage(struct node *node)
     const struct sync_gap gap = {node->config.sync_gap_us,
                                  config_is_set(&node->config, "sync-gap-us") ? 0 : SYNC_GAP_MIN_RECORDS};
     node->log_writer = log_writer_new(node->segments, node->partitions_len, node->clock, gap);
-    struct state_writer_options options = {node->state, node->clock,    listener_apply,
-                                           apply_drop,  listener_shown, &node->data_partitions};
+    struct state_writer_options options = {.state = node->state,
+                                           .clock = node->clock,
+                                           .apply = listener_apply,
+                                           .drop = apply_drop,
+                                           .shown = listener_shown,
+                                           .ctx = &node->data_partitions,
+                                           .partitions = node->partitions_len,
+                                           .budget_bytes = memory_budget() / FLUSH_MEMORY_SHARE,
+                                           .data = node->config.data,
+                                           .recovered = recovery->positions};
     node->state_writer = state_writer_new(&options);
     node->durable = durable_new(disk_posix(), node->config.data, node->partitions_len, node->config.durable_interval_ms,
                                 node->state_writer, node->log_writer);
@@ -389,7 +404,7 @@ static enum err start_groups(struct node *node, struct recovery *recovery)
 
 static enum err start_writing(struct node *node, struct recovery *recovery, char *why, size_t why_cap)
 {
-    start_storage(node);
+    start_storage(node, recovery);
     /* Take this point before anything is written. Until this run pins a point of its own, the pages of the saved one
      * may be used again. */
     TRY(durable_point(node->durable));

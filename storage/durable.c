@@ -207,11 +207,11 @@ static enum err sync_directories(struct durable *durable)
     return durable->disk->sync_dir(durable->disk, durable->dir);
 }
 
-static enum err take_point(struct durable *durable)
+static enum err take_point(struct durable *durable, bool flushes_all)
 {
     struct state_pin *pin;
     size_t size = durable->partitions * sizeof *durable->applied;
-    TRY(state_writer_pin(durable->states, &pin));
+    TRY(state_writer_pin(durable->states, flushes_all, &pin));
     state_drop_dead_readers(state_pin_state(pin)); /* a backup's process that was killed would keep pages for ever */
     if (durable->any && state_pin_txn(pin) == state_pin_txn(durable->pin)) {
         state_pin_free(pin); /* nothing happened since the last point */
@@ -240,10 +240,10 @@ static enum err take_point(struct durable *durable)
     return OK;
 }
 
-enum err durable_point(struct durable *durable)
+static enum err checkpoint(struct durable *durable, bool flushes_all)
 {
     CHECK(pthread_mutex_lock(&durable->point_mutex) == 0);
-    enum err err = atomic_load(&durable->failed) ? ERR_IO : take_point(durable);
+    enum err err = atomic_load(&durable->failed) ? ERR_IO : take_point(durable, flushes_all);
     if (err != OK && err != ERR_DISK_FULL && err != ERR_SHUTTING_DOWN && !atomic_load(&durable->failed)) {
         /* A failed sync ends trust in the file: it may never be told again which pages are on disk. No
          * identity of a run matches this one, so the next start goes back to the last point. */
@@ -254,6 +254,19 @@ enum err durable_point(struct durable *durable)
     }
     CHECK(pthread_mutex_unlock(&durable->point_mutex) == 0);
     return err;
+}
+
+enum err durable_point(struct durable *durable)
+{
+    return checkpoint(durable, true);
+}
+
+uint64_t durable_index(struct durable *durable, unsigned partition)
+{
+    CHECK(pthread_mutex_lock(&durable->point_mutex) == 0);
+    uint64_t index = durable->applied[partition];
+    CHECK(pthread_mutex_unlock(&durable->point_mutex) == 0);
+    return index;
 }
 
 uint64_t durable_points(const struct durable *durable)
@@ -284,7 +297,7 @@ static void *durable_main(void *arg)
     (void)pthread_setname_np(pthread_self(), "durable");
     struct durable *durable = arg;
     while (wait_interval(durable)) {
-        enum err err = durable_point(durable);
+        enum err err = checkpoint(durable, false);
         if (err != OK && err != ERR_DISK_FULL) {
             break;
         }

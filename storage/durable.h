@@ -57,8 +57,10 @@ struct durable; /* the helper thread */
 
 struct durable *durable_new(struct disk *disk, const char *dir, unsigned partitions, int64_t interval_ms,
                             struct state_writer *states, struct log_writer *log);
-/* Takes a point now, and waits for it. */
+/* Takes a point now, and waits for it. Unlike the periodic ones, it first flushes all overlays if the disk allows. */
 enum err durable_point(struct durable *durable) MUST_USE;
+/* The partition's last entry in the newest point. Waits for a point that is being taken. */
+uint64_t durable_index(struct durable *durable, unsigned partition);
 uint64_t durable_points(const struct durable *durable);
 /* The transaction of the newest point. */
 uint64_t durable_txn(const struct durable *durable);

@@ -1,5 +1,4 @@
-/* What readers see of an open transaction: against the plain model, after an abort, at the limits, and beside the
- * writer's thread. */
+/* What readers see of the overlays: against the plain model, around flushes, and beside the writer's thread. */
 #include "storage/overlay.h"
 
 #include <pthread.h>
@@ -7,19 +6,18 @@
 
 #include "node/base/clock.h"
 #include "node/base/endian.h"
-#include "node/base/limits.h"
-#include "storage/state.h"
+#include "storage/state_overlays.h"
 #include "tests/support/model_rows.h"
 #include "tests/support/test.h"
 
-/* So many tables that some share a list of the overlay. */
-enum { PARTITIONS = 2, TABLES = 40, KEYS = 12 };
+enum { PARTITIONS = 2, TABLES = 40, KEYS = 12, MAP_BYTES = 64 << 20 };
 
 struct world {
     char dir[64];
     struct state *state;
     struct state_reader *reader;
     atomic_bool over;
+    uint64_t seed;
 };
 
 static int open_world(void **out)
@@ -27,7 +25,7 @@ static int open_world(void **out)
     struct world *world = *out = mem_alloc(sizeof *world);
     *world = (struct world){.dir = "/tmp/belfry-overlay-XXXXXX"};
     assert_non_null(mkdtemp(world->dir));
-    struct state_options options = {.dir = world->dir, .partitions = PARTITIONS, .map_bytes = 1ULL << 30};
+    struct state_options options = {.dir = world->dir, .partitions = PARTITIONS, .map_bytes = MAP_BYTES};
     assert_int_equal(state_open(&options, &world->state), OK);
     assert_int_equal(state_reader_new(world->state, &world->reader), OK);
     return 0;
@@ -87,6 +85,12 @@ static void assert_shows(struct state_reader *reader, struct model_rows *models,
     }
 }
 
+static void flush(struct state *state, uint16_t partition)
+{
+    assert_int_equal(state_flush(state, &partition, 1), OK);
+    assert_int_equal(state_begin_overlays(state), OK);
+}
+
 static void test_a_snapshot_shows_what_was_shown_when_it_began(void **given)
 {
     struct world *world = *given;
@@ -95,26 +99,25 @@ static void test_a_snapshot_shows_what_was_shown_when_it_began(void **given)
     for (unsigned p = 0; p < PARTITIONS; p++) {
         model_rows_init(&models[p]);
     }
-    assert_int_equal(state_begin_shown(world->state), OK);
+    assert_int_equal(state_begin_overlays(world->state), OK);
     for (uint64_t step = 1; step <= 60; step++) {
         for (unsigned p = 0; p < PARTITIONS; p++) {
             change(state_rows(world->state, p), seed + step * PARTITIONS + p);
             state_partition_edit(world->state, p)->applied_index = step;
         }
         assert_int_equal(state_reader_renew(world->reader), OK);
-        assert_true(state_show(world->state));
-        if (step % 7 == 0) {
-            assert_int_equal(state_commit(world->state), OK);
-            assert_int_equal(state_begin_shown(world->state), OK);
+        state_show(world->state);
+        if (step % 3 == 0) {
+            flush(world->state, step % PARTITIONS);
         }
         assert_shows(world->reader, models, step - 1);
         for (unsigned p = 0; p < PARTITIONS; p++) {
             change(&models[p].rows, seed + step * PARTITIONS + p);
+            assert_same(state_rows(world->state, p), &models[p].rows);
         }
         assert_int_equal(state_reader_renew(world->reader), OK);
         assert_shows(world->reader, models, step);
     }
-    state_abort(world->state);
     for (unsigned p = 0; p < PARTITIONS; p++) {
         model_rows_close(&models[p]);
     }
@@ -152,48 +155,106 @@ static uint64_t first_now(struct world *world)
     return number_at_end(world->reader, false);
 }
 
-/* As on a full disk. */
-static void test_an_abort_takes_back_nothing_that_was_shown(void **given)
+static void test_a_failed_flush_changes_nothing_and_can_be_repeated(void **given)
 {
     struct world *world = *given;
-    assert_int_equal(state_begin_shown(world->state), OK);
-    put_number(world->state, 0, 1);
-    assert_true(state_show(world->state));
-    put_number(world->state, 0, 2);
-    state_abort(world->state);
-    assert_int_equal(first_now(world), 1);
-    assert_int_equal(state_begin(world->state), OK);
-    put_number(world->state, 0, 3);
-    assert_false(state_show(world->state));
-    assert_int_equal(first_now(world), 1);
-    assert_int_equal(state_commit(world->state), OK);
-    assert_int_equal(first_now(world), 3);
+    void *huge = mem_zalloc(MAP_BYTES);
+    assert_int_equal(state_begin_overlays(world->state), OK);
+    put_number(world->state, 0, 7);
+    assert_int_equal(rows_put(state_rows(world->state, 1), 2, BYTES_NONE, bytes_of(huge, MAP_BYTES)), OK);
+    free(huge);
+    state_show(world->state);
+    assert_int_equal(state_flush(world->state, &(uint16_t){1}, 1), ERR_DISK_FULL);
+    assert_int_equal(first_now(world), 7);
+    assert_int_equal(state_partition(world->state, 1)->counts[1], 0);
+
+    assert_int_equal(state_begin_overlays(world->state), OK);
+    assert_int_equal(rows_del(state_rows(world->state, 1), 2, BYTES_NONE), OK);
+    state_show(world->state);
+    flush(world->state, 1);
+    assert_int_equal(state_partition(world->state, 1)->counts[1], 1);
+    assert_true(state_overlay_bytes(world->state) > MAP_BYTES); /* the snapshot holds it */
+    assert_int_equal(first_now(world), 7);
+    assert_int_equal(state_overlay_bytes(world->state), 0);
 }
 
-static void test_too_many_changes_are_seen_after_the_commit_alone(void **given)
+/* Runs of puts and erasures in a table that needs four levels. Any thread can compute the rows of any step. */
+enum { NUMBERS = 1 << 14, RUN_STEPS = 1500, PROBES = 40 };
+
+static void change_run(uint64_t seed, uint64_t step, bool *has, struct state *state)
+{
+    struct random random;
+    random_init_seed(&random, seed + step);
+    bool puts = below(&random, 10) < (step / 150 % 2 == 0 ? 7 : 1);
+    uint32_t n = (uint32_t)below(&random, NUMBERS), stride = below(&random, 3) == 0 ? 7919 : 1;
+    for (uint64_t left = below(&random, puts ? 200 : 600); left > 0; left--, n = (n + stride) % NUMBERS) {
+        if (state != NULL && puts) {
+            put_number(state, n, n);
+        } else if (state != NULL && has[n]) {
+            erase_number(state, n);
+        }
+        has[n] = puts;
+    }
+}
+
+static void probe(struct rows *rows, const bool *has, struct random *random)
+{
+    for (int i = 0; i < PROBES; i++) {
+        uint8_t raw[4];
+        int n = (int)below(random, NUMBERS) & (i % 2 == 0 ? ~0 : ~1023), after = n, before = n - 1;
+        struct bytes from = bytes_of(raw, sizeof raw), key, value;
+        put_be(raw, sizeof raw, (uint64_t)n);
+        while (after < NUMBERS && !has[after]) {
+            after++;
+        }
+        while (before >= 0 && !has[before]) {
+            before--;
+        }
+        CHECK((rows_get(rows, 1, from, &value) == OK) == has[n]);
+        CHECK(after == (rows_seek_ge(rows, 1, from, &key, &value) == OK ? (int)get_be(key.ptr, 4) : NUMBERS));
+        CHECK(before == (rows_seek_lt(rows, 1, from, &key, &value) == OK ? (int)get_be(key.ptr, 4) : -1));
+    }
+}
+
+static void *probe_snapshots(void *given)
+{
+    struct world *world = given;
+    struct state_partition metadata, other;
+    struct random random;
+    bool has[NUMBERS] = {0};
+    random_init_seed(&random, world->seed);
+    for (uint64_t step = 0; step < RUN_STEPS;) {
+        CHECK(state_reader_renew(world->reader) == OK && state_reader_partition(world->reader, 1, &metadata) == OK);
+        CHECK(state_reader_partition(world->reader, 0, &other) == OK && other.applied_index == metadata.applied_index);
+        while (step < metadata.applied_index) {
+            change_run(world->seed, ++step, has, NULL);
+        }
+        probe(state_reader_rows(world->reader, 1), has, &random);
+    }
+    return NULL;
+}
+
+static void test_seeks_pass_over_erased_runs_while_nodes_split(void **given)
 {
     struct world *world = *given;
-    assert_int_equal(state_begin_shown(world->state), OK);
-    put_number(world->state, 0, 7);
-    assert_true(state_show(world->state));
-    for (uint32_t n = 0; n < LIMIT_OVERLAY_BYTES / 32; n++) {
-        put_number(world->state, n, n);
+    struct random random;
+    bool has[NUMBERS] = {0};
+    pthread_t thread;
+    world->seed = test_seed(__func__);
+    random_init_seed(&random, world->seed);
+    assert_int_equal(state_begin_overlays(world->state), OK);
+    assert_int_equal(pthread_create(&thread, NULL, probe_snapshots, world), 0);
+    for (uint64_t step = 1; step <= RUN_STEPS; step++) {
+        change_run(world->seed, step, has, world->state);
+        probe(state_rows(world->state, 1), has, &random);
+        state_partition_edit(world->state, 0)->applied_index = step;
+        state_partition_edit(world->state, 1)->applied_index = step;
+        state_show(world->state);
+        if (below(&random, 10) == 0) {
+            flush(world->state, below(&random, 15) == 0);
+        }
     }
-    assert_false(state_show(world->state));
-    assert_int_equal(first_now(world), 7);
-    assert_int_equal(state_commit(world->state), OK);
-    assert_int_equal(first_now(world), 0);
-
-    assert_int_equal(state_begin_shown(world->state), OK);
-    for (uint32_t n = 0; n < LIMIT_OVERLAY_ERASED - 1; n++) {
-        erase_number(world->state, n);
-    }
-    assert_true(state_show(world->state));
-    erase_number(world->state, LIMIT_OVERLAY_ERASED - 1);
-    assert_false(state_show(world->state));
-    assert_int_equal(first_now(world), LIMIT_OVERLAY_ERASED - 1);
-    assert_int_equal(state_commit(world->state), OK);
-    assert_int_equal(first_now(world), LIMIT_OVERLAY_ERASED);
+    assert_int_equal(pthread_join(thread, NULL), 0);
 }
 
 /* Of a walk over so many rows, from the first one on. */
@@ -224,16 +285,16 @@ static void test_rows_that_come_later_do_not_slow_an_old_snapshot(void **given)
         put_number(world->state, n, n);
     }
     assert_int_equal(state_commit(world->state), OK);
-    assert_int_equal(state_begin_shown(world->state), OK);
-    assert_true(state_show(world->state));
+    assert_int_equal(state_begin_overlays(world->state), OK);
+    put_number(world->state, 0, 0);
+    state_show(world->state);
     assert_int_equal(state_reader_renew(world->reader), OK);
     int64_t alone_ns = walk_ns(world->reader, OLD);
     for (uint32_t n = OLD; n < OLD + LATER; n++) {
         put_number(world->state, n, n);
     }
-    assert_true(state_show(world->state));
+    state_show(world->state);
     assert_true(walk_ns(world->reader, OLD) < 30 * alone_ns);
-    state_abort(world->state);
 }
 
 /* The writer moves a window of rows on: each step erases its first row, and adds one behind its last. */
@@ -256,25 +317,23 @@ static void test_a_reader_beside_the_writer_sees_whole_steps_and_never_less(void
 {
     struct world *world = *given;
     pthread_t thread;
-    assert_int_equal(state_begin_shown(world->state), OK);
+    assert_int_equal(state_begin_overlays(world->state), OK);
     for (uint32_t n = 0; n < WINDOW; n++) {
         put_number(world->state, n, n);
     }
-    assert_true(state_show(world->state));
+    state_show(world->state);
     assert_int_equal(pthread_create(&thread, NULL, read_windows, world), 0);
     for (uint32_t step = 1; step <= STEPS; step++) {
         erase_number(world->state, step - 1);
         put_number(world->state, step + WINDOW - 1, step + WINDOW - 1);
         state_partition_edit(world->state, 1)->applied_index = step;
-        assert_true(state_show(world->state));
-        if (step % 13 == 0) {
-            assert_int_equal(state_commit(world->state), OK);
-            assert_int_equal(state_begin_shown(world->state), OK);
+        state_show(world->state);
+        if (step % 413 < 3) {
+            flush(world->state, 1);
         }
     }
     atomic_store(&world->over, true);
     assert_int_equal(pthread_join(thread, NULL), 0);
-    state_abort(world->state);
 }
 
 #define IN_A_WORLD(test) cmocka_unit_test_setup_teardown(test, open_world, close_world)
@@ -283,8 +342,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         IN_A_WORLD(test_a_snapshot_shows_what_was_shown_when_it_began),
-        IN_A_WORLD(test_an_abort_takes_back_nothing_that_was_shown),
-        IN_A_WORLD(test_too_many_changes_are_seen_after_the_commit_alone),
+        IN_A_WORLD(test_a_failed_flush_changes_nothing_and_can_be_repeated),
+        IN_A_WORLD(test_seeks_pass_over_erased_runs_while_nodes_split),
         IN_A_WORLD(test_rows_that_come_later_do_not_slow_an_old_snapshot),
         IN_A_WORLD(test_a_reader_beside_the_writer_sees_whole_steps_and_never_less),
     };

@@ -2,6 +2,7 @@
 #include "storage/key_order.h"
 #include "storage/partition_metadata.h"
 #include "storage/state_inner.h"
+#include "storage/state_overlays.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +13,7 @@
 
 enum { MAX_READERS = 256, NO_ROOM_BYTES = 16 << 20 };
 
-static const char metadata_key[] = "partition";
+static const char metadata_key[] = STATE_METADATA_KEY;
 
 /* found: what came of looking for the row. */
 static enum err unpack_metadata(enum err found, struct bytes value, struct state_partition *out)
@@ -39,7 +40,7 @@ static enum err open_metadata(struct state *state, MDB_txn *txn, unsigned prefix
 }
 
 /* Of both slots. What is not live was never applied to: otherwise the row that says so was lost. */
-static enum err load_slots_and_books(struct state *state, MDB_txn *txn)
+enum err state_load_metadata(struct state *state, MDB_txn *txn)
 {
     unsigned partitions = state->options.partitions;
     TRY(state_load_slots(txn, state->writer.dbi, partitions, state->committed_slots));
@@ -67,7 +68,7 @@ static enum err load(struct state *state)
     TRY(state_err_of(mdb_txn_begin(state->env, NULL, state->options.read_only ? MDB_RDONLY : 0, &txn)));
     enum err err = state_err_of(mdb_dbi_open(txn, NULL, 0, &state->writer.dbi));
     err = err == OK ? state_err_of(mdb_set_compare(txn, state->writer.dbi, compare_keys)) : err;
-    err = err == OK ? load_slots_and_books(state, txn) : err;
+    err = err == OK ? state_load_metadata(state, txn) : err;
     mdb_txn_abort(txn);
     return err;
 }
@@ -84,12 +85,13 @@ static struct state *new_state(const struct state_options *options)
     state->committed = mem_zalloc(views * sizeof *state->committed);
     state->sizes = mem_zalloc(views * sizeof *state->sizes);
     state->edited = mem_zalloc(views * sizeof *state->edited);
-    state->unshown = mem_zalloc(views * sizeof *state->unshown);
+    state->unshown = mem_zalloc(options->partitions * sizeof *state->unshown);
     state->changed = mem_zalloc((size_t)options->partitions * STATE_TABLES * sizeof *state->changed);
     CHECK(pthread_mutex_init(&state->mutex, NULL) == 0);
     state->slots = mem_zalloc(row_slots_bytes(options->partitions));
     state->committed_slots = mem_zalloc(row_slots_bytes(options->partitions));
     state->writer.state = state;
+    state->writer.step = 1;
     return state;
 }
 
@@ -139,6 +141,10 @@ void state_close(struct state *state)
     if (state->writer.txn != NULL) { /* LMDB requires that transactions end before their environment */
         state_abort(state);
     }
+    state_free_table_cursors(state);
+    if (state->base != NULL) {
+        mdb_txn_abort(state->base);
+    }
     if (state->env != NULL) {
         mdb_env_close(state->env);
     }
@@ -150,8 +156,8 @@ void state_close(struct state *state)
     free(state->edited);
     free(state->unshown);
     free(state->changed);
-    overlay_let_go(state->shown);
-    overlay_let_go(state->writer.overlay);
+    free(state->writer.spans);
+    state_release_overlays(&state->writer);
     (void)pthread_mutex_destroy(&state->mutex);
     free(state->slots);
     free(state->committed_slots);
@@ -210,55 +216,14 @@ bool state_is_full(struct state *state)
 
 enum err state_begin(struct state *state)
 {
+    CHECK(state->shown == NULL);
+    state_end_overlays(state);
     return state_err_of(mdb_txn_begin(state->env, NULL, 0, &state->writer.txn));
-}
-
-enum err state_begin_shown(struct state *state)
-{
-    CHECK(state->shown == NULL); /* else readers would see less than before */
-    TRY(state_begin(state));
-    state->writer.overlay = overlay_new(mdb_txn_id(state->writer.txn) - 1);
-    return OK;
-}
-
-static void set_shown(struct state *state, struct overlay *overlay)
-{
-    struct overlay *before = state->shown;
-    if (overlay != before) {
-        overlay_hold(overlay);
-        CHECK(pthread_mutex_lock(&state->mutex) == 0);
-        state->shown = overlay;
-        CHECK(pthread_mutex_unlock(&state->mutex) == 0);
-        overlay_let_go(before);
-    }
-}
-
-bool state_show(struct state *state)
-{
-    struct buf packed = {0};
-    if (state->writer.overlay == NULL) {
-        return false;
-    }
-    for (unsigned p = 0; p < state->options.partitions; p++) {
-        CHECK(!state->edited[state->options.partitions + p]);
-        if (state->unshown[p]) {
-            packed.len = 0;
-            partition_metadata_pack(&packed, &state->books[p]);
-            state_overlay_row(&state->writer.views[p], ROW_TABLE_METADATA, BYTES_LIT(metadata_key), buf_bytes(&packed));
-            state->unshown[p] = false;
-        }
-    }
-    buf_free(&packed);
-    if (!overlay_show(state->writer.overlay)) {
-        return false;
-    }
-    set_shown(state, state->writer.overlay);
-    return true;
 }
 
 struct rows *state_rows(struct state *state, unsigned partition)
 {
-    CHECK(partition < state->options.partitions && state->writer.txn != NULL);
+    CHECK(partition < state->options.partitions && (state->writer.txn != NULL || state->has_base));
     return &state->writer.views[partition].rows;
 }
 
@@ -277,12 +242,7 @@ static void writer_end(struct state *state, bool committed)
             state->books[i] = state->committed[i];
             state_settle_size(&state->writer.views[i], committed);
         }
-        state->edited[i] = state->unshown[i] = false;
-    }
-    overlay_let_go(state->writer.overlay);
-    state->writer.overlay = NULL;
-    if (committed) {
-        set_shown(state, NULL);
+        state->edited[i] = false;
     }
     state_settle_switch(state, committed);
 }
@@ -315,6 +275,19 @@ static bool has_no_room(const struct state *state)
     return statvfs(state->options.dir, &st) == 0 && (uint64_t)st.f_bavail * st.f_frsize < NO_ROOM_BYTES;
 }
 
+enum err state_commit_txn(const struct state *state, MDB_txn *txn)
+{
+    errno = 0;
+    int rc = mdb_txn_commit(txn);
+    /* No call has failed, so the write was short. The disk may have room again by now. */
+    bool short_write = rc == EIO && errno == 0;
+    enum err err = state_err_of(rc);
+    if (err == ERR_IO && (short_write || has_no_room(state))) {
+        err = ERR_DISK_FULL; /* the pages did not fit; what was committed before is untouched */
+    }
+    return err;
+}
+
 enum err state_commit(struct state *state)
 {
     enum err err = OK;
@@ -329,14 +302,7 @@ enum err state_commit(struct state *state)
     }
     state_owner_end(&state->writer);
     state_announce_switch(state);
-    errno = 0;
-    int rc = mdb_txn_commit(state->writer.txn);
-    /* No call has failed, so the write was short. The disk may have room again by now. */
-    bool short_write = rc == EIO && errno == 0;
-    err = state_err_of(rc);
-    if (err == ERR_IO && (short_write || has_no_room(state))) {
-        err = ERR_DISK_FULL; /* the pages did not fit; what was committed before is untouched */
-    }
+    err = state_commit_txn(state, state->writer.txn);
     writer_end(state, err == OK);
     return err;
 }
@@ -379,53 +345,15 @@ void state_reader_free(struct state_reader *reader)
         state_owner_end(&reader->owner);
         mdb_txn_abort(reader->owner.txn);
         free(reader->owner.views);
+        free(reader->owner.spans);
         free(reader);
-    }
-}
-
-/* The caller holds it. NULL: nothing was shown since the last commit. */
-static struct overlay *take_shown(struct state *state)
-{
-    if (state->shown == NULL) {
-        return NULL;
-    }
-    CHECK(pthread_mutex_lock(&state->mutex) == 0);
-    struct overlay *overlay = state->shown;
-    overlay_hold(overlay);
-    CHECK(pthread_mutex_unlock(&state->mutex) == 0);
-    return overlay;
-}
-
-/* LMDB reads the newest transaction's number, and then its meta page. After two commits in between, a snapshot has the
- * number that fits the overlay, but later rows. That cannot have happened while the overlay is still shown. */
-static enum err renew_txn(struct state_reader *reader, struct overlay **out)
-{
-    for (;;) {
-        *out = take_shown(reader->state); /* first: a commit in between has all that the overlay has */
-        TRY(state_err_of(mdb_txn_renew(reader->owner.txn)));
-#ifndef __SANITIZE_THREAD__ /* which has no fences */
-        atomic_thread_fence(memory_order_acquire);
-#endif
-        if (*out == NULL || *out == reader->state->shown) {
-            return OK;
-        }
-        mdb_txn_reset(reader->owner.txn);
-        overlay_let_go(*out);
     }
 }
 
 enum err state_reader_renew(struct state_reader *reader)
 {
-    struct overlay *overlay;
     state_reader_reset(reader);
-    enum err err = renew_txn(reader, &overlay);
-    if (err == OK && overlay != NULL && overlay_base(overlay) == mdb_txn_id(reader->owner.txn)) {
-        reader->owner.overlay = overlay;
-        reader->owner.step = overlay_step(overlay);
-    } else {
-        overlay_let_go(overlay);
-    }
-    TRY(err);
+    TRY(state_renew_snapshot(&reader->owner));
     reader->open = true;
     TRY(state_err_of(mdb_cursor_renew(reader->owner.txn, reader->owner.cursor)));
     return state_aim_reader(reader);
@@ -435,8 +363,7 @@ void state_reader_reset(struct state_reader *reader)
 {
     if (reader->open) {
         mdb_txn_reset(reader->owner.txn);
-        overlay_let_go(reader->owner.overlay);
-        reader->owner.overlay = NULL;
+        state_release_overlays(&reader->owner);
         arena_close(&reader->owner.lent);
         reader->open = false;
     }
@@ -457,12 +384,39 @@ enum err state_reader_partition(struct state_reader *reader, unsigned partition,
     return unpack_metadata(found, value, out);
 }
 
+static enum err scan_with_overlay(struct view *view,
+                                  enum err (*each)(void *ctx, uint8_t table, struct bytes key, struct bytes value),
+                                  void *ctx)
+{
+    for (unsigned table = ROW_TABLE_METADATA + 1; table < STATE_TABLES; table++) {
+        uint8_t from[ROW_KEY_MAX + 1];
+        size_t len = row_key(from, view->prefix, (uint8_t)table, BYTES_NONE);
+        struct overlay_row row;
+        enum err err;
+        while ((err = state_lookup_seek(view, bytes_of(from, len), false, &row)) == OK) {
+            struct bytes value;
+            uint64_t sum;
+            TRY(state_told(view, row_open(row.key, row.value, &value, &sum)));
+            TRY(each(ctx, (uint8_t)table, bytes_of(row.key.ptr + ROW_PREFIX_BYTES, row.key.len - ROW_PREFIX_BYTES),
+                     value));
+            memcpy(from, row.key.ptr, row.key.len);
+            from[row.key.len] = 0;
+            len = row.key.len + 1;
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+    }
+    return OK;
+}
+
 enum err state_reader_scan(struct state_reader *reader, unsigned partition,
                            enum err (*each)(void *ctx, uint8_t table, struct bytes key, struct bytes value), void *ctx)
 {
     uint8_t raw_key[ROW_KEY_MAX];
-    CHECK(reader->open && reader->owner.overlay == NULL && partition < reader->state->options.partitions);
-    const struct view *view = &reader->owner.views[partition];
+    CHECK(reader->open && partition < reader->state->options.partitions);
+    struct view *view = &reader->owner.views[partition];
+    if (state_overlay_of(view) != NULL) {
+        return scan_with_overlay(view, each, ctx);
+    }
     MDB_val k = {row_key(raw_key, view->prefix, ROW_TABLE_METADATA + 1, BYTES_NONE), raw_key}, v;
     int rc = mdb_cursor_get(reader->owner.cursor, &k, &v, MDB_SET_RANGE);
     while (rc == 0 && k.mv_size >= ROW_PREFIX_BYTES && row_prefix(bytes_of(k.mv_data, k.mv_size)) == view->prefix) {

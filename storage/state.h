@@ -8,8 +8,8 @@
  * A partition has two slots. One is live. The other one, the stage, collects the rows of another replica in as many
  * transactions as that takes; then one transaction makes the stage live.
  *
- * Readers in the writer's process need not wait for a commit: the writer can show them its open transaction
- * (overlay.h).
+ * A running node applies entries to an overlay for each partition, and flushes those later (state_overlays.h). Readers
+ * in its process see the overlays too.
  *
  * The environment is opened with MDB_NOSYNC: a crash of the process loses no commit, and a crash of the operating
  * system takes the state back to the newest durable point (durable.h). Only the files that include state_inner.h see
@@ -54,21 +54,16 @@ void state_close(struct state *state);
 const struct state_partition *state_partition(const struct state *state, unsigned partition);
 /* Size of the file in use, pages that can be used again included. */
 uint64_t state_file_bytes(const struct state *state);
-/* The applied index of a partition, with what the open transaction has done; for the thread that writes. */
+/* The applied index of a partition, with its overlay or the open transaction; for the thread that writes. */
 uint64_t state_applied_index(const struct state *state, unsigned partition);
 /* More than the quota is in use: only what frees space may be admitted. The writing thread, between
  * transactions. */
 bool state_is_full(struct state *state);
 
 /* ---- writing: one thread ---- */
+/* No partition may have an overlay. */
 enum err state_begin(struct state *state) MUST_USE;
-/* Begins a transaction that can be shown. It must leave stages alone. */
-enum err state_begin_shown(struct state *state) MUST_USE;
-/* Snapshots that begin from now on show what the transaction has done so far. That is never taken back: if the
- * transaction is aborted, the next commit must do all of it again. False, and nothing more is shown until the commit:
- * it has changed too much, or state_begin began it. */
-bool state_show(struct state *state) MUST_USE;
-/* The rows of a partition inside the write transaction. */
+/* The rows of a partition inside the write transaction, or after state_begin_overlays. */
 struct rows *state_rows(struct state *state, unsigned partition);
 /* Change it before commit: applied index and times are the writer's to set. */
 struct state_partition *state_partition_edit(struct state *state, unsigned partition);
@@ -95,8 +90,7 @@ enum err state_reader_renew(struct state_reader *reader) MUST_USE;
 void state_reader_reset(struct state_reader *reader);
 struct rows *state_reader_rows(struct state_reader *reader, unsigned partition);
 enum err state_reader_partition(struct state_reader *reader, unsigned partition, struct state_partition *out) MUST_USE;
-/* Every row of the partition in order, the bookkeeping row excluded; an error of each ends it. Only for a state whose
- * writer shows nothing, or is another process. */
+/* Every row of the partition in order, the bookkeeping row excluded; an error of each ends it. */
 enum err state_reader_scan(struct state_reader *reader, unsigned partition,
                            enum err (*each)(void *ctx, uint8_t table, struct bytes key, struct bytes value),
                            void *ctx) MUST_USE;

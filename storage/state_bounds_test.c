@@ -3,6 +3,7 @@
 
 #include "node/base/walk.h"
 #include "storage/row.h"
+#include "storage/state_overlays.h"
 #include "tests/support/test.h"
 
 enum { TABLE = 1, PARTITIONS = 2, LONGEST = ROW_KEY_MAX - ROW_PREFIX_BYTES };
@@ -51,9 +52,9 @@ static void test_out_of_bounds_is_an_error(void **unused)
     assert_non_null(mkdtemp(dir));
     assert_int_equal(state_open(&options, &state), OK);
     assert_int_equal(state_reader_new(state, &reader), OK);
-    assert_int_equal(state_begin_shown(state), OK);
+    assert_int_equal(state_begin_overlays(state), OK);
     assert_int_equal(rows_put(state_rows(state, 1), TABLE, BYTES_LIT("k"), BYTES_LIT("v")), OK);
-    assert_true(state_show(state));
+    state_show(state);
     assert_int_equal(state_reader_renew(reader), OK);
     for (size_t len = LONGEST - 1; len <= sizeof zeros; len++) {
         check_writes(state_rows(state, 1), len);
@@ -63,7 +64,8 @@ static void test_out_of_bounds_is_an_error(void **unused)
     check_unknown_partition(reader, PARTITIONS);
     check_unknown_partition(reader, ID_PARTITION_MAX);
     state_reader_free(reader);
-    assert_int_equal(state_commit(state), OK);
+    state_show(state);
+    assert_int_equal(state_flush(state, &(uint16_t){1}, 1), OK);
     state_close(state);
     (void)snprintf(command, sizeof command, "rm -r %s", dir);
     assert_int_equal(system(command), 0);

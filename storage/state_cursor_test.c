@@ -1,9 +1,9 @@
 /* Runs of neighbouring keys against the plain model. They take the short cuts: the step of a cursor, a put behind a
- * get, and the overlay's latest place. */
+ * get, and spans of erased rows. */
 #include <stdio.h>
 
 #include "node/base/endian.h"
-#include "storage/state.h"
+#include "storage/state_overlays.h"
 #include "tests/support/model_rows.h"
 #include "tests/support/test.h"
 
@@ -68,7 +68,7 @@ static void run_round(struct walker *walker, struct state *state, struct state_r
             write_row(walker, state_rows(state, 1), model, below(&walker->random, 10) < (round / 10 % 2 == 0 ? 1 : 9));
         }
     }
-    assert_true(state_show(state));
+    state_show(state);
     assert_int_equal(state_reader_renew(reader), OK);
     for (unsigned step = 0; step < STEPS; step++) {
         compare_read(walker, state_reader_rows(reader, 1), model);
@@ -91,10 +91,10 @@ static void test_neighbouring_keys_behave_as_the_model(void **unused)
                      OK);
     assert_int_equal(state_reader_new(state, &reader), OK);
     for (unsigned round = 0; round < ROUNDS; round += 2) {
-        assert_int_equal(state_begin_shown(state), OK);
+        assert_int_equal(state_begin_overlays(state), OK);
         run_round(&walker, state, reader, &model.rows, round);
         run_round(&walker, state, reader, &model.rows, round + 1);
-        assert_int_equal(state_commit(state), OK);
+        assert_int_equal(state_flush(state, &(uint16_t){1}, 1), OK);
     }
     state_reader_free(reader);
     state_close(state);

@@ -1,6 +1,6 @@
 /* Declarations that the files of the state share: state.c (environment, transactions, readers), state_rows.c (the rows
- * of a partition), state_stage.c (slots and the stage), state_pin.c (durable points). No other file includes this one.
- */
+ * of a partition), state_lookup.c (searches), state_overlays.c (flushes), state_stage.c (slots and the stage),
+ * state_pin.c (durable points). No other file includes this one. */
 #ifndef BELFRY_STORAGE_STATE_INNER_H
 #define BELFRY_STORAGE_STATE_INNER_H
 
@@ -13,12 +13,22 @@
 #include "storage/overlay.h"
 #include "storage/row.h"
 
+#define STATE_METADATA_KEY "partition"
+
+/* The overlays over one LMDB transaction. Each flush publishes a new set. */
+struct overlay_set {
+    atomic_uint holders;
+    _Atomic uint64_t shown_step;          /* one for all partitions, so that a snapshot is of one moment */
+    _Atomic(struct overlay *) overlays[]; /* by partition; NULL: none yet */
+};
+
 /* One open view of a slot: shared by readers and the writer, told apart by its ops. */
 struct view {
     struct rows rows;
     struct view_owner *owner;
     uint16_t partition;
     uint16_t prefix;         /* of its keys: of the slot that is live, or of the stage */
+    bool is_unshown;         /* the writer's: changed since state_show */
     uint64_t bytes, written; /* the writer's, with its open transaction (state_sizes.h) */
 };
 
@@ -27,16 +37,17 @@ struct committed_size {
 };
 
 struct view_owner {
-    MDB_txn *txn;
+    MDB_txn *txn; /* NULL: the writer, outside a transaction */
     MDB_cursor *cursor;
     MDB_dbi dbi;
     struct state *state;
     struct view *views; /* of the live slots, a partition; the writer's: then of the stages */
     uint8_t last_key[ROW_KEY_MAX];
-    struct buf sealed;       /* the value that is being written */
-    struct overlay *overlay; /* what a reader lays over txn; what the writer adds its changes to; NULL: none */
-    struct arena lent;       /* with the address sanitizer: copies of the values that a reader has given out */
-    uint32_t step;           /* of a reader's overlay */
+    struct buf sealed;            /* the value that is being written */
+    struct overlay_set *overlays; /* held; NULL: none */
+    struct erased_span *spans;    /* a cache of state_lookup.c */
+    struct arena lent;            /* with the address sanitizer: copies of the values that a reader has given out */
+    uint64_t step;                /* the last that it sees; the writer's is not shown yet */
 };
 
 struct state {
@@ -47,13 +58,22 @@ struct state {
     /* As the writer's views: of the live slots, then of the stages. */
     struct state_partition *books, *committed;
     struct committed_size *sizes;
-    bool *edited, *unshown;           /* in this transaction; since state_show */
-    atomic_uint_fast64_t *changed;    /* by partition, then table: state_changed_index */
-    uint8_t *slots, *committed_slots; /* as the row of ROW_SLOTS */
-    bool switched;                    /* in this transaction */
-    atomic_uint_fast64_t switch_txn;  /* the newest transaction that switched, set before it commits; 0: none */
-    pthread_mutex_t mutex;            /* held while `shown` changes, and by a reader that takes it */
-    _Atomic(struct overlay *) shown;  /* since the last commit; NULL: nothing */
+    bool *edited;                        /* in this transaction */
+    atomic_uint_fast64_t *changed;       /* by partition, then table: state_changed_index */
+    uint8_t *slots, *committed_slots;    /* as the row of ROW_SLOTS */
+    bool switched;                       /* in this transaction */
+    atomic_uint_fast64_t switch_txn;     /* the newest transaction that switched, set before it commits; 0: none */
+    pthread_mutex_t mutex;               /* held while `shown` changes, and by a reader that takes it */
+    _Atomic(struct overlay_set *) shown; /* the writer's set */
+    _Atomic uint64_t generation;         /* counts the changes of `shown` */
+    atomic_size_t overlay_bytes;
+    uint16_t *unshown; /* the partitions that have changed since state_show */
+    size_t unshown_len;
+    MDB_txn *base;                 /* the snapshot below the writer's overlays */
+    bool has_base;                 /* it is open */
+    uint64_t bases;                /* how often it was opened */
+    uint64_t base_txn_id;          /* only in a read-only state */
+    struct table_cursor **cursors; /* a cache of state_lookup.c */
 };
 
 struct state_reader {
@@ -71,13 +91,26 @@ struct state_pin {
     uint8_t meta[STATE_META_BYTES];
 };
 
+static inline MDB_val state_val_of(struct bytes bytes)
+{
+    return (MDB_val){bytes.len, (void *)(uintptr_t)bytes.ptr};
+}
+
+static inline struct overlay *state_overlay_of(const struct view *view)
+{
+    return view->owner->overlays == NULL ? NULL : view->owner->overlays->overlays[view->partition];
+}
+
+enum err state_load_metadata(struct state *state, MDB_txn *txn);
+/* Tells a full disk from other failures. */
+enum err state_commit_txn(const struct state *state, MDB_txn *txn);
 enum err state_err_of(int rc);
 /* Whoever meets damage tells it, whatever becomes of the error. */
 enum err state_told(const struct view *view, enum err err);
 /* A row with its checksum. */
 enum err state_get_row(MDB_txn *txn, MDB_dbi dbi, unsigned prefix, uint8_t table, struct bytes key, struct bytes *out);
-/* Adds a row to the writer's overlay alone. */
-void state_overlay_row(struct view *view, uint8_t table, struct bytes key, struct bytes value);
+/* Adds the metadata row to the writer's overlay. */
+void state_overlay_metadata(struct view *view, struct bytes packed);
 enum err state_put_row(MDB_txn *txn, MDB_dbi dbi, unsigned prefix, uint8_t table, struct bytes key, struct bytes value,
                        uint64_t *out_sum);
 enum err state_open_value(MDB_val key, MDB_val raw, struct bytes *out, uint64_t *out_sum);
@@ -90,6 +123,21 @@ void state_owner_end(struct view_owner *owner);
 enum err state_cursor_of(struct view_owner *owner, MDB_cursor **out);
 /* The bookkeeping of what the writer's view shows, to be changed. */
 struct state_partition *state_edit(struct view *view);
+
+/* ---- state_lookup.c: keys and values as they are stored, unverified ---- */
+enum err state_lookup_get(struct view *view, struct bytes key, struct bytes *out);
+/* The first row of the key's table from the key on, or the last one before it. */
+enum err state_lookup_seek(struct view *view, struct bytes key, bool is_backward, struct overlay_row *out);
+/* Ignores the overlay. */
+enum err state_lookup_stored(struct view *view, struct bytes key, struct bytes *out);
+void state_free_table_cursors(struct state *state);
+
+/* ---- state_overlays.c ---- */
+/* The overlay of the writer's view, to be changed. */
+struct overlay *state_edit_overlay(struct view *view);
+/* Opens a reader's transaction, with the overlays and the step that fit it. */
+enum err state_renew_snapshot(struct view_owner *reader);
+void state_release_overlays(struct view_owner *owner);
 
 /* ---- state_sizes.c ---- */
 /* After a commit or abort: publishes what the writer's view has counted, or takes it back. */

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "node/base/read_budget.h"
-#include "storage/key_order.h"
 #include "storage/state_changes.h"
 #include "storage/state_sizes.h"
 
@@ -59,11 +58,6 @@ enum err state_put_row(MDB_txn *txn, MDB_dbi dbi, unsigned prefix, uint8_t table
     return OK;
 }
 
-static MDB_val val_of(struct bytes bytes)
-{
-    return (MDB_val){bytes.len, (void *)(uintptr_t)bytes.ptr};
-}
-
 static struct view *view_of(struct rows *rows)
 {
     return container_of(rows, struct view, rows);
@@ -90,7 +84,11 @@ static enum err view_get(struct rows *rows, uint8_t table, struct bytes key, str
     if (!key_fits(key)) {
         return ERR_NOT_FOUND;
     }
-    return state_told(view, state_get_row(view->owner->txn, view->owner->dbi, view->prefix, table, key, out));
+    uint8_t raw_key[ROW_KEY_MAX];
+    uint64_t sum;
+    struct bytes k = bytes_of(raw_key, row_key(raw_key, view->prefix, table, key)), stored;
+    TRY(state_told(view, state_lookup_get(view, k, &stored)));
+    return state_told(view, row_open(k, stored, out, &sum));
 }
 
 enum err state_cursor_of(struct view_owner *owner, MDB_cursor **out)
@@ -102,79 +100,19 @@ enum err state_cursor_of(struct view_owner *owner, MDB_cursor **out)
     return OK;
 }
 
-/* Through the cursor: a put of the same key often follows, and then begins on this page. */
-static enum err writer_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
-{
-    struct view *view = view_of(rows);
-    MDB_cursor *cursor;
-    uint8_t raw_key[ROW_KEY_MAX];
-    uint64_t sum;
-    if (!key_fits(key)) {
-        return ERR_NOT_FOUND;
-    }
-    TRY(state_cursor_of(view->owner, &cursor));
-    MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key}, v;
-    TRY(state_told(view, state_err_of(mdb_cursor_get(cursor, &k, &v, MDB_SET))));
-    return state_told(view, state_open_value(k, v, out, &sum));
-}
-
-/* The row under the cursor, if it is one of this table. */
-static enum err found(struct view *view, uint8_t table, MDB_val k, MDB_val v, struct bytes *out_key,
-                      struct bytes *out_value)
-{
-    uint8_t prefix[ROW_PREFIX_BYTES];
-    (void)row_key(prefix, view->prefix, table, BYTES_NONE);
-    if (k.mv_size < ROW_PREFIX_BYTES || memcmp(k.mv_data, prefix, ROW_PREFIX_BYTES) != 0) {
-        return ERR_NOT_FOUND;
-    }
-    memcpy(view->owner->last_key, k.mv_data, k.mv_size);
-    *out_key = bytes_of(view->owner->last_key + ROW_PREFIX_BYTES, k.mv_size - ROW_PREFIX_BYTES);
-    uint64_t sum;
-    return state_told(view, state_open_value(k, v, out_value, &sum));
-}
-
-/* Whether `next` is the key with a zero appended, as in a walk, or with its last byte one greater, as with numbers. */
-static bool follows_closely(struct bytes key, struct bytes next)
-{
-    if (next.len == key.len + 1) {
-        return next.ptr[key.len] == 0 && bytes_start_with(next, key);
-    }
-    return next.len == key.len && key.len > 0 && next.ptr[key.len - 1] == key.ptr[key.len - 1] + 1 &&
-           memcmp(next.ptr, key.ptr, key.len - 1) == 0;
-}
-
-/* Most seeks want the row behind the cursor's. A step there is cheaper than a search. False: it takes a search. */
-static bool step_to(MDB_cursor *cursor, MDB_val *k, MDB_val *v)
-{
-    MDB_val at;
-    if (mdb_cursor_get(cursor, &at, NULL, MDB_GET_CURRENT) != 0 || !follows_closely(bytes_val(at), bytes_val(*k)) ||
-        mdb_cursor_get(cursor, &at, v, MDB_NEXT) != 0 || key_order(bytes_val(at), bytes_val(*k)) < 0) {
-        return false;
-    }
-    *k = at;
-    return true;
-}
-
-/* Moves the cursor to the first row from the key on, or to the last one before it. Returns what LMDB returns. */
-static int seek(MDB_cursor *cursor, bool back, MDB_val *k, MDB_val *v)
-{
-    if (!back && step_to(cursor, k, v)) {
-        return 0;
-    }
-    int rc = mdb_cursor_get(cursor, k, v, MDB_SET_RANGE);
-    return back ? mdb_cursor_get(cursor, k, v, rc == MDB_NOTFOUND ? MDB_LAST : MDB_PREV) : rc;
-}
-
 static enum err view_seek(struct view *view, uint8_t table, struct bytes key, bool back, struct bytes *out_key,
                           struct bytes *out_value)
 {
-    MDB_cursor *cursor;
     uint8_t raw_key[ROW_KEY_MAX];
+    struct overlay_row row;
+    uint64_t sum;
     TRY(key_fits(key) ? OK : ERR_BAD_REQUEST);
-    TRY(state_cursor_of(view->owner, &cursor));
-    MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key}, v;
-    TRY(state_told(view, state_err_of(seek(cursor, back, &k, &v))));
-    return found(view, table, k, v, out_key, out_value);
+    struct bytes from = bytes_of(raw_key, row_key(raw_key, view->prefix, table, key));
+    TRY(state_told(view, state_lookup_seek(view, from, back, &row)));
+    TRY(state_told(view, row_open(row.key, row.value, out_value, &sum)));
+    memcpy(view->owner->last_key, row.key.ptr, row.key.len);
+    *out_key = bytes_of(view->owner->last_key + ROW_PREFIX_BYTES, row.key.len - ROW_PREFIX_BYTES);
+    return OK;
 }
 
 static enum err view_seek_ge(struct rows *rows, uint8_t table, struct bytes from, struct bytes *out_key,
@@ -193,7 +131,11 @@ struct state_partition *state_edit(struct view *view)
 {
     struct state *state = view->owner->state;
     size_t at = (size_t)(view - view->owner->views);
-    state->edited[at] = state->unshown[at] = true;
+    if (view->owner->txn != NULL) {
+        state->edited[at] = true;
+    } else if (!view->is_unshown) {
+        (void)state_edit_overlay(view);
+    }
     return &state->books[at];
 }
 
@@ -203,7 +145,7 @@ uint64_t state_changed_index(const struct state *state, unsigned partition, uint
     return atomic_load_explicit(&state->changed[partition * STATE_TABLES + table], memory_order_relaxed);
 }
 
-/* The index never falls: readers may have seen entries that are applied again after an abort. */
+/* The index never falls. */
 static struct state_partition *edit_table(struct view *view, uint8_t table)
 {
     struct state *state = view->owner->state;
@@ -247,43 +189,74 @@ static MDB_val seal(struct view *view, MDB_val k, struct bytes value, uint64_t *
     return (MDB_val){sealed->len, sealed->ptr};
 }
 
-static void add_to_overlay(struct view *view, MDB_val k, struct bytes sealed)
+/* After overlay_locate. Returns the row's sum. */
+static uint64_t seal_in_overlay(struct view *view, struct bytes key, struct bytes value, bool is_stored)
 {
-    if (view->owner->overlay != NULL) {
-        overlay_add(view->owner->overlay, bytes_val(k), sealed);
+    uint64_t sum = row_sum(key, value), stored = row_seal(key, sum);
+    uint8_t *to = overlay_put(state_overlay_of(view), view->owner->step, key, ROW_SUM_BYTES + value.len, is_stored);
+    memcpy(to, &stored, ROW_SUM_BYTES);
+    if (value.len > 0) {
+        memcpy(to + ROW_SUM_BYTES, value.ptr, value.len);
     }
+    return sum;
 }
 
-void state_overlay_row(struct view *view, uint8_t table, struct bytes key, struct bytes value)
+void state_overlay_metadata(struct view *view, struct bytes packed)
 {
     uint8_t raw_key[ROW_KEY_MAX];
-    uint64_t sum;
-    MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key};
-    add_to_overlay(view, k, bytes_val(seal(view, k, value, &sum)));
+    size_t len = row_key(raw_key, view->prefix, ROW_TABLE_METADATA, BYTES_LIT(STATE_METADATA_KEY));
+    struct bytes old;
+    (void)overlay_locate(state_overlay_of(view), bytes_of(raw_key, len), &old);
+    (void)seal_in_overlay(view, bytes_of(raw_key, len), packed, false);
+}
+
+/* Locates the key in the overlay, and forgets the row that it has in either layer. ERR_NOT_FOUND: there is none. */
+static enum err displace(struct view *view, MDB_val k, uint8_t table)
+{
+    struct bytes old;
+    if (!overlay_locate(state_edit_overlay(view), bytes_val(k), &old)) {
+        TRY(state_told(view, state_lookup_stored(view, bytes_val(k), &old)));
+    } else if (old.len == 0) {
+        return ERR_NOT_FOUND;
+    }
+    return forget(view, k, state_val_of(old), table);
+}
+
+static enum err put_in_overlay(struct view *view, MDB_val k, uint8_t table, struct bytes value, uint64_t *out_sum)
+{
+    enum err found = displace(view, k, table);
+    TRY(found == ERR_NOT_FOUND ? OK : found);
+    *out_sum = seal_in_overlay(view, bytes_val(k), value, found == OK);
+    return OK;
 }
 
 /* One search, whether the row is there or not. */
-static enum err view_put(struct rows *rows, uint8_t table, struct bytes key, struct bytes value)
+static enum err put_in_txn(struct view *view, MDB_val k, uint8_t table, struct bytes value, uint64_t *out_sum)
 {
-    struct view *view = view_of(rows);
     MDB_cursor *cursor;
-    uint8_t raw_key[ROW_KEY_MAX];
-    uint64_t sum;
-    CHECK(table != ROW_TABLE_METADATA && table < STATE_TABLES);
-    TRY(key_fits(key) ? OK : ERR_BAD_REQUEST);
     TRY(state_cursor_of(view->owner, &cursor));
-    MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key};
-    MDB_val v = seal(view, k, value, &sum), old = v;
+    MDB_val v = seal(view, k, value, out_sum), old = v;
     int rc = mdb_cursor_put(cursor, &k, &old, MDB_NOOVERWRITE);
     if (rc == MDB_KEYEXIST) {
         TRY(forget(view, k, old, table));
         rc = mdb_cursor_put(cursor, &k, &v, MDB_CURRENT);
     }
-    TRY(state_told(view, state_err_of(rc)));
+    return state_told(view, state_err_of(rc));
+}
+
+static enum err view_put(struct rows *rows, uint8_t table, struct bytes key, struct bytes value)
+{
+    struct view *view = view_of(rows);
+    uint8_t raw_key[ROW_KEY_MAX];
+    uint64_t sum = 0;
+    CHECK(table != ROW_TABLE_METADATA && table < STATE_TABLES);
+    TRY(key_fits(key) ? OK : ERR_BAD_REQUEST);
+    MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key};
+    TRY(view->owner->txn == NULL ? put_in_overlay(view, k, table, value, &sum)
+                                 : put_in_txn(view, k, table, value, &sum));
     remember(view, sum, table);
     view->bytes += state_row_bytes(k.mv_size, ROW_SUM_BYTES + value.len);
     view->written += value.len;
-    add_to_overlay(view, k, buf_bytes(&view->owner->sealed));
     return OK;
 }
 
@@ -293,57 +266,19 @@ static enum err view_del(struct rows *rows, uint8_t table, struct bytes key)
     MDB_cursor *cursor;
     uint8_t raw_key[ROW_KEY_MAX];
     TRY(key_fits(key) ? OK : ERR_NOT_FOUND);
-    TRY(state_cursor_of(view->owner, &cursor));
     MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key}, v;
+    if (view->owner->txn == NULL) {
+        TRY(displace(view, k, table));
+        (void)overlay_put(state_overlay_of(view), view->owner->step, bytes_val(k), 0, true);
+        return OK;
+    }
+    TRY(state_cursor_of(view->owner, &cursor));
     TRY(state_told(view, state_err_of(mdb_cursor_get(cursor, &k, &v, MDB_SET_KEY))));
     TRY(forget(view, k, v, table));
-    add_to_overlay(view, k, BYTES_NONE);
     return state_told(view, state_err_of(mdb_cursor_del(cursor, 0)));
 }
 
-/* ---- readers: the overlay lies over what LMDB has ---- */
-
-static enum err reader_find(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
-{
-    struct view *view = view_of(rows);
-    const struct view_owner *owner = view->owner;
-    uint8_t raw_key[ROW_KEY_MAX];
-    struct overlay_row row;
-    uint64_t sum;
-    if (owner->overlay == NULL || !key_fits(key) ||
-        !overlay_get(owner->overlay, owner->step, bytes_of(raw_key, row_key(raw_key, view->prefix, table, key)),
-                     &row)) {
-        return view_get(rows, table, key, out);
-    }
-    return row.value.len == 0 ? ERR_NOT_FOUND : state_told(view, row_open(row.key, row.value, out, &sum));
-}
-
-/* Of LMDB's nearest row and the overlay's it takes the nearer one, and passes over those that the overlay erases. */
-static enum err reader_seek(struct view *view, uint8_t table, struct bytes key, bool back, struct bytes *out_key,
-                            struct bytes *out_value)
-{
-    const struct view_owner *owner = view->owner;
-    uint8_t raw_key[ROW_KEY_MAX];
-    TRY(key_fits(key) ? OK : ERR_BAD_REQUEST);
-    struct bytes from = bytes_of(raw_key, row_key(raw_key, view->prefix, table, key));
-    struct overlay_row row;
-    MDB_val k = val_of(from), v;
-    int rc = seek(owner->cursor, back, &k, &v);
-    enum overlay_way way = back ? OVERLAY_BEFORE : OVERLAY_FROM;
-    while ((rc == 0 || rc == MDB_NOTFOUND) && owner->overlay != NULL &&
-           overlay_seek(owner->overlay, owner->step, way, from, rc == 0 ? bytes_val(k) : BYTES_NONE, &row)) {
-        if (row.value.len > 0) {
-            return found(view, table, val_of(row.key), val_of(row.value), out_key, out_value);
-        }
-        if (rc == 0 && bytes_eq(bytes_val(k), row.key)) {
-            rc = mdb_cursor_get(owner->cursor, &k, &v, back ? MDB_PREV : MDB_NEXT);
-        }
-        from = row.key;
-        way = back ? OVERLAY_BEFORE : OVERLAY_AFTER;
-    }
-    TRY(state_told(view, state_err_of(rc)));
-    return found(view, table, k, v, out_key, out_value);
-}
+/* ---- readers ---- */
 
 /* A value ends with its snapshot, but LMDB's pages stay for a while, and so does the overlay. With the address
  * sanitizer it is a copy that is freed at once: so tests find whoever looks at it later. */
@@ -363,25 +298,25 @@ static enum err lend(struct rows *rows, enum err err, struct bytes *value)
 static enum err reader_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
 {
     TRY(read_budget_admit() ? OK : ERR_NOT_FOUND);
-    return lend(rows, reader_find(rows, table, key, out), out);
+    return lend(rows, view_get(rows, table, key, out), out);
 }
 
 static enum err reader_seek_ge(struct rows *rows, uint8_t table, struct bytes from, struct bytes *out_key,
                                struct bytes *out_value)
 {
     TRY(read_budget_admit() ? OK : ERR_NOT_FOUND);
-    return lend(rows, reader_seek(view_of(rows), table, from, false, out_key, out_value), out_value);
+    return lend(rows, view_seek(view_of(rows), table, from, false, out_key, out_value), out_value);
 }
 
 static enum err reader_seek_lt(struct rows *rows, uint8_t table, struct bytes before, struct bytes *out_key,
                                struct bytes *out_value)
 {
     TRY(read_budget_admit() ? OK : ERR_NOT_FOUND);
-    return lend(rows, reader_seek(view_of(rows), table, before, true, out_key, out_value), out_value);
+    return lend(rows, view_seek(view_of(rows), table, before, true, out_key, out_value), out_value);
 }
 
 const struct rows_ops state_reader_ops = {reader_get, reader_seek_ge, reader_seek_lt, NULL, NULL};
-const struct rows_ops state_writer_ops = {writer_get, view_seek_ge, view_seek_lt, view_put, view_del};
+const struct rows_ops state_writer_ops = {view_get, view_seek_ge, view_seek_lt, view_put, view_del};
 
 void state_owner_init(struct view_owner *owner, const struct state *state, const struct rows_ops *ops, MDB_dbi dbi,
                       unsigned views)

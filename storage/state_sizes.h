@@ -24,7 +24,7 @@ static inline uint64_t state_row_bytes(size_t stored_key_len, size_t stored_valu
 
 /* Sets the sizes of all partitions, before the first transaction. */
 void state_sizes_init(struct state *state, const struct state_size *sizes);
-/* As of the last commit. Any thread. */
+/* As readers see it. Any thread. */
 struct state_size state_size(const struct state *state, unsigned partition);
 /* As state_size, but scaled down if all partitions together take less than their estimates: rows at the end of the tree
  * fill their leaves. So a copy is expected to need no more space than the original. */

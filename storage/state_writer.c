@@ -3,13 +3,16 @@
 #include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "node/base/cond.h"
 #include "node/base/limits.h"
 #include "node/base/signal_stack.h"
+#include "storage/flush_policy.h"
+#include "storage/state_overlays.h"
 
-enum { RETRY_MS = 100 };
+enum { RETRY_MS = 100, RELEASE_BYTES = 1 << 20 };
 
 struct state_writer {
     struct state_writer_options options;
@@ -18,14 +21,21 @@ struct state_writer {
     struct list queue, jobs;
     uint64_t submitted, taken; /* batches, in all */
     bool stopping, stopped;
-    bool pin_wanted;
+    bool pin_wanted, pin_flushes_all;
     struct state_pin *pin;
     enum err pin_err;
-    /* The transaction under way; the thread's alone. */
-    bool is_open;
-    struct list open;    /* batches in it */
-    size_t open_entries; /* of the group that has most in it */
-    int64_t open_ns;     /* since when */
+    atomic_uint_fast64_t disk_room;
+    /* The thread's alone. */
+    struct flush_policy policy;
+    uint64_t quota_room;
+    int64_t period_ends_ns; /* 0: no period runs */
+    bool has_committed;     /* since options.shown was last called */
+    uint16_t *flushing;     /* the partitions of the flush under way */
+    size_t flushing_len;
+    struct applied_position *positions; /* by partition */
+    bool has_applied_file;
+    struct list shown; /* batches that are not done yet: ending many together wakes their workers less often */
+    size_t shown_entries, shown_bytes;
     pthread_t thread;
     struct state_writer_stats stats;
 };
@@ -38,28 +48,6 @@ static void drop_outcomes(struct state_writer *writer, struct apply_batch *batch
             batch->entries[i].outcome = NULL;
         }
     }
-}
-
-static enum err apply_batch(struct state_writer *writer, struct apply_batch *batch)
-{
-    struct state *state = writer->options.state;
-    for (size_t i = 0; i < batch->len; i++) {
-        if (atomic_load_explicit(&writer->stats.err, memory_order_relaxed) == OK) { /* a retry is no progress */
-            thread_progress_step(&writer->stats.progress);
-        }
-        struct apply_entry *entry = &batch->entries[i];
-        struct state_partition *metadata = state_partition_edit(state, batch->group);
-        CHECK(entry->index == metadata->applied_index + 1);
-        enum err err = writer->options.apply(writer->options.ctx, state, batch->group, entry);
-        if (err != OK) {
-            atomic_store(&writer->stats.failed_in, batch->group);
-            return err;
-        }
-        metadata->applied_index = entry->index;
-        metadata->applied_term = entry->term;
-    }
-    atomic_fetch_add_explicit(&writer->stats.entries, batch->len, memory_order_relaxed);
-    return OK;
 }
 
 static void pause_ms(long ms)
@@ -87,56 +75,6 @@ static bool is_stopping(struct state_writer *writer)
     return stopping;
 }
 
-static void give_outcomes(struct state_writer *writer, struct apply_batch *batch)
-{
-    if (batch->told) {
-        drop_outcomes(writer, batch); /* made once more */
-    } else if (batch->outcomes != NULL) {
-        batch->told = true;
-        batch->outcomes(batch);
-    }
-}
-
-static enum err begin(struct state_writer *writer, bool shown)
-{
-    if (writer->is_open) {
-        return OK;
-    }
-    TRY(shown ? state_begin_shown(writer->options.state) : state_begin(writer->options.state));
-    writer->is_open = true;
-    writer->open_ns = clock_boot_ns(writer->options.clock);
-    return OK;
-}
-
-static void roll_back(struct state_writer *writer)
-{
-    if (writer->is_open) {
-        state_abort(writer->options.state);
-        writer->is_open = false;
-    }
-}
-
-static enum err commit(struct state_writer *writer)
-{
-    writer->is_open = false;
-    return state_commit(writer->options.state);
-}
-
-/* All of them, from the first on, in a transaction of their own. */
-static enum err apply_again(struct state_writer *writer, struct list *batches)
-{
-    TRY(begin(writer, false));
-    list_each(link, batches)
-    {
-        enum err err = apply_batch(writer, container_of(link, struct apply_batch, link));
-        if (err != OK) {
-            roll_back(writer);
-            return err;
-        }
-    }
-    return commit(writer);
-}
-
 static enum err run_job(struct state_writer *writer, struct state_job *job, bool *out_refused)
 {
     struct state *state = writer->options.state;
@@ -153,15 +91,12 @@ static enum err run_job(struct state_writer *writer, struct state_job *job, bool
 
 static enum err try_again(struct state_writer *writer, struct state_job *job, bool *out_refused)
 {
-    list_each(link, &writer->open)
-    {
-        drop_outcomes(writer, container_of(link, struct apply_batch, link));
-    }
     pause_ms(RETRY_MS);
-    return job != NULL ? run_job(writer, job, out_refused) : apply_again(writer, &writer->open);
+    return job != NULL ? run_job(writer, job, out_refused)
+                       : state_flush(writer->options.state, writer->flushing, writer->flushing_len);
 }
 
-/* What was open, or the job, failed like that the first time. */
+/* The flush, or the job, failed like that the first time. */
 static enum err settle(struct state_writer *writer, enum err err, struct state_job *job, bool *out_refused)
 {
     if (err == ERR_IO) {
@@ -178,7 +113,8 @@ static enum err settle(struct state_writer *writer, enum err err, struct state_j
     }
     atomic_store(&writer->stats.err, *out_refused ? OK : (int)err);
     if (err == OK) {
-        writer->options.shown(writer->options.ctx, writer->options.state, true);
+        writer->has_committed = true;
+        writer->quota_room = state_quota_room(writer->options.state);
     }
     return err;
 }
@@ -204,9 +140,7 @@ static void finish(struct state_writer *writer, struct list *batches, enum err e
 {
     for (struct list *link = list_pop(batches); link != NULL; link = list_pop(batches)) {
         struct apply_batch *batch = container_of(link, struct apply_batch, link);
-        if (err == OK) {
-            give_outcomes(writer, batch);
-        } else {
+        if (!batch->told) {
             drop_outcomes(writer, batch);
         }
         batch->err = err;
@@ -214,60 +148,229 @@ static void finish(struct state_writer *writer, struct list *batches, enum err e
     }
 }
 
-/* Ends the transaction that is open, or that failed with err. */
-static void end_open(struct state_writer *writer, enum err err)
+static void release_shown(struct state_writer *writer)
+{
+    finish(writer, &writer->shown, OK);
+    writer->shown_entries = writer->shown_bytes = 0;
+}
+
+static void notify(struct state_writer *writer, bool ends_period)
+{
+    writer->options.shown(writer->options.ctx, writer->options.state, writer->has_committed || ends_period);
+    writer->has_committed = false;
+}
+
+/* ---- flushes ---- */
+
+/* Without the file, offline commands see only what is flushed. */
+static void save_positions(struct state_writer *writer)
+{
+    const struct state_writer_options *options = &writer->options;
+    bool is_needed = false;
+    for (unsigned p = 0; p < options->partitions; p++) {
+        struct applied_position *position = &writer->positions[p];
+        position->flushed_index = state_partition(options->state, p)->applied_index;
+        position->flushed_term = state_partition(options->state, p)->applied_term;
+        is_needed |= position->index > position->flushed_index;
+    }
+    if (is_needed && applied_file_write(options->data, state_last_txn(options->state), writer->positions,
+                                        options->partitions) != OK) {
+        flush_policy_want_all(&writer->policy);
+    } else if (!is_needed && writer->has_applied_file) {
+        applied_file_remove(options->data);
+    }
+    writer->has_applied_file = is_needed;
+}
+
+static void check_budget(struct state_writer *writer)
+{
+    uint64_t disk_room = atomic_load_explicit(&writer->disk_room, memory_order_relaxed);
+    flush_policy_limit(&writer->policy, MIN(disk_room, writer->quota_room),
+                       state_overlay_bytes(writer->options.state) - writer->policy.bytes);
+    flush_policy_check_sums(&writer->policy);
+}
+
+/* Chooses the oldest overlay that is due, and others while the transaction stays small. False: there is none. */
+static bool choose_flush(struct state_writer *writer)
+{
+    const struct flush_policy *policy = &writer->policy;
+    const struct unflushed *oldest = NULL;
+    for (unsigned p = 0; policy->due > 0 && p < policy->len; p++) {
+        if (policy->partitions[p].is_due && (oldest == NULL || policy->partitions[p].since_ns < oldest->since_ns)) {
+            oldest = &policy->partitions[p];
+        }
+    }
+    if (oldest == NULL || state_writer_has_failed(writer)) {
+        return false;
+    }
+    size_t bytes = oldest->usage.bytes;
+    writer->flushing_len = 0;
+    for (unsigned p = 0; p < policy->len; p++) {
+        const struct unflushed *other = &policy->partitions[p];
+        if (other == oldest) {
+            writer->flushing[writer->flushing_len++] = (uint16_t)p;
+        } else if (policy->partitions[p].is_due && (p == 0 || bytes + other->usage.bytes <= FLUSH_SMALL_BYTES)) {
+            writer->flushing[writer->flushing_len++] = (uint16_t)p;
+            bytes += other->usage.bytes;
+        }
+    }
+    return true;
+}
+
+/* The positions are saved first if other overlays stay: a replay then brings all partitions to the same moment. */
+static void flush_chosen(struct state_writer *writer)
 {
     int64_t start = clock_boot_ns(writer->options.clock);
     bool refused = false;
-    err = err == OK ? commit(writer) : err;
-    err = settle(writer, err, NULL, &refused);
-    finish(writer, &writer->open, err);
-    writer->open_entries = 0;
+    thread_progress_step(&writer->stats.progress);
+    if (writer->flushing_len < writer->policy.dirty) {
+        save_positions(writer);
+    }
+    enum err err = state_flush(writer->options.state, writer->flushing, writer->flushing_len);
+    if (settle(writer, err, NULL, &refused) == OK) {
+        for (size_t i = 0; i < writer->flushing_len; i++) {
+            flush_policy_flushed(&writer->policy, writer->flushing[i]);
+        }
+        check_budget(writer);
+    }
+    save_positions(writer);
     count(writer, start);
 }
 
-static void count_open(struct state_writer *writer, unsigned group)
+static void end_flushes(struct state_writer *writer)
 {
-    const struct state *state = writer->options.state;
-    size_t entries = state_applied_index(state, group) - state_partition(state, group)->applied_index;
-    writer->open_entries = entries > writer->open_entries ? entries : writer->open_entries;
+    if (writer->has_committed && !state_writer_has_failed(writer)) {
+        notify(writer, false);
+    }
+    release_shown(writer);
 }
 
-/* Adds them, one at least, to the transaction that is open. Then readers see them, and their outcomes are told. */
+static void flush_all(struct state_writer *writer)
+{
+    flush_policy_want_all(&writer->policy);
+    while (choose_flush(writer)) {
+        flush_chosen(writer);
+    }
+    end_flushes(writer);
+}
+
+static void end_period(struct state_writer *writer, int64_t now_ns)
+{
+    check_budget(writer);
+    flush_policy_end_period(&writer->policy, now_ns);
+    if (choose_flush(writer)) {
+        flush_chosen(writer);
+    } else {
+        save_positions(writer);
+    }
+    writer->period_ends_ns = 0;
+    if (!state_writer_has_failed(writer)) {
+        notify(writer, true);
+        writer->period_ends_ns = writer->policy.dirty > 0 ? now_ns + LIMIT_APPLY_MS * 1000000LL : 0;
+    }
+    release_shown(writer);
+}
+
+/* ---- entries and jobs ---- */
+
+static enum err apply_one(struct state_writer *writer, uint16_t group, struct apply_entry *entry, int64_t now_ns)
+{
+    struct state *state = writer->options.state;
+    thread_progress_step(&writer->stats.progress);
+    TRY(state_begin_overlays(state));
+    struct state_partition *metadata = state_partition_edit(state, group);
+    CHECK(entry->index == metadata->applied_index + 1);
+    TRY(writer->options.apply(writer->options.ctx, state, group, entry));
+    metadata->applied_index = entry->index;
+    metadata->applied_term = entry->term;
+    if (entry->index > writer->positions[group].index) {
+        writer->positions[group] = (struct applied_position){.index = entry->index, .term = entry->term};
+    }
+    flush_policy_add_entry(&writer->policy, group, state_overlay_usage(state, group), entry->payload.len, now_ns);
+    writer->shown_bytes += entry->payload.len;
+    return OK;
+}
+
+/* A batch has no bound: after a start it is all that the log has. So it may need flushes between its entries. */
+static enum err end_overrun(struct state_writer *writer, uint16_t group)
+{
+    enum err err = OK;
+    state_show(writer->options.state);
+    while (!has_failed(writer, &err) && flush_policy_is_overrun(&writer->policy, group)) {
+        flush_policy_check_sums(&writer->policy);
+        if (!choose_flush(writer)) {
+            break;
+        }
+        flush_chosen(writer);
+    }
+    return err;
+}
+
+/* *now_ns: the time before, and then after. */
+static enum err apply_batch(struct state_writer *writer, struct apply_batch *batch, int64_t *now_ns)
+{
+    for (size_t i = 0; i < batch->len; i++) {
+        if (flush_policy_is_overrun(&writer->policy, batch->group)) {
+            TRY(end_overrun(writer, batch->group));
+            *now_ns = clock_boot_ns(writer->options.clock);
+        }
+        enum err err = apply_one(writer, batch->group, &batch->entries[i], *now_ns);
+        if (err != OK) { /* the overlay has a part of the entry, so nothing is shown or flushed any more */
+            err = err == ERR_DISK_FULL ? ERR_IO : err;
+            atomic_store(&writer->stats.failed_in, batch->group);
+            atomic_store(&writer->stats.err, (int)err);
+            return err;
+        }
+    }
+    int64_t start_ns = *now_ns;
+    *now_ns = clock_boot_ns(writer->options.clock);
+    flush_policy_add_time(&writer->policy, batch->group, *now_ns - start_ns);
+    writer->shown_entries += batch->len;
+    atomic_fetch_add_explicit(&writer->stats.entries, batch->len, memory_order_relaxed);
+    return OK;
+}
+
+/* Then readers see them, and their outcomes are told. */
 static void apply(struct state_writer *writer, struct list *batches)
 {
-    enum err err;
-    if (has_failed(writer, &err)) {
+    enum err err = (enum err)atomic_load(&writer->stats.err);
+    int64_t now_ns = clock_boot_ns(writer->options.clock);
+    if (writer->period_ends_ns == 0) {
+        writer->period_ends_ns = now_ns + LIMIT_APPLY_MS * 1000000LL;
+    }
+    for (struct list *link = batches->next; link != batches && err == OK; link = link->next) {
+        err = apply_batch(writer, container_of(link, struct apply_batch, link), &now_ns);
+    }
+    if (err != OK) {
+        release_shown(writer);
         finish(writer, batches, err);
         return;
     }
-    struct list *first = batches->next;
-    err = begin(writer, true);
-    for (struct list *link = list_pop(batches); link != NULL; link = list_pop(batches)) {
+    state_show(writer->options.state);
+    list_each(link, batches)
+    {
         struct apply_batch *batch = container_of(link, struct apply_batch, link);
-        list_add_tail(&writer->open, link);
-        err = err == OK ? apply_batch(writer, batch) : err;
-        count_open(writer, batch->group);
-    }
-    if (err != OK) {
-        roll_back(writer);
-        end_open(writer, err);
-    } else if (state_show(writer->options.state)) {
-        for (struct list *link = first; link != &writer->open; link = link->next) {
-            give_outcomes(writer, container_of(link, struct apply_batch, link));
+        if (batch->outcomes != NULL) {
+            batch->told = true;
+            batch->outcomes(batch);
         }
-        writer->options.shown(writer->options.ctx, writer->options.state, false);
-    } else {
-        end_open(writer, OK);
     }
+    notify(writer, false);
+    list_splice(&writer->shown, batches);
+    if (writer->shown_entries >= LIMIT_APPLY_BATCH || writer->shown_bytes >= RELEASE_BYTES) {
+        release_shown(writer);
+    }
+    check_budget(writer);
 }
 
 static void do_job(struct state_writer *writer, struct state_job *job)
 {
+    flush_all(writer);
     int64_t start = clock_boot_ns(writer->options.clock);
     bool refused = false;
     if (!has_failed(writer, &job->err)) {
         job->err = settle(writer, run_job(writer, job, &refused), job, &refused);
+        end_flushes(writer);
         count(writer, start);
     }
     job->done(job);
@@ -283,16 +386,7 @@ static bool is_idle(const struct state_writer *writer)
     return list_empty(&writer->queue) && list_empty(&writer->jobs);
 }
 
-/* With the mutex held: so many ns until what is open must end. */
-static int64_t open_for(const struct state_writer *writer)
-{
-    const struct state_job *next = next_job(writer);
-    bool wanted = writer->pin_wanted || writer->stopping || writer->open_entries >= LIMIT_APPLY_BATCH ||
-                  (next != NULL && next->turn == writer->taken);
-    return wanted ? 0 : writer->open_ns + LIMIT_APPLY_MS * 1000000LL - clock_boot_ns(writer->options.clock);
-}
-
-/* With the mutex held: batches, up to a bound that keeps transactions short, and to the next job's turn. */
+/* With the mutex held: batches, up to a bound that keeps their outcomes prompt, and to the next job's turn. */
 static void take_batches(struct state_writer *writer, struct list *out)
 {
     size_t entries = 0;
@@ -305,7 +399,8 @@ static void take_batches(struct state_writer *writer, struct list *out)
     }
 }
 
-/* With the mutex held, which is let go meanwhile: the job whose turn it is, or more batches. */
+/* With the mutex held, which is let go meanwhile: the job whose turn it is, or more batches. Then at most one flush, so
+ * that entries never wait for several. */
 static void work(struct state_writer *writer)
 {
     struct list batches;
@@ -319,10 +414,51 @@ static void work(struct state_writer *writer)
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
     if (job != NULL) {
         do_job(writer, job);
-    } else {
+    } else if (!list_empty(&batches)) {
         apply(writer, &batches);
     }
+    int64_t now_ns = clock_boot_ns(writer->options.clock);
+    if (writer->period_ends_ns != 0 && now_ns >= writer->period_ends_ns) {
+        end_period(writer, now_ns);
+    } else if (choose_flush(writer)) {
+        flush_chosen(writer);
+        end_flushes(writer);
+    }
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);
+}
+
+/* With the mutex held, which is let go meanwhile. */
+static void flush_and_pin(struct state_writer *writer)
+{
+    bool flushes_all = writer->pin_flushes_all;
+    CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
+    flush_policy_before_checkpoint(&writer->policy);
+    if (flushes_all) {
+        flush_all(writer);
+    } else if (choose_flush(writer)) {
+        flush_chosen(writer);
+        end_flushes(writer);
+    }
+    CHECK(pthread_mutex_lock(&writer->mutex) == 0);
+    if (writer->pin_wanted && writer->pin_flushes_all == flushes_all) { /* on a full disk it was made meanwhile */
+        make_pin(writer);
+    }
+}
+
+/* With the mutex held: until there is work, or the period ends. */
+static void wait_for_work(struct state_writer *writer)
+{
+    if (writer->stopping || writer->pin_wanted || !is_idle(writer) || choose_flush(writer)) {
+        return;
+    }
+    thread_progress_idle(&writer->stats.progress);
+    if (writer->period_ends_ns == 0) {
+        CHECK(pthread_cond_wait(&writer->wake, &writer->mutex) == 0);
+        return;
+    }
+    int64_t ns = writer->period_ends_ns - clock_boot_ns(writer->options.clock);
+    struct timespec until = cond_deadline(MAX(ns, 0));
+    (void)pthread_cond_timedwait(&writer->wake, &writer->mutex, &until);
 }
 
 static void *writer_main(void *arg)
@@ -331,26 +467,19 @@ static void *writer_main(void *arg)
     void *signal_stack = signal_stack_new();
     struct state_writer *writer = arg;
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);
-    while (!writer->stopping || !is_idle(writer) || writer->is_open) {
-        int64_t ns = writer->is_open ? open_for(writer) : 0;
+    while (!writer->stopping || !is_idle(writer)) {
+        wait_for_work(writer);
         thread_progress_step(&writer->stats.progress);
-        if (writer->is_open && ns <= 0) {
-            CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
-            end_open(writer, OK);
-            CHECK(pthread_mutex_lock(&writer->mutex) == 0);
-        } else if (writer->pin_wanted) {
-            make_pin(writer);
-        } else if (!is_idle(writer)) {
-            work(writer);
-        } else if (writer->is_open) {
-            struct timespec until = cond_deadline(ns);
-            thread_progress_idle(&writer->stats.progress);
-            (void)pthread_cond_timedwait(&writer->wake, &writer->mutex, &until);
+        if (writer->pin_wanted) {
+            flush_and_pin(writer);
         } else {
-            thread_progress_idle(&writer->stats.progress);
-            CHECK(pthread_cond_wait(&writer->wake, &writer->mutex) == 0);
+            work(writer);
         }
     }
+    CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
+    flush_all(writer);
+    save_positions(writer);
+    CHECK(pthread_mutex_lock(&writer->mutex) == 0);
     writer->stopped = true;
     CHECK(pthread_cond_broadcast(&writer->pinned) == 0);
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
@@ -364,7 +493,13 @@ struct state_writer *state_writer_new(const struct state_writer_options *options
     writer->options = *options;
     list_init(&writer->queue);
     list_init(&writer->jobs);
-    list_init(&writer->open);
+    list_init(&writer->shown);
+    flush_policy_init(&writer->policy, options->partitions, options->budget_bytes);
+    writer->quota_room = state_quota_room(options->state);
+    writer->flushing = mem_alloc(options->partitions * sizeof *writer->flushing);
+    size_t size = options->partitions * sizeof *writer->positions;
+    writer->positions = options->recovered == NULL ? mem_zalloc(size) : mem_copy(options->recovered, size);
+    writer->has_applied_file = disk_exists(options->data, APPLIED_FILE);
     CHECK(pthread_mutex_init(&writer->mutex, NULL) == 0);
     cond_init(&writer->wake);
     CHECK(pthread_cond_init(&writer->pinned, NULL) == 0);
@@ -382,6 +517,9 @@ void state_writer_free(struct state_writer *writer)
     (void)pthread_cond_destroy(&writer->wake);
     (void)pthread_cond_destroy(&writer->pinned);
     (void)pthread_mutex_destroy(&writer->mutex);
+    flush_policy_close(&writer->policy);
+    free(writer->flushing);
+    free(writer->positions);
     free(writer);
 }
 
@@ -411,10 +549,16 @@ void state_writer_run(struct state_writer *writer, struct state_job *job)
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
 }
 
-enum err state_writer_pin(struct state_writer *writer, struct state_pin **out)
+void state_writer_set_room(struct state_writer *writer, uint64_t bytes)
+{
+    atomic_store_explicit(&writer->disk_room, bytes, memory_order_relaxed);
+}
+
+enum err state_writer_pin(struct state_writer *writer, bool flushes_all, struct state_pin **out)
 {
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);
     writer->pin_wanted = true;
+    writer->pin_flushes_all = flushes_all;
     CHECK(pthread_cond_signal(&writer->wake) == 0);
     while (writer->pin_wanted && !writer->stopped) {
         CHECK(pthread_cond_wait(&writer->pinned, &writer->mutex) == 0);

@@ -1,13 +1,11 @@
 /* The thread that applies committed entries of all groups, in the order in which it gets them. A callback (the
- * reducers) carries out each entry. The applied index moves in the same LMDB transaction, so a replay after a crash is
- * exact.
+ * reducers) carries out each entry. Its rows go to the partition's overlay, together with the applied index, so a
+ * replay after a crash is exact.
  *
- * The outcome of an entry is known before its transaction ends, and stays true even if the transaction is lost: the
- * entry is in the log, and has the same outcome when it is applied again. So neither answers nor readers wait
- * for the end of the transaction: the thread shows them each change at once (state_show), and then tells the outcomes.
- * So what was answered can be read, whatever happens to the disk afterwards. It commits after LIMIT_APPLY_MS,
- * LIMIT_APPLY_BATCH entries of one group or a full overlay, and for a job or a pin. Commits must be few, because each
- * writes a new copy of every page that it changes, and the next durable point takes all these copies to the disk.
+ * The outcome of an entry stays true even if the overlay is lost: the entry is in the log, and has the same outcome
+ * when it is applied again. So neither answers nor readers wait for LMDB: the thread shows them each change at once
+ * (state_show), and then tells the outcomes. Between batches it flushes the overlays that are due (flush_policy.h).
+ * While there are any, its time is divided into periods of LIMIT_APPLY_MS.
  *
  * If the disk is full, the thread waits and tries again. Damage or a failed write stops it for good: later batches
  * complete with the error, and nothing is applied any more. */
@@ -19,6 +17,7 @@
 #include "node/base/clock.h"
 #include "node/base/list.h"
 #include "node/base/thread_progress.h"
+#include "storage/applied_file.h"
 #include "storage/state.h"
 
 struct apply_entry {
@@ -37,13 +36,13 @@ struct apply_batch {
     bool told;    /* the writer's */
     enum err err; /* set before done: OK, or why nothing of it was applied */
     /* On the writer's thread. First told: the outcomes, which are the submitter's then; not when it failed
-     * before. NULL: nobody wants them. Then done: committed, or err. */
+     * before. NULL: nobody wants them. Then done, within a period: the payloads are free, or err. */
     void (*outcomes)(struct apply_batch *batch);
     void (*done)(struct apply_batch *batch);
 };
 
-/* Something else to be done to the state, in a transaction of its own: in steps that are short, for nothing
- * is applied meanwhile. Owned by the submitter again when done is called, on the writer's thread. */
+/* Something else to be done to the state, in a transaction of its own after a flush of everything: in steps that are
+ * short, for nothing is applied meanwhile. Owned by the submitter again when done is called, on the writer's thread. */
 struct state_job {
     struct list link;
     uint64_t turn; /* the writer's: of so many batches submitted before */
@@ -57,14 +56,17 @@ struct state_job {
 struct state_writer_options {
     struct state *state;
     struct clock *clock;
-    /* Applies one entry inside the transaction. Anything but OK aborts the batch; it may be called
-     * again for the same entry then (an outcome made before is dropped with drop). */
+    /* Applies one entry. Anything but OK stops the writer; outcomes that were not told are dropped with drop. */
     enum err (*apply)(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry);
     void (*drop)(void *ctx, struct apply_entry *entry);
-    /* Readers see more: for whoever waits for the applied index. Before the batches' or the job's done. committed: no
-     * transaction is open. */
+    /* Readers see more: for whoever waits for the applied index. Before the batches' or the job's done. committed: LMDB
+     * has committed, or a period has ended. */
     void (*shown)(void *ctx, struct state *state, bool committed);
     void *ctx;
+    unsigned partitions;
+    size_t budget_bytes;                      /* for the overlays */
+    const char *data;                         /* the directory, for applied_file.h */
+    const struct applied_position *recovered; /* NULL, or by partition what the last run had applied; copied */
 };
 
 struct state_writer_stats {
@@ -78,15 +80,18 @@ struct state_writer_stats {
 struct state_writer; /* opaque */
 
 struct state_writer *state_writer_new(const struct state_writer_options *options);
-/* Applies what is queued, then joins the thread. */
+/* Applies what is queued and flushes, then joins the thread. */
 void state_writer_free(struct state_writer *writer);
 /* Any thread. The list is empty then. */
 void state_writer_submit(struct state_writer *writer, struct list *batches);
 /* Any thread: runs it when the batches submitted before are applied, and before those that follow. */
 void state_writer_run(struct state_writer *writer, struct state_job *job);
-/* Any thread but the writer's: pins the newest commit. Blocks until the writer is between
- * transactions. Errors: ERR_IO, ERR_SHUTTING_DOWN. */
-enum err state_writer_pin(struct state_writer *writer, struct state_pin **out) MUST_USE;
+/* Any thread: how many bytes the disk has for further rows. Until the first call it has none. */
+void state_writer_set_room(struct state_writer *writer, uint64_t bytes);
+/* One thread at a time, and not the writer's: pins the newest commit. Blocks until the writer is between transactions.
+ * flushes_all: first it flushes all overlays, unless the disk is full or has failed. Errors: ERR_IO, ERR_SHUTTING_DOWN.
+ */
+enum err state_writer_pin(struct state_writer *writer, bool flushes_all, struct state_pin **out) MUST_USE;
 const struct state_writer_stats *state_writer_stats(const struct state_writer *writer);
 /* Whether it applies nothing any more. A full disk is no failure: it goes on when there is room. Any thread. */
 bool state_writer_has_failed(const struct state_writer *writer);

@@ -13,7 +13,8 @@ struct world {
     char dir[64];
     struct state *state;
     struct state_writer *writer;
-    pthread_mutex_t mutex; /* over what follows */
+    uint64_t corrupt_index; /* this entry fails after its write */
+    pthread_mutex_t mutex;  /* over what follows */
     pthread_cond_t changed;
     unsigned done, commits;
     uint64_t applied;            /* of partition 1, as readers were last shown it */
@@ -35,8 +36,9 @@ struct thing {
 
 static enum err apply(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
 {
-    (void)ctx;
-    return rows_put(state_rows(state, group), 1, bytes_of(&entry->index, sizeof entry->index), BYTES_LIT("applied"));
+    const struct world *world = ctx;
+    TRY(rows_put(state_rows(state, group), 1, bytes_of(&entry->index, sizeof entry->index), BYTES_LIT("applied")));
+    return entry->index == world->corrupt_index ? ERR_CORRUPT : OK;
 }
 
 static void drop(void *ctx, struct apply_entry *entry)
@@ -118,8 +120,15 @@ static void open_world(struct world *world)
     assert_int_equal(state_open(&options, &world->state), OK);
     assert_int_equal(pthread_mutex_init(&world->mutex, NULL), 0);
     assert_int_equal(pthread_cond_init(&world->changed, NULL), 0);
-    struct state_writer_options writer_options = {
-        .state = world->state, .clock = clock_system(), .apply = apply, .drop = drop, .shown = shown, .ctx = world};
+    struct state_writer_options writer_options = {.state = world->state,
+                                                  .clock = clock_system(),
+                                                  .apply = apply,
+                                                  .drop = drop,
+                                                  .shown = shown,
+                                                  .ctx = world,
+                                                  .partitions = PARTITIONS,
+                                                  .budget_bytes = 16 << 10,
+                                                  .data = world->dir};
     world->writer = state_writer_new(&writer_options);
 }
 
@@ -237,7 +246,7 @@ static void test_a_job_waits_for_room_as_batches_do(void **unused)
     open_world(&world);
     submit_job(&world, &job);
     submit_batch(&world, &batch, &last);
-    assert_int_equal(state_writer_pin(world.writer, &pin), OK); /* also meanwhile */
+    assert_int_equal(state_writer_pin(world.writer, true, &pin), OK); /* also meanwhile */
     state_pin_free(pin);
     wait_for(&world, 2);
     assert_int_equal(job.runs, 4);
@@ -299,9 +308,42 @@ static void test_outcomes_are_told_when_readers_see_them_and_before_the_commit(v
     close_world(&world);
 }
 
+static uint64_t pinned_index(struct world *world, bool flushes_all)
+{
+    struct state_pin *pin;
+    assert_int_equal(state_writer_pin(world->writer, flushes_all, &pin), OK);
+    uint64_t index = state_pin_applied(pin)[1];
+    state_pin_free(pin);
+    return index;
+}
+
+static void test_the_rows_of_a_failed_entry_are_neither_shown_nor_flushed(void **unused)
+{
+    (void)unused;
+    struct world world;
+    struct thing batch = {0}, job = {0};
+    struct state_reader *reader;
+    struct bytes key, value;
+    uint64_t last = 0;
+    open_world(&world);
+    world.corrupt_index = 2;
+    submit_batch(&world, &batch, &last);
+    submit_job(&world, &job);
+    wait_for(&world, 2);
+    assert_true(batch.batch.err == ERR_CORRUPT && job.job.err == ERR_CORRUPT && !batch.batch.told);
+    assert_int_equal(pinned_index(&world, true), 0);
+    assert_int_equal(state_reader_new(world.state, &reader), OK);
+    assert_int_equal(state_reader_renew(reader), OK);
+    assert_int_equal(rows_seek_ge(state_reader_rows(reader, 1), 1, BYTES_NONE, &key, &value), ERR_NOT_FOUND);
+    state_reader_free(reader);
+    close_world(&world);
+    assert_int_equal(world.applied, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_rows_of_a_failed_entry_are_neither_shown_nor_flushed),
         cmocka_unit_test(test_outcomes_are_told_when_readers_see_them_and_before_the_commit),
         cmocka_unit_test(test_jobs_and_batches_are_done_in_their_order),
         cmocka_unit_test(test_a_job_that_refuses_leaves_nothing_and_harms_nobody),

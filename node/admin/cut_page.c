@@ -36,7 +36,7 @@ static void free_job(struct state_job *job)
     free(job);
 }
 
-/* Another process sees only commits. The state writer commits its open transaction before any job. */
+/* Another process sees only commits. The state writer flushes all overlays before any job. */
 static void commit_state(struct node *node)
 {
     struct state_job *job = mem_alloc(sizeof *job);
@@ -107,6 +107,10 @@ int cut_barrier_page(struct node *node, const struct http_request *request, stru
     }
     if (bytes_eq(request->query, BYTES_LIT("halted"))) {
         write_halted(node, &out->body);
+        return 200;
+    }
+    if (bytes_eq(request->query, BYTES_LIT("flush"))) {
+        commit_state(node);
         return 200;
     }
     struct barrier *barrier = arena_alloc(out->arena, sizeof *barrier);

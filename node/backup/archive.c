@@ -24,6 +24,7 @@
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
 #include "node/data/data_lock.h"
+#include "node/data/replay.h"
 #include "node/data/volume.h"
 #include "node/outbound/s3.h"
 #include "storage/backup.h"
@@ -264,12 +265,31 @@ static bool has_committed(struct state *state, unsigned partitions, const uint64
     return has;
 }
 
+/* Does not wait for the flush. */
+static void request_flush(const void *ctx)
+{
+    const struct archive_node *node = ctx;
+    struct buf body = {0};
+    (void)node->post(node->data, "/backup/barrier?flush", &body);
+    buf_free(&body);
+}
+
+static enum err count_lacking_files(struct state *state, struct state_reader *reader,
+                                    const struct backup_manifest *manifest, uint64_t *out)
+{
+    const struct backup_job *job = manifest->confirm_ctx;
+    return backup_files_lacking(state, reader, manifest, request_flush, job->node, out);
+}
+
 /* This process sees only what the node has committed, so it waits until that is all that the node has applied by now.
  * Returns for how long the state may lack what was acknowledged before this call; -1: nobody knows. */
-static int64_t catch_up(const char *data, archive_behind *ask_behind, struct state *state, unsigned partitions)
+static int64_t catch_up(const struct archive_node *node, struct state *state, unsigned partitions)
 {
     uint64_t *applied = mem_zalloc(partitions * sizeof *applied);
-    int64_t behind_ms = ask_behind(data, partitions, applied);
+    int64_t behind_ms = node->ask_behind(node->data, partitions, applied);
+    if (!has_committed(state, partitions, applied)) {
+        request_flush(node);
+    }
     int64_t until_ms = clock_boot_ms(clock_system()) + COMMIT_WAIT_MS;
     while (!has_committed(state, partitions, applied)) {
         if (clock_boot_ms(clock_system()) > until_ms) {
@@ -320,10 +340,17 @@ static enum err begin_locally(struct backup_job *job)
 {
     struct backup_manifest *manifest = &job->manifest;
     if (job->cut.snapshot == NULL) {
-        job->behind_ms = catch_up(job->node->data, job->node->ask_behind, job->state, manifest->partitions);
+        job->behind_ms = catch_up(job->node, job->state, manifest->partitions);
+    }
+    if (job->behind_ms < 0) { /* the node does not run, or may be unable to flush */
+        enum err err = replay_directory(job->node->data, manifest->partitions, job->state);
+        if (err != OK) {
+            (void)fprintf(stderr, "belfry: this backup may lack the last writes: the log cannot be replayed (%s)\n",
+                          err_code(err));
+        }
     }
     manifest->files = job->files;
-    manifest->count_lacking = backup_files_lacking;
+    manifest->count_lacking = count_lacking_files;
     manifest->confirm = confirm_coverage;
     manifest->confirm_ctx = job;
     if (job->behind_ms >= 0) { /* else nobody brings the files */

@@ -217,7 +217,7 @@ enum cut_result backup_cut_search(const char *data, cut_post *post, cut_test *te
     return result;
 }
 
-/* A node without peers applies each entry before anything can depend on it, so each of its commits is a cut. */
+/* A node without peers applies each entry before anything can depend on it, so its replayed state is a cut. */
 static bool has_no_peers(struct state_reader *reader)
 {
     struct raft_group_members members;

@@ -108,12 +108,15 @@ static enum err count_wanted(struct state *state, struct bytes ids, uint64_t *ou
 }
 
 enum err backup_files_lacking(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,
-                              uint64_t *out)
+                              void (*request_flush)(const void *ctx), const void *ctx, uint64_t *out)
 {
     struct buf ids = {0};
     enum err err = find_lacking(reader, manifest, is_whole, &ids);
     err = err == OK ? count_wanted(state, buf_bytes(&ids), out) : err;
     /* The node may erase a file's bytes before it commits the deletion. */
+    if (err == OK && *out > 0) {
+        request_flush(ctx);
+    }
     for (int ms = 0; err == OK && *out > 0 && ms < 4 * LIMIT_APPLY_MS; ms += LOOK_MS) {
         (void)nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
         err = count_wanted(state, buf_bytes(&ids), out);

@@ -7,9 +7,10 @@
 
 /* Call this only if the node runs. Waits until it has all files, or has got no further one for some seconds. */
 void backup_files_wait(struct state *state, const struct backup_manifest *manifest);
-/* For backup_manifest.count_lacking. A part that is damaged counts like one that is missing. */
+/* For backup_manifest.count_lacking. A part that is damaged counts like one that is missing. request_flush asks the
+ * node to commit its deletions. */
 enum err backup_files_lacking(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,
-                              uint64_t *out) MUST_USE;
+                              void (*request_flush)(const void *ctx), const void *ctx, uint64_t *out) MUST_USE;
 /* The size of all files in the folder. */
 uint64_t backup_files_bytes(const char *dir);
 

@@ -7,9 +7,9 @@
 #include "actors/files/files.h"
 #include "actors/versions.h"
 #include "node/backup/archive_inner.h"
-#include "node/backup/log_tail.h"
 #include "node/backup/restore_batch.h"
 #include "node/base/walk.h"
+#include "node/partition/apply.h"
 #include "storage/file_bytes.h"
 
 enum {
@@ -86,8 +86,8 @@ static enum err on_entry(void *ctx, unsigned partition, const struct backup_log_
     if (!applies(replaying, partition)) {
         return OK;
     }
-    enum err err = log_tail_apply_entry(replaying->replay->state, (uint16_t)partition,
-                                        replaying->manifest->partitions - 1, &entry);
+    enum err err =
+        apply_offline(replaying->replay->state, (uint16_t)partition, replaying->manifest->partitions - 1, &entry);
     TRY(err == ERR_CORRUPT ? refuse_result(replaying, partition) : err);
     return count_change(replaying, logged->payload.len + ENTRY_PAGE_BYTES);
 }

@@ -89,22 +89,12 @@ void log_tail_close(struct log_tail *tail)
     }
 }
 
-enum err log_tail_apply_entry(struct state *state, uint16_t group, unsigned data_partitions, struct apply_entry *entry)
-{
-    TRY(apply_entry(&data_partitions, state, group, entry));
-    outcome_free(entry->outcome);
-    struct state_partition *metadata = state_partition_edit(state, group);
-    metadata->applied_index = entry->index;
-    metadata->applied_term = entry->term;
-    return OK;
-}
-
 static enum err apply_one(struct state *state, uint16_t group, unsigned data_partitions,
                           const struct raft_group_entry *logged, const struct pending_skips *skips)
 {
     struct apply_entry entry = {logged->kind, logged->index, logged->term, logged->payload, NULL};
     entry.is_skipped = pending_skips_find(skips, entry.index) != 0;
-    return log_tail_apply_entry(state, group, data_partitions, &entry);
+    return apply_offline(state, group, data_partitions, &entry);
 }
 
 /* A node that was cut off may have entries that the cluster has replaced. They do not continue another node's backup.

@@ -22,8 +22,5 @@ void log_tail_close(struct log_tail *tail);
 /* Applies the entries that the restored state lacks, commits them, and prints how many they were. Errors: ERR_CONFLICT
  * (a later release wrote them, or one has halted its partition; *why says so), and those of the state. */
 enum err log_tail_apply(const struct log_tail *tail, struct state *state, char *why, size_t cap) MUST_USE;
-/* Applies one entry in the open transaction, as a node's state writer does. */
-enum err log_tail_apply_entry(struct state *state, uint16_t group, unsigned data_partitions,
-                              struct apply_entry *entry) MUST_USE;
 
 #endif

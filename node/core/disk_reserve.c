@@ -36,7 +36,9 @@ static bool disk_reserve_is_breached(struct node *node)
     uint64_t reserve = reserve_bytes(node);
     uint64_t reusable = free_pages_get(node).reusable_bytes;
     space->low_bytes = reserve - MIN(reusable, reserve - floor_bytes(reserve));
-    return space_is_low(space);
+    bool is_low = space_is_low(space);
+    state_writer_set_room(node->state_writer, space->free_bytes - MIN(space->free_bytes, space->low_bytes));
+    return is_low;
 }
 
 /* Uploads stop halfway to the floor, so that they never keep rows from using the free pages. */

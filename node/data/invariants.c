@@ -6,10 +6,12 @@
 #include "actors/consistency/consistency.h"
 #include "actors/shared/follow_up.h"
 #include "node/base/walk.h"
+#include "node/data/replay.h"
 #include "storage/disk.h"
 #include "storage/map_size.h"
 #include "storage/state.h"
 #include "storage/state_drop.h"
+#include "storage/state_overlays.h"
 
 static void check_partition(struct rows *rows, unsigned partition, struct buf *broken)
 {
@@ -42,7 +44,7 @@ static struct rows *stored_rows(struct cross_view *view, unsigned partition)
     if (partition > view->partitions) {
         return NULL;
     }
-    const struct state_partition *metadata = state_partition(stored->state, partition);
+    const struct state_partition *metadata = state_applied_metadata(stored->state, partition);
     bool is_current = metadata->applied_index > 0 && metadata->applied_index >= stored->last_entries[partition];
     return is_current && !state_is_tombstone(metadata) ? state_reader_rows(stored->reader, partition) : NULL;
 }
@@ -129,7 +131,10 @@ enum err invariants_check(const char *data, unsigned partitions, const uint64_t 
     struct state_options options = {
         .dir = path, .partitions = partitions, .map_bytes = map_size_bytes(), .read_only = true};
     TRY(state_open(&options, &state));
-    enum err err = check_state(state, partitions, last_entries, broken);
+    enum err err = replay_directory(data, partitions, state);
+    if (err == OK) {
+        err = check_state(state, partitions, last_entries, broken);
+    }
     state_close(state);
     return err;
 }

@@ -294,7 +294,7 @@ static void settle_install(struct recovery *recovery, unsigned group)
     }
 }
 
-/* Everything in the state must also be in the log, because entries are synced before they are applied. */
+/* Everything in the state must also be in the log, because entries are synced before they are flushed. */
 static void check_log_fits(struct recovery *recovery)
 {
     char text[256];
@@ -312,6 +312,27 @@ static void check_log_fits(struct recovery *recovery)
                 text, sizeof text, "partition %u: the log ends at entry %llu, but %llu are applied and %zu are pending",
                 g, (unsigned long long)recovery->last[g], (unsigned long long)start->applied_index, start->entries_len);
             damage_add(recovery->damage, DAMAGE_LOG, -1, text);
+        }
+    }
+}
+
+/* An entry with the term of an applied one, and no higher index, comes from the same leader's log. So it is committed,
+ * with all before it (Raft's Log Matching). */
+static void find_committed(struct recovery *recovery)
+{
+    uint64_t txn;
+    recovery->positions = applied_file_read(recovery->data, recovery->partitions, &txn);
+    for (unsigned g = 0; g < recovery->partitions; g++) {
+        struct raft_group_start *start = &recovery->starts[g];
+        struct applied_position *position = &recovery->positions[g];
+        for (size_t i = 0; i < start->entries_len && start->entries[i].index <= position->index; i++) {
+            if (start->entries[i].term == position->term) {
+                start->commit_index = start->entries[i].index;
+            }
+        }
+        position->index = start->commit_index;
+        if (txn != recovery->tree.txn) {
+            position->flushed_index = position->flushed_term = 0;
         }
     }
 }
@@ -343,6 +364,7 @@ enum err recovery_run(struct recovery *recovery)
         settle_install(recovery, g);
     }
     check_log_fits(recovery);
+    find_committed(recovery);
     return OK;
 }
 
@@ -397,6 +419,7 @@ void recovery_close(struct recovery *recovery, bool payloads)
     }
     segment_scan_close(&recovery->scan);
     free(recovery->status.applied);
+    free(recovery->positions);
     free(recovery->sizes);
     free(recovery->books);
     free(recovery->starts);

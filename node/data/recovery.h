@@ -47,6 +47,8 @@ struct recovery {
      * already treat the log as one that begins behind the applied entry. Call recovery_restart_logs before all else. */
     bool *restart_log;
     uint64_t *highest_term; /* by partition: of any record, also behind damage */
+    /* By partition: what applied_file.h says, as far as the log and the state confirm it; otherwise zeros. */
+    struct applied_position *positions;
     uint64_t records;
     bool clean; /* the log's last record says that the node stopped in order */
     char why[512];

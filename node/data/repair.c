@@ -112,6 +112,11 @@ static enum err repair_partition(struct salvage *salvage, const struct recovery 
     bool known = before->applied_index > 0;
     metadata->applied_index = known ? before->applied_index : old->last[partition];
     metadata->applied_term = known ? before->applied_term : old->last_term[partition];
+    const struct applied_position *position = &old->positions[partition];
+    if (!known && position->flushed_index > 0) { /* the rows lack the entries after it */
+        metadata->applied_index = position->flushed_index;
+        metadata->applied_term = position->flushed_term;
+    }
     if (was_dropped(salvage, old, partition)) { /* with a configuration, the node would lead an empty partition */
         *metadata = state_tombstone(metadata->applied_index, metadata->applied_term);
         return OK;
@@ -137,7 +142,7 @@ static enum err repair_partition(struct salvage *salvage, const struct recovery 
         return OK;
     }
     (void)printf("partition %u: %llu rows of %llu kept\n", partition, (unsigned long long)has, (unsigned long long)had);
-    if (!known && metadata->applied_index > 0) {
+    if (!known && position->flushed_index == 0 && metadata->applied_index > 0) {
         (void)printf("partition %u: the applied index is lost; assuming the end of the log, %llu\n", partition,
                      (unsigned long long)metadata->applied_index);
     }

@@ -13,6 +13,7 @@
 #include "node/peers/peers.h"
 #include "node/peers/runs.h"
 #include "storage/state_drop.h"
+#include "storage/state_overlays.h"
 
 enum { PEER_HASHES = MODULE_MESSAGE_FIRST + 41, REPORT_INTERVAL_MS = 5000 };
 
@@ -40,7 +41,7 @@ struct replica_verdict {
 };
 
 struct checked_partition {
-    struct hash_history applied; /* with the open transaction; the state writer's alone, so it takes no lock */
+    struct hash_history applied; /* up to the newest entry; the state writer's alone, so it takes no lock */
     struct hash_history committed;
     struct replica_verdict verdicts[RAFT_GROUP_MEMBERS_MAX];
     unsigned verdicts_len;
@@ -93,7 +94,7 @@ void replica_check_committed(const struct node *node, const struct state *state)
 {
     struct replica_check *check = lock(node);
     for (unsigned p = 0; p < node->partitions_len; p++) {
-        publish(&check->partitions[p], state_partition(state, p));
+        publish(&check->partitions[p], state_applied_metadata(state, p));
     }
     unlock(check);
 }

@@ -460,3 +460,13 @@ enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct appl
     entry->outcome = out;
     return OK;
 }
+
+enum err apply_offline(struct state *state, uint16_t group, unsigned data_partitions, struct apply_entry *entry)
+{
+    TRY(apply_entry(&data_partitions, state, group, entry));
+    outcome_free(entry->outcome);
+    struct state_partition *metadata = state_partition_edit(state, group);
+    metadata->applied_index = entry->index;
+    metadata->applied_term = entry->term;
+    return OK;
+}

@@ -1,5 +1,5 @@
 /* Applies log entries to the state. It decodes the command, answers a repeated command with the first answer, runs the
- * reducer, and remembers the answer. All this runs on the state writer's thread, inside its transaction, and does the
+ * reducer, and remembers the answer. All this runs on the state writer's thread, and does the
  * same on every replica. So nothing here reads a clock or uses random numbers.
  *
  * Every partition has these tables of the node itself:
@@ -37,6 +37,9 @@ void outcome_free(struct outcome *outcome);
 /* For struct state_writer_options.apply and .drop. ctx is a const unsigned *: the number of data partitions. */
 enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry);
 void apply_drop(void *ctx, struct apply_entry *entry);
+/* Applies one entry without a state writer: drops its outcome, and advances the applied index. */
+enum err apply_offline(struct state *state, uint16_t group, unsigned data_partitions,
+                       struct apply_entry *entry) MUST_USE;
 /* Ends the process, and blames this entry. For ERR_CORRUPT from apply_entry on intact storage. */
 _Noreturn void apply_crash(uint16_t group, const struct apply_entry *entry);
 

@@ -157,7 +157,7 @@ static void on_outcomes(struct apply_batch *batch)
     }
 }
 
-/* On the state writer's thread, after the commit. */
+/* On the state writer's thread. */
 static void apply_done(struct apply_batch *batch)
 {
     struct node_apply *apply = container_of(batch, struct node_apply, batch);
@@ -168,7 +168,6 @@ static void apply_done(struct apply_batch *batch)
         damage_add(node->damage, DAMAGE_STATE, batch->group, text);
         node->listener->damaged(node);
     }
-    node->listener->shown(node); /* for the ids of outcomes that came after the commit */
     worker_post(&apply->partition->home->worker, &apply->done);
 }
 

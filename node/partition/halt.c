@@ -181,6 +181,9 @@ static void write_promise(struct job *job)
     struct promise_job *promise = container_of(job, struct promise_job, job);
     struct node *node = promise->partition->node;
     promise->err = durable_point(node->durable);
+    if (promise->err == OK && durable_index(node->durable, promise->partition->number) + 1 < promise->record.index) {
+        promise->err = ERR_DISK_FULL; /* the overlay could not be flushed */
+    }
     if (promise->err == OK) {
         promise->err = halt_file_write(node->config.data, promise->partition->number, &promise->record);
     }

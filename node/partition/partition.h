@@ -22,10 +22,8 @@ enum { PARTITION_PROPOSALS = LIMIT_INFLIGHT_ENTRIES + 64 };
 
 /* Partitions report to the rooms above through these functions (node/listener.c). */
 struct partition_listener {
-    /* On the state writer's thread: the outcome of a command; and `shown` when readers can see what the outcomes so far
-     * have changed. */
+    /* On the state writer's thread: the outcome of a command. */
     void (*carried_out)(struct partition *partition, const struct outcome *outcome);
-    void (*shown)(struct node *node);
     /* On the home worker: the partition's rows were replaced by those of another replica. */
     void (*replaced)(struct partition *partition);
     /* On the home worker: a command that brings this id is about to be proposed. busy: its actor has others that

@@ -15,7 +15,10 @@ target_sources(test_hooks PRIVATE hooks/paused_hashing.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=hashers_run)
 
 target_sources(test_hooks PRIVATE hooks/reads.c)
-target_link_options(test_hooks INTERFACE LINKER:--wrap=mdb_get LINKER:--wrap=mdb_cursor_get)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=state_lookup_get LINKER:--wrap=state_lookup_seek)
+
+target_sources(test_hooks PRIVATE hooks/overlay_budget.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=flush_policy_init)
 
 target_sources(test_hooks PRIVATE hooks/undeclared.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=completion_check)

@@ -1,4 +1,4 @@
-/* Counts the lookups and cursor steps in the state, by any thread. A query that runs at its data ships no rows, so only
+/* Counts the lookups and seeks in the state, by any thread. A query that runs at its data ships no rows, so only
  * this count shows how much it has read. */
 #include <stdatomic.h>
 
@@ -7,22 +7,22 @@
 #include "storage/state_inner.h"
 #include "tests/hooks/hooks.h"
 
-HOOK(mdb_get);
-HOOK(mdb_cursor_get);
+HOOK(state_lookup_get);
+HOOK(state_lookup_seek);
 
 static atomic_ullong reads;
 _Thread_local bool reads_are_ignored;
 
-int hooked_mdb_get(MDB_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value)
+enum err hooked_state_lookup_get(struct view *view, struct bytes key, struct bytes *out)
 {
     atomic_fetch_add_explicit(&reads, !reads_are_ignored, memory_order_relaxed);
-    return real_mdb_get(txn, dbi, key, value);
+    return real_state_lookup_get(view, key, out);
 }
 
-int hooked_mdb_cursor_get(MDB_cursor *cursor, MDB_val *key, MDB_val *value, MDB_cursor_op op)
+enum err hooked_state_lookup_seek(struct view *view, struct bytes key, bool is_backward, struct overlay_row *out)
 {
     atomic_fetch_add_explicit(&reads, !reads_are_ignored, memory_order_relaxed);
-    return real_mdb_cursor_get(cursor, key, value, op);
+    return real_state_lookup_seek(view, key, is_backward, out);
 }
 
 static void (*find_background_jobs)(struct node_worker *worker);

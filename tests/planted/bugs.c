@@ -29,6 +29,7 @@ HOOK(backup_cut_find);
 HOOK(restore_epoch_begin);
 HOOK(file_bytes_write);
 HOOK(state_free_pages);
+HOOK(log_writer_release);
 HOOK(node_start);
 HOOK(fork_report_end);
 HOOK(fork_report_erasure);
@@ -37,6 +38,7 @@ HOOK(fork_link_is_current);
 unsigned raft_group_without; /* bit n switches guard Gn off (cluster/README.md) */
 
 static bool is_node; /* this process serves, and is no command */
+static struct node *_Atomic started;
 
 static bool is_planted(const char *bug)
 {
@@ -138,6 +140,16 @@ struct state_free_pages hooked_state_free_pages(struct state *state, uint64_t ch
                                                  : real_state_free_pages(state, checkpoint_txn);
 }
 
+/* Checkpoints record the indexes that are shown, and not those that are flushed. */
+void hooked_log_writer_release(struct log_writer *writer, const uint64_t *keep_after)
+{
+    static uint64_t shown[ID_PARTITION_MAX + 1];
+    real_log_writer_release(writer, is_planted("log-truncated-past-flush") ? shown : keep_after);
+    for (unsigned p = 0; started != NULL && p < started->partitions_len; p++) {
+        shown[p] = atomic_load(&started->partitions[p].applied);
+    }
+}
+
 enum err hooked_node_start(const struct config *config, struct log *log, struct node **out, char *out_why,
                            size_t why_cap)
 {
@@ -150,7 +162,9 @@ enum err hooked_node_start(const struct config *config, struct log *log, struct 
     if (is_planted("transfer-stalls")) {
         raft_group_without = 1U << 21;
     }
-    return real_node_start(&changed, log, out, out_why, why_cap);
+    TRY(real_node_start(&changed, log, out, out_why, why_cap));
+    started = *out;
+    return OK;
 }
 
 /* ---- for the trees of the queue model ---- */

@@ -41,11 +41,16 @@ EXPORT void simulation_set_disk_size(int machine, int64_t bytes)
     world->machines[machine].disk_bytes = bytes;
 }
 
-EXPORT void simulation_set_file_fault(int machine, const char *path_part, int64_t successes, int64_t end)
+EXPORT void simulation_set_file_fault(int machine, const char *path_part, int64_t successes, int64_t end, bool hangs)
 {
     struct file_fault *fault = &world->machines[machine].file_fault;
-    *fault = (struct file_fault){.successes_left = successes, .end = end};
+    *fault = (struct file_fault){.successes_left = successes, .end = end, .hangs = hangs};
     (void)snprintf(fault->path_part, sizeof fault->path_part, "%s", path_part);
+}
+
+EXPORT bool simulation_is_disk_hung(int machine)
+{
+    return world->machines[machine].is_disk_hung;
 }
 
 static bool has_disk(void)
@@ -79,6 +84,10 @@ static bool passes_file_fault(int fd, int64_t at)
     }
     if (strstr(path, fault->path_part) == NULL || fault->successes_left-- > 0) {
         return true;
+    }
+    if (fault->hangs) {
+        world->machines[this_machine].is_disk_hung = true;
+        return await_disk();
     }
     errno = EIO;
     return false;

@@ -70,6 +70,7 @@ struct file_fault {
     char path_part[32]; /* empty: no file fails */
     int64_t successes_left;
     int64_t end; /* unless 0, only the writes that begin before this offset are affected */
+    bool hangs;  /* the whole disk hangs instead, so that the driver can crash the machine at this very write */
 };
 
 struct machine {

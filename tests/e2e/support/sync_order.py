@@ -20,7 +20,8 @@ import power_journal as ops
 from power_journal import Record
 
 # Files that may be lost or come back: locks, text logs, reserved space and hints.
-VOLATILE = re.compile(r"/(lock|[^/]*\.lock|belfry\.sock|data/(logs|history)(/.*)?|spare|clock|compact\.request)$")
+VOLATILE = re.compile(r"/(lock|[^/]*\.lock|belfry\.sock|data/(logs|history)(/.*)?|spare|clock|compact\.request"
+                      r"|state/applied)$")
 # Deletions that the next start or cleanup repeats.
 GARBAGE = re.compile(r"\.(tmp|free)$|/files/[^/]*$|/state\.none$")
 # Renames that are repeated after a crash while the file `recovered` exists, so their order does not matter.

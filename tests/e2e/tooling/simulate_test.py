@@ -70,7 +70,8 @@ def test_a_thread_can_wait_for_another_in_pthread_once(tmp_path):
                                   "failover-at-100-ms", "catch-up-from-log", "dead-set-queue",
                                   "slow-write-outlasts-its-leader", "slow-transfers-are-not-repeated",
                                   "lost-responses-are-repeated", "catch-up-waits-for-direct-link",
-                                  "catch-up-on-a-flapping-detour", "dead-set-idle-group"])
+                                  "catch-up-on-a-flapping-detour", "dead-set-idle-group",
+                                  "power-cut-with-old-overlays"])
 def test_a_main_scenario_passes(simulate, name):
     assert simulate(f"--seed {os.environ['SEED']} --scenario {name}").returncode == 0
 
@@ -156,6 +157,7 @@ def test_a_scenario_passes(simulate, name):
     ("transfer-stalls", "--scenario transfer-under-load", "the leadership transfer stalled"),
     ("replicas-differ", "--scenario clock", r"inconsistent \(replicas\)|replicas differ"),
     ("ack-before-fsync", "--scenario power", r"lost \(|waiting for: node\d is ready"),
+    ("log-truncated-past-flush", "--scenario power-cut-with-old-overlays", r"corrupt|waiting for: node\d is ready"),
     ("read-from-deposed-leader", "--scenario partition", r"stale \("),
     ("file-on-one-node", "--scenario replace", r"lost \(files\)"),
     ("ready-without-files", "--scenario replace", r"lost \(files\)"),

@@ -30,7 +30,7 @@ for debian in 12 13; do
     part "fresh-$debian" "tree:bare-$debian alone" "fresh $debian" "tools/up, the tour and tools/test on a new Debian $debian"
 done
 part simulator release:group_sim simulator "random runs of a Raft group in virtual time"
-part simulate release:belfry,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
+part simulate release:belfry_hooks,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
 part rewind release:belfry,simulation_shim rewind "increments under faults, and restores to random points in time"
 part restores release:belfry,simulation_shim restores "restores return what was saved, whatever the operator did"
 part hung-store "$NODE" hung_store "a backup store that hangs for ten minutes"
@@ -154,7 +154,7 @@ simulator() {
 }
 
 simulate() {
-    step simulate tools/simulate --seed "$SEED" --minutes "$(scaled 4)"
+    step simulate tools/simulate --binary "${FOLDERS[release]}/belfry_hooks" --seed "$SEED" --minutes "$(scaled 4)"
 }
 
 rewind() {

@@ -59,6 +59,8 @@ def judge(result: Result) -> Verdict:
 def main() -> None:
     job = Job(**json.loads(sys.argv[1]))
     world.begin(job.seed, Path(TRACE_FILE).exists())
+    if budget_kib := random.Random(f"{job.seed} overlays").choice((0, 0, 0, 1, 32, 256)):
+        os.environ["OVERLAY_BUDGET_KIB"] = str(budget_kib)  # only test builds read it
     try:
         own_run = {"queue": queue_search.run, "backups": backups.run, "forming": forming.run}.get(job.search or "")
         verdict = own_run(job) if own_run else judge(simulate(job))

@@ -2,6 +2,7 @@
 import contextlib
 import random
 import signal
+import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
@@ -13,6 +14,7 @@ from rig.simulation.lab import SimulatedMachine, impaired_routes
 from rig.simulation.world import Route
 
 SUPPORTED_KIB_PER_S = 12_207  # 100 Mbit/s
+FLUSH_WRITES_MAX, FLUSH_WAIT_S = 40, 3
 
 
 @dataclass(frozen=True)
@@ -93,6 +95,31 @@ def power(target: Target) -> Iterator[str]:
     yield "power cut"
     for victim in target.victims:
         victim.disk.regain_power()
+        target.lab.launch(victim)
+
+
+def crash_at_write(victim: SimulatedMachine, writes: int, cuts_power: bool) -> None:
+    """Kills the node after so many writes and syncs in its state directory, before the next; an idle one anyway."""
+    world.set_file_fault(victim.number, "/state/", writes, hangs=True)
+    deadline = time.monotonic() + FLUSH_WAIT_S
+    while not world.is_disk_hung(victim.number) and time.monotonic() < deadline:
+        time.sleep(0.01)
+    if cuts_power:
+        victim.disk.lose_power()
+    victim.kill()
+    world.set_file_fault(victim.number)
+    victim.disk.change(is_hung=False)
+
+
+@fault("disk", "process", weight=3)
+def flush_crash(target: Target) -> Iterator[str]:
+    cuts_power = target.chance.random() < 0.5
+    for victim in target.victims:
+        crash_at_write(victim, target.chance.randrange(FLUSH_WRITES_MAX), cuts_power)
+    yield f"{'power cut' if cuts_power else 'kill -9'} in a flush"
+    for victim in target.victims:
+        if cuts_power:
+            victim.disk.regain_power()
         target.lab.launch(victim)
 
 

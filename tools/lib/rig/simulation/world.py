@@ -31,6 +31,7 @@ def begin(seed: int, is_tracing: bool) -> None:
     _library.simulation_digest.restype = ctypes.c_uint64
     _library.simulation_used_bytes.restype = ctypes.c_int64
     _library.simulation_sent_bytes.restype = ctypes.c_int64
+    _library.simulation_is_disk_hung.restype = ctypes.c_bool
     _library.simulation_wait.restype = ctypes.c_bool
     _library.simulation_begin(ctypes.c_uint64(seed), is_tracing)
 
@@ -107,9 +108,14 @@ def set_disk_size(machine: int, size: int) -> None:
     _library.simulation_set_disk_size(machine, ctypes.c_int64(size))
 
 
-def set_file_fault(machine: int, path_part: str = "", successes: int = 0, end: int = 0) -> None:
+def set_file_fault(machine: int, path_part: str = "", successes: int = 0, end: int = 0, hangs: bool = False) -> None:
     """See struct file_fault. The defaults end the fault."""
-    _library.simulation_set_file_fault(machine, path_part.encode(), ctypes.c_int64(successes), ctypes.c_int64(end))
+    _library.simulation_set_file_fault(machine, path_part.encode(), ctypes.c_int64(successes), ctypes.c_int64(end),
+                                       hangs)
+
+
+def is_disk_hung(machine: int) -> bool:
+    return bool(_library.simulation_is_disk_hung(machine))
 
 
 def used_bytes(machine: int) -> int:

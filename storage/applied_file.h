@@ -1,0 +1,30 @@
+/* The file DIR/state/applied says how far each partition was applied, while LMDB lacks some of that.
+ *
+ * The log does not say which of its entries are committed. Without this file, an offline command or a node without a
+ * quorum could not replay what a killed node had in its overlays. It is only a hint, and is never synced: an index and
+ * a term that were once committed stay so, and a reader looks for them in the log. So a missing, old or torn file is
+ * harmless.
+ *
+ *   CRC32C of the rest (4) | LMDB transaction (8) | for each partition: applied index, term, flushed index, term (8
+ * each)
+ *
+ * All numbers are big endian. */
+#ifndef BELFRY_STORAGE_APPLIED_FILE_H
+#define BELFRY_STORAGE_APPLIED_FILE_H
+
+#include "storage/disk.h"
+
+#define APPLIED_FILE "state/applied"
+
+struct applied_position {
+    uint64_t index, term;
+    uint64_t flushed_index, flushed_term; /* as of the transaction */
+};
+
+enum err applied_file_write(const char *data, uint64_t txn, const struct applied_position *positions,
+                            unsigned partitions) MUST_USE;
+void applied_file_remove(const char *data);
+/* Returns a malloc'd position for each partition. They are all zero if there is no valid file. */
+struct applied_position *applied_file_read(const char *data, unsigned partitions, uint64_t *out_txn);
+
+#endif

@@ -1,0 +1,144 @@
+/* Accounts for the unflushed entries of each partition, and compares them with their bounds. */
+#include "storage/flush_policy.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum { ENTRY_OVERHEAD_BYTES = 128, NS_PER_MS = 1000000 }; /* in the log, and in memory during a replay */
+
+void flush_policy_init(struct flush_policy *policy, unsigned partitions, size_t budget_bytes)
+{
+    *policy = (struct flush_policy){.partitions = mem_zalloc(partitions * sizeof *policy->partitions),
+                                    .len = partitions,
+                                    .budget_bytes_max = MIN(budget_bytes, (size_t)FLUSH_BUDGET_BYTES_MAX)};
+    flush_policy_limit(policy, UINT64_MAX, 0);
+}
+
+void flush_policy_close(struct flush_policy *policy)
+{
+    free(policy->partitions);
+}
+
+static size_t at_least_small(const struct flush_policy *policy, size_t bytes)
+{
+    size_t small = MIN(policy->budget_bytes_max, (size_t)FLUSH_SMALL_BYTES);
+    return MAX(bytes, small);
+}
+
+static size_t partition_bytes_max(const struct flush_policy *policy)
+{
+    return at_least_small(policy, policy->budget_bytes / FLUSH_PARTITION_SHARE);
+}
+
+void flush_policy_limit(struct flush_policy *policy, uint64_t room_bytes, size_t held_bytes)
+{
+    size_t memory = policy->budget_bytes_max - MIN(held_bytes, policy->budget_bytes_max);
+    policy->budget_bytes = at_least_small(policy, MIN(memory, room_bytes / FLUSH_ROOM_SHARE));
+    policy->lacks_room = room_bytes / FLUSH_ROOM_SHARE < FLUSH_SMALL_BYTES;
+}
+
+static void make_due(struct flush_policy *policy, struct unflushed *partition)
+{
+    if (partition->usage.bytes > 0 && !partition->is_due) {
+        partition->is_due = true;
+        policy->due++;
+    }
+}
+
+void flush_policy_add_entry(struct flush_policy *policy, unsigned partition, struct overlay_usage usage,
+                            size_t payload_bytes, int64_t now_ns)
+{
+    struct unflushed *unflushed = &policy->partitions[partition];
+    if (unflushed->usage.bytes == 0) {
+        unflushed->since_ns = now_ns;
+        unflushed->since_log_bytes = policy->log_bytes;
+        policy->dirty++;
+    }
+    policy->bytes += usage.bytes - unflushed->usage.bytes;
+    policy->large_bytes += usage.large_bytes - unflushed->usage.large_bytes;
+    policy->log_bytes += ENTRY_OVERHEAD_BYTES + payload_bytes;
+    policy->period_entries++;
+    unflushed->usage = usage;
+    if (usage.bytes >= partition_bytes_max(policy) || usage.erased >= FLUSH_ERASED_ROWS) {
+        make_due(policy, unflushed);
+    }
+}
+
+void flush_policy_add_time(struct flush_policy *policy, unsigned partition, int64_t apply_ns)
+{
+    policy->partitions[partition].apply_ns += apply_ns;
+    policy->apply_ns += apply_ns;
+}
+
+void flush_policy_flushed(struct flush_policy *policy, unsigned partition)
+{
+    struct unflushed *unflushed = &policy->partitions[partition];
+    policy->bytes -= unflushed->usage.bytes;
+    policy->large_bytes -= unflushed->usage.large_bytes;
+    policy->apply_ns -= unflushed->apply_ns;
+    policy->due -= unflushed->is_due;
+    policy->dirty--;
+    *unflushed = (struct unflushed){0};
+}
+
+/* The partition's part of the first sum that exceeds its bound. */
+static uint64_t share_of_excess(const struct flush_policy *policy, const struct unflushed *partition)
+{
+    if (policy->bytes >= policy->budget_bytes) {
+        return partition->usage.bytes;
+    }
+    return policy->large_bytes >= FLUSH_LARGE_BYTES ? partition->usage.large_bytes : (uint64_t)partition->apply_ns;
+}
+
+void flush_policy_check_sums(struct flush_policy *policy)
+{
+    if (policy->bytes < policy->budget_bytes && policy->large_bytes < FLUSH_LARGE_BYTES &&
+        policy->apply_ns < (int64_t)FLUSH_REPLAY_MS * NS_PER_MS) {
+        return;
+    }
+    struct unflushed *largest = &policy->partitions[0];
+    for (unsigned p = 1; p < policy->len; p++) {
+        if (share_of_excess(policy, &policy->partitions[p]) > share_of_excess(policy, largest)) {
+            largest = &policy->partitions[p];
+        }
+    }
+    make_due(policy, largest);
+}
+
+void flush_policy_want_all(struct flush_policy *policy)
+{
+    for (unsigned p = 0; p < policy->len; p++) {
+        make_due(policy, &policy->partitions[p]);
+    }
+}
+
+/* The system partition never waits: a start reads its keys, members and dates before any replay. */
+void flush_policy_before_checkpoint(struct flush_policy *policy)
+{
+    make_due(policy, &policy->partitions[0]);
+    if (policy->lacks_room || (!policy->was_busy && policy->period_entries <= FLUSH_QUIET_ENTRIES)) {
+        flush_policy_want_all(policy);
+    }
+}
+
+/* All partitions share the log, so one small overlay would keep all that the others have written since. */
+void flush_policy_end_period(struct flush_policy *policy, int64_t now_ns)
+{
+    policy->was_busy = policy->period_entries > FLUSH_QUIET_ENTRIES;
+    policy->period_entries = 0;
+    flush_policy_before_checkpoint(policy);
+    for (unsigned p = 0; p < policy->len; p++) {
+        struct unflushed *partition = &policy->partitions[p];
+        if (now_ns - partition->since_ns >= (int64_t)FLUSH_AGE_MS * NS_PER_MS ||
+            policy->log_bytes - partition->since_log_bytes >= policy->budget_bytes) {
+            make_due(policy, partition);
+        }
+    }
+}
+
+bool flush_policy_is_overrun(const struct flush_policy *policy, unsigned partition)
+{
+    size_t slack = partition_bytes_max(policy) / 2;
+    return policy->bytes > policy->budget_bytes + slack ||
+           policy->partitions[partition].usage.bytes > partition_bytes_max(policy) + slack;
+}

@@ -1,0 +1,62 @@
+/* Decides which overlays are due for a flush. The later a flush, the more changes share each page that it writes. But
+ * unflushed entries take memory, will need room on the disk, keep the log from being truncated, and are replayed after
+ * a crash. Each of these costs has a bound here. It does no I/O and reads no clock. */
+#ifndef BELFRY_STORAGE_FLUSH_POLICY_H
+#define BELFRY_STORAGE_FLUSH_POLICY_H
+
+#include "storage/overlay.h"
+
+enum {
+    FLUSH_BUDGET_BYTES_MAX = 64 << 20,
+    FLUSH_MEMORY_SHARE = 16,     /* of the node's memory budget */
+    FLUSH_ROOM_SHARE = 16,       /* of the room on the disk or in the quota: a small row can take a whole page */
+    FLUSH_PARTITION_SHARE = 8,   /* of the budget, for one overlay */
+    FLUSH_SMALL_BYTES = 2 << 20, /* no share is smaller, and overlays share a transaction up to this size */
+    FLUSH_LARGE_BYTES = 2 << 20, /* of large values in all overlays: they share no page, so waiting gains nothing */
+    FLUSH_ERASED_ROWS = 16384,   /* in one overlay: a reader may have to pass over them once */
+    FLUSH_AGE_MS = 30000,
+    FLUSH_REPLAY_MS = 1500,  /* the time that applying all unflushed entries has taken */
+    FLUSH_QUIET_ENTRIES = 16 /* after a period with no more, everything is flushed */
+};
+
+struct unflushed {
+    struct overlay_usage usage; /* without bytes: the partition has no overlay */
+    int64_t apply_ns;
+    int64_t since_ns;         /* the time of its first entry, */
+    uint64_t since_log_bytes; /* and the policy's log_bytes then */
+    bool is_due;
+};
+
+struct flush_policy {
+    struct unflushed *partitions;
+    unsigned len, dirty, due; /* partitions: all, those with an overlay, and those that are due */
+    size_t budget_bytes_max, budget_bytes;
+    bool lacks_room;
+    size_t bytes, large_bytes; /* sums over the partitions, as is apply_ns */
+    int64_t apply_ns;
+    uint64_t log_bytes; /* of all entries so far */
+    size_t period_entries;
+    bool was_busy; /* in the last period */
+};
+
+void flush_policy_init(struct flush_policy *policy, unsigned partitions, size_t budget_bytes);
+void flush_policy_close(struct flush_policy *policy);
+/* Shrinks the budget to what the room for rows allows, and by flushed overlays that snapshots still hold. */
+void flush_policy_limit(struct flush_policy *policy, uint64_t room_bytes, size_t held_bytes);
+
+/* An entry was applied, and has left the overlay with this usage. */
+void flush_policy_add_entry(struct flush_policy *policy, unsigned partition, struct overlay_usage usage,
+                            size_t payload_bytes, int64_t now_ns);
+void flush_policy_add_time(struct flush_policy *policy, unsigned partition, int64_t apply_ns);
+void flush_policy_flushed(struct flush_policy *policy, unsigned partition);
+
+/* These make partitions due. */
+void flush_policy_check_sums(struct flush_policy *policy);
+void flush_policy_end_period(struct flush_policy *policy, int64_t now_ns);
+void flush_policy_before_checkpoint(struct flush_policy *policy);
+void flush_policy_want_all(struct flush_policy *policy);
+
+/* Whether memory is so far over a bound that the partition's next entry must wait for a flush. */
+bool flush_policy_is_overrun(const struct flush_policy *policy, unsigned partition);
+
+#endif

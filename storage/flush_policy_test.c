@@ -1,0 +1,116 @@
+/* Each bound makes the right partitions due, and no others. */
+#include "storage/flush_policy.h"
+
+#include "tests/support/test.h"
+
+enum { PARTITIONS = 17, MIB = 1 << 20, ALL = (1 << PARTITIONS) - 1 };
+static const int64_t MS = 1000000;
+
+static void add(struct flush_policy *policy, unsigned partition, struct overlay_usage usage)
+{
+    flush_policy_add_entry(policy, partition, usage, 0, 0);
+}
+
+/* A busy period, in which each partition has got an overlay of 1 MiB. */
+static int open_busy(void **out)
+{
+    struct flush_policy *policy = *out = mem_alloc(sizeof *policy);
+    flush_policy_init(policy, PARTITIONS, SIZE_MAX);
+    for (unsigned p = 0; p < PARTITIONS; p++) {
+        add(policy, p, (struct overlay_usage){.bytes = MIB});
+    }
+    return 0;
+}
+
+static int close_policy(void **given)
+{
+    flush_policy_close(*given);
+    free(*given);
+    return 0;
+}
+
+/* Returns a bit for each partition that it has flushed. */
+static unsigned flush_due(struct flush_policy *policy)
+{
+    unsigned flushed = 0;
+    flush_policy_check_sums(policy);
+    for (unsigned p = 0; p < PARTITIONS; p++) {
+        if (policy->partitions[p].is_due) {
+            flush_policy_flushed(policy, p);
+            flushed |= 1U << p;
+        }
+    }
+    assert_int_equal(policy->due, 0);
+    return flushed;
+}
+
+static void test_a_busy_period_flushes_the_system_partition_and_a_quiet_one_all(void **given)
+{
+    flush_policy_end_period(*given, 500 * MS);
+    flush_policy_before_checkpoint(*given);
+    assert_int_equal(flush_due(*given), 1);
+    flush_policy_end_period(*given, 1000 * MS);
+    assert_int_equal(flush_due(*given), ALL - 1);
+}
+
+static void test_an_old_overlay_is_due(void **given)
+{
+    flush_policy_flushed(*given, 3);
+    flush_policy_add_entry(*given, 3, (struct overlay_usage){.bytes = 1}, 0, MS);
+    flush_policy_end_period(*given, FLUSH_AGE_MS * MS);
+    assert_int_equal(flush_due(*given), ALL - (1 << 3));
+}
+
+static void test_no_overlay_keeps_more_log_than_the_budget(void **given)
+{
+    flush_policy_add_entry(*given, 3, (struct overlay_usage){.bytes = MIB}, FLUSH_BUDGET_BYTES_MAX, 0);
+    flush_policy_end_period(*given, 0);
+    assert_int_equal(flush_due(*given), ALL);
+}
+
+static void test_each_bound_chooses_the_partition_that_has_most(void **given)
+{
+    assert_int_equal(flush_due(*given), 0);
+    add(*given, 1, (struct overlay_usage){.bytes = FLUSH_BUDGET_BYTES_MAX / FLUSH_PARTITION_SHARE});
+    assert_int_equal(flush_due(*given), 1 << 1);
+    add(*given, 2, (struct overlay_usage){.bytes = MIB, .erased = FLUSH_ERASED_ROWS});
+    assert_int_equal(flush_due(*given), 1 << 2);
+    add(*given, 3, (struct overlay_usage){.bytes = MIB, .large_bytes = FLUSH_LARGE_BYTES - 1});
+    add(*given, 4, (struct overlay_usage){.bytes = MIB + 1, .large_bytes = 1});
+    assert_int_equal(flush_due(*given), 1 << 3);
+    flush_policy_add_time(*given, 5, MS);
+    flush_policy_add_time(*given, 6, (FLUSH_REPLAY_MS - 1) * MS);
+    assert_int_equal(flush_due(*given), 1 << 6);
+}
+
+static void test_overlays_that_snapshots_hold_count_against_the_budget(void **given)
+{
+    add(*given, 4, (struct overlay_usage){.bytes = MIB + 1});
+    flush_policy_limit(*given, UINT64_MAX, FLUSH_BUDGET_BYTES_MAX - PARTITIONS * MIB);
+    assert_false(flush_policy_is_overrun(*given, 1));
+    assert_int_equal(flush_due(*given), 1 << 4);
+    assert_int_equal(flush_due(*given), 0);
+}
+
+static void test_without_room_every_period_flushes_all(void **given)
+{
+    flush_policy_limit(*given, MIB, 0);
+    assert_true(flush_policy_is_overrun(*given, 1));
+    flush_policy_end_period(*given, 0);
+    assert_int_equal(flush_due(*given), ALL);
+}
+
+#define WHILE_BUSY(test) cmocka_unit_test_setup_teardown(test, open_busy, close_policy)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WHILE_BUSY(test_a_busy_period_flushes_the_system_partition_and_a_quiet_one_all),
+        WHILE_BUSY(test_an_old_overlay_is_due),
+        WHILE_BUSY(test_no_overlay_keeps_more_log_than_the_budget),
+        WHILE_BUSY(test_each_bound_chooses_the_partition_that_has_most),
+        WHILE_BUSY(test_overlays_that_snapshots_hold_count_against_the_budget),
+        WHILE_BUSY(test_without_room_every_period_flushes_all),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

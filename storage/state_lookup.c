@@ -1,0 +1,246 @@
+/* Finds rows in a partition's overlay and in LMDB below it, for readers and for the writer. */
+#include <stdlib.h>
+
+#include "storage/key_order.h"
+#include "storage/state_inner.h"
+
+enum { CURSOR_BITS = 10, GAP_KEY_BYTES = 72, SPAN_BITS = 8, SPAN_ROWS_MIN = 4 };
+
+/* LMDB does not change between flushes, so the writer keeps a cursor for each table, and its last result. A key in
+ * time order, or a put after a get, falls into the same gap between two rows, and needs no search. */
+struct table_cursor {
+    MDB_cursor *cursor;
+    uint64_t base;           /* state.bases when it was renewed */
+    struct overlay_row next; /* the first row from `from` on; without a key: there is none */
+    size_t from_len;         /* 0: no gap is known */
+    uint8_t from[GAP_KEY_BYTES];
+};
+
+/* The overlay has a value for each of LMDB's rows from `first` to `last`. That stays true in later steps, so a reader
+ * passes over each erased row at the head of a queue once, and not in every seek. Both keys lie in the overlay. */
+struct erased_span {
+    uint64_t first_step; /* with the partition it names the overlay, whose address may be reused */
+    uint16_t partition;
+    bool is_backward;
+    const uint8_t *first;
+    struct bytes last;
+};
+
+static size_t hash_bits(uint64_t number, unsigned bits)
+{
+    return (size_t)(number * UINT64_C(0x9E3779B97F4A7C15) >> (64 - bits));
+}
+
+void state_free_table_cursors(struct state *state)
+{
+    for (size_t i = 0; state->cursors != NULL && i < 1U << CURSOR_BITS; i++) {
+        if (state->cursors[i] != NULL) {
+            mdb_cursor_close(state->cursors[i]->cursor);
+            free(state->cursors[i]);
+        }
+    }
+    free((void *)state->cursors);
+}
+
+/* ---- LMDB ---- */
+
+static enum err table_cursor_of(struct state *state, struct bytes key, struct table_cursor **out)
+{
+    if (state->cursors == NULL) {
+        state->cursors = (struct table_cursor **)mem_zalloc(sizeof(struct table_cursor *) << CURSOR_BITS);
+    }
+    struct table_cursor **slot = &state->cursors[hash_bits(get_be(key.ptr, ROW_PREFIX_BYTES), CURSOR_BITS)];
+    if (*slot == NULL) {
+        *slot = mem_zalloc(sizeof **slot);
+    }
+    struct table_cursor *table = *out = *slot;
+    if (table->base != state->bases) {
+        TRY(state_err_of(table->cursor == NULL ? mdb_cursor_open(state->base, state->writer.dbi, &table->cursor)
+                                               : mdb_cursor_renew(state->base, table->cursor)));
+        table->base = state->bases;
+        table->from_len = 0;
+    }
+    return OK;
+}
+
+/* Past either end, the row has no key. */
+static enum err move_cursor(MDB_cursor *cursor, MDB_cursor_op op, struct bytes key, struct overlay_row *out)
+{
+    MDB_val k = state_val_of(key), v;
+    int rc = mdb_cursor_get(cursor, &k, &v, op);
+    if (rc != 0) {
+        *out = (struct overlay_row){0};
+        return rc == MDB_NOTFOUND ? OK : state_err_of(rc);
+    }
+    *out = (struct overlay_row){bytes_of(k.mv_data, k.mv_size), bytes_of(v.mv_data, v.mv_size)};
+    return OK;
+}
+
+static struct bytes current_key(MDB_cursor *cursor)
+{
+    MDB_val key;
+    return mdb_cursor_get(cursor, &key, NULL, MDB_GET_CURRENT) == 0 ? bytes_of(key.mv_data, key.mv_size) : BYTES_NONE;
+}
+
+/* Whether `next` is the key with a zero appended, as in a walk, or with its last byte one greater, as with numbers. */
+static bool follows_closely(struct bytes key, struct bytes next)
+{
+    if (next.len == key.len + 1) {
+        return next.ptr[key.len] == 0 && bytes_start_with(next, key);
+    }
+    return next.len == key.len && key.len > 0 && next.ptr[key.len - 1] == key.ptr[key.len - 1] + 1 &&
+           memcmp(next.ptr, key.ptr, key.len - 1) == 0;
+}
+
+/* Most seeks want the row after the cursor's. A step there is cheaper than a search. */
+static enum err seek_from(MDB_cursor *cursor, struct bytes key, struct overlay_row *out)
+{
+    if (follows_closely(current_key(cursor), key)) {
+        TRY(move_cursor(cursor, MDB_NEXT, BYTES_NONE, out));
+        if (key_order(out->key, key) >= 0) {
+            return OK;
+        }
+    }
+    return move_cursor(cursor, MDB_SET_RANGE, key, out);
+}
+
+static enum err seek_before(MDB_cursor *cursor, struct bytes key, struct overlay_row *out)
+{
+    TRY(move_cursor(cursor, MDB_SET_RANGE, key, out));
+    return move_cursor(cursor, out->key.len == 0 ? MDB_LAST : MDB_PREV, BYTES_NONE, out);
+}
+
+/* Finds the key's neighbour. */
+static enum err seek_past(MDB_cursor *cursor, struct bytes key, bool is_backward, struct overlay_row *out)
+{
+    if (bytes_eq(current_key(cursor), key)) {
+        return move_cursor(cursor, is_backward ? MDB_PREV : MDB_NEXT, BYTES_NONE, out);
+    }
+    if (is_backward) {
+        return seek_before(cursor, key, out);
+    }
+    TRY(move_cursor(cursor, MDB_SET_RANGE, key, out));
+    return bytes_eq(out->key, key) ? move_cursor(cursor, MDB_NEXT, BYTES_NONE, out) : OK;
+}
+
+static enum err seek_in_gap(struct table_cursor *table, struct bytes key, struct overlay_row *out)
+{
+    if (table->from_len == 0 || key_order(bytes_of(table->from, table->from_len), key) > 0 ||
+        (table->next.key.len > 0 && key_order(key, table->next.key) > 0)) {
+        table->from_len = 0;
+        TRY(seek_from(table->cursor, key, &table->next));
+        if (key.len <= sizeof table->from) {
+            memcpy(table->from, key.ptr, key.len);
+            table->from_len = key.len;
+        }
+    }
+    *out = table->next;
+    return OK;
+}
+
+enum err state_lookup_stored(struct view *view, struct bytes key, struct bytes *out)
+{
+    struct view_owner *owner = view->owner;
+    MDB_val k = state_val_of(key), v;
+    if (owner->txn == NULL) {
+        struct table_cursor *table;
+        struct overlay_row row;
+        TRY(table_cursor_of(owner->state, key, &table));
+        TRY(seek_in_gap(table, key, &row));
+        *out = row.value;
+        return bytes_eq(row.key, key) ? OK : ERR_NOT_FOUND;
+    }
+    TRY(state_err_of(mdb_get(owner->txn, owner->dbi, &k, &v)));
+    *out = bytes_of(v.mv_data, v.mv_size);
+    return OK;
+}
+
+static enum err seek_stored(struct view_owner *owner, const struct overlay_range *range, MDB_cursor **out_cursor,
+                            struct overlay_row *out)
+{
+    struct table_cursor *table = NULL;
+    if (owner->txn == NULL) {
+        TRY(table_cursor_of(owner->state, range->key, &table));
+        *out_cursor = table->cursor;
+    } else {
+        TRY(state_cursor_of(owner, out_cursor));
+    }
+    if (range->is_backward) {
+        return seek_before(*out_cursor, range->key, out);
+    }
+    return table != NULL ? seek_in_gap(table, range->key, out) : seek_from(*out_cursor, range->key, out);
+}
+
+/* ---- both layers ---- */
+
+enum err state_lookup_get(struct view *view, struct bytes key, struct bytes *out)
+{
+    const struct overlay *overlay = state_overlay_of(view);
+    struct overlay_row row;
+    if (overlay == NULL || !overlay_get(overlay, view->owner->step, key, &row)) {
+        return state_lookup_stored(view, key, out);
+    }
+    *out = row.value;
+    return row.value.len > 0 ? OK : ERR_NOT_FOUND;
+}
+
+static bool is_in_table_of(struct bytes key, struct bytes other)
+{
+    return key.len >= ROW_PREFIX_BYTES && memcmp(key.ptr, other.ptr, ROW_PREFIX_BYTES) == 0;
+}
+
+/* The slot depends on the key's bytes and not on its address, so that a simulated run repeats exactly. */
+static struct erased_span *span_slot(struct view_owner *owner, struct bytes first)
+{
+    if (owner->spans == NULL) {
+        owner->spans = mem_zalloc(sizeof *owner->spans << SPAN_BITS);
+    }
+    return &owner->spans[hash_bits(XXH3_64bits(first.ptr, first.len), SPAN_BITS)];
+}
+
+/* Moves *row, which is one of LMDB's, past those that the overlay erases. It may also pass rows that it replaces. */
+static enum err skip_erased(struct view *view, const struct overlay_range *range, MDB_cursor *cursor,
+                            struct overlay_row *row)
+{
+    const struct overlay *overlay = state_overlay_of(view);
+    struct erased_span span = {overlay_first_step(overlay), view->partition, range->is_backward}, *slot = NULL;
+    struct overlay_row changed;
+    size_t rows = 0;
+    while (is_in_table_of(row->key, range->key) && overlay_get(overlay, view->owner->step, row->key, &changed) &&
+           changed.value.len == 0) {
+        struct erased_span *known = span_slot(view->owner, changed.key);
+        bool is_known = known->first == changed.key.ptr && known->first_step == span.first_step &&
+                        known->partition == span.partition && known->is_backward == span.is_backward;
+        if (slot == NULL) {
+            slot = known;
+            span.first = changed.key.ptr;
+        }
+        span.last = is_known ? known->last : changed.key;
+        rows += is_known ? SPAN_ROWS_MIN : 1;
+        TRY(seek_past(cursor, span.last, range->is_backward, row));
+    }
+    if (rows >= SPAN_ROWS_MIN) {
+        *slot = span;
+    }
+    return OK;
+}
+
+enum err state_lookup_seek(struct view *view, struct bytes key, bool is_backward, struct overlay_row *out)
+{
+    const struct overlay *overlay = state_overlay_of(view);
+    struct overlay_range range = {.key = key, .is_backward = is_backward};
+    struct overlay_row changed;
+    MDB_cursor *cursor;
+    TRY(seek_stored(view->owner, &range, &cursor, out));
+    if (overlay != NULL && overlay_erases_stored(overlay, key.ptr[ROW_PREFIX_BYTES - 1])) {
+        TRY(skip_erased(view, &range, cursor, out));
+    }
+    if (is_in_table_of(out->key, key)) {
+        range.bound = out->key;
+    }
+    if (overlay != NULL && overlay_seek(overlay, view->owner->step, &range, &changed)) {
+        *out = changed;
+        return OK;
+    }
+    return range.bound.len > 0 ? OK : ERR_NOT_FOUND;
+}

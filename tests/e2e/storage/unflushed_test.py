@@ -1,0 +1,147 @@
+"""A node is killed under load, while its state file lacks acknowledged writes. Whoever reads its directory has them."""
+import contextlib
+from pathlib import Path
+
+import pytest
+
+from backups import hashes, restored
+from harness import Cluster, Node, wait
+from harness.cli import belfry, operate, succeeds
+from harness.client import ok
+from releases import release_binary
+
+FLAGS = ("--partitions", "1", "--limits", "off")
+WRITES = 40
+
+
+def write(client, title):
+    return ok(client.post("/v1/reminders", {"title": title}))["id"]
+
+
+def stay_busy(node, client):
+    """Writes until the node has noted all earlier writes in its file `applied`."""
+    def positions():
+        with contextlib.suppress(FileNotFoundError):
+            return Path(node.data, "state/applied").read_bytes()[44:52]  # the index of partition 1
+
+    seen = {None, b"", positions()}
+    wanted = len(seen) + 2
+    wait("two periods end", lambda: write(client, "later") and (seen.add(positions()) or len(seen) == wanted),
+         interval=0.005)
+
+
+def write_unflushed(node, client):
+    stay_busy(node, client)
+    ids = [write(client, "unflushed") for _ in range(WRITES)]
+    stay_busy(node, client)
+    assert b"unflushed" not in Path(node.data, "state/data.mdb").read_bytes()
+    return ids
+
+
+def missing(client, ids, query=""):
+    return [each for each in ids if client.get(f"/v1/reminders/{each}{query}").status != 200]
+
+
+def contents(node):
+    paths = Path(node.data).rglob("*")
+    return {path: path.read_bytes() for path in paths if path.is_file() and "lock" not in path.name}
+
+
+@pytest.fixture
+def key(tmp_path):
+    succeeds("secret", tmp_path / "key")
+    return tmp_path / "key"
+
+
+@pytest.fixture
+def killed():
+    with contextlib.closing(Node(*FLAGS)) as node:
+        client = node.start().signup("ada")
+        ids = write_unflushed(node, client)
+        node.kill()
+        yield node, client.token, ids
+
+
+def test_an_offline_backup_has_the_writes_and_changes_nothing(killed, key, tmp_path):
+    node, _, ids = killed
+    before = contents(node)
+    flushed = hashes(succeeds("verify", "--data", node.data, "--invariants"))
+    made = belfry("backup", tmp_path / "backup", "--data", node.data, "--key-file", key, status=1)
+    assert int(hashes(made.stdout)[1][0]) > int(flushed[1][0]) + WRITES
+    assert "nothing was changed" in succeeds("recover", "--data", node.data, "--accept-loss")
+    assert contents(node) == before
+    with restored(tmp_path / "backup", key) as copy:
+        assert missing(copy.login("ada"), ids) == []
+
+
+def test_an_offline_backup_does_not_miss_a_file_whose_deletion_is_unflushed(key, tmp_path):
+    with contextlib.closing(Node(*FLAGS)) as node:
+        client = node.start().signup("ada")
+        file = ok(client.post("/v1/files?name=doomed.txt", b"bytes", raw=True,
+                              headers={"Content-Type": "text/plain"}))["id"]
+        wait("the flush", lambda: b"doomed.txt" in Path(node.data, "state/data.mdb").read_bytes())
+        stay_busy(node, client)
+        ok(client.delete(f"/v1/files/{file}"))
+        wait("the erasure", lambda: stay_busy(node, client) or not list(Path(node.data, "files").rglob(f"*{file}*")))
+        node.kill()
+        made = belfry("backup", tmp_path / "backup", "--data", node.data, "--key-file", key, status=1)
+        assert "uploaded files" not in made.stdout + made.stderr and hashes(made.stdout)
+
+
+def test_a_node_with_a_corrupt_checkpoint_shows_and_recovers_the_writes(killed):
+    node, token, ids = killed
+    Path(node.data, "durable").write_bytes(b"corrupt")
+    assert missing(node.start().client(token), ids, "?consistency=local") == []
+    node.kill()
+    assert "nothing is lost" in succeeds("recover", "--data", node.data, "--accept-loss")
+    assert missing(node.start().client(token), ids) == []
+
+
+def test_a_salvage_without_the_metadata_row_keeps_the_writes():
+    with contextlib.closing(Node(*FLAGS, "--log-segment-kib", "16", "--log-keep-mib", "0")) as node:
+        client = node.start().signup("ada")
+        oldest, state = min(Path(node.data, "log").glob("0*")), Path(node.data, "state/data.mdb")
+        wait("the log loses its start", lambda: write(client, "x" * 200) and not oldest.exists(), interval=0.1)
+        ids = write_unflushed(node, client)
+        node.kill()
+        state.write_bytes(state.read_bytes().replace(b"\0\1\0partition", b"\0\1\0partitioN"))
+        assert "more kept" in succeeds("recover", "--data", node.data, "--accept-loss")
+        assert missing(node.start().client(client.token), ids) == []
+
+
+@pytest.mark.parametrize("content", [b"", b"\xff" * 76, bytes(5000)], ids=["empty", "corrupt", "long"])
+def test_a_start_needs_no_valid_hint(killed, content):
+    node, token, ids = killed
+    Path(node.data, "state/applied").write_bytes(content)
+    assert missing(node.start().client(token), ids) == []
+    node.stop()
+    assert not Path(node.data, "state/applied").exists()
+
+
+def test_a_survivor_without_a_quorum_replays_the_writes(key, tmp_path):
+    with Cluster(3, *FLAGS) as cluster:
+        node = cluster.nodes[0]
+        ids = write_unflushed(node, cluster.signup(0, "ada"))
+        for i in range(3):
+            cluster.kill(i)
+        cluster.launch(0)
+        wait("the flush", lambda: b"unflushed" in Path(node.data, "state/data.mdb").read_bytes())
+        succeeds("backup", tmp_path / "backup", "--data", node.data, "--key-file", key)
+    with restored(tmp_path / "backup", key) as copy:
+        assert missing(copy.login("ada"), ids) == []
+
+
+@pytest.mark.needs("history")
+def test_the_last_release_opens_the_directory_while_the_upgrade_is_held():
+    with contextlib.closing(Node(*FLAGS)) as node:
+        new, node.binary = node.binary, release_binary("0.5.0")
+        token = node.start().signup("ada").token
+        operate(node, "upgrade", "hold")
+        node.stop()
+        node.binary = new
+        ids = write_unflushed(node, node.start().client(token))
+        for node.binary in release_binary("0.5.0"), new:  # the second start finds an outdated hint
+            node.kill()
+            client = node.start().client(token)
+            ids.append(write(client, "after"))
+            assert missing(client, ids) == []
