@@ -1,6 +1,7 @@
 #include "cluster/raft_group_engine.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "node/base/limits.h"
 
@@ -56,16 +57,30 @@ uint64_t raft_group_appliable_index(const struct raft_group *group)
     return commit < group->persisted ? commit : group->persisted;
 }
 
-/* Committed entries that are synced here go to apply, in order. Never beyond what is synced. */
+/* A majority has synced a committed entry, so a command need not wait for this replica's disk. A membership does. So
+ * does the first entry of each term: after a crash, the log then has an entry of the term that was applied last, which
+ * shows how much of it is committed (storage/applied_file.h). */
+static bool may_apply_unsynced(const struct raft_group *group, const struct raft_group_entry *entry)
+{
+    const struct raft_group_ops *ops = group->options.ops;
+    return entry->kind == ENTRY_COMMAND && entry->term == group->handed_term &&
+           entry->index - group->persisted <= LIMIT_INFLIGHT_ENTRIES && ops->applies_unsynced != NULL &&
+           ops->applies_unsynced(group->options.ctx);
+}
+
+/* Committed entries go to apply, in order. */
 void raft_group_hand_out(struct raft_group *group)
 {
     if (group->installing) {
         return;
     }
-    uint64_t upto = raft_group_appliable_index(group);
+    uint64_t upto = MIN(raft_commit_index(&group->raft), group->entries.last);
     while (group->handed < upto) {
         const struct raft_group_entry *entry = raft_group_entries_find(&group->entries, group->handed + 1);
         CHECK(entry != NULL);
+        if (entry->index > group->persisted && !may_apply_unsynced(group, entry)) {
+            return;
+        }
         if (group->options.ops->holds != NULL && group->options.ops->holds(group->options.ctx, group, entry)) {
             return;
         }
@@ -475,6 +490,16 @@ void raft_group_switched(struct raft_group *group, int64_t now_ns)
     group->options.ops->restart(group->options.ctx, group, group->install.index, group->install.term);
 }
 
+/* An entry counts as applied only when it is synced too, because the log writer borrows its payload until then. */
+static void advance_applied(struct raft_group *group)
+{
+    uint64_t index = MIN(group->reported, group->persisted);
+    if (index > group->applied) {
+        group->applied = index;
+        raft_group_entries_applied(&group->entries, index);
+    }
+}
+
 void raft_group_synced(struct raft_group *group, uint64_t number, int64_t now_ns)
 {
     group->now_ns = now_ns;
@@ -488,6 +513,7 @@ void raft_group_synced(struct raft_group *group, uint64_t number, int64_t now_ns
     }
     if (index > group->persisted) {
         group->persisted = index;
+        advance_applied(group);
         struct raft_event event = {.type = RAFT_PERSISTED_ENTRIES};
         event.persisted_entries.index = index;
         CHECK(raft_group_step(group, &event) == 0);
@@ -497,8 +523,8 @@ void raft_group_synced(struct raft_group *group, uint64_t number, int64_t now_ns
 void raft_group_applied(struct raft_group *group, uint64_t index)
 {
     CHECK(index >= group->applied && index <= group->handed);
-    group->applied = index;
-    raft_group_entries_applied(&group->entries, index);
+    group->reported = index;
+    advance_applied(group);
 }
 
 /* G3: a follower without a vote keeps a leader in mind that is long gone; its time-out resets its timer

@@ -87,7 +87,8 @@ struct raft_group_ops {
     /* To be synced. An index at or below the last one replaces what follows. The payload is borrowed
      * until raft_group_synced. Its number is raft_group_writes. */
     void (*append)(void *ctx, struct raft_group *group, const struct raft_group_entry *entry);
-    /* Committed and synced here: to be applied in order. The payload is borrowed until raft_group_applied. */
+    /* Committed, and synced here unless applies_unsynced allows it: to be applied in order. The payload is borrowed
+     * until raft_group_applied. */
     void (*apply)(void *ctx, struct raft_group *group, const struct raft_group_entry *entry);
     /* Leadership won or lost. What was submitted and is not applied may or may not survive. */
     void (*role)(void *ctx, struct raft_group *group, bool leader);

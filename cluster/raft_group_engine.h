@@ -69,7 +69,8 @@ struct raft_group {
     struct raft_group_entries entries;
     uint64_t handed;    /* entries up to here were handed to apply */
     uint64_t persisted; /* synced in our log */
-    uint64_t applied;   /* in our state */
+    uint64_t reported;  /* by raft_group_applied */
+    uint64_t applied;   /* in our state, and synced in our log */
     int64_t now_ns;     /* of the event under way */
     uint64_t handed_term;
     bool leader;

@@ -5,8 +5,9 @@
 
 uint64_t raft_group_progress(const struct raft_group *group)
 {
-    /* `handed` counts only entries that are committed and synced, so no later leader truncates them. */
-    return group->installing || group->hard_number > group->entries.synced ? 0 : raft_group_term(group) + group->handed;
+    /* No later leader truncates committed entries, and no crash loses synced ones. */
+    uint64_t index = group->handed < group->persisted ? group->handed : group->persisted;
+    return group->installing || group->hard_number > group->entries.synced ? 0 : raft_group_term(group) + index;
 }
 
 uint64_t raft_group_start_progress(const struct raft_group_start *start)

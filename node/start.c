@@ -375,7 +375,8 @@ static void start_storage(struct node *node, const struct recovery *recovery)
                                            .partitions = node->partitions_len,
                                            .budget_bytes = memory_budget() / FLUSH_MEMORY_SHARE,
                                            .data = node->config.data,
-                                           .recovered = recovery->positions};
+                                           .recovered = recovery->positions,
+                                           .log_err = &log_writer_stats(node->log_writer)->err};
     node->state_writer = state_writer_new(&options);
     node->durable = durable_new(disk_posix(), node->config.data, node->partitions_len, node->config.durable_interval_ms,
                                 node->state_writer, node->log_writer);
@@ -428,8 +429,9 @@ static enum err stop_writing(struct node *node)
     durable_stop(node->durable);
     job_queue_free(node->io_thread);
     job_pool_free(process_of(node)->io_pool);
-    log_writer_free(node->log_writer);
+    log_writer_stop(node->log_writer);
     state_writer_free(node->state_writer);
+    log_writer_free(node->log_writer);
     if (err == OK && !durable_covers(node->durable)) {
         err = ERR_TIMEOUT; /* something was applied after the last point; the next start replays it */
     }

@@ -243,7 +243,7 @@ struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct 
     return writer;
 }
 
-void log_writer_free(struct log_writer *writer)
+void log_writer_stop(struct log_writer *writer)
 {
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);
     writer->stopping = true;
@@ -252,6 +252,13 @@ void log_writer_free(struct log_writer *writer)
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
     CHECK(pthread_join(writer->thread, NULL) == 0);
     CHECK(pthread_join(writer->helper, NULL) == 0);
+}
+
+void log_writer_free(struct log_writer *writer)
+{
+    if (!writer->stopping) {
+        log_writer_stop(writer);
+    }
     (void)pthread_cond_destroy(&writer->wake);
     (void)pthread_cond_destroy(&writer->helper_wake);
     (void)pthread_mutex_destroy(&writer->mutex);

@@ -44,6 +44,8 @@ enum { SYNC_GAP_MIN_RECORDS = 16 };
 
 struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct clock *clock, struct sync_gap gap);
 /* Writes what is queued, then joins the threads. The segments stay the caller's. */
+void log_writer_stop(struct log_writer *writer);
+/* Stops it first, if need be. */
 void log_writer_free(struct log_writer *writer);
 /* Any thread. */
 void log_writer_submit(struct log_writer *writer, struct log_batch *batch);

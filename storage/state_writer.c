@@ -14,6 +14,14 @@
 
 enum { RETRY_MS = 100, RELEASE_BYTES = 1 << 20 };
 
+/* How far the log is with the entries of an overlay, in write numbers. */
+struct log_progress {
+    uint64_t needed;
+    atomic_uint_fast64_t synced;
+    atomic_bool is_awaited; /* a sync wakes the writer */
+    atomic_bool is_overdue;
+};
+
 struct state_writer {
     struct state_writer_options options;
     pthread_mutex_t mutex;
@@ -25,6 +33,7 @@ struct state_writer {
     struct state_pin *pin;
     enum err pin_err;
     atomic_uint_fast64_t disk_room;
+    struct log_progress *logs; /* by partition */
     /* The thread's alone. */
     struct flush_policy policy;
     uint64_t quota_room;
@@ -190,13 +199,24 @@ static void check_budget(struct state_writer *writer)
     flush_policy_check_sums(&writer->policy);
 }
 
-/* Chooses the oldest overlay that is due, and others while the transaction stays small. False: there is none. */
+/* Every flush passes this test. The flag is set before the number is read, so no wake-up is lost. */
+static bool is_ready(struct state_writer *writer, unsigned partition)
+{
+    struct log_progress *log = &writer->logs[partition];
+    if (!writer->policy.partitions[partition].is_due) {
+        return false;
+    }
+    atomic_store(&log->is_awaited, true);
+    return atomic_load(&log->synced) >= log->needed;
+}
+
+/* Chooses the oldest overlay that is ready, and others while the transaction stays small. False: there is none. */
 static bool choose_flush(struct state_writer *writer)
 {
     const struct flush_policy *policy = &writer->policy;
     const struct unflushed *oldest = NULL;
     for (unsigned p = 0; policy->due > 0 && p < policy->len; p++) {
-        if (policy->partitions[p].is_due && (oldest == NULL || policy->partitions[p].since_ns < oldest->since_ns)) {
+        if (is_ready(writer, p) && (oldest == NULL || policy->partitions[p].since_ns < oldest->since_ns)) {
             oldest = &policy->partitions[p];
         }
     }
@@ -209,7 +229,7 @@ static bool choose_flush(struct state_writer *writer)
         const struct unflushed *other = &policy->partitions[p];
         if (other == oldest) {
             writer->flushing[writer->flushing_len++] = (uint16_t)p;
-        } else if (policy->partitions[p].is_due && (p == 0 || bytes + other->usage.bytes <= FLUSH_SMALL_BYTES)) {
+        } else if (is_ready(writer, p) && (p == 0 || bytes + other->usage.bytes <= FLUSH_SMALL_BYTES)) {
             writer->flushing[writer->flushing_len++] = (uint16_t)p;
             bytes += other->usage.bytes;
         }
@@ -230,6 +250,9 @@ static void flush_chosen(struct state_writer *writer)
     if (settle(writer, err, NULL, &refused) == OK) {
         for (size_t i = 0; i < writer->flushing_len; i++) {
             flush_policy_flushed(&writer->policy, writer->flushing[i]);
+            writer->logs[writer->flushing[i]].needed = 0;
+            atomic_store(&writer->logs[writer->flushing[i]].is_awaited, false);
+            atomic_store(&writer->logs[writer->flushing[i]].is_overdue, false);
         }
         check_budget(writer);
     }
@@ -245,17 +268,57 @@ static void end_flushes(struct state_writer *writer)
     release_shown(writer);
 }
 
+/* Waits a moment for a sync. The thread counts as idle, because the stall is the log's. Returns what holds the log up.
+ */
+static enum err wait_for_log(struct state_writer *writer)
+{
+    enum err err = (enum err)atomic_load(writer->options.log_err);
+    struct timespec until = cond_deadline(RETRY_MS * 1000000LL);
+    CHECK(pthread_mutex_lock(&writer->mutex) == 0);
+    if (writer->pin_wanted && (!writer->pin_flushes_all || err != OK)) {
+        make_pin(writer);
+    }
+    if (choose_flush(writer)) {
+        err = OK;
+    } else if (writer->stopping) {
+        err = ERR_SHUTTING_DOWN;
+    } else {
+        thread_progress_idle(&writer->stats.progress);
+        (void)pthread_cond_timedwait(&writer->wake, &writer->mutex, &until);
+    }
+    CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
+    return err;
+}
+
+/* A flush that cannot be postponed, or a part of the wait for it. If the log will never sync, the writer fails too.
+ * Returns false if the log is full. */
+static bool force_flush(struct state_writer *writer)
+{
+    if (choose_flush(writer)) {
+        flush_chosen(writer);
+        return true;
+    }
+    enum err err = wait_for_log(writer);
+    if (err != OK && err != ERR_DISK_FULL) {
+        atomic_store(&writer->stats.err, (int)err);
+    }
+    return err != ERR_DISK_FULL;
+}
+
+/* Leaves overlays only if the writer has failed, or the log is full. */
 static void flush_all(struct state_writer *writer)
 {
     flush_policy_want_all(&writer->policy);
-    while (choose_flush(writer)) {
-        flush_chosen(writer);
+    while (writer->policy.dirty > 0 && !state_writer_has_failed(writer) && force_flush(writer)) {
     }
     end_flushes(writer);
 }
 
 static void end_period(struct state_writer *writer, int64_t now_ns)
 {
+    for (unsigned p = 0; p < writer->policy.len && writer->policy.due > 0; p++) {
+        atomic_store(&writer->logs[p].is_overdue, writer->policy.partitions[p].is_due);
+    }
     check_budget(writer);
     flush_policy_end_period(&writer->policy, now_ns);
     if (choose_flush(writer)) {
@@ -298,10 +361,10 @@ static enum err end_overrun(struct state_writer *writer, uint16_t group)
     state_show(writer->options.state);
     while (!has_failed(writer, &err) && flush_policy_is_overrun(&writer->policy, group)) {
         flush_policy_check_sums(&writer->policy);
-        if (!choose_flush(writer)) {
+        if (writer->policy.due == 0) { /* the budget has shrunk; the next entry makes the overlay due */
             break;
         }
-        flush_chosen(writer);
+        (void)force_flush(writer);
     }
     return err;
 }
@@ -314,6 +377,7 @@ static enum err apply_batch(struct state_writer *writer, struct apply_batch *bat
             TRY(end_overrun(writer, batch->group));
             *now_ns = clock_boot_ns(writer->options.clock);
         }
+        writer->logs[batch->group].needed = MAX(writer->logs[batch->group].needed, batch->write_number);
         enum err err = apply_one(writer, batch->group, &batch->entries[i], *now_ns);
         if (err != OK) { /* the overlay has a part of the entry, so nothing is shown or flushed any more */
             err = err == ERR_DISK_FULL ? ERR_IO : err;
@@ -365,7 +429,9 @@ static void apply(struct state_writer *writer, struct list *batches)
 
 static void do_job(struct state_writer *writer, struct state_job *job)
 {
-    flush_all(writer);
+    do {
+        flush_all(writer);
+    } while (writer->policy.dirty > 0 && !state_writer_has_failed(writer));
     int64_t start = clock_boot_ns(writer->options.clock);
     bool refused = false;
     if (!has_failed(writer, &job->err)) {
@@ -496,6 +562,7 @@ struct state_writer *state_writer_new(const struct state_writer_options *options
     list_init(&writer->shown);
     flush_policy_init(&writer->policy, options->partitions, options->budget_bytes);
     writer->quota_room = state_quota_room(options->state);
+    writer->logs = mem_zalloc(options->partitions * sizeof *writer->logs);
     writer->flushing = mem_alloc(options->partitions * sizeof *writer->flushing);
     size_t size = options->partitions * sizeof *writer->positions;
     writer->positions = options->recovered == NULL ? mem_zalloc(size) : mem_copy(options->recovered, size);
@@ -518,6 +585,7 @@ void state_writer_free(struct state_writer *writer)
     (void)pthread_cond_destroy(&writer->pinned);
     (void)pthread_mutex_destroy(&writer->mutex);
     flush_policy_close(&writer->policy);
+    free(writer->logs);
     free(writer->flushing);
     free(writer->positions);
     free(writer);
@@ -547,6 +615,21 @@ void state_writer_run(struct state_writer *writer, struct state_job *job)
     list_add_tail(&writer->jobs, &job->link);
     CHECK(pthread_cond_signal(&writer->wake) == 0);
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
+}
+
+void state_writer_synced(struct state_writer *writer, unsigned partition, uint64_t write_number)
+{
+    atomic_store(&writer->logs[partition].synced, write_number);
+    if (atomic_load(&writer->logs[partition].is_awaited)) {
+        CHECK(pthread_mutex_lock(&writer->mutex) == 0);
+        CHECK(pthread_cond_signal(&writer->wake) == 0);
+        CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
+    }
+}
+
+bool state_writer_takes_unsynced(const struct state_writer *writer, unsigned partition)
+{
+    return !atomic_load_explicit(&writer->logs[partition].is_overdue, memory_order_relaxed);
 }
 
 void state_writer_set_room(struct state_writer *writer, uint64_t bytes)

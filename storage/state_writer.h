@@ -7,6 +7,10 @@
  * (state_show), and then tells the outcomes. Between batches it flushes the overlays that are due (flush_policy.h).
  * While there are any, its time is divided into periods of LIMIT_APPLY_MS.
  *
+ * A committed entry may come before this node's log has synced it. It is shown like any other, but a state that is
+ * ahead of its log is corrupt, so its overlay is not flushed until then. The thread goes on with other work meanwhile.
+ * It waits for the log only before a job, for a pin that flushes all, and when memory is overrun.
+ *
  * If the disk is full, the thread waits and tries again. Damage or a failed write stops it for good: later batches
  * complete with the error, and nothing is applied any more. */
 #ifndef BELFRY_STORAGE_STATE_WRITER_H
@@ -33,8 +37,9 @@ struct apply_batch {
     uint16_t group;
     struct apply_entry *entries;
     size_t len;
-    bool told;    /* the writer's */
-    enum err err; /* set before done: OK, or why nothing of it was applied */
+    uint64_t write_number; /* the log has the entries once state_writer_synced reports this; 0: it has them */
+    bool told;             /* the writer's */
+    enum err err;          /* set before done: OK, or why nothing of it was applied */
     /* On the writer's thread. First told: the outcomes, which are the submitter's then; not when it failed
      * before. NULL: nobody wants them. Then done, within a period: the payloads are free, or err. */
     void (*outcomes)(struct apply_batch *batch);
@@ -67,6 +72,7 @@ struct state_writer_options {
     size_t budget_bytes;                      /* for the overlays */
     const char *data;                         /* the directory, for applied_file.h */
     const struct applied_position *recovered; /* NULL, or by partition what the last run had applied; copied */
+    const atomic_int *log_err;                /* log_writer_stats.err */
 };
 
 struct state_writer_stats {
@@ -80,12 +86,17 @@ struct state_writer_stats {
 struct state_writer; /* opaque */
 
 struct state_writer *state_writer_new(const struct state_writer_options *options);
-/* Applies what is queued and flushes, then joins the thread. */
+/* Applies what is queued and flushes, then joins the thread. Stop the log writer first. */
 void state_writer_free(struct state_writer *writer);
 /* Any thread. The list is empty then. */
 void state_writer_submit(struct state_writer *writer, struct list *batches);
 /* Any thread: runs it when the batches submitted before are applied, and before those that follow. */
 void state_writer_run(struct state_writer *writer, struct state_job *job);
+/* Any thread: the log has synced the partition's writes up to this number. Unlike an index, a number cannot belong to
+ * an entry that was replaced. Numbers may start again after a job. */
+void state_writer_synced(struct state_writer *writer, unsigned partition, uint64_t write_number);
+/* Any thread. False while a flush is overdue: with ever new unsynced entries, the log would never catch up. */
+bool state_writer_takes_unsynced(const struct state_writer *writer, unsigned partition);
 /* Any thread: how many bytes the disk has for further rows. Until the first call it has none. */
 void state_writer_set_room(struct state_writer *writer, uint64_t bytes);
 /* One thread at a time, and not the writer's: pins the newest commit. Blocks until the writer is between transactions.

@@ -13,6 +13,8 @@ struct world {
     char dir[64];
     struct state *state;
     struct state_writer *writer;
+    atomic_int log_err;
+    uint64_t write_number;  /* of the next batches */
     uint64_t corrupt_index; /* this entry fails after its write */
     pthread_mutex_t mutex;  /* over what follows */
     pthread_cond_t changed;
@@ -128,7 +130,8 @@ static void open_world(struct world *world)
                                                   .ctx = world,
                                                   .partitions = PARTITIONS,
                                                   .budget_bytes = 16 << 10,
-                                                  .data = world->dir};
+                                                  .data = world->dir,
+                                                  .log_err = &world->log_err};
     world->writer = state_writer_new(&writer_options);
 }
 
@@ -161,6 +164,7 @@ static void submit_batch(struct world *world, struct thing *thing, uint64_t *las
     thing->batch = (struct apply_batch){.group = 1,
                                         .entries = thing->entries,
                                         .len = ENTRIES,
+                                        .write_number = world->write_number,
                                         .err = ERR_IO,
                                         .outcomes = batch_told,
                                         .done = batch_done};
@@ -340,9 +344,65 @@ static void test_the_rows_of_a_failed_entry_are_neither_shown_nor_flushed(void *
     assert_int_equal(world.applied, 0);
 }
 
+/* Returns when a period has ended, so the flush is due. */
+static void open_with_unsynced_batch(struct world *world, struct thing *batch)
+{
+    uint64_t last = 0;
+    open_world(world);
+    world->write_number = 7;
+    state_writer_synced(world->writer, 1, 6);
+    submit_batch(world, batch, &last);
+    wait_for(world, 1);
+    assert_true(batch->batch.told);
+    assert_int_equal(pinned_index(world, false), 0);
+}
+
+static void test_unsynced_entries_are_shown_and_their_flush_waits_for_the_log(void **unused)
+{
+    (void)unused;
+    struct world world;
+    struct thing batch = {0}, job = {0};
+    open_with_unsynced_batch(&world, &batch);
+    for (int ms = 0; state_writer_takes_unsynced(world.writer, 1); ms += 10) {
+        assert_true(ms < 60000);
+        (void)usleep(10000);
+    }
+    submit_job(&world, &job);
+    assert_int_equal(pinned_index(&world, false), 0);
+    world.log_err = ERR_DISK_FULL;
+    assert_int_equal(pinned_index(&world, true), 0);
+    world.log_err = OK;
+    state_writer_synced(world.writer, 1, 7);
+    wait_for(&world, 2);
+    assert_int_equal(job.found, ENTRIES);
+    assert_true(state_writer_takes_unsynced(world.writer, 1));
+    close_world(&world);
+}
+
+static void test_a_failed_log_or_a_stop_ends_the_wait_without_a_flush(void **unused)
+{
+    (void)unused;
+    for (int fails = 0; fails < 2; fails++) {
+        struct world world;
+        struct thing batch = {0}, job = {0};
+        open_with_unsynced_batch(&world, &batch);
+        submit_job(&world, &job);
+        if (fails) {
+            world.log_err = ERR_IO;
+            wait_for(&world, 2);
+        }
+        assert_int_equal(pinned_index(&world, fails), 0);
+        close_world(&world);
+        assert_int_equal(job.job.err, fails ? ERR_IO : ERR_SHUTTING_DOWN);
+        assert_int_equal(job.runs, 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_unsynced_entries_are_shown_and_their_flush_waits_for_the_log),
+        cmocka_unit_test(test_a_failed_log_or_a_stop_ends_the_wait_without_a_flush),
         cmocka_unit_test(test_the_rows_of_a_failed_entry_are_neither_shown_nor_flushed),
         cmocka_unit_test(test_outcomes_are_told_when_readers_see_them_and_before_the_commit),
         cmocka_unit_test(test_jobs_and_batches_are_done_in_their_order),

@@ -197,10 +197,29 @@ static void on_apply(void *ctx, struct raft_group *group, const struct raft_grou
         partition->building_cap = partition->building_cap == 0 ? 16 : partition->building_cap * 2;
         batch->entries = mem_realloc(batch->entries, partition->building_cap * sizeof *batch->entries);
     }
+    if (entry->index > raft_group_appliable_index(group)) {
+        batch->write_number = raft_group_writes(group);
+    }
     partition->building_bytes += entry->payload.len;
     bool is_skipped = UNLIKELY(partition->halt.skips.len > 0) && halt_take_skip(partition, entry);
     batch->entries[batch->len++] =
         (struct apply_entry){entry->kind, entry->index, entry->term, entry->payload, NULL, is_skipped};
+}
+
+/* The system partition's applied index tells peers what this disk holds (node/peers/runs.h), and a start must find
+ * halts and skips in the log. A log that runs out of room needs flushes, so these must not depend on it. */
+static bool applies_unsynced(void *ctx)
+{
+    const struct partition *partition = ctx;
+    const struct node *node = partition->node;
+    if (atomic_load(&node->stopping)) { /* the writers may be gone */
+        return false;
+    }
+    const struct log_writer_stats *log = log_writer_stats(node->log_writer);
+    return partition->number != 0 && partition->halt.skips.len == 0 && halt_index(partition) == 0 &&
+           partition->halt.record.index <= atomic_load(&partition->applied) && atomic_load(&log->err) == OK &&
+           !atomic_load(&log->low) && !node_disk_is_low(node) &&
+           state_writer_takes_unsynced(node->state_writer, partition->number);
 }
 
 static void on_role(void *ctx, struct raft_group *group, bool leader)
@@ -262,8 +281,9 @@ static unsigned round_trip_ms(void *ctx, uint64_t replica)
     return round_trips_ms(((const struct partition *)ctx)->node, replica);
 }
 
-const struct raft_group_ops partition_effects = {on_hard_state, on_append, on_apply, on_role,       on_restart,
-                                                 on_send,       on_load,   has_room, round_trip_ms, halt_holds};
+const struct raft_group_ops partition_effects = {on_hard_state, on_append,  on_apply,        on_role,
+                                                 on_restart,    on_send,    on_load,         has_room,
+                                                 round_trip_ms, halt_holds, applies_unsynced};
 
 void effects_close(struct partition *partition)
 {

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "node/partition/backlog.h"
+
 struct turn_log {
     struct log_batch batch;
     struct worker_message message;
@@ -23,6 +25,7 @@ static void synced(struct worker *base, struct worker_message *message)
     }
     for (size_t i = 0; i < batch->marks_len && batch->err == OK; i++) {
         raft_group_synced(batch->marks[i].partition->group, batch->marks[i].number, clock_boot_ns(worker->node->clock));
+        backlog_update(batch->marks[i].partition);
         partition_publish(batch->marks[i].partition);
     }
     free(batch->marks);
@@ -35,6 +38,10 @@ static void written(struct log_batch *log_batch, enum err err)
 {
     struct turn_log *batch = container_of(log_batch, struct turn_log, batch);
     batch->err = err;
+    for (size_t i = 0; i < batch->marks_len && err == OK; i++) {
+        state_writer_synced(batch->worker->node->state_writer, batch->marks[i].partition->number,
+                            batch->marks[i].number);
+    }
     worker_post(&batch->worker->worker, &batch->message);
 }
 

@@ -7,6 +7,7 @@
 
 #include "actors/events/relay.h"
 #include "actors/queue/rows/fork_report.h"
+#include "cluster/raft_group_engine.h"
 #include "node/backup/backup_cut.h"
 #include "node/backup/restore_epoch.h"
 #include "node/base/endian.h"
@@ -30,6 +31,7 @@ HOOK(restore_epoch_begin);
 HOOK(file_bytes_write);
 HOOK(state_free_pages);
 HOOK(log_writer_release);
+HOOK(raft_group_synced);
 HOOK(node_start);
 HOOK(fork_report_end);
 HOOK(fork_report_erasure);
@@ -147,6 +149,17 @@ void hooked_log_writer_release(struct log_writer *writer, const uint64_t *keep_a
     real_log_writer_release(writer, is_planted("log-truncated-past-flush") ? shown : keep_after);
     for (unsigned p = 0; started != NULL && p < started->partitions_len; p++) {
         shown[p] = atomic_load(&started->partitions[p].applied);
+    }
+}
+
+/* The leader of a data partition takes its own sync for a majority. */
+void hooked_raft_group_synced(struct raft_group *group, uint64_t number, int64_t now_ns)
+{
+    real_raft_group_synced(group, number, now_ns);
+    if (is_planted("ack-after-one-sync") && group->leader && group->options.number != 0 &&
+        !raft_group_is_changing(group) && group->persisted > group->raft.commit_index) {
+        group->raft.commit_index = group->persisted;
+        raft_group_hand_out(group);
     }
 }
 

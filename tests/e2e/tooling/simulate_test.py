@@ -71,7 +71,8 @@ def test_a_thread_can_wait_for_another_in_pthread_once(tmp_path):
                                   "slow-write-outlasts-its-leader", "slow-transfers-are-not-repeated",
                                   "lost-responses-are-repeated", "catch-up-waits-for-direct-link",
                                   "catch-up-on-a-flapping-detour", "dead-set-idle-group",
-                                  "power-cut-with-old-overlays"])
+                                  "power-cut-with-old-overlays", "one-slow-disk-delays-nobody",
+                                  "slow-majority-delays-all", "power-cut-with-slow-disks"])
 def test_a_main_scenario_passes(simulate, name):
     assert simulate(f"--seed {os.environ['SEED']} --scenario {name}").returncode == 0
 
@@ -158,6 +159,8 @@ def test_a_scenario_passes(simulate, name):
     ("replicas-differ", "--scenario clock", r"inconsistent \(replicas\)|replicas differ"),
     ("ack-before-fsync", "--scenario power", r"lost \(|waiting for: node\d is ready"),
     ("log-truncated-past-flush", "--scenario power-cut-with-old-overlays", r"corrupt|waiting for: node\d is ready"),
+    ("ack-after-one-sync", "--scenario power-cut-with-slow-disks", r"lost \(|stale \(|corrupt"),
+    ("ack-after-one-sync", "--scenario slow-majority-delays-all", "before a majority had synced"),
     ("read-from-deposed-leader", "--scenario partition", r"stale \("),
     ("file-on-one-node", "--scenario replace", r"lost \(files\)"),
     ("ready-without-files", "--scenario replace", r"lost \(files\)"),
