@@ -2,11 +2,9 @@
 #include "storage/state_overlays.h"
 
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "storage/partition_metadata.h"
 #include "storage/state_inner.h"
-#include "storage/state_space.h"
 
 /* ---- sets ---- */
 
@@ -231,10 +229,4 @@ uint64_t state_last_txn(const struct state *state)
     MDB_envinfo info;
     CHECK(mdb_env_info(state->env, &info) == 0);
     return info.me_last_txnid;
-}
-
-uint64_t state_quota_room(const struct state *state)
-{
-    uint64_t quota = state->options.quota_bytes, used = state_used_bytes(state);
-    return quota == 0 ? UINT64_MAX : quota - MIN(quota, used);
 }

@@ -24,7 +24,5 @@ struct overlay_usage state_overlay_usage(const struct state *state, unsigned par
 size_t state_overlay_bytes(const struct state *state);
 /* The number of LMDB's newest transaction. */
 uint64_t state_last_txn(const struct state *state);
-/* What the quota leaves for further rows. */
-uint64_t state_quota_room(const struct state *state);
 
 #endif

@@ -15,6 +15,12 @@ uint64_t state_used_bytes(const struct state *state)
     return (uint64_t)(META_PAGES + stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) * stat.ms_psize;
 }
 
+uint64_t state_quota_room(const struct state *state)
+{
+    uint64_t quota = state->options.quota_bytes, used = state_used_bytes(state);
+    return quota == 0 ? UINT64_MAX : quota - MIN(quota, used);
+}
+
 /* LMDB reports its readers only as text: a heading, then "pid thread txnid" for each, with "-" for an idle one. */
 static int note_reader(const char *line, void *ctx)
 {

@@ -7,6 +7,8 @@
 
 /* Returns the bytes of the pages that hold the rows of the last commit. Takes constant time. */
 uint64_t state_used_bytes(const struct state *state);
+/* What the quota leaves for further rows. */
+uint64_t state_quota_room(const struct state *state);
 
 enum { STATE_SNAPSHOTS_MAX = 256 }; /* as many as the reader table of state.c has slots */
 

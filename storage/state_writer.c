@@ -11,6 +11,7 @@
 #include "node/base/signal_stack.h"
 #include "storage/flush_policy.h"
 #include "storage/state_overlays.h"
+#include "storage/state_space.h"
 
 enum { RETRY_MS = 100, RELEASE_BYTES = 1 << 20 };
 
