@@ -109,8 +109,8 @@ void state_end_overlays(struct state *state)
 
 struct overlay *state_edit_overlay(struct view *view)
 {
-    struct view_owner *writer = view->owner;
-    struct state *state = writer->state;
+    struct state *state = view->owner->state;
+    struct view_owner *writer = &state->writer;
     if (!view->is_unshown) {
         CHECK(state->has_base);
         view->is_unshown = true;
