@@ -373,6 +373,7 @@ static void start_storage(struct node *node, const struct recovery *recovery)
                                            .shown = listener_shown,
                                            .ctx = &node->data_partitions,
                                            .partitions = node->partitions_len,
+                                           .checkpoint_ms = node->config.durable_interval_ms,
                                            .budget_bytes = memory_budget() / FLUSH_MEMORY_SHARE,
                                            .data = node->config.data,
                                            .recovered = recovery->positions,

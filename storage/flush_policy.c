@@ -10,6 +10,7 @@ void flush_policy_init(struct flush_policy *policy, unsigned partitions, size_t 
 {
     *policy = (struct flush_policy){.partitions = mem_zalloc(partitions * sizeof *policy->partitions),
                                     .len = partitions,
+                                    .age_ms = FLUSH_AGE_MS,
                                     .budget_bytes_max = MIN(budget_bytes, (size_t)FLUSH_BUDGET_BYTES_MAX)};
     flush_policy_limit(policy, UINT64_MAX, 0);
 }
@@ -129,7 +130,7 @@ void flush_policy_end_period(struct flush_policy *policy, int64_t now_ns)
     flush_policy_before_checkpoint(policy);
     for (unsigned p = 0; p < policy->len; p++) {
         struct unflushed *partition = &policy->partitions[p];
-        if (now_ns - partition->since_ns >= (int64_t)FLUSH_AGE_MS * NS_PER_MS ||
+        if (now_ns - partition->since_ns >= policy->age_ms * NS_PER_MS ||
             policy->log_bytes - partition->since_log_bytes >= policy->budget_bytes) {
             make_due(policy, partition);
         }

@@ -15,8 +15,9 @@ enum {
     FLUSH_LARGE_BYTES = 2 << 20, /* of large values in all overlays: they share no page, so waiting gains nothing */
     FLUSH_ERASED_ROWS = 16384,   /* in one overlay: a reader may have to pass over them once */
     FLUSH_AGE_MS = 30000,
-    FLUSH_REPLAY_MS = 1500,  /* the time that applying all unflushed entries has taken */
-    FLUSH_QUIET_ENTRIES = 16 /* after a period with no more, everything is flushed */
+    FLUSH_AGE_CHECKPOINTS = 15, /* an operator who shortens their interval wants a shorter replay and log */
+    FLUSH_REPLAY_MS = 1500,     /* the time that applying all unflushed entries has taken */
+    FLUSH_QUIET_ENTRIES = 16    /* after a period with no more, everything is flushed */
 };
 
 struct unflushed {
@@ -31,6 +32,7 @@ struct flush_policy {
     struct unflushed *partitions;
     unsigned len, dirty, due; /* partitions: all, those with an overlay, and those that are due */
     size_t budget_bytes_max, budget_bytes;
+    int64_t age_ms; /* at which an overlay is due; the owner may lower it */
     bool lacks_room;
     size_t bytes, large_bytes; /* sums over the partitions, as is apply_ns */
     int64_t apply_ns;

@@ -69,6 +69,7 @@ struct state_writer_options {
     void (*shown)(void *ctx, struct state *state, bool committed);
     void *ctx;
     unsigned partitions;
+    int64_t checkpoint_ms;                    /* their interval */
     size_t budget_bytes;                      /* for the overlays */
     const char *data;                         /* the directory, for applied_file.h */
     const struct applied_position *recovered; /* NULL, or by partition what the last run had applied; copied */

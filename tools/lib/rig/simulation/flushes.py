@@ -24,13 +24,13 @@ def crash_at_each_flush_step(stage: Stage) -> None:
         stage.count("faults")
 
 
-@scenario(SMALL_LOG, ("--durable-interval-ms", "200"))
+@scenario(SMALL_LOG)
 def power_cut_with_old_overlays(stage: Stage) -> None:
     """all nodes lose power when their overlays have outlasted many checkpoints and log segments"""
     with stage.traffic.sprint():
         for _ in range(10):  # a checkpoint needs a flush, which a sign-out causes in the system partition
             user = stage.traffic.api.sign_up(stage.traffic.context.unique())
             stage.traffic.api.require(user, "POST", "/auth/logout")
-            time.sleep(0.2)
+            time.sleep(0.3)
         with Injector(stage).inject(faults.power, *stage.lab.members):
             pass
