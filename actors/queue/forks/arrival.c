@@ -21,14 +21,30 @@ static enum err open_target(struct command_context *ctx, struct arrival *arrival
     return queue_group_named(&arrival->queue, arrival->batch.group, &arrival->group);
 }
 
+/* The search for finished messages gives up after LIMIT_RECLAIM_LOOKS unfinished ones, and a client then retries. A
+ * refused child is lost, so this retries while the search advances and the budget lasts. */
+static enum err publish(struct arrival *arrival, struct bytes messages)
+{
+    struct queue *queue = &arrival->queue;
+    struct buf ids = {0};
+    enum err err;
+    for (;;) {
+        const uint64_t swept = queue->state.swept;
+        err = publish_messages(queue, &arrival->publisher, messages, &ids);
+        if (err != ERR_TOPIC_FULL || queue->state.swept <= swept || budget_is_spent(queue->ctx)) {
+            break;
+        }
+        budget_spend(queue->ctx, LIMIT_RECLAIM_LOOKS / 4); /* the search charges nothing for a plain backlog */
+    }
+    buf_free(&ids);
+    return err;
+}
+
 /* Stores all of these children, or none. */
 static enum err store(struct arrival *arrival, struct bytes messages, struct bytes indexes)
 {
     uint64_t number = arrival->queue.state.next;
-    struct buf ids = {0};
-    enum err err = publish_messages(&arrival->queue, &arrival->publisher, messages, &ids);
-    buf_free(&ids);
-    TRY(err);
+    TRY(publish(arrival, messages));
     for (size_t at = 0; at < indexes.len; at += FORK_INDEX_BYTES) {
         struct job_note note = {0};
         JOB_NOTE_SET(&note, parent, arrival->batch.link);

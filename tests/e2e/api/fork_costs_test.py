@@ -98,3 +98,16 @@ def test_one_slot_finishes_a_tree_of_100_000_jobs(node, ada, tmp_path):
     group = topic.get("/groups/g")
     assert (group["acked"], group["delivered"]) == (100_101, 100_202)
     assert_within_budget(node)
+
+
+def test_an_arrival_finds_finished_jobs_behind_many_unfinished_ones(node, ada):
+    albums, photos = ForkTopic(ada), ForkTopic(ada, max_messages=4000)
+    for verb in "fail", "fail", "fail", "ack":
+        photos.publish(*range(1000))
+        ok(ada.post(f"{photos.group}/{verb}", {"receipts": [job["receipt"] for job in photos.receive(max=1000)]}))
+    parent = albums.fork(albums.begin(), photos.children(10))
+    settle(node)
+    assert albums.state(parent)["children"] == {"total": 10, "done": 0, "failed": 0}
+    photos.finish(10)
+    assert states(albums.take()) == ["done"] * 10
+    assert_within_budget(node)
