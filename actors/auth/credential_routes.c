@@ -52,23 +52,37 @@ enum err credentials_revoke_reduce(struct command_context *ctx, const void *raw,
     return packed_row_put(ctx->rows, TABLE_ACCOUNT, ctx->key, account_fields, &account);
 }
 
-/* The sweeps name the delegations. The API keys are those of this node's replica. */
-static void audit_revocation(struct procedure *p)
+/* Names each of the account's rows but `kept`, in a table whose keys are account | id. */
+static void audit_rows(struct procedure *p, struct rows *rows, uint8_t table, const char *noun, struct id kept)
 {
     const struct change_state *st = p->state;
-    struct walk walk = walk_of(procedure_rows(p, system_address.partition), TABLE_API_KEY, id_bytes(&st->account));
-    struct bytes id, value;
+    struct walk walk = walk_of(rows, table, id_bytes(&st->account));
+    struct bytes rest, value;
     struct buf label = {0};
-    procedure_audit_command(p, "credentials_revoked", st->username, BYTES_NONE);
-    while (walk_next(&walk, &id, &value) == OK) {
-        struct api_key key = {0};
-        if (field_unpack(api_key_fields, value, &key) == OK) {
+    struct id id;
+    while (walk_next(&walk, &rest, &value) == OK && rest.len == sizeof id.b) {
+        memcpy(id.b, rest.ptr, sizeof id.b);
+        if (!id_eq(id, kept)) {
             label.len = 0;
-            delegation_add_id(&label, "API key ", key.id);
+            delegation_add_id(&label, noun, id);
             procedure_audit_command(p, "credential_revoked", st->username, buf_bytes(&label));
         }
     }
     buf_free(&label);
+}
+
+/* The sweeps name the delegations. The rest is named as this node sees it just before the command. */
+static void audit_revocation(struct procedure *p)
+{
+    const struct change_state *st = p->state;
+    const struct id none = {{0}};
+    struct rows *rows = procedure_rows(p, id_partition(st->account));
+    struct session kept;
+    bool keeps_session = session_load(rows, st->account, st->set_password.keep, &kept) == OK;
+    procedure_audit_command(p, "credentials_revoked", st->username, BYTES_NONE);
+    audit_rows(p, rows, TABLE_APP_PASSWORD, "app password ", none);
+    audit_rows(p, rows, TABLE_IDENTITY, "identity ", keeps_session ? kept.identity : none);
+    audit_rows(p, procedure_rows(p, system_address.partition), TABLE_API_KEY, "API key ", none);
 }
 
 void credentials_revoke_with_password(struct procedure *p)
