@@ -176,6 +176,9 @@ static void drop_unusable(struct imported_user *user)
     if (user->email.len == 0) {
         user->email_verified = false;
     }
+    if (user->omits_password && user->password_hash.len == 0) { /* the user has replaced any imported one */
+        IMPORTED_USER_SET(user, password_hash, BYTES_LIT(""));
+    }
     if (user->has_second_factor && user->totp_secret.len == 0) {
         IMPORTED_USER_SET(user, password_hash, BYTES_LIT(""));
         IMPORTED_USER_SET(user, oidc_subject, BYTES_LIT(""));

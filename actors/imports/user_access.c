@@ -126,9 +126,17 @@ void access_merge_mailbox(struct access_merge *merge, bool has_imported_password
         EMAIL_SET_FLAG(&merge->email, needs_administrator, needs_administrator);
         merge->ends_sessions |= needs_administrator;
     }
+    /* From now on only the issuer opens this account. */
+    merge->ends_sessions |= merge->links_identity && merge->account->password.len == 0;
     if (has_imported_address) {
         merge_reset_rule(merge);
     }
+}
+
+bool access_bypasses_factor(const struct access_merge *merge)
+{
+    return merge->base->factor == FACTOR_LEFT_BEHIND && merge->email.needs_administrator &&
+           merge->account->password.len > 0 && !merge->account->second_factor;
 }
 
 bool access_needs_administrator(const struct access_merge *merge)

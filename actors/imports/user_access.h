@@ -42,6 +42,8 @@ enum err access_merge_credentials(struct access_merge *merge) MUST_USE;
 void access_merge_mailbox(struct access_merge *merge, bool has_imported_password, bool has_imported_address);
 /* Stores all but the account's row. */
 enum err access_merge_store(struct command_context *ctx, const struct access_merge *merge) MUST_USE;
+/* Whether a password that was used or set here opens the account, although its second factor is left behind. */
+bool access_bypasses_factor(const struct access_merge *merge);
 /* Whether only an administrator's link can let the user in. */
 bool access_needs_administrator(const struct access_merge *merge);
 

@@ -248,6 +248,11 @@ static enum err merge_fields(const struct imported_user *user, struct merge_base
     note_conflict(&kept, merge->access.has_factor_conflict, "totp_secret");
     note_conflict(&kept, merge->access.has_identity_conflict, "oidc_subject");
     finish(user, base, arena, merge);
+    if (access_bypasses_factor(&merge->access) && merge->account.disabled == merge->toggles_disabled) {
+        buf_add_str(&kept, kept.len > 0 ? ". " : "");
+        buf_add_lit(&kept, "The user had a second factor, but a password alone still opens the account, because it "
+                           "was used or set in belfry");
+    }
     if (earlier.access.reset == RESET_UNSTATED && base->access.reset == RESET_DENIED) {
         earlier.access.reset = RESET_DENIED; /* the user gains and loses nothing, so that alone is no update */
     }

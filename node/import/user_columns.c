@@ -338,6 +338,10 @@ static void take_username_as_address(json_t *user)
         return;
     }
     if (email[0] == 0) {
+        /* An application with a column for the address sent no reset link to a username. */
+        if (json_object_get(user, "email") != NULL && json_object_get(user, "email_verified") == NULL) {
+            CHECK(json_object_set_new(user, "email_verified", json_false()) == 0);
+        }
         CHECK(json_object_set_new(user, "email", json_string(username)) == 0);
     }
     (void)json_object_del(user, "username");

@@ -124,6 +124,12 @@ def ways_in(site, user, external_id):
             by_link(administrators_link(site, stored["username"]), "from an administrator")]
 
 
+def list_missing(site, folder):
+    command = user_sources.manual_command("Banned and deleted users").replace("/var/lib/belfry", site.node.data)
+    user_sources.shell(command.replace("belfry", str(Path(settings.BINARY).resolve()), 1), folder)
+    return (folder / "missing.jsonl").read_bytes()
+
+
 def as_spreadsheet(content):
     records, text = [json.loads(one) for one in content.splitlines()], io.StringIO()
     writer = csv.DictWriter(text, sorted(set().union(*records)), delimiter=";")
@@ -159,9 +165,7 @@ def test_the_manuals_table(site, source, tmp_path):
     assert run(site, as_spreadsheet(first), "--omit-invalid", status=1)[0] == {"unchanged": len(users)}
 
     assert run(site, file.read_bytes(), "--omit-invalid", status=1)[0].keys() == {"updated", "unchanged"}
-    command = user_sources.manual_command("Banned and deleted users").replace("/var/lib/belfry", site.node.data)
-    user_sources.shell(command.replace("belfry", str(Path(settings.BINARY).resolve()), 1), tmp_path)
-    run(site, (tmp_path / "missing.jsonl").read_bytes())
+    run(site, list_missing(site, tmp_path))
     for user, row in cases:
         assert ways_in(site, user, str(user.number) if source == "Django" else user.uuid) == row[2:], user
     counts, report = run(site, file.read_bytes(), "--omit-invalid", status=1)
@@ -200,6 +204,50 @@ def test_a_second_factor_that_appears_later_closes_the_other_ways(site):
     assert "needs_administrator" not in account(site, "late")
 
 
+def test_the_report_names_a_password_that_outlasts_a_second_factor(site):
+    users = [line("used"), line("reset", password="", email_verified=True)]
+    run(site, users)
+    ok(login(site.node, "used", OLD_PASSWORD))
+    ok(post(site, "password", token=mailed(site, "forgot", "reset@example.org"), new=PASSWORD))
+    later = [user | {"has_second_factor": True} for user in users]
+    for _ in range(2):
+        counts, report = run(site, later, status=1)
+        assert counts == {"conflict": 2} and report.count("password alone still opens") == 2
+    ok(post(site, "password", token=administrators_link(site, "reset"), new=PASSWORD))
+    assert run(site, later[1:])[0] == {"unchanged": 1}
+
+
+def test_an_identity_that_becomes_the_only_way_in_ends_what_the_mailbox_opened(site):
+    user = line("social", password="", email_verified=True)
+    run(site, [user])
+    session = ok(post(site, "code/session", email=user["email"], code=mailed(site, "code", user["email"])))
+    link = mailed(site, "forgot", user["email"])
+    run(site, [user | {"oidc_subject": "social"}])
+    assert [post(site, "refresh", refresh_token=session["refresh_token"]).status,
+            post(site, "password", token=link, new=PASSWORD).status] == [401, 401]
+    assert ok(site.sign_on("social"))["user"]["external_id"] == "social"
+
+
+def test_a_username_beside_an_empty_address_gets_no_reset_link(site):
+    run(site, [line("alias", username="alias@example.org", email=""),
+               {"id": "login", "username": "login@example.org", "password": BCRYPT}])
+    ok(login(site.node, "alias@example.org", OLD_PASSWORD))
+    assert mailed(site, "forgot", "alias@example.org") is None and mailed(site, "forgot", "login@example.org")
+
+
+def test_an_unfit_new_hash_ends_the_old_password(site):
+    run(site, [line("changer")])
+    run(site, [line("changer", password="md5$a$b")], "--omit-invalid", status=1)
+    assert login(site.node, "changer", OLD_PASSWORD).status == 401 and mailed(site, "forgot", "changer@example.org")
+
+
+def test_no_user_of_a_dumpdata_file_is_listed_as_missing(site, tmp_path):
+    users = [{"model": "auth.user", "pk": pk, "fields": {"username": f"dumped{pk}"}} for pk in (9001, 9002)]
+    run(site, users)
+    (tmp_path / "users.jsonl").write_text(json.dumps(users[0]))
+    assert {json.loads(one)["id"] for one in list_missing(site, tmp_path).splitlines()} & {"9001", "9002"} == {"9002"}
+
+
 def test_a_totp_secret_is_merged_and_never_stored_in_clear(site):
     run(site, [line("app", totp_secret="abcd efgh ijkl mnop qrst uvwx yz")])
     ok(login(site.node, "app", OLD_PASSWORD, totp("ABCDEFGHIJKLMNOPQRSTUVWXYZ======", now_ms(site.node) / 1000)))
@@ -231,6 +279,22 @@ def test_a_later_import_links_an_identity_once(site, ending):
     for subject, status in (ending, 0), ("", 0), (ending, 1):
         run(site, [line(ending, oidc_subject=subject)], status=status)
         assert user.items(IDENTITIES) == []
+
+
+@pytest.mark.parametrize("way", ["reset", "change", "revoke"])
+def test_the_audit_log_names_revoked_identities_and_app_passwords(site, way):
+    name, user = site.user()
+    other, own = (ok(send(site.linking(user, name + end)))["id"] for end in "ab")
+    app = ok(user.post("/v1/users/me/app-passwords", {"name": "phone", "password": PASSWORD}))["id"]
+    user, new = site.node.client(ok(site.sign_on(name + "b"))["access_token"]), {"new": PASSWORD}
+    if way == "reset":
+        ok(post(site, "password", token=administrators_link(site, name), revoke_credentials=True, **new))
+    elif way == "change":
+        ok(user.put("/v1/users/me/password", {"old": PASSWORD, "revoke_credentials": True, **new}))
+    else:
+        ok(user.post("/v1/users/me/credentials/revoke", {"password": PASSWORD}))
+    counts = map(site.node.log_text().count, ["app password " + app, "identity " + other, "identity " + own])
+    assert list(counts) == [1, 1, way == "reset"]
 
 
 def test_a_line_disables_its_user_whatever_else_is_wrong(site):
