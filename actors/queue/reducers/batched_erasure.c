@@ -13,6 +13,7 @@
 enum {
     BATCH_MESSAGES_MAX = 500, /* small ones, in a topic with few groups: one command can catch up on them */
     GROUPS_PER_MOVE = 2,
+    CATCH_UP_DEDUPS_MAX = 4000,
     BATCH_TIMES_MAX = 32 /* rows of TABLE_QUEUE_TIME that the alarm reads ahead */
 };
 
@@ -78,24 +79,56 @@ enum err erasure_schedule_dedup(struct queue *queue, int64_t end_ms)
     return queue_dedup_at(queue, queue->ctx->known >= BATCHED_ERASURE_SINCE ? erasure_time(end_ms) : end_ms);
 }
 
-static enum err find_end(struct queue *queue, uint64_t from, uint64_t *out_number, int64_t *out_end_ms)
+enum err erasure_find_oldest_dedup(struct queue *queue, struct queue_key *out_time, int64_t *out_end_ms)
 {
-    struct queue_message message;
-    TRY(queue_message_seek(queue, from, out_number, &message));
-    *out_end_ms = message.available_at + queue->topic.retention_ms;
+    const struct queue_key prefix = queue_key(queue->tid, ROW_DEDUP_TIME);
+    struct bytes found, value;
+    TRY(queue_seek_ge(queue->rows, TABLE_QUEUE, &prefix, prefix.len, &found, &value));
+    *out_end_ms = (int64_t)key_read_u64(found.ptr + prefix.len) + queue->topic.dedup_window_ms;
+    out_time->len = 0;
+    key_bytes_add(out_time, found);
+    return OK;
+}
+
+enum err erasure_erase_dedup(struct queue *queue, const struct queue_key *time)
+{
+    struct queue_key row = queue_key(queue->tid, ROW_DEDUP);
+    const size_t name_at = row.len + sizeof(uint64_t);
+    key_bytes_add(&row, bytes_of(key_of(time).ptr + name_at, time->len - name_at));
+    TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(time)));
+    TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&row)));
+    queue->state.dedups--;
+    queue->changed = true;
+    queue->moves++;
     return OK;
 }
 
 enum err erasure_find_oldest(struct queue *queue, uint64_t *out_number, int64_t *out_end_ms)
 {
-    return find_end(queue, MAX(queue->state.aged, queue->state.first), out_number, out_end_ms);
+    struct queue_message message;
+    TRY(queue_message_seek(queue, MAX(queue->state.aged, queue->state.first), out_number, &message));
+    *out_end_ms = message.available_at + queue->topic.retention_ms;
+    return OK;
 }
 
-static uint64_t batch_len(const struct queue *queue)
+/* Lowers *due_ms to the end of the first message that may not wait: it is unfinished, or erasure_catch_up could not
+ * reach it in one command. */
+static enum err lower_to_batch_end(struct queue *queue, uint64_t number, uint64_t finished_end, int64_t *due_ms)
 {
-    const struct topic_state *state = &queue->state;
-    const size_t mean_bytes = (size_t)(state->bytes / MAX(state->retained, 1));
-    return BATCH_MESSAGES_MAX / (1 + queue_extra_work(queue->ctx, mean_bytes) + state->groups / GROUPS_PER_MOVE);
+    for (uint64_t moves = 0;; number++) {
+        struct queue_message message;
+        const enum err err = queue_message_seek(queue, number, &number, &message);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        const int64_t end_ms = message.available_at + queue->topic.retention_ms;
+        moves += 1 + queue_extra_work(queue->ctx, queue_message_bytes(&message));
+        moves += queue->state.groups / GROUPS_PER_MOVE;
+        if (end_ms >= *due_ms || number >= finished_end || moves > BATCH_MESSAGES_MAX) {
+            *due_ms = MIN(*due_ms, end_ms);
+            return OK;
+        }
+    }
 }
 
 enum err erasure_schedule_retention(struct queue *queue, uint64_t number, int64_t end_ms)
@@ -108,10 +141,9 @@ enum err erasure_schedule_retention(struct queue *queue, uint64_t number, int64_
     TRY(queue_save(queue));
     TRY(find_finished_end(queue->rows, queue->tid, number, &finished_end));
     budget_spend(queue->ctx, 4 * (uint64_t)queue->state.groups);
-    int64_t exact_ms = now_ms + queue->topic.retention_ms; /* of a message that is yet to come */
-    const enum err err = find_end(queue, MIN(MAX(finished_end, number), number + batch_len(queue)), &number, &exact_ms);
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    return queue_retain_at(queue, MAX(end_ms, MIN(erasure_time(end_ms), exact_ms)));
+    int64_t due_ms = MIN(erasure_time(end_ms), now_ms + queue->topic.retention_ms); /* a message may be yet to come */
+    TRY(lower_to_batch_end(queue, number, finished_end, &due_ms));
+    return queue_retain_at(queue, MAX(end_ms, due_ms));
 }
 
 enum err erasure_catch_up(struct queue *queue, uint64_t from, uint64_t *erased)
@@ -135,6 +167,31 @@ enum err erasure_catch_up(struct queue *queue, uint64_t from, uint64_t *erased)
         TRY(queue_age(queue, number, &is_kept));
         *erased += !is_kept && number >= from;
     }
+}
+
+static enum err catch_up_on_dedups(struct queue *queue)
+{
+    for (unsigned count = 0; count < CATCH_UP_DEDUPS_MAX && queue->state.dedups > 0; count++) {
+        struct queue_key time;
+        int64_t end_ms;
+        TRY(erasure_find_oldest_dedup(queue, &time, &end_ms));
+        if (end_ms > queue->ctx->now_ms) {
+            break;
+        }
+        TRY(erasure_erase_dedup(queue, &time));
+        budget_spend(queue->ctx, 3);
+    }
+    return queue->state.dedups == 0 ? queue_dedup_at(queue, 0) : OK;
+}
+
+enum err erasure_prepare_settings(struct queue *queue, const struct topic *next)
+{
+    uint64_t erased = 0;
+    if (queue->ctx->known < BATCHED_ERASURE_SINCE) {
+        return OK;
+    }
+    TRY(next->retention_ms > queue->topic.retention_ms ? erasure_catch_up(queue, 0, &erased) : OK);
+    return next->dedup_window_ms > queue->topic.dedup_window_ms ? catch_up_on_dedups(queue) : OK;
 }
 
 /* ---- one time for each message ---- */

@@ -11,6 +11,9 @@
 
 /* Sets TIME_DEDUP for an oldest row that expires at `end_ms`. */
 enum err erasure_schedule_dedup(struct queue *queue, int64_t end_ms) MUST_USE;
+/* Finds that row's ROW_DEDUP_TIME. Errors: ERR_NOT_FOUND. */
+enum err erasure_find_oldest_dedup(struct queue *queue, struct queue_key *out_time, int64_t *out_end_ms) MUST_USE;
+enum err erasure_erase_dedup(struct queue *queue, const struct queue_key *time) MUST_USE;
 /* Sets TIME_RETAIN for the message whose retention ends next, at `end_ms`. */
 enum err erasure_schedule_retention(struct queue *queue, uint64_t number, int64_t end_ms) MUST_USE;
 /* Finds that message. Errors: ERR_NOT_FOUND. */
@@ -18,5 +21,7 @@ enum err erasure_find_oldest(struct queue *queue, uint64_t *out_number, int64_t 
 /* Erases the messages that wait for their batch, and makes TIME_RETAIN exact again. Adds to *erased how many of them
  * had the number `from` or a greater one. */
 enum err erasure_catch_up(struct queue *queue, uint64_t from, uint64_t *erased) MUST_USE;
+/* Erases the expired rows that a longer retention or deduplication window in `next` would bring back. */
+enum err erasure_prepare_settings(struct queue *queue, const struct topic *next) MUST_USE;
 
 #endif

@@ -11,6 +11,7 @@
 #include "actors/queue/copies/fence.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/ownership.h"
@@ -166,6 +167,7 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
     if (!id_eq(queue->topic.owner, topic->owner)) {
         TRY(ctx->known >= TOPIC_TRANSFER_SINCE ? erase_children(queue, OWNERS_DELEGATIONS) : OK);
     }
+    TRY(erasure_prepare_settings(queue, topic));
     TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
     TRY(queue->state.ends.records > 0 ? job_records_due_at(queue, ctx->now_ms) : OK); /* their time may be shorter */
     if (ctx->known >= DEDUP_USAGE_SINCE && topic->dedup_window_ms < queue->topic.dedup_window_ms &&

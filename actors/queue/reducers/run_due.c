@@ -320,27 +320,20 @@ static enum err dedup_ends(struct due_run *run)
     struct queue *queue = &run->queue;
     int64_t now = run->ctx->now_ms;
     for (;;) {
-        struct queue_key key = queue_key(queue->tid, ROW_DEDUP_TIME), row = queue_key(queue->tid, ROW_DEDUP);
-        struct bytes found, value;
-        enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE, &key, key.len, &found, &value);
+        struct queue_key time;
+        int64_t end;
+        enum err err = erasure_find_oldest_dedup(queue, &time, &end);
         if (err == ERR_NOT_FOUND) {
             return must(queue_dedup_at(queue, 0));
         }
         TRY(err);
-        int64_t end = (int64_t)key_read_u64(found.ptr + key.len) + queue->topic.dedup_window_ms;
         if (end > now) {
             return must(erasure_schedule_dedup(queue, end));
         }
         if (is_over(run)) {
             return OK;
         }
-        key_bytes_add(&row, bytes_of(found.ptr + key.len + 8, found.len - key.len - 8));
-        key_bytes_add(&key, bytes_of(found.ptr + key.len, found.len - key.len));
-        TRY(must(rows_del(queue->rows, TABLE_QUEUE, key_of(&key))));
-        TRY(must(rows_del(queue->rows, TABLE_QUEUE, key_of(&row))));
-        queue->state.dedups--;
-        queue->changed = true;
-        queue->moves++;
+        TRY(must(erasure_erase_dedup(queue, &time)));
     }
 }
 

@@ -71,6 +71,42 @@ def test_the_window_of_a_deduplication_id_stays_exact(node, topic):
     assert topic.publish("m", dedup_id="d") != first
 
 
+def test_a_longer_window_brings_back_no_expired_id(node, topic):
+    for name in "a", "b":  # one of them may expire at a whole second
+        ok(topic.owner.patch(topic.path, {"dedup_window_ms": LIFE_MS}))
+        expired = topic.publish("m", dedup_id=name)
+        pass_time(node, STEP_MS)
+        alive = topic.publish("m", dedup_id="later " + name)
+        pass_time(node, LIFE_MS - STEP_MS)
+        ok(topic.owner.patch(topic.path, {"dedup_window_ms": 2 * LIFE_MS}))
+        pass_time(node, STEP_MS)
+        assert topic.publish("m", dedup_id=name) != expired
+        assert topic.publish("m", dedup_id="later " + name) == alive
+
+
+def test_a_longer_retention_brings_back_no_expired_message(node, topic):
+    ok(topic.owner.patch(topic.path, {"retention_ms": LIFE_MS}))
+    publish_steadily(node, topic, count=3)
+    topic.finish(3)
+    pass_time(node, LIFE_MS - 3 * STEP_MS)
+    pass_time(node, STEP_MS)
+    ok(topic.owner.patch(topic.path, {"retention_ms": 2 * LIFE_MS}))
+    assert [message["body"] for message in topic.receive("new", max=3)] == [2]
+
+
+def test_large_messages_among_small_ones_are_not_replayed_after_their_retention(node, topic):
+    ok(topic.owner.patch(topic.path, {"retention_ms": LIFE_MS}))
+    publish_steadily(node, topic, count=1)
+    for _ in range(30):
+        topic.publish(*["x" * 65_000] * 10)
+    ok(topic.owner.post(topic.path + "/groups/g/seek", {"to": "end"}))
+    pass_time(node, LIFE_MS // 2)
+    young = [topic.publish(*range(1000)) for _ in range(10)]
+    pass_time(node, LIFE_MS // 2 - STEP_MS)
+    pass_time(node, STEP_MS)
+    assert topic.receive("new")[0]["id"] == young[0][0]
+
+
 @pytest.mark.parametrize("reader", ["new group", "seek", "seek to a time"])
 def test_a_finished_message_is_not_replayed_after_its_retention(node, topic, reader):
     ok(topic.owner.patch(topic.path, {"retention_ms": LIFE_MS}))
