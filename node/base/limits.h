@@ -167,11 +167,9 @@
 #else
 #define LIMIT_MAP_BYTES (1ULL << 40) /* address space reserved for the state */
 #endif
-#define LIMIT_SYNC_GAP_US 1000        /* between the log's syncs while writes share them (storage/log_writer.h) */
-#define LIMIT_DURABLE_MS 2000         /* between durable points */
-#define LIMIT_APPLY_BATCH 1024        /* entries of one partition that are applied in one transaction */
-#define LIMIT_APPLY_MS 500            /* a transaction stays open for at most this long (storage/state_writer.h), */
-#define LIMIT_OVERLAY_BYTES (2 << 20) /* or until it has changed so much, */
-#define LIMIT_OVERLAY_ERASED 2048     /* or erased so many rows: a reader may have to pass over all of them */
+#define LIMIT_SYNC_GAP_US 1000 /* between the log's syncs while writes share them (storage/log_writer.h) */
+#define LIMIT_DURABLE_MS 2000  /* between durable points */
+#define LIMIT_APPLY_BATCH 1024 /* entries that are proposed or applied together */
+#define LIMIT_APPLY_MS 500     /* a period of the state writer (storage/state_writer.h) */
 
 #endif
