@@ -55,7 +55,7 @@ enum op_completion {
 
 struct idempotency_key {
     struct bytes key;  /* a digest of the method, path, key and account; the key's time may follow (ordered_key.h) */
-    struct bytes body; /* a digest of the account and body */
+    struct bytes body; /* the request's body */
     unsigned known;    /* the cluster's command version (versions.h) */
 };
 

@@ -170,8 +170,8 @@ static inline void procedure_applied(struct procedure *p, unsigned partition, ui
 {
     p->services->applied(p, partition, index);
 }
-/* Woken for this id, it asked for what was there, and got it, or somebody else had: who asks in vain is woken later the
- * next time (node/exec/reads/watch.h). */
+/* Woken for this id, it asked for what was there, and got it, or somebody else had: after asking in vain, the
+ * worker waits for the next commit before it asks again (node/exec/reads/watch.h). */
 static inline void procedure_report_wake(struct procedure *p, struct id id, bool got)
 {
     p->services->report_wake(p, id, got);

@@ -33,8 +33,6 @@
 #define LIMIT_COALESCED_WAITING 4096 /* items that wait until one can be sent: 503 overloaded */
 #define LIMIT_WATCHES 1000           /* ids that one procedure watches; also tubes that a beanstalkd client watches */
 #define LIMIT_WOKEN_MS 2             /* and for how long the worker lets them go on; at least one does */
-/* After a search in vain the worker looks this much later (node/exec/reads/watch.h). */
-#define LIMIT_WATCH_BACKOFF_MS 2
 #define LIMIT_LINES \
     16 /* of an id, whose first hear of a command early (node/exec/reads/wait.h); others at its commit */
 #define LIMIT_PATIENCE_MS 3         /* a patient command waits for the next one (node/partition/propose.h) */
@@ -169,7 +167,7 @@
 #endif
 #define LIMIT_SYNC_GAP_US 1000 /* between the log's syncs while writes share them (storage/log_writer.h) */
 #define LIMIT_DURABLE_MS 2000  /* between durable points */
-#define LIMIT_APPLY_BATCH 1024 /* entries that are proposed or applied together */
-#define LIMIT_APPLY_MS 500     /* a period of the state writer (storage/state_writer.h) */
+#define LIMIT_APPLY_BATCH 1024 /* entries that the state writer applies in one batch */
+#define LIMIT_APPLY_MS 500     /* a period, after which it may flush (storage/state_writer.h) */
 
 #endif
