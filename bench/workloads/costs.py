@@ -11,8 +11,6 @@ import contextlib
 import dataclasses
 import functools
 import re
-import sys
-import tempfile
 import time
 from collections.abc import Callable, Generator, Sequence
 from typing import NamedTuple
@@ -24,7 +22,6 @@ from core.limits import PATIENT_FLAGS
 from core.requests import DATE, NUMBER, VALUE_BYTES, Request, post, send
 from core.servers import cpu_seconds
 from core.trial import Figures, Order, Row, Trial
-from rig.real import sync_gate
 from overload import peaks
 from overload.generator import TIMED_OUT, Phase, goodput, open_loop
 from overload.works import WORKS
@@ -177,23 +174,18 @@ def idle(trial: Trial) -> Figures:
 def follower(trial: Trial) -> Figures:
     """A publisher and a waiting consumer use the same node, and each sync takes 50 ms longer."""
     cluster = trial.belfry(3, *PATIENT_FLAGS)
-    with tempfile.NamedTemporaryFile(prefix="belfry-bench-", buffering=0) as gate:
-        def delay_syncs(seconds: float) -> None:
-            gate.seek(0)
-            gate.write(sync_gate.STATE.pack(seconds, False, False))
-        delay_syncs(0)
-        for node in cluster.nodes:
-            node.prefix = [sys.executable, "-I", sync_gate.__file__, gate.name]
-        with trial.started(cluster):
-            queue, p50_ms = trial.queue(cluster), []
-            leader = cluster.topic_leader_port(queue.full_name)
-            delay_syncs(SLOW_SYNC_S)
-            for where, port in ("the leader", leader), ("a follower", min(set(cluster.ports) - {leader})):
-                trial.partners.wait()
-                p50_ms.append(queue.deliver(ports=port, publishers=1, consumers=1, rate=DELIVERY_RATE, warm_up=1,
-                                            seconds=trial.seconds)["p50_ms"])
-                yield f"delivery on a slow disk, at {where}: p50, ms", p50_ms[-1]
-            yield "delivery on a slow disk, at a follower over the leader", p50_ms[1] / p50_ms[0]
+    cluster.gate_syncs()
+    with trial.started(cluster):
+        queue, p50_ms = trial.queue(cluster), []
+        leader = cluster.topic_leader_port(queue.full_name)
+        for gate in cluster.sync_gates:
+            gate.delay(SLOW_SYNC_S)
+        for where, port in ("the leader", leader), ("a follower", min(set(cluster.ports) - {leader})):
+            trial.partners.wait()
+            p50_ms.append(queue.deliver(ports=port, publishers=1, consumers=1, rate=DELIVERY_RATE, warm_up=1,
+                                        seconds=trial.seconds)["p50_ms"])
+            yield f"delivery on a slow disk, at {where}: p50, ms", p50_ms[-1]
+        yield "delivery on a slow disk, at a follower over the leader", p50_ms[1] / p50_ms[0]
 
 
 def peak(work_name: str, trial: Trial) -> Figures:
