@@ -17,6 +17,8 @@ PARTITIONS = 1  # with more, each node would place accounts and messages by its 
 FLAGS = {"--workers": "1", "--sync-gap-us": "0"}
 STEP_NS = 4_000_000
 AFTER_TIMERS_NS = 300_000
+SLOW_TICK_NS = 100_000_000
+BOOTSTRAP_NS = 20_000_000  # a new node waits so long before its workers start
 
 
 class Pair(Lab):
@@ -49,6 +51,9 @@ class Pair(Lab):
         return False
 
     def start(self) -> None:
+        """Makes both tick together: up to 0.5.0 ticks count from the workers' start, and later ones are on a grid."""
+        lead_ns = STEP_NS // 2 + (BOOTSTRAP_NS if self.step_ms == 0 else 0)
+        time.sleep((SLOW_TICK_NS - (time.time_ns() + lead_ns) % SLOW_TICK_NS) / 1e9)
         self.together(self.release.start, super().start)
 
     def stop(self) -> None:
