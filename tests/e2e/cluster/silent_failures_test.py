@@ -1,28 +1,57 @@
 """A leader falls silent while its connections stay open. In virtual time, with the default election timeout."""
+import contextlib
+import functools
+import itertools
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from harness import Cluster
+from harness.client import ok
+from two_sets import partition_of_name
 
 pytestmark = [pytest.mark.needs("simulation"), pytest.mark.release, pytest.mark.failover]
 
 
+def topic_in_each_partition(user, partitions):
+    topics, names = {}, (f"t{number}" for number in itertools.count())
+    while len(topics) < partitions:
+        topics.setdefault(partition_of_name(name := next(names), partitions), name)
+    for topic in topics.values():
+        ok(user.put(f"/v1/topics/{topic}", {"partitions": 1}))
+    return topics
+
+
+def first_write_at(node, token, topic):
+    with contextlib.closing(node.client(token)) as client:
+        for _ in range(50):
+            response = client.post(f"/v1/topics/{topic}/messages", {"messages": [{"body": "probe"}]})
+            if response.status != 503:
+                break
+            time.sleep(0.02)
+        ok(response)
+        return time.time()
+
+
 @pytest.mark.parametrize("partitions", [1, 16, pytest.param(256, marks=pytest.mark.soak)])
-def test_all_partitions_have_a_leader_after_a_quarter_of_a_second(partitions):
-    with Cluster(3, "--partitions", str(partitions), "--workers", "1") as cluster:
-        pauses = []
-        for _ in range(9):
-            time.sleep(1.506)  # meets each phase of the heartbeats
-            victim = cluster.most_leading()
+def test_all_partitions_take_a_write_after_a_quarter_of_a_second(partitions):
+    with (Cluster(3, "--partitions", str(partitions), "--workers", "1", "--limits", "off") as cluster,
+          ThreadPoolExecutor(partitions) as pool):
+        user = cluster.nodes[0].signup("ann")
+        topics, pauses = topic_in_each_partition(user, partitions), []
+        for number in range(9):
+            time.sleep(1.6 - time.time() % 0.1 + 0.001 + 0.006 * number)  # meets each phase of the heartbeats
+            victim = cluster.leader(1) if partitions == 1 else cluster.most_leading()
+            write = functools.partial(first_write_at, cluster.nodes[(victim + 1 + number % 2) % 3], user.token)
+            lost = [topics[partition] for partition in sorted(cluster.leads(victim) - {0})]
             began = time.time()
             cluster.nodes[victim].halt()
-            time.sleep(0.6)
+            pauses.append(round(max(pool.map(write, lost)) - began, 3))
             assert sum(len(cluster.leads(i)) for i in range(3) if i != victim) == partitions + 1
             cluster.nodes[victim].go_on()
-            pauses.append(round(max(at for at, _ in cluster.logged("elected leader of a partition", began)) - began, 3))
         print(pauses)
-        assert max(pauses) < 0.23  # leaves 20 ms for a write
+        assert 0.14 < min(pauses) and max(pauses) <= 0.25
 
 
 def test_a_freeze_of_140_ms_causes_no_election():
