@@ -35,7 +35,8 @@ void raft_group_members_from_engine(const struct raft_configuration *configurati
         member->replica = server->id;
         member->role = server->role == RAFT_VOTER ? RAFT_GROUP_VOTER : RAFT_GROUP_LEARNER;
         if (strlen(server->address) >= PREFIX) {
-            (void)snprintf(member->address, sizeof member->address, "%s", server->address + PREFIX);
+            const char *address = server->address + PREFIX;
+            memcpy(member->address, address, strnlen(address, sizeof member->address - 1));
         }
     }
 }

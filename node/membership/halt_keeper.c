@@ -65,7 +65,8 @@ static void worker_tick(struct node_worker *worker)
     list_each(link, &worker->partitions)
     {
         struct partition *partition = container_of(link, struct partition, link);
-        if (!partition->stopped && !atomic_load(&worker->node->stopping)) {
+        bool was_ever_halted = halt_index(partition) != 0 || halt_reports_any(partition);
+        if (was_ever_halted && !partition->stopped && !atomic_load(&worker->node->stopping)) {
             report_own(partition);
             send_repairs(partition);
             halt_set_down(partition, is_down(partition));

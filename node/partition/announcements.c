@@ -10,8 +10,9 @@
 #include "node/partition/holding.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
+#include "node/peers/renewals.h"
 
-enum { REPEAT_MS = HOLDING_SILENT_MS / 4, LOOK_MS = 5 };
+enum { OVERDUE_MS = HOLDING_SILENT_MS / 3, LOOK_MS = 5 };
 
 #define NUMBER(tag, s, member) FIELD_INT(tag, s, member, 0, INT64_MAX, FIELD_REQUIRED)
 
@@ -105,15 +106,6 @@ static uint64_t links_digest(struct node_worker *worker)
 static void repeat(struct node_worker *worker)
 {
     struct announcer *announcer = module_worker_state(worker, &announcements_module);
-    if (worker->worker.now_ms - announcer->looked_ms < LOOK_MS) {
-        return;
-    }
-    announcer->looked_ms = worker->worker.now_ms;
-    uint64_t links = links_digest(worker);
-    if (links == announcer->links && worker->worker.now_ms - announcer->repeated_ms < REPEAT_MS) {
-        return;
-    }
-    announcer->links = links;
     announcer->repeated_ms = worker->worker.now_ms;
     list_each(link, &worker->partitions)
     {
@@ -121,6 +113,28 @@ static void repeat(struct node_worker *worker)
         if (partition->holding->announced.was_sent && is_leading(partition)) {
             announce(partition);
         }
+    }
+}
+
+static void renew(struct node_worker *worker)
+{
+    if (renewals_are_due(worker)) {
+        repeat(worker);
+    }
+}
+
+/* A new link has missed the last announcements, and a busy worker's renewals may be late. */
+static void repeat_if_urgent(struct node_worker *worker)
+{
+    struct announcer *announcer = module_worker_state(worker, &announcements_module);
+    if (worker->worker.now_ms - announcer->looked_ms < LOOK_MS) {
+        return;
+    }
+    announcer->looked_ms = worker->worker.now_ms;
+    uint64_t links = links_digest(worker);
+    if (links != announcer->links || worker->worker.now_ms - announcer->repeated_ms >= OVERDUE_MS) {
+        announcer->links = links;
+        repeat(worker);
     }
 }
 
@@ -135,7 +149,7 @@ __attribute__((noinline)) static void announce_changes(struct partition *partiti
     unsigned cluster_size = holding_cluster_size(partition->node);
     bool has_outsiders = raft_group_size(partition->group) < cluster_size;
     if (holding->announced.was_sent) {
-        repeat(partition->home);
+        repeat_if_urgent(partition->home);
     }
     uint64_t term = raft_group_term(partition->group), settled_index = raft_group_settled_index(partition->group);
     if (term == holding->announced.term && settled_index == holding->announced.settled_index &&
@@ -235,4 +249,5 @@ static void on_leaders(struct node_worker *worker, const struct link_hello *from
 
 static const struct module_message messages[] = {{PEER_LEADERS, on_leaders}, {0}};
 
-struct module announcements_module = {.worker_size = sizeof(struct announcer), .messages = messages};
+struct module announcements_module = {
+    .worker_size = sizeof(struct announcer), .worker_tick = renew, .needs_storage = true, .messages = messages};

@@ -11,6 +11,7 @@
 #include "node/peers/messages.h"
 #include "node/peers/peer_net.h"
 #include "node/peers/protocol_v1.h"
+#include "node/peers/renewals.h"
 
 enum { SAY_MS = 1000, BELIEVE_MS = 3000, BACK_MS = 300, NEW_MS = 1000, SEEN_RUNS = 2 * LIMIT_PEERS };
 
@@ -187,7 +188,9 @@ void detour_tend(struct node_worker *worker)
     }
     struct bytes list = bytes_of(now, len * sizeof *now);
     bool same = len == detours->said_len && memcmp(now, detours->said, list.len) == 0;
-    if (same && now_ms - detours->said_ms < SAY_MS) {
+    /* A repetition shares the frames of every second renewal, unless ticks are late. */
+    int64_t pause_ms = (renewals_are_due(worker) ? SAY_MS / 2 : SAY_MS) + SLOW_TICK_MS;
+    if (same && now_ms - detours->said_ms < pause_ms) {
         return;
     }
     detours->said_ms = now_ms;

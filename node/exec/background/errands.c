@@ -310,7 +310,6 @@ static void review_runs(struct errands *errands)
 static void tick(struct partition *partition)
 {
     struct node *node = partition->node;
-    int64_t boot_ms = clock_boot_ms(node->clock);
     if (partition->errands != NULL && (!leads(partition) || atomic_load(&shared_of(node)->is_stopping) ||
                                        !takeover_is_current(&partition->errands->takeover, partition))) {
         review_runs(partition->errands);
@@ -326,6 +325,7 @@ static void tick(struct partition *partition)
     if (is_new_term) {
         review_runs(partition->errands); /* those that were finishing go on */
     }
+    int64_t boot_ms = clock_boot_ms(node->clock);
     if (partition->errands->look_ms <= boot_ms && clocks_are_agreed(node) && !partition->home->draining &&
         partition->errands->cold.load == NULL && snapshot_renew(partition->home) == OK) {
         (void)cold_begin(partition->home, &partition->errands->cold);
