@@ -10,12 +10,13 @@ import pytest
 
 from beanstalk_connection import Beanstalk
 from forks import ForkTopic, states
-from harness import Node, free_ports, wait
-from harness.cli import belfry, operate
+from harness import Cluster, Node, free_ports, wait
+from harness.cli import belfry, operate, succeeds
 from harness.client import expect, ok
 from harness.hooks import advance, settle
 from releases import release_binary
 from topics import HOUR_MS, Topic
+from two_sets import FLAGS, TwoSets
 
 
 @pytest.fixture(scope="module")
@@ -180,6 +181,29 @@ def test_children_that_do_not_fit_are_undeliverable_and_can_be_forked_again(ada,
     assert states(albums.take()) == ["done"]
 
 
+@pytest.mark.parametrize("is_replaced", [False, True], ids=["deleted", "replaced by another user"])
+def test_children_whose_topic_is_deleted_before_they_arrive_are_undeliverable(tmp_path, is_replaced):
+    with contextlib.closing(Node("--partitions", "2", "--limits", "off")) as node:
+        fault = tmp_path / "fault"  # stops the relay: tests/hooks/failing_work.c
+        node.prefix = ["env", f"FAILING_WORK={fault}"]
+        ada = node.start().signup("ada")
+        albums, photos = ForkTopic(ada), ForkTopic(ada)
+        parent = albums.begin()
+        settle(node)
+        fault.touch()
+        albums.fork(parent, photos.children(2))
+        assert photos.get()["published"] == 0
+        ok(ada.delete(photos.path))
+        if is_replaced:
+            photos = ForkTopic(node.signup("bob"), photos.name)
+        fault.unlink()
+        assert albums.take()["children"] == [{"topic": photos.name, "group": "g", "state": "undeliverable"}] * 2
+        if is_replaced:
+            assert_unpublished(node, photos)
+        else:
+            expect(ada.get(photos.path), 404)
+
+
 def test_an_arrival_that_drops_siblings_reports_them(ada, albums):
     photos = ForkTopic(ada, max_messages=2, overflow="drop_oldest")
     albums.fork(albums.begin(), photos.children(300))
@@ -237,6 +261,34 @@ def test_without_a_report_the_parent_returns_at_its_deadline(node, ada, photos, 
     assert parent["children"] == [{"topic": photos.name, "group": "g", "state": "pending"}]
     albums.fork(parent, [])
     assert albums.take()["step"] == 2, "a step renews the retention"
+
+
+@pytest.mark.release
+def test_a_parent_returns_at_its_deadline_if_a_partial_restore_has_lost_its_child(tmp_path):
+    key, older, partial = tmp_path / "key", tmp_path / "older.backup", tmp_path / "partial.backup"
+    succeeds("secret", key)
+    flags = (*FLAGS, "--secret-file", str(key))
+    with Cluster(6, *flags) as cluster:
+        sets = TwoSets(cluster)
+        ada = key_of(sets.node, sets.signup("ada", sets.kept))
+        albums, photos = ForkTopic(ada, sets.name("albums", sets.kept)), ForkTopic(ada, sets.name("photos", sets.lost))
+        operate(sets.node, "backup", older, "--key-file", key)
+        parent = albums.fork(albums.begin(), photos.children(2), timeout_ms=HOUR_MS)
+        photos.finish(1)
+        settle(cluster)
+        sets.lose()
+        operate(sets.node, "backup", partial, "--partial", "--key-file", key)
+    with contextlib.closing(Node(*flags)) as node:
+        operate(node, "restore", partial, "--fill-from", older, "--key-file", key)
+        albums.owner = photos.owner = node.start().client(ada.token)
+        later(node, minutes=30)
+        assert_waits(node, albums, parent)
+        assert_unpublished(node, photos)
+        later(node, minutes=31)
+        assert states(parent := albums.take()) == ["done", "pending"]
+        albums.fork(parent, photos.children())
+        photos.finish(1)
+        assert states(albums.take()) == ["done"]
 
 
 def test_the_children_of_a_cancelled_parent_run_and_can_read_its_state(node, ada, albums, photos):
