@@ -6,7 +6,7 @@
 #include "node/base/crc32c.h"
 #include "node/base/endian.h"
 
-enum { CRC_BYTES = 4, NUMBER_BYTES = 8, POSITION_BYTES = 4 * NUMBER_BYTES };
+enum { CRC_BYTES = 4, NUMBER_BYTES = 8, POSITION_BYTES = 5 * NUMBER_BYTES };
 
 static uint32_t checksum(const struct buf *file)
 {
@@ -29,6 +29,7 @@ enum err applied_file_write(const char *data, uint64_t txn, const struct applied
         buf_add_be(&content, NUMBER_BYTES, positions[p].term);
         buf_add_be(&content, NUMBER_BYTES, positions[p].flushed_index);
         buf_add_be(&content, NUMBER_BYTES, positions[p].flushed_term);
+        buf_add_be(&content, NUMBER_BYTES, positions[p].synced_index);
     }
     put_be(content.ptr, CRC_BYTES, checksum(&content));
     enum err err = disk->write(file, content.ptr, content.len, 0);
@@ -67,6 +68,7 @@ struct applied_position *applied_file_read(const char *data, unsigned partitions
             positions[p].term = take_number(&at);
             positions[p].flushed_index = take_number(&at);
             positions[p].flushed_term = take_number(&at);
+            positions[p].synced_index = take_number(&at);
         }
     }
     buf_free(&content);

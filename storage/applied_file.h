@@ -5,8 +5,10 @@
  * a term that were once committed stay so, and a reader looks for them in the log. So a missing, old or torn file is
  * harmless.
  *
- *   CRC32C of the rest (4) | LMDB transaction (8) | for each partition: applied index, term, flushed index, term (8
- * each)
+ * A log that has lost its end looks whole by itself, and LMDB may be too old to show the loss. So the file also names
+ * an applied entry that the log had synced.
+ *
+ *   CRC32C of the rest (4) | LMDB transaction (8) | for each partition: the fields of applied_position (8 each)
  *
  * All numbers are big endian. */
 #ifndef BELFRY_STORAGE_APPLIED_FILE_H
@@ -19,6 +21,7 @@
 struct applied_position {
     uint64_t index, term;
     uint64_t flushed_index, flushed_term; /* as of the transaction */
+    uint64_t synced_index;
 };
 
 enum err applied_file_write(const char *data, uint64_t txn, const struct applied_position *positions,

@@ -181,6 +181,9 @@ static void save_positions(struct state_writer *writer)
         struct applied_position *position = &writer->positions[p];
         position->flushed_index = state_partition(options->state, p)->applied_index;
         position->flushed_term = state_partition(options->state, p)->applied_term;
+        if (atomic_load(&writer->logs[p].synced) >= writer->logs[p].needed) {
+            position->synced_index = position->index;
+        }
         is_needed |= position->index > position->flushed_index;
     }
     if (is_needed && applied_file_write(options->data, state_last_txn(options->state), writer->positions,
@@ -348,7 +351,8 @@ static enum err apply_one(struct state_writer *writer, uint16_t group, struct ap
     metadata->applied_index = entry->index;
     metadata->applied_term = entry->term;
     if (entry->index > writer->positions[group].index) {
-        writer->positions[group] = (struct applied_position){.index = entry->index, .term = entry->term};
+        writer->positions[group].index = entry->index;
+        writer->positions[group].term = entry->term;
     }
     flush_policy_add_entry(&writer->policy, group, state_overlay_usage(state, group), entry->payload.len, now_ns);
     writer->shown_bytes += entry->payload.len;

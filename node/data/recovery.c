@@ -115,11 +115,6 @@ static void note_term(struct recovery *recovery, const struct segment_record *re
     }
 }
 
-static void on_beyond(void *ctx, const struct segment_record *record)
-{
-    note_term(ctx, record);
-}
-
 static uint64_t run_first(const struct raft_group_start *start, size_t run)
 {
     return run == 0 ? start->first_index : start->runs[run - 1].last + 1;
@@ -187,6 +182,21 @@ static void on_entry(struct recovery *recovery, const struct segment_record *rec
     start->entries[start->entries_len++] =
         (struct raft_group_entry){record->index, record->term, record->kind,
                                   bytes_of(mem_copy(record->payload.ptr, record->payload.len), record->payload.len)};
+}
+
+/* The corrupt record may be one that the state has long had. So an entry behind it still counts if it leaves no gap,
+ * and if both it and its predecessor are known to be committed (see find_committed). */
+static void on_beyond(void *ctx, const struct segment_record *record)
+{
+    struct recovery *recovery = ctx;
+    const struct raft_group_start *start = &recovery->starts[record->group];
+    const struct applied_position *position = &recovery->positions[record->group];
+    note_term(recovery, record);
+    if (record->type == RECORD_ENTRY && record->term == position->term && record->index <= position->index &&
+        record->index == start->applied_index + start->entries_len + 1 &&
+        (start->entries_len == 0 || start->entries[start->entries_len - 1].term == position->term)) {
+        on_entry(recovery, record);
+    }
 }
 
 static void drop_entries(struct raft_group_start *start)
@@ -312,6 +322,28 @@ static void check_log_fits(struct recovery *recovery)
                 text, sizeof text, "partition %u: the log ends at entry %llu, but %llu are applied and %zu are pending",
                 g, (unsigned long long)recovery->last[g], (unsigned long long)start->applied_index, start->entries_len);
             damage_add(recovery->damage, DAMAGE_LOG, -1, text);
+        } else if (damage_spares(recovery->damage, g) && recovery->last[g] < recovery->positions[g].synced_index) {
+            (void)snprintf(text, sizeof text, "partition %u: the log ends at entry %llu, but %llu were synced", g,
+                           (unsigned long long)recovery->last[g],
+                           (unsigned long long)recovery->positions[g].synced_index);
+            damage_add(recovery->damage, DAMAGE_LOG, -1, text);
+        }
+    }
+}
+
+/* Call it before the log is read, to which a running node may be adding. The synced indexes extend the state's newest
+ * transaction, so they count only where that one does. */
+static void read_positions(struct recovery *recovery)
+{
+    uint64_t txn;
+    recovery->positions = applied_file_read(recovery->data, recovery->partitions, &txn);
+    for (unsigned g = 0; g < recovery->partitions; g++) {
+        struct applied_position *position = &recovery->positions[g];
+        if (txn != recovery->tree.txn) {
+            position->flushed_index = position->flushed_term = 0;
+        }
+        if (txn != recovery->tree.txn || is_point_believed(recovery)) {
+            position->synced_index = 0;
         }
     }
 }
@@ -320,8 +352,6 @@ static void check_log_fits(struct recovery *recovery)
  * with all before it (Raft's Log Matching). */
 static void find_committed(struct recovery *recovery)
 {
-    uint64_t txn;
-    recovery->positions = applied_file_read(recovery->data, recovery->partitions, &txn);
     for (unsigned g = 0; g < recovery->partitions; g++) {
         struct raft_group_start *start = &recovery->starts[g];
         struct applied_position *position = &recovery->positions[g];
@@ -331,9 +361,6 @@ static void find_committed(struct recovery *recovery)
             }
         }
         position->index = start->commit_index;
-        if (txn != recovery->tree.txn) {
-            position->flushed_index = position->flushed_term = 0;
-        }
     }
 }
 
@@ -358,6 +385,7 @@ enum err recovery_run(struct recovery *recovery)
         recovery->starts[g].applied_term = recovery->books[g].applied_term;
         recovery->highest_term[g] = recovery->books[g].applied_term;
     }
+    read_positions(recovery);
     TRY(read_log(recovery));
     for (unsigned g = 0; g < count; g++) {
         end_runs(&recovery->starts[g]);

@@ -296,6 +296,7 @@ enum err repair_finish(const char *data)
     TRY(put_in_place(data, "state", stamp));
     TRY(put_in_place(data, "log", stamp));
     TRY(put_in_place(data, "durable", stamp));
+    applied_file_remove(data); /* it may name entries that are lost */
     TRY(disk->sync_dir(disk, data));
     disk_path(data, "state.none", path);
     (void)disk->remove(disk, path);
@@ -322,7 +323,8 @@ static struct verdict judge(const char *data, const struct identity *identity, e
         verdict.is_whole = !damage_any(recovery.damage) && (belief != BELIEVE_THE_POINT || status->has_point);
         verdict.is_log_short = recovery.records == 0;
         for (unsigned p = 0; p < recovery.partitions; p++) {
-            verdict.is_state_ahead = verdict.is_state_ahead || recovery.books[p].applied_index > recovery.last[p];
+            verdict.is_state_ahead = verdict.is_state_ahead || recovery.books[p].applied_index > recovery.last[p] ||
+                                     recovery.positions[p].synced_index > recovery.last[p];
             verdict.is_log_short = verdict.is_log_short || (status->has_point && status->applied[p] > recovery.last[p]);
         }
     }

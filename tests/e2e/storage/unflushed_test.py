@@ -12,6 +12,7 @@ from releases import release_binary
 
 FLAGS = ("--partitions", "1", "--limits", "off")
 WRITES = 40
+BURST = 20  # more than FLUSH_QUIET_ENTRIES
 
 
 def write(client, title):
@@ -22,12 +23,18 @@ def stay_busy(node, client):
     """Writes until the node has noted all earlier writes in its file `applied`."""
     def positions():
         with contextlib.suppress(FileNotFoundError):
-            return Path(node.data, "state/applied").read_bytes()[44:52]  # the index of partition 1
+            return Path(node.data, "state/applied").read_bytes()[52:60]  # the index of partition 1
 
     seen = {None, b"", positions()}
     wanted = len(seen) + 2
-    wait("two periods end", lambda: write(client, "later") and (seen.add(positions()) or len(seen) == wanted),
-         interval=0.005)
+
+    def write_burst():  # `wait` slows down to a rate at which single writes would be flushed at once
+        for _ in range(BURST):
+            write(client, "later")
+        seen.add(positions())
+        return len(seen) == wanted
+
+    wait("two periods end", write_burst)
 
 
 def write_unflushed(node, client):
@@ -109,7 +116,42 @@ def test_a_salvage_without_the_metadata_row_keeps_the_writes():
         assert missing(node.start().client(client.token), ids) == []
 
 
-@pytest.mark.parametrize("content", [b"", b"\xff" * 76, bytes(5000)], ids=["empty", "corrupt", "long"])
+def overwrite_log(node, text, change):
+    """Changes the segment that has the text, from there on."""
+    segment = next(path for path in sorted(Path(node.data, "log").glob("0*")) if text in path.read_bytes())
+    content = segment.read_bytes()
+    at = content.index(text)
+    segment.write_bytes(content[:at] + change(content[at:]))
+
+
+def test_a_log_that_has_lost_its_end_is_corrupt(killed):
+    node, token, ids = killed
+    overwrite_log(node, b"unflushed", lambda rest: bytes(len(rest)))
+    assert "partition 1: the log ends at entry" in belfry("verify", "--data", node.data, status=1).stdout
+    assert node.start().client(token).get(f"/v1/reminders/{ids[0]}").status == 503
+    node.kill()
+    assert "later entries are lost" in succeeds("recover", "--data", node.data, "--accept-loss")
+    assert not Path(node.data, "state/applied").exists()
+    assert missing(node.start().client(token), ids) == ids
+
+
+@pytest.mark.parametrize("title", [b"long ago", b"unflushed"], ids=["flushed", "unflushed"])
+def test_a_corrupt_record_costs_later_writes_only_if_the_state_lacks_it(title):
+    with contextlib.closing(Node(*FLAGS)) as node:
+        client = node.start().signup("ada")
+        write(client, "long ago")
+        wait("the flush", lambda: b"long ago" in Path(node.data, "state/data.mdb").read_bytes())
+        ids = write_unflushed(node, client)
+        node.kill()
+        overwrite_log(node, title, lambda rest: b"?" + rest[1:])
+        lost = ids if title == b"unflushed" else []
+        assert missing(node.start().client(client.token), ids, "?consistency=local") == lost
+        node.kill()
+        succeeds("recover", "--data", node.data, "--accept-loss")
+        assert missing(node.start().client(client.token), ids) == lost
+
+
+@pytest.mark.parametrize("content", [b"", b"\xff" * 92, bytes(5000)], ids=["empty", "corrupt", "long"])
 def test_a_start_needs_no_valid_hint(killed, content):
     node, token, ids = killed
     Path(node.data, "state/applied").write_bytes(content)
