@@ -20,6 +20,9 @@ target_link_options(test_hooks INTERFACE LINKER:--wrap=state_lookup_get LINKER:-
 target_sources(test_hooks PRIVATE hooks/overlay_budget.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=flush_policy_init)
 
+target_sources(test_hooks PRIVATE hooks/busy_writer.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=flush_policy_add_time LINKER:--wrap=flush_policy_end_period)
+
 target_sources(test_hooks PRIVATE hooks/undeclared.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=completion_check)
 

@@ -1,5 +1,6 @@
 """A node is killed under load, while its state file lacks acknowledged writes. Whoever reads its directory has them."""
 import contextlib
+import os
 from pathlib import Path
 
 import pytest
@@ -12,7 +13,11 @@ from releases import release_binary
 
 FLAGS = ("--partitions", "1", "--limits", "off")
 WRITES = 40
-BURST = 20  # more than FLUSH_QUIET_ENTRIES
+
+
+@pytest.fixture(autouse=True)
+def busy_writers(tmp_path, monkeypatch):
+    monkeypatch.setenv("BUSY_WRITERS", str(tmp_path))
 
 
 def write(client, title):
@@ -20,21 +25,21 @@ def write(client, title):
 
 
 def stay_busy(node, client):
-    """Writes until the node has noted all earlier writes in its file `applied`."""
+    """Ends this process's flushes, and writes until it has noted all earlier writes in its file `applied`."""
     def positions():
         with contextlib.suppress(FileNotFoundError):
             return Path(node.data, "state/applied").read_bytes()[52:60]  # the index of partition 1
 
+    Path(os.environ["BUSY_WRITERS"], str(node.process.pid)).touch()
     seen = {None, b"", positions()}
     wanted = len(seen) + 2
 
-    def write_burst():  # `wait` slows down to a rate at which single writes would be flushed at once
-        for _ in range(BURST):
-            write(client, "later")
+    def write_one():
+        write(client, "later")
         seen.add(positions())
         return len(seen) == wanted
 
-    wait("two periods end", write_burst)
+    wait("two periods end", write_one)
 
 
 def write_unflushed(node, client):
