@@ -137,14 +137,20 @@ enum err field_strings(struct bytes strings, struct arena *arena, struct bytes *
 
 struct field_map field_map_of(struct bytes packed)
 {
-    struct reader reader = {packed, packed.len == 0};
+    if (packed.len == 0) {
+        return (struct field_map){packed, 0};
+    }
+    struct reader reader = {packed, false};
     struct value map = next(&reader);
     return (struct field_map){reader.left, reader.bad || map.type != VALUE_MAP ? 0 : map.items / 2};
 }
 
 bool field_map_next(struct field_map *map, struct bytes *out_key, struct bytes *out_value)
 {
-    struct reader reader = {map->left, map->entries == 0};
+    if (map->entries == 0) {
+        return false;
+    }
+    struct reader reader = {map->left, false};
     struct value key = next(&reader), value = next(&reader);
     if (reader.bad || key.type != VALUE_STR || value.type != VALUE_STR) {
         return false;
