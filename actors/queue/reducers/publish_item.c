@@ -111,16 +111,27 @@ static bool next_short(struct bytes *rest, struct publish_head *out_head, struct
     if (numbers[KEY_LEN] + numbers[HEADERS_LEN] + numbers[DESTINATIONS_LEN] + numbers[BODY_LEN] > rest->len) {
         return false;
     }
+    const struct bytes key = cut(rest, numbers[KEY_LEN]);
+    const struct bytes headers = cut(rest, numbers[HEADERS_LEN]);
+    const struct bytes destinations = cut(rest, numbers[DESTINATIONS_LEN]);
+    const struct bytes body = cut(rest, numbers[BODY_LEN]);
+    /* Every member is named. Otherwise GCC first clears the struct with `rep stos`, which is slow to start. */
     *out = (struct queue_message){.flags = (uint8_t)numbers[FLAGS],
                                   .priority = (uint32_t)numbers[PRIORITY] ^ PRIORITY_DEFAULT,
                                   .expires_at = (int64_t)numbers[TTL_MS],
                                   .lease_s = (uint32_t)numbers[LEASE_S],
                                   .key_hash = numbers[KEY_HASH],
-                                  .tenant_hash = numbers[TENANT_HASH]};
-    out->key = cut(rest, numbers[KEY_LEN]);
-    out->headers = cut(rest, numbers[HEADERS_LEN]);
-    out->destinations = cut(rest, numbers[DESTINATIONS_LEN]);
-    out->body = cut(rest, numbers[BODY_LEN]);
+                                  .tenant_hash = numbers[TENANT_HASH],
+                                  .key = key,
+                                  .headers = headers,
+                                  .destinations = destinations,
+                                  .body = body,
+                                  .id = 0,
+                                  .ordinal = 0,
+                                  .published_at = 0,
+                                  .available_at = 0,
+                                  .published_date = 0,
+                                  .available_date = 0};
     *out_head = (struct publish_head){.len = (uint32_t)queue_message_bytes(out),
                                       .has_dedup = (uint32_t)numbers[HAS_DEDUP],
                                       .delay_ms = (int64_t)numbers[DELAY_MS],
