@@ -188,8 +188,8 @@ def class_cleanups(request):
 def binary_with_hooks(request):
     """A suite that imports a hook gets the release build with hooks. Sanitizer builds always have them."""
     with pytest.MonkeyPatch.context() as patch:
-        uses_hooks = {"advance", "settle", "hashing_paused"} & set(vars(request.module)) or "LATE_WORK_MS" in os.environ
-        if BUILD == "release" and uses_hooks:
+        hooks = {"advance", "settle", "hashing_paused", "busy_writers"} & set(vars(request.module))
+        if BUILD == "release" and (hooks or "LATE_WORK_MS" in os.environ):
             patch.setattr(harness.settings, "BINARY", belfry.BINARY + "_hooks")
         yield
 
