@@ -1,6 +1,6 @@
 /* A simulated slow disk under the state, for nodes whose environment has SLOW_DISK=FILE. A page that contains the text
  * "<cold N>", with one letter or digit for N, counts as not in memory until a page with that N has been loaded. Such a
- * load waits for as long as FILE exists. */
+ * load waits for as long as FILE exists. While the file WARM_DISK exists, all pages count as in memory. */
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -30,6 +30,10 @@ bool hooked_page_cache_has(const struct mapped_file *file, struct page_run run)
 {
     if (getenv("SLOW_DISK") == NULL) {
         return real_page_cache_has(file, run);
+    }
+    const char *warm = getenv("WARM_DISK");
+    if (warm != NULL && access(warm, F_OK) == 0) {
+        return true;
     }
     for (uint64_t i = 0; i < run.count; i++) {
         if (cold_mark(file, run.first + i) != NULL) {

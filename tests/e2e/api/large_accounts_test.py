@@ -79,7 +79,7 @@ def test_a_query_that_reads_much_leaves_the_worker(node):
     assert node.metric("belfry_queries_moved_total") == before + 2
 
 
-def test_a_cold_scan_is_not_repeated_for_each_page():
+def test_a_cold_scan_is_not_repeated_for_each_page(tmp_path):
     """tests/hooks/cold.c simulates the disk. Each of these messages needs a load of its own."""
     with contextlib.closing(Node(*FLAGS)) as node:
         ada = User(node.start())
@@ -89,8 +89,11 @@ def test_a_cold_scan_is_not_repeated_for_each_page():
         remind(ada, 1, content="<cold 0>" * 1000)  # never read, so the guard stays on
         settle(node)
         node.stop()
-        node.prefix = ["env", f"SLOW_DISK={node.dir}/hold"]
+        (warm := tmp_path / "warm").touch()  # or the background work after the start may load the pages first
+        node.prefix = ["env", f"SLOW_DISK={node.dir}/hold", f"WARM_DISK={warm}"]
         ada.sign_in(node.start())
+        settle(node)
+        warm.unlink()
         wait("the node guards its reads", lambda: node.metric("belfry_state_partly_on_disk") == 1)
         before = node.metric("belfry_cold_reads_total")
         assert [one["text"] for one in ada.get(f"/users/{ada.name}/posts?limit=200")["items"]] == texts[::-1]
