@@ -146,7 +146,7 @@ enum err erasure_schedule_retention(struct queue *queue, uint64_t number, int64_
     return queue_retain_at(queue, MAX(end_ms, due_ms));
 }
 
-enum err erasure_catch_up(struct queue *queue, uint64_t from, uint64_t *erased)
+static enum err catch_up_before(struct queue *queue, uint64_t end, uint64_t from, uint64_t *erased)
 {
     const int64_t now_ms = queue->ctx->now_ms, due_ms = queue->state.retain_at;
     const uint64_t budget_start = queue->ctx->spent;
@@ -161,12 +161,26 @@ enum err erasure_catch_up(struct queue *queue, uint64_t from, uint64_t *erased)
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
-        if (end_ms > now_ms || count > BATCH_MESSAGES_MAX || budget_is_spent_since(queue->ctx, budget_start)) {
+        if (end_ms > now_ms || number >= end || count > BATCH_MESSAGES_MAX ||
+            budget_is_spent_since(queue->ctx, budget_start)) {
             return end_ms < due_ms ? queue_retain_at(queue, end_ms) : OK;
         }
         TRY(queue_age(queue, number, &is_kept));
         *erased += !is_kept && number >= from;
     }
+}
+
+enum err erasure_catch_up(struct queue *queue, uint64_t from, uint64_t *erased)
+{
+    return catch_up_before(queue, UINT64_MAX, from, erased);
+}
+
+/* An unfinished message whose alarm is merely late gets the longer retention. */
+static enum err catch_up_on_finished(struct queue *queue)
+{
+    uint64_t finished_end, erased = 0;
+    TRY(find_finished_end(queue->rows, queue->tid, MAX(queue->state.aged, queue->state.first), &finished_end));
+    return catch_up_before(queue, finished_end, 0, &erased);
 }
 
 static enum err catch_up_on_dedups(struct queue *queue)
@@ -186,11 +200,10 @@ static enum err catch_up_on_dedups(struct queue *queue)
 
 enum err erasure_prepare_settings(struct queue *queue, const struct topic *next)
 {
-    uint64_t erased = 0;
     if (queue->ctx->known < BATCHED_ERASURE_SINCE) {
         return OK;
     }
-    TRY(next->retention_ms > queue->topic.retention_ms ? erasure_catch_up(queue, 0, &erased) : OK);
+    TRY(next->retention_ms > queue->topic.retention_ms ? catch_up_on_finished(queue) : OK);
     return next->dedup_window_ms > queue->topic.dedup_window_ms ? catch_up_on_dedups(queue) : OK;
 }
 
