@@ -3,6 +3,7 @@
 
 #include "node/exec/reads/line_backoff.h"
 #include "node/exec/reads/lines.h"
+#include "node/partition/partition.h"
 
 enum { MEMBERS = 6, PARTITIONS = 4 };
 
@@ -13,6 +14,7 @@ struct consumer {
 
 static struct {
     struct node node;
+    struct partition system;
     struct node_worker worker;
     struct consumer consumers[MEMBERS];
     unsigned wakes, jobs[PARTITIONS];
@@ -96,6 +98,7 @@ static int set_up(void **state)
     (void)state;
     memset(&world, 0, sizeof world);
     world.node.clock = &clock;
+    world.node.partitions = &world.system;
     world.node.workers = &world.worker;
     world.node.workers_len = 1;
     modules_create(&world.node, modules);

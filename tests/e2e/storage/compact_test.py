@@ -40,7 +40,7 @@ def request_compaction(node):
 
 
 def assert_no_leftovers(node):
-    assert sorted(os.listdir(node.data + "/state")) == ["data.mdb", "lock.mdb"]
+    assert set(os.listdir(node.data + "/state")) - {"applied"} == {"data.mdb", "lock.mdb"}
 
 
 @pytest.fixture
