@@ -9,6 +9,7 @@ import io
 import itertools
 import json
 import re
+import shlex
 from pathlib import Path
 
 import jwt
@@ -125,8 +126,9 @@ def ways_in(site, user, external_id):
 
 
 def list_missing(site, folder):
-    command = user_sources.manual_command("Banned and deleted users").replace("/var/lib/belfry", site.node.data)
-    user_sources.shell(command.replace("belfry", str(Path(settings.BINARY).resolve()), 1), folder)
+    command = user_sources.manual_command("Banned and deleted users")
+    command = command.replace("/var/lib/belfry", shlex.quote(site.node.data))
+    user_sources.shell(command.replace("belfry", shlex.quote(str(Path(settings.BINARY).resolve())), 1), folder)
     return (folder / "missing.jsonl").read_bytes()
 
 
