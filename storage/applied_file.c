@@ -6,7 +6,8 @@
 #include "node/base/crc32c.h"
 #include "node/base/endian.h"
 
-enum { CRC_BYTES = 4, NUMBER_BYTES = 8, POSITION_BYTES = 5 * NUMBER_BYTES };
+enum { APPLIED_FILE_VERSION = 1 };
+enum { CRC_BYTES = 4, VERSION_BYTES = 4, NUMBER_BYTES = 8, POSITION_BYTES = 5 * NUMBER_BYTES };
 
 static uint32_t checksum(const struct buf *file)
 {
@@ -23,6 +24,7 @@ enum err applied_file_write(const char *data, uint64_t txn, const struct applied
     disk_path(data, APPLIED_FILE, path);
     TRY(disk->open(disk, path, true, &file));
     buf_add_be(&content, CRC_BYTES, 0);
+    buf_add_be(&content, VERSION_BYTES, APPLIED_FILE_VERSION);
     buf_add_be(&content, NUMBER_BYTES, txn);
     for (unsigned p = 0; p < partitions; p++) {
         buf_add_be(&content, NUMBER_BYTES, positions[p].index);
@@ -54,14 +56,15 @@ static uint64_t take_number(const uint8_t **at)
 struct applied_position *applied_file_read(const char *data, unsigned partitions, uint64_t *out_txn)
 {
     struct applied_position *positions = mem_zalloc(partitions * sizeof *positions);
-    size_t size = CRC_BYTES + NUMBER_BYTES + (size_t)partitions * POSITION_BYTES;
+    size_t size = CRC_BYTES + VERSION_BYTES + NUMBER_BYTES + (size_t)partitions * POSITION_BYTES;
     struct buf content = {0};
     char path[PATH_MAX];
     disk_path(data, APPLIED_FILE, path);
     *out_txn = 0;
     if (disk_load(disk_posix(), path, size, &content) == OK && content.len == size &&
-        get_be(content.ptr, CRC_BYTES) == checksum(&content)) {
-        const uint8_t *at = content.ptr + CRC_BYTES;
+        get_be(content.ptr, CRC_BYTES) == checksum(&content) &&
+        get_be(content.ptr + CRC_BYTES, VERSION_BYTES) == APPLIED_FILE_VERSION) {
+        const uint8_t *at = content.ptr + CRC_BYTES + VERSION_BYTES;
         *out_txn = take_number(&at);
         for (unsigned p = 0; p < partitions; p++) {
             positions[p].index = take_number(&at);

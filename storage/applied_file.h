@@ -8,9 +8,10 @@
  * A log that has lost its end looks whole by itself, and LMDB may be too old to show the loss. So the file also names
  * an applied entry that the log had synced.
  *
- *   CRC32C of the rest (4) | LMDB transaction (8) | for each partition: the fields of applied_position (8 each)
+ *   CRC32C of the rest (4) | version 1 (4) | LMDB transaction (8) | for each partition: an applied_position (5 x 8)
  *
- * All numbers are big endian. */
+ * All numbers are big endian. A file of an unknown version counts as missing. Releases up to 0.5.0 ignore the file, so
+ * it needs no new format of the directory. */
 #ifndef BELFRY_STORAGE_APPLIED_FILE_H
 #define BELFRY_STORAGE_APPLIED_FILE_H
 

@@ -28,7 +28,7 @@ def stay_busy(node, client):
     """Ends this process's flushes, and writes until it has noted all earlier writes in its file `applied`."""
     def positions():
         with contextlib.suppress(FileNotFoundError):
-            return Path(node.data, "state/applied").read_bytes()[52:60]  # the index of partition 1
+            return Path(node.data, "state/applied").read_bytes()[56:64]  # the index of partition 1
 
     Path(os.environ["BUSY_WRITERS"], str(node.process.pid)).touch()
     seen = {None, b"", positions()}
@@ -156,7 +156,7 @@ def test_a_corrupt_record_costs_later_writes_only_if_the_state_lacks_it(title):
         assert missing(node.start().client(client.token), ids) == lost
 
 
-@pytest.mark.parametrize("content", [b"", b"\xff" * 92, bytes(5000)], ids=["empty", "corrupt", "long"])
+@pytest.mark.parametrize("content", [b"", b"\xff" * 96, bytes(5000)], ids=["empty", "corrupt", "long"])
 def test_a_start_needs_no_valid_hint(killed, content):
     node, token, ids = killed
     Path(node.data, "state/applied").write_bytes(content)
