@@ -9,6 +9,7 @@
 #include "node/base/walk.h"
 #include "node/core/free_pages.h"
 #include "node/core/snapshot.h"
+#include "node/membership/kept_files.h"
 #include "node/partition/install_room.h"
 #include "node/partition/partition.h"
 #include "storage/disk.h"
@@ -146,8 +147,8 @@ struct node_room replica_meter_room(const struct node *node)
     uint64_t used = state_used_bytes(node->state);
     uint64_t bytes =
         excess(free_bytes + state_file_bytes(node->state), used + free_pages_get(node).scattered_bytes + reserve);
-    uint64_t rows = install_room_usable(bytes);
-    return (struct node_room){.bytes = bytes,
+    uint64_t rows = install_room_usable(bytes), kept = kept_files_bytes(node);
+    return (struct node_room){.bytes = bytes + kept,
                               .row_bytes = quota == 0 ? rows : MIN(rows, excess(quota, used)),
-                              .file_bytes = excess(free_bytes, reserve)};
+                              .file_bytes = excess(free_bytes, reserve) + kept};
 }

@@ -119,6 +119,18 @@ def test_a_snapshot_that_does_not_fit_beside_the_old_rows_replaces_them():
         assert 11 < used_mib(node) < 14
 
 
+def test_the_files_that_a_node_has_kept_need_no_room_again():
+    with cluster_of(3, "--partitions", "3") as (cluster, user):
+        node = cluster.nodes[2]
+        for _ in range(16):
+            ok(user.post("/v1/files?name=kept", bytes(MIB), raw=True, headers={"Content-Type": "text/plain"}))
+        leave_behind(cluster, user, node)
+        set_room(node, 18 + 16)
+        node.launch()
+        until(cluster, "the node discards its rows", lambda: log_lines(node, DISCARDED))
+        wait_healed(cluster, node)
+
+
 def test_a_voter_without_room_is_not_live_but_uses_its_reserve_for_a_quorum():
     with cluster_of(3, "--disk-reserve-mib", "64") as (cluster, user):
         first, second, node = cluster.nodes
