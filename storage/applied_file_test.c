@@ -2,6 +2,7 @@
 #include "storage/applied_file.h"
 
 #include <limits.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/base/crc32c.h"
@@ -24,7 +25,7 @@ static int set_up(void **state)
     (void)snprintf(data, sizeof data, "/tmp/belfry-applied-XXXXXX");
     assert_non_null(mkdtemp(data));
     disk_path(data, "state", path);
-    assert_int_equal(disk_create_dir(path), OK);
+    assert_int_equal(mkdir(path, 0700), 0);
     disk_path(data, APPLIED_FILE, path);
     assert_true(source_tree_read("tests/fixtures/applied/version1", &fixture));
     return 0;

@@ -62,7 +62,8 @@ ADVICE = {
     "websocket_required": "",
 }
 # The default detail of these says all that their title does.
-DETAIL_ONLY = {"other_cluster", "too_many_calls", "too_many_streams", "headers_too_large", "uri_too_long"}
+DETAIL_ONLY = {"other_cluster", "too_many_calls", "too_many_streams", "headers_too_large", "uri_too_long",
+               "unauthorized"}
 
 
 def entry(status: str, code: str, retryable: str, title: str, detail: str) -> str:
