@@ -560,7 +560,7 @@ static void schedule_election(struct raft_group *group)
     struct raft *raft = &group->raft;
     if (raft_state(raft) == RAFT_FOLLOWER && raft->follower_state.current_leader.id != 0) {
         unsigned election_ms = group->options.election_ms;
-        unsigned first_ms = group->missed ? raft_group_word_ms(election_ms) : election_ms;
+        unsigned first_ms = group->missed ? raft_group_word_ms(election_ms) : raft_group_timeouts_silence_ms(group);
         raft->follower_state.randomized_election_timeout = first_ms + place_in_line(group) * election_ms / 2;
     }
 }

@@ -42,6 +42,8 @@ struct raft_group_timeouts {
     bool lacks_quorum;             /* G15: at the last check */
     bool has_yielded, is_yielding; /* G23: in this term; until its next timeout */
     bool is_hurried;               /* raft_group_stand_instead has set the timer */
+    unsigned late_contacts;        /* of this term's leader, each soon after the one before */
+    int64_t late_ns;               /* the last of them */
 };
 
 /* The state of raft_group_replication.c. Only a leader has followers. */
@@ -169,7 +171,9 @@ void raft_group_forget_leader(struct raft_group *group);
 void raft_group_timeouts_stepped(struct raft_group *group);
 void raft_group_timeouts_synced(struct raft_group *group, uint64_t synced_before);
 void raft_group_timeouts_granted_pre_vote(struct raft_group *group, const struct raft_group_message *request);
-void raft_group_timeouts_heard(struct raft_group *group); /* the leader */
+void raft_group_timeouts_heard(struct raft_group *group, uint64_t term);
+/* How long the first follower in line waits for a leader whose connection is still open. */
+unsigned raft_group_timeouts_silence_ms(const struct raft_group *group); /* the leader */
 /* Whether the engine's timeout event is due, and that event. */
 bool raft_group_timeouts_is_due(const struct raft_group *group);
 void raft_group_timeouts_fire(struct raft_group *group);

@@ -253,6 +253,7 @@ void raft_group_note_leader(struct raft_group *group, const struct raft_group_me
     if (message->term < raft_current_term(&group->raft)) {
         return;
     }
+    raft_group_timeouts_heard(group, message->term);
     if (message->term > group->heard_term) {
         group->heard_term = message->term;
         group->heard_stamp_ns = 0;
@@ -260,7 +261,6 @@ void raft_group_note_leader(struct raft_group *group, const struct raft_group_me
     group->heard_ns = group->now_ns;
     group->last_stamp_ns = message->stamp_ns;
     group->asked.type = 0;
-    raft_group_timeouts_heard(group);
     group->heard_commit = message->commit > group->heard_commit ? message->commit : group->heard_commit;
     group->heard_stamp_ns = message->stamp_ns > group->heard_stamp_ns ? message->stamp_ns : group->heard_stamp_ns;
 }

@@ -14,6 +14,10 @@ enum {
     UNANSWERED_MS_MIN = 400 /* a leader stays so long without replies: the round trip may have jumped to 300 ms */
 };
 
+/* A contact is late if it comes an eighth of a timeout after a heartbeat was due. So many late ones, each within so
+ * many timeouts of the one before, make a leader irregular. */
+enum { LATE_SHARE = 8, LATE_CONTACTS = 3, LATE_TIMEOUTS = 10 };
+
 /* ---- measuring ---- */
 
 /* The shorter of the last two, so that a single stall does not count. */
@@ -88,14 +92,37 @@ void raft_group_timeouts_synced(struct raft_group *group, uint64_t synced_before
     }
 }
 
-void raft_group_timeouts_heard(struct raft_group *group)
+static void count_late_contact(struct raft_group *group, uint64_t term)
 {
     struct raft_group_timeouts *timeouts = &group->timeouts;
+    int64_t election_ns = (int64_t)group->options.election_ms * MS;
+    int64_t late_by_ns = group->now_ns - group->heard_ns - (int64_t)group->options.heartbeat_ms * MS;
+    if (term != group->heard_term || group->now_ns - timeouts->late_ns > LATE_TIMEOUTS * election_ns) {
+        timeouts->late_contacts = 0;
+    }
+    if (term == group->heard_term && late_by_ns > election_ns / LATE_SHARE) {
+        timeouts->late_contacts = MIN(timeouts->late_contacts + 1, LATE_CONTACTS);
+        timeouts->late_ns = group->now_ns;
+    }
+}
+
+void raft_group_timeouts_heard(struct raft_group *group, uint64_t term)
+{
+    struct raft_group_timeouts *timeouts = &group->timeouts;
+    count_late_contact(group, term);
     timeouts->elections = 0;
     timeouts->has_yielded = timeouts->is_yielding = timeouts->is_hurried = false;
 }
 
 /* ---- timeouts ---- */
+
+/* A leader under a CPU quota pauses in every period, and sometimes for two or three of them. A fixed timeout would
+ * then depose it in all its groups at once. So an irregular leader gets longer, but less than two timeouts. */
+unsigned raft_group_timeouts_silence_ms(const struct raft_group *group)
+{
+    unsigned election_ms = group->options.election_ms;
+    return group->timeouts.late_contacts < LATE_CONTACTS ? election_ms : election_ms * 7 / 4;
+}
 
 static uint64_t timeout_for(const struct raft_group *group, uint64_t latency_ms)
 {

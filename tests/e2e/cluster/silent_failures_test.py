@@ -64,3 +64,22 @@ def test_a_freeze_of_140_ms_causes_no_election():
             node.go_on()
             time.sleep(0.213)
         assert cluster.elections(began) == {}
+
+
+def test_a_throttled_leader_may_pause_longer_until_it_is_on_time_again():
+    def freeze(seconds):
+        node.halt()
+        time.sleep(seconds)
+        node.go_on()
+        time.sleep(0.01)
+
+    with Cluster(3, "--partitions", "4", "--workers", "1") as cluster:
+        time.sleep(6)  # the leaders spread
+        node, began = cluster.nodes[cluster.most_leading()], time.time()
+        for seconds in [0.09] * 5 + [0.19, 0.09, 0.29]:
+            freeze(seconds)
+        time.sleep(3)
+        assert cluster.elections(began) == {}
+        freeze(0.24)
+        time.sleep(1)
+        assert cluster.elections(began) != {}
