@@ -171,9 +171,9 @@ void raft_group_forget_leader(struct raft_group *group);
 void raft_group_timeouts_stepped(struct raft_group *group);
 void raft_group_timeouts_synced(struct raft_group *group, uint64_t synced_before);
 void raft_group_timeouts_granted_pre_vote(struct raft_group *group, const struct raft_group_message *request);
-void raft_group_timeouts_heard(struct raft_group *group, uint64_t term);
+void raft_group_timeouts_heard(struct raft_group *group, uint64_t term); /* the leader */
 /* How long the first follower in line waits for a leader whose connection is still open. */
-unsigned raft_group_timeouts_silence_ms(const struct raft_group *group); /* the leader */
+unsigned raft_group_timeouts_silence_ms(const struct raft_group *group);
 /* Whether the engine's timeout event is due, and that event. */
 bool raft_group_timeouts_is_due(const struct raft_group *group);
 void raft_group_timeouts_fire(struct raft_group *group);

@@ -1,4 +1,4 @@
-/* Measures the uploaded files of a node that starts without rows. */
+/* Measures the uploaded files of a node that starts without all its partitions. */
 #include "node/membership/kept_files.h"
 
 #include "node/core/module.h"
@@ -8,19 +8,21 @@
 
 extern struct module kept_files_module;
 
-static unsigned count_partitions_with_rows(const struct node *node)
+static bool awaits_partitions(const struct node *node)
 {
-    unsigned count = 0;
-    for (unsigned p = 1; p <= node->data_partitions; p++) {
-        count += state_size(node->state, p).live > 0;
+    for (unsigned p = 1; p <= node->data_partitions && !layout_has_sharded(node); p++) {
+        if (state_size(node->state, p).live == 0) {
+            return true;
+        }
     }
-    return count;
+    return false;
 }
 
+/* It runs after layout_keeper.c has read the layout. */
 static void measure(struct node *node)
 {
     uint64_t *bytes = module_state(node, &kept_files_module);
-    if (node->state != NULL && count_partitions_with_rows(node) == 0) {
+    if (node->state != NULL && awaits_partitions(node)) {
         *bytes = disk_folder_bytes(node->config.data, "files");
     }
 }
@@ -28,10 +30,7 @@ static void measure(struct node *node)
 uint64_t kept_files_bytes(const struct node *node)
 {
     const uint64_t *bytes = module_state(node, &kept_files_module);
-    if (*bytes == 0 || layout_has_sharded(node) || count_partitions_with_rows(node) == node->data_partitions) {
-        return 0;
-    }
-    return *bytes;
+    return *bytes > 0 && awaits_partitions(node) ? *bytes : 0;
 }
 
 struct module kept_files_module = {.size = sizeof(uint64_t), .run = measure};
