@@ -63,5 +63,5 @@ def cells(line: Line, rows: Sequence[Measured]) -> list[str]:
 
 
 def table(lines: Sequence[Line], rows: Sequence[Measured]) -> str:
-    return report.table(["", "belfry", "fastest other system that syncs", "without syncs"],
+    return report.table(["", "belfry", "fastest other system that syncs", "fastest that does not"],
                         [own for line in lines if (own := cells(line, rows))])
