@@ -32,7 +32,7 @@ enum {
     STEP_LINGERED
 };
 enum { GONE = 410, SAME_FAILURE_MS = 10000 /* the same failure is stored again only after this time */ };
-enum { ACK_RETRY_MS = 200 };
+enum { ACK_RETRY_MS = 200, LEADERSHIP_POLL_MS = 100 };
 
 static struct webhook_run *run_of(struct procedure *p)
 {
@@ -172,15 +172,19 @@ static enum err waited(struct procedure *p)
     return p->woken || is_finishing(p) ? OK : procedure_done(p);
 }
 
-/* A node that stops, or no longer leads, only settles what it has sent. */
+/* A node that stops, or no longer leads, only settles what it has sent. It may lead again while a request hangs, so only
+ * a node that stops waits for a response alone. */
 static enum err drain(struct procedure *p)
 {
     const struct post_pool *pool = run_of(p)->pool;
     if (webhook_pool_is_idle(pool)) {
         return procedure_done(p);
     }
-    if (post_pool_count(pool, POST_SLOT_ENDED) == 0) {
+    const bool must_wait = post_pool_count(pool, POST_SLOT_ENDED) == 0;
+    if (must_wait && p->draining) {
         procedure_post_await(p);
+    } else if (must_wait) {
+        procedure_wait(p, LEADERSHIP_POLL_MS);
     }
     procedure_goto(p, STEP_COLLECT);
     return OK;

@@ -130,6 +130,25 @@ def test_a_hanging_server_holds_up_neither_the_stop_nor_other_webhooks(servers):
         assert hanging.events[:7] == ["+1", *IN_ORDER]
 
 
+def test_a_leader_that_returns_does_not_wait_for_its_hanging_request(servers):
+    with Cluster(3, "--partitions", "1", *FLAGS) as cluster:
+        time.sleep(6)  # until leaderships are spread
+        work, ada = Work(first_s=14), cluster.signup(0, "ada")
+        topic_webhook(ada, work, servers, [{"body": 1}])
+        wait("the request is open", lambda: work.events)
+        leader = cluster.leader(1)
+        node = cluster.nodes[leader]
+        operate(node, "drain", node.identity())
+        wait("another node leads", lambda: 1 not in cluster.leads(leader))
+        time.sleep(0.5)
+        operate(node, "drain", node.identity(), "--off")
+        wait("the node leads again", lambda: 1 in cluster.leads(leader))
+        time.sleep(0.5)
+        ok(ada.post("/v1/topics/t/messages", {"messages": [{"body": 2}]}))
+        assert group_when_idle(ada)["acked"] == 2
+        assert work.events == ["+1", "+2", "-2", "-1"]
+
+
 def test_a_rolling_restart_beside_a_busy_webhook(servers):
     jobs, keys, work = 160, 8, Work(2, 2)
     with Cluster(3, "--partitions", "2", *FLAGS) as cluster:
