@@ -142,6 +142,9 @@ def test_a_leader_that_returns_does_not_wait_for_its_hanging_request(servers):
         wait("another node leads", lambda: 1 not in cluster.leads(leader))
         time.sleep(0.5)
         operate(node, "drain", node.identity(), "--off")
+        for other in cluster.nodes:
+            if other is not node:
+                operate(other, "drain", other.identity())
         wait("the node leads again", lambda: 1 in cluster.leads(leader))
         time.sleep(0.5)
         ok(ada.post("/v1/topics/t/messages", {"messages": [{"body": 2}]}))
