@@ -4,7 +4,7 @@
  * cost a log entry for each. So a line that has lost such a race delays its next turn, and then checks the rows before
  * it asks. By then the winner's command has usually been applied.
  *
- * A loss quadruples the line's window, and a win takes a quarter off. So until a window reaches its bound, a line
+ * A loss multiplies the line's window by 8, and a win takes a quarter off. So until a window reaches its bound, a line
  * loses less often than it wins, whatever the number of lines. A line without rivals is never delayed. */
 #ifndef BELFRY_EXEC_READS_LINE_BACKOFF_H
 #define BELFRY_EXEC_READS_LINE_BACKOFF_H
@@ -31,7 +31,7 @@ static inline void line_backoff_win(struct line_backoff *backoff)
 static inline void line_backoff_lose(struct line_backoff *backoff, int64_t race_ms)
 {
     backoff->race_ms = (uint8_t)MIN(LINE_WINDOW_MS_MIN + race_ms, LINE_WINDOW_MS_MAX);
-    backoff->window_ms = (uint8_t)MIN(MAX(4 * backoff->window_ms, 2 * backoff->race_ms), LINE_WINDOW_MS_MAX);
+    backoff->window_ms = (uint8_t)MIN(MAX(8 * backoff->window_ms, 2 * backoff->race_ms), LINE_WINDOW_MS_MAX);
 }
 
 #endif
