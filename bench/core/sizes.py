@@ -32,7 +32,7 @@ class Sizes:
         lines = {"users": list(map(float, USERS)), "online at the peak": online,
                  "actions a second": [count / ACTION_EVERY_S for count in online]}
         for nodes in self.clusters:
-            lines[f"{nodes} nodes: cores of each"] = [round(self.cores(count, nodes), 1) for count in online]
+            lines[f"{nodes} nodes: cores of each"] = [max(round(self.cores(count, nodes), 1), 0.1) for count in online]
             lines[f"{nodes} nodes: memory of each for its sockets, MiB"] = [
                 count / nodes * self.medians[SOCKET_MEMORY] / 1024 for count in online]
         return [[name, *map(short, values)] for name, values in lines.items()]

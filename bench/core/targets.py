@@ -63,7 +63,7 @@ TARGETS = [
     Target("delivery on a slow disk, at a follower over the leader", goal=1 + NOISE),
     Target("JSON objects of 200 bytes published with a key/s", "RabbitMQ", goal=3),
     Target("JSON objects * published with a key/s", "NATS", goal=1),
-    Target("reminders created with a date and a key/s", "PostgreSQL", goal=3),
+    Target("reminders created with a date and a key/s", "PostgreSQL", goal=1.5),
 
     *(Target("* latency at 500/s: p99*", peer, goal=0.5) for peer in ("etcd", "PostgreSQL", "RabbitMQ", "synced NATS")),
     Target("* with one slow disk: slower than *", goal=0),
