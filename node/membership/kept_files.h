@@ -9,7 +9,8 @@
 
 #include "node/core/node.h"
 
-/* Any thread. */
+/* Any thread may call these. */
+void kept_files_set_sharded(const struct node *node, bool has_sharded);
 uint64_t kept_files_bytes(const struct node *node);
 
 #endif

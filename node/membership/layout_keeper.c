@@ -8,6 +8,7 @@
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/membership/absences.h"
+#include "node/membership/kept_files.h"
 #include "node/membership/layout_row.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/layout_survey.h"
@@ -90,6 +91,7 @@ static void read_layout(struct node *node, struct keeper *keeper, struct rows *r
     layout_row_decode(&row, node->cluster_id, node->data_partitions, &layout);
     keeper->epoch = layout.epoch;
     layout_set(node, &layout);
+    kept_files_set_sharded(node, layout.has_sharded);
     log_change(node, &before, &layout);
 }
 

@@ -172,8 +172,8 @@ static enum err waited(struct procedure *p)
     return p->woken || is_finishing(p) ? OK : procedure_done(p);
 }
 
-/* A node that stops, or no longer leads, only settles what it has sent. It may lead again while a request hangs, so only
- * a node that stops waits for a response alone. */
+/* A node that stops, or no longer leads, only settles what it has sent. It may lead again while a request hangs, so
+ * only a node that stops waits for a response alone. */
 static enum err drain(struct procedure *p)
 {
     const struct post_pool *pool = run_of(p)->pool;
