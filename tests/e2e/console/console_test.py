@@ -112,6 +112,10 @@ class Console(BrowserTest):
     def messages(self, page):
         return page.js("[...document.querySelectorAll('.message .text')].map(text => text.textContent.trim())")
 
+    def sees_message(self, page, text):
+        """In the open conversation. The list of conversations may show the same text earlier, as a preview."""
+        page.wait("document.querySelector('.messages')?.innerText.includes(%s)" % json.dumps(text))
+
     def test_who_is_invited_comes_in(self):
         self.expect_errors("status of 403")
         node = Node("--signup", "invite")
@@ -230,7 +234,7 @@ class Console(BrowserTest):
         self.write(ada, "Are the tomatoes ripe?")
         self.go(bob, "talks")
         bob.click(TALK)
-        bob.sees("Are the tomatoes ripe?")
+        self.sees_message(bob, "Are the tomatoes ripe?")
         self.write(bob, "Since today")
         ada.wait("document.querySelectorAll('.message .text').length == 2")
         used = self.node_of(bob)
@@ -304,7 +308,7 @@ class Console(BrowserTest):
         page = self.stranger()
         self.sign_in(page, "ben-long")
         self.go(page, "talks/" + talk)
-        page.sees("message %d" % (MANY - 1))
+        self.sees_message(page, "message %d" % (MANY - 1))
         box = "document.querySelector('.messages')"
         self.assertLess(page.js(box + ".scrollHeight - %s.scrollTop - %s.clientHeight" % (box, box)), 2)
         self.assertLess(page.js("document.querySelectorAll('.message').length"), 0.6 * MANY)
@@ -316,7 +320,7 @@ class Console(BrowserTest):
         self.assertLess(place, 400)
         self.go(page, "talks/" + talk)
         self.expect(ann.post("/v1/channels/%s/messages" % talk, {"text": "the newest"}), 201)
-        page.sees("the newest")
+        self.sees_message(page, "the newest")
 
     def test_a_busy_channel_fills_neither_the_page_nor_the_disks(self):
         """What is far from the window is forgotten, and comes again without a hole. Marks of what is read are few, and the last one is right."""
@@ -332,9 +336,9 @@ class Console(BrowserTest):
         self.sign_in(page, "ben-busy")
         page.js(MARKS, None)
         self.go(page, "talks/" + talk)
-        page.sees("m99.")
+        self.sees_message(page, "m99.")
         newest = write(*range(100, BUSY))
-        page.sees("m%d." % (BUSY - 1))
+        self.sees_message(page, "m%d." % (BUSY - 1))
         page.wait("marks.includes('%s')" % newest)
         self.assertEqual(self.cluster.nodes[0].client(ben.token).get("/v1/channels/%s/read" % talk).json["message"], newest)
         self.assertLessEqual(page.js("marks.length"), 2 + (time.monotonic() - began) / 3)
@@ -347,12 +351,12 @@ class Console(BrowserTest):
         page.js(LATE_PAGE, None)
         self.assertEqual(page.js(SCROLL, 1, BUSY + 1), list(range(BUSY + 2)))
         write(BUSY + 2)
-        page.sees("m%d." % (BUSY + 2))
+        self.sees_message(page, "m%d." % (BUSY + 2))
         page.wait("(document.querySelector('.messages').scrollTop = 0, document.body.innerText.includes('m0.'))")
         write(BUSY + 3)
         page.wait(ROWS + " < %d" % (BUSY - 20))
         page.click(".newest")  # which the page has forgotten
-        page.sees("m%d." % (BUSY + 3))
+        self.sees_message(page, "m%d." % (BUSY + 3))
 
     def test_another_site_cannot_act_in_the_users_name(self):
         """Its pages are on the same host, so the browser sends them the cookies: the node itself refuses."""
