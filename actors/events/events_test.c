@@ -390,6 +390,37 @@ static const struct kind post_kind = {
     .id = UINT8_MAX, .name = "post", .tables = no_tables, .ops = no_ops, .parcels = letters};
 const struct kind *const kinds[] = {&auth_kind, &reminders_kind, &events_kind, &post_kind, NULL};
 
+static void test_a_lingering_report_delays_no_other_parcel(void **state)
+{
+    enum { LINGER_MS = 100 };
+    enum { URGENT_REPORT, OTHER_TARGET, FULL_BATCH, CAUSES };
+    (void)state;
+    for (int cause = 0; cause < CAUSES; cause++) {
+        struct world world;
+        world_open(&world);
+        struct command_context ctx = turn_of(&world, HOME);
+        const int64_t due_ms = ctx.now_ms + LINGER_MS;
+        for (unsigned i = 1; i < LIMIT_RELAY_BATCH; i++) {
+            ctx.order_ms++;
+            assert_int_equal(relay_report(&ctx, HOME, LETTER, BYTES_LIT("a"), 1, LINGER_MS), OK);
+            assert_int_equal(relay_due(ctx.rows), due_ms);
+            ctx.now_ms++;
+            if (cause != FULL_BATCH) {
+                break;
+            }
+        }
+        if (cause == FULL_BATCH) {
+            ctx.order_ms++;
+        } else {
+            assert_int_equal(relay_report(&ctx, cause == URGENT_REPORT ? HOME : AWAY, LETTER, BYTES_LIT("b"), 1, 0),
+                             OK);
+        }
+        assert_int_equal(relay_report(&ctx, HOME, LETTER, BYTES_LIT("c"), 1, LINGER_MS), OK);
+        assert_int_equal(relay_due(ctx.rows), 0);
+        world_close(&world);
+    }
+}
+
 static void test_a_parcel_that_is_refused_holds_nobody_up(void **state)
 {
     (void)state;
@@ -419,6 +450,7 @@ int main(void)
                                        cmocka_unit_test(test_the_relay_delivers_once_and_in_order),
                                        cmocka_unit_test(test_one_command_tells_a_thousand),
                                        cmocka_unit_test(test_the_relay_passes_over_targets_without_a_leader),
+                                       cmocka_unit_test(test_a_lingering_report_delays_no_other_parcel),
                                        cmocka_unit_test(test_a_parcel_that_is_refused_holds_nobody_up)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

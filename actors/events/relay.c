@@ -1,5 +1,7 @@
 #include "actors/events/relay.h"
 
+#include <sys/param.h>
+
 #include "actors/events/limits.h"
 #include "actors/events/log.h"
 #include "actors/features.h"
@@ -18,13 +20,15 @@ struct parcel {
     struct id account;
     int64_t type;
     struct bytes data;
-    int64_t units; /* 0: it is not metered */
+    int64_t units;  /* 0: it is not metered */
+    int64_t due_ms; /* it may wait for other parcels until then; 0: it goes at once */
 };
 static const struct field parcel_fields[] = {
     FIELD_ID(1, parcel, account, 0),
     FIELD_INT(2, parcel, type, 1, 255, 0),
     FIELD_BLOB(3, parcel, data, LIMIT_COMMAND_BYTES),
     {FIELD_AT(TYPE_INT, 4, parcel, units, 0), .max = INT64_MAX, .since = FORK_SINCE},
+    {FIELD_AT(TYPE_INT, 5, parcel, due_ms, 0), .max = INT64_MAX, .since = FORK_SINCE},
     FIELDS_END};
 const struct field relay_deliver_fields[] = {FIELD_INT(1, relay_deliver, source, 1, ID_PARTITION_MAX, 0),
                                              FIELD_INT(2, relay_deliver, last, 1, INT64_MAX, 0),
@@ -36,7 +40,7 @@ static bool is_report(uint64_t number, const struct parcel *parcel)
 }
 
 static enum err put(struct command_context *ctx, uint64_t number, struct id account, uint8_t type, struct bytes data,
-                    int64_t units)
+                    int64_t units, int64_t due_ms)
 {
     struct parcel parcel = {0};
     struct buf packed = {0};
@@ -45,6 +49,9 @@ static enum err put(struct command_context *ctx, uint64_t number, struct id acco
     FIELD_SET(parcel_fields, &parcel, struct parcel, data, data);
     if (units > 0) {
         FIELD_SET(parcel_fields, &parcel, struct parcel, units, units);
+    }
+    if (due_ms > 0) {
+        FIELD_SET(parcel_fields, &parcel, struct parcel, due_ms, due_ms);
     }
     field_pack(&packed, parcel_fields, &parcel);
     struct outbox_key key = outbox_key(id_partition(account), number);
@@ -58,17 +65,18 @@ enum err relay_send(struct command_context *ctx, struct id account, uint8_t type
     if (!id_is_placed(account, ctx->partitions)) {
         return OK; /* nobody is there: as a parcel for an account that is gone, it is dropped */
     }
-    return put(ctx, outbox_next_number(ctx), account, type, data, 0);
+    return put(ctx, outbox_next_number(ctx), account, type, data, 0, 0);
 }
 
 enum err relay_send_metered(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes data,
                             unsigned units)
 {
     const struct id nobody = id_make(0, partition, 0);
-    return id_is_placed(nobody, ctx->partitions) ? put(ctx, outbox_next_number(ctx), nobody, type, data, units) : OK;
+    return id_is_placed(nobody, ctx->partitions) ? put(ctx, outbox_next_number(ctx), nobody, type, data, units, 0) : OK;
 }
 
-static enum err append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items, int64_t units)
+static enum err append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items, int64_t units,
+                       int64_t due_ms)
 {
     const size_t small_bytes = units > 0 ? SMALL_REPORT_BYTES : SMALL_PARCEL_BYTES;
     uint64_t first = outbox_first_number(ctx) + RELAY_SENDS, end = outbox_first_number(ctx) + OUTBOX_COMMAND_NUMBERS,
@@ -91,23 +99,25 @@ static enum err append(struct command_context *ctx, unsigned partition, uint8_t 
         number += is_full;
         CHECK(number < end);
         units += is_full ? 0 : last.units;
+        due_ms = is_full ? due_ms : MIN(due_ms, last.due_ms);
         buf_add_bytes(&data, is_full ? BYTES_NONE : last.data);
     }
     buf_add_bytes(&data, items);
-    err = put(ctx, number, nobody, type, buf_bytes(&data), units);
+    err = put(ctx, number, nobody, type, buf_bytes(&data), units, due_ms);
     buf_free(&data);
     return err;
 }
 
 enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items)
 {
-    return append(ctx, partition, type, items, 0);
+    return append(ctx, partition, type, items, 0, 0);
 }
 
-enum err relay_report(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items, unsigned units)
+enum err relay_report(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items, unsigned units,
+                      int64_t linger_ms)
 {
     CHECK(units > 0);
-    return append(ctx, partition, type, items, units);
+    return append(ctx, partition, type, items, units, linger_ms > 0 ? ctx->now_ms + linger_ms : 0);
 }
 
 enum err relay_send_record(struct command_context *ctx, struct id account, uint8_t type, const struct field *fields,
@@ -122,9 +132,17 @@ enum err relay_send_record(struct command_context *ctx, struct id account, uint8
 
 int64_t relay_due(struct rows *rows)
 {
-    struct bytes key, value;
-    enum err err = rows_seek_ge(rows, TABLE_OUTBOX, BYTES_NONE, &key, &value);
-    return err == OK && outbox_key_prefix(key) < OUTBOX_FOLLOW_UPS ? 0 : INT64_MAX;
+    struct walk walk = walk_of(rows, TABLE_OUTBOX, BYTES_NONE);
+    int64_t due_ms = INT64_MAX;
+    for (unsigned n = 0; n < LIMIT_RELAY_BATCH && due_ms > 0; n++) {
+        struct parcel parcel = {0};
+        struct bytes key, value;
+        if (walk_next(&walk, &key, &value) != OK || outbox_key_prefix(key) >= OUTBOX_FOLLOW_UPS) {
+            return due_ms;
+        }
+        due_ms = field_unpack(parcel_fields, value, &parcel) == OK ? MIN(due_ms, parcel.due_ms) : 0;
+    }
+    return 0;
 }
 
 /* ---- the procedure ---- */

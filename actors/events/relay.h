@@ -27,11 +27,14 @@ enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t t
 enum err relay_send_metered(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes data,
                             unsigned units) MUST_USE;
 /* As relay_append, with `units`, for items that only change existing rows. The target takes all those of a batch in one
- * call, after its other parcels. They pass a full disk, unless another parcel is ahead of them. Since FORK_SINCE. */
-enum err relay_report(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items,
-                      unsigned units) MUST_USE;
+ * call, after its other parcels. They pass a full disk, unless another parcel is ahead of them. Since FORK_SINCE.
+ *
+ * A round of the relay costs two commands, so a report may wait up to `linger_ms` to share one. It delays no other
+ * parcel: whatever makes the alarm due takes it along. */
+enum err relay_report(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items, unsigned units,
+                      int64_t linger_ms) MUST_USE;
 
-/* The alarm: at once when the outbox holds any parcel. */
+/* The alarm: at once when the outbox holds a parcel that may not linger, or a whole batch. */
 int64_t relay_due(struct rows *rows);
 
 /* To the target: what the outbox holds for it up to last; rows hold, one behind another, a number (8), a length (4)

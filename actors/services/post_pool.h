@@ -2,7 +2,7 @@
  *
  * procedure_post waits for all its requests, so the slowest one sets the pace. A pool's requests end one by one, and
  * each end wakes the job from procedure_wait. The pool outlasts the job's runs, so a run can end and free its memory
- * while a request hangs. When the job is dropped, as on a change of leader, its requests are abandoned.
+ * while a request hangs. A former leader finishes its requests; those of a job that is dropped are abandoned.
  *
  * A step that misses a row is rolled back, but the pool is not. So a step that changes the pool must read no rows. */
 #ifndef BELFRY_ACTORS_POST_POOL_H

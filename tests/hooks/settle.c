@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "actors/events/follow_up_delivery.h"
+#include "actors/events/relay.h"
 #include "node/api/detached_requests.h"
 #include "node/core/disabled_operations.h"
 #include "node/core/snapshot.h"
@@ -71,6 +72,9 @@ static void probe_alarms(struct partition *partition, struct buf *busy)
     if (follow_ups_due(rows) != INT64_MAX &&
         !operation_is_disabled(kind_op(kind_find(KIND_EVENTS), FOLLOW_UPS_RESUME))) {
         buf_printf(busy, "partition %u: follow-ups are not delivered\n", partition->number);
+    }
+    if (relay_due(rows) > now.now_ms && relay_due(rows) != INT64_MAX) {
+        buf_printf(busy, "partition %u: reports linger in the outbox\n", partition->number);
     }
     for (const struct kind *const *kind = kinds; *kind != NULL; kind++) {
         for (const struct alarm *alarm = (*kind)->alarms; alarm != NULL && alarm->name != NULL; alarm++) {

@@ -190,9 +190,10 @@ enum err hooked_fork_report_end(struct queue *queue, struct queue_group *group, 
     return bugs[state] != NULL && is_planted(bugs[state]) ? OK : real_fork_report_end(queue, group, number, state);
 }
 
-enum err hooked_fork_report_erasure(struct queue *queue, uint64_t number, enum drop_reason reason)
+enum err hooked_fork_report_erasure(struct queue *queue, struct queue_group *group, uint64_t number,
+                                    enum drop_reason reason)
 {
-    return is_planted("unreported-erased-child") ? OK : real_fork_report_erasure(queue, number, reason);
+    return is_planted("unreported-erased-child") ? OK : real_fork_report_erasure(queue, group, number, reason);
 }
 
 bool hooked_fork_link_is_current(const struct fork_link *link, const struct fork_state *fork)

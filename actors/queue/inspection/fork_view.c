@@ -82,27 +82,42 @@ enum err fork_json_summary(struct buf *out, const struct job_note *note)
     return add_parent(out, note);
 }
 
+/* Appends a copy of an earlier part of `out`. */
+static void add_again(struct buf *out, size_t start, size_t end)
+{
+    uint8_t *to = buf_room(out, end - start);
+    memcpy(to, out->ptr + start, end - start);
+    out->len += end - start;
+}
+
 static enum err add_children(struct buf *out, const struct fork_state *fork)
 {
     struct fork_target targets[LIMIT_FORK_TARGETS];
+    size_t starts[LIMIT_FORK_TARGETS] = {0}, ends[LIMIT_FORK_TARGETS] = {0}; /* of each target's names in `out` */
     TRY(fork_targets_read(fork, targets));
     json_out_open(out, "children", '[');
     for (size_t i = 0; i < fork_child_count(fork); i++) {
         const struct fork_slot slot = fork_slot_decode(fork->slots.ptr, i);
         json_out_open(out, NULL, '{');
-        json_out_text(out, "topic", targets[slot.target].topic);
-        json_out_text(out, "group", targets[slot.target].group);
+        if (ends[slot.target] > 0) {
+            add_again(out, starts[slot.target], ends[slot.target]);
+        } else {
+            starts[slot.target] = out->len;
+            json_out_text(out, "topic", targets[slot.target].topic);
+            json_out_text(out, "group", targets[slot.target].group);
+            ends[slot.target] = out->len;
+        }
         if (slot.partition != 0) {
             json_message_id(out, "id", slot.partition, slot.id);
         }
-        json_out_str(out, "state", child_state_names[slot.state]);
+        json_out_word(out, "state", bytes_str(child_state_names[slot.state]));
         buf_add_char(out, '}');
     }
     buf_add_char(out, ']');
     return OK;
 }
 
-enum err fork_json_delivery(struct buf *out, const struct job_note *note)
+enum err fork_json_delivery(struct buf *out, const struct job_note *note, struct written_parent *previous)
 {
     struct fork_state fork;
     TRY(fork_state_read(note, &fork));
@@ -115,7 +130,14 @@ enum err fork_json_delivery(struct buf *out, const struct job_note *note)
         }
         TRY(add_children(out, &fork));
     }
-    return add_parent(out, note);
+    if (bytes_eq(note->parent, previous->link)) {
+        add_again(out, previous->start, previous->end);
+        return OK;
+    }
+    const size_t start = out->len;
+    TRY(add_parent(out, note));
+    *previous = (struct written_parent){note->parent, start, out->len};
+    return OK;
 }
 
 enum err fork_oldest_pending(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t *number)

@@ -27,9 +27,15 @@ struct fork_summary {
 /* Borrows from the note and the arena. */
 enum err fork_summary_read(const struct job_note *note, struct arena *arena, struct fork_summary *out) MUST_USE;
 
+/* A delivery's children mostly share their parent, so its JSON is written once and then copied. Zero at first. */
+struct written_parent {
+    struct bytes link; /* borrowed from the rows */
+    size_t start, end; /* in the response */
+};
+
 /* Both append members to an open JSON object, and none for a job that is neither parent nor child. */
 enum err fork_json_summary(struct buf *out, const struct job_note *note) MUST_USE;
-enum err fork_json_delivery(struct buf *out, const struct job_note *note) MUST_USE;
+enum err fork_json_delivery(struct buf *out, const struct job_note *note, struct written_parent *previous) MUST_USE;
 
 /* Lowers *number to that of the oldest pending job that does not wait for its children: such a parent is no backlog.
  * Behind too many parents, the ready job that is next in line stands for the oldest. Errors: ERR_NOT_FOUND. */

@@ -159,11 +159,12 @@ static enum err add_history(struct buf *out, const struct delivered *one)
 struct delivery_writer {
     struct buf *out;
     bool events;
+    struct written_parent parent;
 };
 
 static enum err add_delivered(struct procedure *p, const struct delivered *one, void *data)
 {
-    const struct delivery_writer *writer = data;
+    struct delivery_writer *writer = data;
     struct buf *out = writer->out;
     size_t event = writer->events ? event_list_begin(out, "message", BYTES_NONE) : 0;
     json_out_open(out, NULL, '{');
@@ -175,7 +176,7 @@ static enum err add_delivered(struct procedure *p, const struct delivered *one, 
     if (UNLIKELY(one->has_forks)) {
         struct job_note note;
         TRY(job_note_find(one->rows, (uint64_t)one->topic->tid, one->receipt.gid, one->entry->number, &note));
-        TRY(fork_json_delivery(out, &note));
+        TRY(fork_json_delivery(out, &note, &writer->parent));
     }
     json_out_key(out, "receipt");
     buf_add_char(out, '"');
@@ -193,7 +194,7 @@ static enum err add_delivered(struct procedure *p, const struct delivered *one, 
 
 enum err json_delivery(struct procedure *p, const struct queue_lease *lease, enum deliver_form form, struct buf *out)
 {
-    struct delivery_writer writer = {out, form == DELIVER_EVENTS};
+    struct delivery_writer writer = {.out = out, .events = form == DELIVER_EVENTS};
     buf_add_str(out, writer.events ? "" : "{\"messages\":[");
     TRY(queue_each_delivered(p, lease, add_delivered, &writer));
     buf_add_str(out, writer.events ? "" : "]}");

@@ -5,6 +5,7 @@
 #include "actors/queue/reducers/job_end.h"
 #include "actors/queue/reducers/message_state.h"
 #include "actors/queue/reducers/parked_runs.h"
+#include "actors/queue/reducers/retention.h"
 #include "actors/queue/reducers/unique.h"
 #include "actors/queue/rows/fork_report.h"
 #include "actors/queue/rows/group.h"
@@ -418,6 +419,22 @@ enum err queue_erase(struct queue *queue, uint64_t number)
     return erase(queue, &leaving);
 }
 
+/* Most children are erased by retention, long after they have reported their end. Retention erases no running job, so
+ * it can tell which have finished. */
+static enum err report_to_parent(struct queue *queue, uint64_t number, const struct queue_message *message,
+                                 enum drop_reason reason)
+{
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        bool has_reported = false;
+        if (group->state.has_forks == 0) {
+            continue;
+        }
+        TRY(reason == DROP_RETENTION ? queue_group_has_finished(queue, group, number, message, &has_reported) : OK);
+        TRY(has_reported ? OK : fork_report_erasure(queue, group, number, reason));
+    }
+    return OK;
+}
+
 /* The row goes first: what waits for it in a group goes on when it is not there any more. Its lane goes last: it says
  * whether a group had taken it. */
 enum err queue_lose(struct queue *queue, uint64_t number, enum drop_reason reason)
@@ -429,7 +446,7 @@ enum err queue_lose(struct queue *queue, uint64_t number, enum drop_reason reaso
     const struct bytes only_group = arena_copy(queue->ctx->arena, move_back_group(&message));
     message.key = message.headers = message.destinations = message.body = BYTES_NONE; /* they are the row's */
     TRY(job_end_keep(queue, number, &message, reason));
-    TRY(fork_report_erasure(queue, number, reason));
+    TRY(report_to_parent(queue, number, &message, reason));
     TRY(erase_row(queue, &leaving));
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         bool is_owed = only_group.len == 0 || bytes_eq(only_group, group->name);

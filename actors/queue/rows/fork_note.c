@@ -114,7 +114,7 @@ enum err fork_note_check(const struct job_note *note)
     struct fork_state fork;
     TRY(fork_state_read(note, &fork));
     TRY(fork_targets_read(&fork, targets));
-    if (note->slot >= LIMIT_FORK_CHILDREN || note->reported >= CHILD_STATES) {
+    if (note->slot >= LIMIT_FORK_CHILDREN) {
         return ERR_CORRUPT;
     }
     return note->parent.len > 0 ? field_unpack(fork_link_fields, note->parent, &(struct fork_link){0}) : OK;

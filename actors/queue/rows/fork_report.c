@@ -6,6 +6,7 @@
 
 enum {
     DRAFT_CHILDREN_MAX = 100,
+    PROGRESS_LINGER_MS = 100,
     SEND_UNITS = 4,
     JOIN_UNITS = 60 /* at the parent: reading and writing the largest note, and waking the job */
 };
@@ -15,12 +16,15 @@ const struct field fork_report_fields[] = {FIELD_BLOB(1, fork_report, link, 0), 
 
 struct fork_report_draft {
     struct bytes link;
+    const struct queue_group *group; /* of the latest child, which has this number */
+    uint64_t number;
     size_t len;
     uint8_t indexes[DRAFT_CHILDREN_MAX * FORK_INDEX_BYTES];
     uint8_t slots[DRAFT_CHILDREN_MAX * FORK_SLOT_BYTES];
 };
 
-static enum err send_report(struct command_context *ctx, struct bytes link, struct bytes indexes, const uint8_t *slots)
+static enum err send_report(struct command_context *ctx, struct bytes link, struct bytes indexes, const uint8_t *slots,
+                            int64_t linger_ms)
 {
     struct fork_report report = {0};
     struct fork_link parent = {0};
@@ -32,9 +36,22 @@ static enum err send_report(struct command_context *ctx, struct bytes link, stru
               bytes_of(slots, indexes.len / FORK_INDEX_BYTES * FORK_SLOT_BYTES));
     field_objects_add(&item, fork_report_fields, &report);
     budget_spend(ctx, SEND_UNITS);
-    enum err err = relay_report(ctx, (unsigned)parent.partition, PARCEL_FORK_REPORTS, buf_bytes(&item), JOIN_UNITS);
+    enum err err =
+        relay_report(ctx, (unsigned)parent.partition, PARCEL_FORK_REPORTS, buf_bytes(&item), JOIN_UNITS, linger_ms);
     buf_free(&item);
     return err;
+}
+
+/* While a sibling is next in line, a report cannot wake the parent and only updates its progress. */
+static enum err find_linger(struct queue *queue, const struct fork_report_draft *draft, int64_t *out_ms)
+{
+    const struct queue_group_state *state = &draft->group->state;
+    struct job_note next = {0};
+    if (state->cursor > draft->number && state->passed < queue->state.available) {
+        TRY(fork_note_find(queue, draft->group, state->cursor, &next));
+    }
+    *out_ms = bytes_eq(next.parent, draft->link) ? PROGRESS_LINGER_MS : 0;
+    return OK;
 }
 
 enum err fork_report_save(struct queue *queue)
@@ -44,8 +61,10 @@ enum err fork_report_save(struct queue *queue)
         return OK;
     }
     const struct bytes indexes = bytes_of(draft->indexes, draft->len * FORK_INDEX_BYTES);
+    int64_t linger_ms;
+    TRY(find_linger(queue, draft, &linger_ms));
     draft->len = 0;
-    return send_report(queue->ctx, draft->link, indexes, draft->slots);
+    return send_report(queue->ctx, draft->link, indexes, draft->slots, linger_ms);
 }
 
 /* A child is never delayed, so its number is its id. */
@@ -53,7 +72,7 @@ static enum err report(struct queue *queue, struct queue_group *group, uint64_t 
 {
     struct job_note note;
     TRY(fork_note_find(queue, group, number, &note));
-    if (note.parent.len == 0 || !child_state_may_become((enum child_state)note.reported, state)) {
+    if (note.parent.len == 0) {
         return OK;
     }
     if (queue->unsaved_report == NULL) {
@@ -62,12 +81,12 @@ static enum err report(struct queue *queue, struct queue_group *group, uint64_t 
     struct fork_report_draft *draft = queue->unsaved_report;
     const bool is_sibling = bytes_eq(draft->link, note.parent);
     const struct bytes link = is_sibling ? draft->link : arena_copy(queue->ctx->arena, note.parent);
-    JOB_NOTE_SET(&note, reported, state);
-    TRY(job_note_store(queue, group, number, &note));
     if (!is_sibling || draft->len == DRAFT_CHILDREN_MAX) {
         TRY(fork_report_save(queue));
     }
     draft->link = link;
+    draft->group = group;
+    draft->number = number;
     put_le(draft->indexes + draft->len * FORK_INDEX_BYTES, FORK_INDEX_BYTES, (uint64_t)note.slot);
     fork_slot_encode(draft->slots, draft->len++,
                      (struct fork_slot){.state = state, .partition = queue->ctx->partition, .id = number});
@@ -79,7 +98,7 @@ enum err fork_report_end(struct queue *queue, struct queue_group *group, uint64_
     return LIKELY(group->state.has_forks == 0) ? OK : report(queue, group, number, state);
 }
 
-enum err fork_report_erasure(struct queue *queue, uint64_t number, enum drop_reason reason)
+enum err fork_report_erasure(struct queue *queue, struct queue_group *group, uint64_t number, enum drop_reason reason)
 {
     enum child_state state = CHILD_SKIPPED;
     if (reason == DROP_DELETED) {
@@ -87,10 +106,7 @@ enum err fork_report_erasure(struct queue *queue, uint64_t number, enum drop_rea
     } else if (reason == DROP_AS_ACKED) {
         state = CHILD_DONE;
     }
-    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
-        TRY(fork_report_end(queue, group, number, state));
-    }
-    return OK;
+    return fork_report_end(queue, group, number, state);
 }
 
 enum err fork_report_undeliverable(struct command_context *ctx, struct bytes link, struct bytes indexes)
@@ -103,5 +119,5 @@ enum err fork_report_undeliverable(struct command_context *ctx, struct bytes lin
     for (size_t i = 0; i < len; i++) {
         fork_slot_encode(slots, i, (struct fork_slot){.state = CHILD_UNDELIVERABLE});
     }
-    return send_report(ctx, link, indexes, slots);
+    return send_report(ctx, link, indexes, slots, 0);
 }

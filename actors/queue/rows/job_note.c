@@ -20,7 +20,6 @@ const struct field job_note_fields[] = {
     {FIELD_AT(TYPE_BYTES, 30, job_note, fork, 0), .since = FORK_SINCE},
     {FIELD_AT(TYPE_BYTES, 31, job_note, parent, 0), .since = FORK_SINCE},
     {FIELD_AT(TYPE_INT, 32, job_note, slot, 0), .max = LIMIT_FORK_CHILDREN - 1, .since = FORK_SINCE},
-    {FIELD_AT(TYPE_INT, 33, job_note, reported, 0), .max = CHILD_STATES - 1, .since = FORK_SINCE},
     FIELDS_END};
 
 void job_note_set_failure(struct job_note *note, const struct dead *dead, struct bytes last_error)

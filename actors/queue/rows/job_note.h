@@ -21,7 +21,7 @@ struct job_note {
     bool is_successor; /* it waited for its predecessor when its retention was renewed */
     /* Since FORK_SINCE (fork_note.h). */
     struct bytes fork, parent; /* a packed struct fork_state, and a packed struct fork_link */
-    int64_t slot, reported;    /* of a child: its position in the fork, and the enum child_state that it has sent */
+    int64_t slot;              /* of a child: its position in the fork */
     size_t row_bytes;          /* not stored: the size of the row that job_note_find has read */
 };
 extern const struct field job_note_fields[];

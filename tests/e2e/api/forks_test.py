@@ -236,6 +236,35 @@ def test_every_end_of_a_child_is_reported(node, ada, albums, end, state):
     assert states(albums.take()) == [state]
 
 
+@pytest.mark.parametrize("again", ["retention", "overflow", "replay"])
+def test_a_childs_first_end_counts(node, ada, albums, again):
+    photos = ForkTopic(ada, retention_ms=HOUR_MS, max_messages=2, overflow="drop_oldest")
+    last = ForkTopic(ada)
+    albums.fork(albums.begin(), photos.children(2) + last.children())
+    photos.settle("ack", photos.take())
+    photos.settle("fail", photos.take())
+    if again == "retention":
+        later(node, hours=2)
+    elif again == "overflow":
+        photos.publish("new")
+    else:
+        ok(ada.post(photos.group + "/seek", {"to": "start"}))
+        photos.settle("fail", photos.take())
+    settle(node)
+    last.finish(1)
+    assert states(albums.take()) == ["done", "dead", "done"]
+
+
+def test_each_child_of_one_delivery_names_its_own_parent(node, albums, photos):
+    expected = []
+    for plain_jobs in 0, 2, 1:
+        expected += [albums.fork(albums.begin(), photos.children(2))["id"]] * 2 + [None] * plain_jobs
+        settle(node)
+        for body in range(plain_jobs):
+            photos.publish(body)
+    assert [job.get("parent", {}).get("id") for job in photos.receive(max=100)] == expected
+
+
 def test_an_operator_redrives_the_child_and_then_the_parent(node, ada, albums, photos):
     albums.fork(albums.begin(), photos.children())
     photos.settle("fail", photos.take())
