@@ -7,7 +7,6 @@
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/reducers/append.h"
-#include "actors/queue/rows/fork_report.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/metadata.h"
 
@@ -222,8 +221,7 @@ static enum err send_one(struct queue *queue, struct queue_group *group, struct 
     }
     queue_group_is_active(queue, group);
     TRY(job_note_ending(queue, group, taken.number, JOB_END_MOVED, NULL));
-    TRY(fork_report_end(queue, group, taken.number, CHILD_MOVED));
-    TRY(queue_group_finish(queue, group, taken));
+    TRY(queue_group_finish_moved(queue, group, taken));
     if (move->moved < move->total) {
         return OK;
     }

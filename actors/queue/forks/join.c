@@ -62,9 +62,13 @@ static enum err join(struct command_context *ctx, const struct fork_report *repo
     if (fork.slots.len == 0 || fork.slots.len > sizeof slots || !fork_link_is_current(&link, &fork)) {
         return OK;
     }
+    const struct bytes stored = fork.slots;
     fork.slots.ptr = memcpy(slots, fork.slots.ptr, fork.slots.len);
     for (size_t i = 0; i < len; i++) {
         fill_slots(slots, fork_child_count(&fork), &reports[i]);
+    }
+    if (bytes_eq(fork.slots, stored)) {
+        return OK;
     }
     TRY(fork_state_store(&queue, group, (uint64_t)link.number, note, &fork));
     if (fork_count_in_state(&fork, CHILD_PENDING) == 0) {

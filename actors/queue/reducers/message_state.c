@@ -456,10 +456,10 @@ enum err queue_group_give_back(struct queue *queue, struct queue_group *group, s
     return requeue(queue, group, taken, delay_ms, JOB_EVENT_NOTHING, false);
 }
 
-static enum err finish(struct queue *queue, struct queue_group *group, struct taken taken)
+static enum err finish(struct queue *queue, struct queue_group *group, struct taken taken, enum child_state end)
 {
     group->state.acked++;
-    TRY(fork_report_end(queue, group, taken.number, CHILD_DONE));
+    TRY(fork_report_end(queue, group, taken.number, end));
     TRY(group->state.last_errors > 0 ? last_error_forget(queue, group, taken.number) : OK);
     TRY(queue_group_release(queue, group, taken.number, taken.key_hash));
     if (queue->topic.retain_acked) {
@@ -472,7 +472,13 @@ static enum err finish(struct queue *queue, struct queue_group *group, struct ta
 enum err queue_group_finish(struct queue *queue, struct queue_group *group, struct taken taken)
 {
     TRY(leave_flight(queue, group, &taken));
-    return finish(queue, group, taken);
+    return finish(queue, group, taken, CHILD_DONE);
+}
+
+enum err queue_group_finish_moved(struct queue *queue, struct queue_group *group, struct taken taken)
+{
+    TRY(leave_flight(queue, group, &taken));
+    return finish(queue, group, taken, CHILD_MOVED);
 }
 
 enum err queue_group_finish_pending(struct queue *queue, struct queue_group *group, uint64_t number,
@@ -480,7 +486,8 @@ enum err queue_group_finish_pending(struct queue *queue, struct queue_group *gro
 {
     TRY(queue_group_unpend(queue, group, number, pending));
     queue->moves++;
-    return finish(queue, group, (struct taken){.number = number, .key_hash = pending->key_hash, .marked = true});
+    return finish(queue, group, (struct taken){.number = number, .key_hash = pending->key_hash, .marked = true},
+                  CHILD_DONE);
 }
 
 enum err queue_group_dead(struct queue *queue, struct queue_group *group, uint64_t number, struct dead *out)

@@ -47,6 +47,8 @@ enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, st
                               enum death reason) MUST_USE;
 /* From flight to its end. */
 enum err queue_group_finish(struct queue *queue, struct queue_group *group, struct taken taken) MUST_USE;
+/* The same for a job that has left for another topic. To its parent, that is no success. */
+enum err queue_group_finish_moved(struct queue *queue, struct queue_group *group, struct taken taken) MUST_USE;
 /* From ready or waiting to its end. */
 enum err queue_group_finish_pending(struct queue *queue, struct queue_group *group, uint64_t number,
                                     const struct pending *pending) MUST_USE;

@@ -419,8 +419,24 @@ enum err queue_erase(struct queue *queue, uint64_t number)
     return erase(queue, &leaving);
 }
 
-/* Most children are erased by retention, long after they have reported their end. Retention erases no running job, so
- * it can tell which have finished. */
+/* Most children are erased long after they have reported their end, and a second report would cost a round of the
+ * relay. Retention erases no running job. drop_oldest does, and such a job may look finished. */
+static enum err is_known_to_have_reported(struct queue *queue, struct queue_group *group, uint64_t number,
+                                          const struct queue_message *message, enum drop_reason reason, bool *out)
+{
+    *out = reason == DROP_RETENTION;
+    if (reason == DROP_OVERFLOW) {
+        struct walk deliveries =
+            queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, group->gid, ROW_DELIVERY));
+        struct bytes smallest, row;
+        enum err err = walk_next(&deliveries, &smallest, &row);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        budget_spend(queue->ctx, err == OK ? 1 + row.len / BUDGET_UNIT_BYTES : 1);
+        *out = err != OK || key_read_u64(smallest.ptr) > number;
+    }
+    return *out ? queue_group_has_finished(queue, group, number, message, out) : OK;
+}
+
 static enum err report_to_parent(struct queue *queue, uint64_t number, const struct queue_message *message,
                                  enum drop_reason reason)
 {
@@ -429,7 +445,7 @@ static enum err report_to_parent(struct queue *queue, uint64_t number, const str
         if (group->state.has_forks == 0) {
             continue;
         }
-        TRY(reason == DROP_RETENTION ? queue_group_has_finished(queue, group, number, message, &has_reported) : OK);
+        TRY(is_known_to_have_reported(queue, group, number, message, reason, &has_reported));
         TRY(has_reported ? OK : fork_report_erasure(queue, group, number, reason));
     }
     return OK;

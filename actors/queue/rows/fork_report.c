@@ -50,7 +50,14 @@ static enum err find_linger(struct queue *queue, const struct fork_report_draft 
     if (state->cursor > draft->number && state->passed < queue->state.available) {
         TRY(fork_note_find(queue, draft->group, state->cursor, &next));
     }
-    *out_ms = bytes_eq(next.parent, draft->link) ? PROGRESS_LINGER_MS : 0;
+    *out_ms = 0;
+    if (bytes_eq(next.parent, draft->link)) {
+        struct queue_message sibling;
+        TRY(queue_message_load(queue, state->cursor, &sibling));
+        budget_spend(queue->ctx, 1 + sibling.body.len / BUDGET_UNIT_BYTES);
+        const bool may_have_overtaken = sibling.tenant_hash != 0 || (sibling.flags & QUEUE_MESSAGE_OUT_OF_ORDER) != 0;
+        *out_ms = may_have_overtaken ? 0 : PROGRESS_LINGER_MS;
+    }
     return OK;
 }
 

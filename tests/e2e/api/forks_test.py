@@ -255,6 +255,33 @@ def test_a_childs_first_end_counts(node, ada, albums, again):
     assert states(albums.take()) == ["done", "dead", "done"]
 
 
+def test_moving_a_redriven_child_is_no_success(node, ada, albums, photos):
+    albums.fork(albums.begin(), photos.children())
+    photos.settle("fail", photos.take())
+    ok(ada.post(photos.group + "/dead-letters/redrive", {}))
+    ok(ada.post(photos.path + "/moves", {"group": "g", "to": (elsewhere := ForkTopic(ada)).name}))
+    elsewhere.take()
+    settle(node)
+    assert states(albums.take()) == ["dead"]
+
+
+def test_overflow_reports_a_running_child_and_no_finished_one(node, ada, albums):
+    def reports():
+        settle(node)
+        return node.metrics().total("belfry_commands_total", op="deliver_reports")
+
+    photos = ForkTopic(ada, max_messages=2, overflow="drop_oldest")
+    ok(ada.put(photos.path + "/groups/unread", {}))
+    albums.fork(albums.begin(), photos.children(2))
+    photos.finish(1)
+    photos.take()
+    before = reports()
+    photos.publish("first")
+    assert reports() == before
+    photos.publish("second")
+    assert states(albums.take()) == ["done", "skipped"]
+
+
 def test_each_child_of_one_delivery_names_its_own_parent(node, albums, photos):
     expected = []
     for plain_jobs in 0, 2, 1:
