@@ -73,7 +73,7 @@ class Codes(FactorTest, NodeTest):
         path = "/v1/users/me/second-factor/recovery-codes"
         self.expect(cleo.post(path, {"password": "wrong", "code": codes[1]}), 401, "invalid_credentials")
         self.expect(cleo.post(path, {"password": PASSWORD, "code": app.wrong()}), 401, "invalid_code")
-        new = self.expect(cleo.post(path, {"password": PASSWORD, "code": codes[1]}), 201).json["recovery_codes"]
+        new = self.expect(cleo.post(path, {"password": PASSWORD, "code": codes[1].replace("-", " ", 1)}), 201).json["recovery_codes"]
         self.expect(login(self.node, "cleo", code=codes[2]), 401, "invalid_code")
         self.expect(login(self.node, "cleo", code=new[2]), 200)
 
