@@ -1,4 +1,5 @@
 """Actors through HTTP: overload, passivation, reactivation."""
+import contextlib
 import os
 import signal
 import subprocess
@@ -66,7 +67,8 @@ class Hashers(NodeTest):
         for round_ in range(3):
             self.assertTrue(self.helpers() or round_)
             for pid in self.helpers():
-                os.kill(pid, signal.SIGKILL)
+                with contextlib.suppress(ProcessLookupError):  # one of the last round may die only now
+                    os.kill(pid, signal.SIGKILL)
             self.expect(self.node.client().post("/v1/auth/login", {"login": "first", "password": "correct horse"}), 200)
             self.node.signup("next%d" % round_)
         helpers = self.helpers()
