@@ -115,6 +115,9 @@ class Session:
         if "belfry_partition_bytes" in self.client.request("GET", "/metrics").text:  # not up to 0.3.0
             wait("a partition is measured",
                  lambda: any("load" in each for each in self.client.request("GET", "/v1/cluster").json["partitions"]))
+        if "belfry_setting_differing_nodes" in self.client.request("GET", "/metrics").text:  # not up to 0.5.0
+            wait("the settings are compared",
+                 lambda: "differing_settings" in self.client.request("GET", "/v1/cluster").json["nodes"][0])
         node = self.sample("GET", "/v1/cluster").json["node"]
         table = self.sample("GET", "/v1/cluster?format=table")
         if table.headers.get_content_type() == "text/plain":
