@@ -257,6 +257,9 @@ class RollingUpgrade(UpgradeTest):
     def test_from_0_5_0(self):
         self.upgrade_three_nodes("0.5.0", 5, Scenario.run, Scenario.run_version_2)
 
+    def test_from_0_6_0(self):
+        self.upgrade_three_nodes("0.6.0", 6, Scenario.run, Scenario.run_version_2)
+
     def test_a_sharded_cluster_from_0_2_0(self):
         self.upgrade_six_nodes("0.2.0")
 
@@ -271,6 +274,10 @@ class RollingUpgrade(UpgradeTest):
     @pytest.mark.soak
     def test_a_sharded_cluster_from_0_5_0(self):
         self.upgrade_six_nodes("0.5.0")
+
+    @pytest.mark.soak
+    def test_a_sharded_cluster_from_0_6_0(self):
+        self.upgrade_six_nodes("0.6.0")
 
     def upgrade_six_nodes(self, release):
         """No node holds all partitions, so each release serves remote reads, files and events to the other."""
