@@ -29,10 +29,25 @@
     ROW(name, group, FLAG_NUMBER, member, min, max, usual, .help = __VA_ARGS__)
 #define SWITCH(name, group, member, ...) ROW(name, group, FLAG_SWITCH, member, .help = __VA_ARGS__)
 
+static enum defaults_set find_defaults(const char *name)
+{
+    static const char *const names[DEFAULTS_SETS] = {[DEFAULTS_0_6] = "0.6", [DEFAULTS_0_7] = "0.7"};
+    enum defaults_set set = DEFAULTS_SETS - 1;
+    while (set != DEFAULTS_NONE && strcmp(name, names[set]) != 0) {
+        set--;
+    }
+    return set;
+}
+
+enum defaults_set config_defaults(const struct config *config)
+{
+    return find_defaults(config->defaults);
+}
+
 static bool setting_defaults(const char *value, struct buf *why)
 {
-    buf_printf(why, "'%s' is not a set of defaults that this release knows: use " CONFIG_DEFAULTS, value);
-    return value[0] == 0 || strcmp(value, CONFIG_DEFAULTS) == 0;
+    buf_printf(why, "'%s' is not a set of defaults that this release knows: use 0.6 or 0.7", value);
+    return value[0] == 0 || find_defaults(value) != DEFAULTS_NONE;
 }
 
 static bool is_storage_quota_decided(const struct config *config)
@@ -106,8 +121,8 @@ const struct flag config_flags[] = {
          "FILE with the cluster's secret, which all nodes share (belfry secret FILE generates one)"),
     TEXT("lost-secret", RECOVERY, lost_secret, "", "ID of a lost secret: start without the data that it encrypted"),
     TEXT("config", NODE, config_file, "", "FILE with these settings, as lines of name = value", .is_action = true),
-    CHECKED("defaults", NODE, defaults, "", CONFIG_DEFAULTS ": use that release's recommended defaults",
-            setting_defaults, .is_cluster_wide = true),
+    CHECKED("defaults", NODE, defaults, "", "0.6 or 0.7: use that release's recommended defaults", setting_defaults,
+            .is_cluster_wide = true),
     CHECKED("log-level", NODE, log_level, "info", "minimum level to log: debug, info, warn or error", setting_level,
             .is_live = true),
     TEXT("log-file", LOGS, log_file, "", "FILE to log to instead of stderr; rotated at 64 MiB", .is_live = true),

@@ -3,6 +3,7 @@
 #ifndef BELFRY_CONFIG_H
 #define BELFRY_CONFIG_H
 
+#include "actors/defaults_set.h"
 #include "node/base/bytes.h"
 #include "node/base/err.h"
 #include "node/core/config_listen.h"
@@ -42,6 +43,7 @@ struct config {
     char oidc_issuer[CONFIG_TEXT], oidc_client_id[CONFIG_TEXT], oidc_client_secret_file[CONFIG_PATH];
     char oidc_name[CONFIG_TEXT], oidc_admin_group[CONFIG_TEXT], oidc_scopes[CONFIG_TEXT];
     char oidc_signup[CONFIG_TEXT]; /* as-signup or open */
+    bool oidc_link_by_email;
     char ldap_url[CONFIG_TEXT], ldap_base[CONFIG_TEXT], ldap_attribute[CONFIG_TEXT], ldap_user[CONFIG_TEXT];
     char ldap_password_file[CONFIG_PATH], ldap_name[CONFIG_TEXT], ldap_admin_group[CONFIG_TEXT];
     char ldap_previous[CONFIG_JOIN];
@@ -112,11 +114,7 @@ void config_example(struct buf *out);
 /* If the node listens beyond loopback, adds one line that names the choices which nobody has made. */
 void config_warn_of_undecided(const struct config *config, struct buf *warnings);
 
-/* Whether --defaults selects the recommended behaviour of release 0.6. */
-static inline bool config_has_defaults(const struct config *config)
-{
-    return config->defaults[0] != 0;
-}
+enum defaults_set config_defaults(const struct config *config);
 
 /* The size of new log segments. Direct writes need whole pages. */
 static inline uint64_t config_segment_bytes(const struct config *config)

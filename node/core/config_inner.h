@@ -8,8 +8,7 @@ struct config;
 
 enum flag_type { FLAG_TEXT, FLAG_NUMBER, FLAG_LIST, FLAG_SWITCH };
 
-/* The only set of --defaults so far. A released set never changes: the next one needs a release beside each
- * `recommended`. */
+/* The set of --defaults that brought every `recommended` value so far. A value of a later set must name its set. */
 #define CONFIG_DEFAULTS "0.6"
 
 /* The sections of the help, in order. */

@@ -40,7 +40,7 @@ void config_print(const struct config *config, struct buf *out)
         if (i > 0 && config_flags[i - 1].successor != NULL) {
             continue; /* printed under its released name, which scripts and older releases read */
         }
-        if (value == config->defaults && !config_has_defaults(config)) {
+        if (value == config->defaults && config_defaults(config) == DEFAULTS_NONE) {
             continue; /* an older release would refuse the file after a rollback */
         }
         if (flag->is_action || is_unused_switch(config, flag)) {

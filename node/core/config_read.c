@@ -399,7 +399,7 @@ enum err config_parse_and_warn(struct config *config, int argc, char **argv, str
     from_environment(config, refused, warnings);
     from_flags(command_line, argc, argv, false);
     url_hide_secrets(refused, before);
-    if (config_has_defaults(config)) {
+    if (config_defaults(config) >= DEFAULTS_0_6) {
         take_recommended(config);
     }
     if (!config_is_set(config, "move-after-s") && config_is_set(config, "replace-after-s")) {

@@ -45,7 +45,7 @@ static enum err start_send(struct procedure *p)
     if (in->rate_limit > 0) {
         ASK(rate_limit, in->rate_limit);
     }
-    if (p->known >= SLIP_RESUME_SINCE && procedure_defaults(p).are_recommended) {
+    if (p->known >= SLIP_RESUME_SINCE && procedure_defaults(p).set >= DEFAULTS_0_6) {
         ASK(resumes_slips, true);
     }
     ASK(group, in->group);

@@ -27,7 +27,7 @@ static void serve_defaults(struct call *call, void *request)
 {
     const struct node *node = call->worker->node;
     struct node_defaults *defaults = request;
-    defaults->are_recommended = config_has_defaults(&node->config);
+    defaults->set = config_defaults(&node->config);
     defaults->version = is_version_agreed(node) ? upgrade_version(node) : 0;
 }
 

@@ -15,6 +15,8 @@ QUEUE_PAGE = Path(__file__).resolve().parents[3] / "docs/reference/queue.md"
 NOT_CHOSEN = {"created_at", "updated_at", "owner", "backoff_max_ms"}  # the last is shown whenever backoff_ms is
 MOVE_ROW = ["new move", "(none)", "drops them", "restores them",
             "the `destinations` of a dead letter that [returns to its topic](jobs.md#destinations-of-moved-messages)"]
+ROWS_0_7: list[list[str]] = [
+]
 
 
 def node_rows(binary: Path) -> list[list[str]]:
@@ -43,4 +45,6 @@ def defaults_page(binary: Path) -> str:
                 "[Configuration](../operations/configuration.md#recommended-defaults) says which topics get them, and "
                 "what they change for an existing cluster.",
                 table(["of a", "setting", "without it", "with it", "meaning"],
-                      [*node_rows(binary), *topic_rows(binary), MOVE_ROW]))
+                      [*node_rows(binary), *topic_rows(binary), MOVE_ROW]),
+                "`--defaults 0.7` includes all of these, and changes the following too.",
+                table(["what", "without it", "with it"], ROWS_0_7))
