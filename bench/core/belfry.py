@@ -96,18 +96,19 @@ class Belfry(Store):
     def terms(self) -> list[int]:
         return [partition["term"] for partition in self.page()["partitions"]]
 
-    def settle(self) -> None:
+    def settle(self, members: Sequence[int] = ()) -> None:
+        """By default all nodes are members."""
         calm: dict[tuple[int, ...], float] = {}
 
         def is_settled() -> bool:
             page = self.page()
-            if not ([node["state"] for node in page["nodes"]] == ["up"] * self.count and
+            if not ([node["state"] for node in page["nodes"]] == ["up"] * (len(members) or self.count) and
                     page.get("settled", True) and are_leaders_spread(page)):
                 calm.clear()
                 return False
             terms = tuple(partition["term"] for partition in page["partitions"])
             return self.count == 1 or time.monotonic() - calm.setdefault(terms, time.monotonic()) >= CALM_S
-        self.cluster.wait_ready(timeout=SETTLE_TIMEOUT_S)
+        self.cluster.wait_ready(*members, timeout=SETTLE_TIMEOUT_S)
         harness.wait("the layout is settled and the leaders are spread", is_settled, SETTLE_TIMEOUT_S, 0.25,
                      lambda: json.dumps(self.page()))
 

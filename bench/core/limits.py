@@ -54,6 +54,20 @@ class Limits:
     def memory(self, mib: int) -> None:
         self.write("memory", {"memory.limit_in_bytes": mib * MIB}, "memory", {"memory.max": mib * MIB})
 
+    def reclaim(self) -> None:
+        """Evicts the cached pages that count for the memory limit, also the mapped ones."""
+        for folder in self.folders:
+            if (folder / "memory.force_empty").exists():
+                (folder / "memory.force_empty").write_text("0")
+            elif (folder / "memory.reclaim").exists():
+                with contextlib.suppress(BlockingIOError):  # the heap stays
+                    (folder / "memory.reclaim").write_text((folder / "memory.current").read_text())
+
+    def anonymous_mib(self) -> float:
+        """Of all processes under the memory limit."""
+        text = "".join(path.read_text() for folder in self.folders for path in folder.glob("memory.stat"))
+        return sum(map(int, re.findall(r"^(?:rss|anon) (\d+)$", text, re.M))) / MIB
+
     def disk(self, device: Path, writes: int, mb: int) -> None:
         """So many writes and MB a second. In v1, what the kernel writes back by itself does not count."""
         disk = ((device.parent if (device / "partition").exists() else device) / "dev").read_text().strip()

@@ -90,7 +90,7 @@ async def exchange(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, r
     raise Failed(f"{request.method} {request.path}: {status} {body[:500]!r}")
 
 
-def send_to(addressed: Sequence[tuple[int, Request]]) -> list[Any]:
+def send_to(addressed: Sequence[tuple[int, Request]], connections: int = CONNECTIONS) -> list[Any]:
     """Sends each request to its port, and again after a 503. Returns the JSON of each response; all must succeed."""
     responses: list[Any] = [None] * len(addressed)
     unsent = enumerate(addressed)
@@ -105,7 +105,7 @@ def send_to(addressed: Sequence[tuple[int, Request]]) -> list[Any]:
             writer.close()
 
     async def clients() -> None:
-        await asyncio.gather(*(client() for _ in range(CONNECTIONS)))
+        await asyncio.gather(*(client() for _ in range(connections)))
     asyncio.run(clients())
     return responses
 

@@ -88,6 +88,24 @@ TARGETS = [
     Target("CPU per imported user, larger file over smaller", floor=1.5),
     Target("import of * users: memory of command and node, MiB", floor=256),
 
+    Target("replace a node: failed requests", floor=0),
+    Target("replace a node: elections", floor=0),
+    Target("replace a node: workers' faults for 100 pages sent", floor=1),
+    Target("replace a node: time over that in memory", floor=3, goal=1.5),
+    Target("start with the full check: time, s", BASELINE, 0.33, gain_over="0.6.0"),
+    Target("start with the full check: time over the state's at the disk's rate", goal=1),
+    Target("start with the full check: reads for 15 pages", floor=1),
+    Target("start after a graceful stop: share of the state file read", floor=0.1),
+    Target("start after a graceful stop: time, s", goal=2),
+    Target("drain a backlog: jobs/s", "PostgreSQL", floor=1.2, goal=2),
+    *(Target(f"{work}: hot write p50 over alone", floor=5, goal=2)
+      for work in ("delete a topic", "replace a node", "backup beside requests")),
+    Target("backup of an idle node: MB/s", BASELINE, floor=3, goal=10, gain_over="0.6.0"),
+    Target("cold writes/s", BASELINE, 2.5, gain_over="0.6.0"),
+    Target("cold writes/s", "PostgreSQL", goal=1),
+    Target("cold writes: reads in flight", floor=3, more_is_better=True),
+    Target("cold GET: bytes read", BASELINE, floor=1.05, goal=1),
+
     *no_worse("*/s", "write latency at 500/s: p??, ms", "delivery latency at 500/s: p??, ms", "failover pause *, ms"),
     *(Target(f"{work}, * @ 3x: goodput, %", floor=50, goal=90, more_is_better=True)
       for work in ("publishes", "writes", "searches", "sign-ins")),

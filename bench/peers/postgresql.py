@@ -23,6 +23,7 @@ TABLES = """CREATE TABLE reminders (id uuid PRIMARY KEY DEFAULT uuidv7(), owner 
 
 class Postgresql(Peer, Store):
     name, program, package = "PostgreSQL", "postgres", "postgresql"
+    settings = SETTINGS  # of two values, the later one counts
 
     @classmethod
     def setup(cls) -> list[str]:
@@ -48,7 +49,7 @@ class Postgresql(Peer, Store):
     def command(self, i: int) -> list[str]:
         quorum = ["synchronous_standby_names=ANY 1 (*)"] if self.count > 1 else []
         return [*self.unprivileged("postgres"), "-D", f"{self.dir}/{i}", "-p", str(self.ports[i]),
-                *("--" + setting for setting in SETTINGS + quorum)]
+                *("--" + setting for setting in self.settings + quorum)]
 
     def is_ready(self, i: int) -> bool:
         return subprocess.run([self.path("pg_isready"), "-q", *self.address(i)]).returncode == 0

@@ -1,27 +1,39 @@
-"""Hot GETs beside reads from the disk, at a node whose state is four times its memory limit. Needs root.
+"""Queries, scans, writes and operators' procedures with a state that is larger than memory. Needs root.
 
-The node is one of three. It gets paced GETs of one reminder: first alone, then beside paced GETs of random reminders.
-Fails on an election, or if the cold reads do not reach the disk."""
+In the row `cold`, one of three nodes has a state of four times its memory limit, on the machine's own disk. It gets
+paced GETs of one reminder: first alone, then beside paced GETs of random reminders. It fails on an election, or if the
+cold reads do not reach the disk.
+
+In all other rows, each server has a memory limit and a disk of 1 ms, 3,000 IOPS and 125 MB/s. The first run of a size
+writes its state into ~/.cache/belfry/cold, which takes some minutes."""
 import multiprocessing
 import os
 import re
 import time
 from pathlib import Path
 
+from cold import disk, one_node, procedures, seed, systems
 from core import MIB, Failed, loads
 from core.belfry import Belfry
 from core.flags import AddFlag, positive
 from core.requests import Request, post, send
 from core.servers import data_device
 from core.trial import Figures, Row, Trial
+from peers.postgresql import Postgresql
 
+PROGRAMS = [disk.PROGRAM]
 PAGE, STATE_PER_MEMORY = 4096, 4
 CONTENT, PAGES_PER_REMINDER = "<random:7000>", 2
 RATE, CONNECTIONS, WARM_UP_S, OVERLAP_S = 1000, 32, 2, 0.5
 
 
 def add_flags(add: AddFlag) -> None:
-    add("--limit-mib", type=positive, default=48, metavar="MIB", help="the node's memory limit (%(default)s)")
+    add("--limit-mib", type=positive, default=48, metavar="MIB", help="memory limit in the row `cold` (%(default)s)")
+    add("--state-mb", type=positive, default=seed.SMALL_MB, metavar="MB",
+        help=f"approximate size of the state in the other rows; the full size is {seed.FULL_MB} (%(default)s)")
+    add("--memory-mib", type=positive, metavar="MIB",
+        help=f"of each server; default: {systems.SMALL_MEMORY_MIB}, or {systems.FULL_MEMORY_MIB} from 1,000 MB on")
+    add("--give-up-s", type=positive, metavar="S", help="a procedure fails after this time; default: 1 s for each MB")
 
 
 def fill(cluster: Belfry, size: int) -> list[Request]:
@@ -65,4 +77,10 @@ def cold(trial: Trial) -> Figures:
     yield "cold GET: p99, ms", from_disk.p99_ms
 
 
-ROWS = [Row("cold", cold, rounds=3, seconds=3)]
+BESIDE_POSTGRESQL = [one_node.graceful_start, one_node.drain, one_node.delete, one_node.backup, one_node.busy_backup,
+                     one_node.writes]
+ALONE = [one_node.start, one_node.point_reads, procedures.replace, procedures.moves, procedures.repair,
+         procedures.upgrade, procedures.compaction, procedures.restore, procedures.export]
+ROWS = [Row("cold", cold, rounds=3, seconds=3),
+        *(Row("cold_" + row.__name__, row, [Postgresql], rounds=1, seconds=0) for row in BESIDE_POSTGRESQL),
+        *(Row("cold_" + row.__name__, row, rounds=1, seconds=0) for row in ALONE)]
