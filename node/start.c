@@ -277,6 +277,7 @@ static enum err recover(struct node *node, struct waiting_room *room, struct rec
     recovery->data = node->config.data;
     recovery->partitions = node->partitions_len;
     recovery->damage = node->damage;
+    recovery->memory_bytes = memory_budget() / STATE_CHECK_MEMORY_SHARE;
     enum err err = recovery_run(recovery);
     recovery->bytes_read = NULL;
     waiting_room_step(room, "opening the state and the log");

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "node/base/cpu_limit.h"
+#include "node/base/memory_limit.h"
 #include "storage/partition_metadata.h"
 #include "storage/row.h"
 
@@ -116,9 +116,10 @@ static void compare(struct run *run, unsigned partition)
             seen->counts[t] += run->seen[i][live][partition].counts[t];
         }
     }
-    if (memcmp(seen->counts, metadata->counts, sizeof seen->counts) != 0) {
+    bool has_all_rows = !run->check->is_quick || partition == 0;
+    if (has_all_rows && memcmp(seen->counts, metadata->counts, sizeof seen->counts) != 0) {
         fault(run, (int)partition, "partition %u: its row counts do not match its metadata row", partition);
-    } else if (seen->set_hash != metadata->set_hash) {
+    } else if (has_all_rows && seen->set_hash != metadata->set_hash) {
         fault(run, (int)partition, "partition %u: its rows do not match the hash in its metadata row", partition);
     }
     if (run->books[!live][partition].applied_index != 0) {
@@ -139,11 +140,28 @@ static struct state_size size_of(const struct run *run, unsigned partition)
     return size;
 }
 
-/* Rows are handed on in order, by one thread; to check them alone all cores help. */
+/* Rows are handed on in order, by one thread. Otherwise the threads keep the disk busy, however few the cores are. */
 static unsigned threads_of(const struct state_check *check)
 {
-    unsigned cores = cpu_limit();
-    return check->row != NULL || cores < 2 ? 1 : cores > TREE_THREADS_MAX ? TREE_THREADS_MAX : cores;
+    return check->row != NULL || check->may_read != NULL ? 1 : TREE_THREADS_MAX;
+}
+
+static size_t sweep_bytes_of(const struct state_check *check)
+{
+    return check->memory_bytes == 0 ? memory_limit() / STATE_CHECK_MEMORY_SHARE : check->memory_bytes;
+}
+
+static bool may_read(void *ctx)
+{
+    const struct state_check *check = ((const struct run *)ctx)->check;
+    return check->may_read == NULL || check->may_read(check->ctx);
+}
+
+/* Whether a row of partition 0, or a metadata row, can lie between the keys. A slot begins with its metadata row. */
+static bool is_in_quick_check(struct bytes from, struct bytes to)
+{
+    return from.len < ROW_PREFIX_BYTES || to.len < ROW_PREFIX_BYTES || row_prefix(from) != row_prefix(to) ||
+           from.ptr[2] == ROW_TABLE_METADATA || (row_prefix(from) & ~(unsigned)ROW_SLOT) == 0;
 }
 
 static void ignore_fault(void *ctx, const char *text)
@@ -220,6 +238,9 @@ enum err state_check_run(struct state_check *check)
     struct run run;
     struct tree_visit visit = {check->meta, threads_of(check), on_row, on_tree_fault, &run, check->bytes_read};
     char path[PATH_MAX];
+    visit.sweep_bytes = check->row == NULL ? sweep_bytes_of(check) : 0;
+    visit.may_read = may_read;
+    visit.wants = check->is_quick ? is_in_quick_check : NULL;
     run_begin(&run, check, visit.threads);
     (void)snprintf(path, sizeof path, "%s/data.mdb", check->dir);
     run.rows_wanted = check->row != NULL;
@@ -227,7 +248,7 @@ enum err state_check_run(struct state_check *check)
     err = err == OK ? tree_walk(path, &visit, &check->stats) : err;
     for (unsigned p = 0; p < check->partitions && err == OK; p++) {
         compare(&run, p);
-        if (check->sizes != NULL) {
+        if (check->sizes != NULL && !check->is_quick) {
             check->sizes[p] = size_of(&run, p);
         }
     }

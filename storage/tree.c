@@ -9,7 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/crc32c.h"
 #include "storage/page_numbers.h"
+#include "storage/tree_sweep.h"
 
 enum {
     PAGE = TREE_PAGE_BYTES,
@@ -37,15 +39,11 @@ struct db { /* as in the file */
     uint64_t branch, leaf, overflow, entries, root;
 };
 _Static_assert(sizeof(struct db) == 48, "MDB_db is 48 bytes");
+_Static_assert((int)SWEEP_PAGE_BYTES == (int)PAGE, "a sweep reads pages of this tree");
 
 struct meta {
     struct db free, main;
     uint64_t last_page, txn;
-};
-
-struct task { /* a child of the root */
-    uint64_t page;
-    struct bytes from, before;
 };
 
 /* What the threads share. */
@@ -57,9 +55,8 @@ struct file {
     uint8_t *used;         /* a bit a page, atomic */
     pthread_mutex_t mutex; /* over faults */
     unsigned faults;
-    struct task *tasks;
-    size_t tasks_len;
-    atomic_size_t next_task;
+    struct tree_sweep *sweep; /* while the main tree is read in file order */
+    atomic_bool is_cancelled;
 };
 
 struct walk {
@@ -74,6 +71,7 @@ struct walk {
     bool integer_keys;
     uint64_t pages;
     uint64_t unwritten; /* free, and behind the end of the file */
+    uint32_t free_list_crc;
 };
 
 static void fault(struct walk *walk, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -95,6 +93,19 @@ static void fault(struct walk *walk, const char *fmt, ...)
 static bool is_stopped(const struct walk *walk)
 {
     return walk->file->visit->range != NULL && walk->file->visit->range->stop;
+}
+
+static bool is_wanted(const struct walk *walk, struct bytes from, struct bytes to)
+{
+    const struct tree_visit *visit = walk->file->visit;
+    return visit->wants == NULL || walk->integer_keys || visit->wants(from, to);
+}
+
+static void count_progress(const struct walk *walk, uint64_t pages)
+{
+    if (walk->file->visit->bytes_read != NULL) {
+        atomic_fetch_add_explicit(walk->file->visit->bytes_read, pages * PAGE, memory_order_relaxed);
+    }
 }
 
 /* Compares a key of the tree with the first key of the range. Without a range, every key comes after it. */
@@ -134,9 +145,6 @@ static bool read_pages(struct walk *walk, uint64_t page, uint64_t count, uint8_t
             return false;
         }
         done += (size_t)n;
-    }
-    if (walk->file->visit->bytes_read != NULL) {
-        atomic_fetch_add_explicit(walk->file->visit->bytes_read, len, memory_order_relaxed);
     }
     return true;
 }
@@ -196,29 +204,47 @@ static int compare(const struct walk *walk, struct bytes a, struct bytes b)
     return bytes_cmp(a, b);
 }
 
-static bool big_value(struct walk *walk, uint64_t page, size_t len, struct bytes *out)
+/* Reads the value's pages, unless `data` has them. */
+static void check_big_value(struct walk *walk, const struct sweep_item *item, const uint8_t *data)
 {
-    uint64_t count = (HEAD - 1 + (uint64_t)len) / PAGE + 1;
-    if (!claim(walk, page, count, "overflow")) {
-        return false;
+    uint64_t page = item->page, count = item->pages;
+    if (data == NULL) {
+        uint8_t *to = buf_room(&walk->big, (size_t)count * PAGE);
+        if (!read_pages(walk, page, count, to)) {
+            return;
+        }
+        data = to;
     }
-    walk->big.len = 0;
-    uint8_t *to = buf_room(&walk->big, (size_t)count * PAGE);
-    if (!read_pages(walk, page, count, to)) {
-        return false;
-    }
+    count_progress(walk, count);
     /* More pages than it takes: a longer value was overwritten by it within one transaction. */
-    uint64_t pages = get32(to + 12);
-    if (get64(to) != page || get16(to + 10) != OVERFLOW || pages < count) {
+    uint64_t pages = get32(data + 12);
+    if (get64(data) != page || get16(data + 10) != OVERFLOW || pages < count) {
         fault(walk, "page %llu (overflow): its header is corrupt", (unsigned long long)page);
-        return false;
+        return;
     }
     if (pages > count && !claim(walk, page + count, pages - count, "overflow")) {
-        return false;
+        return;
     }
     walk->seen.overflow += pages;
-    *out = bytes_of(to + HEAD, len);
-    return true;
+    walk->seen.entries++;
+    walk->row(walk, item->from, bytes_of(data + HEAD, item->value_bytes));
+}
+
+static void big_value(struct walk *walk, struct bytes key, uint64_t page, size_t len)
+{
+    struct tree_sweep *sweep = walk->file->sweep;
+    uint64_t count = (HEAD - 1 + (uint64_t)len) / PAGE + 1;
+    struct sweep_item item = {
+        .page = page, .pages = (uint32_t)count, .value_bytes = (uint32_t)len, .level = walk->depth, .from = key};
+    if (!is_wanted(walk, key, key) || !claim(walk, page, count, "overflow")) {
+        return;
+    }
+    const uint8_t *data = sweep == NULL ? NULL : tree_sweep_buffered(sweep, walk->thread, page, count);
+    if (sweep != NULL && data == NULL) {
+        tree_sweep_add(sweep, &item);
+    } else {
+        check_big_value(walk, &item, data);
+    }
 }
 
 static void leaf_row(struct walk *walk, uint64_t page, const uint8_t *data, const struct node *node, unsigned i)
@@ -229,7 +255,8 @@ static void leaf_row(struct walk *walk, uint64_t page, const uint8_t *data, cons
         fault(walk, "page %llu (leaf): entry %u is corrupt", (unsigned long long)page, i);
         return;
     }
-    if ((node->flags & NODE_BIG) != 0 && !big_value(walk, get64(value.ptr), len, &value)) {
+    if ((node->flags & NODE_BIG) != 0) {
+        big_value(walk, bytes_of(node->key, node->key_len), get64(value.ptr), len);
         return;
     }
     walk->seen.entries++;
@@ -259,9 +286,7 @@ static void branch_children(struct walk *walk, uint64_t page, const uint8_t *dat
             fault(walk, "page %llu (branch): the keys are not in order at entry %u", (unsigned long long)page, i);
         }
         uint64_t child = get32(node.at) | (uint64_t)node.flags << 32;
-        if (level == 0 && walk->file->tasks != NULL) {
-            walk->file->tasks[walk->file->tasks_len++] = (struct task){child, low, high};
-        } else if (high.ptr == NULL || compare_with_range(walk, high) > 0) {
+        if (high.ptr == NULL || compare_with_range(walk, high) > 0) {
             walk_page(walk, child, level + 1, low, high);
         }
     }
@@ -316,20 +341,24 @@ static bool is_filled(const uint8_t *data, bool leaf)
     return bytes + get16(data + 14) == PAGE;
 }
 
-static void walk_page(struct walk *walk, uint64_t page, unsigned level, struct bytes from, struct bytes before)
+/* Reads the page, unless `data` has it. */
+static void check_page(struct walk *walk, const struct sweep_item *item, const uint8_t *data)
 {
+    uint64_t page = item->page, new_pages = item->is_repeat ? 0 : 1;
+    unsigned level = item->level;
+    struct bytes from = item->from, before = item->before;
     bool leaf = level + 1 == walk->depth;
     const char *as = leaf ? "leaf" : "branch";
-    if (is_stopped(walk) || !claim(walk, page, 1, as)) {
-        return;
+    if (data == NULL) {
+        if (walk->levels[level] == NULL) {
+            walk->levels[level] = mem_alloc(PAGE);
+        }
+        if (!read_pages(walk, page, 1, walk->levels[level])) {
+            return;
+        }
+        data = walk->levels[level];
     }
-    if (walk->levels[level] == NULL) {
-        walk->levels[level] = mem_alloc(PAGE);
-    }
-    uint8_t *data = walk->levels[level];
-    if (!read_pages(walk, page, 1, data)) {
-        return;
-    }
+    count_progress(walk, new_pages);
     uint16_t lower = get16(data + 12), upper = get16(data + 14);
     bool good = get64(data) == page && get16(data + 10) == (leaf ? LEAF : BRANCH) && lower >= HEAD && lower <= upper &&
                 upper <= PAGE && lower % 2 == 0 && key_count(data) >= 1;
@@ -345,8 +374,25 @@ static void walk_page(struct walk *walk, uint64_t page, unsigned level, struct b
         walk->seen.leaf++;
         leaf_rows(walk, page, data, from, before);
     } else {
-        walk->seen.branch++;
+        walk->seen.branch += new_pages;
         branch_children(walk, page, data, level, from, before);
+    }
+}
+
+static void walk_page(struct walk *walk, uint64_t page, unsigned level, struct bytes from, struct bytes before)
+{
+    struct tree_sweep *sweep = walk->file->sweep;
+    struct sweep_item item = {.page = page, .pages = 1, .level = level, .from = from, .before = before};
+    bool leaf = level + 1 == walk->depth;
+    if (is_stopped(walk) || !is_wanted(walk, from, before) ||
+        (sweep != NULL && leaf && !tree_sweep_admits_leaf(sweep, walk->thread, page)) ||
+        !claim(walk, page, 1, leaf ? "leaf" : "branch")) {
+        return;
+    }
+    if (sweep != NULL) {
+        tree_sweep_add(sweep, &item);
+    } else {
+        check_page(walk, &item, NULL);
     }
 }
 
@@ -398,6 +444,7 @@ static void free_row(struct walk *walk, struct bytes key, struct bytes value)
         fault(walk, "the list of free pages is corrupt");
         return;
     }
+    walk->free_list_crc = crc32c(crc32c(walk->free_list_crc, key.ptr, key.len), value.ptr, 8 * (count + 1));
     for (uint64_t i = 1; i <= count; i++) {
         uint64_t page = get64(value.ptr + 8 * i);
         if (page >= walk->file->pages && page <= walk->file->meta.last_page) {
@@ -408,15 +455,23 @@ static void free_row(struct walk *walk, struct bytes key, struct bytes value)
     }
 }
 
-static void *run_tasks(void *arg)
+static void on_sweep_item(void *ctx, unsigned thread, const struct sweep_item *item, const uint8_t *data)
 {
-    struct walk *walk = arg;
-    struct file *file = walk->file;
-    for (size_t i = atomic_fetch_add(&file->next_task, 1); i < file->tasks_len;
-         i = atomic_fetch_add(&file->next_task, 1)) {
-        walk_page(walk, file->tasks[i].page, 1, file->tasks[i].from, file->tasks[i].before);
+    struct walk *walk = (struct walk *)ctx + thread;
+    if (item->level == walk->depth) {
+        check_big_value(walk, item, data);
+    } else {
+        check_page(walk, item, data);
     }
-    return NULL;
+}
+
+static bool may_sweep_read(void *ctx)
+{
+    struct file *file = ((struct walk *)ctx)->file;
+    if (file->visit->may_read != NULL && !file->visit->may_read(file->visit->ctx)) {
+        atomic_store(&file->is_cancelled, true);
+    }
+    return !atomic_load(&file->is_cancelled);
 }
 
 static void add_seen(struct walk *walk, const struct walk *from)
@@ -436,36 +491,50 @@ static void close_walk(struct walk *walk)
     buf_free(&walk->big);
 }
 
-/* The subtrees below the root, in several threads. */
+static void sweep_main(struct walk *walk)
+{
+    struct file *file = walk->file;
+    const struct db *db = &file->meta.main;
+    struct walk walks[TREE_THREADS_MAX];
+    for (unsigned i = 0; i < TREE_THREADS_MAX; i++) {
+        walks[i] = (struct walk){.file = file, .thread = i};
+        begin_tree(&walks[i], db, main_row);
+    }
+    file->sweep = tree_sweep_new(&(struct sweep_options){.fd = file->fd,
+                                                         .file_pages = file->pages,
+                                                         .depth = db->depth,
+                                                         .threads = file->visit->threads,
+                                                         .fanout = db->branch == 0 ? 0 : db->leaf / db->branch,
+                                                         .memory_bytes = file->visit->sweep_bytes,
+                                                         .visit = on_sweep_item,
+                                                         .may_read = may_sweep_read,
+                                                         .ctx = walks});
+    walk_page(walk, db->root, 0, BYTES_NONE, BYTES_NONE);
+    tree_sweep_run(file->sweep);
+    tree_sweep_free(file->sweep);
+    file->sweep = NULL;
+    for (unsigned i = 0; i < TREE_THREADS_MAX; i++) {
+        add_seen(walk, &walks[i]);
+        close_walk(&walks[i]);
+    }
+}
+
 static void walk_main(struct walk *walk)
 {
     struct file *file = walk->file;
     const struct db *db = &file->meta.main;
-    struct walk others[TREE_THREADS_MAX] = {{0}};
-    pthread_t threads[TREE_THREADS_MAX];
-    unsigned count = file->visit->threads > 1 && db->depth > 1 ? file->visit->threads : 1;
-    CHECK(count <= TREE_THREADS_MAX);
     begin_tree(walk, db, main_row);
     if (!has_root(walk, db, "main")) {
         return;
     }
-    file->tasks = count > 1 ? mem_zalloc(PAGE * sizeof *file->tasks) : NULL;
-    walk_page(walk, db->root, 0, BYTES_NONE, BYTES_NONE);
-    for (unsigned i = 1; i < count; i++) {
-        others[i] = (struct walk){.file = file, .thread = i};
-        begin_tree(&others[i], db, main_row);
-        CHECK(pthread_create(&threads[i], NULL, run_tasks, &others[i]) == 0);
+    if (file->visit->sweep_bytes > 0) {
+        sweep_main(walk);
+    } else {
+        walk_page(walk, db->root, 0, BYTES_NONE, BYTES_NONE);
     }
-    if (count > 1) {
-        (void)run_tasks(walk);
+    if (file->visit->wants != NULL || atomic_load(&file->is_cancelled)) {
+        return;
     }
-    for (unsigned i = 1; i < count; i++) {
-        CHECK(pthread_join(threads[i], NULL) == 0);
-        add_seen(walk, &others[i]);
-        close_walk(&others[i]);
-    }
-    free(file->tasks);
-    file->tasks = NULL;
     if (file->visit->range == NULL || (file->visit->range->from.len == 0 && !is_stopped(walk))) {
         compare_counts(walk, db, "main");
     }
@@ -593,14 +662,15 @@ enum err tree_walk(const char *path, const struct tree_visit *visit, struct tree
     if (measure_file(&walk) && take_meta(&walk, visit->meta)) {
         walk_main(&walk);
         *out = (struct tree_stats){file.meta.txn, walk.pages, walk.seen.entries, file.pages * PAGE};
-        if (!is_stopped(&walk)) {
+        if (!is_stopped(&walk) && !atomic_load(&file.is_cancelled)) {
             walk_free(&walk);
             check_tail(&walk);
+            out->free_list_crc = walk.free_list_crc;
         }
     }
     close_walk(&walk);
     free(file.used);
     (void)pthread_mutex_destroy(&file.mutex);
     (void)close(file.fd);
-    return OK;
+    return atomic_load(&file.is_cancelled) ? ERR_SHUTTING_DOWN : OK;
 }

@@ -30,21 +30,27 @@ struct tree_range {
 struct tree_visit {
     /* Empty, or the meta page to start from instead of the file's own two. */
     struct bytes meta;
-    unsigned threads; /* at most TREE_THREADS_MAX; 0 is 1 */
-    /* Every row of the main database; in order when there is one thread. */
+    unsigned threads; /* of a sweep: at most TREE_THREADS_MAX; 0 is 1 */
+    /* Every row of the main database; in key order, except in a sweep. */
     void (*row)(void *ctx, unsigned thread, struct bytes key, struct bytes value);
     /* Every fault found, one at a time; the walk goes on beside it. */
     void (*fault)(void *ctx, const char *text);
     void *ctx;
     atomic_uint_fast64_t *bytes_read; /* NULL, or a counter of progress */
     struct tree_range *range;         /* NULL: the whole file */
+    size_t sweep_bytes;               /* 0: key order. Otherwise file order, with so much memory (tree_sweep.h) */
+    /* NULL, or called before each read of a sweep. It may sleep; false cancels the walk. */
+    bool (*may_read)(void *ctx);
+    /* NULL, or whether to read the pages and values with keys between these two, of which NULL is no bound. */
+    bool (*wants)(struct bytes from, struct bytes to);
 };
 
 struct tree_stats {
     uint64_t txn, pages, rows, file_bytes;
+    uint32_t free_list_crc;
 };
 
-/* Reads the whole file. OK also when faults were told; ERR_NOT_FOUND, ERR_IO. */
+/* Reads the whole file. OK also when faults were told; ERR_NOT_FOUND, ERR_IO, ERR_SHUTTING_DOWN (cancelled). */
 enum err tree_walk(const char *path, const struct tree_visit *visit, struct tree_stats *out) MUST_USE;
 
 /* The transaction a saved meta page belongs to; false when it is none. */

@@ -83,6 +83,7 @@ static enum err check_state(struct recovery *recovery)
                                 .row = recovery->row == NULL ? NULL : on_row,
                                 .ctx = recovery,
                                 .bytes_read = recovery->bytes_read,
+                                .memory_bytes = recovery->memory_bytes,
                                 .books = recovery->books,
                                 .sizes = recovery->sizes};
     (void)snprintf(recovery->why, sizeof recovery->why, "the state in %.300s cannot be read", path);

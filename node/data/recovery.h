@@ -30,6 +30,7 @@ struct recovery {
     void (*row)(void *ctx, unsigned partition, uint8_t table, struct bytes key, struct bytes value);
     void *ctx;
     atomic_uint_fast64_t *bytes_read; /* NULL, or a counter of progress: pages of the state, payloads of the log */
+    size_t memory_bytes;              /* as in struct state_check */
 
     /* The results. */
     struct durable_status status;
