@@ -213,22 +213,16 @@ static enum err open_snapshot(struct holder *holder, struct task *task)
 static enum err read_rows(const struct snapshot *snapshot, struct task *task)
 {
     const struct backup_ask *ask = &task->ask;
-    uint8_t from[LIMIT_KEY_BYTES + 1];
-    struct bytes next = ask->from, key, value;
+    struct install_cursor cursor = {.table = (uint8_t)ask->table, .from_len = ask->from.len};
     struct rows *rows = state_reader_rows(snapshot->reader, (unsigned)ask->partition);
-    for (uint8_t table = (uint8_t)ask->table; task->bytes.len < BACKUP_CHUNK_BYTES && !task->answer.is_last;) {
-        enum err err = rows_seek_ge(rows, table, next, &key, &value);
-        if (err == ERR_NOT_FOUND) {
-            next = BYTES_NONE;
-            task->answer.is_last = ++table == STATE_TABLES;
-            continue;
-        }
-        TRY(err);
-        install_row_add(&task->bytes, table, key, value);
-        memcpy(from, key.ptr, key.len);
-        from[key.len] = 0; /* directly behind this key */
-        next = bytes_of(from, key.len + 1);
+    if (ask->from.len > sizeof cursor.from) {
+        return ERR_BAD_REQUEST;
     }
+    if (ask->from.len > 0) {
+        memcpy(cursor.from, ask->from.ptr, ask->from.len);
+    }
+    TRY(install_rows_read(rows, &cursor, BACKUP_CHUNK_BYTES, &task->bytes));
+    task->answer.is_last = cursor.table >= STATE_TABLES;
     return OK;
 }
 

@@ -14,7 +14,7 @@
  * A repair is a snapshot for a halted replica (node/partition/halt.h), from any member that is past the entry. The
  * receiver's log has the snapshot's entry, so only its state is switched.
  *
- * All of this runs on the partition's home worker. */
+ * All of this runs on the partition's home worker, except for reading the rows (install_source.h). */
 #ifndef BELFRY_INSTALL_H
 #define BELFRY_INSTALL_H
 

@@ -120,9 +120,10 @@ static void say_next(struct partition *partition, uint64_t to, uint64_t id, uint
     buf_free(&body);
 }
 
+/* A chunk that still waits for the state writer is not acknowledged, so the sender's window bounds the jobs. */
 static void say_staged(struct install_receiver *receiver)
 {
-    say_next(receiver->partition, receiver->from, receiver->id, receiver->next);
+    say_next(receiver->partition, receiver->from, receiver->id, receiver->next - receiver->jobs);
 }
 
 static void failed(struct install_receiver *receiver, enum err err)
@@ -149,6 +150,7 @@ static void some_cleared(struct stage_job *job)
     } else if (receiver->phase == PHASE_CLEARS) {
         receiver->phase = PHASE_STAGES;
         receiver->next = 1;
+        receiver->heard_ms = clock_boot_ms(receiver->partition->node->clock); /* erasing may have taken long */
         say_staged(receiver);
     } else {
         receiver->partition->holding->has_staged_rows = false;
@@ -399,6 +401,9 @@ void install_take_rows(struct partition *partition, uint64_t from, const struct 
         return;
     }
     receiver->heard_ms = clock_boot_ms(partition->node->clock);
+    if ((uint64_t)chunk->number < receiver->next && receiver->jobs == 0) {
+        say_staged(receiver); /* the acknowledgement was lost */
+    }
     if ((uint64_t)chunk->number != receiver->next || receiver->jobs >= JOBS_MAX || receiver->all_came) {
         return; /* a chunk that came already or too early; the sender repeats what is missing */
     }

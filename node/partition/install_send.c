@@ -4,6 +4,7 @@
 
 #include "node/partition/holding.h"
 #include "node/partition/install_room.h"
+#include "node/partition/install_source.h"
 #include "node/partition/move_rate.h"
 #include "node/peers/peers.h"
 #include "storage/segment_hold.h"
@@ -11,7 +12,6 @@
 
 enum {
     WINDOW = 8, /* chunks that may be on their way */
-    CHUNK_BYTES = 256 * 1024,
     AGAIN_MS = 1000, /* chunks without an answer by then are sent again, if they may be lost */
     GIVE_UP_MS = 20000,
     STARVED_MS = GIVE_UP_MS / 4, /* a sender that is held back sends a chunk at least this often */
@@ -24,12 +24,9 @@ struct install_sender {
     struct partition *partition;
     uint64_t to, term, id;
     uint64_t at_least; /* the engine wants the replica to have this entry */
-    struct state_reader *reader;
+    struct install_source *source; /* NULL: the snapshot is released */
     struct install_head head;
     struct buf configuration;
-    uint8_t table; /* the next row is here or behind */
-    uint8_t from[LIMIT_KEY_BYTES + 1];
-    size_t from_len;
     bool read_all;
     uint64_t rows, bytes;      /* put into chunks so far */
     struct buf chunks[WINDOW]; /* made and not acknowledged: acked ... made - 1 */
@@ -49,8 +46,8 @@ static atomic_uint_fast64_t sent_bytes;
 
 static void release_snapshot(struct install_sender *sender)
 {
-    state_reader_free(sender->reader);
-    sender->reader = NULL;
+    install_source_free(sender->source);
+    sender->source = NULL;
     buf_free(&sender->configuration);
     for (unsigned i = 0; i < WINDOW; i++) {
         buf_free(&sender->chunks[i]);
@@ -97,16 +94,19 @@ static bool is_installing(const struct install_sender *sender)
                                                              sender->head.metadata.applied_index);
 }
 
+static void on_chunk_read(void *ctx);
+
 static enum err read_head(struct install_sender *sender)
 {
     struct partition *partition = sender->partition;
     struct install_head *head = &sender->head;
     struct bytes configuration;
-    TRY(state_reader_new(partition->node->state, &sender->reader));
-    TRY(state_reader_renew(sender->reader));
-    TRY(state_reader_partition(sender->reader, partition->number, &head->metadata));
-    TRY(apply_configuration(state_reader_rows(sender->reader, partition->number), &configuration,
-                            &head->configuration_index));
+    struct state_reader *reader;
+    TRY(state_reader_new(partition->node->state, &reader));
+    sender->source = install_source_new(partition->home, reader, partition->number, on_chunk_read, sender);
+    TRY(state_reader_renew(reader));
+    TRY(state_reader_partition(reader, partition->number, &head->metadata));
+    TRY(apply_configuration(state_reader_rows(reader, partition->number), &configuration, &head->configuration_index));
     buf_add_bytes(&sender->configuration, configuration);
     head->configuration = buf_bytes(&sender->configuration);
     head->term = sender->term;
@@ -114,50 +114,20 @@ static enum err read_head(struct install_sender *sender)
     return head->metadata.applied_index >= sender->at_least ? OK : ERR_CONFLICT;
 }
 
-/* Adds one more row, or notices the end of the snapshot. */
-static enum err add_row(struct install_sender *sender, struct rows *rows, struct buf *chunk)
+static void make_chunk(struct install_sender *sender, struct bytes rows)
 {
-    struct bytes key, value;
-    enum err err = rows_seek_ge(rows, sender->table, bytes_of(sender->from, sender->from_len), &key, &value);
-    if (err == ERR_NOT_FOUND) {
-        sender->from_len = 0;
-        sender->read_all = ++sender->table == STATE_TABLES;
-        return OK;
+    struct buf *out = &sender->chunks[sender->made % WINDOW];
+    struct install_chunk message = {.partition = sender->partition->number,
+                                    .id = (int64_t)sender->id,
+                                    .number = (int64_t)sender->made,
+                                    .last = sender->read_all,
+                                    .rows = rows};
+    out->len = 0;
+    install_chunk_pack(out, &message, sender->made == 0 ? &sender->head : NULL);
+    sender->made++;
+    if (sender->is_throttled) {
+        move_rate_charge(sender->partition->node, out->len);
     }
-    TRY(err);
-    install_row_add(chunk, sender->table, key, value);
-    sender->rows++;
-    sender->bytes += key.len + value.len;
-    atomic_fetch_add_explicit(&sent_bytes, key.len + value.len, memory_order_relaxed);
-    memcpy(sender->from, key.ptr, key.len);
-    sender->from[key.len] = 0; /* directly behind this key */
-    sender->from_len = key.len + 1;
-    return OK;
-}
-
-static enum err make_chunk(struct install_sender *sender)
-{
-    struct rows *rows = state_reader_rows(sender->reader, sender->partition->number);
-    struct buf chunk = {0}, *out = &sender->chunks[sender->made % WINDOW];
-    enum err err = OK;
-    while (err == OK && sender->made > 0 && !sender->read_all && chunk.len < CHUNK_BYTES) {
-        err = add_row(sender, rows, &chunk);
-    }
-    if (err == OK) {
-        struct install_chunk message = {.partition = sender->partition->number,
-                                        .id = (int64_t)sender->id,
-                                        .number = (int64_t)sender->made,
-                                        .last = sender->made > 0 && sender->read_all,
-                                        .rows = buf_bytes(&chunk)};
-        out->len = 0;
-        install_chunk_pack(out, &message, sender->made == 0 ? &sender->head : NULL);
-        sender->made++;
-        if (sender->is_throttled) {
-            move_rate_charge(sender->partition->node, out->len);
-        }
-    }
-    buf_free(&chunk);
-    return err;
 }
 
 static void send_chunk(struct install_sender *sender, uint64_t number)
@@ -185,15 +155,46 @@ static bool may_send_more(const struct install_sender *sender)
     return is_allowed || clock_boot_ms(node->clock) - sender->made_ms >= STARVED_MS;
 }
 
-/* Makes and sends as many chunks as the window and the rate allow. */
+/* Sends the head, or the chunk that the source has ready. */
+static enum err send_next(struct install_sender *sender)
+{
+    struct bytes rows = BYTES_NONE;
+    if (sender->made > 0) {
+        const struct install_source_chunk *chunk = install_source_take(sender->source);
+        if (chunk == NULL) {
+            return OK;
+        }
+        TRY(chunk->err);
+        atomic_fetch_add_explicit(&sent_bytes, chunk->cursor.bytes - sender->bytes, memory_order_relaxed);
+        sender->rows = chunk->cursor.rows;
+        sender->bytes = chunk->cursor.bytes;
+        sender->read_all = chunk->cursor.table == STATE_TABLES;
+        rows = buf_bytes(&chunk->rows);
+    }
+    make_chunk(sender, rows);
+    send_chunk(sender, sender->made - 1);
+    sender->sent_ms = sender->made_ms = clock_boot_ms(sender->partition->node->clock);
+    return OK;
+}
+
+/* Sends a chunk if the window and the rate allow, and has the next one read. */
 static enum err pump(struct install_sender *sender)
 {
-    while (may_send_more(sender)) {
-        TRY(make_chunk(sender));
-        send_chunk(sender, sender->made - 1);
-        sender->sent_ms = sender->made_ms = clock_boot_ms(sender->partition->node->clock);
+    if (may_send_more(sender)) {
+        TRY(send_next(sender));
+    }
+    if (sender->acked > 0 && !sender->read_all) {
+        install_source_read(sender->source);
     }
     return OK;
+}
+
+static void on_chunk_read(void *ctx)
+{
+    struct install_sender *sender = ctx;
+    if (pump(sender) != OK) {
+        sender_free(sender);
+    }
 }
 
 static struct install_sender *find_sender(struct partition *partition, uint64_t to)
@@ -225,7 +226,6 @@ static void begin(struct partition *partition, uint64_t to, uint64_t term, uint6
                                       .term = term,
                                       .at_least = at_least,
                                       .id = random_u64(&partition->home->worker.random) >> 2,
-                                      .table = 1,
                                       .heard_ms = clock_boot_ms(node->clock)};
     sender->is_throttled = partition->number != 0 && !raft_group_has_voter(partition->group, to) &&
                            holding_cluster_size(node) > HOLDING_SMALL_NODES;
@@ -253,7 +253,7 @@ void install_send(struct partition *partition, const struct raft_group_message *
     unsigned senders = 0;
     list_each(link, &partition->senders)
     {
-        senders += container_of(link, struct install_sender, link)->reader != NULL;
+        senders += container_of(link, struct install_sender, link)->source != NULL;
     }
     if (sender != NULL && !sender->is_refused && (sender->term != message->term || !is_installing(sender))) {
         sender_free(sender);
@@ -336,12 +336,12 @@ static void check_hold(struct install_sender *sender)
     }
 }
 
-/* Sends a chunk past the last one. A receiver that has failed or was restarted answers that it knows no such install.
- */
+/* Sends a chunk whose number is never due, even if later chunks overtake it. It keeps the receiver from giving up. One
+ * that has failed or was restarted answers that it knows no such install. */
 static void probe(struct install_sender *sender)
 {
     struct install_chunk message = {
-        .partition = sender->partition->number, .id = (int64_t)sender->id, .number = (int64_t)sender->made + 1};
+        .partition = sender->partition->number, .id = (int64_t)sender->id, .number = INT64_MAX};
     struct buf packed = {0};
     install_chunk_pack(&packed, &message, NULL);
     (void)peers_send(sender->partition->home, sender->to, PEER_ROWS, buf_bytes(&packed));
@@ -382,6 +382,21 @@ static void resend(struct install_sender *sender, int64_t now_ms)
     }
 }
 
+/* The receiver has acknowledged everything, and the next chunk waits for a thread or for the disk. That time counts
+ * toward neither side's GIVE_UP_MS, but only toward STUCK_MS. */
+static void excuse_own_delay(struct install_sender *sender, int64_t now_ms)
+{
+    if (sender->source == NULL || !install_source_is_reading(sender->source) || sender->acked < sender->made ||
+        now_ms - sender->made_ms >= STUCK_MS || !peers_reach(sender->partition->home, sender->to)) {
+        return;
+    }
+    sender->heard_ms = now_ms;
+    if (now_ms - sender->sent_ms > AGAIN_MS) {
+        sender->sent_ms = now_ms;
+        probe(sender);
+    }
+}
+
 void install_tend_senders(struct partition *partition)
 {
     int64_t now_ms = clock_boot_ms(partition->node->clock);
@@ -396,6 +411,7 @@ void install_tend_senders(struct partition *partition)
             }
             continue;
         }
+        excuse_own_delay(sender, now_ms);
         if ((!leads && sender->term != INSTALL_REPAIR_TERM) || !raft_group_has_member(partition->group, sender->to) ||
             (sender->is_sent && !follow_replica(sender, now_ms)) || now_ms - sender->heard_ms > GIVE_UP_MS ||
             pump(sender) != OK) {

@@ -92,6 +92,27 @@ void install_row_add(struct buf *rows, uint8_t table, struct bytes key, struct b
     buf_add_bytes(rows, value);
 }
 
+enum err install_rows_read(struct rows *rows, struct install_cursor *cursor, size_t bytes, struct buf *out)
+{
+    while (out->len < bytes && cursor->table < STATE_TABLES) {
+        struct bytes key, value;
+        enum err err = rows_seek_ge(rows, cursor->table, bytes_of(cursor->from, cursor->from_len), &key, &value);
+        if (err == ERR_NOT_FOUND) {
+            cursor->table++;
+            cursor->from_len = 0;
+            continue;
+        }
+        TRY(err);
+        install_row_add(out, cursor->table, key, value);
+        cursor->rows++;
+        cursor->bytes += key.len + value.len;
+        memcpy(cursor->from, key.ptr, key.len);
+        cursor->from[key.len] = 0; /* directly after this key */
+        cursor->from_len = key.len + 1;
+    }
+    return OK;
+}
+
 enum err install_row_next(struct bytes *rows, uint8_t *table, struct bytes *key, struct bytes *value)
 {
     uint16_t key_len;

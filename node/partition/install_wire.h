@@ -2,6 +2,7 @@
 #ifndef BELFRY_INSTALL_WIRE_H
 #define BELFRY_INSTALL_WIRE_H
 
+#include "node/base/limits.h"
 #include "node/codec/field.h"
 #include "storage/state.h"
 
@@ -31,6 +32,15 @@ enum err install_head_unpack(struct bytes packed, struct install_head *out) MUST
 
 /* Adds a row to a chunk. */
 void install_row_add(struct buf *rows, uint8_t table, struct bytes key, struct bytes value);
+/* A position in a partition's rows. */
+struct install_cursor {
+    uint8_t table; /* STATE_TABLES: the end */
+    uint8_t from[LIMIT_KEY_BYTES + 1];
+    size_t from_len;
+    uint64_t rows, bytes; /* read so far; bytes of keys and values */
+};
+/* Adds the rows from the cursor on, until `out` has at least `bytes` or the rows end. It may wait for the disk. */
+enum err install_rows_read(struct rows *rows, struct install_cursor *cursor, size_t bytes, struct buf *out) MUST_USE;
 /* Takes the next row off a chunk. Errors: ERR_NOT_FOUND at the end, ERR_CORRUPT. */
 enum err install_row_next(struct bytes *rows, uint8_t *table, struct bytes *key, struct bytes *value) MUST_USE;
 
