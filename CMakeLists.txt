@@ -95,7 +95,7 @@ belfry_library(OATH liboath/oath.h liboath)
 belfry_library(LUA lauxlib.h lua5.4 lua-5.4 lua54 lua>=5.4)
 belfry_library(SECCOMP seccomp.h libseccomp)
 
-# storage/tree.c and page_guard.c read LMDB's pages, whose layout is that of 0.9.
+# storage/tree.c and lmdb_page.h read LMDB's pages, whose layout is that of 0.9.
 file(STRINGS ${LIB_LMDB_INCLUDE}/lmdb.h LMDB_VERSION REGEX "#define MDB_VERSION_(MAJOR|MINOR)[ \t]")
 string(REGEX REPLACE "[^0-9;]" "" LMDB_VERSION "${LMDB_VERSION}")
 if(NOT LMDB_VERSION STREQUAL "0;9")

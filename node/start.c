@@ -61,6 +61,7 @@
 #include "storage/compaction.h"
 #include "storage/flush_policy.h"
 #include "storage/map_size.h"
+#include "storage/read_ahead.h"
 #include "storage/space.h"
 #include "storage/state_drop.h"
 #include "storage/state_sizes.h"
@@ -419,6 +420,7 @@ static enum err start_readers(struct node *node)
 {
     for (unsigned w = 0; w < node->workers_len && node->state != NULL; w++) {
         TRY(state_reader_new(node->state, &node->workers[w].reader));
+        read_ahead_set_mode(node->workers[w].reader, READ_AHEAD_OFF);
     }
     return node->state != NULL && damage_spares(node->damage, 0) ? revocations_load(node) : OK;
 }

@@ -10,6 +10,7 @@
 #include "storage/disk.h"
 #include "storage/file_bytes.h"
 #include "storage/partition_metadata.h"
+#include "storage/read_ahead.h"
 #include "storage/row.h"
 
 enum {
@@ -261,6 +262,7 @@ static enum err write_rows(struct writer *writer, struct state *state, struct st
                            struct backup_manifest *manifest)
 {
     TRY(reader == manifest->snapshot ? OK : state_reader_renew(reader));
+    read_ahead_set_mode(reader, READ_AHEAD_PACED);
     manifest->books = mem_zalloc(manifest->partitions * sizeof *manifest->books);
     for (unsigned p = 0; p < manifest->partitions; p++) {
         TRY(state_reader_partition(reader, p, &manifest->books[p]));

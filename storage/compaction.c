@@ -33,15 +33,16 @@ uint64_t compaction_needed_bytes(const struct state *state)
 /* ---- the copy ---- */
 
 /* Appends the rows after the cursor in one transaction. */
-static enum err copy_batch(MDB_cursor *source, struct state *copy, bool *out_done)
+static enum err copy_batch(struct view_owner *source, struct state *copy, bool *out_done)
 {
     MDB_val key, value;
     int rc = 0;
     TRY(state_begin(copy));
     for (size_t bytes = 0; rc == 0 && bytes < BATCH_BYTES;) {
-        rc = mdb_cursor_get(source, &key, &value, MDB_NEXT);
+        rc = mdb_cursor_get(source->cursor, &key, &value, MDB_NEXT);
         *out_done = rc == MDB_NOTFOUND;
         if (rc == 0) {
+            read_ahead_row(source, bytes_of(key.mv_data, key.mv_size), bytes_of(value.mv_data, value.mv_size));
             bytes += key.mv_size + value.mv_size;
             rc = mdb_put(copy->writer.txn, copy->writer.dbi, &key, &value, MDB_APPEND);
         }
@@ -60,7 +61,7 @@ static enum err copy_rows(struct state *state, struct state *copy)
     TRY(state_reader_new(state, &reader));
     enum err err = state_reader_renew(reader);
     for (bool done = false; err == OK && !done;) {
-        err = copy_batch(reader->owner.cursor, copy, &done);
+        err = copy_batch(&reader->owner, copy, &done);
     }
     state_reader_free(reader);
     return err;

@@ -3,12 +3,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "storage/tree.h"
 
 enum { PAGE = TREE_PAGE_BYTES, PAGES_A_CALL = 1024 };
+enum { ADVICE_PAGES = 32 }; /* Linux cuts longer advice down to the device's read-ahead, by default 128 KiB */
 
 static bool ask(const struct mapped_file *file, uint64_t first, size_t count, unsigned char *out)
 {
@@ -47,12 +50,39 @@ static enum err await_page(int fd, uint64_t page)
     return got == 1 ? OK : ERR_IO;
 }
 
-enum err page_cache_load(const struct mapped_file *file, const struct page_run *runs, size_t len)
+static int compare_runs(const void *a, const void *b)
+{
+    const struct page_run *left = a, *right = b;
+    return (left->first > right->first) - (left->first < right->first);
+}
+
+size_t page_runs_merge(struct page_run *runs, size_t len)
+{
+    size_t merged = 0;
+    qsort(runs, len, sizeof *runs, compare_runs);
+    for (size_t i = 0; i < len; i++) {
+        if (merged > 0 && runs[merged - 1].first + runs[merged - 1].count == runs[i].first) {
+            runs[merged - 1].count += runs[i].count;
+        } else {
+            runs[merged++] = runs[i];
+        }
+    }
+    return merged;
+}
+
+void page_cache_advise(const struct mapped_file *file, const struct page_run *runs, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
-        (void)posix_fadvise(file->fd, (off_t)(runs[i].first * PAGE), (off_t)(runs[i].count * PAGE),
-                            POSIX_FADV_WILLNEED);
+        for (uint64_t done = 0; done < runs[i].count; done += ADVICE_PAGES) {
+            (void)posix_fadvise(file->fd, (off_t)((runs[i].first + done) * PAGE),
+                                (off_t)(MIN(runs[i].count - done, ADVICE_PAGES) * PAGE), POSIX_FADV_WILLNEED);
+        }
     }
+}
+
+enum err page_cache_load(const struct mapped_file *file, const struct page_run *runs, size_t len)
+{
+    page_cache_advise(file, runs, len);
     for (size_t i = 0; i < len; i++) {
         for (uint64_t n = 0; n < runs[i].count; n++) {
             TRY(await_page(file->fd, runs[i].first + n));

@@ -19,6 +19,10 @@ struct page_run {
 bool page_cache_is_visible(const struct mapped_file *file);
 /* Whether all these pages can be read without the disk; true if the kernel does not say. It never waits for I/O. */
 bool page_cache_has(const struct mapped_file *file, struct page_run run);
+/* Sorts the runs, and joins those that are adjacent. Returns their new number. */
+size_t page_runs_merge(struct page_run *runs, size_t len);
+/* Starts reading the runs from the disk, all at once. */
+void page_cache_advise(const struct mapped_file *file, const struct page_run *runs, size_t len);
 /* Reads the runs from the disk, all at once, and waits for them. Errors: ERR_IO, also beyond the end of the file. */
 enum err page_cache_load(const struct mapped_file *file, const struct page_run *runs, size_t len) MUST_USE;
 

@@ -1,19 +1,14 @@
-/* The walk from the root to the pages of a row. The format is that of LMDB 0.9, as in tree.c. Offsets are checked, so a
- * corrupt page ends the walk and is left to LMDB and the row's checksum. */
+/* The walk from the root to the pages of a row. A corrupt page ends the walk, and is left to LMDB and the row's
+ * checksum. */
 #include "storage/page_guard.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "storage/page_numbers.h"
+#include "storage/lmdb_page.h"
 #include "storage/state_inner.h"
-#include "storage/tree.h"
 
-enum { PAGE = TREE_PAGE_BYTES, DEPTH_MAX = 32 };
-enum { HEAD = 16, FLAGS_AT = 10, LOWER_AT = 12, BRANCH = 1, LEAF = 2 };       /* struct MDB_page */
-enum { NODE_HEAD = 8, NODE_FLAGS_AT = 4, NODE_KEY_LEN_AT = 6, NODE_BIG = 1 }; /* struct MDB_node */
-enum { META_ROOT_AT = 128, META_LAST_PAGE_AT = 136 };                         /* struct MDB_meta */
-enum { KNOWN_SLOTS = 4096, RECENT_LEAVES = 8, NO_PAGE = 0 /* a meta page is no child */ };
+enum { KNOWN_SLOTS = 4096, RECENT_LEAVES = 8 };
 enum { AHEAD_AFTER = 6 /* attempts; a single row needs fewer */, AHEAD_DOUBLINGS = 6, AHEAD_VALUE_PAGES = 32 };
 
 enum way { WAY_GET, WAY_FROM, WAY_BEFORE };
@@ -28,7 +23,8 @@ struct page_guard {
     struct mapped_file file;
     bool is_active, is_repeated;
     unsigned ahead;                       /* neighbours on each side of the first miss */
-    uint64_t txn, root, last_page;        /* of the snapshot that was read last */
+    uint64_t txn;                         /* of the snapshot that was read last */
+    struct state_tree tree;               /* of that snapshot */
     const uint8_t *leaves[RECENT_LEAVES]; /* of that snapshot, by table: the next row is often on the same leaf */
     uint64_t known[KNOWN_SLOTS];          /* first pages of runs that were in memory */
     size_t misses_len;
@@ -36,60 +32,11 @@ struct page_guard {
     struct guarded_rows partitions[];
 };
 
-/* ---- pages ---- */
-
-static unsigned key_count(const uint8_t *page)
-{
-    unsigned lower = get16(page + LOWER_AT);
-    return lower < HEAD || lower > PAGE ? 0 : (lower - HEAD) / 2;
-}
-
-static const uint8_t *node_at(const uint8_t *page, size_t i)
-{
-    unsigned offset = get16(page + HEAD + 2 * i);
-    return page + (offset <= PAGE - NODE_HEAD ? offset : 0);
-}
-
-/* Without the bytes that would lie beyond the page. */
-static struct bytes key_at(const uint8_t *page, size_t i)
-{
-    const uint8_t *node = node_at(page, i);
-    size_t len = get16(node + NODE_KEY_LEN_AT), room = (size_t)(page + PAGE - node) - NODE_HEAD;
-    return bytes_of(node + NODE_HEAD, len < room ? len : room);
-}
-
-/* A branch node starts with its child's number, a leaf node with the length of its value. */
-static uint64_t low_number(const uint8_t *node)
-{
-    return get16(node) | (uint64_t)get16(node + 2) << 16;
-}
-
-static uint64_t child_at(const uint8_t *page, size_t i)
-{
-    const uint8_t *node = node_at(page, i);
-    return low_number(node) | (uint64_t)get16(node + NODE_FLAGS_AT) << 32;
-}
-
-/* The first node from `low` on whose key is not below `key`, or with `above` is above it. */
-static unsigned search(const uint8_t *page, unsigned low, struct bytes key, bool above)
-{
-    unsigned high = key_count(page);
-    while (low < high) {
-        unsigned middle = (low + high) / 2;
-        if (bytes_cmp(key_at(page, middle), key) < (int)above) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
 /* ---- the walk: each function returns false after a miss ---- */
 
 static bool is_in_file(const struct page_guard *guard, struct page_run run)
 {
-    return run.first >= 2 && run.first <= guard->last_page && run.count <= guard->last_page - run.first + 1;
+    return state_tree_contains(&guard->tree, run);
 }
 
 static bool need(struct page_guard *guard, struct page_run run)
@@ -113,27 +60,14 @@ static bool need(struct page_guard *guard, struct page_run run)
     return false;
 }
 
-/* The overflow pages of a leaf's row; NO_PAGE if it has none. */
-static struct page_run value_pages(const uint8_t *leaf, unsigned i)
-{
-    const uint8_t *node = node_at(leaf, i);
-    struct bytes key = key_at(leaf, i);
-    const uint8_t *data = key.ptr + key.len;
-    if ((get16(node + NODE_FLAGS_AT) & NODE_BIG) == 0 || (size_t)(leaf + PAGE - data) < sizeof(uint64_t)) {
-        return (struct page_run){NO_PAGE, 0};
-    }
-    return (struct page_run){get64(data), (HEAD - 1 + low_number(node)) / PAGE + 1};
-}
-
 /* Node `missed` of the page leads to a miss: adds the children or values of its neighbours, once in an attempt. */
 static void read_ahead(struct page_guard *guard, const uint8_t *page, unsigned missed)
 {
     if (page == NULL || guard->ahead == 0) {
         return;
     }
-    bool is_branch = (get16(page + FLAGS_AT) & BRANCH) != 0;
     for (unsigned i = missed - MIN(missed, guard->ahead); i <= missed + guard->ahead && i < key_count(page); i++) {
-        struct page_run run = is_branch ? (struct page_run){child_at(page, i), 1} : value_pages(page, i);
+        struct page_run run = pages_below(page, i);
         if (run.count <= AHEAD_VALUE_PAGES && is_in_file(guard, run)) {
             (void)need(guard, run);
         }
@@ -206,15 +140,12 @@ static void forget_leaves(struct page_guard *guard)
     memset((void *)guard->leaves, 0, sizeof guard->leaves);
 }
 
-/* Two commits later the meta page names a newer root. The snapshot keeps that tree's pages from reuse, too, and most of
- * them are the same. */
-static void follow_snapshot(struct page_guard *guard, uint64_t txn)
+static void follow_snapshot(struct page_guard *guard, const struct view_owner *owner)
 {
+    uint64_t txn = mdb_txn_id(owner->txn);
+    guard->tree = owner->tree;
     if (txn != guard->txn) {
-        const uint8_t *meta = guard->file.map + (txn & 1) * PAGE;
         guard->txn = txn;
-        guard->root = get64(meta + META_ROOT_AT);
-        guard->last_page = get64(meta + META_LAST_PAGE_AT);
         forget_leaves(guard);
     }
 }
@@ -229,7 +160,7 @@ static bool need_row(struct page_guard *guard, struct bytes key, enum way way)
 {
     const uint8_t **recent = &guard->leaves[key.ptr[ROW_PREFIX_BYTES - 1] % RECENT_LEAVES];
     struct place place = {*recent, NO_PAGE, NO_PAGE};
-    if (!is_inside(place.leaf, key) && !descend(guard, guard->root, key, &place)) {
+    if (!is_inside(place.leaf, key) && !descend(guard, guard->tree.root, key, &place)) {
         return false;
     }
     *recent = place.leaf;
@@ -259,7 +190,7 @@ static struct rows *admit(struct rows *rows, uint8_t table, struct bytes key, en
     if (!guarded->guard->is_active || key.len > ROW_KEY_MAX - ROW_PREFIX_BYTES) {
         return &view->rows;
     }
-    follow_snapshot(guarded->guard, mdb_txn_id(view->owner->txn));
+    follow_snapshot(guarded->guard, view->owner);
     struct bytes stored = bytes_of(raw_key, row_key(raw_key, view->prefix, table, key));
     return need_row(guarded->guard, stored, way) ? &view->rows : NULL;
 }
@@ -298,28 +229,16 @@ struct rows *page_guard_rows(struct page_guard *guard, struct rows *rows)
 
 /* ---- the guard ---- */
 
-/* LMDB does not say where its map is. But a key lies in a leaf, and every page starts with its number. */
-static const uint8_t *find_map(struct state_reader *reader)
-{
-    MDB_val key, value;
-    if (mdb_cursor_get(reader->owner.cursor, &key, &value, MDB_FIRST) != 0) {
-        return NULL;
-    }
-    const uint8_t *page = (const uint8_t *)key.mv_data - (uintptr_t)key.mv_data % PAGE;
-    return page - get64(page) * PAGE;
-}
-
 struct page_guard *page_guard_new(struct state_reader *reader)
 {
     CHECK(reader->open);
-    const uint8_t *map = find_map(reader);
-    if (map == NULL) {
+    struct mapped_file file = state_map_file(reader->state);
+    if (file.map == NULL) {
         return NULL;
     }
     struct page_guard *guard =
         mem_zalloc(sizeof *guard + reader->state->options.partitions * sizeof *guard->partitions);
-    CHECK(mdb_env_get_fd(reader->state->env, &guard->file.fd) == 0);
-    guard->file.map = map;
+    guard->file = file;
     return guard;
 }
 

@@ -129,6 +129,7 @@ enum err state_open(const struct state_options *options, struct state **out)
     }
     state_owner_init(&state->writer, state, &state_writer_ops, state->writer.dbi, 2 * options->partitions);
     state_aim_writer(state);
+    state_map_find(state);
     *out = state;
     return OK;
 }
@@ -157,6 +158,7 @@ void state_close(struct state *state)
     free(state->unshown);
     free(state->changed);
     free(state->writer.spans);
+    free(state->writer.read_ahead);
     state_release_overlays(&state->writer);
     (void)pthread_mutex_destroy(&state->mutex);
     free(state->slots);
@@ -218,6 +220,7 @@ enum err state_begin(struct state *state)
 {
     CHECK(state->shown == NULL);
     state_end_overlays(state);
+    state->writer.tree = state_map_tree(state, state_last_txn(state));
     return state_err_of(mdb_txn_begin(state->env, NULL, 0, &state->writer.txn));
 }
 
@@ -275,7 +278,7 @@ static bool has_no_room(const struct state *state)
     return statvfs(state->options.dir, &st) == 0 && (uint64_t)st.f_bavail * st.f_frsize < NO_ROOM_BYTES;
 }
 
-enum err state_commit_txn(const struct state *state, MDB_txn *txn)
+enum err state_commit_txn(struct state *state, MDB_txn *txn)
 {
     errno = 0;
     int rc = mdb_txn_commit(txn);
@@ -284,6 +287,9 @@ enum err state_commit_txn(const struct state *state, MDB_txn *txn)
     enum err err = state_err_of(rc);
     if (err == ERR_IO && (short_write || has_no_room(state))) {
         err = ERR_DISK_FULL; /* the pages did not fit; what was committed before is untouched */
+    }
+    if (err == OK) {
+        state_map_find(state);
     }
     return err;
 }
@@ -346,6 +352,7 @@ void state_reader_free(struct state_reader *reader)
         mdb_txn_abort(reader->owner.txn);
         free(reader->owner.views);
         free(reader->owner.spans);
+        free(reader->owner.read_ahead);
         free(reader);
     }
 }
@@ -355,6 +362,7 @@ enum err state_reader_renew(struct state_reader *reader)
     state_reader_reset(reader);
     TRY(state_renew_snapshot(&reader->owner));
     reader->open = true;
+    reader->owner.tree = state_map_tree(reader->state, mdb_txn_id(reader->owner.txn));
     TRY(state_err_of(mdb_cursor_renew(reader->owner.txn, reader->owner.cursor)));
     return state_aim_reader(reader);
 }
@@ -422,6 +430,7 @@ enum err state_reader_scan(struct state_reader *reader, unsigned partition,
     while (rc == 0 && k.mv_size >= ROW_PREFIX_BYTES && row_prefix(bytes_of(k.mv_data, k.mv_size)) == view->prefix) {
         struct bytes value, key = bytes_of(k.mv_data, k.mv_size);
         uint64_t sum;
+        read_ahead_row(&reader->owner, key, bytes_of(v.mv_data, v.mv_size));
         TRY(state_told(view, state_open_value(k, v, &value, &sum)));
         TRY(each(ctx, key.ptr[2], bytes_of(key.ptr + ROW_PREFIX_BYTES, key.len - ROW_PREFIX_BYTES), value));
         rc = mdb_cursor_get(reader->owner.cursor, &k, &v, MDB_NEXT);

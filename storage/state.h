@@ -69,7 +69,7 @@ struct rows *state_rows(struct state *state, unsigned partition);
 struct state_partition *state_partition_edit(struct state *state, unsigned partition);
 /* The rows of the partition's stage. What it has of its own bookkeeping is kept likewise, also by a restart. */
 struct rows *state_stage_rows(struct state *state, unsigned partition);
-/* Erases up to limit rows of the stage; *out_done: nothing is left of it. */
+/* Erases up to limit rows of the stage, fewer if they are large and cold; *out_done: nothing is left of it. */
 enum err state_stage_clear(struct state *state, unsigned partition, size_t limit, bool *out_done) MUST_USE;
 /* Is what is staged what book says? ERR_CORRUPT: its counts or set hash are others. */
 enum err state_stage_check(struct state *state, unsigned partition, const struct state_partition *metadata) MUST_USE;

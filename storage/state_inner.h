@@ -11,7 +11,9 @@
 
 #include "node/base/arena.h"
 #include "storage/overlay.h"
+#include "storage/read_ahead_mode.h"
 #include "storage/row.h"
+#include "storage/state_tree.h"
 
 #define STATE_METADATA_KEY "partition"
 
@@ -40,6 +42,9 @@ struct view_owner {
     MDB_txn *txn; /* NULL: the writer, outside a transaction */
     MDB_cursor *cursor;
     MDB_dbi dbi;
+    enum read_ahead_mode read_ahead_mode;
+    struct read_ahead *read_ahead; /* NULL until it is needed */
+    struct state_tree tree;        /* of its snapshot, or of the one below its write transaction */
     struct state *state;
     struct view *views; /* of the live slots, a partition; the writer's: then of the stages */
     uint8_t last_key[ROW_KEY_MAX];
@@ -52,6 +57,8 @@ struct view_owner {
 
 struct state {
     MDB_env *env;
+    _Atomic(const uint8_t *) map; /* state_map_find */
+    atomic_bool is_resident;      /* read_ahead_set_resident */
     struct state_options options;
     char dir[PATH_MAX]; /* options.dir points here: the caller's string may be on its stack */
     struct view_owner writer;
@@ -103,7 +110,7 @@ static inline struct overlay *state_overlay_of(const struct view *view)
 
 enum err state_load_metadata(struct state *state, MDB_txn *txn);
 /* Tells a full disk from other failures. */
-enum err state_commit_txn(const struct state *state, MDB_txn *txn);
+enum err state_commit_txn(struct state *state, MDB_txn *txn);
 enum err state_err_of(int rc);
 /* Whoever meets damage tells it, whatever becomes of the error. */
 enum err state_told(const struct view *view, enum err err);
@@ -131,6 +138,26 @@ enum err state_lookup_seek(struct view *view, struct bytes key, bool is_backward
 /* Ignores the overlay. */
 enum err state_lookup_stored(struct view *view, struct bytes key, struct bytes *out);
 void state_free_table_cursors(struct state *state);
+
+/* ---- state_map.c ---- */
+/* Finds the map, unless it is known or the state has no row. For the thread that opens or writes the state. */
+void state_map_find(struct state *state);
+/* `map` is NULL until it is found. */
+struct mapped_file state_map_file(const struct state *state);
+/* Returns the tree of a snapshot that has just been opened: two commits later, no meta page names it any more. Should
+ * these come first, the result is a newer tree, whose pages the snapshot keeps from reuse too. */
+struct state_tree state_map_tree(const struct state *state, uint64_t txn);
+
+/* ---- read_ahead.c ---- */
+void read_ahead_visit(struct view_owner *owner, struct bytes key, struct bytes value);
+/* Call this for each row that LMDB has found, before its value is touched. */
+static inline void read_ahead_row(struct view_owner *owner, struct bytes key, struct bytes value)
+{
+    if (owner->read_ahead_mode != READ_AHEAD_OFF &&
+        !atomic_load_explicit(&owner->state->is_resident, memory_order_relaxed)) {
+        read_ahead_visit(owner, key, value);
+    }
+}
 
 /* ---- state_overlays.c ---- */
 /* The overlay of the writer's view, to be changed. */

@@ -148,10 +148,17 @@ enum err state_lookup_stored(struct view *view, struct bytes key, struct bytes *
         TRY(table_cursor_of(owner->state, key, &table));
         TRY(seek_in_gap(table, key, &row));
         *out = row.value;
-        return bytes_eq(row.key, key) ? OK : ERR_NOT_FOUND;
+        if (!bytes_eq(row.key, key)) {
+            return ERR_NOT_FOUND;
+        }
+        read_ahead_row(owner, row.key, row.value);
+        return OK;
     }
     TRY(state_err_of(mdb_get(owner->txn, owner->dbi, &k, &v)));
     *out = bytes_of(v.mv_data, v.mv_size);
+    if (out->len > STATE_META_BYTES / 2) { /* it has pages of its own */
+        read_ahead_row(owner, key, *out);
+    }
     return OK;
 }
 
@@ -242,5 +249,9 @@ enum err state_lookup_seek(struct view *view, struct bytes key, bool is_backward
         *out = changed;
         return OK;
     }
-    return range.bound.len > 0 ? OK : ERR_NOT_FOUND;
+    if (range.bound.len == 0) {
+        return ERR_NOT_FOUND;
+    }
+    read_ahead_row(view->owner, out->key, out->value);
+    return OK;
 }

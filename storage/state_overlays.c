@@ -90,6 +90,7 @@ enum err state_begin_overlays(struct state *state)
                                          : mdb_txn_renew(state->base)));
     state->has_base = true;
     state->bases++;
+    state->writer.tree = state_map_tree(state, mdb_txn_id(state->base));
     if (state->options.read_only) { /* another process may have committed since the state was opened */
         state->base_txn_id = mdb_txn_id(state->base);
         TRY(state_load_metadata(state, state->base));

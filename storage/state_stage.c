@@ -1,6 +1,6 @@
 #include "storage/state_inner.h"
-#include "storage/state_sizes.h"
 
+#include "storage/state_sizes.h"
 static const char slots_key[] = "slots";
 
 enum err state_load_slots(MDB_txn *txn, MDB_dbi dbi, unsigned partitions, uint8_t *out)
@@ -55,15 +55,21 @@ static enum err erase_row(MDB_cursor *cursor, MDB_val key, MDB_val value, struct
     return state_err_of(mdb_cursor_del(cursor, 0));
 }
 
+/* Each erased value is read, for the set hash, while writes wait. If it may come from the disk, a step also ends after
+ * so many bytes for every so many rows of its limit. */
+enum { COLD_STEP_BYTES = 512 << 10, COLD_STEP_ROWS = 2048 };
+
 enum err state_stage_clear(struct state *state, unsigned partition, size_t limit, bool *out_done)
 {
     struct view *stage = stage_of(state, partition);
     struct state_partition *metadata = state_edit(stage);
     uint8_t first[ROW_KEY_MAX];
     MDB_cursor *cursor;
+    size_t bytes_max =
+        state->is_resident || limit > UINT32_MAX ? SIZE_MAX : (limit / COLD_STEP_ROWS + 1) * COLD_STEP_BYTES;
     *out_done = false;
     TRY(state_cursor_of(&state->writer, &cursor));
-    for (size_t i = 0; i <= limit; i++) {
+    for (size_t i = 0, bytes = 0;; i++) {
         MDB_val k = {row_key(first, stage->prefix, ROW_TABLE_METADATA + 1, BYTES_NONE), first}, v;
         enum err err = state_err_of(mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE));
         bool more =
@@ -75,12 +81,14 @@ enum err state_stage_clear(struct state *state, unsigned partition, size_t limit
             return OK;
         }
         TRY(state_told(stage, err));
-        if (i < limit) {
-            stage->bytes -= state_row_bytes(k.mv_size, v.mv_size);
-            TRY(erase_row(cursor, k, v, metadata));
+        if (i == limit || bytes >= bytes_max) {
+            return OK;
         }
+        read_ahead_row(&state->writer, bytes_of(k.mv_data, k.mv_size), bytes_of(v.mv_data, v.mv_size));
+        bytes += k.mv_size + v.mv_size;
+        stage->bytes -= state_row_bytes(k.mv_size, v.mv_size);
+        TRY(erase_row(cursor, k, v, metadata));
     }
-    return OK;
 }
 
 /* What is needed of a slot that is not live: how much there is to be cleared. */

@@ -23,6 +23,7 @@
 #include "node/peers/peers.h"
 #include "storage/file_bytes.h"
 #include "storage/partition_metadata.h"
+#include "storage/read_ahead.h"
 #include "storage/state_sizes.h"
 #include "storage/state_space.h"
 
@@ -221,6 +222,7 @@ static enum err read_rows(const struct snapshot *snapshot, struct task *task)
     if (ask->from.len > 0) {
         memcpy(cursor.from, ask->from.ptr, ask->from.len);
     }
+    read_ahead_set_mode(snapshot->reader, READ_AHEAD_PACED);
     TRY(install_rows_read(rows, &cursor, BACKUP_CHUNK_BYTES, &task->bytes));
     task->answer.is_last = cursor.table >= STATE_TABLES;
     return OK;

@@ -11,7 +11,7 @@
 #include "storage/state_sizes.h"
 
 enum {
-    WINDOW = 8, /* chunks that may be on their way */
+    WINDOW = 8,      /* chunks that may be on their way */
     AGAIN_MS = 1000, /* chunks without an answer by then are sent again, if they may be lost */
     GIVE_UP_MS = 20000,
     STARVED_MS = GIVE_UP_MS / 4, /* a sender that is held back sends a chunk at least this often */
@@ -23,7 +23,7 @@ struct install_sender {
     struct list link; /* in partition->senders */
     struct partition *partition;
     uint64_t to, term, id;
-    uint64_t at_least; /* the engine wants the replica to have this entry */
+    uint64_t at_least;             /* the engine wants the replica to have this entry */
     struct install_source *source; /* NULL: the snapshot is released */
     struct install_head head;
     struct buf configuration;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/loop/job_pool.h"
+#include "storage/read_ahead.h"
 
 enum { CHUNK_BYTES = 256 * 1024, THREADS = 2 };
 
@@ -40,6 +41,7 @@ static void read_chunk(struct job *job)
     if (is_wanted(source)) {
         struct rows *rows = state_reader_rows(source->reader, source->partition);
         chunk->rows.len = 0;
+        read_ahead_set_mode(source->reader, READ_AHEAD_BULK);
         chunk->err = install_rows_read(rows, &chunk->cursor, CHUNK_BYTES, &chunk->rows);
     }
 }

@@ -1,5 +1,5 @@
-/* Reads the rows of a snapshot for its sender (install_send.h), one chunk at a time, in the job pool. The rows may be on
- * the disk, and a worker that waited for them would send no heartbeats, lose its leadership, and begin again.
+/* Reads the rows of a snapshot for its sender (install_send.h), one chunk at a time, in the job pool. The rows may be
+ * on the disk, and a worker that waited for them would send no heartbeats, lose its leadership, and begin again.
  *
  * While a job runs, it owns the reader. So a source that is freed meanwhile lasts until its job has ended. All sources
  * of a node share two threads, which bounds the reads that compete with the log. */

@@ -9,12 +9,14 @@
 #include "node/core/snapshot.h"
 #include "node/loop/job_pool.h"
 #include "storage/page_guard.h"
+#include "storage/read_ahead.h"
 #include "storage/tree.h"
 
 enum {
     LOADERS = 16,      /* threads, so loads that the disk sees at a time */
     ROUNDS_MAX = 256,  /* then a run waits for the disk itself, so it ends even if its pages are evicted at once */
     SCAN_PAGES = 2048, /* checked in a tick: 80 MiB a second */
+    SAMPLE_PAGES = 16, /* further ones, from all over the file */
 };
 
 struct cold_reads {
@@ -170,6 +172,17 @@ bool cold_budget_end(struct node_worker *worker, struct cold_read *read)
 
 /* ---- the module ---- */
 
+/* A pass over a large file takes long, and its first gigabytes may all be in memory. */
+static bool has_samples(const struct mapped_file *file, uint64_t pages, uint64_t offset)
+{
+    for (uint64_t i = 1; i <= SAMPLE_PAGES && pages > SCAN_PAGES; i++) {
+        if (!page_cache_has(file, (struct page_run){(offset + i * pages / (SAMPLE_PAGES + 1)) % pages, 1})) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Checks the next part of the file. */
 static void scan(struct node *node, const struct mapped_file *file)
 {
@@ -181,7 +194,8 @@ static void scan(struct node *node, const struct mapped_file *file)
     }
     reads->has_begun = true;
     if (!reads->found_missing &&
-        !page_cache_has(file, (struct page_run){reads->next_page, left < SCAN_PAGES ? left : SCAN_PAGES})) {
+        !(page_cache_has(file, (struct page_run){reads->next_page, left < SCAN_PAGES ? left : SCAN_PAGES}) &&
+          has_samples(file, pages, reads->next_page))) {
         reads->found_missing = true;
         atomic_store_explicit(&reads->is_partial, true, memory_order_relaxed);
     }
@@ -208,6 +222,7 @@ static void cold_tick(struct node_worker *worker)
     }
     if (worker->worker.index == 0) {
         scan(node, page_guard_file(ours->guard));
+        read_ahead_set_resident(node->state, !atomic_load_explicit(&reads_of(node)->is_partial, memory_order_relaxed));
     }
     ours->guards = atomic_load_explicit(&reads_of(node)->is_partial, memory_order_relaxed);
     if (ours->guards) {

@@ -16,6 +16,7 @@
 #include "node/remote/query_wire.h"
 #include "node/remote/view_answer.h"
 #include "node/time/stamp.h"
+#include "storage/read_ahead.h"
 
 enum {
     WAITING_MAX = 16384, /* fetches and queries of a worker; further ones are refused, and asked again */
@@ -121,6 +122,7 @@ static struct pin *new_pin(struct node_worker *worker, unsigned partition)
         state_reader_renew(pin->reader) != OK) {
         return NULL;
     }
+    read_ahead_set_mode(pin->reader, READ_AHEAD_OFF);
     if (state_reader_partition(pin->reader, partition, &metadata) != OK || metadata.applied_index == 0 ||
         partition_is_remote(&worker->node->partitions[partition])) {
         state_reader_reset(pin->reader);
