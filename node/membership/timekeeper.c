@@ -104,7 +104,7 @@ static void keep_dates(struct node_worker *worker, int64_t boot_ms)
 
 /* ---- wrong clocks ---- */
 
-unsigned timekeeper_describe(struct node *node, struct buf *out)
+static unsigned describe(struct node *node, struct buf *out, bool *out_agree)
 {
     struct clock_walls walls;
     unsigned off = 0;
@@ -123,10 +123,25 @@ unsigned timekeeper_describe(struct node *node, struct buf *out)
         }
     }
     if (off > 0) {
-        bool agree = dates_set(&walls.dates, walls.list, walls.len, walls.majority) && off >= walls.majority;
-        buf_add_str(out, agree ? "; correct them, or if they are right run belfry clock set" : "; correct them");
+        *out_agree = dates_set(&walls.dates, walls.list, walls.len, walls.majority) && off >= walls.majority;
+        buf_add_str(out, *out_agree ? "; correct them, or if they are right run belfry clock set" : "; correct them");
     }
     return off;
+}
+
+unsigned timekeeper_describe(struct node *node, struct buf *out)
+{
+    bool agree;
+    return describe(node, out, &agree);
+}
+
+bool timekeeper_walls_agree(struct node *node)
+{
+    struct buf text = {0};
+    bool agree = false;
+    (void)describe(node, &text, &agree);
+    buf_free(&text);
+    return agree;
 }
 
 static void report(struct node *node)

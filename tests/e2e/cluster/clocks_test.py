@@ -90,6 +90,7 @@ class Jumps(ClusterTest):
         self.assertIn(self.node_id(node) + " 3600", says[1])
         self.shared.nodes[2].jump(-HOUR)
         self.shared.wait("no two agree", lambda: "3600.0 s behind; correct them" in self.shared.get(0, "/readyz?verbose")[1])
+        self.shared.wait("the advice blames the clocks", lambda: "Wall clocks are wrong" in belfry("nodes", "--data", node.data).stdout)
         refused = belfry("clock", "set", "--data", node.data)
         self.assertEqual((refused.returncode, refused.stdout), (1, ""))
         self.assertIn("no majority", refused.stderr)
@@ -98,6 +99,7 @@ class Jumps(ClusterTest):
         reminder = self.expect(self.client.post("/v1/reminders", {"title": "in half an hour", "due_at": date(HOUR / 2)}), 201).json["id"]
         self.shared.wait("all are off", lambda: "if they are right run belfry clock set" in self.shared.get(0, "/readyz?verbose")[1])
         self.assertNotIn("fired_at", self.client.get("/v1/reminders/" + reminder).json)
+        self.shared.wait("the advice has the command", lambda: "`belfry clock set`" in belfry("nodes", "--data", node.data).stdout)
         self.shared.wait("this node has it too", lambda: self.shared.at(0, self.client).get("/v1/reminders/%s?consistency=local" % reminder).status == 200)
         self.assertRegex(self.operator(node, "clock", "set"), r"\nreminders that became due: [1-9]")
         self.shared.wait("the log has it", lambda: '"msg":"audit","action":"clock_set"' in node.log_text())
