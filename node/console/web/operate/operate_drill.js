@@ -15,23 +15,36 @@ const now = () => performance.now()
 // ---- the page's own writes ----
 
 /** One attempt, without the patience of other calls: the drill measures it. */
-async function attempt(method, path, body) {
-  const answer = await fetch("/v1" + path, { method, headers: { "Content-Type": "application/json" }, body: JSON.stringify(body), signal: AbortSignal.timeout(ANSWER_MS) })
-  if (!answer.ok) throw new Error(String(answer.status))
+async function attempt(method, path, body, headers) {
+  await renew()
+  const answer = await fetch("/v1" + path, { method, headers: { "Content-Type": "application/json", ...headers }, body: JSON.stringify(body), cache: "no-store", signal: AbortSignal.timeout(ANSWER_MS) })
+  if (!answer.ok && answer.status !== 404 && answer.status !== 412) throw new Error(`${method} ${path}: ${answer.status}`)
+  return { isGone: answer.status === 404, content: (await answer.json()).content, tag: answer.headers.get("ETag")?.replace(/^W\//, "") }
 }
 
-/** Changes a reminder again and again. Each write is tried until it is answered, and its time is that of all its attempts. */
+async function retry(...request) {
+  for (const end = now() + BACK_MS; ; await pause(BETWEEN_MS)) {
+    try {
+      return await attempt(...request)
+    } catch (problem) {
+      if (now() > end) throw problem
+    }
+  }
+}
+
+/** Changes a reminder again and again, and reads each write before the next one. A write's time is that of all its attempts, and of the read before it.
+ * With If-Match, no write hides the loss of the one that was read, and an attempt that arrives twice or late changes nothing. */
 async function write(run) {
-  const { id } = await call("POST", "/reminders", { title: say("drillReminder") }), path = "/reminders/" + id
-  let last = 0
-  while (!run.over) {
-    const from = now(), content = String(++last)
-    await renew()
-    for (let done = false; !done;) done = await attempt("PATCH", path, { content }).then(() => true, () => pause(BETWEEN_MS))
+  const { id } = await call("POST", "/reminders", { title: say("drillReminder"), content: "0" }), path = "/reminders/" + id
+  for (let last = 0; ; last++) {
+    const from = now(), { isGone, content, tag } = await retry("GET", path)
+    if (content !== String(last)) run.lost++
+    if (isGone) return
+    if (run.over) break
+    await retry("PATCH", path, { content: String(last + 1) }, tag && { "If-Match": tag })
     run.writes.push({ from, to: now() })
     await pause(BETWEEN_MS)
   }
-  run.kept = (await call("GET", path)).content === String(last)
   await call("DELETE", path)
 }
 
@@ -102,7 +115,7 @@ export function Drill() {
   const goes = run && !run.ended
   const begin = async () => {
     const { nodes } = await call("GET", "/cluster")
-    const next = current.current = { nodes, from: now(), writes: [], away: [] }
+    const next = current.current = { nodes, from: now(), writes: [], away: [], lost: 0 }
     setRun(next)
     await drill(next).catch(problem => { next.problem = problem })
     next.ended = now()
@@ -117,7 +130,7 @@ export function Drill() {
   return html`<p class="lead">${say("drillLead")}</p>
     <p class="buttons">${goes ? html`<button type="button" class="second" disabled=${run.stopped} onClick=${() => { run.stopped = true }}>${say("stopDrill")}</button>`
       : html`<button type="button" onClick=${() => begin().catch(complain)}>${say(run ? "drillAgain" : "startDrill")}</button>`}</p>
-    <div role="status">${run?.ended && (run.problem ? html`<p class="error">${run.problem.code ? explain(run.problem) : run.problem.message}</p>`
-      : html`<p class=${run.kept ? "banner good" : "banner bad"}>${say(run.kept ? "drillGood" : "drillBad", { n: run.away.length, count: count(run.writes.length), span: span(longest(run)) })}</p>`)}</div>
+    <div role="status">${run?.ended && (run.problem && !run.lost ? html`<p class="error">${run.problem.code ? explain(run.problem) : run.problem.message}</p>`
+      : html`<p class=${run.lost ? "banner bad" : "banner good"}>${say(run.lost ? "drillBad" : "drillGood", { lost: count(run.lost), n: run.away.length, count: count(run.writes.length), span: span(longest(run)) })}</p>`)}</div>
     ${run && html`<${Drawing} run=${run} to=${run.ended ?? now()} />`}`
 }
