@@ -89,9 +89,7 @@ static void on_searched(struct row_task *task, enum err err)
     struct buf link = {0};
     worker->admin_due_ms = worker->worker.now_ms + (err == OK ? GOOD_MS : RETRY_MS);
     if (err == OK && !search->is_found && add_link(worker, &link)) {
-        log_text(worker->node->log, LOG_WARN,
-                 "no administrator yet: create one with this link (single use, valid for an hour)", "%.*s",
-                 (int)link.len, (const char *)link.ptr);
+        log_text(worker->node->log, LOG_WARN, FIRST_ADMIN_MESSAGE, "%.*s", (int)link.len, (const char *)link.ptr);
     }
     buf_free(&link);
 }
@@ -122,17 +120,31 @@ struct module first_admin_module = {.size = sizeof(struct admin_search), .worker
 
 /* ---- the page ---- */
 
+/* signIn sets the cookies as the console's enter() does (web/net/api.js). Where there is no console, or this origin may
+ * have no session, the page only confirms the account. */
 static const char script[] =
     "const form=document.forms[0],say=document.querySelector('output');\n"
+    "const post=(path,body)=>fetch('/v1/auth/'+path,\n"
+    "{method:'POST',headers:{'Content-Type':'application/json'},body:JSON.stringify(body)});\n"
+    "async function signIn({user,refresh_token}){\n"
+    "form.previousElementSibling.remove();\n"
+    "form.textContent=user.username+' is the administrator of this cluster.';\n"
+    "if(!(await fetch('/',{method:'HEAD',headers:{Accept:'text/html'}})).ok)return;\n"
+    "const response=await post('cookie',{refresh_token}),rest='; Path=/; SameSite=Strict; Max-Age=';\n"
+    "if(!response.ok)return;\n"
+    "const until=Date.now()+1000*(await response.json()).expires_in;\n"
+    "document.cookie='belfry_leaving=0'+rest+0;\n"
+    "document.cookie='belfry_until='+until+'.'+user.id+rest+30*86400;\n"
+    "location.replace('/#/operate');\n"
+    "}\n"
     "form.onsubmit=async event=>{\n"
     "event.preventDefault();\n"
     "say.textContent='';\n"
     "const sent={...Object.fromEntries(new FormData(form)),token:location.hash.slice(1)};\n"
     "try{\n"
-    "const answer=await fetch('/v1/auth/administrator',\n"
-    "{method:'POST',headers:{'Content-Type':'application/json'},body:JSON.stringify(sent)});\n"
+    "const answer=await post('administrator',sent);\n"
     "const said=await answer.json();\n"
-    "if(answer.ok)form.textContent=said.user.username+' is the administrator of this cluster.';\n"
+    "if(answer.ok)await signIn(said);\n"
     "else say.textContent=(said.errors||[]).map(error=>error.detail).join('. ')||said.detail;\n"
     "}catch{say.textContent='The node is unreachable. Try again.'}\n"
     "};\n";

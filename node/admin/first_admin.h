@@ -6,6 +6,9 @@
 #include "node/api/responses/page.h"
 #include "node/core/module.h"
 
+/* `belfry local` searches the log for this message. */
+#define FIRST_ADMIN_MESSAGE "no administrator yet: create one with this link (single use, valid for an hour)"
+
 /* Call this every second, on the first worker. */
 void first_admin_tend(struct node_worker *worker);
 /* GET /administrator: the page to which the link leads. */

@@ -15,6 +15,7 @@
 #include "node/base/executable.h"
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
+#include "node/local/admin_link.h"
 #include "node/local/local_node.h"
 #include "node/membership/cluster_join.h"
 
@@ -24,6 +25,8 @@ enum {
     DIR_BYTES_MAX = 1024,
     READY_MS = 60000,
     RELEASES_KNOWN_MS = 2000,
+    ADMIN_LINK_MS = 10000,
+    SILENT_LOG_MS = 2000,
     STOP_MS = 30000,
     POLL_MS = 50
 };
@@ -351,13 +354,43 @@ static bool start_missing(struct local_cluster *cluster)
     return true;
 }
 
-static void print_overview(const struct local_cluster *cluster)
+/* A node logs a new link about a second after it is ready, unless --log-level silences it. */
+static void find_admin_link(struct local_cluster *cluster, struct buf *out)
+{
+    const struct local_node *node = &cluster->nodes[0];
+    int64_t began_ms = now_ms();
+    if (!admin_link_is_needed(node)) {
+        return;
+    }
+    admin_link_find(node, out);
+    while (out->len == 0 && node->child != 0 && !cluster->interrupted &&
+           now_ms() - began_ms < (local_node_log_bytes(node) == node->log_start ? SILENT_LOG_MS : ADMIN_LINK_MS)) {
+        pause_for(cluster, POLL_MS);
+        admin_link_find(node, out);
+    }
+}
+
+static void print_peer_addresses(const struct local_cluster *cluster)
+{
+    (void)fputs("  peers:    ", stdout);
+    for (unsigned i = 0; i < cluster->len; i++) {
+        (void)printf(" node %u is 127.0.0.1:%u%s", i + 1, cluster->port + PEER_PORT_OFFSET + i,
+                     i + 1 < cluster->len ? "," : "\n");
+    }
+}
+
+static void print_overview(const struct local_cluster *cluster, struct bytes admin_link)
 {
     const char *program = program_invocation_name, *first = cluster->nodes[0].data;
     for (unsigned i = 0; i < cluster->len; i++) {
         const struct local_node *node = &cluster->nodes[i];
         (void)printf("node %u: http://localhost:%u   (pid %d, data %s, log %s.log)\n", i + 1, cluster->port + i,
                      (int)local_node_pid(node), node->data, node->data);
+    }
+    if (admin_link.len > 0) {
+        (void)printf("  open:      %.*s\n"
+                     "             to see the cluster and its queues; this link creates the administrator\n",
+                     (int)admin_link.len, (const char *)admin_link.ptr);
     }
     (void)printf("  console:   http://localhost:%u/ in a browser\n"
                  "  API:       http://localhost:%u/docs; any node serves any request\n",
@@ -369,12 +402,10 @@ static void print_overview(const struct local_cluster *cluster)
                      "                 %s bots key app celery --signing --data %s\n",
                      cluster->sqs_port, cluster->sqs_port, program, first, program, first);
     }
-    (void)printf(
-        "  sign up:   curl http://localhost:%u/v1/auth/signup -H 'Content-Type: application/json' \\\n"
-        "                 -d '{\"username\":\"ada\",\"email\":\"ada@example.org\",\"password\":\"correct horse\"}'\n"
-        "  status:    %s status --data %s\n"
-        "  an admin:  %s admin --data %s USERNAME\n",
-        cluster->port, program, first, program, first);
+    print_peer_addresses(cluster);
+    (void)printf("  status:    %s status --data %s\n"
+                 "  an admin:  %s admin --data %s USERNAME   # lets that user see the cluster\n",
+                 program, first, program, first);
     if (!cluster->detach) {
         (void)printf("  stop:      Ctrl-C; the data stays in %s\n", cluster->dir);
     }
@@ -469,7 +500,10 @@ int local_command(struct line *line)
         stop_nodes(&cluster, false);
         return END_FAILED;
     }
-    print_overview(&cluster);
+    struct buf admin_link = {0};
+    find_admin_link(&cluster, &admin_link);
+    print_overview(&cluster, buf_bytes(&admin_link));
+    buf_free(&admin_link);
     if (cluster.detach) {
         return END_GOOD;
     }

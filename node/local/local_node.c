@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -43,6 +44,7 @@ bool local_node_start(struct local_node *node, char *const *arguments, bool deta
         (void)fprintf(stderr, "belfry: cannot create %s: %s\n", path, strerror(errno));
         return false;
     }
+    node->log_start = local_node_log_bytes(node);
     pid_t parent = getpid(), child = fork();
     if (child == 0) {
         become_node(arguments, errors, parent, detach);
@@ -147,6 +149,14 @@ int local_node_get(const struct local_node *node, const char *path, struct buf *
     int status = operator_try(&line, "GET", path, BYTES_NONE, out);
     operator_close(&line);
     return status;
+}
+
+off_t local_node_log_bytes(const struct local_node *node)
+{
+    char path[PATH_MAX];
+    struct stat status;
+    (void)snprintf(path, sizeof path, "%s.log", node->data);
+    return stat(path, &status) == 0 ? status.st_size : 0;
 }
 
 /* Returns false if the file is empty or missing. */

@@ -10,6 +10,7 @@
 struct local_node {
     char data[PATH_MAX - 64]; /* its log is in DATA.log, and its standard error in DATA.err */
     pid_t child;              /* the process that local_node_start began; 0: none, or it has ended */
+    off_t log_start;          /* the size of its log before that process began */
 };
 
 /* Runs `arguments` in a session of its own, so that Ctrl-C does not reach it. Unless `detach`, it gets SIGTERM when
@@ -28,6 +29,8 @@ void local_node_settings(const struct local_node *node, struct buf *out);
 bool local_node_has_stopped(struct local_node *node);
 /* Replaces *out with the response's body. Returns the status, or 0 if the node does not respond. */
 int local_node_get(const struct local_node *node, const char *path, struct buf *out);
+/* The size of its log; 0 without one. */
+off_t local_node_log_bytes(const struct local_node *node);
 /* Copies the last lines of its standard error, or else of its log, to this process's standard error. */
 void local_node_print_errors(const struct local_node *node);
 

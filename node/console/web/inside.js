@@ -1,6 +1,6 @@
 /* What somebody with a session sees: the navigation, and the view that the address names. */
 import { html, useEffect, useErrorBoundary, useLayoutEffect } from "./preact.js"
-import { needsEmail, user } from "./net/api.js"
+import { call, needsEmail, reached, user } from "./net/api.js"
 import { Reminders } from "./reminders/reminders.js"
 import { watchLists } from "./reminders/lists.js"
 import { Talks } from "./chat/talks.js"
@@ -14,7 +14,7 @@ import { Bell, Icon } from "./ui/icons.js"
 import { Jump } from "./jump.js"
 import { later } from "./ui/later.js"
 import { runOutbox } from "./offline/outbox.js"
-import { Unloaded, Unreached, Waiting, tell } from "./ui/parts.js"
+import { Empty, Unloaded, Unreached, Waiting, tell } from "./ui/parts.js"
 import { watchRequests } from "./notifications/requests.js"
 import { quiet, ring, ringing } from "./notifications/ring.js"
 import { route, to } from "./ui/route.js"
@@ -41,12 +41,13 @@ const PLACES = [
   ["me", "person", "me", later(() => import("./account/me.js")), undefined, Quiet],
 ]
 
-/** The operators' place, for administrators. null: there is none; undefined: it is not loaded yet; false: its modules have not come. */
-const operators = store(null)
+/** The operators' place, for administrators. null: it is at another address; undefined: it is not loaded yet; false: its modules have not come. */
+const operators = store(undefined)
+const isAdmin = () => user.get()?.role === "admin"
 function askForOperators() {
-  if (user.get().role !== "admin") return operators.set(null)
   operators.set(undefined)
-  import("./operate/operate.js").then(({ place }) => place()).then(operators.set, problem => {
+  if (!isAdmin()) return
+  import("./operate/operate.js").then(({ place }) => place()).then(found => isAdmin() && operators.set(found), problem => {
     console.error(problem)
     operators.set(false)
     tell(say("unloaded"))
@@ -54,9 +55,25 @@ function askForOperators() {
 }
 const Wait = () => html`<${Waiting} />`
 
+/** `belfry admin` runs in another window, so the role is read again when this one gets the focus. */
+function watchRole() {
+  const check = async () => {
+    const found = reached.get() && await call("GET", "/users/me", undefined, {}, { mayRepeat: () => false }).catch(() => null)
+    if (found && found.id === user.get()?.id && found.role !== user.get().role) user.set(found)
+  }
+  addEventListener("focus", check)
+  return () => removeEventListener("focus", check)
+}
+
+const ForAdmins = () => html`<${Empty} title=${say("forAdmins")}>
+  <p>${say("howToMakeAdmin")}</p><p><code>belfry admin USERNAME --data DIR</code></p><//>`
+const AtAdminAddress = () => html`<${Empty} title=${say("atAdminAddress")} />`
+
 function placeOf(name) {
   const place = [...PLACES, operators.use() || []].find(([known]) => known === name)
-  return place ?? (name === "operate" && operators.get() !== null ? [name, , "loading", operators.get() === false ? Unloaded : Wait] : PLACES[0])
+  if (place || name !== "operate") return place ?? PLACES[0]
+  if (!isAdmin() || operators.get() === null) return [name, , "operate", isAdmin() ? AtAdminAddress : ForAdmins]
+  return [name, , "loading", operators.get() === false ? Unloaded : Wait]
 }
 
 function Navigation({ at }) {
@@ -109,7 +126,8 @@ function Frame() {
   useEffect(watchAccount, [])
   useEffect(watchLists, [])
   useEffect(renewCopies, [])
-  useEffect(askForOperators, [])
+  useEffect(askForOperators, [user.use()?.role])
+  useEffect(watchRole, [])
   useEffect(ring, [])
   useEffect(watchRequests, [])
   useEffect(() => { learnNodes() }, [])

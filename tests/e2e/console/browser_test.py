@@ -61,8 +61,9 @@ class StartPage(FullBrowserTest):
         page = self.page(re.search(r"http://\S+/administrator#[\w-]+", self.node.log_text()).group())
         for name, text in (("username", "root"), ("email", "root@example.org"), ("password", "correct horse")):
             page.type("input[name=%s]" % name, text)
-        page.click("button")
-        page.sees("root is the administrator of this cluster.")
+        page.follow("button")
+        page.wait("document.querySelector('.operators .state')")
+        page.open_as_stranger(self.address("/"))
 
     def test_its_commands_work_as_they_stand(self):
         commands = self.page(self.address()).js("[...document.querySelectorAll('pre')].map(pre => pre.innerText).join('\\n')")

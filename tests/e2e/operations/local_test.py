@@ -3,11 +3,13 @@ import contextlib
 import json
 import os
 import pty
+import re
 import shutil
 import signal
 import socket
 import subprocess
 import tempfile
+import urllib.request
 from pathlib import Path
 
 import pytest
@@ -118,6 +120,26 @@ def test_a_deleted_node_is_replaced_with_the_settings_of_the_others(local):
     succeeds(*local.words, "--detach")
     assert Path(f"/proc/{local.pids()[3]}/cmdline").read_text() == words
     assert "keep their settings" in belfry(*local.words, "--detach", "--", "--private", status=0).stderr
+
+
+def test_it_prints_the_link_only_while_there_is_no_administrator(local):
+    def links():
+        output = succeeds(*local.words, "--nodes", 1, "--detach", "--", *CHEAP)
+        assert "signup" not in output, "the README's tour creates that account"
+        return re.findall(r"(\S+)/administrator#(\S+)", output)
+
+    ((origin, token),) = links()
+    assert origin == f"http://localhost:{local.port}"
+    expect(Client(local.port).post("/v1/auth/signup", {"username": "ada", "password": "correct horse"}), 201)
+    assert links() == [(origin, token)]
+    for path in "/", "/start", "/administrator":
+        assert token.encode() not in urllib.request.urlopen(origin + path).read()
+    local.close()
+    ((_, newer),) = links()
+    assert newer != token, "that of an earlier run may have expired"
+    root = {"token": newer, "username": "root", "email": "root@example.org", "password": "correct horse"}
+    expect(Client(local.port).post("/v1/auth/administrator", root), 201)
+    assert links() == []
 
 
 def test_a_restored_first_node_brings_its_secret(local, folder):

@@ -2,7 +2,6 @@
 import { learn } from "../words.js"
 
 const WORDS = {
-  operate: ["Operate", "Gestion"],
   needsYou: ["needs attention", "intervention requise"],
 
   // load
@@ -490,8 +489,8 @@ const WORDS = {
 
   // the drill
   drill: ["Drill", "Exercice"],
-  drillLead: ["A rolling restart: the nodes restart one at a time while this page keeps writing. It shows the write latency, which is all that other clients notice.",
-    "Un redémarrage progressif : les nœuds redémarrent un par un pendant que cette page continue d’écrire. Elle montre la latence des écritures, seul effet visible pour les autres clients."],
+  drillLead: ["A rolling restart: the nodes restart one at a time while this page keeps writing. It checks each write. The waits are this page’s own: they include the restart of its node, during which other clients can use another.",
+    "Un redémarrage progressif : les nœuds redémarrent un par un pendant que cette page continue d’écrire. Elle vérifie chaque écriture. Les attentes sont celles de cette page : elles incluent le redémarrage de son nœud, pendant lequel les autres clients peuvent en utiliser un autre."],
   startDrill: ["Start the drill", "Commencer l’exercice"],
   drillAgain: ["Run again", "Relancer"],
   stopDrill: ["Stop after this node", "Arrêter après ce nœud"],
@@ -503,9 +502,9 @@ const WORDS = {
   restarting: ["restarting…", "redémarrage…"],
   backAfter: ["back after {span}", "de retour après {span}"],
   notBack: ["{name} did not come back. Check its log.", "{name} n’est pas revenu. Consultez son journal."],
-  drillGood: ["{n} node restarted. All {count} writes were kept, and none waited longer than {span}.|{n} nodes restarted. All {count} writes were kept, and none waited longer than {span}.",
-    "{n} nœud a redémarré. Les {count} écritures sont conservées, aucune n’a attendu plus de {span}.|{n} nœuds ont redémarré. Les {count} écritures sont conservées, aucune n’a attendu plus de {span}."],
-  drillBad: ["The last write is missing after {n} restarts.", "La dernière écriture manque après {n} redémarrages."],
+  drillGood: ["{n} node restarted. All {count} writes were kept, and this page waited at most {span}.|{n} nodes restarted. All {count} writes were kept, and this page waited at most {span}.",
+    "{n} nœud a redémarré. Les {count} écritures sont conservées, et cette page a attendu au plus {span}.|{n} nœuds ont redémarré. Les {count} écritures sont conservées, et cette page a attendu au plus {span}."],
+  drillBad: ["Lost writes: {lost} of {count}.", "Écritures perdues : {lost} sur {count}."],
 }
 
 learn(WORDS)
