@@ -74,7 +74,7 @@ belfry_library(IDN2 idn2.h libidn2 SHARED)
 belfry_library(NGHTTP2 nghttp2/nghttp2.h libnghttp2 SHARED)
 belfry_library(LBER lber.h lber SHARED OR_PLAIN lber)
 belfry_library(LDAP ldap.h ldap SHARED OR_PLAIN ldap)
-belfry_library(CRYPT crypt.h libcrypt SHARED) # bcrypt
+belfry_library(CRYPT crypt.h libcrypt) # bcrypt; Debian's shared library needs glibc 2.36
 belfry_library(ZXCVBN zxcvbn.h zxcvbn SHARED OR_PLAIN zxcvbn) # Debian's archive is not position-independent
 belfry_library(WSLAY wslay/wslay.h libwslay OR_PLAIN wslay)
 belfry_library(UV uv.h libuv)

@@ -38,7 +38,7 @@ def test_it_has_every_library_but_glibc_and_their_licences(tarball, tmp_path):
 
     doc = tree / "share/doc/belfry"
     copyright = (doc / "copyright").read_text()
-    for name in ("libraft-dev", "libxxhash-dev", "libssl3", "libgnutls30", "libcrypt1", "libkeyutils1"):
+    for name in ("libraft-dev", "libxxhash-dev", "libssl3", "libgnutls30", "libcrypt-dev", "libkeyutils1"):
         assert re.search(rf"^==== {name} \S+ \(source: \S+ \S+\)$", copyright, re.M), name
     for name in json.loads((ROOT / "node/console/libraries.json").read_text()):
         assert re.search(rf"^==== npm: {name}\n\n(?!\n?====)", copyright, re.M), name
@@ -81,3 +81,28 @@ def test_it_runs_the_drill_once_python_is_added(tarball, tmp_path, release):
             --client-timeout {10 * settings.SLOW}""", f"python-{release}")
     assert f'VERSION_ID="{release}"' in output
     assert re.search(r"^writes +[1-9][\d,]* acknowledged, 0 lost, 0 duplicated", output, re.M), output
+
+
+@pytest.mark.soak
+@pytest.mark.failover
+def test_it_serves_the_tour_on_glibc_2_34(tarball, tmp_path):
+    prefix = subprocess.check_output([ROOT / "tools/deps", "--glibc"], text=True).strip()
+    output = run(tmp_path, f"""
+        mkdir -p root/{{proc,dev,etc,tmp,opt,usr/share}}
+        cp -aH {prefix}/x86_64-conda-linux-gnu/sysroot/lib64 root/
+        cp -a /usr/share/zoneinfo root/usr/share/
+        echo '127.0.0.1 localhost' >root/etc/hosts
+        tar -xf {tarball} -C root/opt --strip-components=1
+        mount -t proc proc root/proc
+        mount --rbind /dev root/dev
+        chroot root /lib64/ld-linux-x86-64.so.2 --version
+        BELFRY=(env -i "${{ENVIRONMENT[@]}}" LD_BIND_NOW=1 chroot root /opt/bin/belfry)
+        """ + tour())
+    assert "release version 2.34" in output and tour_output() in output
+
+
+@pytest.mark.needs("objdump")
+def test_a_file_that_needs_a_newer_glibc_is_refused():
+    done = subprocess.run([ROOT / "tools/lib/check-glibc", settings.BINARY, "/lib/x86_64-linux-gnu/libcrypt.so.1"],
+                          capture_output=True, text=True)
+    assert (done.returncode, done.stderr.splitlines()[1:]) == (1, ["libcrypt.so.1 needs GLIBC_2.36"])
