@@ -7,7 +7,9 @@ import os
 import subprocess
 
 import pytest
+import yaml
 
+from harness.cli import belfry
 from harness.settings import ROOT
 
 FORMER, CURRENT = ROOT / "tools/container", ROOT / "tools/packaging/container"
@@ -48,3 +50,21 @@ def test_both_folders_give_the_same_image_and_manifests():
     assert stages(FORMER)[1:] == stages(CURRENT)[1:]
     for name in "Containerfile.dockerignore", "gateways.yaml", "kubernetes.yaml", "resize", "restore.yaml":
         assert (FORMER / name).read_bytes() == (CURRENT / name).read_bytes()
+
+
+def test_compose_builds_that_image_and_its_settings_are_valid(tmp_path):
+    """compose_test.py runs the file."""
+    services = yaml.safe_load((CURRENT / "compose.yaml").read_text())["services"]
+    build = services.pop("secret")["build"]
+    assert (CURRENT / build["context"] / build["dockerfile"]).samefile(CURRENT / "Containerfile")
+    assert [node["ports"] for node in services.values()] == [[f"127.0.0.1:{8080 + i}:8080"] for i in range(3)]
+    for name, node in services.items():
+        done = belfry(*node["command"], "--print-config", env=node["environment"], cwd=tmp_path, status=0)
+        assert f"advertise = {name}:9080" in done.stdout and "unknown" not in done.stderr
+        assert f"{name}:9080" in node["environment"]["BELFRY_JOIN"].split(",")
+
+
+@pytest.mark.needs("history", "git")
+def test_a_clone_on_windows_keeps_the_line_ends():
+    assert b"\r" not in subprocess.check_output(["git", "-c", "core.autocrlf=true", "cat-file", "--filters",
+                                                 "HEAD:tools/deps"], cwd=ROOT)

@@ -9,7 +9,7 @@ install(FILES tools/packaging/monitoring/belfry.rules.yml tools/packaging/monito
 install(DIRECTORY tools/packaging/turn DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry)
 install(DIRECTORY tools/packaging/recipes DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry USE_SOURCE_PERMISSIONS)
 install(DIRECTORY tools/packaging/container/ DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/recipes/kubernetes
-        USE_SOURCE_PERMISSIONS PATTERN Containerfile* EXCLUDE)
+        USE_SOURCE_PERMISSIONS PATTERN Containerfile* EXCLUDE PATTERN compose.yaml EXCLUDE)
 install(FILES bench/jmeter/reminders.jmx bench/jmeter/jmeter.bsh DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
 install(PROGRAMS bench/jmeter/run DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
 # What `belfry drill` runs.
