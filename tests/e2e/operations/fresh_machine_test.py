@@ -26,6 +26,7 @@ chown -R 1000:1000 root/home/ada
 services() {
     find root/etc ! -name '*procps' \( -path '*/systemd/*.wants/*' -o -path '*/rc?.d/S*' -o -path '*/init.d/*' \) | sort
 }
+[ -z "${hidden:-}" ] || printf 'Package: %s\nPin: version *\nPin-Priority: -1\n' "$hidden" >root/etc/apt/preferences
 services >services-before
 "${restricted[@]}" chroot --userspec=1000:1000 root env -i -C "/home/ada/$folder" HOME=/home/ada PATH=/usr/bin \
     bash -eo pipefail -c "$commands" | tee output
@@ -70,3 +71,44 @@ def test_debian_13_in_an_unprivileged_container(tmp_path):
     lacks = follow_readme(tmp_path, 13, variables, "if unshare --user true || sudo unshare --net true; then exit 1; fi",
                           busy_loops=2)
     assert "Debian 12" in lacks and "/dev/shm" in lacks and "namespaces" in lacks
+
+
+# Ctrl-C reaches a whole process group. The first run ends inside debootstrap, and the second while dpkg unpacks.
+INTERRUPTIONS = r"""
+tree=~/.cache/belfry/build-tree
+cat /proc/self/mountinfo >~/mounts
+for sign in $tree.new/var/lib/dpkg/info/base-files.list $tree/usr/bin/cmake; do
+    setsid env --default-signal tools/up &
+    until [ -e $sign ]; do kill -0 $!; sleep 0.2; done
+    sudo bash -c "kill -INT -- -$!"
+    if wait $!; then exit 1; fi
+    diff ~/mounts /proc/self/mountinfo
+    echo left in the tree: $(sudo find /proc/[0-9]*/root -maxdepth 0 -lname "$tree*" 2>/dev/null)
+done
+"""
+AFTER_THE_TOUR = """
+SECONDS=0; tools/up >/dev/null; echo "a second tools/up took $SECONDS s"
+test -z "$(command -v cc cmake)$(find . ! -user ada)"
+touch built
+"""
+
+
+def test_without_libraft(tmp_path):
+    """As on Ubuntu 22.04: the build and the tests use a Debian tree, and the nodes run outside it."""
+    commands = "\n".join([
+        INTERRUPTIONS, "tools/up", *blocks("README.md", "A five-minute tour"), AFTER_THE_TOUR,
+        *blocks("README.md", "Run a failover drill"), "tools/test", "diff ~/mounts /proc/self/mountinfo",
+        "echo compiled again: $(find build/debian/belfry -newer built)"])
+    variables = f"folder='my belfry' shm=50% restricted=() hidden='libraft*' commands={shlex.quote(commands)}"
+    output = run(tmp_path, f"tree bare-13 root; {variables}" + MACHINE, "bare-13", network=True)
+    assert output.count("left in the tree:\n") == 2 and "sudo rm -rf /home/ada/.cache/belfry/build-tree" in output
+    assert tour_output() in output and " acknowledged, 0 lost, 0 duplicated" in output
+    assert re.search(r"^tests: \d{4} passed, 0 failed\ncompiled again:\n", output, re.M)
+
+
+def test_a_keyring_from_before_2023_suffices(tmp_path):
+    assert run(tmp_path, """
+        source "$ROOT/tools/lib/debian-tree.sh"
+        DEBIAN_KEYRING=/usr/share/keyrings/debian-archive-bullseye-stable.gpg
+        bootstrap_tree bookworm "$PWD/tree" --download-only
+        cd tree/var/cache/apt/archives; ls base-files_*""", network=True).startswith("base-files_12")

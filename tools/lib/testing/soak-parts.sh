@@ -12,6 +12,7 @@ declare -A NEEDS COMMAND SUMMARY
 #   jmeter             JMeter, and the other packages that only the soak needs
 #   recipes            the programs that the recipes of tools/packaging/ are for
 #   kubernetes         its control plane
+#   qemu, glibc        the system emulator; the oldest glibc that the tarball supports
 #   alone              in a run of all parts, no other runs at the same time
 part() {
     PARTS+=("$1")
@@ -30,6 +31,7 @@ part release-held "$NODE alone" "release_tests $LAST_RELEASE --held" "the tests 
 for debian in 12 13; do
     part "fresh-$debian" "tree:bare-$debian alone" "fresh $debian" "tools/up, the tour and tools/test on a new Debian $debian"
 done
+part fresh-tree "tree:bare-13 alone" fresh_tree "the same where apt has no libraft, so that they use a Debian tree"
 part simulator release:group_sim simulator "random runs of a Raft group in virtual time"
 part simulate release:belfry_hooks,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
 part rewind release:belfry,simulation_shim rewind "increments under faults, and restores to random points in time"
@@ -62,13 +64,14 @@ part api "$NODE,belfry_waits" api "API suites on the optimised build, and calls 
 part turn "$NODE jmeter" "soak_tests turn" "two browsers call through coturn, where direct UDP is blocked"
 part systemd "$NODE tree:systemd" "suite systemd" "the Debian package under systemd"
 part debian13 "$NODE tree:debian13" "suite debian13" "the build, a cluster and the package on Debian 13"
-part tarball "$NODE tree:bare-12 tree:bare-13 tree:python-12 tree:python-13" "soak_tests tarball" \
-    "the tarball on bare systems of Debian 12 and 13"
+part tarball "$NODE glibc tree:bare-12 tree:bare-13 tree:python-12 tree:python-13" "soak_tests tarball" \
+    "the tarball on bare systems of Debian 12 and 13, and on glibc 2.34"
 part source-install tree:libraries "soak_tests source_builds::test_without_root_npm_or_a_home_directorys_files" \
     "a build and an install without root, npm and the console"
 part clang-shared alone "soak_tests source_builds::test_clang_with_shared_libraries_passes_the_contributors_check" \
     "clang, shared libraries under a prefix, and tools/test --no-root"
 part containerfile tree:bare-12 containerfile "the Containerfile's steps, without a container engine"
+part compose "$NODE qemu tree:engine alone" "soak_tests compose" "compose.yaml under a real engine in a QEMU guest"
 part arm64 "tree:arm64 alone" "soak_tests arm64" "a cross-build: the unit tests and the tour under QEMU"
 part install "$NODE jmeter" "soak_tests doc_commands" "the docs' commands from a fresh install"
 part proxies "$NODE" "soak_tests proxies" "Chromium, long polls and a canary through nginx, Caddy and HAProxy"
@@ -148,6 +151,11 @@ containerfile() {
 fresh() {
     BELFRY_SLOW=2 step "fresh Debian $1" \
         as_root "${PYTEST[@]}" tests/e2e/operations/fresh_machine_test.py -k "debian_$1"
+}
+
+fresh_tree() {
+    BELFRY_SLOW=2 step "fresh with a tree" \
+        as_root "${PYTEST[@]}" tests/e2e/operations/fresh_machine_test.py -k "without_libraft or keyring"
 }
 
 simulator() {

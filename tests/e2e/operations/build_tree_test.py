@@ -1,0 +1,77 @@
+"""When tools/up and tools/test choose a Debian tree. fresh_machine_test.py builds in a real one."""
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from harness.settings import ROOT
+
+pytestmark = [pytest.mark.release, pytest.mark.disk]  # /dev/shm may forbid code
+PROGRAMS = "bash cat sort awk mkdir rm dirname grep paste find sha256sum".split()
+# Every change to the system goes through this sudo, which only records it, and may not mount.
+SUDO = 'echo "$*" >>"$HOME/changes"; case $1 in tee) cat >>"$HOME/written" ;; unshare) exit 1 ;; esac'
+OLD_LIBRAFT = {"dpkg-query": "exit 1", "apt-get": "echo mirror jammy main Packages",
+               "apt-cache": "echo '  Candidate: 0.11.2-1'"}
+DEBIAN_12 = OLD_LIBRAFT | {"apt-get": "echo mirror bookworm main Packages"}
+DEBIAN_13 = OLD_LIBRAFT | {"apt-cache": "echo '  Candidate: 0.22.1-1'"}
+
+
+def run(folder, command, stubs):
+    """Returns the status, the output, and the commands that ran as root."""
+    for name in "bin", "tools", "actors", "cluster", "node", "storage":
+        (folder / name).mkdir()
+    for name in "tools/up", "tools/test", "tools/deps", "tools/lib", "CMakeLists.txt":
+        (folder / name).symlink_to(ROOT / name)
+    for name in PROGRAMS:
+        (folder / "bin" / name).symlink_to(shutil.which(name, path="/usr/bin:/bin"))
+    for name, script in ({"id": "echo 1000", "sudo": SUDO} | stubs).items():
+        (folder / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
+        (folder / "bin" / name).chmod(0o755)
+    (folder / "changes").touch()
+    done = subprocess.run(command.split(), cwd=folder, env={"PATH": f"{folder}/bin", "HOME": str(folder)},
+                          capture_output=True, text=True)
+    return done.returncode, done.stdout + done.stderr, (folder / "changes").read_text()
+
+
+@pytest.mark.parametrize("stubs", [{}, OLD_LIBRAFT, DEBIAN_13 | {"apt-get": "exit 100"}],
+                         ids=["no apt", "an old libraft", "a package is missing"])
+def test_the_tree_is_chosen_before_anything_is_installed(tmp_path, stubs):
+    status, _, changes = run(tmp_path, "tools/deps --or-tree", stubs)
+    assert status == 3 and "install" not in changes
+
+
+@pytest.mark.parametrize("stubs", [DEBIAN_12, DEBIAN_13], ids=["backports", "main"])
+def test_no_tree_is_chosen_where_apt_has_libraft(tmp_path, stubs):
+    status, _, changes = run(tmp_path, "tools/deps --or-tree", stubs)
+    assert status == 0 and "libraft-dev" in changes and "debootstrap" not in changes
+
+
+@pytest.mark.parametrize("stubs, keyring", [(OLD_LIBRAFT, "debian-archive-keyring"), ({"dnf": ""}, "debian-keyring")])
+def test_the_host_gets_debootstrap_and_the_keyring_but_no_library(tmp_path, stubs, keyring):
+    status, _, changes = run(tmp_path, "tools/deps --tree-host", stubs)
+    assert status == 0 and {"debootstrap", keyring} <= set(changes.split()) and "-dev" not in changes
+
+
+@pytest.mark.parametrize("command", ["tools/up", "tools/test"])
+def test_an_unprivileged_container_gets_the_list_of_libraries(tmp_path, command):
+    status, output, changes = run(tmp_path, command, OLD_LIBRAFT)
+    assert status == 1 and "install" not in changes
+    for text in "unprivileged container", "  liblmdb-dev\n", "tag v0.22.1", "SKIP_PACKAGES=1":
+        assert text in output
+
+
+def test_archived_backports_are_named_and_leave_no_broken_source(tmp_path):
+    sudo = SUDO + '; [ "$2" != update ] || ! grep -qs backports "$HOME/written"'
+    status, output, changes = run(tmp_path, "tools/deps --or-tree", DEBIAN_12 | {"sudo": sudo})
+    assert status == 1 and "bookworm-backports" in output and "its archive" in output
+    assert re.search("^rm .*belfry-backports.list", changes, re.M)
+
+
+def test_the_readme_tells_a_newcomer_what_the_first_run_needs():
+    readme = (ROOT / "README.md").read_text()
+    for text in "`sudo`", "Debian tree", "compose.yaml", "administrator":
+        assert text in readme.partition("![")[0], "before the screenshots"
+    for text in ("curl 7.82", "belfry clock set", "--defaults", "#a-topic-for-jobs", "#one-request",
+                 "#names-in-the-source"):
+        assert text in readme
