@@ -214,7 +214,7 @@ static enum err open_damaged(struct node *node, struct recovery *recovery)
         TRY(durable_restore(node->config.data, &recovery->status));
     }
     TRY(open_state(node, true));
-    enum err err = replay_committed(recovery, node->state);
+    enum err err = replay_committed(recovery, node->state, &(struct replay_report){0});
     if (err != OK) {
         log_text(node->log, LOG_ERROR, "cannot replay the log: reads may lack the last writes", "%s", err_code(err));
     }

@@ -35,6 +35,7 @@ void flush_policy_limit(struct flush_policy *policy, uint64_t room_bytes, size_t
 {
     size_t memory = policy->budget_bytes_max - MIN(held_bytes, policy->budget_bytes_max);
     policy->budget_bytes = at_least_small(policy, MIN(memory, room_bytes / FLUSH_ROOM_SHARE));
+    policy->memory_bytes = at_least_small(policy, memory);
     policy->lacks_room = room_bytes / FLUSH_ROOM_SHARE < FLUSH_SMALL_BYTES;
 }
 
@@ -78,8 +79,24 @@ void flush_policy_flushed(struct flush_policy *policy, unsigned partition)
     policy->large_bytes -= unflushed->usage.large_bytes;
     policy->apply_ns -= unflushed->apply_ns;
     policy->due -= unflushed->is_due;
+    policy->postponed -= unflushed->postponement != 0;
     policy->dirty--;
     *unflushed = (struct unflushed){0};
+}
+
+void flush_policy_postpone(struct flush_policy *policy, unsigned partition)
+{
+    struct unflushed *unflushed = &policy->partitions[partition];
+    policy->postponed += unflushed->postponement == 0;
+    unflushed->postponement = ++policy->postponements;
+}
+
+bool flush_policy_precedes(const struct unflushed *partition, const struct unflushed *other)
+{
+    if (partition->postponement != other->postponement) {
+        return partition->postponement < other->postponement;
+    }
+    return partition->since_ns < other->since_ns;
 }
 
 /* The partition's part of the first sum that exceeds its bound. */
@@ -139,6 +156,10 @@ void flush_policy_end_period(struct flush_policy *policy, int64_t now_ns)
 
 bool flush_policy_is_overrun(const struct flush_policy *policy, unsigned partition)
 {
+    if (policy->postponed > 0) { /* with twice the usual slack, so that a full budget leaves room for deletions */
+        return policy->bytes >
+               policy->memory_bytes + at_least_small(policy, policy->memory_bytes / FLUSH_PARTITION_SHARE);
+    }
     size_t slack = partition_bytes_max(policy) / 2;
     return policy->bytes > policy->budget_bytes + slack ||
            policy->partitions[partition].usage.bytes > partition_bytes_max(policy) + slack;

@@ -26,13 +26,17 @@ struct unflushed {
     int64_t since_ns;         /* the time of its first entry, */
     uint64_t since_log_bytes; /* and the policy's log_bytes then */
     bool is_due;
+    uint64_t postponement; /* the number of the last one; 0: no flush of it has met a full disk */
 };
 
 struct flush_policy {
     struct unflushed *partitions;
     unsigned len, dirty, due; /* partitions: all, those with an overlay, and those that are due */
+    unsigned postponed;       /* partitions whose flush did not fit */
+    uint64_t postponements;
     size_t budget_bytes_max, budget_bytes;
-    int64_t age_ms; /* at which an overlay is due; the owner may lower it */
+    size_t memory_bytes; /* the budget, if the disk had room */
+    int64_t age_ms;      /* at which an overlay is due; the owner may lower it */
     bool lacks_room;
     size_t bytes, large_bytes; /* sums over the partitions, as is apply_ns */
     int64_t apply_ns;
@@ -51,6 +55,10 @@ void flush_policy_add_entry(struct flush_policy *policy, unsigned partition, str
                             size_t payload_bytes, int64_t now_ns);
 void flush_policy_add_time(struct flush_policy *policy, unsigned partition, int64_t apply_ns);
 void flush_policy_flushed(struct flush_policy *policy, unsigned partition);
+/* Its flush did not fit on the disk. It stays due, and until it is flushed only memory bounds the overlays. */
+void flush_policy_postpone(struct flush_policy *policy, unsigned partition);
+/* The order of flushes: the oldest first, but postponed ones last and in turn. Another may fit, and free pages. */
+bool flush_policy_precedes(const struct unflushed *partition, const struct unflushed *other);
 
 /* These make partitions due. */
 void flush_policy_check_sums(struct flush_policy *policy);

@@ -348,10 +348,16 @@ static void tell_beyond(struct cursor *cursor, const struct numbers *numbers, si
         return;
     }
     for (size_t at = cursor->at;; at = 0) {
+        cursor->scan->gaps++;
+        if (cursor->size >= sizeof header && !whole_at(cursor, 0, &header)) {
+            cursor->salt = header.chain; /* it may have survived; the other records' checksums decide */
+        }
         while (at < cursor->used) {
             bool whole = whole_at(cursor, at, &header);
             if (whole) {
                 struct segment_record record = record_of(cursor, &header, at);
+                cursor->scan->gaps += header.chain != cursor->chain;
+                cursor->chain = header.crc;
                 cursor->scan->beyond(cursor->scan->ctx, &record);
             }
             at += whole ? record_bytes(header.length) : RECORD_ALIGN;
@@ -386,24 +392,43 @@ static enum err find_unused(struct cursor *cursor, const struct numbers *numbers
     return OK;
 }
 
+/* For damage that was found while the cursor held another file. */
+static void tell_from(struct cursor *cursor, const struct numbers *numbers, size_t file)
+{
+    cursor->number = numbers->list[file];
+    if (load(cursor, UINT64_MAX) == OK) {
+        tell_beyond(cursor, numbers, file);
+    }
+}
+
+/* If one of the newest files is corrupt, those before it are still read first. */
 static enum err read_files(struct cursor *cursor, const struct numbers *numbers)
 {
-    size_t count, at = 0; /* where the damage is */
-    enum err err = find_unused(cursor, numbers, &count);
-    for (size_t i = 0; i < numbers->len && err == OK; i++) {
-        at = i;
+    size_t count;
+    enum err newest_err = find_unused(cursor, numbers, &count);
+    if (newest_err == ERR_CORRUPT) {
+        count--;
+    } else {
+        TRY(newest_err);
+    }
+    for (size_t i = 0; i < numbers->len; i++) {
         cursor->number = numbers->list[i];
         cursor->at = 0;
+        enum err err = i == count ? newest_err : OK;
         if (i > 0 && numbers->list[i] != numbers->list[i - 1] + 1) {
             err = damage(cursor, "the previous segment is missing");
-        } else if (i < count) {
-            err = read_file(cursor, i + 1 == count);
         }
+        if (err != OK) {
+            tell_from(cursor, numbers, i);
+            return err;
+        }
+        err = i < count ? read_file(cursor, i + 1 == count) : OK;
+        if (err == ERR_CORRUPT) {
+            tell_beyond(cursor, numbers, i);
+        }
+        TRY(err);
     }
-    if (err == ERR_CORRUPT) {
-        tell_beyond(cursor, numbers, at);
-    }
-    return err;
+    return OK;
 }
 
 enum err segment_scan_run(struct segment_scan *scan)

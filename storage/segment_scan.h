@@ -37,6 +37,7 @@ struct segment_scan {
     uint32_t chain, salt; /* crc of the last record; of the newest file in use */
     uint64_t batch;       /* number of the next batch */
     uint64_t records;     /* in all files */
+    uint64_t gaps;        /* for `beyond`: how often records may have been lost so far */
     char why[256];        /* what is damaged */
 };
 

@@ -40,6 +40,7 @@ struct state_writer {
     uint64_t quota_room;
     int64_t period_ends_ns; /* 0: no period runs */
     bool has_committed;     /* since options.shown was last called */
+    bool is_backing_off;    /* a flush did not fit in this period */
     uint16_t *flushing;     /* the partitions of the flush under way */
     size_t flushing_len;
     struct applied_position *positions; /* by partition */
@@ -99,40 +100,56 @@ static enum err run_job(struct state_writer *writer, struct state_job *job, bool
     return state_commit(state);
 }
 
-static enum err try_again(struct state_writer *writer, struct state_job *job, bool *out_refused)
+static void add_wait(struct state_writer *writer, int ms)
 {
-    pause_ms(RETRY_MS);
-    return job != NULL ? run_job(writer, job, out_refused)
-                       : state_flush(writer->options.state, writer->flushing, writer->flushing_len);
+    int waited_ms = atomic_load(&writer->stats.waited_ms);
+    atomic_store(&writer->stats.waited_ms, MIN(waited_ms, INT_MAX - ms) + ms);
 }
 
-/* The flush, or the job, failed like that the first time. */
-static enum err settle(struct state_writer *writer, enum err err, struct state_job *job, bool *out_refused)
+/* Waits a moment. A stop ends the writer instead, and returns false: what follows must not be applied either. */
+static bool wait_for_room(struct state_writer *writer)
 {
-    if (err == ERR_IO) {
-        /* A full disk shows as a short write too; nothing was committed, so once more is safe. */
-        err = try_again(writer, job, out_refused);
+    if (is_stopping(writer)) {
+        atomic_store(&writer->stats.err, ERR_SHUTTING_DOWN);
+        return false;
     }
-    for (int ms = 0; err == ERR_DISK_FULL && !is_stopping(writer); ms += ms < INT_MAX - RETRY_MS ? RETRY_MS : 0) {
-        atomic_store(&writer->stats.waited_ms, ms);
-        atomic_store(&writer->stats.err, (int)err);
-        err = try_again(writer, job, out_refused);
+    atomic_store(&writer->stats.err, ERR_DISK_FULL);
+    pause_ms(RETRY_MS);
+    add_wait(writer, RETRY_MS);
+    return true;
+}
+
+static void note_commit(struct state_writer *writer)
+{
+    atomic_store(&writer->stats.err, writer->policy.postponed > 0 ? ERR_DISK_FULL : OK);
+    atomic_store(&writer->stats.waited_ms, 0);
+    writer->has_committed = true;
+    writer->quota_room = state_quota_room(writer->options.state);
+}
+
+static enum err complete_job(struct state_writer *writer, struct state_job *job)
+{
+    bool refused;
+    enum err err = run_job(writer, job, &refused);
+    if (err == ERR_IO) { /* a full disk shows as a short write too; nothing was committed, so once more is safe */
+        pause_ms(RETRY_MS);
+        err = run_job(writer, job, &refused);
     }
-    if (err == ERR_DISK_FULL) {
-        err = ERR_SHUTTING_DOWN; /* given up: what comes after must not be applied either */
+    while (err == ERR_DISK_FULL) {
+        err = wait_for_room(writer) ? run_job(writer, job, &refused) : ERR_SHUTTING_DOWN;
     }
-    atomic_store(&writer->stats.err, *out_refused ? OK : (int)err);
+    atomic_store(&writer->stats.err, refused ? OK : (int)err);
     if (err == OK) {
-        writer->has_committed = true;
-        writer->quota_room = state_quota_room(writer->options.state);
+        note_commit(writer);
     }
     return err;
 }
 
 static bool has_failed(const struct state_writer *writer, enum err *out)
 {
-    *out = (enum err)atomic_load(&writer->stats.err);
-    return *out != OK && *out != ERR_DISK_FULL;
+    enum err err = (enum err)atomic_load(&writer->stats.err);
+    *out = err == ERR_DISK_FULL ? OK : err;
+    return *out != OK;
 }
 
 static void count(struct state_writer *writer, int64_t start_ns)
@@ -214,13 +231,14 @@ static bool is_ready(struct state_writer *writer, unsigned partition)
     return atomic_load(&log->synced) >= log->needed;
 }
 
-/* Chooses the oldest overlay that is ready, and others while the transaction stays small. False: there is none. */
+/* Chooses the oldest overlay that is ready, and others while the transaction stays small and the disk has room. False:
+ * there is none. */
 static bool choose_flush(struct state_writer *writer)
 {
     const struct flush_policy *policy = &writer->policy;
     const struct unflushed *oldest = NULL;
-    for (unsigned p = 0; policy->due > 0 && p < policy->len; p++) {
-        if (is_ready(writer, p) && (oldest == NULL || policy->partitions[p].since_ns < oldest->since_ns)) {
+    for (unsigned p = 0; policy->due > 0 && !writer->is_backing_off && p < policy->len; p++) {
+        if (is_ready(writer, p) && (oldest == NULL || flush_policy_precedes(&policy->partitions[p], oldest))) {
             oldest = &policy->partitions[p];
         }
     }
@@ -233,7 +251,8 @@ static bool choose_flush(struct state_writer *writer)
         const struct unflushed *other = &policy->partitions[p];
         if (other == oldest) {
             writer->flushing[writer->flushing_len++] = (uint16_t)p;
-        } else if (is_ready(writer, p) && (p == 0 || bytes + other->usage.bytes <= FLUSH_SMALL_BYTES)) {
+        } else if (policy->postponed == 0 && is_ready(writer, p) &&
+                   (p == 0 || bytes + other->usage.bytes <= FLUSH_SMALL_BYTES)) {
             writer->flushing[writer->flushing_len++] = (uint16_t)p;
             bytes += other->usage.bytes;
         }
@@ -245,23 +264,37 @@ static bool choose_flush(struct state_writer *writer)
 static void flush_chosen(struct state_writer *writer)
 {
     int64_t start = clock_boot_ns(writer->options.clock);
-    bool refused = false;
     thread_progress_step(&writer->stats.progress);
     if (writer->flushing_len < writer->policy.dirty) {
         save_positions(writer);
     }
     enum err err = state_flush(writer->options.state, writer->flushing, writer->flushing_len);
-    if (settle(writer, err, NULL, &refused) == OK) {
+    if (err == ERR_IO) { /* as for a job */
+        pause_ms(RETRY_MS);
+        err = state_flush(writer->options.state, writer->flushing, writer->flushing_len);
+    }
+    if (err == ERR_DISK_FULL) {
+        writer->is_backing_off = true;
+        for (size_t i = 0; i < writer->flushing_len; i++) {
+            flush_policy_postpone(&writer->policy, writer->flushing[i]);
+        }
+    }
+    if (err == OK) {
         for (size_t i = 0; i < writer->flushing_len; i++) {
             flush_policy_flushed(&writer->policy, writer->flushing[i]);
             writer->logs[writer->flushing[i]].needed = 0;
             atomic_store(&writer->logs[writer->flushing[i]].is_awaited, false);
             atomic_store(&writer->logs[writer->flushing[i]].is_overdue, false);
         }
+        note_commit(writer);
         check_budget(writer);
+    } else {
+        atomic_store(&writer->stats.err, (int)err);
     }
     save_positions(writer);
-    count(writer, start);
+    if (err == OK) {
+        count(writer, start);
+    }
 }
 
 static void end_flushes(struct state_writer *writer)
@@ -295,12 +328,17 @@ static enum err wait_for_log(struct state_writer *writer)
 }
 
 /* A flush that cannot be postponed, or a part of the wait for it. If the log will never sync, the writer fails too.
- * Returns false if the log is full. */
+ * Returns false if the disk is full. */
 static bool force_flush(struct state_writer *writer)
 {
+    if (writer->is_backing_off) {
+        for (int ms = 0; ms < LIMIT_APPLY_MS && wait_for_room(writer); ms += RETRY_MS) {
+        }
+        writer->is_backing_off = false;
+    }
     if (choose_flush(writer)) {
         flush_chosen(writer);
-        return true;
+        return !writer->is_backing_off;
     }
     enum err err = wait_for_log(writer);
     if (err != OK && err != ERR_DISK_FULL) {
@@ -309,11 +347,12 @@ static bool force_flush(struct state_writer *writer)
     return err != ERR_DISK_FULL;
 }
 
-/* Leaves overlays only if the writer has failed, or the log is full. */
+/* Leaves overlays only if the writer has failed, or the disk is full. */
 static void flush_all(struct state_writer *writer)
 {
     flush_policy_want_all(&writer->policy);
-    while (writer->policy.dirty > 0 && !state_writer_has_failed(writer) && force_flush(writer)) {
+    while (writer->policy.dirty > 0 && !writer->is_backing_off && !state_writer_has_failed(writer) &&
+           force_flush(writer)) {
     }
     end_flushes(writer);
 }
@@ -323,6 +362,12 @@ static void end_period(struct state_writer *writer, int64_t now_ns)
     for (unsigned p = 0; p < writer->policy.len && writer->policy.due > 0; p++) {
         atomic_store(&writer->logs[p].is_overdue, writer->policy.partitions[p].is_due);
     }
+    if (writer->policy.postponed > 0 && atomic_load(writer->options.log_err) == ERR_DISK_FULL) {
+        add_wait(writer, LIMIT_APPLY_MS);
+    } else {
+        atomic_store(&writer->stats.waited_ms, 0);
+    }
+    writer->is_backing_off = false;
     check_budget(writer);
     flush_policy_end_period(&writer->policy, now_ns);
     if (choose_flush(writer)) {
@@ -402,7 +447,8 @@ static enum err apply_batch(struct state_writer *writer, struct apply_batch *bat
 /* Then readers see them, and their outcomes are told. */
 static void apply(struct state_writer *writer, struct list *batches)
 {
-    enum err err = (enum err)atomic_load(&writer->stats.err);
+    enum err err;
+    (void)has_failed(writer, &err);
     int64_t now_ns = clock_boot_ns(writer->options.clock);
     if (writer->period_ends_ns == 0) {
         writer->period_ends_ns = now_ns + LIMIT_APPLY_MS * 1000000LL;
@@ -434,13 +480,16 @@ static void apply(struct state_writer *writer, struct list *batches)
 
 static void do_job(struct state_writer *writer, struct state_job *job)
 {
-    do {
-        flush_all(writer);
-    } while (writer->policy.dirty > 0 && !state_writer_has_failed(writer));
+    flush_all(writer);
+    while (job->run != NULL && writer->policy.dirty > 0 && !state_writer_has_failed(writer)) {
+        (void)force_flush(writer);
+    }
     int64_t start = clock_boot_ns(writer->options.clock);
-    bool refused = false;
-    if (!has_failed(writer, &job->err)) {
-        job->err = settle(writer, run_job(writer, job, &refused), job, &refused);
+    if (!has_failed(writer, &job->err) && writer->policy.dirty > 0) {
+        job->err = ERR_DISK_FULL;
+    }
+    if (job->err == OK && job->run != NULL) {
+        job->err = complete_job(writer, job);
         end_flushes(writer);
         count(writer, start);
     }
@@ -505,6 +554,7 @@ static void flush_and_pin(struct state_writer *writer)
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
     flush_policy_before_checkpoint(&writer->policy);
     if (flushes_all) {
+        writer->is_backing_off = false;
         flush_all(writer);
     } else if (choose_flush(writer)) {
         flush_chosen(writer);
@@ -548,6 +598,7 @@ static void *writer_main(void *arg)
         }
     }
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
+    writer->is_backing_off = false;
     flush_all(writer);
     save_positions(writer);
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);

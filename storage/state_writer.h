@@ -11,7 +11,8 @@
  * ahead of its log is corrupt, so its overlay is not flushed until then. The thread goes on with other work meanwhile.
  * It waits for the log only before a job, for a pin that flushes all, and when memory is overrun.
  *
- * If the disk is full, the thread waits and tries again. Damage or a failed write stops it for good: later batches
+ * A flush that does not fit on the disk is postponed to the next period, and entries are still applied. The thread
+ * waits for room only for a job, and when memory is overrun. Damage or a failed write stops it for good: later batches
  * complete with the error, and nothing is applied any more. */
 #ifndef BELFRY_STORAGE_STATE_WRITER_H
 #define BELFRY_STORAGE_STATE_WRITER_H
@@ -51,7 +52,8 @@ struct apply_batch {
 struct state_job {
     struct list link;
     uint64_t turn; /* the writer's: of so many batches submitted before */
-    /* OK commits, anything else aborts; ERR_DISK_FULL and ERR_IO are tried again: it is called again then. */
+    /* OK commits, anything else aborts; ERR_DISK_FULL and ERR_IO are tried again: it is called again then.
+     * NULL: only the flush is wanted, and a full disk ends the job with ERR_DISK_FULL. */
     enum err (*run)(void *ctx, struct state *state);
     void *ctx;
     enum err err; /* set before done: OK: committed; what run returned; or why it could not be committed */
@@ -78,8 +80,8 @@ struct state_writer_options {
 
 struct state_writer_stats {
     atomic_uint_fast64_t commits, entries, ns, ns_max;
-    atomic_int err;                  /* enum err that holds it up or stopped it; OK when it runs */
-    atomic_int waited_ms;            /* for room, about; good while err is ERR_DISK_FULL */
+    atomic_int err;                  /* enum err that stopped it; ERR_DISK_FULL: a flush or job does not fit */
+    atomic_int waited_ms;            /* with ERR_DISK_FULL: for about how long no entry could be stored */
     atomic_int failed_in;            /* the group whose entry failed last */
     struct thread_progress progress; /* a step is an entry, a commit or a job */
 };

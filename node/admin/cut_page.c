@@ -24,13 +24,6 @@ struct barrier {
     int64_t deadline_ms;
 };
 
-static enum err change_nothing(void *ctx, struct state *state)
-{
-    (void)ctx;
-    (void)state;
-    return OK;
-}
-
 static void free_job(struct state_job *job)
 {
     free(job);
@@ -40,7 +33,7 @@ static void free_job(struct state_job *job)
 static void commit_state(struct node *node)
 {
     struct state_job *job = mem_alloc(sizeof *job);
-    *job = (struct state_job){.run = change_nothing, .done = free_job};
+    *job = (struct state_job){.done = free_job};
     state_writer_run(node->state_writer, job);
 }
 

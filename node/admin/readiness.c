@@ -103,7 +103,7 @@ static void check_storage(struct node *node, struct readiness *out)
     enum err log = (enum err)atomic_load(&log_writer_stats(node->log_writer)->err);
     readiness_add(out, state == OK, "state",
                   state == ERR_DISK_FULL
-                      ? "disk_full: no entries are applied until space is freed; it resumes automatically"
+                      ? "disk_full: changes stay in the log until space is freed; it resumes automatically"
                       : "it cannot be written: read-only, restart the node");
     readiness_add(out, log == OK || log == ERR_DISK_FULL, "log",
                   "a write or sync of the log failed: read-only, check the disk and restart the node");

@@ -174,6 +174,7 @@ struct backup_job {
     struct backup_cut cut;
     struct backup_watchdog *watchdog;
     int64_t behind_ms; /* as catch_up returns it */
+    struct replay_report replay;
     struct backup_manifest manifest;
     char files[PATH_MAX];
     char refusal[BACKUP_WHY_BYTES]; /* why the state is no source; it explains an error better than the output can */
@@ -343,7 +344,7 @@ static enum err begin_locally(struct backup_job *job)
         job->behind_ms = catch_up(job->node, job->state, manifest->partitions);
     }
     if (job->behind_ms < 0) { /* the node does not run, or may be unable to flush */
-        enum err err = replay_directory(job->node->data, manifest->partitions, job->state);
+        enum err err = replay_directory(job->node->data, manifest->partitions, job->state, &job->replay);
         if (err != OK) {
             (void)fprintf(stderr, "belfry: this backup may lack the last writes: the log cannot be replayed (%s)\n",
                           err_code(err));
@@ -493,6 +494,10 @@ static int backup(const struct archive_node *node, const struct backup_where *wh
                                           .interrupted = &interrupted};
     err = make(&job, where, output, keys, why);
     finish(&job, err == OK, why);
+    if (err == OK && job.replay.shortfall[0] != 0 && !data_is_written(data)) {
+        (void)fprintf(stderr, "belfry: this backup may lack the last writes: %s\n", job.replay.shortfall);
+        return 1;
+    }
     if (err == OK && killed) {
         return archive_fail(
             "this backup may lack the last writes: the node did not shut down gracefully, and has them in its "

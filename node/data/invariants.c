@@ -131,7 +131,7 @@ enum err invariants_check(const char *data, unsigned partitions, const uint64_t 
     struct state_options options = {
         .dir = path, .partitions = partitions, .map_bytes = map_size_bytes(), .read_only = true};
     TRY(state_open(&options, &state));
-    enum err err = replay_directory(data, partitions, state);
+    enum err err = replay_directory(data, partitions, state, &(struct replay_report){0});
     if (err == OK) {
         err = check_state(state, partitions, last_entries, broken);
     }

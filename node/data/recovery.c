@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "node/base/log.h"
+#include "node/data/log_salvage.h"
+#include "storage/state_overlays.h"
 
 /* ---- how the last run ended ---- */
 
@@ -106,6 +108,15 @@ static enum err check_state(struct recovery *recovery)
     return err;
 }
 
+static void take_open_state(struct recovery *recovery)
+{
+    recovery->has_state = true;
+    recovery->tree.txn = state_last_txn(recovery->open_state);
+    for (unsigned g = 0; g < recovery->partitions; g++) {
+        recovery->books[g] = *state_partition(recovery->open_state, g);
+    }
+}
+
 /* ---- the log ---- */
 
 static void note_term(struct recovery *recovery, const struct segment_record *record)
@@ -113,6 +124,9 @@ static void note_term(struct recovery *recovery, const struct segment_record *re
     bool has_term = record->type == RECORD_HARD_STATE || record->type == RECORD_ENTRY || record->type == RECORD_LAST;
     if (has_term && record->term > recovery->highest_term[record->group]) {
         recovery->highest_term[record->group] = record->term;
+    }
+    if (record->type == RECORD_HARD_STATE) {
+        log_salvage_note_vote(&recovery->salvages[record->group], record);
     }
 }
 
@@ -185,17 +199,13 @@ static void on_entry(struct recovery *recovery, const struct segment_record *rec
                                   bytes_of(mem_copy(record->payload.ptr, record->payload.len), record->payload.len)};
 }
 
-/* The corrupt record may be one that the state has long had. So an entry behind it still counts if it leaves no gap,
- * and if both it and its predecessor are known to be committed (see find_committed). */
 static void on_beyond(void *ctx, const struct segment_record *record)
 {
     struct recovery *recovery = ctx;
-    const struct raft_group_start *start = &recovery->starts[record->group];
-    const struct applied_position *position = &recovery->positions[record->group];
+    struct raft_group_start *start = &recovery->starts[record->group];
     note_term(recovery, record);
-    if (record->type == RECORD_ENTRY && record->term == position->term && record->index <= position->index &&
-        record->index == start->applied_index + start->entries_len + 1 &&
-        (start->entries_len == 0 || start->entries[start->entries_len - 1].term == position->term)) {
+    if (record->type == RECORD_ENTRY &&
+        log_salvage_admit(&recovery->salvages[record->group], start, record, recovery->scan.gaps)) {
         on_entry(recovery, record);
     }
 }
@@ -371,6 +381,7 @@ enum err recovery_run(struct recovery *recovery)
     recovery->sizes = mem_zalloc(count * sizeof *recovery->sizes);
     recovery->books = mem_zalloc(count * sizeof *recovery->books);
     recovery->starts = mem_zalloc(count * sizeof *recovery->starts);
+    recovery->salvages = mem_zalloc(count * sizeof *recovery->salvages);
     recovery->caps = mem_zalloc(count * sizeof *recovery->caps);
     recovery->run_caps = mem_zalloc(count * sizeof *recovery->run_caps);
     recovery->last = mem_zalloc(count * sizeof *recovery->last);
@@ -380,7 +391,11 @@ enum err recovery_run(struct recovery *recovery)
     recovery->begin_term = mem_zalloc(count * sizeof *recovery->begin_term);
     recovery->restart_log = mem_zalloc(count * sizeof *recovery->restart_log);
     TRY(read_last_run(recovery));
-    TRY(check_state(recovery));
+    if (recovery->open_state != NULL) {
+        take_open_state(recovery);
+    } else {
+        TRY(check_state(recovery));
+    }
     for (unsigned g = 0; g < count; g++) {
         recovery->starts[g].applied_index = recovery->books[g].applied_index;
         recovery->starts[g].applied_term = recovery->books[g].applied_term;
@@ -452,6 +467,7 @@ void recovery_close(struct recovery *recovery, bool payloads)
     free(recovery->sizes);
     free(recovery->books);
     free(recovery->starts);
+    free(recovery->salvages);
     free(recovery->caps);
     free(recovery->run_caps);
     free(recovery->last);

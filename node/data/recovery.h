@@ -25,7 +25,8 @@ struct recovery {
     unsigned partitions;
     struct damage *damage; /* gets the findings */
     enum recovery_belief belief;
-    bool is_first_layout; /* written by commit 173472af */
+    const struct state *open_state; /* NULL, or the state to start from; its file is then not checked */
+    bool is_first_layout;           /* written by commit 173472af */
     /* Called for every good row of the state; may be NULL. */
     void (*row)(void *ctx, unsigned partition, uint8_t table, struct bytes key, struct bytes value);
     void *ctx;
@@ -54,6 +55,7 @@ struct recovery {
     bool clean; /* the log's last record says that the node stopped in order */
     char why[512];
     char log_dir[4096];
+    struct log_salvage *salvages; /* by partition */
     size_t *caps, *run_caps;
     uint64_t *begin, *begin_term; /* by partition: the log is known from the entry behind this one */
 };

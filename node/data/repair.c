@@ -100,6 +100,28 @@ static bool was_dropped(struct salvage *salvage, const struct recovery *old, uns
            raft_group_members_decode(encoded, &members) == OK && members.len > 1;
 }
 
+/* The entry up to which the rows of a partition without metadata were flushed; index 0: unknown. Without the hint, a
+ * checkpoint of the same transaction has the index, and the log its term. */
+static struct raft_group_entry find_flushed(const struct recovery *old, unsigned partition)
+{
+    const struct applied_position *hint = &old->positions[partition];
+    const struct raft_group_start *start = &old->starts[partition];
+    uint64_t txn;
+    if (hint->flushed_index > 0 || !old->status.has_point ||
+        !tree_meta_txn(bytes_of(old->status.meta, sizeof old->status.meta), &txn) || txn != old->tree.txn) {
+        return (struct raft_group_entry){.index = hint->flushed_index, .term = hint->flushed_term};
+    }
+    for (size_t i = 0; i < start->entries_len; i++) {
+        if (start->entries[i].index == old->status.applied[partition]) {
+            return start->entries[i];
+        }
+    }
+    if (old->begin[partition] == old->status.applied[partition]) {
+        return (struct raft_group_entry){.index = old->begin[partition], .term = old->begin_term[partition]};
+    }
+    return (struct raft_group_entry){0};
+}
+
 /* Replaces what is missing in a partition, as far as possible: its metadata, its configuration, and rows that the kinds
  * can derive from others. */
 static enum err repair_partition(struct salvage *salvage, const struct recovery *old, unsigned partition)
@@ -112,10 +134,10 @@ static enum err repair_partition(struct salvage *salvage, const struct recovery 
     bool known = before->applied_index > 0;
     metadata->applied_index = known ? before->applied_index : old->last[partition];
     metadata->applied_term = known ? before->applied_term : old->last_term[partition];
-    const struct applied_position *position = &old->positions[partition];
-    if (!known && position->flushed_index > 0) { /* the rows lack the entries after it */
-        metadata->applied_index = position->flushed_index;
-        metadata->applied_term = position->flushed_term;
+    const struct raft_group_entry flushed = find_flushed(old, partition);
+    if (!known && flushed.index > 0) { /* the rows lack the entries after it */
+        metadata->applied_index = flushed.index;
+        metadata->applied_term = flushed.term;
     }
     if (was_dropped(salvage, old, partition)) { /* with a configuration, the node would lead an empty partition */
         *metadata = state_tombstone(metadata->applied_index, metadata->applied_term);
@@ -142,7 +164,7 @@ static enum err repair_partition(struct salvage *salvage, const struct recovery 
         return OK;
     }
     (void)printf("partition %u: %llu rows of %llu kept\n", partition, (unsigned long long)has, (unsigned long long)had);
-    if (!known && position->flushed_index == 0 && metadata->applied_index > 0) {
+    if (!known && flushed.index == 0 && metadata->applied_index > 0) {
         (void)printf("partition %u: the applied index is lost; assuming the end of the log, %llu\n", partition,
                      (unsigned long long)metadata->applied_index);
     }

@@ -65,12 +65,32 @@ def key(tmp_path):
     return tmp_path / "key"
 
 
+@pytest.fixture(params=["current", "old", "missing"])
+def kill(request):
+    """Writes, kills the node, and leaves its file `applied` in that condition."""
+    def write_and_kill(node, client):
+        hint = Path(node.data, "state/applied")
+        stay_busy(node, client)
+        old = hint.read_bytes()
+        ids = write_unflushed(node, client) + [write(client, "the last")]
+        node.kill()
+        if request.param == "old":
+            hint.write_bytes(old)
+        elif request.param == "missing":
+            hint.unlink()
+        return ids
+
+    return write_and_kill
+
+
+with_current_hint = pytest.mark.parametrize("kill", ["current"], indirect=True)
+
+
 @pytest.fixture
-def killed():
+def killed(kill):
     with contextlib.closing(Node(*FLAGS)) as node:
         client = node.start().signup("ada")
-        ids = write_unflushed(node, client)
-        node.kill()
+        ids = kill(node, client)
         yield node, client.token, ids
 
 
@@ -109,13 +129,13 @@ def test_a_node_with_a_corrupt_checkpoint_shows_and_recovers_the_writes(killed):
     assert missing(node.start().client(token), ids) == []
 
 
-def test_a_salvage_without_the_metadata_row_keeps_the_writes():
-    with contextlib.closing(Node(*FLAGS, "--log-segment-kib", "16", "--log-keep-mib", "0")) as node:
+def test_a_salvage_without_the_metadata_row_keeps_the_writes(kill):
+    with contextlib.closing(Node(*FLAGS, "--log-segment-kib", "16", "--log-keep-mib", "0",
+                                 "--checkpoint-interval-ms", "200")) as node:
         client = node.start().signup("ada")
         oldest, state = min(Path(node.data, "log").glob("0*")), Path(node.data, "state/data.mdb")
         wait("the log loses its start", lambda: write(client, "x" * 200) and not oldest.exists(), interval=0.1)
-        ids = write_unflushed(node, client)
-        node.kill()
+        ids = kill(node, client)
         state.write_bytes(state.read_bytes().replace(b"\0\1\0partition", b"\0\1\0partitioN"))
         assert "more kept" in succeeds("recover", "--data", node.data, "--accept-loss")
         assert missing(node.start().client(client.token), ids) == []
@@ -129,6 +149,7 @@ def overwrite_log(node, text, change):
     segment.write_bytes(content[:at] + change(content[at:]))
 
 
+@with_current_hint
 def test_a_log_that_has_lost_its_end_is_corrupt(killed):
     node, token, ids = killed
     overwrite_log(node, b"unflushed", lambda rest: bytes(len(rest)))
@@ -141,13 +162,12 @@ def test_a_log_that_has_lost_its_end_is_corrupt(killed):
 
 
 @pytest.mark.parametrize("title", [b"long ago", b"unflushed"], ids=["flushed", "unflushed"])
-def test_a_corrupt_record_costs_later_writes_only_if_the_state_lacks_it(title):
+def test_a_corrupt_record_costs_later_writes_only_if_the_state_lacks_it(title, kill):
     with contextlib.closing(Node(*FLAGS)) as node:
         client = node.start().signup("ada")
         write(client, "long ago")
         wait("the flush", lambda: b"long ago" in Path(node.data, "state/data.mdb").read_bytes())
-        ids = write_unflushed(node, client)
-        node.kill()
+        ids = kill(node, client)
         overwrite_log(node, title, lambda rest: b"?" + rest[1:])
         lost = ids if title == b"unflushed" else []
         assert missing(node.start().client(client.token), ids, "?consistency=local") == lost
@@ -156,6 +176,44 @@ def test_a_corrupt_record_costs_later_writes_only_if_the_state_lacks_it(title):
         assert missing(node.start().client(client.token), ids) == lost
 
 
+@pytest.mark.parametrize("segment", [min, max], ids=["used", "empty"])
+def test_a_corrupt_segment_header_costs_no_write(segment, kill):
+    with contextlib.closing(Node(*FLAGS, "--log-segment-kib", "1024")) as node:
+        client = node.start().signup("ada")
+        wait("the next segment", lambda: write(client, "x") and len(list(Path(node.data, "log").glob("0*.seg"))) > 1)
+        ids = kill(node, client)
+        path = segment(Path(node.data, "log").glob("0*.seg"))
+        content = bytearray(path.read_bytes())
+        content[20] ^= 1
+        path.write_bytes(content)
+        if not Path(node.data, "state/applied").exists():
+            node.crash()
+        assert "more kept" in succeeds("recover", "--data", node.data, "--accept-loss")
+        assert missing(node.start().client(client.token), ids) == []
+
+
+def test_a_backup_after_a_power_cut_and_a_failed_start_has_the_writes(kill, key, tmp_path):
+    with contextlib.closing(Node(*FLAGS)) as node:
+        ids = kill(node, node.start("--secret-file", str(key)).signup("ada"))
+        node.crash()
+        with pytest.raises(AssertionError, match="secret"):
+            node.start()
+        succeeds("backup", tmp_path / "backup", "--data", node.data, "--key-file", key)
+    with contextlib.closing(Node("--secret-file", str(key))) as copy:
+        succeeds("restore", tmp_path / "backup", "--data", copy.data, "--key-file", key)
+        assert missing(copy.start().login("ada"), ids) == []
+
+
+def test_a_backup_of_a_sole_voter_with_a_corrupt_log_says_so(key, tmp_path):
+    with contextlib.closing(Node(*FLAGS)) as node:
+        write(node.start().signup("ada"), "long ago")
+        node.stop()
+        overwrite_log(node, b"long ago", lambda rest: b"?" + rest[1:])
+        made = belfry("backup", tmp_path / "backup", "--data", node.data, "--key-file", key, status=1)
+        assert "the log is corrupt" in made.stderr and (tmp_path / "backup").exists()
+
+
+@with_current_hint
 @pytest.mark.parametrize("content", [b"", b"\xff" * 96, bytes(5000)], ids=["empty", "corrupt", "long"])
 def test_a_start_needs_no_valid_hint(killed, content):
     node, token, ids = killed
