@@ -2,6 +2,7 @@
 #include "node/admin/record_counts.h"
 
 #include "actors/queue/rows/message_rows.h"
+#include "node/core/unguarded_reads.h"
 #include "node/partition/partition.h"
 
 bool record_counts_take(struct node *node, struct record_counts *out)
@@ -20,7 +21,7 @@ bool record_counts_take(struct node *node, struct record_counts *out)
         bool leads = atomic_load(&node->partitions[p].leader);
         int64_t surplus; /* queue messages share rows */
         good = state_reader_partition(reader, p, &metadata) == OK;
-        if (good && message_rows_surplus(state_reader_rows(reader, p), &surplus) == OK) {
+        if (good && message_rows_surplus(unguarded_rows(state_reader_rows(reader, p)), &surplus) == OK) {
             metadata.counts[TABLE_QUEUE_MESSAGE] += (uint64_t)surplus;
         }
         for (unsigned t = 0; t < STATE_TABLES && good; t++) {

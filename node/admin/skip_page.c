@@ -8,6 +8,7 @@
 #include "node/base/json_out.h"
 #include "node/core/damage.h"
 #include "node/core/snapshot.h"
+#include "node/core/unguarded_reads.h"
 #include "node/core/upgrade.h"
 #include "node/membership/replica_check.h"
 #include "node/membership/skip_agreement.h"
@@ -89,7 +90,7 @@ static enum err list(const struct node *node, struct page_out *out)
     buf_add_lit(&out->body, "{\"items\":[");
     for (unsigned p = 0; p < node->partitions_len; p++) {
         uint64_t index = halt_index(&node->partitions[p]);
-        TRY(add_blocks(&out->body, p, snapshot_rows(out->worker, p)));
+        TRY(add_blocks(&out->body, p, unguarded_rows(snapshot_rows(out->worker, p))));
         add_differences(&out->body, node, p);
         if (index != 0) {
             open_item(&out->body, p, index, "halted");
@@ -171,7 +172,7 @@ static enum err skip(const struct partition *partition, const struct skip_query 
     uint64_t index = (uint64_t)in->entry, halted_at = halt_index(partition);
     bool is_passed = atomic_load(&partition->applied) >= index; /* before the snapshot, which then shows it */
     TRY(open_snapshot(partition->node, out));
-    enum err err = skips_find(snapshot_rows(out->worker, partition->number), TABLE_SKIPS, index);
+    enum err err = skips_find(unguarded_rows(snapshot_rows(out->worker, partition->number)), TABLE_SKIPS, index);
     if (err != ERR_NOT_FOUND) {
         TRY(err);
         return respond(out, DONE, "the entry is skipped; belfry partitions lists the block of its source");
@@ -192,7 +193,8 @@ static enum err skip(const struct partition *partition, const struct skip_query 
 static enum err unblock(const struct partition *partition, const struct skip_query *in, struct page_out *out)
 {
     TRY(open_snapshot(partition->node, out));
-    enum err err = skips_find(snapshot_rows(out->worker, partition->number), TABLE_BLOCKS, (uint64_t)in->entry);
+    enum err err =
+        skips_find(unguarded_rows(snapshot_rows(out->worker, partition->number)), TABLE_BLOCKS, (uint64_t)in->entry);
     if (err == ERR_NOT_FOUND) {
         return in->repeated ? respond(out, DONE, "the block is lifted")
                             : respond(out, REFUSED, "that entry has no block; see belfry partitions");

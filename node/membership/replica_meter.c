@@ -9,6 +9,7 @@
 #include "node/base/walk.h"
 #include "node/core/free_pages.h"
 #include "node/core/snapshot.h"
+#include "node/core/unguarded_reads.h"
 #include "node/membership/kept_files.h"
 #include "node/partition/install_room.h"
 #include "node/partition/partition.h"
@@ -117,8 +118,12 @@ void replica_meter_tick(struct replica_meter *meter, struct node_worker *worker)
             sample(&meter->list[p], worker, p, elapsed_ms);
         }
     }
+    int64_t deadline = unguarded_deadline(node);
     for (unsigned i = 0; begin_sum(meter, node->partitions_len) && i < ROWS_PER_TICK; i++) {
-        sum_next_row(meter, state_reader_rows(worker->reader, meter->partition));
+        sum_next_row(meter, unguarded_rows(state_reader_rows(worker->reader, meter->partition)));
+        if (unguarded_is_overdue(node, deadline)) {
+            break;
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "node/core/unguarded_reads.h"
 #include "node/partition/holding.h"
 #include "node/partition/install_room.h"
 #include "node/partition/install_source.h"
@@ -106,7 +107,8 @@ static enum err read_head(struct install_sender *sender)
     sender->source = install_source_new(partition->home, reader, partition->number, on_chunk_read, sender);
     TRY(state_reader_renew(reader));
     TRY(state_reader_partition(reader, partition->number, &head->metadata));
-    TRY(apply_configuration(state_reader_rows(reader, partition->number), &configuration, &head->configuration_index));
+    TRY(apply_configuration(unguarded_rows(state_reader_rows(reader, partition->number)), &configuration,
+                            &head->configuration_index));
     buf_add_bytes(&sender->configuration, configuration);
     head->configuration = buf_bytes(&sender->configuration);
     head->term = sender->term;

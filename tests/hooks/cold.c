@@ -1,6 +1,8 @@
 /* A simulated slow disk under the state, for nodes whose environment has SLOW_DISK=FILE. A page that contains the text
  * "<cold N>", with one letter or digit for N, counts as not in memory until a page with that N has been loaded. Such a
- * load waits for as long as FILE exists. While the file WARM_DISK exists, all pages count as in memory. */
+ * load waits for as long as FILE exists. While the file WARM_DISK exists, all pages count as in memory.
+ *
+ * With COLD_STATE=N instead, every Nth page that a thread asks about counts as not in memory; 0: none. */
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -26,10 +28,19 @@ static atomic_bool *cold_mark(const struct mapped_file *file, uint64_t number)
     return is_loaded == NULL || atomic_load(is_loaded) ? NULL : is_loaded;
 }
 
+static bool is_nth_page_in(struct page_run run)
+{
+    static _Thread_local uint64_t asked;
+    const char *text = getenv("COLD_STATE");
+    uint64_t every = text == NULL ? 0 : strtoull(text, NULL, 10), before = asked;
+    asked += run.first == 0 ? run.count : 1; /* the search for a missing page finds one, and a large value can load */
+    return every > 0 && asked / every != before / every;
+}
+
 bool hooked_page_cache_has(const struct mapped_file *file, struct page_run run)
 {
     if (getenv("SLOW_DISK") == NULL) {
-        return real_page_cache_has(file, run);
+        return !is_nth_page_in(run) && real_page_cache_has(file, run);
     }
     const char *warm = getenv("WARM_DISK");
     if (warm != NULL && access(warm, F_OK) == 0) {

@@ -17,6 +17,10 @@ target_link_options(test_hooks INTERFACE LINKER:--wrap=hashers_run)
 target_sources(test_hooks PRIVATE hooks/reads.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=state_lookup_get LINKER:--wrap=state_lookup_seek)
 
+target_sources(test_hooks PRIVATE hooks/unguarded.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=cold_rows LINKER:--wrap=unguarded_rows
+                                         LINKER:--wrap=state_stage_rows)
+
 target_sources(test_hooks PRIVATE hooks/overlay_budget.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=flush_policy_init)
 

@@ -40,6 +40,9 @@ void reads_respond(struct node *node, struct http_conn *conn);
 /* Set while a hook reads the state for itself. */
 extern _Thread_local bool reads_are_ignored;
 
+/* Aborts if a worker reads a row that it has not declared (unguarded.c). */
+void unguarded_check_read(unsigned partition, uint8_t table);
+
 /* This thread is about to apply an entry with this payload (fault.c). */
 void fault_arm(struct bytes payload);
 

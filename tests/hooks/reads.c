@@ -16,12 +16,14 @@ _Thread_local bool reads_are_ignored;
 enum err hooked_state_lookup_get(struct view *view, struct bytes key, struct bytes *out)
 {
     atomic_fetch_add_explicit(&reads, !reads_are_ignored, memory_order_relaxed);
+    unguarded_check_read(view->partition, key.ptr[ROW_PREFIX_BYTES - 1]);
     return real_state_lookup_get(view, key, out);
 }
 
 enum err hooked_state_lookup_seek(struct view *view, struct bytes key, bool is_backward, struct overlay_row *out)
 {
     atomic_fetch_add_explicit(&reads, !reads_are_ignored, memory_order_relaxed);
+    unguarded_check_read(view->partition, key.ptr[ROW_PREFIX_BYTES - 1]);
     return real_state_lookup_seek(view, key, is_backward, out);
 }
 

@@ -8,6 +8,7 @@
 #include "actors/spaces/record.h"
 #include "actors/spaces/spaces.h"
 #include "node/core/snapshot.h"
+#include "node/core/unguarded_reads.h"
 #include "tests/hooks/hooks.h"
 
 struct listed_row {
@@ -24,7 +25,7 @@ struct listed_row {
 static bool exists(const struct listed_row *row, uint8_t table, struct id id)
 {
     struct bytes value;
-    return rows_get(snapshot_rows(row->worker, id_partition(id)), table, id_bytes(&id), &value) == OK;
+    return rows_get(unguarded_rows(snapshot_rows(row->worker, id_partition(id))), table, id_bytes(&id), &value) == OK;
 }
 
 static enum err find_reference(const struct listed_row *row, const struct table_parent *parent, struct bytes *out)
@@ -159,7 +160,7 @@ void rows_respond(struct node_worker *worker, struct http_conn *conn)
     const char *last = "the snapshot";
     enum err err = snapshot_renew(worker);
     for (unsigned partition = 0; partition <= worker->node->data_partitions && err == OK; partition++) {
-        const struct listed_row blank = {worker, &arena, snapshot_rows(worker, partition), .items = 1};
+        const struct listed_row blank = {worker, &arena, unguarded_rows(snapshot_rows(worker, partition)), .items = 1};
         for (struct table_cursor at = {0}; err == OK && (table = table_next(&at)) != NULL;) {
             last = table->name;
             err = list_table(blank, table, &out);

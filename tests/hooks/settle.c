@@ -12,6 +12,7 @@
 #include "node/api/detached_requests.h"
 #include "node/core/disabled_operations.h"
 #include "node/core/snapshot.h"
+#include "node/core/unguarded_reads.h"
 #include "node/core/upgrade.h"
 #include "node/exec/background/alarms.h"
 #include "node/exec/background/errands.h"
@@ -68,7 +69,7 @@ static void probe_alarms(struct partition *partition, struct buf *busy)
         buf_printf(busy, "partition %u: the state cannot be read\n", partition->number);
         return;
     }
-    struct rows *rows = snapshot_rows(partition->home, partition->number);
+    struct rows *rows = unguarded_rows(snapshot_rows(partition->home, partition->number));
     if (follow_ups_due(rows) != INT64_MAX &&
         !operation_is_disabled(kind_op(kind_find(KIND_EVENTS), FOLLOW_UPS_RESUME))) {
         buf_printf(busy, "partition %u: follow-ups are not delivered\n", partition->number);

@@ -1,6 +1,8 @@
 /* Blocks a thread, as a hung disk would, while a file that the environment names exists: STALL_STATE for the state
- * writer, STALL_SYNC for every thread that syncs, and STALL_WORKER for the first worker. */
+ * writer, STALL_SYNC for every thread that syncs, and STALL_WORKER for the first worker. STALL_STAGE blocks the
+ * staging of snapshots of data partitions, but lets one chunk through for each byte of its file. */
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/partition/apply.h"
@@ -10,6 +12,7 @@
 HOOK(apply_entry);
 HOOK(fdatasync);
 HOOK(space_is_low);
+HOOK(state_stage_rows);
 
 static void stall(const char *variable)
 {
@@ -24,6 +27,18 @@ enum err hooked_apply_entry(void *ctx, struct state *state, uint16_t group, stru
     stall("STALL_STATE");
     fault_arm(entry->payload);
     return real_apply_entry(ctx, state, group, entry);
+}
+
+struct rows *hooked_state_stage_rows(struct state *state, unsigned partition)
+{
+    static off_t chunks;
+    struct stat file;
+    const char *hold = partition == 0 ? NULL : getenv("STALL_STAGE");
+    while (hold != NULL && stat(hold, &file) == 0 && file.st_size <= chunks) {
+        (void)usleep(20000);
+    }
+    chunks += hold != NULL;
+    return real_state_stage_rows(state, partition);
 }
 
 int hooked_fdatasync(int fd)

@@ -27,13 +27,14 @@ struct undo_record {
 };
 
 EXPORT void simulation_set_disk(int machine, int64_t sync_extra_ns, bool is_hung, bool is_failing,
-                                int64_t capacity_bytes, int64_t cache_miss_percent)
+                                int64_t capacity_bytes, int64_t cache_miss_percent, int64_t read_ns)
 {
     world->machines[machine].sync_extra_ns = sync_extra_ns;
     world->machines[machine].is_disk_hung = is_hung;
     world->machines[machine].is_disk_failing = is_failing;
     world->machines[machine].capacity_bytes = capacity_bytes;
     world->machines[machine].cache_miss_percent = cache_miss_percent;
+    world->machines[machine].read_ns = read_ns;
 }
 
 EXPORT void simulation_set_disk_size(int machine, int64_t bytes)
@@ -282,6 +283,17 @@ EXPORT int mincore(void *start, size_t len, unsigned char *out)
     memset(out, is_cached, howmany(len, (size_t)getpagesize()));
     return 0;
 }
+
+/* Loads and read-ahead ask for their pages this way, so here they wait for the disk. */
+EXPORT int posix_fadvise(int fd, off_t at, off_t len, int advice)
+{
+    if (has_disk() && advice == POSIX_FADV_WILLNEED && world->machines[this_machine].read_ns > 0) {
+        block(WAIT_TIME, world->now_ns + world->machines[this_machine].read_ns);
+    }
+    return REAL(posix_fadvise)(fd, at, len, advice);
+}
+
+EXPORT int posix_fadvise64(int fd, off64_t at, off64_t len, int advice) __attribute__((alias("posix_fadvise")));
 
 /* An access time of 0 marks a modification time as simulated. */
 EXPORT int futimens(int fd, const struct timespec times[2])

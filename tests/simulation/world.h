@@ -79,7 +79,7 @@ struct machine {
     int64_t boot_ns, wall_offset_ns, drift_ppm;
     int64_t sync_extra_ns, capacity_bytes; /* a capacity of 0 never runs out */
     bool is_disk_hung, is_disk_failing;
-    int64_t cache_miss_percent;
+    int64_t cache_miss_percent, read_ns;
     int64_t disk_bytes; /* 0: the default size, which never runs out */
     struct file_fault file_fault;
 };

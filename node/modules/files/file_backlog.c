@@ -6,6 +6,7 @@
 #include "actors/files/files.h"
 #include "node/base/map.h"
 #include "node/core/snapshot.h"
+#include "node/core/unguarded_reads.h"
 #include "node/modules/files/file_jobs.h"
 #include "node/modules/files/file_losses.h"
 #include "node/modules/files/files.h"
@@ -432,13 +433,14 @@ void file_backlog_run(struct file_backlog *backlog)
     if (backlog->stopped || backlog->counts.queued == 0 || snapshot_renew(backlog->worker) != OK) {
         return;
     }
+    int64_t deadline = unguarded_deadline(backlog->worker->node);
     for (size_t i = 0; i < ARRAY_LEN(backlog->slots); i++) {
         while (backlog->slots[i].entry == NULL) {
             struct list *queue = next_queue(backlog, i);
             if (queue == NULL) {
                 break;
             }
-            if (!start(&backlog->slots[i], queue)) {
+            if (!start(&backlog->slots[i], queue) || unguarded_is_overdue(backlog->worker->node, deadline)) {
                 return;
             }
         }

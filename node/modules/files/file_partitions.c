@@ -3,6 +3,7 @@
 
 #include "actors/files/limits.h"
 #include "node/core/snapshot.h"
+#include "node/core/unguarded_reads.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/statuses.h"
 #include "node/modules/files/file_holders.h"
@@ -167,7 +168,7 @@ struct rows *file_partitions_look(struct file_partitions *partitions, unsigned n
     if (err != OK) {
         return NULL;
     }
-    struct rows *rows = snapshot_rows(partitions->worker, number);
+    struct rows *rows = unguarded_rows(snapshot_rows(partitions->worker, number));
     if (metadata.installed_index != files->installed) {
         files->scan_due = FILE_SCAN_ALL;
         if (files->phase > FILE_PHASE_SEARCH) {
@@ -199,7 +200,7 @@ enum file_verdict file_partitions_find(const struct file_partitions *partitions,
         return partitions->list[number].is_released && !file_is_stored_here(node, id) ? FILE_UNWANTED : FILE_ELSEWHERE;
     }
     if (err == OK) {
-        err = file_find(snapshot_rows(partitions->worker, number), id, out);
+        err = file_find(unguarded_rows(snapshot_rows(partitions->worker, number)), id, out);
     }
     if (err == ERR_NOT_FOUND) {
         return FILE_UNWANTED;

@@ -7,6 +7,7 @@
 #include "node/base/walk.h"
 #include "node/core/metrics.h"
 #include "node/core/snapshot.h"
+#include "node/core/unguarded_reads.h"
 #include "node/membership/room_watch.h"
 #include "node/membership/statuses.h"
 #include "node/modules/files/file_backlog.h"
@@ -119,10 +120,11 @@ static struct rows *rows_of(struct file_rounds *rounds, unsigned partition)
 static bool follow_logs(struct file_rounds *rounds, uint64_t shown_seq, struct buf *probes)
 {
     unsigned left = BATCH;
+    int64_t deadline = unguarded_deadline(rounds->worker->node);
     for (unsigned p = 1; p <= rounds->worker->node->data_partitions; p++) {
         struct rows *rows = rows_of(rounds, p);
         while (rows != NULL && follow_log(rounds, rows, &rounds->partitions->list[p].place, probes)) {
-            if (--left == 0) {
+            if (--left == 0 || unguarded_is_overdue(rounds->worker->node, deadline)) {
                 return false;
             }
         }
@@ -173,10 +175,11 @@ static bool choose_scan(struct file_rounds *rounds)
 static void scan_rows(struct file_rounds *rounds, struct buf *probes)
 {
     int left = BATCH;
+    int64_t deadline = unguarded_deadline(rounds->worker->node);
     while (left > 0 && choose_scan(rounds)) {
         struct rows *rows = rows_of(rounds, rounds->partition);
         while (rows != NULL && left > 0 && look_at_row(rounds, rows, probes)) {
-            left--;
+            left = unguarded_is_overdue(rounds->worker->node, deadline) ? 0 : left - 1;
         }
         if (left > 0) {
             rounds->partition = 0;
@@ -223,12 +226,16 @@ static bool is_list_due(const struct file_rounds *rounds)
 
 static void look_for_orphans(struct file_rounds *rounds)
 {
+    int64_t deadline = unguarded_deadline(rounds->worker->node);
     for (int i = 0; i < BATCH && rounds->name + sizeof(struct id) <= rounds->names.len; i++) {
         struct id id;
         memcpy(id.b, rounds->names.ptr + rounds->name, sizeof id.b);
         rounds->name += sizeof id.b;
         if (is_orphan(rounds, id)) {
             file_backlog_add_changed(rounds->backlog, id);
+        }
+        if (unguarded_is_overdue(rounds->worker->node, deadline)) {
+            break;
         }
     }
 }

@@ -7,6 +7,7 @@
 #include "actors/auth/auth.h"
 #include "actors/spaces/spaces.h"
 #include "node/core/snapshot.h"
+#include "node/core/unguarded_reads.h"
 #include "node/partition/partition.h"
 
 static enum err read_channel(struct rows *rows, const struct caller *caller, struct id channel)
@@ -32,7 +33,7 @@ static enum err open_rows(struct node_worker *worker, unsigned partition, struct
 {
     TRY(snapshot_renew(worker));
     TRY(!partition_is_remote(&worker->node->partitions[partition]) ? OK : ERR_NO_QUORUM);
-    *out = snapshot_rows(worker, partition);
+    *out = unguarded_rows(snapshot_rows(worker, partition));
     return OK;
 }
 

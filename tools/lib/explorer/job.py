@@ -34,8 +34,10 @@ class Job:
         return ["-Bsu", "-m", "explorer.driver", json.dumps(dataclasses.asdict(self))]
 
     def variables(self) -> dict[str, str]:
-        """The check against /openapi.json is that of the end-to-end tests."""
-        return {"PYTHONPATH": f"{ROOT}/tools/lib:{ROOT}/tests/e2e/support", "SIMULATION_NO_DNS": "1"}
+        """The check against /openapi.json is that of the end-to-end tests. With every other seed, a test build
+        takes some pages for cold (tests/hooks/cold.c)."""
+        return {"PYTHONPATH": f"{ROOT}/tools/lib:{ROOT}/tests/e2e/support", "SIMULATION_NO_DNS": "1",
+                "COLD_STATE": "7" if self.seed % 2 == 0 and not self.search else "0"}
 
 
 def signature(finding: str) -> str:

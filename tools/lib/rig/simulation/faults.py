@@ -187,7 +187,7 @@ def changed_disks(target: Target, field: str, value: float) -> Iterator[None]:
         victim.disk.change(**{field: value})
     yield
     for victim in target.victims:
-        victim.disk.change(**{field: getattr(world.DiskState(), field)})
+        victim.disk.change(**{field: getattr(victim.usual_disk, field)})
 
 
 @fault("disk")

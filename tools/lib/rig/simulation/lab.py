@@ -47,6 +47,8 @@ class SimulatedMachine(Machine):
         self.own_flags, self._machines = ["--zone", zone], lab.machines
         if lab.serves_sqs:
             self.own_flags += sqs_fifo.flags_for(self.listen)
+        self.usual_disk = self.disk.state = lab.usual_disk
+        world.set_disk(number, self.usual_disk)
         self._blocks = contextlib.ExitStack()
         world.set_power(number, True)
 
@@ -79,6 +81,7 @@ def simulated(machines: Iterable[Machine]) -> list[SimulatedMachine]:
 class SimulatedLab(Lab):
     has_virtual_time = True
     serves_sqs = False
+    usual_disk = world.DiskState()  # without faults
 
     def __init__(self, binary: str, flags: Sequence[str], zones: int | None, has_gateway: bool, seed: int) -> None:
         super().__init__(Path(), binary, flags, zones)

@@ -75,7 +75,9 @@ class Verdict:
 def environment(job: Launchable) -> dict[str, str]:
     """Nothing is inherited, since a variable such as BELFRY_SLOW would change the run."""
     return {"LD_PRELOAD": LIBRARY, "PYTHONPATH": str(Path(__file__).parents[2]), "PYTHONHASHSEED": "0",
-            "PYTHONUTF8": "1", "TMPDIR": ".", "TZ": "UTC", settings.JOIN_IS_COMPLETE: "1", **job.variables()}
+            "PYTHONUTF8": "1", "TMPDIR": ".", "TZ": "UTC", settings.JOIN_IS_COMPLETE: "1",
+            "COLD_STATE": "0",  # test builds check the reads of their workers (tests/hooks/unguarded.c)
+            **job.variables()}
 
 
 def pin_to_core(offset: int, first: int) -> None:

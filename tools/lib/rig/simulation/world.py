@@ -96,11 +96,13 @@ class DiskState:
     is_failing: bool = False
     capacity_bytes: int = 0  # 0: no limit
     cache_miss_percent: int = 0
+    read_s: float = 0  # of each request for pages that were missed, or are read ahead
 
 
 def set_disk(machine: int, state: DiskState) -> None:
     _library.simulation_set_disk(machine, _ns(state.sync_extra_s), state.is_hung, state.is_failing,
-                                 ctypes.c_int64(state.capacity_bytes), ctypes.c_int64(state.cache_miss_percent))
+                                 ctypes.c_int64(state.capacity_bytes), ctypes.c_int64(state.cache_miss_percent),
+                                 _ns(state.read_s))
 
 
 def set_disk_size(machine: int, size: int) -> None:

@@ -22,6 +22,12 @@ def transient(episode: Episode) -> None:
     episode.inject_at_random(list(FAULTS.values()), time.monotonic() + TRANSIENT_S)
 
 
+def power_cut(episode: Episode) -> None:
+    """Of any number of nodes."""
+    episode.inject_at_random([FAULTS["power"]], time.monotonic() + TRANSIENT_S)
+    episode.stage.count("rounds of power cuts")
+
+
 EVENTS = {
     "lost-disk": Event(damage.lost_disk, 3, suits_upgrade=True),
     "corruption": Event(damage.corruption, 2),
@@ -35,4 +41,5 @@ EVENTS = {
     "compact": Event(operator.compact, 1, suits_upgrade=True),
     "rotate": Event(rolling.rotate, 0.5),
 }
-KINDS = (*EVENTS, "small-disks", "upgrade")
+DEFAULT_KINDS = (*EVENTS, "small-disks", "upgrade")
+KINDS = (*DEFAULT_KINDS, "cold-pages")

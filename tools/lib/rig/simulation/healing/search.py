@@ -18,7 +18,7 @@ from rig.scenarios.replicas import replicas
 from rig.simulation import world
 from rig.simulation.healing import disks, operator, oracle, rolling
 from rig.simulation.healing.episode import Episode, view
-from rig.simulation.healing.events import EVENTS, KINDS, Event
+from rig.simulation.healing.events import DEFAULT_KINDS, EVENTS, Event, power_cut
 from rig.simulation.lab import SimulatedLab, simulated
 from rig.simulation.launcher import BINARY, Job
 from rig.simulation.shape import Shape
@@ -34,6 +34,7 @@ EPISODES = 2
 GAP_S_MIN, GAP_S_MAX = 0.1, 6  # between the starts of two events
 ATTEND_S = 0.5
 REQUESTS_PER_S, CLIENTS, FURTHER_WORKLOADS = 20, 6, 4
+COLD_DISK = world.DiskState(cache_miss_percent=30, read_s=0.001)
 
 Action = Callable[[Episode], None]
 
@@ -99,6 +100,7 @@ def check_replicas(stage: Stage) -> None:
     _, usage = stage.lab.members[0].execute([BINARY, "verify", "--help"])
     has_invariants = "--invariants" in usage
     replicas(stage, ["--invariants"] if has_invariants else [])
+    stage.count("snapshots", sum(machine.log_text().count("snapshot installed") for machine in stage.lab.members))
     stage.count("nodes' invariants checked", has_invariants * len(stage.lab.endpoints()))
 
 
@@ -110,24 +112,29 @@ def draw_shape(chance: random.Random) -> Shape:
 
 
 def prepare(job: Job) -> Run:
-    chance, kinds = random.Random(f"{job.seed} healing"), job.only.split(",") if job.only else KINDS
+    chance, kinds = random.Random(f"{job.seed} healing"), job.only.split(",") if job.only else DEFAULT_KINDS
     shape = draw_shape(chance)
     shape = dataclasses.replace(shape, nodes=job.nodes or shape.nodes)
     upgrades, has_small_disks = ((chance.random() < share or bool(job.only)) and kind in kinds
                                  for kind, share in (("upgrade", 0.15), ("small-disks", 0.35)))
     events = [EVENTS[kind] for kind in kinds if kind in EVENTS]
+    is_cold = "cold-pages" in kinds
+    fixed: list[Action] = [power_cut, operator.replace] if is_cold else []
     steps: dict[str, Callable[[Stage], None]] = {
         "ballast": disks.ballast,
         "upgrade": lambda stage: play(stage, [each for each in events if each.suits_upgrade], fixed=[rolling.upgrade]),
-        "episode": lambda stage: play(stage, events, has_small_disks),
+        "episode": lambda stage: play(stage, events, has_small_disks, fixed),
         "replicas": check_replicas}
-    names = ["ballast"] * has_small_disks + ["upgrade"] * upgrades + ["episode"] * (EPISODES - upgrades) + ["replicas"]
+    names = ["ballast"] * (has_small_disks or is_cold) + ["upgrade"] * upgrades
+    names += ["episode"] * (EPISODES - upgrades) + ["replicas"]
     if upgrades and job.old_binary:
         Path(OLD_BINARY).symlink_to(job.old_binary)
     print(f"seed {job.seed}: {shape}\n{terminal.HEADER}")
     flags = [*shape.flags(), "--disk-reserve-mib", str(disks.RESERVE_MIB), *(job.flags or "").split()]
     lab = SimulatedLab(OLD_BINARY if upgrades else BINARY, node_flags(shape.nodes, names, flags), None,
                        shape.has_gateway, job.seed)
+    if is_cold:
+        lab.usual_disk = COLD_DISK
     further = chance.sample([workload for workload in WORKLOADS if workload is not Chain], FURTHER_WORKLOADS)
     load = functools.partial(Traffic, rate=REQUESTS_PER_S, threads=CLIENTS, workloads=[Chain, Batches, Churn, *further])
     return Run(Result(job.seed, shape.nodes, version=""), lab, names, BINARY, steps, load)
