@@ -5,9 +5,8 @@
 
 #include "storage/page_cache.h"
 #include "storage/page_numbers.h"
-#include "storage/tree.h"
 
-enum { PAGE = TREE_PAGE_BYTES, DEPTH_MAX = 32 };
+enum { PAGE = PAGE_RUN_BYTES, DEPTH_MAX = 32 };
 enum { HEAD = 16, FLAGS_AT = 10, LOWER_AT = 12, BRANCH = 1, LEAF = 2 };       /* struct MDB_page */
 enum { NODE_HEAD = 8, NODE_FLAGS_AT = 4, NODE_KEY_LEN_AT = 6, NODE_BIG = 1 }; /* struct MDB_node */
 enum { NO_PAGE = 0 /* a meta page is no child */ };

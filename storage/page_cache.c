@@ -8,9 +8,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "storage/tree.h"
-
-enum { PAGE = TREE_PAGE_BYTES, PAGES_A_CALL = 1024 };
+enum { PAGE = PAGE_RUN_BYTES, PAGES_A_CALL = 1024 };
 enum { ADVICE_PAGES = 32 }; /* Linux cuts longer advice down to the device's read-ahead, by default 128 KiB */
 
 static bool ask(const struct mapped_file *file, uint64_t first, size_t count, unsigned char *out)

@@ -10,7 +10,9 @@ struct mapped_file {
     const uint8_t *map;
 };
 
-/* Consecutive pages of TREE_PAGE_BYTES. */
+enum { PAGE_RUN_BYTES = 4096 };
+
+/* Consecutive pages of PAGE_RUN_BYTES. */
 struct page_run {
     uint64_t first, count;
 };

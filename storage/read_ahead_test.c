@@ -12,6 +12,7 @@
 #include "storage/disk.h"
 #include "storage/state_inner.h"
 #include "storage/state_overlays.h"
+#include "storage/state_scrub.h"
 #include "storage/tree.h"
 #include "tests/support/test.h"
 
@@ -134,7 +135,7 @@ static int tear_down(void **unused)
     state_close(fixture.state);
     assert_int_equal(compaction_recover(fixture.dir), OK);
     assert_int_equal(disk_remove_dir(fixture.dir, "state"), OK);
-    assert_int_equal(rmdir(fixture.dir), 0);
+    assert_int_equal(disk_remove_dir("/tmp", fixture.dir + strlen("/tmp/")), OK);
     return 0;
 }
 
@@ -259,6 +260,37 @@ static void test_erasing_a_stage_takes_short_steps(void **unused)
     assert_eight_pages_for_each_wait();
 }
 
+static void count_read(void *ctx, size_t bytes)
+{
+    (void)ctx;
+    counts.batches++;
+    counts.advised += bytes / PAGE;
+}
+
+static bool never(void *ctx, bool at_partition_start)
+{
+    (void)ctx;
+    (void)at_partition_start;
+    return false;
+}
+
+/* Compaction makes siblings adjacent. */
+static void test_the_scrub_reads_adjacent_pages_together(void **unused)
+{
+    (void)unused;
+    struct state_slice slice = {.did_read = count_read, .should_end = never};
+    struct state *compacted;
+    assert_int_equal(compaction_prepare(fixture.dir, fixture.state), OK);
+    assert_int_equal(compaction_commit(fixture.dir), OK);
+    assert_int_equal(state_open(&fixture.state->options, &compacted), OK);
+    counts = (struct counts){0};
+    assert_int_equal(state_scrub_slice(compacted, &slice), OK);
+    assert_true(slice.is_last);
+    assert_eight_pages_for_each_wait();
+    assert_in_range(counts.advised, LARGE_ROWS * LARGE_PAGES, state_file_bytes(compacted) / PAGE);
+    state_close(compacted);
+}
+
 static void test_nothing_is_requested_when_it_is_off(void **unused)
 {
     (void)unused;
@@ -282,6 +314,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_copy_bounds_its_requests_in_flight, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_compaction, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_erasing_a_stage_takes_short_steps, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_the_scrub_reads_adjacent_pages_together, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_nothing_is_requested_when_it_is_off, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 
 #include "node/base/crc32c.h"
 #include "storage/page_numbers.h"
+#include "storage/sibling_pages.h"
 #include "storage/tree_sweep.h"
 
 enum {
@@ -63,7 +64,8 @@ struct walk {
     struct file *file;
     unsigned thread;
     uint8_t *levels[DEPTH_MAX];
-    struct buf big; /* a value from overflow pages */
+    struct buf big;                        /* a value from overflow pages */
+    struct sibling_pages *leaves, *values; /* only in a walk of a range */
     /* of the tree being walked */
     struct db seen;
     unsigned depth;
@@ -149,6 +151,24 @@ static bool read_pages(struct walk *walk, uint64_t page, uint64_t count, uint8_t
     return true;
 }
 
+/* Like read_pages. A walk of a range reads a leaf or a large value together with its siblings. */
+static bool read_item(struct walk *walk, const struct sweep_item *item, uint8_t *out)
+{
+    const struct tree_visit *visit = walk->file->visit;
+    if (visit->range != NULL && item->level > 0 && item->level + 1 >= walk->depth) {
+        struct sibling_pages **siblings = item->level == walk->depth ? &walk->values : &walk->leaves;
+        if (*siblings == NULL) {
+            *siblings = sibling_pages_new(visit->range->file, visit->range->did_read, visit->ctx);
+        }
+        const uint8_t *data = sibling_pages_get(*siblings, walk->levels[item->level - 1], item->page, item->pages);
+        if (data != NULL) {
+            memcpy(out, data, (size_t)item->pages * PAGE);
+            return true;
+        }
+    }
+    return read_pages(walk, item->page, item->pages, out);
+}
+
 /* Marks pages as used by the tree; false when one of them cannot be, or is already. */
 static bool claim(struct walk *walk, uint64_t page, uint64_t count, const char *as)
 {
@@ -210,7 +230,7 @@ static void check_big_value(struct walk *walk, const struct sweep_item *item, co
     uint64_t page = item->page, count = item->pages;
     if (data == NULL) {
         uint8_t *to = buf_room(&walk->big, (size_t)count * PAGE);
-        if (!read_pages(walk, page, count, to)) {
+        if (!read_item(walk, item, to)) {
             return;
         }
         data = to;
@@ -353,7 +373,7 @@ static void check_page(struct walk *walk, const struct sweep_item *item, const u
         if (walk->levels[level] == NULL) {
             walk->levels[level] = mem_alloc(PAGE);
         }
-        if (!read_pages(walk, page, 1, walk->levels[level])) {
+        if (!read_item(walk, item, walk->levels[level])) {
             return;
         }
         data = walk->levels[level];
@@ -489,6 +509,8 @@ static void close_walk(struct walk *walk)
         free(walk->levels[i]);
     }
     buf_free(&walk->big);
+    free(walk->leaves);
+    free(walk->values);
 }
 
 static void sweep_main(struct walk *walk)

@@ -14,7 +14,6 @@ pytestmark = [pytest.mark.asan, pytest.mark.tsan]
 
 ROOT = Path(__file__).parents[3]
 FLAGS = "--workers", "1", "--partitions", "1", "--log-keep-mib", "0", "--log-segment-mib", "4"
-BODY, BODIES = "<cold a>" * 8000, 160
 WINDOW_BYTES = 8 * 256 * 1024
 SENT = "belfry_snapshot_sent_bytes_total"
 
@@ -29,8 +28,9 @@ def cluster(tmp_path):
         cluster.ada = cluster.signup(0, "ada")
         assert cluster.ada.put("/v1/topics/t", {}).status < 300
         cluster.stop(2)
-        for _ in range(BODIES // 10):
-            assert cluster.ada.post("/v1/topics/t/messages", {"messages": [{"body": BODY}] * 10}).status == 201
+        for letter in "abcdefghijklmnop":
+            messages = [{"body": f"<cold {letter}>" * 8000}] * 10
+            assert cluster.ada.post("/v1/topics/t/messages", {"messages": messages}).status == 201
         for node in cluster.nodes[:2]:
             settle(node)
             wait("the state is partly on disk", lambda: node.metric("belfry_state_partly_on_disk") == 1)
@@ -41,11 +41,13 @@ def cluster(tmp_path):
             shutil.rmtree(tmp_path)
 
 
+def snapshots_begun(node):
+    return len(re.findall("sending a snapshot.*partition 1", node.log_text()))
+
+
 def await_sender(cluster):
-    sender = cluster.nodes[cluster.leader(1)]
     cluster.launch(2)
-    wait("a snapshot begins", lambda: re.search("sending a snapshot.*partition 1", sender.log_text()))
-    return sender
+    return wait("a snapshot begins", lambda: next(filter(snapshots_begun, cluster.nodes[:2]), None))
 
 
 def write_some(cluster):
@@ -64,7 +66,7 @@ def test_a_sender_serves_and_is_freed_while_its_rows_are_read(cluster, tmp_path)
     assert sender.metric(SENT) < WINDOW_BYTES
     cluster.kill(2)
     cluster.launch(2)
-    wait("the snapshot begins again", lambda: len(re.findall("sending a snapshot.*partition 1", sender.log_text())) > 1)
+    wait("the snapshot begins again", lambda: snapshots_begun(sender) > 1)
     sender.send_signal(signal.SIGTERM)
     wait("its worker has ended", lambda: "worker" not in thread_names(sender))
     (tmp_path / "disk").unlink()
@@ -100,7 +102,7 @@ def test_a_read_without_the_guard_ends_a_test_build():
     with contextlib.closing(Node("--partitions", "1")) as node:
         node.prefix = ["env", "COLD_STATE=0", "FORGET_GUARD=1"]
         node.launch()
-        node.expect_crash(b"SIGABRT")
+        node.expect_crash(b"signal ABRT")
         node.wait_for_exit(-signal.SIGABRT)
         assert "without the page guard" in node.log_text()
 

@@ -37,7 +37,7 @@ class Job:
         """The check against /openapi.json is that of the end-to-end tests. With every other seed, a test build
         takes some pages for cold (tests/hooks/cold.c)."""
         return {"PYTHONPATH": f"{ROOT}/tools/lib:{ROOT}/tests/e2e/support", "SIMULATION_NO_DNS": "1",
-                "COLD_STATE": "7" if self.seed % 2 == 0 and not self.search else "0"}
+                "COLD_STATE": "7" if self.seed % 2 == 0 and not (self.search or self.against) else "0"}
 
 
 def signature(finding: str) -> str:
