@@ -1,8 +1,11 @@
 /* Reads a backup: `belfry restore` and `belfry verify FILE` (archive.h). */
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "actors/versions.h"
@@ -94,6 +97,7 @@ struct restore {
     char why[BACKUP_WHY_BYTES]; /* of an error here, not of the backup */
     char files[PATH_MAX];       /* the folder of people's files */
     struct log_tail tail;       /* of with_log, if that is not NULL */
+    int lock;                   /* of `data`; -1: the directory is not this restore's to change */
     struct state *state;
     const struct backup_manifest *manifest;
     const struct secrets *keys;
@@ -287,7 +291,7 @@ static enum err begin_log(const struct restore *restore, const struct identity *
 static void wipe(const char *data)
 {
     static const char *const dirs[] = {"state", "log", "files"};
-    static const char *const files[] = {"identity", "durable", "running", "lock", "format", SEALED_OWN_SECRET};
+    static const char *const files[] = {"identity", "durable", "running", "format", SEALED_OWN_SECRET};
     char path[PATH_MAX];
     for (size_t i = 0; i < ARRAY_LEN(dirs); i++) {
         (void)disk_remove_dir(data, dirs[i]);
@@ -330,6 +334,26 @@ enum err archive_check_base(const struct backup_manifest *manifest, struct id cl
     return check_versions(manifest, why);
 }
 
+/* Finding the backup takes time, in which a node or another restore may have begun to use the empty directory. */
+static enum err claim_directory(struct restore *restore)
+{
+    char path[PATH_MAX];
+    disk_path(restore->data, "lock", path);
+    int lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
+    if (lock < 0) {
+        return errno == ENOSPC ? ERR_DISK_FULL : ERR_IO;
+    }
+    if (flock(lock, LOCK_EX | LOCK_NB) != 0 ||
+        (disk_exists(restore->data, "identity") && !disk_exists(restore->data, RESTORE_MARK))) {
+        (void)close(lock);
+        (void)snprintf(restore->why, sizeof restore->why,
+                       "a node or another restore has begun to use %.200s: nothing was restored", restore->data);
+        return ERR_CONFLICT;
+    }
+    restore->lock = lock;
+    return OK;
+}
+
 /* While the mark is there, no command takes the directory for a data directory. */
 static enum err make_directory(struct restore *restore)
 {
@@ -338,6 +362,7 @@ static enum err make_directory(struct restore *restore)
     (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be created%s", restore->data,
                    err == ERR_NOT_FOUND ? ": its parent directory does not exist" : "");
     TRY(err);
+    TRY(claim_directory(restore));
     TRY(disk_replace(disk, restore->data, RESTORE_MARK, BYTES_NONE));
     wipe(restore->data);
     disk_path(restore->data, "files", restore->files);
@@ -472,7 +497,6 @@ static enum err finish_directory(struct restore *restore)
         identity.continues = manifest->cluster;
     }
     TRY(begin_log(restore, &identity));
-    TRY(disk_replace(disk, restore->data, "lock", BYTES_NONE));
     TRY(format_write(restore->data, FORMAT_OLDEST));
     TRY(write_secrets(restore->data, manifest->is_first_layout ? &restore->conversion.secrets : &manifest->secrets));
     TRY(identity_write(disk, restore->data, "identity", &identity));
@@ -484,10 +508,12 @@ static enum err finish_directory(struct restore *restore)
 /* Deletes all that a restore writes, with its mark. */
 static void clear(const char *data)
 {
-    char mark[PATH_MAX];
+    char path[PATH_MAX];
     wipe(data);
-    disk_path(data, RESTORE_MARK, mark);
-    (void)unlink(mark);
+    disk_path(data, RESTORE_MARK, path);
+    (void)unlink(path);
+    disk_path(data, "lock", path);
+    (void)unlink(path);
 }
 
 void archive_erase(const char *data)
@@ -504,6 +530,7 @@ static int restore(const struct backup_where *where, const char *key_file, const
         .data = data,
         .with_log = with_log,
         .cluster = where->cluster,
+        .lock = -1,
         .tail.lock = -1,
         .keys = keys,
         .share = share,
@@ -532,11 +559,14 @@ static int restore(const struct backup_where *where, const char *key_file, const
         if (share != NULL) {
             restore_share_print(share, manifest.cluster);
         }
-    } else if (restore.manifest != NULL) {
+    } else if (restore.lock >= 0) {
         clear(data);
         if (!was_there) {
             (void)rmdir(data);
         }
+    }
+    if (restore.lock >= 0) {
+        (void)close(restore.lock);
     }
     free(manifest.books);
     restore_plan_close(&restore.chain.plan);

@@ -1,12 +1,16 @@
 """The commands that write and follow a restore's plan. planned_restore_test.py starts the nodes."""
 import contextlib
+import fcntl
 import json
+import os
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from backups import hashes
 from chains import Place, cut_of
 from fake_s3 import FakeS3
+from harness import Node
 from harness.cli import belfry, fails, succeeds
 from releases import ROOT, fixture_folders
 
@@ -85,3 +89,27 @@ def test_options_that_do_not_go_together(tmp_path, options, expected):
     done = belfry("restore", "backups", "--key-file", "key", *options.split(), status=2, cwd=tmp_path)
     assert expected in done.stderr
     assert not list(tmp_path.iterdir())
+
+
+def test_a_restore_leaves_alone_a_directory_that_another_process_has_locked(place):
+    """A node that has only just started, or another restore. A lock that nobody holds is in no one's way."""
+    data = place.folder / "data"
+    data.mkdir()
+    succeeds(*planning(place))
+    with open(data / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        assert "has begun to use" in fails("restore", *place.source, *share(place), "--data", data)
+        assert [file.name for file in data.iterdir()] == ["lock"]
+    restore(place, "data")
+
+
+def test_a_node_that_starts_while_a_restore_awaits_its_backup_keeps_its_files(place):
+    pipe = place.folder / "pipe"
+    os.mkfifo(pipe)
+    with contextlib.closing(Node("--partitions", "1", "--workers", "1")) as node, ThreadPoolExecutor(1) as pool:
+        refusal = pool.submit(fails, "restore", pipe, "--key-file", place.key, "--data", node.data)
+        with open(pipe, "wb") as writer:  # the restore has found the directory unused by now
+            identity = node.start().identity()
+            writer.write(next(place.dir.glob("*.backup")).read_bytes())
+        assert "has begun to use" in refusal.result()
+        assert node.identity() == identity
