@@ -162,17 +162,19 @@ static const char *describe(const struct link_hello *self, const struct link_hel
                : "belongs to another cluster, which is older";
 }
 
-/* Precedence does not tell which of two unrelated clusters has the data that matters: the winner may be empty. */
-static const char *advice_for(bool are_copies)
+/* Precedence does not tell which of two unrelated clusters has the data that matters: the winner may be empty. And a
+ * restored cluster may have yielded to the remains of the one that it was to replace. */
+static const char *advice_for(const struct node *node, bool are_copies)
 {
-    return are_copies ? "move its data away, and start it with an empty data directory to join that cluster"
-                      : "keep its data, which that cluster may lack, and see docs/operations/recovery.md#split-brain "
-                        "to choose between the two";
+    bool is_replaced = are_copies && id_is_none(precedence_of(node)->continues);
+    return is_replaced ? "move its data away, and start it with an empty data directory to join that cluster"
+                       : "keep its data, which that cluster may lack, and see docs/operations/recovery.md#split-brain "
+                         "to choose between the two";
 }
 
 const char *precedence_advice(struct node *node)
 {
-    return advice_for(precedence_is_for_good(node));
+    return advice_for(node, precedence_is_for_good(node));
 }
 
 static void give_way(struct node *node, bool for_good, const char *address, const char *what)
@@ -185,7 +187,7 @@ static void give_way(struct node *node, bool for_good, const char *address, cons
     if (first) {
         (void)snprintf(precedence->why, sizeof precedence->why, "%.200s %s: this node is fenced; %s",
                        host_port_parse(address, &parsed, unused, sizeof unused) ? address : "a node", what,
-                       advice_for(for_good));
+                       advice_for(node, for_good));
         atomic_store(&precedence->for_good, for_good);
     }
     unlock(precedence);
