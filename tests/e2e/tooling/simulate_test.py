@@ -103,6 +103,23 @@ def test_nodes_with_small_disks_reach_their_layout(simulate, story):
     assert simulate(f"--search forming --seed 1 --nodes 6 --only {story},small-disks").returncode == 0
 
 
+def test_an_operator_who_slips_loses_nothing(simulate):
+    done = simulate("--search forming --seed 1 --runs 4 --only slip-replace,slip-quorum-loss,slip-lost-set")
+    assert done.returncode == 0
+
+
+def test_a_share_is_awaited_after_the_layout_has_given_it_to_others(simulate):
+    assert simulate("--search forming --seed 108 --only slip-replace,slip-volumes,slip-plan").returncode == 0
+
+
+@pytest.mark.soak
+@pytest.mark.needs("history")
+@pytest.mark.parametrize("story", ["slip-replace", "slip-plan"])
+def test_the_forming_search_finds_a_false_ready_of_release_0_6_0(simulate, story):
+    done = simulate(f"--search forming --seed 1 --runs 60 --fail-fast --nodes 6 --only {story}", release_binary("0.6.0"))
+    assert "is ready without partition" in done.stdout
+
+
 def test_a_listener_must_hear_exactly_the_history():
     faults = [difference(list("abc"), list(heard)) for heard in ("abc", "ac", "abbc", "acb", "abcd")]
     assert [fault and fault[0] for fault in faults] == [None, "lost", "duplicated", "inconsistent", "inconsistent"]

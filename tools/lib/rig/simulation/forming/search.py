@@ -7,7 +7,7 @@ from harness import WaitTimeout, settings
 from rig.lab import Unavailable
 from rig.machine import CommandFailed
 from rig.simulation import world
-from rig.simulation.forming import oracle, stories
+from rig.simulation.forming import oracle, slips, stories
 from rig.simulation.forming.site import BALLAST_MIB, RESERVE_MIB, Site
 from rig.simulation.healing.search import print_state
 from rig.simulation.lab import SimulatedLab
@@ -15,9 +15,10 @@ from rig.simulation.launcher import BINARY, Job, Verdict
 from rig.simulation.shape import Shape
 
 STORIES: dict[str, Callable[[Site], None]] = {story.__name__.replace("_", "-"): story for story in (
-    stories.restore, stories.restore_plan, stories.lost_disk, stories.lost_majority, stories.grow)}
+    stories.restore, stories.restore_plan, stories.lost_disk, stories.lost_majority, stories.grow,
+    slips.slip_replace, slips.slip_volumes, slips.slip_plan, slips.slip_quorum_loss, slips.slip_lost_set)}
 KINDS = [*STORIES, *BALLAST_MIB]
-NEED_NO_SPACE = ("lost-disk", "lost-majority")
+NEED_NO_SPACE = ("lost-", "slip-")
 
 
 def choose(job: Job, chance: random.Random, kinds: Iterable[str]) -> str:
@@ -26,13 +27,21 @@ def choose(job: Job, chance: random.Random, kinds: Iterable[str]) -> str:
     return chance.choice([kind for kind in possible if kind in (job.only or "").split(",")] or possible)
 
 
+def sizes(story: str, has_ballast: bool) -> tuple[int, ...]:
+    if story == "slip-lost-set":
+        return 6, 7
+    if story.startswith("slip-"):
+        return 3, 4, 6, 6, 6, 7
+    return (4, 6, 6, 6, 6, 7) if has_ballast or story == "grow" else (3, 3, 4, 5, 6)
+
+
 def run(job: Job) -> Verdict:
     del os.environ[settings.JOIN_IS_COMPLETE]
     chance = random.Random(f"{job.seed} forming")
     story = choose(job, chance, STORIES)
-    disks = choose(job, chance, ["large-disks"] if story in NEED_NO_SPACE else [*BALLAST_MIB, "small-disks"])
+    disks = choose(job, chance, ["large-disks"] if story.startswith(NEED_NO_SPACE) else [*BALLAST_MIB, "small-disks"])
     has_ballast = BALLAST_MIB[disks] > 0
-    nodes = job.nodes or chance.choice((4, 6, 6, 6, 6, 7) if has_ballast or story == "grow" else (3, 3, 4, 5, 6))
+    nodes = job.nodes or chance.choice(sizes(story, has_ballast))
     shape = Shape(nodes=nodes, partitions=chance.choice((2, 4, 4)) if has_ballast else 2, segment_kib=128)
     flags = [*shape.flags(), "--move-after-s", chance.choice(("300", "300", "5")), *(job.flags or "").split()]
     print(f"seed {job.seed}: {story}, {disks}, {nodes} nodes, {' '.join(flags)}")

@@ -41,6 +41,7 @@ class Site:
         self.acknowledged: set[str] = set()
         self.impostors: set[str] = set()  # nodes that have given the first user's name away
         self.figures = Counter[str]()
+        self._texts = map(str, itertools.count())
 
     def log(self, text: str, machines: Sequence[Machine] = ()) -> None:
         print(f"{world.timestamp()}  {text}", *(machine.name for machine in machines))
@@ -122,15 +123,26 @@ class Site:
                 return client.post(path, body).status == 201
         return False
 
+    def _publish(self, machine: Machine) -> None:
+        text = next(self._texts)
+        if self._creates(machine, self.token, LEDGER + "/messages", {"messages": [{"body": text}]}):
+            self.acknowledged.add(text)
+            self.figures["acknowledged writes"] += 1
+
+    def write_ledger(self) -> None:
+        """Publishes at each ready node, and leaves time for all running replicas to log that."""
+        for machine in self.lab.running() * self.partitions:
+            if machine.is_ready():
+                self._publish(machine)
+        time.sleep(WRITE_S)
+
     def _write(self, done: threading.Event) -> None:
         pieces = self.growth * BALLAST_MIB[self.disks] * MIB // len(PIECE)
-        for text in map(str, itertools.takewhile(lambda _: not done.wait(WRITE_S), itertools.count())):
+        while not done.wait(WRITE_S):
             machine = self.chance.choice(self.lab.running() or self.machines)
             if self._creates(machine, None, "/v1/auth/signup", OPERATOR):
                 self.impostors.add(machine.name)
-            if self._creates(machine, self.token, LEDGER + "/messages", {"messages": [{"body": text}]}):
-                self.acknowledged.add(text)
-                self.figures["acknowledged writes"] += 1
+            self._publish(machine)
             if pieces > 0 and len(self.lab.running()) > 1:  # so that the data grows after it was copied
                 batch = [{"body": PIECE}] * BATCH
                 pieces -= BATCH * self._creates(machine, self.token, BALLAST + "/messages", {"messages": batch})

@@ -64,17 +64,25 @@ def restore(site: Site) -> None:
         oracle.check_settles(site)
 
 
-def restore_plan(site: Site) -> None:
-    """All disks are lost, and each machine restores its share. One may lose that again before its first start."""
+def write_plan(site: Site) -> None:
     leave_only_a_backup(site)
     nodes = ",".join(f"{machine.peer_listen}/{machine.zone}" for machine in site.machines)
     status, output = site.machines[0].execute([BINARY, "restore", BACKUP, "--key-file", str(site.lab.backup_key),
                                                "--nodes", nodes, "--write-plan", PLAN])
     require(status == 0, f"no plan is written: {output}")
+
+
+def restore_share(site: Site, machine: Machine) -> None:
+    restore_on(site, machine, "--plan", PLAN, "--node", machine.peer_listen)
+
+
+def restore_plan(site: Site) -> None:
+    """All disks are lost, and each machine restores its share. One may lose that again before its first start."""
+    write_plan(site)
     if len(site.machines) >= NODES_MIN and site.disks != "tiny-disks":  # or the restore itself would fail
         site.shrink(site.machines)
     for machine in site.machines:
-        restore_on(site, machine, "--plan", PLAN, "--node", machine.peer_listen)
+        restore_share(site, machine)
     lost = site.chance.sample(site.join, site.chance.randint(0, 1))
     site.wipe(lost)
     with site.writing():
