@@ -1,13 +1,14 @@
 #include "node/admin/advice.h"
 
 #include "node/admin/member_health.h"
+#include "node/admin/missing_advice.h"
 #include "node/admin/readiness.h"
 #include "node/admin/removals.h"
 #include "node/core/disabled_operations.h"
 #include "node/data/rejoin.h"
-#include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
+#include "node/membership/replacement.h"
 #include "node/membership/replica_check.h"
 #include "node/membership/room_watch.h"
 #include "node/membership/shortage_reports.h"
@@ -34,7 +35,8 @@ static const struct cure faults[] = {
     {"state", "The state file cannot be written: free disk space or check the disk, then restart this node."},
     {"durable points", "The disk failed: check it, then restart this node."},
     {"copy",
-     "Another process has run with this node's identity: stop this one, and start it with an empty data directory."},
+     "Another process has run with this node's identity: stop this one, and start it with an empty data directory. "
+     "Keep the old directory until the node is ready."},
     {"disk", "The disk is nearly full: free some space. Writes resume automatically."},
     {0}};
 /* What may come from nodes that are missing, or passes. */
@@ -77,36 +79,6 @@ static bool say_leaderless(struct node *node, struct buf *out)
                          "shows which, and the logs of its nodes say why.");
     }
     return any;
-}
-
-/* Nodes out of reach: how many more may be lost? */
-static bool say_missing(struct node *node, bool led, struct buf *out)
-{
-    struct buf missing = {0};
-    unsigned lost = members_missing(node, false, &missing);
-    if (lost > 0) {
-        if (shortage_reports_advise(node, out)) {
-            buf_add_char(out, ' ');
-        }
-        buf_printf(out, "Unreachable: %.*s. ", (int)missing.len, (const char *)missing.ptr);
-        if (!led && (layout_is_sharded(node) || node->config.gateway)) {
-            buf_add_lit(out, "Some partitions have no majority: start these nodes, or repair the network to them. If "
-                             "they are permanently lost, keep the others running and try `belfry backup --partial`, or "
-                             "restore an earlier backup: this node does not hold all data.");
-        } else if (!led) {
-            buf_add_lit(
-                out,
-                "Writes need a majority: start these nodes, or repair the network to them. If they are permanently "
-                "lost, create a new cluster from this node with `belfry backup` and `belfry restore`.");
-        } else {
-            buf_printf(out,
-                       "Start the lost node, or `belfry remove` it if it is permanently lost%s. If only its data is "
-                       "lost, start it at the same address with an empty data directory.",
-                       members_failures_tolerated(node) > 0 ? "" : ": one more failure may stop the cluster");
-        }
-    }
-    buf_free(&missing);
-    return lost > 0;
 }
 
 /* Nothing fails, but one more broken link, or one more lost node, may cut somebody off. */
@@ -285,7 +257,8 @@ bool advice_write(struct node *node, struct buf *out)
     readiness_now(node, &found);
     return say_rejoining(out) || say_own_shortage(node, &found, out) || say_first(faults, &found, out) ||
            say_halted(node, out) || say_state_full(node, &found, out) || removals_advise_blocked(node, out) ||
-           say_own_removal(node, out) || say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
+           say_own_removal(node, out) || replacement_explain_wait(node, out) ||
+           missing_advice_write(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
            say_differing(node, out) || member_health_advise(node, out) || say_kept_empty(node, &found, out) ||
            say_first(states, &found, out) || say_leaderless(node, out) || say_files(node, out) ||
            say_unlinked(node, out) || say_disabled(out) || removals_advise_pending(node, out) || say_soon(node, out) ||

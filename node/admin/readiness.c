@@ -9,6 +9,7 @@
 #include "node/data/shortage.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
+#include "node/membership/replacement.h"
 #include "node/membership/shortage_reports.h"
 #include "node/membership/timekeeper.h"
 #include "node/partition/halt.h"
@@ -121,7 +122,7 @@ static void check_storage(struct node *node, struct readiness *out)
                   "a checkpoint failed to sync the state: check the disk and restart the node");
 }
 
-static const char *why_no_member(struct node *node)
+static const char *why_no_member(struct node *node, struct readiness *out)
 {
     if (members_is_released(node->members)) {
         return "this node was removed from the cluster: stop it and delete its data";
@@ -130,7 +131,13 @@ static const char *why_no_member(struct node *node)
         return "this node is being removed, and its vote may still be needed: keep it running until belfry nodes on "
                "another node no longer lists it";
     }
-    return "the cluster has not admitted this node yet";
+    const char *why = "the cluster has not admitted this node yet";
+    struct buf wait = {0};
+    if (replacement_explain_wait(node, &wait)) {
+        why = readiness_text(out, "%s. %.*s", why, (int)wait.len, (const char *)wait.ptr);
+    }
+    buf_free(&wait);
+    return why;
 }
 
 void readiness_now(struct node *node, struct readiness *out)
@@ -166,12 +173,12 @@ void readiness_now(struct node *node, struct readiness *out)
     readiness_add(out, clocks_have_date(node), "clock", "the cluster has not agreed on its first date yet");
     bool retired = members_is_retired(node->members);
     readiness_add(out, !retired && (node->durable == NULL || members_is_in(node->members, node->replica)), "member",
-                  why_no_member(node));
+                  why_no_member(node, out));
     readiness_add(out, precedence_why(node) == NULL, "cluster", precedence_why(node));
     readiness_add(
         out, !runs_is_copy(node->runs), "copy",
         "another process has run with this node's identity: the data directory is a copy, or was rolled back; stop "
-        "the node, and start it with an empty directory");
+        "the node, and start it with an empty directory. Keep the old one until it is ready");
 }
 
 unsigned readiness_check(struct node *node, struct buf *out_text, bool verbose)

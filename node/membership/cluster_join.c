@@ -421,6 +421,8 @@ static bool find_twins(const struct cluster_join *join, const char **out_a, cons
     return false;
 }
 
+#define MISSING_DATA_HINT ". If this node lacks its volume or its share of a restore, restart it with that data"
+
 static void say_why(void *ctx, struct buf *out)
 {
     const struct cluster_join *join = ctx;
@@ -434,7 +436,7 @@ static void say_why(void *ctx, struct buf *out)
         buf_printf(out,
                    "waiting for %s, which has data of an existing cluster, to respond with a leader: start that "
                    "cluster's other nodes, or rebuild it from its survivors (docs/operations/recovery.md). To "
-                   "abandon that data, start one node of --join with --bootstrap",
+                   "abandon that data, start one node of --join with --bootstrap" MISSING_DATA_HINT,
                    caller);
         return;
     }
@@ -453,6 +455,7 @@ static void say_why(void *ctx, struct buf *out)
         }
     }
     if (missing > 0) {
+        buf_add_str(out, join->unled_ms != 0 ? MISSING_DATA_HINT : "");
         return;
     }
     if (caller != NULL) {

@@ -322,27 +322,32 @@ static void retire(struct node_worker *worker, uint64_t replica)
              (unsigned long long)replica);
 }
 
-/* Finds the member whose place a new node takes: same address, and out of reach. 0: there is none. */
-static uint64_t place_taken(struct node_worker *worker, const struct raft_group_members *list,
+/* Finds a member at the new node's address that must go before that is admitted. 0: there is none. In a sharded
+ * cluster, a retired one stays a member until the new node has taken its partitions. */
+static uint64_t place_taken(struct node_worker *worker, struct rows *rows, const struct raft_group_members *list,
                             const struct joining *joining)
 {
     char address[LINK_ADDRESS_BYTES];
+    uint64_t retired = 0;
     for (unsigned i = 0; i < list->len; i++) {
         uint64_t replica = list->list[i].replica;
         if (replica != joining->replica && replica != worker->node->replica &&
-            peers_address(worker->node->peers, replica, address) && strcmp(address, joining->address) == 0 &&
-            !peers_reach(worker, replica)) {
-            return replica;
+            peers_address(worker->node->peers, replica, address) && strcmp(address, joining->address) == 0) {
+            if (!is_retired(rows, replica)) {
+                return replica;
+            }
+            retired = replica;
         }
     }
-    return 0;
+    return layout_has_sharded(worker->node) ? 0 : retired;
 }
 
 static void add_joining(struct node_worker *worker, struct rows *rows, struct raft_group_members *wanted)
 {
     struct members *members = worker->node->members;
     int64_t now_ms = clock_boot_ms(worker->node->clock);
-    uint64_t gone = 0;
+    uint64_t gone[JOINING_MAX];
+    unsigned gone_len = 0;
     lock(members);
     for (unsigned i = 0; i < members->joining_len; i++) {
         struct joining *joining = &members->joining[i];
@@ -353,12 +358,11 @@ static void add_joining(struct node_worker *worker, struct rows *rows, struct ra
         if (!member_versions_admit(&members->versions, worker->node, joining->replica)) {
             continue; /* an older binary, or its version is not known yet */
         }
-        uint64_t place = place_taken(worker, wanted, joining);
-        if (place != 0 && layout_has_sharded(worker->node) && is_retired(rows, place)) {
-            place = 0; /* the old node stays a member until the new one has taken its partitions */
-        }
-        if (place != 0 && !is_retired(rows, place)) {
-            gone = place;
+        uint64_t place = place_taken(worker, rows, wanted, joining);
+        /* A request outlasts its sender, which may have been stopped to start the member again. */
+        if (place != 0 && !is_retired(rows, place) && !peers_reach(worker, place) &&
+            peers_reach(worker, joining->replica)) {
+            gone[gone_len++] = place;
         }
         if (place == 0 && raft_group_members_find(wanted, joining->replica) == NULL &&
             wanted->len < RAFT_GROUP_MEMBERS_MAX) {
@@ -367,23 +371,21 @@ static void add_joining(struct node_worker *worker, struct rows *rows, struct ra
             (void)snprintf(member->address, sizeof member->address, "%s", joining->address);
         }
     }
-    bool due = gone != 0 && now_ms - members->retired_ms >= RETIRE_MS;
-    members->retired_ms = due ? now_ms : members->retired_ms;
     unlock(members);
-    if (due) {
-        retire(worker, gone);
+    for (unsigned i = 0; i < gone_len && now_ms - members->retired_ms >= RETIRE_MS; i++) {
+        if (!members_cluster_needs(worker->node, worker, gone[i])) {
+            members->retired_ms = now_ms;
+            retire(worker, gone[i]);
+        }
     }
 }
 
-/* The system group removes a node last, because until then the node follows the other groups' changes there. The caller
- * holds the lock. */
+/* The system group removes a node last, because until then the node follows the other groups' changes there. */
 static bool is_held_elsewhere(struct node *node, uint64_t replica)
 {
     for (unsigned p = 1; p < node->partitions_len; p++) {
-        for (unsigned i = 0; i < node->members->groups[p].len; i++) {
-            if (node->members->groups[p].replicas[i] == replica) {
-                return true;
-            }
+        if (members_may_hold(node, p, replica)) {
+            return true;
         }
     }
     return false;
@@ -395,16 +397,13 @@ void members_wanted_in_system(struct node_worker *worker, struct rows *rows, con
 {
     struct node *node = worker->node;
     *out = (struct raft_group_members){0};
-    lock(node->members);
     for (unsigned i = 0; i < current->len; i++) {
         uint64_t replica = current->list[i].replica;
         /* This node would never hear that the other groups have removed it, so another node must lead then. */
-        bool held = replica != node->replica && is_held_elsewhere(node, replica);
-        if (!is_retired(rows, replica) || held) {
+        if (!is_retired(rows, replica) || (replica != node->replica && is_held_elsewhere(node, replica))) {
             out->list[out->len++] = current->list[i];
         }
     }
-    unlock(node->members);
     add_joining(worker, rows, out);
 }
 

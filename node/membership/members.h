@@ -1,7 +1,7 @@
 /* The members of the cluster. They are the members of the system partition's group. Each leader of another group makes
  * its group follow that one and the layout (group_leader.h). A node that wants to join sends PEER_JOIN to every node
- * that it reaches. If a member at the same address cannot be reached, the new node takes its place. A node that was
- * removed is never taken in again. */
+ * that it reaches. If a member at the same address cannot be reached, the new node takes its place (replacement.h). A
+ * node that was removed is never taken in again. */
 #ifndef BELFRY_MEMBERS_H
 #define BELFRY_MEMBERS_H
 
@@ -43,12 +43,16 @@ struct holders {
 };
 /* As this node knows them: from its own replica, or else from the leader's announcements. Any thread. */
 void members_of_partition(struct node *node, unsigned partition, struct holders *out);
+bool members_votes_in(struct node *node, unsigned partition, uint64_t replica);
+/* Whether it is a voter of any data partition. */
+bool members_votes_in_data(struct node *node, uint64_t replica);
 /* Whether the replica is a voter of every partition, as far as this node knows. With sets: of every data partition that
  * the layout gives it, and of one partition at least. Any thread. */
 bool members_votes_everywhere(struct node *node, uint64_t replica);
 /* Whether this node is a learner although the cluster is short of voters, or is a voter of only some partitions so far.
  * With sets: whether it has no place in the layout yet, or no vote in a partition of its own that is short of live
- * voters. A spare waits for the votes of all such holders. Any thread. */
+ * voters. A spare waits for the votes of all such holders. Any node waits until the member that it replaces has left
+ * all data partitions. Any thread. */
 bool members_awaits_vote(struct node *node);
 /* How many more nodes may fail at the same moment while every partition keeps a majority of its voters, by what this
  * node hears of the others. An unhealthy node counts as failed. Any thread. */
@@ -75,6 +79,13 @@ bool members_has_retired(struct members *members, uint64_t replica);
 bool members_is_live(struct node_worker *worker, uint64_t replica);
 /* False if that node reports a failed or hung disk, or no room for the entries or the snapshot that it needs. */
 bool members_can_replicate(struct node *node, uint64_t replica);
+/* Whether that node is a member of the partition. If this node has never heard its leader: whether it may be. */
+bool members_may_hold(struct node *node, unsigned partition, uint64_t replica);
+/* Whether the partition cannot do without that member. With a worker, its links decide which nodes are live. Other
+ * threads pass NULL, and notice a failure up to three seconds later. */
+bool members_partition_needs(struct node *node, struct node_worker *worker, unsigned partition, uint64_t replica);
+/* The same for any partition. */
+bool members_cluster_needs(struct node *node, struct node_worker *worker, uint64_t replica);
 /* Whether this node votes in the partition, and the other live voters are not a majority. */
 bool members_need_own_vote(struct node_worker *worker, unsigned partition);
 /* Whether that replica's node belongs to the cluster, as far as this node knows. True soon after the node has joined.

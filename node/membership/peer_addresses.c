@@ -5,6 +5,7 @@
 #include "node/core/identity.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
+#include "node/membership/replacement.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
 
@@ -66,6 +67,7 @@ void peer_addresses_on_join(struct node_worker *worker, const struct link_hello 
     struct bytes address;
     if (members_take_join(worker->node, from, body, &address)) {
         pass_on(worker, replica_of(from->node), address);
+        replacement_report_wait(worker, replica_of(from->node));
     }
 }
 

@@ -4,6 +4,7 @@
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/moves.h"
+#include "node/membership/replacement.h"
 #include "node/membership/shortage_reports.h"
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
@@ -11,7 +12,7 @@
 
 enum { FIRST_STATUS_MS = 1000 }; /* a node's status has arrived so long after its link came up */
 
-static bool votes_in(struct node *node, unsigned partition, uint64_t replica)
+bool members_votes_in(struct node *node, unsigned partition, uint64_t replica)
 {
     struct holders holders;
     members_of_partition(node, partition, &holders);
@@ -23,11 +24,21 @@ static bool votes_in(struct node *node, unsigned partition, uint64_t replica)
     return false;
 }
 
+bool members_votes_in_data(struct node *node, uint64_t replica)
+{
+    for (unsigned p = 1; p < node->partitions_len; p++) {
+        if (members_votes_in(node, p, replica)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool members_votes_everywhere(struct node *node, uint64_t replica)
 {
-    bool is_sharded = layout_is_sharded(node), votes = votes_in(node, 0, replica);
+    bool is_sharded = layout_is_sharded(node), votes = members_votes_in(node, 0, replica);
     for (unsigned p = 1; p < node->partitions_len && (votes || is_sharded); p++) {
-        if (votes_in(node, p, replica)) {
+        if (members_votes_in(node, p, replica)) {
             votes = true;
         } else if (!is_sharded || layout_wants(node, p, replica)) {
             return false;
@@ -66,7 +77,60 @@ bool members_need_own_vote(struct node_worker *worker, unsigned partition)
             others += holders.replicas[i] != worker->node->replica && members_is_live(worker, holders.replicas[i]);
         }
     }
-    return others <= voters / 2 && votes_in(worker->node, partition, worker->node->replica);
+    return others <= voters / 2 && members_votes_in(worker->node, partition, worker->node->replica);
+}
+
+static bool is_live(struct node *node, struct node_worker *worker, uint64_t replica)
+{
+    if (worker != NULL) {
+        return members_is_live(worker, replica);
+    }
+    return (replica == node->replica || statuses_hears(node, replica)) && members_can_replicate(node, replica);
+}
+
+bool members_may_hold(struct node *node, unsigned partition, uint64_t replica)
+{
+    struct holders holders;
+    struct layout_node described;
+    members_of_partition(node, partition, &holders);
+    for (unsigned i = 0; i < holders.len; i++) {
+        if (holders.replicas[i] == replica) {
+            return true;
+        }
+    }
+    if (holders.len > 0) {
+        return false;
+    }
+    /* The layout is no proof: it gives the partitions of absent nodes to others, which cannot get them yet. */
+    (void)layout_describe(node, replica, &described);
+    return layout_wants(node, partition, replica) || (!described.is_gateway && !members_votes_in_data(node, replica));
+}
+
+bool members_partition_needs(struct node *node, struct node_worker *worker, unsigned partition, uint64_t replica)
+{
+    struct holders holders;
+    unsigned voters = 0, others = 0;
+    if (!members_may_hold(node, partition, replica)) {
+        return false;
+    }
+    members_of_partition(node, partition, &holders);
+    for (unsigned i = 0; i < holders.len; i++) {
+        bool votes = holders.roles[i] == RAFT_GROUP_VOTER;
+        voters += votes;
+        others += votes && holders.replicas[i] != replica && is_live(node, worker, holders.replicas[i]);
+    }
+    uint64_t leader = atomic_load(&node->partitions[partition].leader_replica);
+    return leader == 0 || leader == replica || others <= voters / 2;
+}
+
+bool members_cluster_needs(struct node *node, struct node_worker *worker, uint64_t replica)
+{
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        if (members_partition_needs(node, worker, p, replica)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 struct live_nodes {
@@ -180,8 +244,28 @@ bool members_have_zones(struct node *node)
 
 /* ---- votes that are due ---- */
 
-/* A partition that only moves has all its voters meanwhile, and one without a leader cannot promote anybody. A spare
- * waits for the other holders: one of them may be taking the place of the node that it replaces. */
+/* Whether the partition lacks a voter. One without a leader cannot promote anybody, but may need it all the more. Its
+ * voters count even if they are down, or an outage would reach the set to which it was only moving. */
+static bool is_short_of_voters(struct node *node, unsigned partition, const struct live_nodes *live, unsigned copies)
+{
+    struct holders holders;
+    unsigned voters = 0;
+    if (atomic_load(&node->partitions[partition].leader_replica) != 0) {
+        return count_votes(node, partition, live, NULL).live < copies;
+    }
+    members_of_partition(node, partition, &holders);
+    for (unsigned i = 0; i < holders.len; i++) {
+        voters += holders.roles[i] == RAFT_GROUP_VOTER && !members_has_retired(node->members, holders.replicas[i]);
+    }
+    if (holders.len == 0) { /* this node has never heard its leader */
+        return replacement_is_pending(node, partition) ||
+               (layout_wants(node, partition, node->replica) && !members_votes_in_data(node, node->replica));
+    }
+    return voters < copies;
+}
+
+/* A partition that only moves has all its voters meanwhile. A spare waits for the other holders: one of them may be
+ * taking the place of the node that it replaces. */
 static bool awaits_vote_in_sets(struct node *node)
 {
     struct layout layout;
@@ -194,12 +278,16 @@ static bool awaits_vote_in_sets(struct node *node)
     list_live(node, &live);
     bool is_spare = layout.nodes[index].set == 0;
     for (unsigned p = 1; p < node->partitions_len; p++) {
-        bool is_short = atomic_load(&node->partitions[p].leader_replica) != 0 &&
-                        count_votes(node, p, &live, NULL).live < layout.copies;
+        struct holders holders;
+        members_of_partition(node, p, &holders);
+        if (holders.len > 0 && replacement_is_pending(node, p)) {
+            return true;
+        }
+        bool is_short = is_short_of_voters(node, p, &live, layout.copies);
         for (unsigned n = 0; n < live.len && is_short; n++) {
             uint64_t replica = live.list[n].replica;
             if ((is_spare || replica == node->replica) && layout_holds(&layout, p, replica) &&
-                !votes_in(node, p, replica)) {
+                !members_votes_in(node, p, replica)) {
                 return true;
             }
         }

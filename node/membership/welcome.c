@@ -6,7 +6,6 @@
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
-#include "node/membership/statuses.h"
 #include "node/partition/partition.h"
 #include "node/peers/runs.h"
 
@@ -21,30 +20,12 @@ enum err welcome_check_release(const struct link_hello *peer, char *why)
     return ERR_FORBIDDEN;
 }
 
-/* Whether the partition, if that node holds it, has a leader and a majority of voters without it. */
-static bool does_without(struct node *node, unsigned partition, uint64_t replica)
-{
-    struct holders holders;
-    unsigned voters = 0, others = 0;
-    members_of_partition(node, partition, &holders);
-    bool holds = holders.len == 0 && layout_wants(node, partition, replica);
-    for (unsigned i = 0; i < holders.len; i++) {
-        uint64_t holder = holders.replicas[i];
-        bool votes = holders.roles[i] == RAFT_GROUP_VOTER;
-        holds = holds || holder == replica;
-        voters += votes;
-        others += votes && holder != replica && (holder == node->replica || statuses_hears(node, holder));
-    }
-    uint64_t leader = atomic_load(&node->partitions[partition].leader_replica);
-    return !holds || (leader != 0 && leader != replica && others > voters / 2);
-}
-
 /* A node with corrupt data sets it aside when a member with a leader accepts its link (node/data/rejoin.h). In a
  * sharded cluster, a leader of the system partition says nothing of the partitions that the node holds. */
 static enum err check_spared(struct node *node, uint64_t replica, char *why)
 {
     for (unsigned p = 1; p < node->partitions_len && layout_has_sharded(node); p++) {
-        if (!does_without(node, p, replica)) {
+        if (members_partition_needs(node, NULL, p, replica)) {
             (void)snprintf(why, LINK_REASON_BYTES, "partition %u has no majority without it", p);
             return ERR_FORBIDDEN;
         }

@@ -29,7 +29,7 @@ ENABLED = world.is_preloaded()
 LIMIT_S = float(os.environ.get("SIMULATION_LIMIT_S", 240))  # of real time, for one simulation
 
 SUITES = """
-    cluster copied_directory departure event_route_failover full_node gateway_linearizable halt heal health
+    cluster copied_directory departure empty_nodes event_route_failover full_node gateway_linearizable halt heal health
     layout_views outbox_rounds placement promptness queue_cluster remote_files removals replacing replica_check
     replica_drop replica_space revocation rotation round_trips sharding slow_nodes snapshot_install unflushed
     follower_delivery fork_reports idle_nodes silent_failures planned_restart planned_restore start_order

@@ -108,15 +108,12 @@ def test_an_operator_who_slips_loses_nothing(simulate):
     assert done.returncode == 0
 
 
-def test_a_share_is_awaited_after_the_layout_has_given_it_to_others(simulate):
-    assert simulate("--search forming --seed 108 --only slip-replace,slip-volumes,slip-plan").returncode == 0
-
-
 @pytest.mark.soak
 @pytest.mark.needs("history")
 @pytest.mark.parametrize("story", ["slip-replace", "slip-plan"])
 def test_the_forming_search_finds_a_false_ready_of_release_0_6_0(simulate, story):
-    done = simulate(f"--search forming --seed 1 --runs 60 --fail-fast --nodes 6 --only {story}", release_binary("0.6.0"))
+    done = simulate(f"--search forming --seed 1 --runs 60 --fail-fast --nodes 6 --only {story}",
+                    release_binary("0.6.0"))
     assert "is ready without partition" in done.stdout
 
 

@@ -12,6 +12,7 @@ from rig.simulation.forming.site import Site
 POLL_S, READ_S = 0.1, 4  # a script polls /readyz, and a person reads the advice
 REBUILD_AFTER_S = 30  # without progress, and only if the advice names a backup, or two clusters
 ACTIONS_MAX = 20
+ASKS_FOR_START = re.compile(r"[Ss]tart (the lost node|these nodes|that cluster's other nodes)|waiting for \d")
 
 
 class QuorumLost(Exception):
@@ -29,7 +30,7 @@ class Operator:
     def note_layout(self) -> None:
         groups = self.lab.layout().groups
         self.were_ready = {machine.identity() for machine in self.site.machines}
-        self.held = {machine: {number for number in range(1, len(groups)) if machine.peer_listen in groups[number].voters}
+        self.held = {machine: {p for p in range(1, len(groups)) if machine.peer_listen in groups[p].voters}
                      for machine in self.site.machines}
 
     # ---- commands, which may be repeated like those of systemctl ----
@@ -71,7 +72,7 @@ class Operator:
                     or self._named(r"(\S+) runs with the data of a removed node", advice))
         stopped = [machine for machine in self.site.machines if not machine.is_running()]
         to_remove = re.search(r"`belfry remove ([0-9a-f-]{20,})`", advice)
-        if stopped and re.search(r"[Ss]tart (the lost node|these nodes|that cluster's other nodes)|waiting for \d", advice):
+        if stopped and ASKS_FOR_START.search(advice):
             self.start(stopped)
         elif adviser in self.missing_data and "volume or its share" in advice:
             self.provide_data([adviser] if self.site.chance.random() < 0.5 else list(self.missing_data))
@@ -121,8 +122,8 @@ class Operator:
 
     def await_ready(self, machines: Sequence[Machine]) -> None:
         self.start(machines)  # a refused connection says that much
-        self.follow_until(lambda: next((f"{each.name} is not ready" for each in machines if not self.is_ready(each)), None),
-                          POLL_S)
+        self.follow_until(lambda: next((f"{each.name} is not ready" for each in machines if not self.is_ready(each)),
+                                       None), POLL_S)
 
     def await_healthy(self) -> None:
         self.await_ready(self.site.machines)

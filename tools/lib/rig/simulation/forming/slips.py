@@ -130,7 +130,8 @@ def slip_volumes(site: Site) -> None:
     for machine in rebooted:
         os.rename(machine.data, machine.data + ".volume")
         operator.missing_data[machine] = partial(os.rename, machine.data + ".volume", machine.data)
-    finish(operator, [("mount", partial(operator.provide_data, rebooted)), ("start", partial(operator.start, rebooted))])
+    finish(operator, [("mount", partial(operator.provide_data, rebooted)),
+                      ("start", partial(operator.start, rebooted))])
 
 
 def slip_plan(site: Site) -> None:
