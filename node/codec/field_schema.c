@@ -39,16 +39,27 @@ static void open_type(struct buf *out, const char *type, bool null)
     }
 }
 
+/* It has no `type`, because generators of clients fail on a list of all six. */
+static void add_any(struct buf *out, const struct field *field)
+{
+    json_out_open(out, NULL, '{');
+    if (field->max > 0) {
+        json_out_format(out, "description", "Any JSON value, of at most %lld bytes in UTF-8", (long long)field->max);
+    } else {
+        json_out_str(out, "description", "Any JSON value");
+    }
+    buf_add_char(out, '}');
+}
+
 /* Schemas count characters. A text whose bytes are limited has at most that many characters. */
 static void add_string(struct buf *out, const struct field *field, enum schema_side side)
 {
     bool in_bytes = (field->flags & FIELD_IN_BYTES) != 0 && field->max > 0;
     if (field->sub == field_any) {
-        json_out_open(out, NULL, '{');
-        json_out_raw(out, "type", BYTES_LIT("[\"string\",\"object\",\"array\",\"number\",\"boolean\",\"null\"]"));
-    } else {
-        open_type(out, "string", may_be_null(field, side));
+        add_any(out, field);
+        return;
     }
+    open_type(out, "string", may_be_null(field, side));
     if (field->min > 0) {
         json_out_int(out, "minLength", field->min);
     }

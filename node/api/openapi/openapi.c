@@ -90,7 +90,11 @@ static void add_parameter(struct buf *out, const struct op *op, const struct fie
     add_text(out, "description", parameter_text(op, "description", field));
     add_json(out, "example", parameter_text(op, "example", field));
     json_out_key(out, "schema");
-    field_schema_value(out, field, SCHEMA_REQUEST);
+    if (is_header && field->type == TYPE_TIME) { /* with a format, NSwag's client does not compile */
+        json_out_raw(out, NULL, BYTES_LIT("{\"type\":\"string\",\"description\":\"An RFC 3339 timestamp\"}"));
+    } else {
+        field_schema_value(out, field, SCHEMA_REQUEST);
+    }
     field_schema_extend(out, find_rule(op->name, field->name));
     buf_add_char(out, '}');
 }
@@ -144,6 +148,53 @@ static void add_parameters(struct buf *out, const struct subject *subject)
     buf_add_char(out, ']');
 }
 
+/* Writes list_dead_letters as listDeadLetters. */
+static void add_camel(struct buf *out, const char *name)
+{
+    for (; *name != 0; name++) {
+        bool begins = name[0] == '_' && name[1] >= 'a' && name[1] <= 'z';
+        name += begins;
+        buf_add_char(out, (char)(begins ? *name - 'a' + 'A' : *name));
+    }
+}
+
+/* The body of ack_messages is AckMessagesBody, unless its table has a name. Generators would number it, or fail if it
+ * occurs twice. Returns a C string. */
+static struct buf body_name(const struct op *op)
+{
+    struct buf name = {0};
+    buf_add_char(&name, (char)(op->name[0] - 'a' + 'A'));
+    add_camel(&name, op->name + 1);
+    buf_printf(&name, "Body%c", 0);
+    return name;
+}
+
+static bool has_json_body(const struct op *op)
+{
+    for (const struct field *field = op->in; field != NULL && field->name != NULL; field++) {
+        if (field_schema_shows(field, SCHEMA_REQUEST)) {
+            return (op->flags & OP_RAW) == 0;
+        }
+    }
+    return false;
+}
+
+/* Generators need a concrete media type with a schema. The wildcard tells validators that all others work too. */
+static void add_any_bytes(struct buf *out, const char *example)
+{
+    json_out_open(out, "application/octet-stream", '{');
+    json_out_open(out, "schema", '{');
+    json_out_str(out, "type", "string");
+    json_out_str(out, "format", "binary");
+    json_out_str(out, "description", "Bytes, with any Content-Type");
+    buf_add_char(out, '}');
+    json_out_str(out, "example", example != NULL ? example : "BYTES");
+    buf_add_char(out, '}');
+    json_out_open(out, "*/*", '{');
+    add_text(out, "example", example);
+    buf_add_char(out, '}');
+}
+
 static void add_body_schema(struct buf *out, const struct op *op, const char *media)
 {
     json_out_open(out, media, '{');
@@ -151,8 +202,9 @@ static void add_body_schema(struct buf *out, const struct op *op, const char *me
     if (field_schema_name(op->in) != NULL) {
         field_schema(out, op->in, SCHEMA_REQUEST);
     } else {
-        field_schema_ruled(out, op->in, op_passes_over(op), SCHEMA_REQUEST,
-                           &(struct schema_rules){find_rule, op->name});
+        struct buf name = body_name(op);
+        field_schema_refer(out, "schemas", (const char *)name.ptr);
+        buf_free(&name);
     }
     add_json(out, "example", openapi_text(op->name, "request", NULL));
     buf_add_char(out, '}');
@@ -169,18 +221,16 @@ static void open_body(struct buf *out, const struct op *op, bool required)
 
 static void add_body(struct buf *out, const struct op *op)
 {
-    bool any = false, required = false;
+    bool required = false;
     for (const struct field *field = op->in; field != NULL && field->name != NULL; field++) {
         bool shown = field_schema_shows(field, SCHEMA_REQUEST);
-        any = any || shown;
         required = required || (shown && (field->flags & FIELD_REQUIRED) != 0);
     }
     if ((op->flags & OP_RAW) != 0) {
         open_body(out, op, true);
-        json_out_open(out, "*/*", '{');
-        add_text(out, "example", openapi_text(op->name, "request", "text"));
-        buf_add_lit(out, "}}}");
-    } else if (any) {
+        add_any_bytes(out, openapi_text(op->name, "request", "text"));
+        buf_add_lit(out, "}}");
+    } else if (has_json_body(op)) {
         open_body(out, op, required);
         add_body_schema(out, op, "application/json");
         if ((op->flags & OP_MERGE_PATCH) != 0) {
@@ -234,7 +284,7 @@ static void add_content(struct buf *out, const struct op *op)
         buf_add_char(out, '}');
     }
     if (media != NULL && strcmp(media, "*/*") == 0) {
-        json_out_raw(out, media, BYTES_LIT("{}")); /* any bytes */
+        add_any_bytes(out, NULL);
     } else if (media != NULL) {
         json_out_open(out, media, '{');
         json_out_open(out, "schema", '{');
@@ -296,16 +346,6 @@ static void add_answers(struct buf *out, const struct subject *subject)
 /* ---- operations ---- */
 
 static const char *const lower[] = {"get", "head", "post", "put", "patch", "delete", "options", "trace"};
-
-/* Writes list_dead_letters as listDeadLetters. */
-static void add_camel(struct buf *out, const char *name)
-{
-    for (; *name != 0; name++) {
-        bool begins = name[0] == '_' && name[1] >= 'a' && name[1] <= 'z';
-        name += begins;
-        buf_add_char(out, (char)(begins ? *name - 'a' + 'A' : *name));
-    }
-}
 
 static const char *tag_of_op(const struct subject *subject)
 {
@@ -467,11 +507,23 @@ static void add_page(struct buf *out, const char *item)
     buf_add_char(out, '}');
 }
 
+static void add_unnamed_body(struct buf *out, const struct op *op)
+{
+    if (has_json_body(op) && field_schema_name(op->in) == NULL) {
+        struct buf name = body_name(op);
+        json_out_key(out, (const char *)name.ptr);
+        field_schema_ruled(out, op->in, op_passes_over(op), SCHEMA_REQUEST,
+                           &(struct schema_rules){find_rule, op->name});
+        buf_free(&name);
+    }
+}
+
 static void add_schemas(struct buf *out, const struct route *routes, size_t len)
 {
     struct named named = {.len = 0};
     for (size_t i = 0; i < len; i++) {
         struct subject subject = subject_of(&routes[i]);
+        add_unnamed_body(out, &subject.op);
         collect(&named, subject.op.in, op_passes_over(&subject.op), SCHEMA_REQUEST, false);
         collect(&named, subject.op.out, NULL, SCHEMA_ANSWER, (subject.op.flags & OP_PAGE) != 0);
     }

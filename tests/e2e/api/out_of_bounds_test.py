@@ -8,6 +8,7 @@ from urllib.parse import quote, urlencode
 import pytest
 
 from accounts import PASSWORD, administrator
+from harness.any_json import with_explicit_types
 from harness.client import expect, ok
 from shared_fixtures import node_fixture
 from topics import Topic
@@ -35,7 +36,7 @@ class Api:
 
     def __init__(self, node):
         self.client = ada = administrator(node)
-        self.description = ada.get("/openapi.json").json
+        self.description = with_explicit_types(ada.get("/openapi.json").json)
         self.me = ok(ada.get("/v1/users/me"))["id"]
         other = node.signup("other").user["id"]
         Topic(ada, "t").receive()

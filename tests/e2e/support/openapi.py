@@ -19,6 +19,7 @@ FORMATS = {
     "uuid": re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}").fullmatch,
     "int64": lambda value: True,
     "password": lambda value: True,
+    "binary": lambda value: True,
 }
 AFTER_DRAFT_7 = set(jsonschema.Draft202012Validator.VALIDATORS) - set(jsonschema.Draft7Validator.VALIDATORS)
 parse = functools.partial(json.loads, parse_float=decimal.Decimal)  # both validators would accept the float 1.0 as an integer

@@ -11,6 +11,7 @@ from typing import Any
 from generating import python_api
 from generating.operations import operations
 from harness import Node
+from harness.any_json import with_explicit_types
 
 ROOT = Path(__file__).resolve().parents[3]
 NOTICE = "// tools/clients/generate writes this file. Do not edit it.\n"
@@ -42,6 +43,15 @@ def set_version(clients: Path, version: str) -> None:
         (clients / name).write_text(re.sub(r'(?m)^( *"?version"?(:| =) ")[^"]*', rf"\g<1>{own}", text))
 
 
+def without_octet_streams(part: Any) -> Any:
+    """Leaves only the wildcard where it stands beside a concrete media type, whose schema would make bytes a string."""
+    if not isinstance(part, dict):
+        return part
+    if "*/*" in part:
+        return {"*/*": part["*/*"]}
+    return {name: without_octet_streams(value) for name, value in part.items()}
+
+
 def schema_types(document: Any) -> str:
     """Only what index.d.ts uses: the schemas, and each operation's input and successes."""
     def successes(operation: Any) -> Any:
@@ -50,9 +60,10 @@ def schema_types(document: Any) -> str:
         return operation | {"responses": responses}
     paths = {path: {method: successes(one) for method, one in methods.items()}
              for path, methods in document["paths"].items()}
+    typed = with_explicit_types(document | {"paths": paths})
     generator = Path(run(ROOT / "tools/deps", "--npm", cwd=ROOT), "openapi-typescript/bin/cli.js")
     with tempfile.TemporaryDirectory(prefix="belfry-clients-") as folder:
-        Path(folder, "openapi.json").write_text(json.dumps(document | {"paths": paths}))
+        Path(folder, "openapi.json").write_text(json.dumps(without_octet_streams(typed)))
         run("node", generator, "openapi.json", "--default-non-nullable=false", "--empty-objects-unknown",
             "-o", "schema.d.ts", cwd=Path(folder))
         text = Path(folder, "schema.d.ts").read_text()

@@ -1,4 +1,5 @@
 """Writes belfry_client/api.py: a TypedDict for each object, and a method for each operation."""
+import copy
 import keyword
 import re
 from typing import Any
@@ -54,6 +55,15 @@ def named_choices(choices: list[Any], place: str) -> list[tuple[Any, str]]:
         return [(choice, place) for choice in choices]
     return [*((events[name], place) for name in NUMBERED_EVENTS if name in events),
             *((choice, place + capitalized(name)) for name, choice in events.items() if name not in NUMBERED_EVENTS)]
+
+
+def with_inline_events(schemas: dict[str, Any]) -> dict[str, Any]:
+    """Gives each stream its own copy of its events, whose released names are those of their places."""
+    streams = {name: [event["$ref"].rpartition("/")[2] for event in schema["oneOf"]] for name, schema in schemas.items()
+               if "oneOf" in schema and all({"$ref", "title"} <= set(event) for event in schema["oneOf"])}
+    events = {event for names in streams.values() for event in names}
+    return {name: {"oneOf": [copy.deepcopy(schemas[event]) for event in streams[name]]} if name in streams else schema
+            for name, schema in schemas.items() if name not in events}
 
 
 class Types:
@@ -129,7 +139,7 @@ def method(types: Types, operation: Operation, result: str, is_async: bool = Fal
 
 
 def generate(document: Any) -> str:
-    types = Types(document["components"]["schemas"])
+    types = Types(with_inline_events(document["components"]["schemas"]))
     api = CLASS.format(name="Api", summary="Each operation; returns the response's body.")
     lists = CLASS.format(name="Lists", summary="Each list operation; yields the items of all pages.")
     async_api = CLASS.format(name="AsyncApi", summary="Api for asyncio.")

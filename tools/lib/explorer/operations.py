@@ -4,6 +4,8 @@ import re
 from dataclasses import dataclass, field
 from typing import Any
 
+from harness.any_json import with_explicit_types
+
 Schema = dict[str, Any]
 NATIVE = ""  # the name of the API under /v1; each other one is a facade
 PLACEHOLDER = re.compile(r"\{(\w+)\}")
@@ -83,7 +85,7 @@ def _operation(document: Schema, method: str, path: str) -> Operation:
                 operation.query.setdefault("required", []).append(parameter["name"])
     body = _resolved(described.get("requestBody", {}), document)
     if "application/json" in body.get("content", {}):
-        operation.body = body["content"]["application/json"]["schema"]
+        operation.body = with_explicit_types(body["content"]["application/json"]["schema"])
     elif body:
         operation.body, operation.encoding = {"type": "bytes", "maxLength": body.get("x-max-bytes", 1 << 20)}, "bytes"
     operation.needs_admin = any("admin" in scheme.get("bearer", ()) for scheme in described.get("security", ()))

@@ -2,6 +2,7 @@
 from collections.abc import Iterator
 from typing import Any
 
+from harness.any_json import with_explicit_types
 from interface.facts import Fact
 
 Json = dict[str, Any]
@@ -12,7 +13,7 @@ PROBLEM = "#/components/responses/Problem"
 
 class Description:
     def __init__(self, document: Json) -> None:
-        self.document = document
+        self.document: Json = with_explicit_types(document)
 
     def facts(self) -> set[Fact]:
         found = {Fact("every error", detail) for detail in self.response({"$ref": PROBLEM})}
@@ -41,7 +42,8 @@ class Description:
                 yield f"{name} required"
         for media, content in operation.get("requestBody", {}).get("content", {}).items():
             yield f"accepts {media}"
-            yield from self.schema("request", content.get("schema", {}), is_request=True)
+            if media != "application/octet-stream":
+                yield from self.schema("request", content.get("schema", {}), is_request=True)
         for status, response in operation["responses"].items():
             if response.get("$ref") != PROBLEM:
                 yield f"status {status}"

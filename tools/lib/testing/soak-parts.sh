@@ -13,6 +13,7 @@ declare -A NEEDS COMMAND SUMMARY
 #   recipes            the programs that the recipes of tools/packaging/ are for
 #   kubernetes         its control plane
 #   qemu, glibc        the system emulator; the oldest glibc that the tarball supports
+#   generators         NSwag with .NET, orval and Spectral
 #   alone              in a run of all parts, no other runs at the same time
 part() {
     PARTS+=("$1")
@@ -81,6 +82,7 @@ part kubernetes "$NODE recipes kubernetes alone" "soak_tests control_plane" "the
 part ansible "$NODE recipes tree:recipes" "soak_tests three_hosts" "the playbook and fail2ban on three machines"
 part ansible-upgrade "$NODE recipes tree:recipes" "soak_tests playbook_upgrade" \
     "the playbook upgrades release $LAST_RELEASE under writes"
+part generators "$NODE generators" "soak_tests generated_clients" "clients that NSwag and orval make of /openapi.json"
 part saml "$NODE recipes" "soak_tests saml" "sign-in with SAML through a broker"
 part encrypted-volume "$NODE recipes" "soak_tests encrypted_volume" "a data directory under fscrypt"
 part sqs "$NODE jmeter" "soak_tests sqs_clients" "real SQS clients behind HAProxy, also while leaders are killed"

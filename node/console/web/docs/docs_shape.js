@@ -21,10 +21,13 @@ export const errorsOf = ({ components }) => Object.entries(components.schemas.Er
   .map(([code, error]) => ({ ...error, code, isGeneral: components.responses.Problem["x-error-codes"].includes(code) }))
   .sort((a, b) => a.status - b.status)
 
+/** The media type to show, and its content. Beside the wildcard, a concrete type is only for generators. */
+const mediaOf = (content = {}) => "*/*" in content ? ["*/*", content["*/*"]] : Object.entries(content)[0] ?? []
+
 function asCall(api, path, method, about) {
-  const [media, content] = Object.entries(about.requestBody?.content ?? {})[0] ?? []
+  const [media, content] = mediaOf(about.requestBody?.content)
   const answers = Object.entries(about.responses).filter(([status]) => status < 400).map(([status, answer]) => {
-    const [type, { schema, example, "x-event-schema": events } = {}] = Object.entries(resolve(api, answer).content ?? {})[0] ?? []
+    const [type, { schema, example, "x-event-schema": events } = {}] = mediaOf(resolve(api, answer).content)
     return { status, type, example, words: answer.description, schema: schema && whole(api, schema), events: events && eventsOf(api, events) }
   })
   const errors = Object.entries(about.responses).filter(([status, answer]) => status >= 400 && answer.$ref)
