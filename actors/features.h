@@ -166,6 +166,10 @@ enum {
     SLIP_RESUME_SINCE = 6,         /* a dead letter keeps its destinations for a move back */
     LIST_FEEDS_SINCE = 6,          /* a calendar feed for one list */
     USER_IDS_SINCE = 6,            /* reminders and lists show the ids of their users */
+
+    /* Release 0.7.0 */
+    IMPORTED_BANS_SINCE = 7, /* an import lifts only its own bans, and a line that only disables always does */
+    LINK_BY_EMAIL_SINCE = 7, /* a verified address links an identity, unless the account has unlinked one */
 };
 
 #endif

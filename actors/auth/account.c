@@ -374,6 +374,7 @@ enum err account_change(struct command_context *ctx, const void *raw, struct rep
     if (FIELD_HAS(account_change_fields, in, struct account_change, disabled)) {
         FIELD_SET(account_fields, &account, struct account, disabled, in->disabled);
         TRY(in->disabled ? credentials_end_local(ctx, &(struct credential_change){ON_DISABLE, &account}) : OK);
+        TRY(imported_ban_changed(ctx, &account, in->disabled));
     }
     enum err err = store(ctx, &account, &packed);
     if (err == OK) {

@@ -107,6 +107,7 @@ struct new_session {
     struct id approval; /* the id of the token by which it did */
     struct bytes email_code; /* its digest, in place of a password (sign_in_code.h) */
     struct session_limits limits;
+    bool has_used_code; /* this sign-in has used up the second factor's code to link its identity */
 };
 extern const struct field new_session_fields[];
 struct auth_create {

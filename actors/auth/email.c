@@ -30,6 +30,8 @@ const struct field email_fields[] = {
     {FIELD_AT(TYPE_BOOL, 7, email, allows_reset, FIELD_HIDDEN), .since = IMPORTED_ACCESS_SINCE},
     {FIELD_AT(TYPE_BOOL, 8, email, was_reset_mailed, FIELD_HIDDEN), .since = IMPORTED_ACCESS_SINCE},
     {FIELD_AT(TYPE_BOOL, 9, email, has_unlinked, FIELD_HIDDEN), .since = IMPORTED_ACCESS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 10, email, is_banned_here, FIELD_HIDDEN), .since = IMPORTED_BANS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 11, email, bars_links, FIELD_HIDDEN), .since = LINK_BY_EMAIL_SINCE},
     FIELDS_END};
 const struct field put_email_fields[] = {
     FIELD_STRING(1, email_in, email, 3, LIMIT_EMAIL_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES),
@@ -225,6 +227,12 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
         EMAIL_SET_FLAG(&fresh, needs_administrator, email->needs_administrator);
         EMAIL_SET_FLAG(&fresh, has_unlinked, email->has_unlinked);
         EMAIL_SET_FLAG(&fresh, allows_reset, email->allows_reset && bytes_eq(before, in->email));
+    }
+    if (email->is_banned_here) {
+        EMAIL_SET_FLAG(&fresh, is_banned_here, true);
+    }
+    if (email->bars_links) {
+        EMAIL_SET_FLAG(&fresh, bars_links, true);
     }
     FIELD_SET(account_fields, account, struct account, email, in->email);
     FIELD_SET(account_fields, account, struct account, updated_at, ctx->wall_ms);

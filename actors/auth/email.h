@@ -32,6 +32,8 @@ struct email {
     int64_t link_until_ms;
     bool reminders;                                                         /* those that ring come by mail, too */
     bool needs_administrator, allows_reset, was_reset_mailed, has_unlinked; /* imported_access.h */
+    bool is_banned_here;                                                    /* likewise */
+    bool bars_links; /* the account has lost an identity (identity_by_email.h) */
 };
 extern const struct field email_fields[];
 /* The account's row, or an empty one. What it points to is arena memory. */

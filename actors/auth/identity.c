@@ -3,6 +3,7 @@
 
 #include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
+#include "actors/auth/identity_by_email.h"
 #include "actors/auth/imported_access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
@@ -22,8 +23,13 @@ const struct field identity_fields[] = {FIELD_ID(1, identity, id, FIELD_REQUIRED
                                         FIELD_BOOL(6, identity, made, FIELD_HIDDEN),
                                         FIELDS_NAMED("Identity")};
 const struct field identity_link_fields[] = {
-    FIELD_OBJECT(1, identity_link, identity, identity_fields, 0), FIELD_INT(2, identity_link, epoch, 0, INT64_MAX, 0),
-    FIELD_BLOB(3, identity_link, password, 0), FIELD_ID(4, identity_link, replaces, 0), FIELDS_END};
+    FIELD_OBJECT(1, identity_link, identity, identity_fields, 0),
+    FIELD_INT(2, identity_link, epoch, 0, INT64_MAX, 0),
+    FIELD_BLOB(3, identity_link, password, 0),
+    FIELD_ID(4, identity_link, replaces, 0),
+    {FIELD_AT(TYPE_STRING, 5, identity_link, email, 0), .since = LINK_BY_EMAIL_SINCE},
+    {FIELD_AT(TYPE_OBJECT, 6, identity_link, code, 0), .sub = code_use_fields, .since = LINK_BY_EMAIL_SINCE},
+    FIELDS_END};
 const struct field provider_fields[] = {FIELD_ENUM(1, provider_out, provider, provider_names, FIELD_REQUIRED),
                                         FIELD_STRING(2, provider_out, name, 0, 0, FIELD_REQUIRED),
                                         FIELDS_NAMED("Provider")};
@@ -155,11 +161,17 @@ static enum err find_unlinkable(struct rows *rows, struct id me, struct id id, s
     return !account.deleted && account.password.len == 0 && count == 1 ? ERR_CONFLICT : OK;
 }
 
-enum err identity_unlink(struct command_context *ctx, struct id account, struct id id, struct bytes name)
+static enum err erase_row(struct command_context *ctx, struct id account, struct id id, struct bytes name)
 {
     struct id_pair key = id_pair(account, id);
     TRY(rows_del(ctx->rows, TABLE_IDENTITY, id_pair_bytes(&key)));
     return claim_announce(ctx, account, name);
+}
+
+enum err identity_unlink(struct command_context *ctx, struct id account, struct id id, struct bytes name)
+{
+    TRY(erase_row(ctx, account, id, name));
+    return identity_bar_email_links(ctx, account);
 }
 
 enum err identities_unlink(struct command_context *ctx, struct id account, struct id keep)
@@ -188,14 +200,16 @@ enum err identity_link_reduce(struct command_context *ctx, const void *raw, stru
         !bytes_eq(account.password, in->password)) {
         return ERR_INVALID_CREDENTIALS;
     }
-    TRY(id_is_none(in->replaces) ? credential_check_creator(ctx) : OK);
+    TRY(id_is_none(in->replaces) && in->email.len == 0 ? credential_check_creator(ctx) : OK);
     TRY(claim_check_epoch(ctx, me, in->epoch));
     struct identity linked;
     bool is_new = id_is_none(in->replaces) && identity_find(ctx->rows, me, row.key, &linked) == ERR_NOT_FOUND;
     if (!id_is_none(in->replaces)) { /* this makes room, so identity_add cannot refuse */
         struct bytes legacy;
         TRY(find_key(ctx->rows, me, in->replaces, ctx->arena, &legacy));
-        TRY(identity_unlink(ctx, me, in->replaces, legacy));
+        TRY(erase_row(ctx, me, in->replaces, legacy));
+    } else if (in->email.len > 0) {
+        TRY(identity_admit_by_email(ctx, me, in, is_new));
     }
     TRY(identity_add(ctx, me, &row));
     TRY(identity_find(ctx->rows, me, in->identity.key, &row));
@@ -358,6 +372,12 @@ static enum err join_claim(struct procedure *p)
 static enum err join_answer(struct procedure *p)
 {
     struct identity row = {0};
+    if (p->err == ERR_USERNAME_TAKEN) {
+        return reply_limit(
+            p->reply, p->arena, p->err,
+            "Another account has this identity: sign in with it, and unlink it there or delete that account");
+    }
+    TRY(p->err);
     TRY(field_unpack(identity_fields, buf_bytes(&p->answer.body), &row));
     reply_struct(p->reply, identity_fields, &row);
     return OK;
@@ -369,7 +389,7 @@ static const struct step join_steps[] = {{"ask", join_ask, false},
                                          {"look_up", join_look_up, false},
                                          {"choose_key", join_choose_key, false},
                                          {"claim", join_claim, false},
-                                         {"answer", join_answer, false},
+                                         {"answer", join_answer, true},
                                          {0}};
 
 static enum err oidc_join(struct procedure *p)
@@ -380,6 +400,7 @@ static enum err oidc_join(struct procedure *p)
     st->provider = PROVIDER_OIDC;
     st->ask = (struct identity_ask){
         .question = IDENTITY_CODE, .code = in->code, .nonce = in->nonce, .verifier = in->verifier};
+    TRY(identity_set_redirect(p, &st->ask, in->redirect_uri));
     st->own_password = in->password;
     procedure_chain(p, join_steps);
     return OK;

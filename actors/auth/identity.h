@@ -1,6 +1,6 @@
 /* Accounts of people whom others know: an OpenID Connect issuer, or an LDAP directory. An identity belongs to issuer
  * and subject, and leads to one account. Only an import, or whoever is signed in to an account, can join an identity to
- * it; a name or a mail address never does (auth.md, "Identities"). */
+ * it; a name never does, and an address only with --oidc-link-by-email (auth.md, "Identities"). */
 #ifndef BELFRY_ACTORS_AUTH_IDENTITY_H
 #define BELFRY_ACTORS_AUTH_IDENTITY_H
 
@@ -58,6 +58,8 @@ struct identity_link {
     int64_t epoch;
     struct bytes password; /* the hash against which the caller was checked; it must still be the account's */
     struct id replaces;    /* the same identity under a legacy key */
+    struct bytes email;    /* this address links it, in place of a caller (identity_by_email.h), */
+    struct code_use code;  /* with this second factor */
 };
 extern const struct field identity_link_fields[];
 enum err identity_link_reduce(struct command_context *ctx, const void *in, struct reply *reply);
@@ -89,7 +91,7 @@ struct oidc_address_out {
 struct oidc_login_in {
     struct fieldset set;
     struct bytes code, nonce, verifier;
-    struct bytes second_factor_code, invitation;
+    struct bytes second_factor_code, invitation, redirect_uri;
     struct bytes password; /* to join: the account's own */
 };
 struct ldap_login_in {
@@ -107,6 +109,8 @@ struct identity_state {
     struct signup_in signup;
     unsigned tries;
     bool made, moved, adopts_email;
+    bool has_tried_email;         /* to link the identity by its address */
+    struct bytes linked_username; /* of the account that has that address */
     struct account_change change;
     size_t key_index;             /* for identity_key_at */
     struct identity legacy;       /* the row that `row` replaces */
@@ -125,14 +129,16 @@ struct join_state {
     struct identity_link link;
     struct claim claim;
 };
-extern const struct field provider_fields[], oidc_address_fields[], oidc_login_fields[], ldap_login_fields[],
-    oidc_join_fields[], ldap_join_fields[];
+extern const struct field provider_fields[], oidc_begin_fields[], oidc_address_fields[], oidc_login_fields[],
+    ldap_login_fields[], oidc_join_fields[], ldap_join_fields[];
 extern const struct step providers_steps[], oidc_address_steps[], oidc_login_steps[], ldap_login_steps[],
     oidc_join_steps[], ldap_join_steps[], end_identity_steps[];
 /* identity_email.c. In a sign-in, right after the account's partition was read: is the account to get the provider's
  * address? Then these steps give it, and go on with login_session_steps. */
 enum err identity_email_is_due(struct procedure *p, const struct account *account, bool *out) MUST_USE;
 extern const struct step identity_email_steps[];
+/* identity_redirect.c. Empty: the root of --public-url. Errors: ERR_INVALID_FIELDS. */
+enum err identity_set_redirect(struct procedure *p, struct identity_ask *ask, struct bytes uri) MUST_USE;
 enum err identities_query(struct query_context *ctx, const void *in, struct reply *reply);
 
 #endif

@@ -3,14 +3,17 @@
 #include "actors/auth/inner.h"
 
 #include "actors/auth/access.h"
+#include "actors/auth/identity_by_email.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
 #include "actors/shared/audit_lines.h"
+#include "actors/shared/mail_text.h"
 #include "node/base/text.h"
 
 enum {
     CODE_CHARS = 65536 /* more than any redirect carries */,
     SECRET_CHARS = 100,
+    REDIRECT_CHARS = 2000,
     BASE_CHARS = LIMIT_USERNAME_CHARS - 8,
     NAME_TRIES = 8
 };
@@ -19,17 +22,20 @@ enum {
     FIELD_STRING(1, oidc_login_in, code, 1, CODE_CHARS, FIELD_REQUIRED | FIELD_SECRET),        \
         FIELD_STRING(2, oidc_login_in, nonce, 1, SECRET_CHARS, FIELD_REQUIRED | FIELD_SECRET), \
         FIELD_STRING(3, oidc_login_in, verifier, 1, SECRET_CHARS, FIELD_REQUIRED | FIELD_SECRET)
+#define REDIRECT_FIELD FIELD_STRING(7, oidc_login_in, redirect_uri, 1, REDIRECT_CHARS, 0)
 #define LDAP_FIELDS                                                                               \
     FIELD_STRING(1, ldap_login_in, login, 1, LIMIT_EMAIL_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES), \
         FIELD_STRING(2, ldap_login_in, password, 0, LIMIT_PASSWORD_BYTES,                         \
                      FIELD_REQUIRED | FIELD_IN_BYTES | FIELD_SECRET)
 
+const struct field oidc_begin_fields[] = {REDIRECT_FIELD, FIELDS_NAMED("OidcBegin")};
 const struct field oidc_login_fields[] = {
     OIDC_FIELDS, FIELD_STRING(5, oidc_login_in, second_factor_code, 0, LIMIT_CODE_CHARS, FIELD_SECRET),
-    FIELD_STRING(6, oidc_login_in, invitation, 0, LIMIT_INVITE_CODE_CHARS, FIELD_SECRET), FIELDS_NAMED("OidcLogin")};
+    FIELD_STRING(6, oidc_login_in, invitation, 0, LIMIT_INVITE_CODE_CHARS, FIELD_SECRET), REDIRECT_FIELD,
+    FIELDS_NAMED("OidcLogin")};
 const struct field oidc_join_fields[] = {
     OIDC_FIELDS, FIELD_STRING(4, oidc_login_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_IN_BYTES | FIELD_SECRET),
-    FIELDS_NAMED("OidcJoin")};
+    REDIRECT_FIELD, FIELDS_NAMED("OidcJoin")};
 const struct field ldap_login_fields[] = {
     LDAP_FIELDS, FIELD_STRING(3, ldap_login_in, code, 0, LIMIT_CODE_CHARS, FIELD_SECRET), FIELDS_NAMED("LdapLogin")};
 const struct field ldap_join_fields[] = {
@@ -61,6 +67,7 @@ static enum err address_ask(struct procedure *p)
     TRY(procedure_identities(p) == NULL || procedure_identities(p)->oidc.len == 0 ? ERR_NOT_FOUND : OK);
     st->ask =
         (struct identity_ask){.question = IDENTITY_ADDRESS, .state = draw(p), .nonce = draw(p), .verifier = draw(p)};
+    TRY(identity_set_redirect(p, &st->ask, ((const struct oidc_login_in *)p->in)->redirect_uri));
     procedure_identify(p, &st->ask);
     return OK;
 }
@@ -81,7 +88,7 @@ const struct step oidc_address_steps[] = {{"ask", address_ask, false}, {"answer"
 
 /* ---- the way in, when the provider has said who it is ---- */
 
-static const struct step make_steps[], role_steps[], move_steps[];
+static const struct step make_steps[], role_steps[], move_steps[], link_steps[];
 enum { ENTER_NAME = 1 }; /* in enter_steps */
 
 static enum err enter_known(struct procedure *p)
@@ -103,6 +110,14 @@ static enum err enter_name(struct procedure *p)
     return OK;
 }
 
+static bool may_link_by_email(struct procedure *p)
+{
+    const struct identity_state *st = p->state;
+    return st->provider == PROVIDER_OIDC && procedure_identities(p)->oidc_links_by_email && st->ask.email_verified &&
+           !st->has_tried_email && mail_can_reach(st->ask.email) &&
+           email_is_good(name_key(NAME_EMAIL, st->ask.email, p->arena));
+}
+
 static enum err enter_account(struct procedure *p)
 {
     struct identity_state *st = p->state;
@@ -114,9 +129,9 @@ static enum err enter_account(struct procedure *p)
         return OK;
     }
     if (err == ERR_NOT_FOUND) {
-        TRY(st->made ? ERR_CONFLICT : OK);
+        TRY(st->made || st->has_tried_email ? ERR_CONFLICT : OK);
         st->key = identity_key_at(&st->ask, 0, p->arena);
-        procedure_chain(p, make_steps);
+        procedure_chain(p, may_link_by_email(p) ? link_steps : make_steps);
         return OK;
     }
     TRY(err);
@@ -134,14 +149,13 @@ static enum err find_row(struct procedure *p, struct identity_state *st)
 }
 
 /* The account's second factor counts, whatever the provider has asked for. */
-static enum err judge(struct procedure *p, const struct account *account)
+static enum err judge(struct procedure *p, const struct account *account, struct code_use *out)
 {
     struct identity_state *st = p->state;
     enum err barred = OK;
     TRY(account->disabled ? ERR_ACCOUNT_DISABLED : OK);
-    TRY(second_factor_judge(p, account, st->code, &st->login.session.code, &barred));
+    TRY(second_factor_judge(p, account, st->code, out, &barred));
     TRY(account->second_factor && st->code.len > 0 ? second_factor_limit(p, account->id) : OK);
-    st->login.session.set.has |= field_bit(field_index(new_session_fields, offsetof(struct new_session, code)));
     return barred;
 }
 
@@ -178,14 +192,20 @@ static enum err enter_open(struct procedure *p)
     enum err err =
         account_find(procedure_rows(p, id_partition(st->login.token.account)), st->login.token.account, &account);
     TRY(err == ERR_NOT_FOUND ? ERR_CONFLICT : err);
-    TRY(find_row(p, st));
+    err = find_row(p, st);
+    if (err == ERR_CONFLICT && may_link_by_email(p)) { /* this sign-in can finish a link that another has begun */
+        procedure_chain(p, link_steps);
+        return OK;
+    }
+    TRY(err);
     err = st->moved ? ERR_NOT_FOUND : find_legacy_row(p, st);
     if (err != ERR_NOT_FOUND) {
         procedure_chain(p, move_steps);
         return err;
     }
     TRY(identity_email_is_due(p, &account, &st->adopts_email));
-    TRY(judge(p, &account)); /* counts an attempt, so it follows all other reads */
+    TRY(judge(p, &account, &st->login.session.code)); /* counts an attempt, so it follows all other reads */
+    st->login.session.set.has |= field_bit(field_index(new_session_fields, offsetof(struct new_session, code)));
     FIELD_SET(new_session_fields, &st->login.session, struct new_session, identity, st->row.id);
     bool has_admins = st->provider == PROVIDER_OIDC ? procedure_identities(p)->oidc_has_admins
                                                     : procedure_identities(p)->ldap_has_admins;
@@ -317,6 +337,107 @@ static const struct step role_steps[] = {{"revoke", role_revoke, false},
                                          {"done", open_session, false},
                                          {0}};
 
+/* ---- the first time, with --oidc-link-by-email: the account that has the address (identity_by_email.h) ---- */
+
+static struct address email_name(struct procedure *p)
+{
+    const struct identity_state *st = p->state;
+    return address_of_name(name_key(NAME_EMAIL, st->ask.email, p->arena), p->partitions);
+}
+
+static enum err link_read_name(struct procedure *p)
+{
+    struct identity_state *st = p->state;
+    st->has_tried_email = true;
+    procedure_read(p, email_name(p).partition);
+    return OK;
+}
+
+/* No account is made for an identity whose name already leads to one. */
+static enum err link_to_new_account(struct procedure *p)
+{
+    const struct identity_state *st = p->state;
+    procedure_chain(p, id_is_none(st->login.token.account) ? make_steps : enter_steps);
+    return OK;
+}
+
+static enum err link_read_account(struct procedure *p)
+{
+    struct identity_state *st = p->state;
+    struct address name = email_name(p);
+    enum err err = name_find(procedure_rows(p, name.partition), name.key, &st->claim.account);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? link_to_new_account(p) : err;
+    }
+    procedure_read(p, id_partition(st->claim.account));
+    return OK;
+}
+
+static enum err link_refuse(struct procedure *p, enum err err)
+{
+    if (err == ERR_EMAIL_TAKEN) {
+        return reply_limit(p->reply, p->arena, err,
+                           "An account already has this email address: sign in to it the usual way");
+    }
+    return err == ERR_NOT_FOUND || err == ERR_USERNAME_TAKEN ? ERR_CONFLICT : err;
+}
+
+static void link_decide(struct procedure *p, struct claim *claim)
+{
+    struct identity_state *st = container_of(claim, struct identity_state, claim);
+    procedure_audit_command(p, "identity_joined", st->linked_username, st->ask.username);
+    identity_send_link(p, claim, &st->link, &st->row, false);
+}
+
+static enum err link_claim(struct procedure *p)
+{
+    struct identity_state *st = p->state;
+    struct id id = st->claim.account;
+    struct rows *rows = procedure_rows(p, id_partition(id));
+    struct account account;
+    struct code_use code = {0};
+    enum err err = identity_find(rows, id, st->key, &(struct identity){0});
+    if (err != ERR_NOT_FOUND) { /* a concurrent sign-in was faster */
+        return err == OK ? enter_again(p) : err;
+    }
+    err = identity_check_email(rows, id, st->ask.email, p->arena);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? link_to_new_account(p) : link_refuse(p, err);
+    }
+    if (p->known < LINK_BY_EMAIL_SINCE) { /* a second account would stay for good */
+        return ERR_UPGRADING;
+    }
+    TRY(account_find(rows, id, &account));
+    st->linked_username = arena_copy(p->arena, account.username);
+    TRY(judge(p, &account, &code));
+    FIELD_SET(identity_link_fields, &st->link, struct identity_link, email, st->ask.email);
+    FIELD_SET(identity_link_fields, &st->link, struct identity_link, code, code);
+    FIELD_SET(new_session_fields, &st->login.session, struct new_session, has_used_code, account.second_factor);
+    st->row = (struct identity){0};
+    FIELD_SET(identity_fields, &st->row, struct identity, provider, PROVIDER_OIDC);
+    FIELD_SET(identity_fields, &st->row, struct identity, name, st->ask.username);
+    FIELD_SET(identity_fields, &st->row, struct identity, key, st->key);
+    st->claim = (struct claim){.account = id, .key = st->key, .decide = link_decide};
+    return claim_run(p, &st->claim);
+}
+
+static enum err link_open(struct procedure *p)
+{
+    struct identity_state *st = p->state;
+    struct identity linked = {0};
+    TRY(link_refuse(p, p->err));
+    TRY(field_unpack(identity_fields, buf_bytes(&p->answer.body), &linked));
+    st->login.token.account = st->claim.account;
+    FIELD_SET(new_session_fields, &st->login.session, struct new_session, identity, linked.id);
+    return open_session(p);
+}
+
+static const struct step link_steps[] = {{"name", link_read_name, false},
+                                         {"account", link_read_account, false},
+                                         {"claim", link_claim, false},
+                                         {"open", link_open, true},
+                                         {0}};
+
 /* ---- the first time: an account with a username like that at the provider, if it is free ---- */
 
 static enum err make_admit(struct procedure *p)
@@ -424,6 +545,7 @@ static enum err oidc_ask(struct procedure *p)
     st->signup.invitation = in->invitation;
     st->ask = (struct identity_ask){
         .question = IDENTITY_CODE, .code = in->code, .nonce = in->nonce, .verifier = in->verifier};
+    TRY(identity_set_redirect(p, &st->ask, in->redirect_uri));
     procedure_identify(p, &st->ask);
     procedure_chain(p, enter_steps);
     return OK;

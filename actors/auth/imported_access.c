@@ -1,4 +1,4 @@
-/* Keeps the flags of an imported account in step with its reset links and identities. */
+/* Keeps the flags of an imported account in step with its reset links, identities and bans. */
 #include "actors/auth/imported_access.h"
 
 #include "actors/features.h"
@@ -58,4 +58,15 @@ enum err imported_identity_unlinked(struct command_context *ctx, struct id accou
     TRY(email_read(ctx->rows, account, ctx->arena, &email));
     EMAIL_SET_FLAG(&email, has_unlinked, true);
     return store(ctx, account, &email);
+}
+
+enum err imported_ban_changed(struct command_context *ctx, const struct account *account, bool is_banned_here)
+{
+    struct email email;
+    if (ctx->known < IMPORTED_BANS_SINCE || !is_imported(ctx, account)) {
+        return OK;
+    }
+    TRY(email_read(ctx->rows, account->id, ctx->arena, &email));
+    EMAIL_SET_FLAG(&email, is_banned_here, is_banned_here);
+    return store(ctx, account->id, &email);
 }

@@ -51,6 +51,7 @@ const struct field new_session_fields[] = {
     {FIELD_AT(TYPE_STRING, 10, new_session, user_agent, 0), .since = USER_AGENT_SINCE},
     {FIELD_AT(TYPE_BYTES, 13, new_session, email_code, FIELD_HIDDEN), .since = EMAIL_SIGN_IN_SINCE},
     {FIELD_AT(TYPE_OBJECT, 14, new_session, limits, 0), .sub = session_limits_fields, .since = SESSION_LIFETIMES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 15, new_session, has_used_code, 0), .since = LINK_BY_EMAIL_SINCE},
     FIELDS_END};
 
 const struct field auth_rotate_fields[] = {
@@ -353,7 +354,7 @@ static enum err check_proof(struct command_context *ctx, const struct account *a
     } else if (!bytes_eq(account->password, in->password)) {
         return ERR_INVALID_CREDENTIALS; /* the password was changed while this one was verified */
     }
-    TRY(second_factor_use(ctx, account, &in->code));
+    TRY(in->has_used_code ? OK : second_factor_use(ctx, account, &in->code));
     TRY(in->email_code.len > 0 ? sign_in_code_erase(ctx->rows, account->id) : OK);
     return in->code.recovery.len > 0 ? account_notify(ctx, account, MAIL_RECOVERY_CODE_USED) : OK;
 }

@@ -8,6 +8,7 @@
 struct identity_sources {
     struct bytes oidc, ldap;
     bool oidc_makes_accounts;              /* also while sign-up is closed */
+    bool oidc_links_by_email;              /* its verified addresses open accounts here */
     bool oidc_has_admins, ldap_has_admins; /* a group there says who is an administrator here */
 };
 
@@ -27,6 +28,7 @@ struct identity_subject {
 struct identity_ask {
     enum identity_question question;
     struct bytes state, nonce, verifier, code, login, password;
+    struct bytes redirect_uri; /* empty: the root of --public-url */
     /* The answer, in arena memory. */
     struct bytes url;
     struct bytes issuer, subject; /* who it is, for ever */
@@ -39,7 +41,16 @@ struct identity_ask {
     size_t legacy_len;
 };
 
-enum { SERVICE_IDENTIFY = SERVICE_ID('i', 'd', 'e', 'n'), SERVICE_IDENTITY_SOURCES = SERVICE_ID('i', 'd', 's', 'r') };
+enum {
+    SERVICE_IDENTIFY = SERVICE_ID('i', 'd', 'e', 'n'),
+    SERVICE_IDENTITY_SOURCES = SERVICE_ID('i', 'd', 's', 'r'),
+    SERVICE_ORIGIN_TRUST = SERVICE_ID('i', 'd', 'o', 'r')
+};
+
+struct origin_trust {
+    struct bytes origin;
+    bool is_trusted;
+};
 
 /* Before the next step: the provider has answered. It must live as long as the procedure. Errors:
  * ERR_INVALID_CREDENTIALS, ERR_PROVIDER_FAILED, ERR_RATE_LIMITED after too many wrong passwords, ERR_OVERLOADED. */
@@ -53,6 +64,13 @@ static inline const struct identity_sources *procedure_identities(struct procedu
     const struct identity_sources *sources = NULL;
     procedure_ask(p, SERVICE_IDENTITY_SOURCES, &sources);
     return sources;
+}
+/* Whether this is the origin of --public-url, or --cors-origins names it. */
+static inline bool procedure_trusts_origin(struct procedure *p, struct bytes origin)
+{
+    struct origin_trust trust = {.origin = origin};
+    procedure_ask(p, SERVICE_ORIGIN_TRUST, &trust);
+    return trust.is_trusted;
 }
 
 #endif

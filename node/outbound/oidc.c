@@ -118,7 +118,7 @@ struct bytes oidc_issuer_name(const struct oidc *oidc)
 /* ---- the authorization URL ---- */
 
 enum provider_end oidc_begin(struct oidc *oidc, const char *state, const char *nonce, const char *verifier,
-                             struct buf *out_url, char why[PROVIDER_WHY_BYTES])
+                             const char *redirect, struct buf *out_url, char why[PROVIDER_WHY_BYTES])
 {
     uint8_t digest[crypto_hash_sha256_BYTES];
     if (!oidc_load_metadata(&oidc->discovery, why)) {
@@ -130,7 +130,7 @@ enum provider_end oidc_begin(struct oidc *oidc, const char *state, const char *n
     buf_add_str(out_url, address);
     add_parameter(out_url, strchr(address, '?') == NULL ? '?' : '&', "response_type", "code");
     add_parameter(out_url, '&', "client_id", oidc->settings.client);
-    add_parameter(out_url, '&', "redirect_uri", oidc->settings.redirect);
+    add_parameter(out_url, '&', "redirect_uri", redirect);
     add_parameter(out_url, '&', "scope", (const char *)scopes.ptr);
     add_parameter(out_url, '&', "state", state);
     add_parameter(out_url, '&', "nonce", nonce);
@@ -145,7 +145,7 @@ enum provider_end oidc_begin(struct oidc *oidc, const char *state, const char *n
 enum client_auth { CLIENT_SECRET_BASIC, CLIENT_SECRET_POST, CLIENT_PUBLIC };
 
 struct grant {
-    const char *code, *verifier;
+    const char *code, *verifier, *redirect;
 };
 
 /* RFC 6749, section 2.3.1: both parts are form-encoded first. */
@@ -167,7 +167,7 @@ static bool request_tokens(struct oidc *oidc, const struct grant *grant, enum cl
     struct buf form = {0}, authorization = {0};
     buf_add_lit(&form, "grant_type=authorization_code");
     add_parameter(&form, '&', "code", grant->code);
-    add_parameter(&form, '&', "redirect_uri", oidc->settings.redirect);
+    add_parameter(&form, '&', "redirect_uri", grant->redirect);
     add_parameter(&form, '&', "code_verifier", grant->verifier);
     if (auth == CLIENT_SECRET_BASIC) {
         add_basic_credentials(&oidc->settings, &authorization);
@@ -292,14 +292,14 @@ static void read_person(struct oidc *oidc, const json_t *tokens, const json_t *t
 }
 
 enum provider_end oidc_finish(struct oidc *oidc, const char *code, const char *nonce, const char *verifier,
-                              int64_t now_s, struct person *out, char why[PROVIDER_WHY_BYTES])
+                              const char *redirect, int64_t now_s, struct person *out, char why[PROVIDER_WHY_BYTES])
 {
     struct oidc_response response;
     enum provider_end end = PROVIDER_FAILS;
     if (!oidc_load_metadata(&oidc->discovery, why)) {
         return PROVIDER_FAILS;
     }
-    if (exchange(oidc, &(struct grant){code, verifier}, &response, why) &&
+    if (exchange(oidc, &(struct grant){code, verifier, redirect}, &response, why) &&
         member_string(response.body, "id_token") != NULL) {
         struct id_token_rules rules = {member_string(metadata_of(oidc), "issuer"), oidc->settings.client, nonce, now_s};
         json_t *claims = verify(oidc, member_text(response.body, "id_token"), &rules, why);

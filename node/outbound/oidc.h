@@ -14,7 +14,6 @@ struct oidc;
 struct oidc_settings {
     const char *issuer;          /* URL; "": there is none */
     const char *client, *secret; /* how the issuer knows this cluster */
-    const char *redirect;        /* where it sends the browser back */
     const char *scopes;          /* "": chosen from what the issuer supports */
     const char *admin_group;     /* "": groups say nothing */
     const atomic_bool *stopping; /* once it is true, requests to the issuer are aborted */
@@ -25,12 +24,13 @@ void oidc_free(struct oidc *oidc);
 /* The issuer as its metadata spells it; empty until oidc_begin has succeeded. */
 struct bytes oidc_issuer_name(const struct oidc *oidc);
 
-/* Makes the address at which a browser signs in. The issuer sends it back with a code, and with `state`. */
+/* Makes the address at which a browser signs in. The issuer sends it to `redirect` with a code and `state`. */
 enum provider_end oidc_begin(struct oidc *oidc, const char *state, const char *nonce, const char *verifier,
-                             struct buf *out_url, char why[PROVIDER_WHY_BYTES]) MUST_USE;
-/* Exchanges the code for what the issuer says of the person. `verifier` and `nonce` are those of oidc_begin. now_s: the
- * date. */
+                             const char *redirect, struct buf *out_url, char why[PROVIDER_WHY_BYTES]) MUST_USE;
+/* Exchanges the code for what the issuer says of the person. `verifier`, `nonce` and `redirect` are those of
+ * oidc_begin. now_s: the date. */
 enum provider_end oidc_finish(struct oidc *oidc, const char *code, const char *nonce, const char *verifier,
-                              int64_t now_s, struct person *out, char why[PROVIDER_WHY_BYTES]) MUST_USE;
+                              const char *redirect, int64_t now_s, struct person *out,
+                              char why[PROVIDER_WHY_BYTES]) MUST_USE;
 
 #endif

@@ -42,13 +42,13 @@ static void answer(struct job *job)
     }
     switch (ask->question) {
     case ASK_ADDRESS:
-        ask->end =
-            oidc_begin(oidc, text_of(&ask->state), text_of(&ask->nonce), text_of(&ask->verifier), &ask->url, ask->why);
+        ask->end = oidc_begin(oidc, text_of(&ask->state), text_of(&ask->nonce), text_of(&ask->verifier),
+                              text_of(&ask->redirect), &ask->url, ask->why);
         buf_add_bytes(&ask->person.issuer, oidc_issuer_name(oidc));
         break;
     case ASK_CODE:
-        ask->end = oidc_finish(oidc, text_of(&ask->code), text_of(&ask->nonce), text_of(&ask->verifier), ask->now_s,
-                               &ask->person, ask->why);
+        ask->end = oidc_finish(oidc, text_of(&ask->code), text_of(&ask->nonce), text_of(&ask->verifier),
+                               text_of(&ask->redirect), ask->now_s, &ask->person, ask->why);
         break;
     case ASK_PASSWORD:
         ask->end = directory_ask(providers->directory,
@@ -98,7 +98,7 @@ bool providers_ask(struct providers *providers, struct provider_ask *ask)
 void provider_ask_free(struct provider_ask *ask)
 {
     struct buf *const texts[] = {&ask->state, &ask->nonce,    &ask->verifier, &ask->code,
-                                 &ask->login, &ask->password, &ask->url};
+                                 &ask->login, &ask->password, &ask->url,      &ask->redirect};
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         buf_wipe(texts[i]);
     }

@@ -10,8 +10,8 @@
 struct providers;
 
 enum provider_question {
-    ASK_ADDRESS, /* where a browser signs in: `state`, `nonce`, `verifier` -> `url` */
-    ASK_CODE,    /* who came back with the code: `code`, `nonce`, `verifier` -> `person` */
+    ASK_ADDRESS, /* where a browser signs in: `state`, `nonce`, `verifier`, `redirect` -> `url` */
+    ASK_CODE,    /* who came back with the code: `code`, `nonce`, `verifier`, `redirect` -> `person` */
     ASK_PASSWORD /* whose login and password these are: `login`, `password` -> `person` */
 };
 
@@ -21,7 +21,7 @@ struct provider_ask {
     int64_t since_ms; /* clock_boot_ms at providers_ask */
     /* Set by the owner before providers_ask. The texts are copies, each closed by a zero byte. */
     enum provider_question question;
-    struct buf state, nonce, verifier, code, login, password;
+    struct buf state, nonce, verifier, redirect, code, login, password;
     int64_t now_s; /* the date */
     void *data;
     /* The answer. */

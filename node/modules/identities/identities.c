@@ -12,6 +12,7 @@
 #include "node/core/upgrade.h"
 #include "node/crypto/key_file.h"
 #include "node/exec/call.h"
+#include "node/http/cors.h"
 #include "node/modules/hashing/guesses.h"
 #include "node/outbound/provider.h"
 #include "node/time/stamp.h"
@@ -65,13 +66,13 @@ static enum err identities_open(struct node *node, char *why, size_t why_cap)
         (struct identity_sources){.oidc = config->oidc_issuer[0] == 0 ? BYTES_NONE : bytes_str(config->oidc_name),
                                   .ldap = config->ldap_url[0] == 0 ? BYTES_NONE : bytes_str(config->ldap_name),
                                   .oidc_makes_accounts = strcmp(config->oidc_signup, "open") == 0,
+                                  .oidc_links_by_email = config->oidc_link_by_email,
                                   .oidc_has_admins = config->oidc_admin_group[0] != 0,
                                   .ldap_has_admins = config->ldap_admin_group[0] != 0};
     identities->providers = providers_new(node->jobs,
                                           &(struct oidc_settings){.issuer = config->oidc_issuer,
                                                                   .client = config->oidc_client_id,
                                                                   .secret = identities->oidc_secret,
-                                                                  .redirect = identities->redirect,
                                                                   .scopes = config->oidc_scopes,
                                                                   .stopping = &identities->stopping,
                                                                   .admin_group = config->oidc_admin_group},
@@ -197,6 +198,8 @@ static struct identifying *identifying_start(struct node_worker *worker, struct 
     buf_add_c_string(&question->state, ask->state);
     buf_add_c_string(&question->nonce, ask->nonce);
     buf_add_c_string(&question->verifier, ask->verifier);
+    buf_add_c_string(&question->redirect,
+                     ask->redirect_uri.len > 0 ? ask->redirect_uri : bytes_str(identities->redirect));
     buf_add_c_string(&question->code, ask->code);
     buf_add_c_string(&question->login, ask->login);
     buf_add_c_string(&question->password, ask->password);
@@ -273,7 +276,16 @@ static void serve_sources(struct call *call, void *request)
     *(const struct identity_sources **)request = identities_sources(call->worker->node);
 }
 
-static const struct module_service services[] = {
-    {SERVICE_IDENTIFY, serve_identify}, {SERVICE_IDENTITY_SOURCES, serve_sources, .pure = true}, {0}};
+static void serve_origin_trust(struct call *call, void *request)
+{
+    struct origin_trust *trust = request;
+    trust->is_trusted = bytes_eq(trust->origin, public_url_origin(call->worker->node->config.public_url)) ||
+                        cors_names(call->worker->cors_origins, trust->origin);
+}
+
+static const struct module_service services[] = {{SERVICE_IDENTIFY, serve_identify},
+                                                 {SERVICE_IDENTITY_SOURCES, serve_sources, .pure = true},
+                                                 {SERVICE_ORIGIN_TRUST, serve_origin_trust, .pure = true},
+                                                 {0}};
 
 struct module identities_module = {.start = identities_open, .stopped = identities_close, .services = services};

@@ -7,7 +7,7 @@ const [port, people, redirect, modules] = process.argv.slice(2)
 const { Provider } = await import(createRequire(modules + '/x.js').resolve('oidc-provider'))
 const provider = new Provider(`http://127.0.0.1:${port}`, {
   clients: [{ client_id: 'belfry', client_secret: 'a secret: of+ours', redirect_uris: [redirect], token_endpoint_auth_method: 'client_secret_basic' }],
-  claims: { openid: ['sub'], profile: ['preferred_username', 'name', 'groups'] },
+  claims: { openid: ['sub'], profile: ['preferred_username', 'name', 'groups'], email: ['email', 'email_verified'] },
   pkce: { required: () => true },
   cookies: { keys: ['of a test'] },
   findAccount: (ctx, id) => ({ accountId: id, claims: () => ({ sub: id, ...JSON.parse(readFileSync(people))[id] }) }),

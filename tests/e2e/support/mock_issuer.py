@@ -107,12 +107,13 @@ class Issuer:
         self.token_claims: dict[str, Any] = {}  # are added to the ID token; the user's claims come only by UserInfo
         self.withheld_scopes: set[str] = set()
         self.code_length = 40
+        self.redirect = REDIRECT
 
     def authorize(self, url: str, subject: str, claims: dict[str, Any]) -> str:
         """What the user's browser does. Returns the code."""
         assert url.startswith(self.metadata["authorization_endpoint"] + "&")
         query = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(url).query, strict_parsing=True))
-        assert (query["response_type"], query["client_id"], query["redirect_uri"]) == ("code", CLIENT, REDIRECT)
+        assert (query["response_type"], query["client_id"], query["redirect_uri"]) == ("code", CLIENT, self.redirect)
         assert query["code_challenge_method"] == "S256"
         self.scopes = query["scope"].split(" ")
         assert "openid" in self.scopes and set(self.scopes) <= set(self.metadata.get("scopes_supported", self.scopes))
@@ -151,7 +152,7 @@ class Issuer:
         query, granted, claims = self.codes.pop(form["code"], ({}, [], {}))
         challenge = base64url(hashlib.sha256(form["code_verifier"].encode()).digest())
         if (form["grant_type"], form["redirect_uri"], challenge) != (
-                "authorization_code", REDIRECT, query.get("code_challenge")):
+                "authorization_code", self.redirect, query.get("code_challenge")):
             return 400, {"error": "invalid_grant"}
         access_token = secrets.token_urlsafe()
         self.access_tokens["Bearer " + access_token] = claims
