@@ -2,7 +2,7 @@
 #include "actors/imports/user_commands.h"
 
 #include "actors/auth/credentials.h"
-#include "actors/auth/email.h"
+#include "actors/auth/imported_access.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
 #include "actors/imports/user_merge.h"
@@ -226,7 +226,7 @@ static enum err apply_write(struct command_context *ctx, const struct user_write
     if (write->tag == 0) {
         return create_account(ctx, write);
     }
-    TRY(user_merge(ctx->rows, write, ctx->arena, &merge));
+    TRY(user_merge(ctx->rows, write, ctx->known, ctx->arena, &merge));
     if (!merge.has_changes) {
         return OK;
     }
@@ -241,6 +241,7 @@ static enum err apply_write(struct command_context *ctx, const struct user_write
     TRY(take_new_names(ctx, write, &merge));
     if (merge.toggles_disabled) {
         TRY(set_disabled(ctx, write->user.disabled));
+        TRY(imported_ban_changed(ctx, &merge.account, false));
     }
     return route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, write->account);
 }

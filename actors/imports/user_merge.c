@@ -1,7 +1,8 @@
 /* Merges an imported user's values with those of their account. */
 #include "actors/imports/user_merge.h"
 
-#include "actors/auth/email.h"
+#include "actors/auth/imported_access.h"
+#include "actors/features.h"
 
 /* The base stores its digests in this order. */
 enum merged_field { USERNAME, EMAIL, PASSWORD, FIRST_NAME, LAST_NAME, CLAIMS, DISABLED, VERIFIED, MERGED_FIELDS };
@@ -111,7 +112,9 @@ static bool take_value(enum merged_field field, const struct imported_user *user
     switch (field) {
     case USERNAME:
     case EMAIL: return false;
-    case DISABLED: merge->toggles_disabled = true; return true;
+    case DISABLED:
+        merge->toggles_disabled = user->disabled || !merge->access.email.is_banned_here;
+        return merge->toggles_disabled;
     case VERIFIED:
         merge->verifies_email = user->email_verified && bytes_eq(user->email, merge->account.email);
         return merge->verifies_email;
@@ -208,14 +211,17 @@ static void refuse(struct user_merge *merge)
 }
 
 /* A deleted user's line may have no valid name at all. */
-static void merge_ban(const struct imported_user *user, struct merge_base *base, struct arena *arena,
+static void merge_ban(const struct imported_user *user, struct merge_base *base, unsigned known, struct arena *arena,
                       struct user_merge *merge)
 {
     if (user->username.len + user->email.len > 0 && !shares_name(user, base, arena, &merge->account)) {
         refuse(merge);
         return;
     }
-    (void)merge_field(DISABLED, user, base->digests[DISABLED], arena, merge); /* a boolean has no conflicts */
+    (void)merge_field(DISABLED, user, base->digests[DISABLED], arena, merge); /* a ban has no conflicts */
+    if (known >= IMPORTED_BANS_SINCE && !merge->account.disabled) {
+        merge->toggles_disabled = merge->has_changes = true;
+    }
     merge->outcome = merge->has_changes ? USER_UPDATED : USER_UNCHANGED;
 }
 
@@ -248,10 +254,15 @@ static enum err merge_fields(const struct imported_user *user, struct merge_base
     note_conflict(&kept, merge->access.has_factor_conflict, "totp_secret");
     note_conflict(&kept, merge->access.has_identity_conflict, "oidc_subject");
     finish(user, base, arena, merge);
-    if (access_bypasses_factor(&merge->access) && merge->account.disabled == merge->toggles_disabled) {
+    if (access_bypasses_factor(&merge->access) && user_merge_is_enabled(merge)) {
         buf_add_str(&kept, kept.len > 0 ? ". " : "");
         buf_add_lit(&kept, "The user had a second factor, but a password alone still opens the account, because it "
                            "was used or set in belfry");
+    }
+    if (user->disabled && user_merge_is_enabled(merge)) {
+        buf_add_str(&kept, kept.len > 0 ? ". " : "");
+        buf_add_lit(&kept,
+                    "The account stays enabled, because it was enabled in belfry after an import had disabled it");
     }
     if (earlier.access.reset == RESET_UNSTATED && base->access.reset == RESET_DENIED) {
         earlier.access.reset = RESET_DENIED; /* the user gains and loses nothing, so that alone is no update */
@@ -267,7 +278,17 @@ static enum err merge_fields(const struct imported_user *user, struct merge_base
     return OK;
 }
 
-enum err user_merge(struct rows *rows, const struct user_write *write, struct arena *arena, struct user_merge *out)
+/* A ban from before IMPORTED_BANS_SINCE has no flag. If the base lacks it, it is an administrator's. */
+static void flag_earlier_ban(const struct merge_base *base, struct arena *arena, struct user_merge *merge)
+{
+    struct digest enabled = digest_at(DISABLED, &(bool){false}, 0, arena);
+    if (merge->account.disabled && is_same(base->digests[DISABLED], enabled.b)) {
+        EMAIL_SET_FLAG(&merge->access.email, is_banned_here, true);
+    }
+}
+
+enum err user_merge(struct rows *rows, const struct user_write *write, unsigned known, struct arena *arena,
+                    struct user_merge *out)
 {
     struct merge_base *base = arena_zalloc(arena, sizeof *base);
     struct account *account = &out->account;
@@ -291,8 +312,11 @@ enum err user_merge(struct rows *rows, const struct user_write *write, struct ar
     account->email_verified = out->access.email.verified; /* without its bit, so it is not stored */
     memcpy(base, account->import_base.ptr, account->import_base.len);
     account->import_base = bytes_of(base, account->import_base.len);
+    if (known >= IMPORTED_BANS_SINCE) {
+        flag_earlier_ban(base, arena, out);
+    }
     if (write->user.only_disables) {
-        merge_ban(&write->user, base, arena, out);
+        merge_ban(&write->user, base, known, arena, out);
         return OK;
     }
     return merge_fields(&write->user, base, arena, out);

@@ -132,14 +132,15 @@ static enum err merge_user(struct procedure *p, struct user_plan *plan, struct u
     struct user_decision *decision = &plan->decision;
     struct user_write *write = &decision->write;
     TRY(id_is_none(write->account) ? user_merge_new(write, p->arena, out)
-                                   : user_merge(procedure_rows(p, plan->home), write, p->arena, out));
+                                   : user_merge(procedure_rows(p, plan->home), write, p->known, p->arena, out));
     USER_WRITE_SET(write, tag, (int64_t)out->tag);
     decision->outcome = out->outcome;
     decision->detail = out->detail;
     decision->writes = out->has_changes;
-    decision->needs_administrator = out->outcome != USER_DELETED && out->outcome != USER_REFUSED &&
-                                    out->account.disabled == out->toggles_disabled &&
-                                    access_needs_administrator(&out->access);
+    bool is_active = out->outcome != USER_DELETED && out->outcome != USER_REFUSED && user_merge_is_enabled(out);
+    decision->needs_administrator = is_active && access_needs_administrator(&out->access);
+    decision->lacks_reset_link = is_active && out->account.password.len > 0 && !out->verifies_email &&
+                                 !out->access.email.verified && !out->access.email.allows_reset;
     return OK;
 }
 
@@ -229,7 +230,9 @@ static enum err plan_ban(struct procedure *p, struct user_plan *plan, struct id 
     struct user_merge merge;
     begin(decision, account, &ban);
     TRY(merge_user(p, plan, &merge));
-    if (decision->outcome == USER_REFUSED || (decision->writes && p->known < IMPORTED_ACCESS_SINCE)) {
+    if (decision->outcome == USER_UNCHANGED && user_merge_is_enabled(&merge)) { /* before IMPORTED_BANS_SINCE */
+        refuse(decision, "The account stays enabled: disable it in belfry, or finish the upgrade and import again");
+    } else if (decision->outcome == USER_REFUSED || (decision->writes && p->known < IMPORTED_ACCESS_SINCE)) {
         refuse(decision, join(p->arena, merge.detail != NULL ? merge.detail : fault,
                               merge.account.disabled ? NULL : "The account stays enabled"));
     } else if (decision->writes) {

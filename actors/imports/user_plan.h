@@ -17,7 +17,7 @@ struct user_plan {
         struct address names[USER_KEYS]; /* those that the account gains; partition 0: none */
         enum user_outcome outcome;
         const char *detail;
-        bool writes, needs_administrator;
+        bool writes, needs_administrator, lacks_reset_link;
     } decision;
 };
 

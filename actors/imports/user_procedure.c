@@ -17,7 +17,7 @@ struct user_result {
     struct bytes external_id, detail;
     int outcome;
     struct id id;
-    bool needs_administrator, omits_username, omits_email;
+    bool needs_administrator, omits_username, omits_email, lacks_reset_link;
 };
 static const struct field user_result_fields[] = {
     FIELD_STRING(1, user_result, external_id, 0, 0, FIELD_REQUIRED),
@@ -27,6 +27,7 @@ static const struct field user_result_fields[] = {
     FIELD_BOOL(5, user_result, needs_administrator, 0),
     FIELD_BOOL(6, user_result, omits_username, 0),
     FIELD_BOOL(7, user_result, omits_email, 0),
+    FIELD_BOOL(8, user_result, lacks_reset_link, 0),
     FIELDS_NAMED("UserImportResult")};
 #define RESULT_SET(member, value) FIELD_SET(user_result_fields, &result, struct user_result, member, value)
 
@@ -244,6 +245,9 @@ static void add_result(struct buf *results, const struct user_plan *plan)
     }
     if (decision->needs_administrator) {
         RESULT_SET(needs_administrator, true);
+    }
+    if (decision->lacks_reset_link) {
+        RESULT_SET(lacks_reset_link, true);
     }
     if (decision->write.user.omits_username && !plan->given.omits_username) {
         RESULT_SET(omits_username, true);

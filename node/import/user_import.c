@@ -35,7 +35,7 @@ struct user_import {
     struct queued_user queue[LIMIT_IMPORT_USERS];
     size_t queued;
     size_t batch_max; /* halved after a failure, so that a slow cluster gets requests that it can finish in time */
-    size_t counts[USER_REFUSED + 1], total, without_password, with_omissions, need_administrator;
+    size_t counts[USER_REFUSED + 1], total, without_password, with_omissions, need_administrator, lack_reset_link;
 };
 
 static bool is_true(const json_t *object, const char *member)
@@ -70,6 +70,11 @@ static void print_notes(const struct user_import *import)
     }
     if (import->without_password > 0) {
         report_line("note: users without a password in the file: %zu", import->without_password);
+    }
+    if (import->lack_reset_link > 0) {
+        report_line(
+            "note: users with a password who get no reset link, because their address is unverified or missing: %zu",
+            import->lack_reset_link);
     }
     if (import->with_omissions > 0) {
         report_line("note: users with omitted values: %zu", import->with_omissions);
@@ -197,6 +202,9 @@ static void record_result(struct user_import *import, const struct queued_user *
         import->need_administrator++;
         report_line("note: line %zu: The user %s needs an administrator's password link", queued->line,
                     report_quote(json_object_get(queued->user, "external_id")).text);
+    }
+    if (is_true(result, "lacks_reset_link")) {
+        import->lack_reset_link++;
     }
     bool has_detail = detail[0] != 0 && (!omits || outcome == USER_CONFLICT);
     record_outcome(import, queued->line, outcome, has_detail ? (const char *)text.ptr : NULL);

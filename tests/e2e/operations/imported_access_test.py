@@ -97,7 +97,7 @@ def administrators_link(site, name):
     return ok(site.node.login("root").post(f"/v1/users/{name}/password-link"))["token"]
 
 
-def ways_in(site, user, external_id):
+def ways_in(site, user, external_id, only_issuer=False):
     """Tries the table's columns."""
     def cell(sign_in):
         response, word = sign_in(""), "yes"
@@ -105,7 +105,7 @@ def ways_in(site, user, external_id):
             advance(site.node, seconds=30)  # a code works once
             response, word = sign_in(totp(TOTP_SECRET, now_ms(site.node) / 1000)), "with TOTP"
         if response.status != 200:
-            assert response.status in (401, 403)
+            assert response.status in (401, 403) or response.code == "email_taken"
             return "no"
         claims = jwt.decode(response.json["access_token"], options={"verify_signature": False})
         return word if claims.get("external_id") == external_id else "no"
@@ -117,7 +117,10 @@ def ways_in(site, user, external_id):
 
     stored = account(site, external_id)
     name = user.email if "email" in stored else user.username
-    by_issuer = cell(lambda _: site.sign_on(user.subject, email=user.email, email_verified=True))
+    by_issuer = cell(lambda code: post(site, "oidc/session", second_factor_code=code,
+                                       **site.code(user.subject, email=user.email, email_verified=True)))
+    if only_issuer:
+        return by_issuer
     digits = mailed(site, "code", user.email) or "0"
     return [cell(lambda code: login(site.node, name, OLD_PASSWORD, code)),
             cell(lambda code: post(site, "code/session", email=user.email, code=digits, second_factor_code=code)),
@@ -158,7 +161,21 @@ def test_the_manuals_table(site, source, tmp_path):
             export = functools.partial(export, url=stack.enter_context(user_sources.postgresql()))
         export([dataclasses.replace(user, is_banned=False, deletion="") for user in users], tmp_path)
         first = file.read_bytes()
-        export(users, tmp_path)
+        twins = [SourceUser(n := next(numbers), f"twin{n}", f"twin.{source}@example.org", is_banned=is_banned)
+                 for is_banned in (True, False)]
+        export(twins + users, tmp_path)
+        lines = file.read_bytes().splitlines(keepends=True)
+        file.write_bytes(b"".join(one for one in lines if b"twin." not in one))
+    with claim_site(flags=(*FLAGS[1:], "--oidc-link-by-email")) as linking:
+        administrator(linking.node)
+        linking.node.signup(source)
+        for content in first, b"".join(lines):
+            run(linking, content, "--omit-invalid", status=1)
+        ok(login(linking.node, twins[1].email, OLD_PASSWORD))  # the active user has got the address
+        run(linking, list_missing(linking, tmp_path))
+        for user, (_, _, _, by_code, _, by_issuer, _) in cases:
+            external_id = str(user.number) if source == "Django" else user.uuid
+            assert ways_in(linking, user, external_id, True) == (by_code if by_issuer == "no" else by_issuer), user
     dry_report = run(site, first, "--omit-invalid", "--dry-run", status=1)[1]
     assert run(site, first, "--omit-invalid", status=1) == ({"created": len(users)}, dry_report)
     stranded = sum(row[2:] == ["no"] * 4 + ["yes"] for _, row in cases)
@@ -309,6 +326,88 @@ def test_a_line_disables_its_user_whatever_else_is_wrong(site):
     counts, report = run(site, [users[6], *later], status=1)
     assert counts == {"unchanged": 1, "updated": 7, "refused": 1} and re.search("line 9: .*stays enabled", report)
     assert [login(site.node, user["id"], OLD_PASSWORD).status for user in users] == [403] * 7 + [200]
+
+
+def set_disabled(site, name, disabled):
+    ok(site.node.login("root").patch("/v1/users/" + name, {"disabled": disabled}))
+
+
+def test_a_deleted_user_is_disabled_after_their_ban_has_ended(site):
+    banned = line("paroled", banned_until="2126-03-01T00:00:00Z")
+    run(site, [banned])
+    set_disabled(site, "paroled", False)
+    session = ok(login(site.node, "paroled", OLD_PASSWORD))
+    for options in ["--dry-run"], []:
+        counts, report = run(site, [line("paroled", deleted_at="2026-03-01T00:00:00Z")], *options, status=1)
+        assert counts["conflict"] == 1 and "stays enabled" in report
+    assert [run(site, [{"id": "paroled", "disabled": True}])[0] for _ in range(2)] == [{"updated": 1}, {"unchanged": 1}]
+    assert login(site.node, "paroled", OLD_PASSWORD).status == 403
+    assert post(site, "refresh", refresh_token=session["refresh_token"]).status == 401
+
+
+def test_an_import_lifts_only_its_own_ban(site):
+    """Any three changes, and then U. B and U ban and unban in the file, M is a missing user, and D and E disable and
+    enable here."""
+    root = site.node.login("root")
+    histories = ["".join(steps) for steps in itertools.product("BUMDE", repeat=3)]
+    run(site, [line("ban" + history) for history in histories])
+    bans = dict.fromkeys(histories, "")  # whose ban the account has
+    is_banned_there = dict.fromkeys(histories, False)
+    for index in range(4):
+        lines, conflicts = [], 0
+        for history in histories:
+            step, name = (history + "U")[index], "ban" + history
+            if step in "DE":
+                ok(root.patch("/v1/users/" + name, {"disabled": step == "D"}))
+                bans[history] = "administrator" * (step == "D")
+                continue
+            lines.append({"id": name, "disabled": True} if step == "M" else line(name, disabled=step == "B"))
+            if is_banned_there[history] and (step, bans[history]) in (("B", ""), ("U", "administrator")):
+                conflicts += 1
+                continue
+            is_banned_there[history] = step != "U"
+            if bans[history] != "administrator":
+                bans[history] = "import" * (step != "U")
+        assert run(site, lines, status=int(conflicts > 0))[0].get("conflict", 0) == conflicts
+        disabled = {user["username"][3:] for user in root.items("/v1/users?q=ban") if user.get("disabled")}
+        assert disabled & set(histories) == {history for history in histories if bans[history]}
+    ok(root.put("/v1/users/banBBD/email", {"email": "elsewhere@example.org"}))
+    run(site, [line("banBBD", email="elsewhere@example.org", disabled=False)], status=1)
+    assert login(site.node, "banBBD", OLD_PASSWORD).status == 403
+
+
+def test_bans_of_a_held_upgrade():
+    with claim_site(flags=FLAGS, held_version=6) as site:
+        administrator(site.node)
+        run(site, [line("paroled", disabled=True), line("barred")])
+        set_disabled(site, "paroled", False)
+        set_disabled(site, "barred", True)
+        missing = [{"id": "paroled", "disabled": True}]
+        assert "stays enabled" in run(site, missing, status=1)[1]
+        site.finish_upgrade()
+        run(site, missing + [line("barred", disabled=True)])
+        run(site, [line("barred", disabled=False)], status=1)
+        assert [login(site.node, name, OLD_PASSWORD).status for name in ("paroled", "barred")] == [403, 403]
+
+
+@pytest.mark.parametrize("resets, verifies", [(True, False), (True, True), (False, False)])
+def test_unverified_users_of_keycloak_keep_their_reset_links(site, tmp_path, resets, verifies):
+    user = SourceUser(n := next(numbers), f"realm{n}", f"realm{n}@example.org", is_verified=False)
+    user_sources.export_keycloak([user], tmp_path, resetPasswordAllowed=resets, verifyEmail=verifies)
+    is_denied = verifies or not resets
+    for options in ["--dry-run"], []:
+        report = run(site, (tmp_path / "users.jsonl").read_bytes(), *options)[1]
+        assert re.findall(r"get no reset link.*: (\d+)", report) == ["1"] * is_denied
+    assert (mailed(site, "forgot", user.email) is None) == is_denied
+
+
+def test_the_manuals_remedies_after_a_denial(site):
+    run(site, [line(name, email_verified=False) for name in ("asked", "trusted")])
+    assert re.search("get no reset link.*: 1", run(site, [line("asked"), line("trusted", email_verified=True)])[1])
+    ok(site.node.login("root").put("/v1/users/asked/email", {"email": "asked@example.org"}))
+    token, = re.findall(r"#email=([\w-]+)", site.smtp.wait("asked@example.org").get_content())
+    ok(post(site, "email", token=token))
+    assert mailed(site, "forgot", "asked@example.org") and mailed(site, "forgot", "trusted@example.org")
 
 
 def test_a_later_import_supplies_omitted_values(site):

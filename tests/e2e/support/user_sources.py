@@ -169,8 +169,9 @@ def keycloak_record(user: SourceUser) -> dict[str, Any]:
     return record
 
 
-def export_keycloak(users: list[SourceUser], folder: Path) -> None:
+def export_keycloak(users: list[SourceUser], folder: Path, **settings: bool) -> None:
     records = [keycloak_record(user) for user in users if not user.deletion]
     records.append({"id": "s", "username": "service-account-shop", "serviceAccountClientId": "shop"})
-    (folder / "realm.json").write_text(json.dumps({"realm": "shop", "users": records}, indent=2))
+    realm = {"realm": "shop", "resetPasswordAllowed": True, "verifyEmail": True, **settings, "users": records}
+    (folder / "realm.json").write_text(json.dumps(realm, indent=2))
     shell(manual_command("Keycloak"), folder)

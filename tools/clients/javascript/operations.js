@@ -22,7 +22,7 @@ export const operations = {
   logInByLdap: {"method": "POST", "path": "/v1/auth/ldap", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},
   logIn: {"method": "POST", "path": "/v1/auth/login", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},
   logOut: {"method": "POST", "path": "/v1/auth/logout", "retry": "key", "sends": null, "returnsJson": false, "paged": false},
-  beginOidc: {"method": "POST", "path": "/v1/auth/oidc", "retry": "once", "sends": null, "returnsJson": true, "paged": false},
+  beginOidc: {"method": "POST", "path": "/v1/auth/oidc", "retry": "once", "sends": "application/json", "returnsJson": true, "paged": false},
   finishOidc: {"method": "POST", "path": "/v1/auth/oidc/session", "retry": "once", "sends": "application/json", "returnsJson": true, "paged": false},
   getAuthOptions: {"method": "GET", "path": "/v1/auth/options", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   usePasswordLink: {"method": "POST", "path": "/v1/auth/password", "retry": "once", "sends": "application/json", "returnsJson": false, "paged": false},

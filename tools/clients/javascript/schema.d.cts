@@ -27,6 +27,280 @@ export interface components {
      * @enum {string}
      */
     ErrorCode: "bad_request" | "invalid_json" | "invalid_cursor" | "unauthorized" | "invalid_credentials" | "invalid_refresh_token" | "forbidden" | "not_found" | "method_not_allowed" | "request_timeout" | "conflict" | "username_taken" | "email_taken" | "stale_request" | "precondition_failed" | "too_large" | "uri_too_long" | "unsupported_media_type" | "expectation_failed" | "invalid_fields" | "idempotency_key_reuse" | "limit_reached" | "headers_too_large" | "internal" | "not_implemented" | "overloaded" | "not_leader" | "no_quorum" | "read_only" | "shutting_down" | "timeout" | "http_version" | "disk_full" | "io" | "corrupt" | "quarantined" | "too_many_streams" | "topic_full" | "cross_site" | "unsupported_coding" | "other_cluster" | "upgrading" | "outdated" | "rate_limited" | "websocket_required" | "too_many_calls" | "account_disabled" | "signup_closed" | "invalid_link" | "no_such_range" | "misdirected" | "second_factor_required" | "invalid_code" | "provider_failed" | "invitation_required" | "invalid_invitation" | "space_full" | "file_unavailable" | "file_lost" | "partition_halted" | "operation_disabled" | "email_unverified" | "recent_sign_in_required";
+    RequestSignInCodeBody: {
+      /** @description At most 254 bytes in UTF-8 */
+      email: string;
+    };
+    KeepSessionBody: {
+      /** Format: password */
+      refresh_token?: string;
+    };
+    VerifyEmailBody: {
+      /** Format: password */
+      token: string;
+    };
+    ForgetPasswordBody: {
+      /** @description At most 254 bytes in UTF-8 */
+      email: string;
+    };
+    UsePasswordLinkBody: {
+      /** Format: password */
+      token: string;
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      new: string;
+      revoke_credentials?: boolean;
+    };
+    RefreshSessionBody: {
+      /** Format: password */
+      refresh_token: string;
+    };
+    SetCopiesBody: {
+      /** @enum {string} */
+      copies: "3" | "5" | "all";
+    };
+    BeginDirectBody: {
+      usernames: string[];
+    };
+    CreateListBody: {
+      name: string;
+      readonly id?: unknown;
+      readonly owner?: unknown;
+      readonly role?: unknown;
+      readonly members?: unknown;
+      readonly created_at?: unknown;
+      readonly updated_at?: unknown;
+      readonly owner_id?: unknown;
+    };
+    MakeAppPasswordBody: {
+      name: string;
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      password: string;
+    };
+    ChangePasswordBody: {
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      old: string;
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      new: string;
+      revoke_credentials?: boolean;
+    };
+    /** @description Needs text, files, or both */
+    SendPostBody: {
+      /** @description At most 16384 bytes in UTF-8 */
+      text?: string;
+      /** @description At most 64 bytes in UTF-8 */
+      nonce?: string;
+      /** Format: uuid */
+      reply_to?: string;
+      files?: string[];
+      readonly id?: unknown;
+      readonly channel?: unknown;
+      readonly author?: unknown;
+      readonly author_id?: unknown;
+      readonly created_at?: unknown;
+      readonly edited_at?: unknown;
+      readonly pinned?: unknown;
+      readonly deleted?: unknown;
+      readonly hidden?: unknown;
+      readonly automatic?: unknown;
+      readonly mentions?: unknown;
+      readonly reactions?: unknown;
+      readonly webhook?: unknown;
+      readonly channels?: unknown;
+    };
+    BeginSecondFactorBody: {
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      password?: string;
+    };
+    ConfirmSecondFactorBody: {
+      /** Format: password */
+      code: string;
+    };
+    DisableSecondFactorBody: {
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      password?: string;
+      /** Format: password */
+      code: string;
+    };
+    MakeRecoveryCodesBody: {
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      password?: string;
+      /** Format: password */
+      code: string;
+    };
+    ImportTopicBody: {
+      /** Format: int64 */
+      export_id: number;
+      messages: components["schemas"]["ImportedMessage"][];
+    };
+    PatchListBody: {
+      name: string;
+    };
+    SnoozeReminderBody: {
+      /** Format: date-time */
+      until?: string;
+      /** Format: int64 */
+      for_ms?: number;
+    };
+    PublishMessagesBody: {
+      messages: components["schemas"]["NewMessage"][];
+      readonly ids?: unknown;
+      readonly outcomes?: unknown;
+    };
+    PurgeTenantBody: {
+      /** @description At most 128 bytes in UTF-8 */
+      tenant: string;
+    };
+    PutUserEmailBody: {
+      /** @description At most 254 bytes in UTF-8 */
+      email: string;
+    };
+    PutUserUsernameBody: {
+      new: string;
+      readonly id?: unknown;
+      readonly username?: unknown;
+      readonly email?: unknown;
+      readonly first_name?: unknown;
+      readonly last_name?: unknown;
+      readonly role?: unknown;
+      readonly created_at?: unknown;
+      readonly updated_at?: unknown;
+      readonly minitwit?: unknown;
+      readonly disabled?: unknown;
+      readonly second_factor?: unknown;
+      readonly bot?: unknown;
+      readonly status?: unknown;
+      readonly biography?: unknown;
+      readonly claims?: unknown;
+      readonly external_id?: unknown;
+    };
+    PutReminderStepBody: {
+      text?: string;
+      done?: boolean;
+      due_at?: string | unknown | unknown;
+    };
+    AckMessagesBody: {
+      receipts?: string[];
+      acks?: {
+        /** @description At most 128 bytes in UTF-8 */
+        receipt: string;
+        /** @description Any JSON value, of at most 1398104 bytes in UTF-8 */
+        body?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+        /** @enum {string} */
+        encoding?: "utf8" | "base64";
+        headers?: {
+          [key: string]: string;
+        };
+        /** @description Any JSON value, of at most 16384 bytes in UTF-8 */
+        result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      }[];
+      late?: boolean;
+    };
+    RedriveDeadLettersBody: {
+      ids?: string[];
+      max?: number;
+    };
+    ExtendMessagesBody: {
+      receipts: string[];
+      visibility_ms?: number;
+      /** @description Any JSON value, of at most 1024 bytes in UTF-8 */
+      progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+    };
+    FailMessagesBody: {
+      receipts: string[];
+      /** @description At most 1024 bytes in UTF-8 */
+      reason?: string;
+    };
+    ForkJobBody: {
+      /** @description At most 128 bytes in UTF-8 */
+      receipt: string;
+      children?: components["schemas"]["NewChild"][];
+      /** @description Any JSON value, of at most 16384 bytes in UTF-8 */
+      data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      /** Format: int64 */
+      timeout_ms?: number;
+    };
+    NackMessagesBody: {
+      receipts: string[];
+      /** Format: int64 */
+      delay_ms?: number;
+      /** @description At most 1024 bytes in UTF-8 */
+      reason?: string;
+    };
+    PauseGroupBody: {
+      /** Format: int64 */
+      duration_ms?: number;
+      /** @description At most 128 bytes in UTF-8 */
+      tenant?: string;
+    };
+    ReceiveMessagesBody: {
+      max?: number;
+      wait_ms?: number;
+      visibility_ms?: number;
+      ack?: string[];
+      /** @description At most 128 bytes in UTF-8 */
+      consumer?: string;
+      /** @description At most 128 bytes in UTF-8 */
+      receive_id?: string;
+      retry?: boolean;
+    };
+    ReleaseMessagesBody: {
+      receipts: string[];
+      /** Format: int64 */
+      delay_ms?: number;
+    };
+    ResumeGroupBody: {
+      /** @description At most 128 bytes in UTF-8 */
+      tenant?: string;
+    };
+    SeekGroupBody: {
+      /** @enum {string} */
+      to: "start" | "end" | "time";
+      /** Format: date-time */
+      time?: string;
+    };
+    PutTenantSettingsBody: {
+      paused?: boolean;
+      max_in_flight?: number;
+      rate_limit?: number;
+      rate_window_ms?: number;
+      max_backlog?: number;
+      readonly tenant?: unknown;
+      readonly paused_until?: unknown;
+    };
+    PutWebhookBody: {
+      /** @description At most 2048 bytes in UTF-8 */
+      url: string;
+      /**
+       * Format: password
+       * @description At most 256 bytes in UTF-8
+       */
+      secret?: string;
+      retry_ms?: number;
+      /** Format: int64 */
+      overlap_ms?: number;
+      retry_after_per_tenant?: boolean;
+    };
     NewApiKey: {
       name: string;
       scopes?: string[];
@@ -99,6 +373,7 @@ export interface components {
       bot?: boolean;
       status?: string;
       biography?: string;
+      /** @description Any JSON value */
       claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       external_id?: string;
     };
@@ -187,6 +462,9 @@ export interface components {
       /** Format: password */
       code?: string;
     };
+    OidcBegin: {
+      redirect_uri?: string;
+    };
     OidcAddress: {
       url: string;
       state: string;
@@ -204,6 +482,7 @@ export interface components {
       second_factor_code?: string;
       /** Format: password */
       invitation?: string;
+      redirect_uri?: string;
     };
     AuthOptions: {
       email_delivery: boolean;
@@ -836,7 +1115,7 @@ export interface components {
       first_name?: string;
       last_name?: string;
       disabled?: boolean;
-      /** @description At most 1024 bytes in UTF-8 */
+      /** @description Any JSON value, of at most 1024 bytes in UTF-8 */
       claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @description At most 255 bytes in UTF-8 */
       oidc_subject?: string;
@@ -865,6 +1144,7 @@ export interface components {
       needs_administrator?: boolean;
       omits_username?: boolean;
       omits_email?: boolean;
+      lacks_reset_link?: boolean;
     };
     ChannelMessage: {
       /** Format: uuid */
@@ -1426,6 +1706,7 @@ export interface components {
        * @description At most 1024 bytes in UTF-8
        */
       password?: string;
+      redirect_uri?: string;
       readonly id?: unknown;
       readonly provider?: unknown;
       readonly name?: unknown;
@@ -1549,12 +1830,13 @@ export interface components {
       created_at: string;
       /** Format: date-time */
       updated_at: string;
+      /** @description Any JSON value */
       claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       external_id?: string;
       needs_administrator?: boolean;
     };
     AccountClaims: {
-      /** @description At most 1024 bytes in UTF-8 */
+      /** @description Any JSON value, of at most 1024 bytes in UTF-8 */
       claims: string | Record<string, unknown> | unknown[] | number | boolean | null;
     };
     Channel: {
@@ -2168,7 +2450,7 @@ export interface components {
     ExportedMessage: {
       id?: string;
       partition?: number;
-      /** @description At most 1398104 bytes in UTF-8 */
+      /** @description Any JSON value, of at most 1398104 bytes in UTF-8 */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       encoding?: "utf8" | "base64";
@@ -2241,13 +2523,13 @@ export interface components {
         reason?: "attempts" | "buried" | "undeliverable" | "failed";
         /** @description At most 1024 bytes in UTF-8 */
         last_error?: string;
-        /** @description At most 1024 bytes in UTF-8 */
+        /** @description Any JSON value, of at most 1024 bytes in UTF-8 */
         progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
         /** Format: date-time */
         first_delivered_at?: string;
         fork?: {
           step: number;
-          /** @description At most 16384 bytes in UTF-8 */
+          /** @description Any JSON value, of at most 16384 bytes in UTF-8 */
           data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
           targets?: {
             /** @description At most 200 bytes in UTF-8 */
@@ -2279,7 +2561,7 @@ export interface components {
     ImportedMessage: {
       id?: string;
       partition?: number;
-      /** @description At most 1398104 bytes in UTF-8 */
+      /** @description Any JSON value, of at most 1398104 bytes in UTF-8 */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       encoding?: "utf8" | "base64";
@@ -2352,13 +2634,13 @@ export interface components {
         reason?: "attempts" | "buried" | "undeliverable" | "failed";
         /** @description At most 1024 bytes in UTF-8 */
         last_error?: string;
-        /** @description At most 1024 bytes in UTF-8 */
+        /** @description Any JSON value, of at most 1024 bytes in UTF-8 */
         progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
         /** Format: date-time */
         first_delivered_at?: string;
         fork?: {
           step: number;
-          /** @description At most 16384 bytes in UTF-8 */
+          /** @description Any JSON value, of at most 16384 bytes in UTF-8 */
           data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
           targets?: {
             /** @description At most 200 bytes in UTF-8 */
@@ -2735,6 +3017,7 @@ export interface components {
     };
     DelayedMessage: {
       id: string;
+      /** @description Any JSON value */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       encoding?: "utf8" | "base64";
@@ -2857,7 +3140,7 @@ export interface components {
       erased_in_flight?: number;
     };
     NewMessage: {
-      /** @description At most 1398104 bytes in UTF-8 */
+      /** @description Any JSON value, of at most 1398104 bytes in UTF-8 */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       encoding?: "utf8" | "base64";
@@ -2900,6 +3183,7 @@ export interface components {
     };
     Message: {
       id: string;
+      /** @description Any JSON value */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       encoding?: "utf8" | "base64";
@@ -2988,7 +3272,7 @@ export interface components {
       /** Format: date-time */
       ends_at?: string;
       message: {
-        /** @description At most 16384 bytes in UTF-8 */
+        /** @description Any JSON value, of at most 16384 bytes in UTF-8 */
         body: string | Record<string, unknown> | unknown[] | number | boolean | null;
         /** @enum {string} */
         encoding?: "utf8" | "base64";
@@ -3264,6 +3548,7 @@ export interface components {
     };
     DeadLetter: {
       id: string;
+      /** @description Any JSON value */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       encoding?: "utf8" | "base64";
@@ -3315,7 +3600,7 @@ export interface components {
       topic?: string;
       /** @description At most 200 bytes in UTF-8 */
       group?: string;
-      /** @description At most 1398104 bytes in UTF-8 */
+      /** @description Any JSON value, of at most 1398104 bytes in UTF-8 */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       encoding?: "utf8" | "base64";
@@ -3351,6 +3636,7 @@ export interface components {
     };
     ListedJob: {
       id: string;
+      /** @description Any JSON value */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       encoding?: "utf8" | "base64";
@@ -3412,6 +3698,7 @@ export interface components {
     };
     Delivery: {
       id: string;
+      /** @description Any JSON value */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       encoding?: "utf8" | "base64";
@@ -3447,6 +3734,7 @@ export interface components {
       first_delivered_at?: string;
       /** Format: int64 */
       step?: number;
+      /** @description Any JSON value */
       data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       children?: components["schemas"]["ChildJob"][];
       parent?: components["schemas"]["ParentJob"];
@@ -3523,7 +3811,7 @@ export interface components {
       /** Format: date-time */
       ends_at?: string;
       message: {
-        /** @description At most 16384 bytes in UTF-8 */
+        /** @description Any JSON value, of at most 16384 bytes in UTF-8 */
         body: string | Record<string, unknown> | unknown[] | number | boolean | null;
         /** @enum {string} */
         encoding?: "utf8" | "base64";
@@ -3652,7 +3940,9 @@ export interface components {
       /** @enum {string} */
       reason?: "attempts" | "buried" | "undeliverable" | "failed";
       last_error?: string;
+      /** @description Any JSON value */
       progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      /** @description Any JSON value */
       result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @enum {string} */
       held_by?: "paused" | "webhook_disabled" | "webhook_paused" | "webhook_backoff" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
@@ -3662,42 +3952,49 @@ export interface components {
       children?: components["schemas"]["ChildCounts"];
       parent?: components["schemas"]["ParentJob"];
     };
-    AccountEvent: {
+    EventReminderFired: {
       /** @enum {string} */
       event: "reminder.fired";
       id?: string;
       data: components["schemas"]["Reminder"];
-    } | {
+    };
+    EventReminderUpcoming: {
       /** @enum {string} */
       event: "reminder.upcoming";
       id?: string;
       data: components["schemas"]["Reminder"];
-    } | {
+    };
+    EventReminderChanged: {
       /** @enum {string} */
       event: "reminder.changed";
       id?: string;
       data: components["schemas"]["Reminder"];
-    } | {
+    };
+    EventReminderDeleted: {
       /** @enum {string} */
       event: "reminder.deleted";
       id?: string;
       data: components["schemas"]["Reminder"];
-    } | {
+    };
+    EventReminderAssigned: {
       /** @enum {string} */
       event: "reminder.assigned";
       id?: string;
       data: components["schemas"]["Reminder"];
-    } | {
+    };
+    EventReminderUnassigned: {
       /** @enum {string} */
       event: "reminder.unassigned";
       id?: string;
       data: components["schemas"]["Reminder"];
-    } | {
+    };
+    EventReminderDismissed: {
       /** @enum {string} */
       event: "reminder.dismissed";
       id?: string;
       data: components["schemas"]["Reminder"];
-    } | {
+    };
+    EventListChanged: {
       /** @enum {string} */
       event: "list.changed";
       id?: string;
@@ -3707,17 +4004,26 @@ export interface components {
         /** Format: uuid */
         reminder?: string;
       };
-    } | {
+    };
+    EventReminderCreated: {
+      /** @enum {string} */
+      event: "reminder.created";
+      id?: string;
+      data: components["schemas"]["Reminder"];
+    };
+    EventFriendAsked: {
       /** @enum {string} */
       event: "friend.asked";
       id?: string;
       data: components["schemas"]["Contact"];
-    } | {
+    };
+    EventInvitationReceived: {
       /** @enum {string} */
       event: "invitation.received";
       id?: string;
       data: components["schemas"]["ReceivedInvitation"];
-    } | {
+    };
+    EventInvitationEnded: {
       /** @enum {string} */
       event: "invitation.ended";
       id?: string;
@@ -3727,32 +4033,38 @@ export interface components {
         /** Format: uuid */
         space: string;
       };
-    } | {
+    };
+    EventFriendAdded: {
       /** @enum {string} */
       event: "friend.added";
       id?: string;
       data: components["schemas"]["Contact"];
-    } | {
+    };
+    EventFriendRemoved: {
       /** @enum {string} */
       event: "friend.removed";
       id?: string;
       data: components["schemas"]["Talker"];
-    } | {
+    };
+    EventDoNotDisturbChanged: {
       /** @enum {string} */
       event: "do_not_disturb.changed";
       id?: string;
       data: components["schemas"]["DoNotDisturb"];
-    } | {
+    };
+    EventMessageCreated: {
       /** @enum {string} */
       event: "message.created";
       id?: string;
       data: components["schemas"]["ChannelMessage"];
-    } | {
+    };
+    EventMessageChanged: {
       /** @enum {string} */
       event: "message.changed";
       id?: string;
       data: components["schemas"]["ChannelMessage"];
-    } | {
+    };
+    EventMessageDeleted: {
       /** @enum {string} */
       event: "message.deleted";
       id?: string;
@@ -3762,7 +4074,8 @@ export interface components {
         /** Format: uuid */
         channel: string;
       };
-    } | {
+    };
+    EventMessageDirect: {
       /** @enum {string} */
       event: "message.direct";
       id?: string;
@@ -3771,7 +4084,8 @@ export interface components {
         space?: string;
         muted?: boolean;
       };
-    } | {
+    };
+    EventMessageMentioned: {
       /** @enum {string} */
       event: "message.mentioned";
       id?: string;
@@ -3780,27 +4094,32 @@ export interface components {
         space?: string;
         muted?: boolean;
       };
-    } | {
+    };
+    EventChannelRead: {
       /** @enum {string} */
       event: "channel.read";
       id?: string;
       data: components["schemas"]["UnreadChannel"];
-    } | {
+    };
+    EventChannelCreated: {
       /** @enum {string} */
       event: "channel.created";
       id?: string;
       data: components["schemas"]["Channel"];
-    } | {
+    };
+    EventChannelChanged: {
       /** @enum {string} */
       event: "channel.changed";
       id?: string;
       data: components["schemas"]["Channel"];
-    } | {
+    };
+    EventChannelShown: {
       /** @enum {string} */
       event: "channel.shown";
       id?: string;
       data: components["schemas"]["Channel"];
-    } | {
+    };
+    EventChannelHidden: {
       /** @enum {string} */
       event: "channel.hidden";
       id?: string;
@@ -3810,7 +4129,8 @@ export interface components {
         /** Format: uuid */
         space: string;
       };
-    } | {
+    };
+    EventChannelDeleted: {
       /** @enum {string} */
       event: "channel.deleted";
       id?: string;
@@ -3820,7 +4140,8 @@ export interface components {
         /** Format: uuid */
         space: string;
       };
-    } | {
+    };
+    EventConversationCreated: {
       /** @enum {string} */
       event: "conversation.created";
       id?: string;
@@ -3828,7 +4149,8 @@ export interface components {
         /** Format: uuid */
         id: string;
       };
-    } | {
+    };
+    EventConversationChanged: {
       /** @enum {string} */
       event: "conversation.changed";
       id?: string;
@@ -3836,7 +4158,8 @@ export interface components {
         /** Format: uuid */
         id: string;
       };
-    } | {
+    };
+    EventConversationRemoved: {
       /** @enum {string} */
       event: "conversation.removed";
       id?: string;
@@ -3844,7 +4167,8 @@ export interface components {
         /** Format: uuid */
         id: string;
       };
-    } | {
+    };
+    EventSpaceJoined: {
       /** @enum {string} */
       event: "space.joined";
       id?: string;
@@ -3852,7 +4176,8 @@ export interface components {
         /** Format: uuid */
         id: string;
       };
-    } | {
+    };
+    EventSpaceChanged: {
       /** @enum {string} */
       event: "space.changed";
       id?: string;
@@ -3860,7 +4185,8 @@ export interface components {
         /** Format: uuid */
         id: string;
       };
-    } | {
+    };
+    EventSpaceRolesChanged: {
       /** @enum {string} */
       event: "space.roles_changed";
       id?: string;
@@ -3868,7 +4194,8 @@ export interface components {
         /** Format: uuid */
         id: string;
       };
-    } | {
+    };
+    EventNotificationsChanged: {
       /** @enum {string} */
       event: "notifications.changed";
       id?: string;
@@ -3876,7 +4203,8 @@ export interface components {
         /** Format: uuid */
         id: string;
       };
-    } | {
+    };
+    EventSpaceLeft: {
       /** @enum {string} */
       event: "space.left";
       id?: string;
@@ -3886,40 +4214,8 @@ export interface components {
         /** @enum {string} */
         reason: "left" | "removed" | "banned" | "deleted";
       };
-    } | {
-      /** @enum {string} */
-      event: "stream.gap";
-      id?: string;
-      data: {
-        reason: string;
-      };
-    } | {
-      /** @enum {string} */
-      event: "stream.position";
-      id?: string;
-      data: Record<string, unknown>;
-    } | {
-      /** @enum {string} */
-      event: "stream.end";
-      id?: string;
-      data: {
-        reason: string;
-      };
     };
-    ReminderEvent: {
-      /** @enum {string} */
-      event: "reminder.created";
-      id?: string;
-      data: components["schemas"]["Reminder"];
-    } | {
-      /** @enum {string} */
-      event: "stream.end";
-      id?: string;
-      data: {
-        reason: string;
-      };
-    };
-    PresenceEvent: {
+    EventPresence: {
       /** @enum {string} */
       event: "presence";
       id?: string;
@@ -3931,7 +4227,8 @@ export interface components {
           state: "offline" | "idle" | "online";
         }[];
       };
-    } | {
+    };
+    EventTyping: {
       /** @enum {string} */
       event: "typing";
       id?: string;
@@ -3940,20 +4237,28 @@ export interface components {
         channel: string;
         users: components["schemas"]["Talker"][];
       };
-    } | {
-      /** @enum {string} */
-      event: "stream.end";
-      id?: string;
-      data: {
-        reason: string;
-      };
     };
-    QueueEvent: {
+    EventMessage: {
       /** @enum {string} */
       event: "message";
       id?: string;
       data: components["schemas"]["Delivery"];
-    } | {
+    };
+    EventStreamGap: {
+      /** @enum {string} */
+      event: "stream.gap";
+      id?: string;
+      data: {
+        reason: string;
+      };
+    };
+    EventStreamPosition: {
+      /** @enum {string} */
+      event: "stream.position";
+      id?: string;
+      data: Record<string, unknown>;
+    };
+    EventStreamEnd: {
       /** @enum {string} */
       event: "stream.end";
       id?: string;
@@ -3961,6 +4266,10 @@ export interface components {
         reason: string;
       };
     };
+    AccountEvent: components["schemas"]["EventReminderFired"] | components["schemas"]["EventReminderUpcoming"] | components["schemas"]["EventReminderChanged"] | components["schemas"]["EventReminderDeleted"] | components["schemas"]["EventReminderAssigned"] | components["schemas"]["EventReminderUnassigned"] | components["schemas"]["EventReminderDismissed"] | components["schemas"]["EventListChanged"] | components["schemas"]["EventFriendAsked"] | components["schemas"]["EventInvitationReceived"] | components["schemas"]["EventInvitationEnded"] | components["schemas"]["EventFriendAdded"] | components["schemas"]["EventFriendRemoved"] | components["schemas"]["EventDoNotDisturbChanged"] | components["schemas"]["EventMessageCreated"] | components["schemas"]["EventMessageChanged"] | components["schemas"]["EventMessageDeleted"] | components["schemas"]["EventMessageDirect"] | components["schemas"]["EventMessageMentioned"] | components["schemas"]["EventChannelRead"] | components["schemas"]["EventChannelCreated"] | components["schemas"]["EventChannelChanged"] | components["schemas"]["EventChannelShown"] | components["schemas"]["EventChannelHidden"] | components["schemas"]["EventChannelDeleted"] | components["schemas"]["EventConversationCreated"] | components["schemas"]["EventConversationChanged"] | components["schemas"]["EventConversationRemoved"] | components["schemas"]["EventSpaceJoined"] | components["schemas"]["EventSpaceChanged"] | components["schemas"]["EventSpaceRolesChanged"] | components["schemas"]["EventNotificationsChanged"] | components["schemas"]["EventSpaceLeft"] | components["schemas"]["EventStreamGap"] | components["schemas"]["EventStreamPosition"] | components["schemas"]["EventStreamEnd"];
+    ReminderEvent: components["schemas"]["EventReminderCreated"] | components["schemas"]["EventStreamEnd"];
+    PresenceEvent: components["schemas"]["EventPresence"] | components["schemas"]["EventTyping"] | components["schemas"]["EventStreamEnd"];
+    QueueEvent: components["schemas"]["EventMessage"] | components["schemas"]["EventStreamEnd"];
   };
   responses: {
     /** @description A problem (RFC 9457). Any request can get the errors in `x-error-codes`, as well as the operation's own */
@@ -4322,10 +4631,7 @@ export interface operations {
          *     "email": "ada@example.org"
          *   }
          */
-        "application/json": {
-          /** @description At most 254 bytes in UTF-8 */
-          email: string;
-        };
+        "application/json": components["schemas"]["RequestSignInCodeBody"];
       };
     };
     responses: {
@@ -4392,10 +4698,7 @@ export interface operations {
          *     "refresh_token": "REFRESH_TOKEN"
          *   }
          */
-        "application/json": {
-          /** Format: password */
-          refresh_token?: string;
-        };
+        "application/json": components["schemas"]["KeepSessionBody"];
       };
     };
     responses: {
@@ -4477,10 +4780,7 @@ export interface operations {
          *     "token": "TOKEN_FROM_THE_LINK"
          *   }
          */
-        "application/json": {
-          /** Format: password */
-          token: string;
-        };
+        "application/json": components["schemas"]["VerifyEmailBody"];
       };
     };
     responses: {
@@ -4504,10 +4804,7 @@ export interface operations {
          *     "email": "ada@example.org"
          *   }
          */
-        "application/json": {
-          /** @description At most 254 bytes in UTF-8 */
-          email: string;
-        };
+        "application/json": components["schemas"]["ForgetPasswordBody"];
       };
     };
     responses: {
@@ -4715,7 +5012,12 @@ export interface operations {
       path?: never;
       cookie?: never;
     };
-    requestBody?: never;
+    requestBody?: {
+      content: {
+        /** @example {} */
+        "application/json": components["schemas"]["OidcBegin"];
+      };
+    };
     responses: {
       /** @description OK */
       200: {
@@ -4819,16 +5121,7 @@ export interface operations {
          *     "new": "battery staple"
          *   }
          */
-        "application/json": {
-          /** Format: password */
-          token: string;
-          /**
-           * Format: password
-           * @description At most 1024 bytes in UTF-8
-           */
-          new: string;
-          revoke_credentials?: boolean;
-        };
+        "application/json": components["schemas"]["UsePasswordLinkBody"];
       };
     };
     responses: {
@@ -4883,10 +5176,7 @@ export interface operations {
          *     "refresh_token": "REFRESH_TOKEN"
          *   }
          */
-        "application/json": {
-          /** Format: password */
-          refresh_token: string;
-        };
+        "application/json": components["schemas"]["RefreshSessionBody"];
       };
     };
     responses: {
@@ -5431,10 +5721,7 @@ export interface operations {
          *     "copies": "5"
          *   }
          */
-        "application/json": {
-          /** @enum {string} */
-          copies: "3" | "5" | "all";
-        };
+        "application/json": components["schemas"]["SetCopiesBody"];
       };
     };
     responses: {
@@ -6005,9 +6292,7 @@ export interface operations {
          *     ]
          *   }
          */
-        "application/json": {
-          usernames: string[];
-        };
+        "application/json": components["schemas"]["BeginDirectBody"];
       };
     };
     responses: {
@@ -6359,16 +6644,7 @@ export interface operations {
          *     "name": "Garden"
          *   }
          */
-        "application/json": {
-          name: string;
-          readonly id?: unknown;
-          readonly owner?: unknown;
-          readonly role?: unknown;
-          readonly members?: unknown;
-          readonly created_at?: unknown;
-          readonly updated_at?: unknown;
-          readonly owner_id?: unknown;
-        };
+        "application/json": components["schemas"]["CreateListBody"];
       };
     };
     responses: {
@@ -7677,14 +7953,7 @@ export interface operations {
          *     "password": "correct horse"
          *   }
          */
-        "application/json": {
-          name: string;
-          /**
-           * Format: password
-           * @description At most 1024 bytes in UTF-8
-           */
-          password: string;
-        };
+        "application/json": components["schemas"]["MakeAppPasswordBody"];
       };
     };
     responses: {
@@ -8183,19 +8452,7 @@ export interface operations {
          *     "new": "battery staple"
          *   }
          */
-        "application/json": {
-          /**
-           * Format: password
-           * @description At most 1024 bytes in UTF-8
-           */
-          old: string;
-          /**
-           * Format: password
-           * @description At most 1024 bytes in UTF-8
-           */
-          new: string;
-          revoke_credentials?: boolean;
-        };
+        "application/json": components["schemas"]["ChangePasswordBody"];
       };
     };
     responses: {
@@ -8267,29 +8524,7 @@ export interface operations {
          *     "text": "The tomatoes are ripe"
          *   }
          */
-        "application/json": {
-          /** @description At most 16384 bytes in UTF-8 */
-          text?: string;
-          /** @description At most 64 bytes in UTF-8 */
-          nonce?: string;
-          /** Format: uuid */
-          reply_to?: string;
-          files?: string[];
-          readonly id?: unknown;
-          readonly channel?: unknown;
-          readonly author?: unknown;
-          readonly author_id?: unknown;
-          readonly created_at?: unknown;
-          readonly edited_at?: unknown;
-          readonly pinned?: unknown;
-          readonly deleted?: unknown;
-          readonly hidden?: unknown;
-          readonly automatic?: unknown;
-          readonly mentions?: unknown;
-          readonly reactions?: unknown;
-          readonly webhook?: unknown;
-          readonly channels?: unknown;
-        };
+        "application/json": components["schemas"]["SendPostBody"];
       };
     };
     responses: {
@@ -8485,13 +8720,7 @@ export interface operations {
          *     "password": "correct horse"
          *   }
          */
-        "application/json": {
-          /**
-           * Format: password
-           * @description At most 1024 bytes in UTF-8
-           */
-          password?: string;
-        };
+        "application/json": components["schemas"]["BeginSecondFactorBody"];
       };
     };
     responses: {
@@ -8523,10 +8752,7 @@ export interface operations {
          *     "code": "123456"
          *   }
          */
-        "application/json": {
-          /** Format: password */
-          code: string;
-        };
+        "application/json": components["schemas"]["ConfirmSecondFactorBody"];
       };
     };
     responses: {
@@ -8564,15 +8790,7 @@ export interface operations {
          *     "code": "123456"
          *   }
          */
-        "application/json": {
-          /**
-           * Format: password
-           * @description At most 1024 bytes in UTF-8
-           */
-          password?: string;
-          /** Format: password */
-          code: string;
-        };
+        "application/json": components["schemas"]["DisableSecondFactorBody"];
       };
     };
     responses: {
@@ -8597,15 +8815,7 @@ export interface operations {
          *     "code": "123456"
          *   }
          */
-        "application/json": {
-          /**
-           * Format: password
-           * @description At most 1024 bytes in UTF-8
-           */
-          password?: string;
-          /** Format: password */
-          code: string;
-        };
+        "application/json": components["schemas"]["MakeRecoveryCodesBody"];
       };
     };
     responses: {
@@ -10057,11 +10267,7 @@ export interface operations {
          *     ]
          *   }
          */
-        "application/json": {
-          /** Format: int64 */
-          export_id: number;
-          messages: components["schemas"]["ImportedMessage"][];
-        };
+        "application/json": components["schemas"]["ImportTopicBody"];
       };
     };
     responses: {
@@ -10460,17 +10666,13 @@ export interface operations {
          *     "name": "Allotment"
          *   }
          */
-        "application/json": {
-          name: string;
-        };
+        "application/json": components["schemas"]["PatchListBody"];
         /**
          * @example {
          *     "name": "Allotment"
          *   }
          */
-        "application/merge-patch+json": {
-          name: string;
-        };
+        "application/merge-patch+json": components["schemas"]["PatchListBody"];
       };
     };
     responses: {
@@ -10910,12 +11112,7 @@ export interface operations {
          *     "for_ms": 600000
          *   }
          */
-        "application/json": {
-          /** Format: date-time */
-          until?: string;
-          /** Format: int64 */
-          for_ms?: number;
-        };
+        "application/json": components["schemas"]["SnoozeReminderBody"];
       };
     };
     responses: {
@@ -12289,11 +12486,7 @@ export interface operations {
          *     ]
          *   }
          */
-        "application/json": {
-          messages: components["schemas"]["NewMessage"][];
-          readonly ids?: unknown;
-          readonly outcomes?: unknown;
-        };
+        "application/json": components["schemas"]["PublishMessagesBody"];
       };
     };
     responses: {
@@ -12489,10 +12682,7 @@ export interface operations {
          *     "tenant": "acme"
          *   }
          */
-        "application/json": {
-          /** @description At most 128 bytes in UTF-8 */
-          tenant: string;
-        };
+        "application/json": components["schemas"]["PurgeTenantBody"];
       };
     };
     responses: {
@@ -13046,10 +13236,7 @@ export interface operations {
          *     "email": "bob@example.org"
          *   }
          */
-        "application/json": {
-          /** @description At most 254 bytes in UTF-8 */
-          email: string;
-        };
+        "application/json": components["schemas"]["PutUserEmailBody"];
       };
     };
     responses: {
@@ -13376,25 +13563,7 @@ export interface operations {
          *     "new": "robert"
          *   }
          */
-        "application/json": {
-          new: string;
-          readonly id?: unknown;
-          readonly username?: unknown;
-          readonly email?: unknown;
-          readonly first_name?: unknown;
-          readonly last_name?: unknown;
-          readonly role?: unknown;
-          readonly created_at?: unknown;
-          readonly updated_at?: unknown;
-          readonly minitwit?: unknown;
-          readonly disabled?: unknown;
-          readonly second_factor?: unknown;
-          readonly bot?: unknown;
-          readonly status?: unknown;
-          readonly biography?: unknown;
-          readonly claims?: unknown;
-          readonly external_id?: unknown;
-        };
+        "application/json": components["schemas"]["PutUserUsernameBody"];
       };
     };
     responses: {
@@ -14055,22 +14224,14 @@ export interface operations {
          *     "done": true
          *   }
          */
-        "application/json": {
-          text?: string;
-          done?: boolean;
-          due_at?: string | unknown | unknown;
-        };
+        "application/json": components["schemas"]["PutReminderStepBody"];
         /**
          * @example {
          *     "text": "North bed",
          *     "done": true
          *   }
          */
-        "application/merge-patch+json": {
-          text?: string;
-          done?: boolean;
-          due_at?: string | unknown | unknown;
-        };
+        "application/merge-patch+json": components["schemas"]["PutReminderStepBody"];
       };
     };
     responses: {
@@ -14594,23 +14755,7 @@ export interface operations {
          *     ]
          *   }
          */
-        "application/json": {
-          receipts?: string[];
-          acks?: {
-            /** @description At most 128 bytes in UTF-8 */
-            receipt: string;
-            /** @description At most 1398104 bytes in UTF-8 */
-            body?: string | Record<string, unknown> | unknown[] | number | boolean | null;
-            /** @enum {string} */
-            encoding?: "utf8" | "base64";
-            headers?: {
-              [key: string]: string;
-            };
-            /** @description At most 16384 bytes in UTF-8 */
-            result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
-          }[];
-          late?: boolean;
-        };
+        "application/json": components["schemas"]["AckMessagesBody"];
       };
     };
     responses: {
@@ -14770,10 +14915,7 @@ export interface operations {
          *     "max": 100
          *   }
          */
-        "application/json": {
-          ids?: string[];
-          max?: number;
-        };
+        "application/json": components["schemas"]["RedriveDeadLettersBody"];
       };
     };
     responses: {
@@ -14813,12 +14955,7 @@ export interface operations {
          *     "visibility_ms": 60000
          *   }
          */
-        "application/json": {
-          receipts: string[];
-          visibility_ms?: number;
-          /** @description At most 1024 bytes in UTF-8 */
-          progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
-        };
+        "application/json": components["schemas"]["ExtendMessagesBody"];
       };
     };
     responses: {
@@ -14859,11 +14996,7 @@ export interface operations {
          *     "reason": "no such photo"
          *   }
          */
-        "application/json": {
-          receipts: string[];
-          /** @description At most 1024 bytes in UTF-8 */
-          reason?: string;
-        };
+        "application/json": components["schemas"]["FailMessagesBody"];
       };
     };
     responses: {
@@ -14909,15 +15042,7 @@ export interface operations {
          *     }
          *   }
          */
-        "application/json": {
-          /** @description At most 128 bytes in UTF-8 */
-          receipt: string;
-          children?: components["schemas"]["NewChild"][];
-          /** @description At most 16384 bytes in UTF-8 */
-          data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
-          /** Format: int64 */
-          timeout_ms?: number;
-        };
+        "application/json": components["schemas"]["ForkJobBody"];
       };
     };
     responses: {
@@ -15047,13 +15172,7 @@ export interface operations {
          *     "delay_ms": 5000
          *   }
          */
-        "application/json": {
-          receipts: string[];
-          /** Format: int64 */
-          delay_ms?: number;
-          /** @description At most 1024 bytes in UTF-8 */
-          reason?: string;
-        };
+        "application/json": components["schemas"]["NackMessagesBody"];
       };
     };
     responses: {
@@ -15091,12 +15210,7 @@ export interface operations {
          *     "duration_ms": 60000
          *   }
          */
-        "application/json": {
-          /** Format: int64 */
-          duration_ms?: number;
-          /** @description At most 128 bytes in UTF-8 */
-          tenant?: string;
-        };
+        "application/json": components["schemas"]["PauseGroupBody"];
       };
     };
     responses: {
@@ -15126,17 +15240,7 @@ export interface operations {
          *     "wait_ms": 20000
          *   }
          */
-        "application/json": {
-          max?: number;
-          wait_ms?: number;
-          visibility_ms?: number;
-          ack?: string[];
-          /** @description At most 128 bytes in UTF-8 */
-          consumer?: string;
-          /** @description At most 128 bytes in UTF-8 */
-          receive_id?: string;
-          retry?: boolean;
-        };
+        "application/json": components["schemas"]["ReceiveMessagesBody"];
       };
     };
     responses: {
@@ -15183,11 +15287,7 @@ export interface operations {
          *     "delay_ms": 60000
          *   }
          */
-        "application/json": {
-          receipts: string[];
-          /** Format: int64 */
-          delay_ms?: number;
-        };
+        "application/json": components["schemas"]["ReleaseMessagesBody"];
       };
     };
     responses: {
@@ -15221,10 +15321,7 @@ export interface operations {
     requestBody?: {
       content: {
         /** @example {} */
-        "application/json": {
-          /** @description At most 128 bytes in UTF-8 */
-          tenant?: string;
-        };
+        "application/json": components["schemas"]["ResumeGroupBody"];
       };
     };
     responses: {
@@ -15257,12 +15354,7 @@ export interface operations {
          *     "time": "2030-01-30T09:00:00.000Z"
          *   }
          */
-        "application/json": {
-          /** @enum {string} */
-          to: "start" | "end" | "time";
-          /** Format: date-time */
-          time?: string;
-        };
+        "application/json": components["schemas"]["SeekGroupBody"];
       };
     };
     responses: {
@@ -15377,15 +15469,7 @@ export interface operations {
          *     "max_in_flight": 20
          *   }
          */
-        "application/json": {
-          paused?: boolean;
-          max_in_flight?: number;
-          rate_limit?: number;
-          rate_window_ms?: number;
-          max_backlog?: number;
-          readonly tenant?: unknown;
-          readonly paused_until?: unknown;
-        };
+        "application/json": components["schemas"]["PutTenantSettingsBody"];
       };
     };
     responses: {
@@ -15540,19 +15624,7 @@ export interface operations {
          *     "url": "https://example.org/hook"
          *   }
          */
-        "application/json": {
-          /** @description At most 2048 bytes in UTF-8 */
-          url: string;
-          /**
-           * Format: password
-           * @description At most 256 bytes in UTF-8
-           */
-          secret?: string;
-          retry_ms?: number;
-          /** Format: int64 */
-          overlap_ms?: number;
-          retry_after_per_tenant?: boolean;
-        };
+        "application/json": components["schemas"]["PutWebhookBody"];
       };
     };
     responses: {

@@ -17,6 +17,200 @@ Problem = TypedDict('Problem', {
     'errors': NotRequired['list[ProblemErrorsItem]'],
 })
 ErrorCode: TypeAlias = "Literal['bad_request', 'invalid_json', 'invalid_cursor', 'unauthorized', 'invalid_credentials', 'invalid_refresh_token', 'forbidden', 'not_found', 'method_not_allowed', 'request_timeout', 'conflict', 'username_taken', 'email_taken', 'stale_request', 'precondition_failed', 'too_large', 'uri_too_long', 'unsupported_media_type', 'expectation_failed', 'invalid_fields', 'idempotency_key_reuse', 'limit_reached', 'headers_too_large', 'internal', 'not_implemented', 'overloaded', 'not_leader', 'no_quorum', 'read_only', 'shutting_down', 'timeout', 'http_version', 'disk_full', 'io', 'corrupt', 'quarantined', 'too_many_streams', 'topic_full', 'cross_site', 'unsupported_coding', 'other_cluster', 'upgrading', 'outdated', 'rate_limited', 'websocket_required', 'too_many_calls', 'account_disabled', 'signup_closed', 'invalid_link', 'no_such_range', 'misdirected', 'second_factor_required', 'invalid_code', 'provider_failed', 'invitation_required', 'invalid_invitation', 'space_full', 'file_unavailable', 'file_lost', 'partition_halted', 'operation_disabled', 'email_unverified', 'recent_sign_in_required']"
+RequestSignInCodeBody = TypedDict('RequestSignInCodeBody', {
+    'email': 'str',
+})
+KeepSessionBody = TypedDict('KeepSessionBody', {
+    'refresh_token': NotRequired['str'],
+})
+VerifyEmailBody = TypedDict('VerifyEmailBody', {
+    'token': 'str',
+})
+ForgetPasswordBody = TypedDict('ForgetPasswordBody', {
+    'email': 'str',
+})
+UsePasswordLinkBody = TypedDict('UsePasswordLinkBody', {
+    'token': 'str',
+    'new': 'str',
+    'revoke_credentials': NotRequired['bool'],
+})
+RefreshSessionBody = TypedDict('RefreshSessionBody', {
+    'refresh_token': 'str',
+})
+SetCopiesBody = TypedDict('SetCopiesBody', {
+    'copies': "Literal['3', '5', 'all']",
+})
+BeginDirectBody = TypedDict('BeginDirectBody', {
+    'usernames': 'list[str]',
+})
+CreateListBody = TypedDict('CreateListBody', {
+    'name': 'str',
+    'id': NotRequired['Any'],
+    'owner': NotRequired['Any'],
+    'role': NotRequired['Any'],
+    'members': NotRequired['Any'],
+    'created_at': NotRequired['Any'],
+    'updated_at': NotRequired['Any'],
+    'owner_id': NotRequired['Any'],
+})
+MakeAppPasswordBody = TypedDict('MakeAppPasswordBody', {
+    'name': 'str',
+    'password': 'str',
+})
+ChangePasswordBody = TypedDict('ChangePasswordBody', {
+    'old': 'str',
+    'new': 'str',
+    'revoke_credentials': NotRequired['bool'],
+})
+SendPostBody = TypedDict('SendPostBody', {
+    'text': NotRequired['str'],
+    'nonce': NotRequired['str'],
+    'reply_to': NotRequired['str'],
+    'files': NotRequired['list[str]'],
+    'id': NotRequired['Any'],
+    'channel': NotRequired['Any'],
+    'author': NotRequired['Any'],
+    'author_id': NotRequired['Any'],
+    'created_at': NotRequired['Any'],
+    'edited_at': NotRequired['Any'],
+    'pinned': NotRequired['Any'],
+    'deleted': NotRequired['Any'],
+    'hidden': NotRequired['Any'],
+    'automatic': NotRequired['Any'],
+    'mentions': NotRequired['Any'],
+    'reactions': NotRequired['Any'],
+    'webhook': NotRequired['Any'],
+    'channels': NotRequired['Any'],
+})
+BeginSecondFactorBody = TypedDict('BeginSecondFactorBody', {
+    'password': NotRequired['str'],
+})
+ConfirmSecondFactorBody = TypedDict('ConfirmSecondFactorBody', {
+    'code': 'str',
+})
+DisableSecondFactorBody = TypedDict('DisableSecondFactorBody', {
+    'password': NotRequired['str'],
+    'code': 'str',
+})
+MakeRecoveryCodesBody = TypedDict('MakeRecoveryCodesBody', {
+    'password': NotRequired['str'],
+    'code': 'str',
+})
+ImportTopicBody = TypedDict('ImportTopicBody', {
+    'export_id': 'int',
+    'messages': 'list[ImportedMessage]',
+})
+PatchListBody = TypedDict('PatchListBody', {
+    'name': 'str',
+})
+SnoozeReminderBody = TypedDict('SnoozeReminderBody', {
+    'until': NotRequired['str'],
+    'for_ms': NotRequired['int'],
+})
+PublishMessagesBody = TypedDict('PublishMessagesBody', {
+    'messages': 'list[NewMessage]',
+    'ids': NotRequired['Any'],
+    'outcomes': NotRequired['Any'],
+})
+PurgeTenantBody = TypedDict('PurgeTenantBody', {
+    'tenant': 'str',
+})
+PutUserEmailBody = TypedDict('PutUserEmailBody', {
+    'email': 'str',
+})
+PutUserUsernameBody = TypedDict('PutUserUsernameBody', {
+    'new': 'str',
+    'id': NotRequired['Any'],
+    'username': NotRequired['Any'],
+    'email': NotRequired['Any'],
+    'first_name': NotRequired['Any'],
+    'last_name': NotRequired['Any'],
+    'role': NotRequired['Any'],
+    'created_at': NotRequired['Any'],
+    'updated_at': NotRequired['Any'],
+    'minitwit': NotRequired['Any'],
+    'disabled': NotRequired['Any'],
+    'second_factor': NotRequired['Any'],
+    'bot': NotRequired['Any'],
+    'status': NotRequired['Any'],
+    'biography': NotRequired['Any'],
+    'claims': NotRequired['Any'],
+    'external_id': NotRequired['Any'],
+})
+PutReminderStepBody = TypedDict('PutReminderStepBody', {
+    'text': NotRequired['str'],
+    'done': NotRequired['bool'],
+    'due_at': NotRequired['str'],
+})
+AckMessagesBody = TypedDict('AckMessagesBody', {
+    'receipts': NotRequired['list[str]'],
+    'acks': NotRequired['list[AckMessagesBodyAcksItem]'],
+    'late': NotRequired['bool'],
+})
+RedriveDeadLettersBody = TypedDict('RedriveDeadLettersBody', {
+    'ids': NotRequired['list[str]'],
+    'max': NotRequired['int'],
+})
+ExtendMessagesBody = TypedDict('ExtendMessagesBody', {
+    'receipts': 'list[str]',
+    'visibility_ms': NotRequired['int'],
+    'progress': NotRequired['Any'],
+})
+FailMessagesBody = TypedDict('FailMessagesBody', {
+    'receipts': 'list[str]',
+    'reason': NotRequired['str'],
+})
+ForkJobBody = TypedDict('ForkJobBody', {
+    'receipt': 'str',
+    'children': NotRequired['list[NewChild]'],
+    'data': NotRequired['Any'],
+    'timeout_ms': NotRequired['int'],
+})
+NackMessagesBody = TypedDict('NackMessagesBody', {
+    'receipts': 'list[str]',
+    'delay_ms': NotRequired['int'],
+    'reason': NotRequired['str'],
+})
+PauseGroupBody = TypedDict('PauseGroupBody', {
+    'duration_ms': NotRequired['int'],
+    'tenant': NotRequired['str'],
+})
+ReceiveMessagesBody = TypedDict('ReceiveMessagesBody', {
+    'max': NotRequired['int'],
+    'wait_ms': NotRequired['int'],
+    'visibility_ms': NotRequired['int'],
+    'ack': NotRequired['list[str]'],
+    'consumer': NotRequired['str'],
+    'receive_id': NotRequired['str'],
+    'retry': NotRequired['bool'],
+})
+ReleaseMessagesBody = TypedDict('ReleaseMessagesBody', {
+    'receipts': 'list[str]',
+    'delay_ms': NotRequired['int'],
+})
+ResumeGroupBody = TypedDict('ResumeGroupBody', {
+    'tenant': NotRequired['str'],
+})
+SeekGroupBody = TypedDict('SeekGroupBody', {
+    'to': "Literal['start', 'end', 'time']",
+    'time': NotRequired['str'],
+})
+PutTenantSettingsBody = TypedDict('PutTenantSettingsBody', {
+    'paused': NotRequired['bool'],
+    'max_in_flight': NotRequired['int'],
+    'rate_limit': NotRequired['int'],
+    'rate_window_ms': NotRequired['int'],
+    'max_backlog': NotRequired['int'],
+    'tenant': NotRequired['Any'],
+    'paused_until': NotRequired['Any'],
+})
+PutWebhookBody = TypedDict('PutWebhookBody', {
+    'url': 'str',
+    'secret': NotRequired['str'],
+    'retry_ms': NotRequired['int'],
+    'overlap_ms': NotRequired['int'],
+    'retry_after_per_tenant': NotRequired['bool'],
+})
 NewApiKey = TypedDict('NewApiKey', {
     'name': 'str',
     'scopes': NotRequired['list[str]'],
@@ -133,6 +327,9 @@ Login = TypedDict('Login', {
     'password': 'str',
     'code': NotRequired['str'],
 })
+OidcBegin = TypedDict('OidcBegin', {
+    'redirect_uri': NotRequired['str'],
+})
 OidcAddress = TypedDict('OidcAddress', {
     'url': 'str',
     'state': 'str',
@@ -145,6 +342,7 @@ OidcLogin = TypedDict('OidcLogin', {
     'verifier': 'str',
     'second_factor_code': NotRequired['str'],
     'invitation': NotRequired['str'],
+    'redirect_uri': NotRequired['str'],
 })
 AuthOptions = TypedDict('AuthOptions', {
     'email_delivery': 'bool',
@@ -590,6 +788,7 @@ UserImportResult = TypedDict('UserImportResult', {
     'needs_administrator': NotRequired['bool'],
     'omits_username': NotRequired['bool'],
     'omits_email': NotRequired['bool'],
+    'lacks_reset_link': NotRequired['bool'],
 })
 ChannelMessage = TypedDict('ChannelMessage', {
     'id': 'str',
@@ -980,6 +1179,7 @@ OidcJoin = TypedDict('OidcJoin', {
     'nonce': 'str',
     'verifier': 'str',
     'password': NotRequired['str'],
+    'redirect_uri': NotRequired['str'],
     'id': NotRequired['Any'],
     'provider': NotRequired['Any'],
     'name': NotRequired['Any'],
@@ -2233,6 +2433,13 @@ ProblemErrorsItem = TypedDict('ProblemErrorsItem', {
     'code': 'str',
     'detail': 'str',
 })
+AckMessagesBodyAcksItem = TypedDict('AckMessagesBodyAcksItem', {
+    'receipt': 'str',
+    'body': NotRequired['Any'],
+    'encoding': NotRequired["Literal['utf8', 'base64']"],
+    'headers': NotRequired['dict[str, str]'],
+    'result': NotRequired['Any'],
+})
 SecretRotationNodesItem = TypedDict('SecretRotationNodesItem', {
     'address': 'str',
     'state': "Literal['ready', 'silent', 'other_secret', 'old_signing_key']",
@@ -3002,90 +3209,11 @@ QueueEventValue_ = TypedDict('QueueEventValue_', {
 QueueEventValue_Data = TypedDict('QueueEventValue_Data', {
     'reason': 'str',
 })
-RequestSignInCodeBody = TypedDict('RequestSignInCodeBody', {
-    'email': 'str',
-})
-KeepSessionBody = TypedDict('KeepSessionBody', {
-    'refresh_token': NotRequired['str'],
-})
-VerifyEmailBody = TypedDict('VerifyEmailBody', {
-    'token': 'str',
-})
-ForgetPasswordBody = TypedDict('ForgetPasswordBody', {
-    'email': 'str',
-})
-UsePasswordLinkBody = TypedDict('UsePasswordLinkBody', {
-    'token': 'str',
-    'new': 'str',
-    'revoke_credentials': NotRequired['bool'],
-})
-RefreshSessionBody = TypedDict('RefreshSessionBody', {
-    'refresh_token': 'str',
-})
 GetCopiesResult = TypedDict('GetCopiesResult', {
     'copies': "Literal['3', '5', 'all']",
 })
 SetCopiesResult = TypedDict('SetCopiesResult', {
     'copies': "Literal['3', '5', 'all']",
-})
-SetCopiesBody = TypedDict('SetCopiesBody', {
-    'copies': "Literal['3', '5', 'all']",
-})
-BeginDirectBody = TypedDict('BeginDirectBody', {
-    'usernames': 'list[str]',
-})
-CreateListBody = TypedDict('CreateListBody', {
-    'name': 'str',
-    'id': NotRequired['Any'],
-    'owner': NotRequired['Any'],
-    'role': NotRequired['Any'],
-    'members': NotRequired['Any'],
-    'created_at': NotRequired['Any'],
-    'updated_at': NotRequired['Any'],
-    'owner_id': NotRequired['Any'],
-})
-MakeAppPasswordBody = TypedDict('MakeAppPasswordBody', {
-    'name': 'str',
-    'password': 'str',
-})
-ChangePasswordBody = TypedDict('ChangePasswordBody', {
-    'old': 'str',
-    'new': 'str',
-    'revoke_credentials': NotRequired['bool'],
-})
-SendPostBody = TypedDict('SendPostBody', {
-    'text': NotRequired['str'],
-    'nonce': NotRequired['str'],
-    'reply_to': NotRequired['str'],
-    'files': NotRequired['list[str]'],
-    'id': NotRequired['Any'],
-    'channel': NotRequired['Any'],
-    'author': NotRequired['Any'],
-    'author_id': NotRequired['Any'],
-    'created_at': NotRequired['Any'],
-    'edited_at': NotRequired['Any'],
-    'pinned': NotRequired['Any'],
-    'deleted': NotRequired['Any'],
-    'hidden': NotRequired['Any'],
-    'automatic': NotRequired['Any'],
-    'mentions': NotRequired['Any'],
-    'reactions': NotRequired['Any'],
-    'webhook': NotRequired['Any'],
-    'channels': NotRequired['Any'],
-})
-BeginSecondFactorBody = TypedDict('BeginSecondFactorBody', {
-    'password': NotRequired['str'],
-})
-ConfirmSecondFactorBody = TypedDict('ConfirmSecondFactorBody', {
-    'code': 'str',
-})
-DisableSecondFactorBody = TypedDict('DisableSecondFactorBody', {
-    'password': NotRequired['str'],
-    'code': 'str',
-})
-MakeRecoveryCodesBody = TypedDict('MakeRecoveryCodesBody', {
-    'password': NotRequired['str'],
-    'code': 'str',
 })
 DrainNodeResult = TypedDict('DrainNodeResult', {
     'id': 'str',
@@ -3097,128 +3225,6 @@ UndrainNodeResult = TypedDict('UndrainNodeResult', {
 })
 RestartNodeResult = TypedDict('RestartNodeResult', {
     'id': 'str',
-})
-ImportTopicBody = TypedDict('ImportTopicBody', {
-    'export_id': 'int',
-    'messages': 'list[ImportedMessage]',
-})
-PatchListBody = TypedDict('PatchListBody', {
-    'name': 'str',
-})
-SnoozeReminderBody = TypedDict('SnoozeReminderBody', {
-    'until': NotRequired['str'],
-    'for_ms': NotRequired['int'],
-})
-PublishMessagesBody = TypedDict('PublishMessagesBody', {
-    'messages': 'list[NewMessage]',
-    'ids': NotRequired['Any'],
-    'outcomes': NotRequired['Any'],
-})
-PurgeTenantBody = TypedDict('PurgeTenantBody', {
-    'tenant': 'str',
-})
-PutUserEmailBody = TypedDict('PutUserEmailBody', {
-    'email': 'str',
-})
-PutUserUsernameBody = TypedDict('PutUserUsernameBody', {
-    'new': 'str',
-    'id': NotRequired['Any'],
-    'username': NotRequired['Any'],
-    'email': NotRequired['Any'],
-    'first_name': NotRequired['Any'],
-    'last_name': NotRequired['Any'],
-    'role': NotRequired['Any'],
-    'created_at': NotRequired['Any'],
-    'updated_at': NotRequired['Any'],
-    'minitwit': NotRequired['Any'],
-    'disabled': NotRequired['Any'],
-    'second_factor': NotRequired['Any'],
-    'bot': NotRequired['Any'],
-    'status': NotRequired['Any'],
-    'biography': NotRequired['Any'],
-    'claims': NotRequired['Any'],
-    'external_id': NotRequired['Any'],
-})
-PutReminderStepBody = TypedDict('PutReminderStepBody', {
-    'text': NotRequired['str'],
-    'done': NotRequired['bool'],
-    'due_at': NotRequired['str'],
-})
-AckMessagesBody = TypedDict('AckMessagesBody', {
-    'receipts': NotRequired['list[str]'],
-    'acks': NotRequired['list[AckMessagesBodyAcksItem]'],
-    'late': NotRequired['bool'],
-})
-AckMessagesBodyAcksItem = TypedDict('AckMessagesBodyAcksItem', {
-    'receipt': 'str',
-    'body': NotRequired['Any'],
-    'encoding': NotRequired["Literal['utf8', 'base64']"],
-    'headers': NotRequired['dict[str, str]'],
-    'result': NotRequired['Any'],
-})
-RedriveDeadLettersBody = TypedDict('RedriveDeadLettersBody', {
-    'ids': NotRequired['list[str]'],
-    'max': NotRequired['int'],
-})
-ExtendMessagesBody = TypedDict('ExtendMessagesBody', {
-    'receipts': 'list[str]',
-    'visibility_ms': NotRequired['int'],
-    'progress': NotRequired['Any'],
-})
-FailMessagesBody = TypedDict('FailMessagesBody', {
-    'receipts': 'list[str]',
-    'reason': NotRequired['str'],
-})
-ForkJobBody = TypedDict('ForkJobBody', {
-    'receipt': 'str',
-    'children': NotRequired['list[NewChild]'],
-    'data': NotRequired['Any'],
-    'timeout_ms': NotRequired['int'],
-})
-NackMessagesBody = TypedDict('NackMessagesBody', {
-    'receipts': 'list[str]',
-    'delay_ms': NotRequired['int'],
-    'reason': NotRequired['str'],
-})
-PauseGroupBody = TypedDict('PauseGroupBody', {
-    'duration_ms': NotRequired['int'],
-    'tenant': NotRequired['str'],
-})
-ReceiveMessagesBody = TypedDict('ReceiveMessagesBody', {
-    'max': NotRequired['int'],
-    'wait_ms': NotRequired['int'],
-    'visibility_ms': NotRequired['int'],
-    'ack': NotRequired['list[str]'],
-    'consumer': NotRequired['str'],
-    'receive_id': NotRequired['str'],
-    'retry': NotRequired['bool'],
-})
-ReleaseMessagesBody = TypedDict('ReleaseMessagesBody', {
-    'receipts': 'list[str]',
-    'delay_ms': NotRequired['int'],
-})
-ResumeGroupBody = TypedDict('ResumeGroupBody', {
-    'tenant': NotRequired['str'],
-})
-SeekGroupBody = TypedDict('SeekGroupBody', {
-    'to': "Literal['start', 'end', 'time']",
-    'time': NotRequired['str'],
-})
-PutTenantSettingsBody = TypedDict('PutTenantSettingsBody', {
-    'paused': NotRequired['bool'],
-    'max_in_flight': NotRequired['int'],
-    'rate_limit': NotRequired['int'],
-    'rate_window_ms': NotRequired['int'],
-    'max_backlog': NotRequired['int'],
-    'tenant': NotRequired['Any'],
-    'paused_until': NotRequired['Any'],
-})
-PutWebhookBody = TypedDict('PutWebhookBody', {
-    'url': 'str',
-    'secret': NotRequired['str'],
-    'retry_ms': NotRequired['int'],
-    'overlap_ms': NotRequired['int'],
-    'retry_after_per_tenant': NotRequired['bool'],
 })
 
 OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
@@ -3243,7 +3249,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'log_in_by_ldap': ('POST', '/v1/auth/ldap', 'safe', 'application/json', True),
     'log_in': ('POST', '/v1/auth/login', 'safe', 'application/json', True),
     'log_out': ('POST', '/v1/auth/logout', 'key', None, False),
-    'begin_oidc': ('POST', '/v1/auth/oidc', 'once', None, True),
+    'begin_oidc': ('POST', '/v1/auth/oidc', 'once', 'application/json', True),
     'finish_oidc': ('POST', '/v1/auth/oidc/session', 'once', 'application/json', True),
     'get_auth_options': ('GET', '/v1/auth/options', 'safe', None, True),
     'use_password_link': ('POST', '/v1/auth/password', 'once', 'application/json', False),
@@ -3649,9 +3655,9 @@ class Api:
         'Sign out of this session or of all sessions (POST /v1/auth/logout)'
         self._call('log_out', {'everywhere': everywhere}, None, headers)
 
-    def begin_oidc(self, *, headers: Mapping[str, str] | None = None) -> OidcAddress:
+    def begin_oidc(self, body: OidcBegin | None = None, *, headers: Mapping[str, str] | None = None) -> OidcAddress:
         "Get the identity provider's authorization URL (OIDC) (POST /v1/auth/oidc)"
-        return cast('OidcAddress', self._call('begin_oidc', {}, None, headers))
+        return cast('OidcAddress', self._call('begin_oidc', {}, body, headers))
 
     def finish_oidc(self, body: OidcLogin, *, headers: Mapping[str, str] | None = None) -> Session:
         'Sign in with an authorization code (OIDC) (POST /v1/auth/oidc/session)'
@@ -5251,9 +5257,9 @@ class AsyncApi:
         'Sign out of this session or of all sessions (POST /v1/auth/logout)'
         await self._call('log_out', {'everywhere': everywhere}, None, headers)
 
-    async def begin_oidc(self, *, headers: Mapping[str, str] | None = None) -> OidcAddress:
+    async def begin_oidc(self, body: OidcBegin | None = None, *, headers: Mapping[str, str] | None = None) -> OidcAddress:
         "Get the identity provider's authorization URL (OIDC) (POST /v1/auth/oidc)"
-        return cast('OidcAddress', await self._call('begin_oidc', {}, None, headers))
+        return cast('OidcAddress', await self._call('begin_oidc', {}, body, headers))
 
     async def finish_oidc(self, body: OidcLogin, *, headers: Mapping[str, str] | None = None) -> Session:
         'Sign in with an authorization code (OIDC) (POST /v1/auth/oidc/session)'
