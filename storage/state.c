@@ -373,6 +373,7 @@ void state_reader_reset(struct state_reader *reader)
         mdb_txn_reset(reader->owner.txn);
         state_release_overlays(&reader->owner);
         arena_close(&reader->owner.lent);
+        reader->owner.copied = (struct overlay_row){0};
         reader->open = false;
     }
 }
@@ -432,9 +433,12 @@ enum err state_reader_scan(struct state_reader *reader, unsigned partition,
         uint64_t sum;
         read_ahead_row(&reader->owner, key, bytes_of(v.mv_data, v.mv_size));
         TRY(state_told(view, state_open_value(k, v, &value, &sum)));
+        struct overlay_row row = {key, bytes_of(v.mv_data, v.mv_size)};
+        TRY(state_told(view, state_lookup_confirm(&reader->owner, row)));
         TRY(each(ctx, key.ptr[2], bytes_of(key.ptr + ROW_PREFIX_BYTES, key.len - ROW_PREFIX_BYTES), value));
         rc = mdb_cursor_get(reader->owner.cursor, &k, &v, MDB_NEXT);
     }
+    TRY(state_told(view, state_lookup_confirm(&reader->owner, (struct overlay_row){0})));
     return rc == MDB_NOTFOUND ? OK : state_err_of(rc);
 }
 

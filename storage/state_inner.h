@@ -43,6 +43,7 @@ struct view_owner {
     MDB_cursor *cursor;
     MDB_dbi dbi;
     enum read_ahead_mode read_ahead_mode;
+    struct overlay_row copied;     /* the last row of state_lookup_confirm in this snapshot */
     struct read_ahead *read_ahead; /* NULL until it is needed */
     struct state_tree tree;        /* of its snapshot, or of the one below its write transaction */
     struct state *state;
@@ -137,6 +138,9 @@ enum err state_lookup_get(struct view *view, struct bytes key, struct bytes *out
 enum err state_lookup_seek(struct view *view, struct bytes key, bool is_backward, struct overlay_row *out);
 /* Ignores the overlay. */
 enum err state_lookup_stored(struct view *view, struct bytes key, struct bytes *out);
+/* A reader that copies a partition passes each of LMDB's rows, and the one after them, which may have no key. Returns
+ * ERR_CORRUPT if a search would miss one of them. For other readers it does nothing. */
+enum err state_lookup_confirm(struct view_owner *owner, struct overlay_row row);
 void state_free_table_cursors(struct state *state);
 
 /* ---- state_map.c ---- */

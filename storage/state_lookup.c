@@ -178,6 +178,35 @@ static enum err seek_stored(struct view_owner *owner, const struct overlay_range
     return table != NULL ? seek_in_gap(table, range->key, out) : seek_from(*out_cursor, range->key, out);
 }
 
+static bool is_found_by_search(const struct view_owner *owner, struct overlay_row row)
+{
+    MDB_val k = state_val_of(row.key), v;
+    return row.key.len == 0 || (mdb_get(owner->txn, owner->dbi, &k, &v) == 0 && v.mv_data == row.value.ptr);
+}
+
+static bool share_leaf_and_table(struct bytes a, struct bytes b)
+{
+    return a.len >= ROW_PREFIX_BYTES && b.len >= ROW_PREFIX_BYTES &&
+           (uintptr_t)a.ptr / STATE_META_BYTES == (uintptr_t)b.ptr / STATE_META_BYTES &&
+           memcmp(a.ptr, b.ptr, ROW_PREFIX_BYTES) == 0;
+}
+
+/* A corrupt key in a branch hides rows from searches, but not from a cursor's steps. Reducers may then have written
+ * wrong rows, whose checksums and set hash are valid, so a copy must not take them. If searches find the first and the
+ * last row of a leaf, they also reach that leaf for the rows between. */
+enum err state_lookup_confirm(struct view_owner *owner, struct overlay_row row)
+{
+    if (LIKELY(owner->read_ahead_mode != READ_AHEAD_BULK && owner->read_ahead_mode != READ_AHEAD_PACED)) {
+        return OK;
+    }
+    struct overlay_row previous = owner->copied;
+    owner->copied = row;
+    if (share_leaf_and_table(previous.key, row.key)) {
+        return OK;
+    }
+    return is_found_by_search(owner, previous) && is_found_by_search(owner, row) ? OK : ERR_CORRUPT;
+}
+
 /* ---- both layers ---- */
 
 enum err state_lookup_get(struct view *view, struct bytes key, struct bytes *out)
@@ -242,6 +271,7 @@ enum err state_lookup_seek(struct view *view, struct bytes key, bool is_backward
     if (overlay != NULL && overlay_erases_stored(overlay, key.ptr[ROW_PREFIX_BYTES - 1])) {
         TRY(skip_erased(view, &range, cursor, out));
     }
+    TRY(state_lookup_confirm(view->owner, *out));
     if (is_in_table_of(out->key, key)) {
         range.bound = out->key;
     }
