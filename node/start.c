@@ -21,6 +21,7 @@
 #include "node/core/upgrade.h"
 #include "node/crypto/token_cache.h"
 #include "node/data/compact.h"
+#include "node/data/deferred_check.h"
 #include "node/data/directory.h"
 #include "node/data/recovery.h"
 #include "node/data/rejoin.h"
@@ -279,7 +280,14 @@ static enum err recover(struct node *node, struct waiting_room *room, struct rec
     recovery->partitions = node->partitions_len;
     recovery->damage = node->damage;
     recovery->memory_bytes = memory_budget() / STATE_CHECK_MEMORY_SHARE;
+    struct state_size *hinted_sizes = deferred_check_take_hint(node);
+    recovery->hinted_sizes = hinted_sizes;
     enum err err = recovery_run(recovery);
+    recovery->hinted_sizes = NULL;
+    free(hinted_sizes);
+    if (recovery->is_deferred) {
+        deferred_check_schedule(node);
+    }
     recovery->bytes_read = NULL;
     waiting_room_step(room, "opening the state and the log");
     (void)snprintf(why, why_cap, "%s", recovery->why);
@@ -743,6 +751,9 @@ void node_stop(struct node *node)
     enum err err = damage_any(node->damage) ? ERR_CORRUPT : OK;
     if (node->durable != NULL) {
         err = stop_writing(node);
+    }
+    if (err == OK && !has_left) {
+        deferred_check_leave_hint(node);
     }
     modules_stopped(node);
     if (has_left && err == OK) {

@@ -65,6 +65,14 @@ static enum err pin_snapshot(struct state *state, MDB_txn **out_txn, uint8_t *ou
     return err;
 }
 
+enum err state_scrub_pin(struct state *state, struct state_pin **out)
+{
+    struct state_pin pin = {.state = state};
+    TRY(pin_snapshot(state, &pin.txn, pin.meta));
+    *out = mem_copy(&pin, sizeof pin);
+    return OK;
+}
+
 /* ---- rows ---- */
 
 static void fault(struct slice_run *run, int partition, const char *text)

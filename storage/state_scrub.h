@@ -34,5 +34,8 @@ struct state_slice {
 
 /* OK also after a fault. Errors: ERR_OVERLOADED (try again), ERR_NOT_FOUND, ERR_IO. */
 enum err state_scrub_slice(struct state *state, struct state_slice *slice) MUST_USE;
+/* Pins the newest commit, with only its meta page, for a check of all of it (state_check.h). Unlike state_pin, it works
+ * beside the writer. Errors: ERR_OVERLOADED (try again), ERR_IO. */
+enum err state_scrub_pin(struct state *state, struct state_pin **out) MUST_USE;
 
 #endif

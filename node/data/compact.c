@@ -52,6 +52,11 @@ enum err compact_request(const struct node *node)
     return create_empty(node, REQUEST);
 }
 
+bool compact_is_requested(const struct node *node)
+{
+    return disk_exists(node->config.data, REQUEST);
+}
+
 enum err compact_mark_due(const struct node *node)
 {
     return create_empty(node, DUE);

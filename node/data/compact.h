@@ -15,6 +15,7 @@ struct compact_result {
 uint64_t compact_available_bytes(const struct node *node);
 /* Asks the next start to compact. Errors: ERR_DISK_FULL (no room for the copy), ERR_IO. */
 enum err compact_request(const struct node *node) MUST_USE;
+bool compact_is_requested(const struct node *node);
 /* Notes that partitions have left the file (reclaim.c). The next attempt at compaction removes the mark. Errors:
  * ERR_DISK_FULL, ERR_IO. */
 enum err compact_mark_due(const struct node *node) MUST_USE;

@@ -86,6 +86,7 @@ static enum err check_state(struct recovery *recovery)
                                 .ctx = recovery,
                                 .bytes_read = recovery->bytes_read,
                                 .memory_bytes = recovery->memory_bytes,
+                                .is_quick = recovery->is_deferred,
                                 .books = recovery->books,
                                 .sizes = recovery->sizes};
     (void)snprintf(recovery->why, sizeof recovery->why, "the state in %.300s cannot be read", path);
@@ -391,6 +392,10 @@ enum err recovery_run(struct recovery *recovery)
     recovery->begin_term = mem_zalloc(count * sizeof *recovery->begin_term);
     recovery->restart_log = mem_zalloc(count * sizeof *recovery->restart_log);
     TRY(read_last_run(recovery));
+    recovery->is_deferred = recovery->hinted_sizes != NULL && recovery->status.start == DURABLE_CLEAN;
+    if (recovery->is_deferred) {
+        memcpy(recovery->sizes, recovery->hinted_sizes, count * sizeof *recovery->sizes);
+    }
     if (recovery->open_state != NULL) {
         take_open_state(recovery);
     } else {
@@ -409,6 +414,10 @@ enum err recovery_run(struct recovery *recovery)
     }
     check_log_fits(recovery);
     find_committed(recovery);
+    if (recovery->is_deferred && damage_any(recovery->damage)) { /* a read-only node must know what it can serve */
+        recovery->is_deferred = false;
+        TRY(check_state(recovery));
+    }
     return OK;
 }
 

@@ -32,8 +32,12 @@ struct recovery {
     void *ctx;
     atomic_uint_fast64_t *bytes_read; /* NULL, or a counter of progress: pages of the state, payloads of the log */
     size_t memory_bytes;              /* as in struct state_check */
+    /* NULL, or the sizes from a valid hint (deferred_check.h). After a graceful stop the state then gets only the quick
+     * check, unless anything turns out to be corrupt. */
+    const struct state_size *hinted_sizes;
 
     /* The results. */
+    bool is_deferred; /* the state has had only the quick check */
     struct durable_status status;
     bool has_state;
     struct state_partition *books; /* metadata of the state, by partition */

@@ -27,6 +27,9 @@ target_link_options(test_hooks INTERFACE LINKER:--wrap=flush_policy_init)
 target_sources(test_hooks PRIVATE hooks/busy_writer.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=flush_policy_add_time LINKER:--wrap=flush_policy_end_period)
 
+target_sources(test_hooks PRIVATE hooks/deferred_check.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=verified_file_is_needed LINKER:--wrap=state_check_run)
+
 target_sources(test_hooks PRIVATE hooks/undeclared.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=completion_check)
 

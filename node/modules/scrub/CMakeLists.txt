@@ -1,1 +1,1 @@
-belfry_module(USES node/modules/files)
+belfry_module(USES node/data node/modules/files)

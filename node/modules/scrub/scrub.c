@@ -10,6 +10,7 @@
 #include "node/base/cond.h"
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
+#include "node/data/deferred_check.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
 #include "node/modules/scrub/scrub_inner.h"
@@ -117,9 +118,11 @@ static void quarantine(struct scrub *scrub, const struct state_slice *slice)
     }
     scrub_lock(scrub);
     (void)snprintf(scrub->record.finding, sizeof scrub->record.finding, "%s", slice->fault);
-    scrub->record.current.corrupt++;
+    scrub->record.current.corrupt += is_running(scrub);
     scrub->record.totals.state_corrupt++;
     scrub->record.totals.quarantined = node->id;
+    scrub->is_unsaved = true;
+    CHECK(pthread_cond_signal(&scrub->changed) == 0);
     scrub_unlock(scrub);
     atomic_store(&scrub->wants_rebuild, true);
 }
@@ -175,11 +178,20 @@ static void count_rebuild(struct scrub *scrub)
     scrub_unlock(scrub);
 }
 
+static void adopt_deferred_finding(struct scrub *scrub)
+{
+    struct state_slice found;
+    if (deferred_check_take_finding(scrub->node, found.fault, &found.fault_partition)) {
+        quarantine(scrub, &found);
+    }
+}
+
 static void scrub_tick(struct node_worker *worker)
 {
     struct node *node = worker->node;
     struct scrub *scrub = scrub_of(node);
     scrub_reply_to_inquiry(scrub);
+    adopt_deferred_finding(scrub);
     count_rebuild(scrub);
     if (!atomic_load(&scrub->wants_rebuild) || atomic_load(&node->leaving) || !can_be_spared(node)) {
         scrub->spared_ticks = 0;

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 import pytest
 
 from backups import make_backup
+from deferred_checks import defer_at_any_size
 from harness import Cluster, Node, preload, settings, wait
 from harness.cli import fails, succeeds
 from harness.client import expect
@@ -272,3 +273,11 @@ def test_export_and_login(recorder, used, source):
     recorder.run("login", "ada", "--url", f"http://127.0.0.1:{used.port}", "--token-file", token,
                  input="correct horse\n")
     recorder.check((WRITE, "/token"))
+
+
+def test_the_hint_of_the_deferred_check(recorder, node):
+    defer_at_any_size(node).prefix += recorder.prefix
+    node.start().stop()
+    recorder.check((RENAME, "state/verified"))
+    node.start().stop()
+    recorder.check((UNLINK, "state/verified$"))

@@ -41,6 +41,13 @@ def test_a_seed_gives_the_same_run_alone_and_in_a_search(simulate):
     assert all(re.search(r"[1-9]\d* acknowledged writes, \d+ faults", done.stdout) for done in alone)
 
 
+@pytest.mark.soak
+def test_a_run_with_deferred_checks_passes_and_repeats(simulate):
+    runs = [simulate("--seed 1 --scenario deferred-check", Path(BINARY).with_name("belfry_hooks")) for _ in range(2)]
+    assert all(done.returncode == 0 and re.search(r"[1-6] deferred checks", done.stdout) for done in runs)
+    assert runs[0].stdout.split()[-1] == runs[1].stdout.split()[-1]
+
+
 TWO_CALLERS_OF_ONCE = """
 import ctypes, threading, time
 from rig.simulation import world

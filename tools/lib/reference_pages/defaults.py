@@ -16,6 +16,8 @@ NOT_CHOSEN = {"created_at", "updated_at", "owner", "backoff_max_ms"}  # the last
 MOVE_ROW = ["new move", "(none)", "drops them", "restores them",
             "the `destinations` of a dead letter that [returns to its topic](jobs.md#destinations-of-moved-messages)"]
 ROWS_0_7: list[list[str]] = [
+    ["a start after a graceful stop, with a state file above the memory budget", "verifies all of it first",
+     "[verifies it while serving](../operations/corruption.md#the-deferred-check)"],
 ]
 
 

@@ -43,7 +43,7 @@ part cold-pages release:belfry_hooks,simulation_shim cold_pages "moves, power cu
 part forming release:belfry,simulation_shim forming "nodes are restored, replaced and added in any order"
 part delivery release:belfry,simulation_shim delivery "listeners get every event, and waiting consumers every job"
 part repairs "$NODE,simulation_shim" repairs "removals, placement, and full and slow disks, in virtual time"
-part simulate-scripts release:belfry,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
+part simulate-scripts release:belfry,belfry_hooks,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
     "the simulation's scenarios pass, and find planted bugs"
 part explore "release:simulation_shim asan:belfry" explore "the stateful API fuzzer under ASan"
 SEARCH=release:belfry_hooks,simulation_shim,cut_shim
@@ -55,6 +55,12 @@ part coverage "release:simulation_shim coverage:belfry,belfry_next jmeter" cover
     "the lines of the cluster's code that the simulation reaches"
 part crashes "$NODE" crashes "power failures and kill -9"
 part corruption "$NODE" corruption "flipped bits and truncated files"
+part corrupt-starts "$NODE" "seeded_corruption test_both_checks_refuse_what_the_release_refuses" \
+    "the full and the deferred check refuse what release 0.6.0 refuses"
+part corrupt-copies "$NODE" "seeded_corruption test_no_wrong_row_is_copied_meanwhile" \
+    "no corrupt row reaches a backup or a replica before the deferred check"
+part corrupt-requests "$NODE" "seeded_corruption test_requests_crash_the_node_once_at_most" \
+    "corruption that requests meet before the deferred check causes no loop of crashes"
 part queue-model fuzz:actors_queue_queue_test queue_model "the queue against its model"
 part queue-search release:belfry,simulation_shim queue_search "every message of every group, through the API"
 part failover "$NODE" failover "accounts, event streams and chat through leader changes"
@@ -255,6 +261,10 @@ crashes() {
 
 corruption() {
     suite damage ROUNDS="$(scaled 50)"
+}
+
+seeded_corruption() {
+    suite "seeded_corruption::$1" CORRUPTIONS="$(scaled 250)"
 }
 
 queue_model() {

@@ -61,6 +61,8 @@ def main() -> None:
     world.begin(job.seed, Path(TRACE_FILE).exists())
     if budget_kib := random.Random(f"{job.seed} overlays").choice((0, 0, 0, 1, 32, 256)):
         os.environ["OVERLAY_BUDGET_KIB"] = str(budget_kib)  # only test builds read it
+    if read_ms := random.Random(f"{job.seed} deferred check").choice((0, 1, 30, 300)):
+        os.environ["DEFERRED_CHECK_READ_MS"] = str(read_ms)  # likewise
     try:
         own_run = {"queue": queue_search.run, "backups": backups.run, "forming": forming.run}.get(job.search or "")
         verdict = own_run(job) if own_run else judge(simulate(job))
