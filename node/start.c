@@ -222,7 +222,8 @@ static enum err open_damaged(struct node *node, struct recovery *recovery)
     return OK;
 }
 
-static enum err open_whole(struct node *node, struct recovery *recovery, char *why, size_t why_cap)
+static enum err open_whole(struct node *node, struct waiting_room *room, struct recovery *recovery, char *why,
+                           size_t why_cap)
 {
     struct disk *disk = disk_posix();
     (void)snprintf(why, why_cap, "the state in %s cannot be opened", node->config.data);
@@ -246,7 +247,7 @@ static enum err open_whole(struct node *node, struct recovery *recovery, char *w
     }
     TRY(durable_mark_running(disk, node->config.data));
     TRY(open_state(node, false));
-    TRY(compact_if_requested(node, open_state));
+    TRY(compact_if_requested(node, room, open_state));
     state_sizes_init(node->state, recovery->sizes);
     TRY(load_configurations(node, recovery));
     TRY(recovery_restart_logs(recovery, node->state, node->segments));
@@ -295,7 +296,7 @@ static enum err recover(struct node *node, struct waiting_room *room, struct rec
     if (damage_any(node->damage)) {
         rejoin(node);
     }
-    return damage_any(node->damage) ? open_damaged(node, recovery) : open_whole(node, recovery, why, why_cap);
+    return damage_any(node->damage) ? open_damaged(node, recovery) : open_whole(node, room, recovery, why, why_cap);
 }
 
 /* ---- the start ---- */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include <zstd.h>
 
+#include "node/base/progress_line.h"
 #include "storage/disk.h"
 #include "storage/file_bytes.h"
 #include "storage/partition_metadata.h"
@@ -39,6 +40,31 @@ static const char increment_magic[] = "BLFRYBI1";
 static const char first_layout_magic[] = "BLFRYBK2"; /* commit 173472af: a shorter manifest, and no files */
 _Static_assert(ZSTD_COMPRESSBOUND(INCREMENT_CHUNK) <= CHUNK, "a frame fits into a chunk");
 _Static_assert(BACKUP_KEY_BYTES == crypto_secretstream_xchacha20poly1305_KEYBYTES, "the key is secretstream's");
+
+/* ---- progress ---- */
+
+struct backup_progress {
+    const char *action;
+    const struct backup_manifest *manifest;
+    uint64_t rows, bytes;
+};
+
+/* Counts a row, or a part of a file. The manifest has the number of rows, but not their size. */
+static void note_progress(struct backup_progress *progress, uint64_t rows, size_t bytes)
+{
+    enum { MIB = 1 << 20 };
+    uint64_t mib_before = progress->bytes / MIB, rows_total = 0;
+    progress->rows += rows;
+    progress->bytes += bytes;
+    if (progress->bytes / MIB == mib_before || progress->manifest->link.id != 0 || !progress_line_is_due()) {
+        return;
+    }
+    for (unsigned p = 0; p < progress->manifest->partitions; p++) {
+        rows_total += partition_metadata_rows(&progress->manifest->books[p]);
+    }
+    progress_line("%s the backup: %llu of %llu rows, %llu MiB", progress->action, (unsigned long long)progress->rows,
+                  (unsigned long long)rows_total, (unsigned long long)progress->bytes / MIB);
+}
 
 /* ---- what a backup must hold ---- */
 
@@ -88,6 +114,7 @@ struct writer {
     enum err err;
     unsigned partition;
     struct state_partition *seen; /* counts and set hashes of the rows written */
+    struct backup_progress progress;
 };
 
 static enum err err_of_errno(void)
@@ -181,6 +208,7 @@ static enum err add_row(void *ctx, uint8_t table, struct bytes key, struct bytes
     add(writer, key.ptr, key.len);
     add(writer, value.ptr, value.len);
     count(writer->seen, writer->partition, table, key, value);
+    note_progress(&writer->progress, 1, key.len + value.len);
     return writer->err;
 }
 
@@ -193,6 +221,7 @@ static void add_file_part(struct writer *writer, struct id file, uint64_t at, st
     memcpy(head + 25, &len, 4);
     add(writer, head, sizeof head);
     add(writer, part.ptr, part.len);
+    note_progress(&writer->progress, 0, part.len);
 }
 
 /* A file that is being deleted may be gone, or may end early. */
@@ -347,7 +376,9 @@ static enum err write_feed(struct writer *writer, const uint8_t *key, struct bac
 
 enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct backup_manifest *manifest)
 {
-    struct writer writer = {.file = file, .seen = mem_zalloc(manifest->partitions * sizeof *writer.seen)};
+    struct writer writer = {.file = file,
+                            .seen = mem_zalloc(manifest->partitions * sizeof *writer.seen),
+                            .progress = {.action = "writing", .manifest = manifest}};
     enum err err =
         manifest->feed != NULL ? write_feed(&writer, key, manifest) : write_state(&writer, state, key, manifest);
     err = err == OK ? end_stream(&writer, manifest) : err;
@@ -372,6 +403,7 @@ struct reader {
     bool last;         /* the chunk tagged FINAL was opened */
     const char *magic; /* as in the file; every chunk authenticates it */
     const char *why;
+    struct backup_progress progress;
 };
 
 static enum err damaged(struct reader *reader, const char *why)
@@ -549,6 +581,7 @@ static enum err read_row(struct reader *reader, const struct backup_manifest *ma
     TRY(take(reader, (size_t)key_len + value_len, &body));
     struct bytes key = bytes_of(body, key_len), value = bytes_of(body + key_len, value_len);
     count(seen, partition, table, key, value);
+    note_progress(&reader->progress, 1, key.len + value.len);
     return sink->row == NULL ? OK : sink->row(sink->ctx, partition, table, key, value);
 }
 
@@ -566,6 +599,7 @@ static enum err read_file(struct reader *reader, const struct backup_sink *sink)
         return damaged(reader, "it holds an invalid file");
     }
     TRY(take(reader, len, &body));
+    note_progress(&reader->progress, 0, len);
     return sink->file == NULL ? OK : sink->file(sink->ctx, file, at, bytes_of(body, len));
 }
 
@@ -654,7 +688,10 @@ static enum err read_header(struct reader *reader)
 enum err backup_receive(FILE *file, const char *name, const struct secrets *keys, const struct backup_sink *sink,
                         struct backup_manifest *out_manifest, char *out_why, size_t why_cap)
 {
-    struct reader reader = {.file = file, .keys = keys, .why = "it cannot be read"};
+    struct reader reader = {.file = file,
+                            .keys = keys,
+                            .why = "it cannot be read",
+                            .progress = {.action = "reading", .manifest = out_manifest}};
     *out_manifest = (struct backup_manifest){0};
     enum err err = read_header(&reader);
     if (err == OK) {

@@ -33,7 +33,8 @@ uint64_t compaction_needed_bytes(const struct state *state)
 /* ---- the copy ---- */
 
 /* Appends the rows after the cursor in one transaction. */
-static enum err copy_batch(struct view_owner *source, struct state *copy, bool *out_done)
+static enum err copy_batch(struct view_owner *source, struct state *copy, atomic_uint_fast64_t *bytes_read,
+                           bool *out_done)
 {
     MDB_val key, value;
     int rc = 0;
@@ -44,6 +45,7 @@ static enum err copy_batch(struct view_owner *source, struct state *copy, bool *
         if (rc == 0) {
             read_ahead_row(source, bytes_of(key.mv_data, key.mv_size), bytes_of(value.mv_data, value.mv_size));
             bytes += key.mv_size + value.mv_size;
+            atomic_fetch_add_explicit(bytes_read, key.mv_size + value.mv_size, memory_order_relaxed);
             rc = mdb_put(copy->writer.txn, copy->writer.dbi, &key, &value, MDB_APPEND);
         }
     }
@@ -55,13 +57,13 @@ static enum err copy_batch(struct view_owner *source, struct state *copy, bool *
 }
 
 /* Copies the stored bytes, so metadata rows, stages and checksums stay as they are. */
-static enum err copy_rows(struct state *state, struct state *copy)
+static enum err copy_rows(struct state *state, struct state *copy, atomic_uint_fast64_t *bytes_read)
 {
     struct state_reader *reader;
     TRY(state_reader_new(state, &reader));
     enum err err = state_reader_renew(reader);
     for (bool done = false; err == OK && !done;) {
-        err = copy_batch(&reader->owner, copy, &done);
+        err = copy_batch(&reader->owner, copy, bytes_read, &done);
     }
     state_reader_free(reader);
     return err;
@@ -74,11 +76,11 @@ static enum err open_copy(const struct state *state, const char *work_dir, struc
     return state_open(&options, out);
 }
 
-static enum err write_copy(struct state *state, const char *work_dir)
+static enum err write_copy(struct state *state, const char *work_dir, atomic_uint_fast64_t *bytes_read)
 {
     struct state *copy;
     TRY(open_copy(state, work_dir, &copy));
-    enum err err = copy_rows(state, copy);
+    enum err err = copy_rows(state, copy, bytes_read);
     state_close(copy);
     return err;
 }
@@ -91,7 +93,7 @@ static void note_fault(void *ctx, int partition, const char *text)
 }
 
 /* The check compares the rows with the copy's metadata, and that must equal the original's. */
-static enum err check_copy(const struct state *state, const char *work_dir)
+static enum err check_copy(const struct state *state, const char *work_dir, atomic_uint_fast64_t *bytes_read)
 {
     bool differs = false;
     size_t size = state->options.partitions * sizeof *state->committed;
@@ -99,6 +101,7 @@ static enum err check_copy(const struct state *state, const char *work_dir)
                                 .partitions = state->options.partitions,
                                 .fault = note_fault,
                                 .ctx = &differs,
+                                .bytes_read = bytes_read,
                                 .books = mem_zalloc(size)};
     enum err err = state_check_run(&check);
     differs = differs || memcmp(check.books, state->committed, size) != 0;
@@ -131,13 +134,13 @@ static enum err stage_copy(const struct state *state, const char *work_dir, cons
     return err;
 }
 
-enum err compaction_prepare(const char *data, struct state *state)
+enum err compaction_prepare(const char *data, struct state *state, atomic_uint_fast64_t *bytes_read)
 {
     char state_dir[PATH_MAX], work_dir[PATH_MAX];
     disk_path(data, "state", state_dir);
     disk_path(state_dir, WORK_DIR, work_dir);
-    TRY(write_copy(state, work_dir));
-    TRY(check_copy(state, work_dir));
+    TRY(write_copy(state, work_dir, bytes_read));
+    TRY(check_copy(state, work_dir, bytes_read));
     return stage_copy(state, work_dir, state_dir);
 }
 

@@ -10,13 +10,16 @@
 #ifndef BELFRY_STORAGE_COMPACTION_H
 #define BELFRY_STORAGE_COMPACTION_H
 
+#include <stdatomic.h>
+
 #include "storage/state.h"
 
 /* Returns an upper bound of the free space that compaction_prepare needs. */
 uint64_t compaction_needed_bytes(const struct state *state);
 /* Steps 1 and 2, for the open state of the data directory. Errors: ERR_DISK_FULL, ERR_IO, ERR_CORRUPT (the copy
- * differs); the state is unchanged then, and compaction_recover removes what was written. */
-enum err compaction_prepare(const char *data, struct state *state) MUST_USE;
+ * differs); the state is unchanged then, and compaction_recover removes what was written. `bytes_read` counts the
+ * progress, up to twice compaction_needed_bytes: the rows, and then their copy. */
+enum err compaction_prepare(const char *data, struct state *state, atomic_uint_fast64_t *bytes_read) MUST_USE;
 /* Steps 3 and 4. The state must be closed. Errors: ERR_IO, ERR_DISK_FULL. */
 enum err compaction_commit(const char *data) MUST_USE;
 /* Finishes a compaction that reached its commit point, and discards any other. Call it before the state or its

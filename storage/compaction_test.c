@@ -65,7 +65,9 @@ static pid_t fork_reader(const char *dir, int *out_fd)
 static void compact_and_add_row(const char *data, const char *dir, uint8_t rows)
 {
     struct state *state = open_state(dir, false);
-    assert_int_equal(compaction_prepare(data, state), OK);
+    atomic_uint_fast64_t bytes_read = 0;
+    assert_int_equal(compaction_prepare(data, state, &bytes_read), OK);
+    assert_in_range(bytes_read, 1, 2 * compaction_needed_bytes(state));
     state_close(state);
     assert_int_equal(compaction_commit(data), OK);
     state = open_state(dir, false);

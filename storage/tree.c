@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "node/base/crc32c.h"
+#include "node/base/progress_line.h"
 #include "storage/page_numbers.h"
 #include "storage/sibling_pages.h"
 #include "storage/tree_sweep.h"
@@ -106,7 +107,8 @@ static bool is_wanted(const struct walk *walk, struct bytes from, struct bytes t
 static void count_progress(const struct walk *walk, uint64_t pages)
 {
     if (walk->file->visit->bytes_read != NULL) {
-        atomic_fetch_add_explicit(walk->file->visit->bytes_read, pages * PAGE, memory_order_relaxed);
+        uint64_t bytes = atomic_fetch_add_explicit(walk->file->visit->bytes_read, pages * PAGE, memory_order_relaxed);
+        progress_line("checking the state: %llu MiB", (unsigned long long)bytes >> 20);
     }
 }
 

@@ -30,6 +30,7 @@ class ColdBelfry(ColdSystem):
         stack.callback(self.save_logs)
         for i, (node, own) in enumerate(zip(self.nodes, self.disks)):
             node.data, node.binary = str(own.path / "data"), binary or node.binary
+            Path(node.log_path).touch()
             if count > 3:
                 node.flags[node.flags.index("--join") + 1] = ",".join(peer.peer_listen for peer in self.nodes[:3])
             if i < 3:

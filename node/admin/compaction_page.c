@@ -3,6 +3,7 @@
 
 #include "node/core/damage.h"
 #include "node/data/compact.h"
+#include "node/membership/absences.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
 #include "storage/compaction.h"
@@ -103,6 +104,6 @@ int compaction_start_page(struct node *node, const struct http_request *request,
     }
     show(node, out);
     out->action = "node_compacted";
-    statuses_order(out->worker, node->id, ORDER_RESTART);
+    absences_restart(out->worker, RESTART_COMPACTING, "requested by an operator");
     return 202;
 }

@@ -21,6 +21,7 @@
 #include "node/backup/restore_share.h"
 #include "node/base/clock.h"
 #include "node/base/limits.h"
+#include "node/base/progress_line.h"
 #include "node/core/format.h"
 #include "node/core/identity.h"
 #include "node/core/sealed.h"
@@ -127,9 +128,6 @@ static enum err restore_row(void *ctx, unsigned partition, uint8_t table, struct
     if (restore->manifest->is_first_layout) {
         return first_layout_add_row(&restore->conversion, partition, table, key, value);
     }
-    if (restore->share != NULL) {
-        restore_share_progress(restore->share, key.len + value.len);
-    }
     if (!takes(restore, partition)) {
         return OK;
     }
@@ -140,9 +138,6 @@ static enum err restore_row(void *ctx, unsigned partition, uint8_t table, struct
 static enum err restore_file(void *ctx, struct id file, uint64_t at, struct bytes part)
 {
     const struct restore *restore = ctx;
-    if (restore->share != NULL) {
-        restore_share_progress(restore->share, part.len);
-    }
     return takes(restore, id_partition(file)) ? file_bytes_write(disk_posix(), restore->files, file, at, part) : OK;
 }
 
@@ -611,6 +606,7 @@ int archive_restore_share(const struct backup_where *where, const char *key_file
     if (err != OK) {
         return archive_fail(why, err);
     }
+    progress_line_enable(); /* also without a terminal: it usually runs over ssh */
     int code = archive_read_key(key_file, &keys) ? restore(where, key_file, &keys, data, NULL, NULL, &share) : 1;
     sodium_memzero(&keys, sizeof keys);
     return code;

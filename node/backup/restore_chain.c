@@ -7,6 +7,7 @@
 
 #include "node/backup/increment_replay.h"
 #include "node/base/clock.h"
+#include "node/base/progress_line.h"
 
 /* ---- reading ---- */
 
@@ -93,7 +94,7 @@ static enum err walk(struct restore_chain *chain, const struct increment_list *p
             return err;
         }
         note_point(chain, replay->manifest);
-        if (done == path->len || clock_boot_ms(clock_system()) - printed_ms >= RESTORE_PROGRESS_MS) {
+        if (done == path->len || clock_boot_ms(clock_system()) - printed_ms >= PROGRESS_LINE_MS) {
             printed_ms = clock_boot_ms(clock_system());
             (void)fprintf(progress, "applied increment %zu of %zu: %s\n", done, path->len,
                           time_text_of(increment->cut_ms).text);

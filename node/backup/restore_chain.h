@@ -4,8 +4,6 @@
 
 #include "node/backup/restore_plan.h"
 
-enum { RESTORE_PROGRESS_MS = 2000 };
-
 struct restore_chain {
     struct restore_plan plan;
     const bool *only;      /* by partition: whether the increments are applied to it; NULL: all */

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "cluster/placement.h"
 #include "node/backup/restore_epoch.h"
@@ -12,7 +11,7 @@
 #include "node/membership/layout_row.h"
 #include "node/partition/apply.h"
 
-enum { PLAN_BYTES_MAX = 256 * 1024, MIB = 1 << 20 };
+enum { PLAN_BYTES_MAX = 256 * 1024 };
 
 /* ---- the plan and its backup ---- */
 
@@ -73,15 +72,11 @@ enum err restore_share_find(struct restore_share *share, const struct backup_whe
     }
     chain->only = share->holds;
     if (!is_place) {
-        struct stat file;
-        share->base_bytes = stat(where->path, &file) == 0 ? (uint64_t)file.st_size : 0;
         return restore_plan_make(&chain->plan, where, keys, why);
     }
     const struct backup_where point = {
         .path = where->path, .s3 = where->s3, .at_ms = plan->point_ms, .chain = plan->backup};
-    TRY(restore_plan_make_exact(&chain->plan, &point, keys, plan->increment, why));
-    share->base_bytes = chain->plan.chain->base->bytes;
-    return OK;
+    return restore_plan_make_exact(&chain->plan, &point, keys, plan->increment, why);
 }
 
 enum err restore_share_check_base(const struct restore_share *share, const struct backup_manifest *base, char *why)
@@ -92,25 +87,6 @@ enum err restore_share_check_base(const struct restore_share *share, const struc
     (void)snprintf(why, BACKUP_WHY_BYTES, "the plan was written for another backup: its point is %s, and this is of %s",
                    time_text_of(share->plan.point_ms).text, time_text_of(base->created_ms).text);
     return ERR_CONFLICT;
-}
-
-void restore_share_progress(struct restore_share *share, size_t bytes)
-{
-    uint64_t before = share->read_bytes;
-    share->read_bytes += bytes;
-    if (before / MIB == share->read_bytes / MIB) {
-        return;
-    }
-    int64_t now_ms = clock_boot_ms(clock_system());
-    if (share->printed_ms != 0 && now_ms - share->printed_ms < RESTORE_PROGRESS_MS) {
-        return;
-    }
-    share->printed_ms = now_ms;
-    (void)fprintf(stderr, "read %" PRIu64, share->read_bytes / MIB);
-    if (share->base_bytes != 0) {
-        (void)fprintf(stderr, " of %" PRIu64, share->base_bytes / MIB);
-    }
-    (void)fputs(" MiB of the full backup\n", stderr);
 }
 
 /* ---- the new cluster ---- */

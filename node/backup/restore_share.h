@@ -14,8 +14,6 @@ struct restore_share {
     unsigned node;                         /* this one, as an index into the plan's nodes */
     uint64_t replicas[LAYOUT_NODES_MAX];   /* of the plan's nodes */
     bool holds[LAYOUT_PARTITIONS_MAX + 1]; /* by partition */
-    uint64_t read_bytes, base_bytes;       /* progress through the base; base_bytes 0: unknown */
-    int64_t printed_ms;
 };
 
 /* Reads the plan, and finds the node in it. Warns if the plan is old. */
@@ -26,8 +24,6 @@ enum err restore_share_find(struct restore_share *share, const struct backup_whe
                             struct restore_chain *chain, char *why) MUST_USE;
 enum err restore_share_check_base(const struct restore_share *share, const struct backup_manifest *base,
                                   char *why) MUST_USE;
-/* Counts bytes of the base, and prints the progress every few seconds. */
-void restore_share_progress(struct restore_share *share, size_t bytes);
 
 /* `origin` is the backup's cluster. */
 void restore_share_identity(const struct restore_share *share, struct id origin, struct identity *out);

@@ -2,7 +2,9 @@
 #include "node/cli/command_main.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
+#include "node/base/progress_line.h"
 #include "node/cli/command_help.h"
 
 /* Ends the line of an error with the command that was probably meant, or else with `fallback`. */
@@ -50,6 +52,9 @@ static int run(const struct command_index *index, const struct command *command,
     case COMMAND_EXTRA_WORD: return refuse_word(index, command->name, extra);
     case COMMAND_INVALID: return refer_to_help(command->name);
     case COMMAND_VALID: break;
+    }
+    if (isatty(STDERR_FILENO) != 0) {
+        progress_line_enable();
     }
     if ((command->options & WITH(URL)) == 0) {
         return command->run(&line);

@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include "node/admin/clock_page.h"
+#include "node/base/progress_line.h"
+#include "node/base/restart_time.h"
 #include "node/cli/operator.h"
 #include "node/cli/operator_layout.h"
 #include "node/cli/operator_table.h"
@@ -12,6 +14,7 @@
 
 enum { SHORTEST = 8 /* of an id's first characters; a typing error must not remove a node */ };
 enum { OTHERS_S = 20, RESTART_S = 300, LOOK_US = 100000, CONFLICT_RETRIES = 50 };
+enum { FILE_PER_ROW_BYTES = 4 }; /* LMDB keeps its pages at least a quarter full */
 
 /* Prints the lines of /readyz?verbose ("[+] NAME", "[-] NAME: WHY", "advice: TEXT") as JSON. */
 static void print_checks(bool ready, struct bytes text)
@@ -342,12 +345,17 @@ struct seen {
     char since[40], address[256];
     bool up;
     char others[256];
+    uint64_t row_bytes; /* of all partitions */
 };
 
 static void see(const json_t *cluster, const char *id, struct seen *out)
 {
     const json_t *nodes = json_object_get(cluster, "nodes");
+    const json_t *partitions = json_object_get(cluster, "partitions");
     *out = (struct seen){0};
+    for (size_t i = 0; i < json_array_size(partitions); i++) {
+        out->row_bytes += (uint64_t)json_integer_value(json_object_get(json_array_get(partitions, i), "bytes"));
+    }
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
         const char *address = member_string_or_empty(node, "address"), *state = member_string_or_empty(node, "state");
@@ -365,12 +373,12 @@ static void see(const json_t *cluster, const char *id, struct seen *out)
 
 /* Looks until `wanted` is true of the node, or the time is over. While the asked node itself restarts, nobody answers.
  */
-static bool wait_for(struct line *line, const char *id, unsigned seconds,
+static bool wait_for(struct line *line, const char *id, uint64_t seconds,
                      bool (*wanted)(const struct seen *now, const struct seen *before), const struct seen *before,
                      struct seen *out)
 {
     *out = (struct seen){.others = "cannot connect to a node"};
-    for (unsigned i = 0; i < seconds * 1000000 / LOOK_US; i++) {
+    for (uint64_t i = 0; i < seconds * 1000000 / LOOK_US; i++) {
         json_t *cluster = look(line, true);
         if (cluster != NULL) {
             see(cluster, id, out);
@@ -378,6 +386,9 @@ static bool wait_for(struct line *line, const char *id, unsigned seconds,
             if (wanted(out, before)) {
                 return true;
             }
+        }
+        if (before != NULL) {
+            progress_line("waiting for %s; belfry status on its machine shows its progress", before->address);
         }
         (void)usleep(LOOK_US);
     }
@@ -417,7 +428,8 @@ static int restart_one(struct line *line, const char *id)
         return operator_answer(line, status, &body, "there is no such node; belfry nodes lists them");
     }
     buf_free(&body);
-    if (!wait_for(line, id, RESTART_S, is_back, &before, &after)) {
+    uint64_t wait_s = RESTART_S + restart_seconds_max(RESTART_PLAIN, FILE_PER_ROW_BYTES * before.row_bytes);
+    if (!wait_for(line, id, wait_s, is_back, &before, &after)) {
         (void)fprintf(stderr, "belfry: %s did not come back; check its log\n", before.address);
         return END_FAILED;
     }

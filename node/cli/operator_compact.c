@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "node/base/progress_line.h"
+#include "node/base/restart_time.h"
 #include "node/cli/operator.h"
 
 #define PATH "/v1/cluster/compaction"
@@ -12,8 +14,7 @@
 enum {
     POLLS_PER_S = 10,
     PEERS_WAIT_S = 5, /* for a node that was compacted just before */
-    RESTART_WAIT_S = 120,
-    SLOWEST_BYTES_PER_S = 5 << 20 /* the wait grows with the file */
+    RESTART_WAIT_S = 120
 };
 
 static json_t *parse(const struct buf *body)
@@ -66,18 +67,32 @@ static int report_no_room(struct line *line)
     return END_FAILED;
 }
 
+/* Prints the step that a starting node reports. */
+static void show_start(struct line *line)
+{
+    const struct bytes prefix = BYTES_LIT("[-] start: ");
+    struct buf body = {0};
+    if (progress_line_is_due() && operator_try(line, "GET", "/readyz", BYTES_NONE, &body) == 503 &&
+        bytes_start_with(buf_bytes(&body), prefix)) {
+        struct bytes rest = bytes_of(body.ptr + prefix.len, body.len - prefix.len), step = bytes_cut(&rest, '\n');
+        progress_line("%.*s", (int)step.len, (const char *)step.ptr);
+    }
+    buf_free(&body);
+}
+
 /* Returns the status of the same node's next run, or NULL. Behind a load balancer other nodes respond too. */
 static json_t *wait_for_restart(struct line *line, const json_t *before)
 {
-    json_int_t wait_s =
-        RESTART_WAIT_S + json_integer_value(json_object_get(before, "file_bytes")) / SLOWEST_BYTES_PER_S;
-    for (json_int_t i = 0; i < wait_s * POLLS_PER_S; i++) {
+    uint64_t file_bytes = (uint64_t)json_integer_value(json_object_get(before, "file_bytes"));
+    uint64_t wait_s = RESTART_WAIT_S + restart_seconds_max(RESTART_COMPACTING, file_bytes);
+    for (uint64_t i = 0; i < wait_s * POLLS_PER_S; i++) {
         (void)usleep(1000000 / POLLS_PER_S);
         json_t *now = poll_status(line);
         if (now != NULL && has_same(now, before, "node") && !has_same(now, before, "since")) {
             return now;
         }
         json_decref(now);
+        show_start(line);
     }
     return NULL;
 }

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <stdio.h>
 
+#include "node/base/progress_line.h"
 #include "node/cli/operator.h"
 
 #define PATH "/v1/cluster/scrub"
@@ -27,6 +28,11 @@ static json_t *poll_status(struct line *line)
     json_t *status = operator_try(line, "GET", PATH, BYTES_NONE, &body) == 200 ? parse(&body) : NULL;
     buf_free(&body);
     return status;
+}
+
+static long long number(const json_t *pass, const char *member)
+{
+    return json_integer_value(json_object_get(pass, member));
 }
 
 static json_t *start_of(const json_t *status, const char *pass)
@@ -56,15 +62,11 @@ static json_t *wait_for_end(struct line *line, const json_t *started)
         }
         if (json_equal(start_of(status, "current"), start_of(started, "current"))) {
             silent_ms = 0;
+            progress_line("scrubbing: %lld MiB", number(json_object_get(status, "current"), "bytes") >> 20);
         }
         json_decref(status);
     }
     return NULL;
-}
-
-static long long number(const json_t *pass, const char *member)
-{
-    return json_integer_value(json_object_get(pass, member));
 }
 
 /* With a short interval the last pass may be a later one. RFC 3339 times in UTC sort as text. */

@@ -6,6 +6,7 @@
 #include "actors/schedules/record.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
+#include "node/base/progress_line.h"
 #include "node/cli/export_file.h"
 #include "node/cli/topic_file.h"
 #include "node/cli/topic_users.h"
@@ -125,6 +126,7 @@ static int write_message(struct exporter *exporter, struct bytes message)
     buf_printf(text, "\"message\":{\"sequence\":%lld,", (long long)++exporter->messages);
     buf_add(text, message.ptr + 1, message.len - 1);
     end_line(exporter);
+    progress_line("exporting: %lld messages", (long long)exporter->messages);
     return END_GOOD;
 }
 

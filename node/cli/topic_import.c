@@ -9,6 +9,7 @@
 #include "actors/schedules/record.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
+#include "node/base/progress_line.h"
 #include "node/base/text.h"
 #include "node/cli/export_file.h"
 #include "node/cli/operator.h"
@@ -177,7 +178,8 @@ static int check_line(struct importer *importer, const struct topic_line *line)
     return END_GOOD;
 }
 
-static int read_lines(struct importer *importer, int (*visit)(struct importer *, const struct topic_line *))
+static int read_lines(struct importer *importer, const char *action,
+                      int (*visit)(struct importer *, const struct topic_line *))
 {
     struct export_reader *reader = &importer->reader;
     int end = END_GOOD;
@@ -198,6 +200,7 @@ static int read_lines(struct importer *importer, int (*visit)(struct importer *,
         }
         arena_close(&importer->arena);
         importer->arena = (struct arena){0};
+        progress_line("%s: line %lld", action, reader->number);
     }
     if (end == END_GOOD && (ferror(reader->in) != 0 || !importer->has_ended)) {
         return refuse_line(importer, "the file is incomplete: an export ends with {\"end\":true}");
@@ -483,7 +486,7 @@ static int send_file(struct importer *importer)
     struct topic_batches *batches = &importer->batches;
     batches->requests = &importer->requests;
     batches->export_id = importer->export_id;
-    int end = read_lines(importer, send_line);
+    int end = read_lines(importer, "importing", send_line);
     if (end != END_GOOD) {
         (void)export_fail("the import stopped at the request for line %lld; repeating it stores nothing twice",
                           batches->failed_line > 0 ? batches->failed_line : importer->reader.number);
@@ -500,7 +503,7 @@ int operator_topic_import(struct line *line)
     struct importer importer = {.requests.line = line, .groups = json_object()};
     int end = export_reader_open(&importer.reader, line->words[0], "topics", LINE_BYTES);
     if (end == END_GOOD) {
-        end = read_lines(&importer, check_line);
+        end = read_lines(&importer, "checking the file", check_line);
     }
     if (end == END_GOOD) {
         importer.requests.topic = line->words_len > 1 ? bytes_str(line->words[1]) : buf_bytes(&importer.topic);

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <sys/stat.h>
 
+#include "node/membership/waiting_room.h"
 #include "storage/compaction.h"
 #include "storage/disk.h"
 
@@ -80,7 +81,8 @@ static bool take_request(const struct node *node)
     return true;
 }
 
-enum err compact_if_requested(struct node *node, enum err (*reopen)(struct node *node, bool salvage))
+enum err compact_if_requested(struct node *node, struct waiting_room *room,
+                              enum err (*reopen)(struct node *node, bool salvage))
 {
     if (!take_request(node)) {
         return OK;
@@ -90,7 +92,9 @@ enum err compact_if_requested(struct node *node, enum err (*reopen)(struct node 
     log_flush(node->log);
     result = (struct compact_result){true, check_room(node), before, before};
     if (result.err == OK) {
-        result.err = compaction_prepare(node->config.data, node->state);
+        atomic_uint_fast64_t *bytes_read =
+            waiting_room_reading_step(room, "compacting the state", 2 * compaction_needed_bytes(node->state));
+        result.err = compaction_prepare(node->config.data, node->state, bytes_read);
     }
     if (result.err != OK) {
         log_text(node->log, LOG_ERROR, "compaction failed: the state file is unchanged", "%s", err_code(result.err));

@@ -5,6 +5,8 @@
 
 #include "node/core/node.h"
 
+struct waiting_room;
+
 struct compact_result {
     bool attempted; /* by the start of this process */
     enum err err;
@@ -22,7 +24,8 @@ enum err compact_mark_due(const struct node *node) MUST_USE;
 bool compact_is_due(const struct node *node);
 /* Compacts if that was requested, and replaces node->state with `reopen`. If the copy fails, that is logged and the
  * start continues with the old file. Errors: those of compaction_commit and `reopen`. */
-enum err compact_if_requested(struct node *node, enum err (*reopen)(struct node *node, bool salvage)) MUST_USE;
+enum err compact_if_requested(struct node *node, struct waiting_room *room,
+                              enum err (*reopen)(struct node *node, bool salvage)) MUST_USE;
 /* It does not change after the start. */
 const struct compact_result *compact_result(void);
 

@@ -6,9 +6,6 @@
  * every hole again. */
 #include "node/data/reclaim.h"
 
-#include <signal.h>
-#include <unistd.h>
-
 #include "node/core/damage.h"
 #include "node/data/compact.h"
 #include "node/membership/absences.h"
@@ -28,10 +25,7 @@ enum {
     /* Nodes take turns by the cluster's time, and begin only in the first half of their turn. In the second half the
      * others hear that one has begun, so no two restart at once. */
     TURN_MS = 2000,
-    RETRY_MS = 600000,
-    /* The others wait for the node as long as a restart and a compaction on a slow disk may take. */
-    RESTART_S = 30,
-    SLOWEST_BYTES_PER_S = 32 << 20
+    RETRY_MS = 600000
 };
 
 struct reclaim {
@@ -72,8 +66,9 @@ static bool are_all_ready(struct node *node, const struct layout *layout)
     for (unsigned i = 0; i < layout->nodes_len; i++) {
         uint64_t replica = layout->nodes[i].replica;
         struct status status;
-        if (!layout->nodes[i].is_away && (!statuses_hears(node, replica) || !statuses_find(node, replica, &status) ||
-                                          !status.ready || status.draining || absences_excuse(node, replica))) {
+        if (!layout->nodes[i].is_away &&
+            (!statuses_hears(node, replica) || !statuses_find(node, replica, &status) || !status.ready ||
+             status.draining || absences_excuse(node, replica, status.started_ms))) {
             return false;
         }
     }
@@ -136,9 +131,7 @@ void reclaim_restart_and_compact(struct node_worker *worker, const char *reason)
                  "%s: the copy needs belfry_state_used_bytes of free space; the node tries again later", err_code(err));
         return;
     }
-    log_text(node->log, LOG_INFO, "restarting", "%s", reason);
-    absences_announce(worker, RESTART_S + state_file_bytes(node->state) / SLOWEST_BYTES_PER_S);
-    (void)kill(getpid(), SIGUSR2); /* node/main.c */
+    absences_restart(worker, RESTART_COMPACTING, reason);
 }
 
 static void tick(struct node_worker *worker)

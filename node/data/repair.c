@@ -40,7 +40,10 @@ enum err repair_read_directory(const char *data, const struct identity *identity
     recovery->partitions = identity->partitions + 1;
     recovery->belief = belief;
     recovery->damage = damage_new(recovery->partitions);
+    atomic_uint_fast64_t bytes_read = 0;
+    recovery->bytes_read = &bytes_read;
     enum err err = recovery_run(recovery);
+    recovery->bytes_read = NULL;
     (void)fail(recovery->why, err);
     return err;
 }

@@ -1,13 +1,17 @@
 /* Sends and remembers announced absences. */
 #include "node/membership/absences.h"
 
+#include <signal.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
-#include "node/membership/statuses.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
+#include "storage/state_space.h"
+
+enum { RESTART_S = 30 }; /* with an empty state */
 
 struct absence_body {
     struct fieldset set;
@@ -45,7 +49,7 @@ static void destroy(void *state)
     free(absences);
 }
 
-void absences_announce(struct node_worker *worker, uint64_t seconds)
+static void announce(struct node_worker *worker, uint64_t seconds)
 {
     struct absence_body message = {.started_ms = worker->node->started_ms,
                                    .seconds = seconds < ABSENCE_MAX_S ? (int64_t)seconds : ABSENCE_MAX_S};
@@ -53,6 +57,19 @@ void absences_announce(struct node_worker *worker, uint64_t seconds)
     body_pack(&body, absence_fields, &message);
     peers_broadcast(worker, PEER_ABSENCE, buf_bytes(&body));
     buf_free(&body);
+}
+
+void absences_restart(struct node_worker *worker, enum restart_kind kind, const char *reason)
+{
+    struct node *node = worker->node;
+    if (atomic_load(&node->stopping)) {
+        return;
+    }
+    log_text(node->log, LOG_INFO, "restarting", "%s", reason);
+    if (node->state != NULL && node->peers != NULL) {
+        announce(worker, RESTART_S + restart_seconds_max(kind, state_file_bytes(node->state)));
+    }
+    (void)kill(getpid(), SIGUSR2); /* node/main.c */
 }
 
 static void on_absence(struct node_worker *worker, const struct link_hello *from, struct bytes body)
@@ -68,15 +85,14 @@ static void on_absence(struct node_worker *worker, const struct link_hello *from
     CHECK(pthread_mutex_unlock(&absences->mutex) == 0);
 }
 
-bool absences_excuse(struct node *node, uint64_t replica)
+bool absences_excuse(struct node *node, uint64_t replica, int64_t started_ms)
 {
     struct absences *absences = module_state(node, &absences_module);
-    struct status status;
     CHECK(pthread_mutex_lock(&absences->mutex) == 0);
     struct absence absence = absences->newest;
     CHECK(pthread_mutex_unlock(&absences->mutex) == 0);
     return absence.replica == replica && clock_boot_ms(node->clock) < absence.until_ms &&
-           statuses_find(node, replica, &status) && status.started_ms == absence.started_ms;
+           started_ms == absence.started_ms;
 }
 
 static const struct module_message messages[] = {{PEER_ABSENCE, on_absence}, {0}};

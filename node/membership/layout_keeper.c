@@ -135,7 +135,9 @@ static enum layout_health health_of(struct node *node, const struct keeper *keep
         return LAYOUT_UP;
     }
     bool is_lost = statuses_is_lost(node, replica, node->config.move_after_s);
-    return is_lost && !absences_excuse(node, replica) ? LAYOUT_AWAY : LAYOUT_UNSURE;
+    struct status status;
+    bool is_excused = statuses_find(node, replica, &status) && absences_excuse(node, replica, status.started_ms);
+    return is_lost && !is_excused ? LAYOUT_AWAY : LAYOUT_UNSURE;
 }
 
 /* Leaves out the members of which nothing is known yet. */

@@ -1,7 +1,6 @@
 #include "node/membership/statuses.h"
 
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -18,6 +17,7 @@
 #include "node/core/identity.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
+#include "node/membership/absences.h"
 #include "node/membership/health_text.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
@@ -670,8 +670,7 @@ void statuses_on_order(struct node_worker *worker, const struct link_hello *from
         return;
     }
     if (message.order == ORDER_RESTART) {
-        log_text(node->log, LOG_INFO, "restarting", "%s", "requested by an operator");
-        (void)kill(getpid(), SIGUSR2); /* node/main.c */
+        absences_restart(worker, RESTART_PLAIN, "requested by an operator");
     } else if (!upgrade_is_outdated(node)) {
         bool drain = message.order == ORDER_DRAIN;
         atomic_store(&node->draining, drain);

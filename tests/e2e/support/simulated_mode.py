@@ -32,6 +32,7 @@ SUITES = """
     cluster copied_directory departure empty_nodes event_route_failover full_node gateway_linearizable halt heal health
     layout_views outbox_rounds placement promptness queue_cluster remote_files removals replacing replica_check
     replica_drop replica_space revocation rotation round_trips sharding slow_nodes snapshot_install unflushed
+    long_restart
     follower_delivery fork_reports idle_nodes silent_failures planned_restart planned_restore start_order
     lists_model schedule_crowds start_without_quorum stream_outages stream_progress wakeups webhook_progress""".split()
 

@@ -52,6 +52,16 @@
     enabled: true
     state: "{{ 'restarted' if settings.changed or credentials.changed else 'started' }}"
 
+# A large state takes long to check, and the node says that it does. This waits for up to twelve hours.
+- name: Wait until the node has checked its data
+  ansible.builtin.command: belfry status --data /var/lib/belfry
+  register: start
+  until: "'[-] start:' not in start.stdout"
+  retries: 21600
+  delay: 2
+  changed_when: false
+  failed_when: false
+
 - name: Wait until the node is ready
   ansible.builtin.command: belfry status --data /var/lib/belfry
   register: status
