@@ -202,6 +202,7 @@ def test_a_repair_does_not_copy_a_replica_that_differs_from_the_majority(odd_at)
         outage.wait("it knows", lambda: 'belfry_replicas_differing{partition="1"} 2' in odd.probe("/metrics")[1])
         outage.poison()
         outage.wait("it has a snapshot", lambda: log_lines(faulty, "snapshot installed"))
+        outage.wait("it reads its own rows again", lambda: log_lines(faulty, "partition resumed"))
         assert "diverge-?" in outage.titles(faulty)
         assert not log_lines(odd, "sending a snapshot to a replica")
 
