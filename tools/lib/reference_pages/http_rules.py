@@ -34,7 +34,7 @@ def first_exception(*verdicts: str) -> str:
 
 
 def with_member(scene: Scene, member: bytes) -> bytes:
-    return json.dumps(scene.body).encode()[:-1] + b"," + member + b"}"
+    return json.dumps(scene.body).encode()[:-1] + (b"," if scene.body else b"") + member + b"}"
 
 
 def is_json(response: Response) -> bool:
