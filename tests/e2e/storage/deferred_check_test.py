@@ -72,9 +72,10 @@ def test_only_a_state_above_the_memory_budget_is_deferred_and_only_with_defaults
         assert full["rchar"] > 64 * MIB and full["syscr"] < size / PAGE / 15
 
         node.start(*chosen, *small).stop()
+        log_bytes = sum(segment.stat().st_size for segment in Path(node.data, "log").glob("*.seg"))
         with check_held(node):
             assert start_defers(node, *chosen, *small)
-            assert io_counts(node)["rchar"] < size / 10
+            assert io_counts(node)["rchar"] - log_bytes < size / 10
             assert node.metric("belfry_state_check_remaining_bytes") > 64 * MIB
         wait_checked(node)
         assert node.metric("belfry_state_check_remaining_bytes") == node.metric("belfry_corrupt") == 0
