@@ -61,7 +61,7 @@ def follow_the_manual(guest):
     policy = run("curl -fsSI -H 'Accept: text/html' localhost:8081/")
     assert "http://localhost:8082" in policy, "the console can continue at another node"
 
-    run(f"cd /src; {administer}")
+    run(administer)
     members = run("as_ada 8081 cluster '.nodes[].id' | sort")
     assert len(members.split()) == 3
     assert run("docker compose stop >&2; docker inspect -f '{{.State.ExitCode}}' $(docker ps -aq)") == "0\n" * 4

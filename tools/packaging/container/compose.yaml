@@ -1,5 +1,5 @@
-# Three nodes on this machine, on ports 8080 to 8082, to try belfry (docs/operations/containers.md):
-#   docker compose -f tools/packaging/container/compose.yaml up --build --detach
+# Three nodes on this machine, on ports 8080 to 8082, to try belfry (docs/operations/containers.md). In this folder:
+#   docker compose up --build --detach
 name: belfry
 
 x-container: &container
