@@ -136,6 +136,7 @@ struct facade {
     const char *cookie;                  /* where clients keep the token; NULL: in `Authorization: Bearer` */
     const char *header;                  /* where they send it instead; NULL: nowhere */
     const char *cookie_again;            /* where it is, too, if that cookie is gone; NULL: nowhere */
+    bool accepts_bearer;                 /* without those cookies, `Authorization: Bearer` counts */
     const char *cookies[FACADE_COOKIES]; /* that its routes read themselves */
     /* Who all its clients say they are (Basic authentication), and the password that everybody knows: it is taken from
      * this machine alone, and not at all when --minitwit-key-file names another one. NULL: there is no gate. */

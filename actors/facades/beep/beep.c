@@ -419,6 +419,7 @@ static enum err read_body(const struct facade_body *body, struct form *out)
 const struct facade beep_facade = {.name = "beep",
                                    .cookie = "beep.access_token",
                                    .cookie_again = "beep.refresh_token",
+                                   .accepts_bearer = true,
                                    .body_max = LIMIT_BODY_BYTES_MAX,
                                    .read_body = read_body,
                                    .web = true,

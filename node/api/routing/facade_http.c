@@ -73,7 +73,10 @@ struct bytes facade_http_token(const struct facade *facade, const struct http_re
         return authenticate_bearer(http);
     }
     struct bytes token = http_cookie(http, facade->cookie);
-    return token.len == 0 && facade->cookie_again != NULL ? http_cookie(http, facade->cookie_again) : token;
+    if (token.len == 0 && facade->cookie_again != NULL) {
+        token = http_cookie(http, facade->cookie_again);
+    }
+    return token.len == 0 && facade->accepts_bearer ? authenticate_bearer(http) : token;
 }
 
 bool facade_http_is_cross_site(const struct facade *facade, const struct http_request *http, const char *origins)

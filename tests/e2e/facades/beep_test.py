@@ -425,6 +425,19 @@ class Steps(FacadeTest):
         self.assertIn("beep.access_token", self.ada.cookies)
         self.expect(self.ada.get("/users/@me"), 200)
 
+    def test_42_with_the_token_in_a_header(self):
+        browser, program = Beep(self.facade_port), Beep(self.facade_port)
+        program.token = browser.sign_in("grace@example.org", PASSWORD).json["tokens"]["accessToken"]
+        made = program.send("POST", "/servers", name="By header", visibility="private")
+        self.expect(made, 201)
+        self.assertEqual(made.json["ownerId"], browser.me)
+        program.cookies = dict(self.ada.cookies)
+        self.assertEqual(program.get("/users/@me").json["id"], self.ada.me)
+        self.expect(program.post("/servers", {}, headers={"Origin": "http://other.example"}), 403)
+        program.cookies = {}
+        self.expect(program.post("/authentication/logout"), 200)
+        self.expect(program.get("/users/@me"), 401)
+
     def test_43_forgotten_password(self):
         before = len(self.mails.to("grace@example.org"))
         self.expect(Beep(self.facade_port).post("/authentication/reset-password", {"email": "grace@example.org"}), 200)
