@@ -98,7 +98,7 @@ class Calls(Looks):
         }""", None)
         bob.wait("window.handedOver")
         self.switch(bob, "audio", False)
-        cleo.sees("muted")
+        cleo.sees("muted", "main li small")
         self.assertEqual(bob.js(LINKS), before)
         self.flows(bob, 1, "audio")
 

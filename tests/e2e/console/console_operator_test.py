@@ -129,7 +129,7 @@ class Operator(BrowserTest):
         page = self.enter()
         self.go(page, "operate/drill")
         page.click(".operators .buttons button")
-        page.sees("1 node restarted")
+        page.sees("1 node restarted", ".banner.good")
         self.assertRegex(page.js("document.querySelector('.banner.good').textContent"), r"All [\d,]+ writes were kept")
         self.assertEqual(self.ada.get("/v1/reminders").json["items"], [])
 
@@ -171,7 +171,7 @@ class Operator(BrowserTest):
         succeeds("admin", "--data", node.data, "ada")
         page = self.enter("ada", "http://localhost:%d/" % node.port)  # another host has cookies of its own
         page.wait("performance.getEntriesByType('resource').some(({name}) => name.endsWith('/v1/cluster'))")
-        page.sees("No reminders.")
+        page.sees("No reminders.", ".empty")
         self.assertEqual(page.js("document.querySelectorAll(\"a[href='#/operate']\").length"), 0)
         self.go(page, "operate")
         page.sees("--admin-listen")

@@ -161,7 +161,7 @@ class Console(BrowserTest):
         page.click(".news button")  # undo
         page.wait("document.querySelectorAll('.reminders li').length == 1")
         page.open(self.address(1))  # the session is the cluster's
-        page.sees("Water the plants")
+        page.sees("Water the plants", ".reminders .what")
         self.assertRegex(page.js("document.cookie"), r"^belfry_until=\d+\.[0-9a-f-]{36}$")  # no script reads the tokens
         self.go(page, "me")
         self.push(page, "Sign out")
@@ -296,7 +296,7 @@ class Console(BrowserTest):
         page.wait("document.querySelector('.reminders')?.innerText.includes('Newer')")
         time.sleep(0.2)  # and hears of the new one
         page.js("release()")
-        page.sees("Older")
+        page.sees("Older", ".reminders")
         self.assertIn("Newer", page.js("document.querySelector('.reminders').innerText"))
 
     def test_a_long_channel_is_drawn_in_parts(self):
@@ -385,7 +385,7 @@ class Console(BrowserTest):
         self.assertEqual(done[:2], ["refused", "refused"])
         self.assertNotIn(201, done)
         self.go(page, "me")
-        page.sees("trusting")
+        page.sees("trusting", "main .hint")
         self.assertEqual(page.js("fetch('/v1/reminders').then(answer => answer.json()).then(list => list.items.length)"), 0)
 
     def harmless(self, page, view):

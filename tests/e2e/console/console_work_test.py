@@ -113,7 +113,7 @@ class OneNode(Work):
         page, api = self.enter(self.node, "worker")
         self.expect(self.node.client(boss).post("/v1/reminders", {"title": "Theirs", "assignee": "worker",
                                                                   "due_at": "2099-01-01"}), 201)
-        page.sees("by boss")
+        page.sees("by boss", ".reminders .when")
         self.assertEqual(page.js("[...document.querySelectorAll('.reminders .menu > button')].map(one => one.title)"),
                          ["Snooze", "More"])
         self.expect(api().post("/v1/reminders", {"title": "Mine"}), 201)

@@ -267,9 +267,9 @@ class Page:
                 if time.monotonic() > until:
                     raise
 
-    def sees(self, text):
-        """Until the text can be read on the page."""
-        self.wait("document.body?.innerText.includes(%s)" % json.dumps(text))
+    def sees(self, text, selector="body"):
+        """Until the text can be read on the page, or in an element that the selector matches."""
+        self.wait("[...document.querySelectorAll(%s)].some(one => one.innerText.includes(%s))" % (json.dumps(selector), json.dumps(text)))
 
     def click(self, selector):
         """With the mouse, in the element's middle. If the page shifts under the mouse, it follows the element."""
