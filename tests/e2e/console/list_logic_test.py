@@ -217,6 +217,29 @@ def test_ticks_mean_the_occurrence_of_the_alert(node, users):
     assert [step["done"] for step in ada.get(paths["tickStep"])["steps"]] == [False, True]
 
 
+def test_unticking_a_step_removes_its_unsent_tick(users):
+    ada, bob = users
+    path = add(users, "Fruit", steps=[{"id": "a", "text": "Apples"}, {"id": "b", "text": "Pears"}])
+    bob("cut")
+    for step, done in ("a", True), ("b", True), ("a", False):
+        bob("tickStep", "Fruit", step, done)
+    ada("tickStep", "Fruit", "a")
+    bob.sync()
+    assert [step["done"] for step in ada.get(path)["steps"]] == [True, True]
+    assert bob("writes") == [f"PUT /v1{path}/steps/b"]
+
+
+def test_unticking_a_step_is_sent_if_its_tick_may_have_arrived(users):
+    ada, bob = users
+    path = add(users, "Fruit", steps=[{"id": "a", "text": "Apples"}])
+    bob("loseResponse")
+    bob("tickStep", "Fruit", "a")
+    assert ada.get(path)["steps"][0]["done"]
+    bob("tickStep", "Fruit", "a", False)
+    bob.sync()
+    assert not ada.get(path)["steps"][0]["done"]
+
+
 class Household:
     """Random actions of both users. Only the server's records say who has changed what."""
 

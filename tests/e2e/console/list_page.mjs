@@ -67,7 +67,7 @@ const actions = {
     [one.title, { ...app.atAlert(one), relation: app.relationOf(one), rings: app.ringsInWords(one) }])),
   add: body => app.create(body, body.title, "Added."),
   tick: title => app.tick(row(title)),
-  tickStep: (title, id) => app.tickStep(row(title), id, true),
+  tickStep: (title, id, done = true) => app.tickStep(row(title), id, done),
   snooze: (title, time) => app.snooze(row(title), { until: time }),
   edit: (title, fields) => app.save(row(title), { ...app.stateOf(row(title)).fields, recurrence: "", ...fields })
     .catch(problem => problem.status === 404 || Promise.reject(problem)),

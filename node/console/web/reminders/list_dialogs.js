@@ -7,6 +7,7 @@ import { listOf, useLists } from "./lists.js"
 import { NameField } from "../ui/name_field.js"
 import { enqueue } from "../offline/outbox.js"
 import { Face, Field, Name, Share, Waiting, useLoaded, useSubmit } from "../ui/parts.js"
+import { oneLine } from "./quick_text.js"
 import { relationOf } from "./relation.js"
 import { outcomeOf, storedId } from "./reminder_writes.js"
 import { go } from "../ui/route.js"
@@ -26,7 +27,7 @@ const memberPath = username => "/members/" + encodeURIComponent(username)
 const leave = list => write(list, "DELETE", memberPath(user.get().username), { isGone: true })
 
 const askName = (title, button, name, act) => openDialog(title, DialogForm, {
-  button, act: fields => act({ name: fields.name.trim() }),
+  button, act: fields => act({ name: oneLine(fields.name) }),
   children: html`<${Field} name="name" label=${say("name")} defaultValue=${name} required autocomplete="off" />`,
 })
 

@@ -1,16 +1,21 @@
 /* What quick entry reads besides a schedule: a list, a member, several lines, and more than a title holds. */
 
 const TITLE_MAX = 200
+export const STEPS_MAX = 100, STEP_TEXT_MAX = 200
 export const LINKS = /https?:\/\/\S+/g
 const BULLET = /^(?:(?:[-*+•]|\d+[.)])\s+)?(?:\[ ?\]\s+)?/
 
+/** The server refuses control characters in a one-line text, such as the tabs between a spreadsheet's cells. */
+export const oneLine = text => text.replace(/[\p{Cc}\u2028\u2029]+/gu, " ").trim()
+
 /** The lines of a pasted text, without their bullets. */
-export const linesOf = text => text.split(/[\r\n]+/).map(line => line.trim().replace(BULLET, "")).filter(Boolean)
+export const linesOf = text => text.split(/[\r\n]+/).map(line => oneLine(line).replace(BULLET, "")).filter(Boolean)
 
 const fits = text => [...text].length <= TITLE_MAX
 
 /** {title, content?}. A text that is too long for a title loses nothing: its links go into the note, or all of it. */
-export function titleAndNote(text) {
+export function titleAndNote(typed) {
+  const text = oneLine(typed)
   if (fits(text)) return { title: text }
   const words = text.replace(LINKS, "").replace(/\s+/g, " ").trim()
   if (!words) return { title: text.split("/")[2].slice(0, TITLE_MAX) || "…", content: text }

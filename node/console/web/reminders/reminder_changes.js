@@ -1,5 +1,6 @@
 /* Turns the fields of the reminder editor into the body of a PATCH. */
 import { WEEKDAYS, dayFrom, isoDay, isoTime, later, monthlyOn, zone } from "../ui/dates.js"
+import { oneLine } from "./quick_text.js"
 import { clockIn, momentIn } from "./quick_zones.js"
 import { daysAfter, firstDayOf, repeatOf, yearlyOn } from "./repeat_rule.js"
 
@@ -39,7 +40,7 @@ export function ruleOn(rule, date) {
 
 function detailsOf(reminder, fields) {
   const { title, content, assignee } = fields, body = {}
-  if (title !== reminder.title) body.title = title
+  if (title !== reminder.title) body.title = oneLine(title)
   if (content !== reminder.content.replace(/\r\n?/g, "\n")) body.content = content
   if (assignee.trim() !== (reminder.assignee ?? "")) body.assignee = assignee.trim().replace(/^@/, "") || null
   for (const name of ["public", "status"]) {

@@ -76,8 +76,14 @@ export function droppedOf(body, stored) {
 }
 
 /** A step needs no condition. A tick or a deletion does nothing if its step or its occurrence is gone. */
-const sendStep = (entry, options) => request.send(entry, options)
-  .catch(problem => !entry.step.text && [404, 409].includes(problem.status) ? null : Promise.reject(problem))
+async function sendStep(entry, options) {
+  if (entry.was) { // until a node responds, the reverse change can remove it (steps.js)
+    await call("GET", "/users/me", undefined, {}, options)
+    update(entry.id, { isAttempted: true })
+  }
+  return request.send(entry, options)
+    .catch(problem => !entry.step.text && [404, 409].includes(problem.status) ? null : Promise.reject(problem))
+}
 
 async function send(entry, options) {
   if (entry.step) return sendStep(entry, options)

@@ -4,15 +4,13 @@ import { random } from "../net/api.js"
 import { draftOf, saveDraft } from "../offline/drafts.js"
 import { atAlert, catchUp } from "./early_alerts.js"
 import { Icon } from "../ui/icons.js"
-import { enqueue } from "../offline/outbox.js"
-import { linesOf } from "./quick_text.js"
+import { discard, enqueue, outbox } from "../offline/outbox.js"
+import { STEPS_MAX, STEP_TEXT_MAX as TEXT_MAX, linesOf, oneLine } from "./quick_text.js"
 import { attempt } from "./reminder_actions.js"
 import { about } from "./reminder_text.js"
 import { changeOf, postpone, storedId } from "./reminder_writes.js"
 import { say } from "../words.js"
 import "./reminder_words.js"
-
-const STEPS_MAX = 100, TEXT_MAX = 200
 
 /** The outbox entry that sets these fields of a step, or deletes it. A tick is meant for the open occurrence only. */
 function stepChange(reminder, id, fields) {
@@ -21,10 +19,23 @@ function stepChange(reminder, id, fields) {
     { label: fields?.text ?? reminder.title, step: { id, ...fields ?? { isGone: true } } })
 }
 
+/** Sets one field of a step. If that reverses a change that was never sent, it removes that change instead: sending
+ * both would overwrite what another user has done meanwhile. caughtUp: the entry that opened the occurrence for it. */
+function setStep(reminder, id, name, value, caughtUp) {
+  const waiting = () => outbox.get().filter(one => storedId(one.reminder) === storedId(reminder.id))
+  const change = stepChange(reminder, id, { [name]: value }), step = reminder.steps?.find(one => one.id === id)
+  const last = waiting().findLast(one => one.step ? one.step.id === id && name in one.step : "due_at" in one.expected)
+  if (last?.was?.[name] !== value || last.isAttempted || last.body.due_at !== change.body.due_at) {
+    return void enqueue({ ...change, caughtUp, was: step && { [name]: step[name] ?? false } })
+  }
+  discard(last.id)
+  const before = waiting().at(-1)
+  if (before && before.id === last.caughtUp && !before.isAttempted) discard(before.id)
+}
+
 export function tickStep(reminder, id, done) {
   const meant = atAlert(reminder)
-  if (meant !== reminder) catchUp(meant)
-  enqueue(stepChange(meant, id, { done }))
+  setStep(meant, id, "done", done, meant !== reminder && catchUp(meant).id)
 }
 
 /** The field for a new step, or for the text of `step`. Pasted lines become one step each. */
@@ -39,7 +50,7 @@ function StepField({ reminder, step, close }) {
     const problem = texts.some(text => [...text].length > TEXT_MAX) ? say("stepTooLong", { n: TEXT_MAX })
       : !step && count + texts.length > STEPS_MAX && say("tooManySteps", { n: STEPS_MAX })
     setError(problem)
-    if (!problem) texts.forEach(text => enqueue(stepChange(reminder, step?.id ?? random(), { text })))
+    if (!problem) texts.forEach(text => setStep(reminder, step?.id ?? random(), "text", text))
     return !problem
   }
   const clear = () => {
@@ -49,7 +60,7 @@ function StepField({ reminder, step, close }) {
   }
   const submit = attempt(event => {
     event.preventDefault()
-    const text = field.current.value.trim()
+    const text = oneLine(field.current.value)
     if (!text || text === step?.text || write([text])) clear()
   })
   const paste = attempt(event => {
