@@ -3,7 +3,8 @@ import { html, useState } from "../preact.js"
 import { call, user } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
-import { Field, Waiting, useLoaded, useSubmit } from "../ui/parts.js"
+import { Field, Waiting, useSubmit } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { Kept } from "./second_factor.js"
 import { explain, explainField, say } from "../words.js"
 import "./api_keys_words.js"
@@ -71,7 +72,7 @@ const secretsOf = made => !made.access_key_id ? made.key : [`API_KEY=${made.key}
 
 /** The keys at `path`. An administrator lists and revokes anybody's, but `creates` only those of bots. */
 export function ApiKeys({ path, owner, creates }) {
-  const [all, problem, again] = useLoaded(path), [adding, setAdding] = useState(false), [made, setMade] = useState(null)
+  const [all, problem, again] = useList(path), [adding, setAdding] = useState(false), [made, setMade] = useState(null)
   const done = created => {
     setMade(created)
     setAdding(false)

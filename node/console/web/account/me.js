@@ -9,7 +9,8 @@ import { signOut } from "../offline/outbox_dialogs.js"
 import { inFull, past } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
 import { later } from "../ui/later.js"
-import { Field, Name, Waiting, complain, isDeliverable, tell, useEmailDelivery, useLoaded, useSubmit } from "../ui/parts.js"
+import { Field, Name, Waiting, complain, isDeliverable, tell, useEmailDelivery, useSubmit } from "../ui/parts.js"
+import { useList, useRefresh } from "../ui/paged_list.js"
 import { PictureField } from "../ui/picture_field.js"
 import { SharedListsWarning } from "../reminders/reminder_settings.js"
 import { to } from "../ui/route.js"
@@ -83,6 +84,7 @@ function Password() {
 function Sessions() {
   const [sessions, setSessions] = useState(null)
   const load = () => call("GET", "/auth/sessions").then(({ items }) => setSessions(items), complain)
+  useRefresh(() => call("GET", "/auth/sessions").then(({ items }) => setSessions(items)))
   useEffect(() => { load() }, [])
   const end = session => call("DELETE", "/auth/sessions/" + session.id).then(load, complain)
   return html`<section class="card"><h2>${say("sessions")}</h2>
@@ -102,11 +104,11 @@ function Calendar() {
 }
 
 function Blocked() {
-  const [all, , again] = useLoaded("/friends?state=blocked&limit=200")
+  const [all, , again, more] = useList("/friends?state=blocked&limit=200")
   const free = one => call("DELETE", `/users/${encodeURIComponent(one.username)}/block`).then(() => Promise.all([again(), reloadChats()]), complain)
   return all?.items.length > 0 && html`<section class="card"><h2>${say("blockedPeople")}</h2><ul class="sessions">${all.items.map(one => html`<li key=${one.id}><${Name}>${one.username}<//>
     <time datetime=${one.since} title=${inFull(new Date(one.since))}>${past(new Date(one.since))}</time>
-    <button type="button" class="second" onClick=${() => free(one)}>${say("unblock")}</button></li>`)}</ul></section>`
+    <button type="button" class="second" onClick=${() => free(one)}>${say("unblock")}</button></li>`)}</ul>${more}</section>`
 }
 
 /** Everything that the account wrote and holds, as one file. */

@@ -3,14 +3,15 @@ import { html } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
-import { Field, useLoaded } from "../ui/parts.js"
+import { Field } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { say } from "../words.js"
 import "./credential_words.js"
 
 const reword = (code, text) => problem => { throw problem.code === code ? new Error(text) : problem }
 
 export function Identities() {
-  const [all, , reload] = useLoaded("/users/me/identities")
+  const [all, , reload] = useList("/users/me/identities")
   const unlink = ({ id, name }) => confirmFirst({
     title: say("unlinkIdentity"), text: say("unlinkingIdentity", { name }),
     act: () => call("DELETE", "/users/me/identities/" + id).then(reload, reword("conflict", say("lastIdentity"))),

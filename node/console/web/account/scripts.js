@@ -5,6 +5,7 @@ import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
 import { dress } from "../ui/later.js"
 import { Empty, Field, Waiting, complain, tell, useLoaded, useSubmit } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { to } from "../ui/route.js"
 import { explain, explainField, list, say } from "../words.js"
 
@@ -84,11 +85,11 @@ function Program({ event, script, again }) {
 }
 
 function Runs() {
-  const [runs, problem, again] = useLoaded("/users/me/script-runs?limit=100")
+  const [runs, problem, again, more] = useList("/users/me/script-runs?limit=100")
   return html`<section class="card runs"><header><h2>${say("programRuns")}</h2><button type="button" class="second" onClick=${() => again()}>${say("programRunsAgain")}</button></header>
     ${problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : !runs ? html`<${Waiting} />` : runs.items.length === 0 ? html`<p class="hint">${say("noProgramRuns")}</p>`
       : html`<ol>${runs.items.map(run => html`<li key=${run.id}>${say("program_" + run.event)}
-        <time datetime=${run.at} title=${inFull(new Date(run.at))}>${past(new Date(run.at))}</time><${Outcome} ...${run} /></li>`)}</ol>`}</section>`
+        <time datetime=${run.at} title=${inFull(new Date(run.at))}>${past(new Date(run.at))}</time><${Outcome} ...${run} /></li>`)}</ol>${more}`}</section>`
 }
 
 export function View({ event }) {

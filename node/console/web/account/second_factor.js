@@ -3,6 +3,7 @@ import { html, useEffect, useState } from "../preact.js"
 import { call, user } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
 import { Field, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
+import { useRefresh } from "../ui/paged_list.js"
 import { explain, explainField, say } from "../words.js"
 import "./me_words.js"
 
@@ -90,6 +91,7 @@ export function SecondFactor() {
 export function AppPasswords() {
   const [all, setAll] = useState(null), [adding, setAdding] = useState(false), [made, setMade] = useState(null)
   const path = "/users/me/app-passwords", load = () => call("GET", path).then(({ items }) => setAll(items), complain)
+  useRefresh(() => call("GET", path).then(({ items }) => setAll(items)))
   useEffect(() => { load() }, [])
   const make = async ({ name, password }) => {
     setMade(await call("POST", path, { name, password }))

@@ -10,7 +10,7 @@ import { notify, unnotify } from "../notifications/ring.js"
 import { to } from "../ui/route.js"
 import { TALKS_PATH, loadTalks, talkOf, updateTalk } from "./talk_list.js"
 import { authorOf, channelOf, plain } from "./text.js"
-import { allOf, coalesced, communities, counter, reset, talks, unread } from "./unread.js"
+import { allOf, channelEvent, coalesced, communities, counter, reset, talks, unread } from "./unread.js"
 import { unreadCounter } from "./unread_counter.js"
 
 const STREAM_WAIT_MS = 1500 // after so long, a list is loaded although its stream has not begun
@@ -112,6 +112,7 @@ function hearAccount(event, data) {
 }
 
 function hearChannels(event, data) {
+  channelEvent.set([event, data])
   if (event === "message.created") {
     if (!talkOf(data.channel)) hearMessage(data, false)
   } else if (event === "message.changed" || event === "message.deleted") {

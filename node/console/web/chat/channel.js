@@ -39,7 +39,7 @@ export function Channel({ channel, place, back, title, about, space, around, act
     <header><a class="back quiet button" href=${back} aria-label=${say("back")}><${Icon} name="back" /></a><h2>${title}</h2><small>${about}</small>
       <span class="tools">${toggle("search", "search", "search")}${toggle("pins", "pin", "pins")}<${Menu} label=${say("more")} icon="more" actions=${[...actions, levelAction(channel.id, space)]} /></span></header>
     ${panel === "search" && html`<div class="panel"><${Search} path=${space ? "/spaces/" + space : "/channels/" + channel.id} address=${address} close=${close} /></div>`}
-    ${panel === "pins" && html`<div class="panel"><${Found} path=${`/channels/${channel.id}/pins?limit=50`} address=${address} empty=${say("noPins")} /></div>`}
+    ${panel === "pins" && html`<div class="panel"><${Found} path=${`/channels/${channel.id}/pins?limit=50`} pinsOf=${channel.id} address=${address} empty=${say("noPins")} /></div>`}
     <${Thread} key=${channel.id} channel=${channel} place=${place} around=${around} ...${rest} />
   </section>`
 }

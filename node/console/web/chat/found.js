@@ -1,13 +1,15 @@
 /* Messages outside their channel: search results, mentions and pins. Each names its place, and leads there. */
-import { html, useEffect, useMemo, useState } from "../preact.js"
+import { html, useEffect, useMemo, useRef } from "../preact.js"
 import { dayInWords } from "../ui/dates.js"
+import { listen } from "../net/live.js"
 import { Message } from "./message.js"
-import { Empty, Name, Waiting, complain } from "../ui/parts.js"
+import { Empty, Name, Waiting } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { nextPage, parseQuery } from "./search.js"
 import { matcher } from "./search_marks.js"
 import { title } from "./talks.js"
 import { channelOf } from "./text.js"
-import { communities, talks } from "./unread.js"
+import { channelEvent, coalesced, communities, talks } from "./unread.js"
 import { explain, say } from "../words.js"
 import "./chat_words.js"
 
@@ -31,21 +33,31 @@ function explainQuery(problem) {
   return code === "no_words" ? say("searchWords") : explain(problem)
 }
 
-/** query: of a search. address(message): where it is in its channel. */
-export function View({ path, query, address, empty }) {
-  const [state, setState] = useState({}), change = how => setState(now => ({ ...now, list: how(now.list) }))
-  const drop = id => change(list => list.filter(one => one.id !== id))
-  const put = message => change(list => list.map(one => one.id === message.id ? message : one))
-  const mark = useMemo(() => query && marker(query), [query])
-  const load = async cursor => {
-    const page = await nextPage(path, query, cursor)
-    setState(now => ({ list: [...(cursor ? now.list : []), ...page.items], cursor: page.cursor }))
-  }
-  useEffect(() => { load().catch(problem => setState({ problem })) }, [path])
-  const { list, cursor, problem } = state
+/** query: of a search. pinsOf: the channel, if these are its pins. address(message): where it is in its channel. */
+export function View({ path, query, pinsOf, address, empty }) {
+  const read = (path, cursor) => nextPage(path, query, cursor, () => false)
+    .then(({ items, cursor }) => ({ items, next_cursor: cursor }))
+  const [page, problem, again, more] = useList(path, { read, polls: !query }), list = page?.items
+  const drop = id => again(list => list.filter(one => one.id !== id))
+  const put = message => again(list => list.map(one => one.id === message.id ? message : one))
+  const mark = useMemo(() => query && marker(query), [query]), shown = useRef()
+  shown.current = list
+  useEffect(() => {
+    const reload = coalesced(again)
+    const hear = (event, message) => {
+      if (event === "stream.gap") return reload()
+      if (event !== "message.changed" && event !== "message.deleted") return
+      if (pinsOf === message.channel) return reload()
+      if (!shown.current?.some(one => one.id === message.id)) return
+      event === "message.deleted" ? drop(message.id) : put(message)
+    }
+    const stops = [channelEvent.hear(() => hear(...channelEvent.get())),
+      listen("events", event => event === "message.mentioned" && !query && !pinsOf && reload())]
+    return () => stops.forEach(stop => stop())
+  }, [path])
   if (problem) return html`<${Empty} title=${explainQuery(problem)} />`
   if (!list) return html`<${Waiting} />`
-  if (list.length === 0 && !cursor) {
+  if (list.length === 0 && !more) {
     const filter = query && parseQuery(query).unknownDay
     return html`<${Empty} title=${filter ? say("unknownDay", { filter }) : empty} />`
   }
@@ -54,6 +66,5 @@ export function View({ path, query, address, empty }) {
       <p><${Place} message=${message} />${dayInWords(new Date(message.created_at))}</p></a>
     <${Message} message=${{ ...message, mark }} first=${true}
       tools=${{ put, drop, space: channelOf(message.channel)?.space }} /></li>`
-  return html`<ol class="posts">${list.map(row)}</ol>${cursor && html`
-    <button type="button" class="second" onClick=${() => load(cursor).catch(complain)}>${say("showMore")}</button>`}`
+  return html`<ol class="posts">${list.map(row)}</ol>${more}`
 }

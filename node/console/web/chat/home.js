@@ -8,6 +8,7 @@ import { listen } from "../net/live.js"
 import { Message } from "./message.js"
 import { onSent } from "../offline/outbox.js"
 import { Empty, Face, Field, Menu, Name, Waiting, complain, tell, useOptions } from "../ui/parts.js"
+import { readPages, useRefresh } from "../ui/paged_list.js"
 import { go, to } from "../ui/route.js"
 import { sendMessage, useWaiting, withdraw } from "./sending.js"
 import { explain, say } from "../words.js"
@@ -23,7 +24,7 @@ async function walls() {
 
 /** The posts of a path, newest first: {posts, more, put, drop, problem}. */
 function usePosts(path, follows) {
-  const [state, setState] = useState({ posts: null, cursor: null })
+  const [state, setState] = useState({ posts: null, cursor: null }), isLive = useRef(false)
   const change = how => setState(now => ({ ...now, posts: how(now.posts ?? []) }))
   const drop = id => change(posts => posts.filter(post => post.id !== id))
   const put = post => change(posts => posts.some(one => one.id === post.id)
@@ -37,6 +38,7 @@ function usePosts(path, follows) {
       setState({ posts: items, cursor: next_cursor })
       const channels = follows ? await walls() : []
       if (left || !channels.length) return
+      isLive.current = channels.length <= WALLS
       stop()
       stop = listen(`events?channels=${channels}&cursor=${encodeURIComponent(position)}`, (event, post) => {
         if (event === "stream.gap") load().catch(complain)
@@ -51,9 +53,14 @@ function usePosts(path, follows) {
       stop()
     }
   }, [path])
+  useRefresh(async () => { // no stream covers all of these posts
+    if (isLive.current || !state.posts) return
+    const { items, next_cursor } = await readPages(path, state.pages ?? 1)
+    setState(now => now === state ? { ...now, posts: items, cursor: next_cursor } : now)
+  })
   const more = state.cursor && (async () => {
     const { items, next_cursor } = await call("GET", path + (path.includes("?") ? "&" : "?") + "cursor=" + encodeURIComponent(state.cursor))
-    setState(now => ({ posts: [...now.posts, ...items], cursor: next_cursor }))
+    setState(now => ({ posts: [...now.posts, ...items], cursor: next_cursor, pages: (now.pages ?? 1) + 1 }))
   })
   return { ...state, more, put, drop }
 }
@@ -62,7 +69,7 @@ function Posts({ path, follows, writes, empty }) {
   const { posts, more, put, drop, problem } = usePosts(path, follows)
   if (problem) return html`<${Empty} title=${explain(problem)} />`
   return html`${writes && html`<${Write} posts=${posts} put=${put} />`}
-    ${!posts ? html`<${Waiting} />` : posts.length === 0 ? empty : html`
+    ${!posts ? html`<${Waiting} />` : posts.length === 0 ? !more && empty : html`
       <ol class="posts">${posts.map(post => html`<li key=${post.id}><${Message} message=${post} first=${true} tools=${{ put, drop }} /></li>`)}</ol>`}
     ${more && html`<button type="button" class="second" onClick=${() => more().catch(complain)}>${say("showMore")}</button>`}`
 }

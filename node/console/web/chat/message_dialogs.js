@@ -5,6 +5,7 @@ import { dueInWords, later as daysLater, zone } from "../ui/dates.js"
 import { DialogForm, openDialog } from "../ui/dialog.js"
 import { later } from "../ui/later.js"
 import { Face, Name, Waiting, tell } from "../ui/parts.js"
+import { useRefresh } from "../ui/paged_list.js"
 import { createReminder } from "../reminders/reminder_writes.js"
 import { authorOf, plain } from "./text.js"
 import { allOf } from "./unread.js"
@@ -22,6 +23,7 @@ function Reactors({ path, moderates }) {
   const [all, setAll] = useState(null), [problem, setProblem] = useState(null)
   const load = () => allOf(path + "/reactions?limit=200").then(setAll, setProblem)
   useEffect(() => { load() }, [])
+  useRefresh(() => allOf(path + "/reactions?limit=200").then(setAll))
   const remove = filter => () => call("DELETE", path + "/reactions" + filter).then(load, setProblem)
   const row = ({ emoji, account, username }) => html`<li key=${emoji + account}>
     <${Face} name=${username ?? "?"} id=${account} /><div><${Name}>${username ?? say("deletedUser")}<//></div>

@@ -14,6 +14,9 @@ export const communities = store(null)
 /** How many requests wait, by the place that shows them (requests.js). */
 export const requests = store({})
 
+/** The last [event, data] of the channels that the user follows, for views that show messages outside them. */
+export const channelEvent = store(null)
+
 const MARK_MS = 3000 // between two marks of what is read
 const RETRY_MS = 5000
 let mark = null, resting = 0 // {channel, message, sent}: read, and not yet stored

@@ -1,8 +1,8 @@
 /* A community's audit log. */
-import { html, useEffect, useState } from "../preact.js"
-import { call } from "../net/api.js"
+import { html } from "../preact.js"
 import { inFull, past } from "../ui/dates.js"
 import { Empty, Name, Waiting } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { explain, knows, say } from "../words.js"
 import "./community_words.js"
 
@@ -14,15 +14,10 @@ function Line({ line: { action, by, target, detail, created_at } }) {
 }
 
 export function View({ space }) {
-  const [{ lines, cursor, problem }, setState] = useState({})
-  const query = new URLSearchParams({ limit: 50, ...(cursor && { cursor }) })
-  const load = () => call("GET", `/spaces/${space.id}/audit?${query}`)
-    .then(({ items, next_cursor }) => setState({ lines: [...lines ?? [], ...items], cursor: next_cursor }),
-      problem => setState({ problem }))
-  useEffect(() => { load() }, [])
+  const [page, problem, , more] = useList(`/spaces/${space.id}/audit?limit=50`), lines = page?.items
   if (problem) return html`<${Empty} title=${explain(problem)} />`
   if (!lines) return html`<${Waiting} />`
-  if (lines.length === 0 && !cursor) return html`<${Empty} title=${say("noAuditLines")} />`
+  if (lines.length === 0 && !more) return html`<${Empty} title=${say("noAuditLines")} />`
   return html`<ol class="found audit">${lines.map(line => html`<${Line} key=${line.id} line=${line} />`)}</ol>
-    ${cursor && html`<p><button type="button" class="second" onClick=${load}>${say("showMore")}</button></p>`}`
+    ${more && html`<p>${more}</p>`}`
 }

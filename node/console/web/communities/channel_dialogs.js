@@ -4,6 +4,7 @@ import { call, user } from "../net/api.js"
 import { DialogForm, confirmFirst, openDialog } from "../ui/dialog.js"
 import { MemberPicker } from "./member_picker.js"
 import { Field, Name, Waiting, complain, copy, useLoaded, useSubmit } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { ALL, VIEW, isPrivate, may } from "./permissions.js"
 import { communities } from "../chat/unread.js"
 import { explain, say } from "../words.js"
@@ -117,7 +118,7 @@ function Webhook({ webhook: { name, address, creator, paused, paused_reason }, t
 }
 
 function Webhooks({ channel }) {
-  const path = `/channels/${channel.id}/webhooks`, [all, unloaded, again] = useLoaded(path)
+  const path = `/channels/${channel.id}/webhooks`, [all, unloaded, again] = useList(path)
   const [refusal, setRefusal] = useState(null)
   const [busy, problem, submit] = useSubmit(async ({ name }, form) => {
     await call("POST", path, { name })

@@ -1,9 +1,10 @@
 /* Who reads a channel: their list, leaving them, and the warning about a mention that reaches none of them. */
-import { html, useState } from "../preact.js"
+import { html } from "../preact.js"
 import { call, user } from "../net/api.js"
 import { confirmFirst, openDialog } from "../ui/dialog.js"
 import { displayName } from "../chat/names.js"
-import { Face, Name, Waiting, complain, tell, useLoaded } from "../ui/parts.js"
+import { Face, Name, Waiting, tell } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { VIEW } from "./permissions.js"
 import { usePresence } from "../chat/presence.js"
 import { go } from "../ui/route.js"
@@ -20,16 +21,15 @@ function Page({ space, members }) {
     ${states.get(member.id) === "online" && html`<small class="online">${say("online")}</small>`}</li>`)
 }
 
+const PAGE = 100 // as many as one stream of presence covers
+
 function Readers({ channel }) {
-  const path = `/spaces/${channel.space}/members?names=true&limit=100&channel=${channel.id}`
-  const [first, problem] = useLoaded(path), [rest, setRest] = useState([])
-  if (!first) return problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : html`<${Waiting} />`
-  const pages = [first, ...rest], cursor = pages.at(-1).next_cursor
-  const more = () => call("GET", `${path}&cursor=${encodeURIComponent(cursor)}`)
-    .then(page => setRest([...rest, page]), complain)
-  return html`<ul class="found">${pages.map(page => html`<${Page} space=${channel.space} members=${page.items} />`)}
-    </ul>
-    ${cursor && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
+  const path = `/spaces/${channel.space}/members?names=true&limit=${PAGE}&channel=${channel.id}`
+  const [all, problem, , more] = useList(path), pages = []
+  if (!all) return problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : html`<${Waiting} />`
+  for (let i = 0; i < all.items.length; i += PAGE) pages.push(all.items.slice(i, i + PAGE))
+  return html`<ul class="found">${pages.map(members => html`<${Page} space=${channel.space} members=${members} />`)}
+    </ul>${more}`
 }
 
 export const showReaders = channel => openDialog(say("readers"), Readers, { channel })

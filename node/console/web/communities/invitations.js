@@ -2,14 +2,15 @@
 import { html, useEffect } from "../preact.js"
 import { call } from "../net/api.js"
 import { listen } from "../net/live.js"
-import { Face, Name, complain, tell, useLoaded } from "../ui/parts.js"
+import { Face, Name, complain, tell } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { go } from "../ui/route.js"
 import { requests } from "../chat/unread.js"
 import { say } from "../words.js"
 import "../chat/chat_words.js"
 
 export function View() {
-  const [page, , again] = useLoaded("/invitations?limit=100")
+  const [page, , again, more] = useList("/invitations?limit=100")
   useEffect(() => listen("events", event => event.startsWith("invitation.") && again()), [])
   // No event says that an invitation has expired, or that its community is gone.
   useEffect(() => { if (page) requests.set({ ...requests.get(), spaces: page.items.length }) }, [page])
@@ -25,5 +26,5 @@ export function View() {
         ${say("declineFriend")}</button></li>`
   }
   return page?.items.length > 0 && html`<section class="received"><h2>${say("invitations")}</h2>
-    <ul class="found">${page.items.map(row)}</ul></section>`
+    <ul class="found">${page.items.map(row)}</ul>${more}</section>`
 }

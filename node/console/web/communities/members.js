@@ -5,7 +5,8 @@ import { ban, setNickname } from "./community_dialogs.js"
 import { confirmFirst } from "../ui/dialog.js"
 import { usePresence } from "../chat/presence.js"
 import { displayName } from "../chat/names.js"
-import { Face, Menu, Name, Waiting, complain, useLoaded } from "../ui/parts.js"
+import { Face, Menu, Name, Waiting, complain } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { go, to } from "../ui/route.js"
 import { MANAGE_ROLES, NICKNAMES, OWN_NICKNAME, THROW_OUT, may } from "./permissions.js"
 import { say } from "../words.js"
@@ -29,8 +30,8 @@ function actionsOf(space, member, roles, again) {
 
 export function View({ space }) {
   const [asked, ask] = useState("")
-  const [page, , again] = useLoaded(`/spaces/${space.id}/members?names=true&limit=${SHOWN}` + (asked && "&q=" + encodeURIComponent(asked)))
-  const [roles] = useLoaded(`/spaces/${space.id}/roles`), names = useMemo(() => new Map(roles?.items.map(role => [role.id, role.name])), [roles])
+  const [page, , again] = useList(`/spaces/${space.id}/members?names=true&limit=${SHOWN}` + (asked && "&q=" + encodeURIComponent(asked)))
+  const [roles] = useList(`/spaces/${space.id}/roles`), names = useMemo(() => new Map(roles?.items.map(role => [role.id, role.name])), [roles])
   const members = page?.items, online = usePresence(space.id, page?.items)
   const about = member => [displayName(member) !== member.username && "@" + member.username,
     [member.owner && say("owner"), ...member.roles.map(id => names.get(id))].filter(Boolean).join(", "), member.status].filter(Boolean).join(" · ")

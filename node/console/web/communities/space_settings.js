@@ -4,7 +4,8 @@ import { call, user } from "../net/api.js"
 import { OwnerButtons } from "./community_dialogs.js"
 import { dueInWords, past } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
-import { Field, Name, Waiting, complain, tell, useLoaded, useSubmit } from "../ui/parts.js"
+import { Field, Name, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { ALL, CHANGE, CHANNELS, INVITE, MANAGE_ROLES, NICKNAMES, OWN_NICKNAME, THROW_OUT, VIEW, WEBHOOKS, WRITE, may } from "./permissions.js"
 import { PictureField } from "../ui/picture_field.js"
 import { explain, say } from "../words.js"
@@ -47,7 +48,7 @@ function Role({ space, role, again }) {
 }
 
 function Roles({ space }) {
-  const [roles, , again] = useLoaded(`/spaces/${space}/roles`)
+  const [roles, , again] = useList(`/spaces/${space}/roles`)
   const [busy, problem, submit] = useSubmit(async ({ name }, form) => {
     await call("POST", `/spaces/${space}/roles`, { name })
     form.reset()
@@ -60,10 +61,10 @@ function Roles({ space }) {
 
 /** A list whose entries can only be ended: invitations, bans. */
 function Ends({ path, title, hint, name, end }) {
-  const [all, , again] = useLoaded(path + "?limit=200")
+  const [all, , again, more] = useList(path + "?limit=200")
   const remove = one => call("DELETE", `${path}/${one.id}`).then(() => tell(say("ended")), complain).then(again)
-  return html`<section class="card"><h2>${title}</h2>${!all ? html`<${Waiting} />` : all.items.length === 0 ? html`<p class="hint">${hint}</p>` : html`
-    <ul class="found">${all.items.map(one => html`<li key=${one.id}><div>${name(one)}</div><button type="button" class="second" onClick=${() => remove(one)}>${end}</button></li>`)}</ul>`}</section>`
+  return html`<section class="card"><h2>${title}</h2>${!all ? html`<${Waiting} />` : all.items.length === 0 && !more ? html`<p class="hint">${hint}</p>` : html`
+    <ul class="found">${all.items.map(one => html`<li key=${one.id}><div>${name(one)}</div><button type="button" class="second" onClick=${() => remove(one)}>${end}</button></li>`)}</ul>${more}`}</section>`
 }
 
 const limitsOf = ({ max_uses, expires_at, invitee }) => [max_uses && !invitee && say("inviteLimit", { n: max_uses }), expires_at && say("inviteUntil", { when: dueInWords({ at: new Date(expires_at) }) })]

@@ -9,6 +9,7 @@ import { later } from "../ui/later.js"
 import { listen } from "../net/live.js"
 import { onSent } from "../offline/outbox.js"
 import { Empty, Face, Field, Menu, Name, Waiting, complain, useLoaded, useSubmit } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { ALL, CHANGE, CHANNELS, INVITE, MANAGE_ROLES, OWN_NICKNAME, THROW_OUT, WEBHOOKS, WRITE, isPrivate, may } from "./permissions.js"
 import { go, to } from "../ui/route.js"
 import { Count, communities, requests } from "../chat/unread.js"
@@ -23,13 +24,13 @@ function Found({ space }) {
 }
 
 function Discover({ own }) {
-  const [asked, ask] = useState(""), [found] = useLoaded("/spaces/discover?limit=20" + (asked && "&q=" + encodeURIComponent(asked)))
+  const [asked, ask] = useState(""), [found, , , more] = useList("/spaces/discover?limit=20" + (asked && "&q=" + encodeURIComponent(asked)))
   const list = found?.items.filter(space => !own.some(one => one.id === space.id))
-  if (!asked && !list?.length) return null
+  if (!asked && !list?.length && !more) return null
   return html`<section><h2>${say("discover")}</h2>
     <input type="search" aria-label=${say("search")} placeholder=${say("search")} maxlength="100" onChange=${event => ask(event.target.value.trim())} />
-    ${list?.length === 0 && html`<p class="hint">${say("nothingFound")}</p>`}
-    <ul class="found">${list?.map(space => html`<${Found} key=${space.id} space=${space} />`)}</ul></section>`
+    ${list?.length === 0 && !more && html`<p class="hint">${say("nothingFound")}</p>`}
+    <ul class="found">${list?.map(space => html`<${Found} key=${space.id} space=${space} />`)}</ul>${more}</section>`
 }
 
 function Create() {

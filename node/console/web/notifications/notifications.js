@@ -4,7 +4,8 @@ import { editQuietHours } from "../account/account_menu.js"
 import { call } from "../net/api.js"
 import { past } from "../ui/dates.js"
 import { DurationField, untilOf, withEnd } from "../ui/duration_field.js"
-import { complain, useLoaded, useSubmit } from "../ui/parts.js"
+import { complain, useSubmit } from "../ui/parts.js"
+import { useList } from "../ui/paged_list.js"
 import { subscription } from "./push.js"
 import { ReminderNotifications } from "../reminders/reminder_settings.js"
 import { choice, choose, loadQuiet, permission, quiet } from "./ring.js"
@@ -43,7 +44,7 @@ export const View = () => html`<${DoNotDisturb} /><${Devices} /><${ReminderNotif
 
 function Devices() {
   const own = subscription.use(), isOn = choice.use() === true && permission() === "granted"
-  const [all, , again] = useLoaded("/push/subscriptions"), [asked, setAsked] = useState(null)
+  const [all, , again] = useList("/push/subscriptions"), [asked, setAsked] = useState(null)
   useEffect(() => { if (all) again() }, [own?.id])
   const toggle = ({ target }) => {
     setAsked(target.checked)

@@ -93,6 +93,8 @@ export async function unnotify(tag) {
 /** The reminders that have fired, and are not done, snoozed or dismissed yet, by id. */
 export const ringing = store(new Map())
 const RINGING_PAGE = 100
+/** Whether more ring than `ringing` has. */
+export const isCut = store(false)
 
 const ENDS = ["reminder.deleted", "reminder.unassigned", "reminder.dismissed"]
 
@@ -129,7 +131,6 @@ export function announceUpcoming(reminder) {
 /** Keeps `ringing` up to date and on the screen, until the function that it returns is called. */
 export function ring() {
   let meanwhile = null // the events since the list was asked for
-  let isCut = false // more ring than the list had
   const load = async () => {
     const events = meanwhile = []
     const page = await call("GET", "/reminders?scope=ringing&limit=" + RINGING_PAGE).catch(() => null)
@@ -138,7 +139,7 @@ export function ring() {
     if (!page) return
     const map = new Map(page.items.reverse().map(one => [one.id, one]))
     for (const [event, reminder] of events) apply(map, event, reminder)
-    isCut = Boolean(page.next_cursor)
+    isCut.set(Boolean(page.next_cursor))
     replace(map)
     if (map.size > 0) view()
   }
@@ -152,7 +153,7 @@ export function ring() {
     meanwhile?.push([event, reminder])
     apply(map, event, reminder)
     replace(map)
-    if (isCut && map.size < RINGING_PAGE / 2 && !meanwhile) load()
+    if (isCut.get() && map.size < RINGING_PAGE / 2 && !meanwhile) load()
     if (event === "reminder.fired") announce(reminder)
   })
   // After the first response or failure, so that it does not delay the first view.

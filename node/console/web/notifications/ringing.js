@@ -11,7 +11,7 @@ import { relationOf } from "../reminders/relation.js"
 import { attempt, finish, snooze } from "../reminders/reminder_actions.js"
 import { Links, about } from "../reminders/reminder_text.js"
 import { dismissalOf, postpone, postponed } from "../reminders/reminder_writes.js"
-import { ringing } from "./ring.js"
+import { isCut, ringing } from "./ring.js"
 import { say } from "../words.js"
 import "./ring_words.js"
 
@@ -94,7 +94,7 @@ function Notices({ due, soon }) {
   const kept = order.current.filter(key => rows.has(key))
   order.current = [...rows.keys()].filter(key => !kept.includes(key)).concat(kept)
   return html`<section class="ringing ${isOpen ? "" : "collapsed"}" aria-label=${say("ringingReminders")}>
-    ${due.length > 1 && html`<p class="total">${say("ringingCount", { n: due.length })}</p>`}
+    ${due.length > 1 && html`<p class="total">${say("ringingCount", { n: due.length + (isCut.get() ? "+" : "") })}</p>`}
     <div role="alert"><ul>${order.current.map(key => rows.get(key))}</ul></div>
     ${rows.size > 1 && html`<button type="button" name="rest" class="quiet" aria-expanded=${String(isOpen)}
       onClick=${() => setOpen(!isOpen)}>${say(isOpen ? "ringingFewer" : "ringingMore", { n: rows.size - 1 })}</button>`}

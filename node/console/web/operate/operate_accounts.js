@@ -5,6 +5,7 @@ import { ApiKeys } from "../account/api_keys.js"
 import { inFull, past } from "../ui/dates.js"
 import { EventRoute } from "./operate_event_route.js"
 import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
+import { readPages, useRefresh } from "../ui/paged_list.js"
 import { go, to } from "../ui/route.js"
 import { SessionName } from "../account/session_name.js"
 import { explain, explainField, say } from "../words.js"
@@ -20,6 +21,7 @@ function Sessions({ account }) {
   const [sessions, setSessions] = useState(null), path = pathOf(account) + "/sessions"
   const load = () => call("GET", path).then(({ items }) => setSessions(items), complain)
   useEffect(() => { load() }, [])
+  useRefresh(() => call("GET", path).then(({ items }) => setSessions(items)))
   const end = () => call("DELETE", path).then(load, complain)
   return html`<h2>${say("signedInAt")}</h2>${!sessions ? html`<${Waiting} />` : sessions.length === 0 ? html`<p class="hint">${say("nowhere")}</p>` : html`
     <ul class="sessions">${sessions.map(one => html`<li key=${one.id}><${SessionName} session=${one} /><time title=${inFull(new Date(one.used_at))}>${say("lastUsed", { when: past(new Date(one.used_at)) })}</time></li>`)}</ul>
@@ -110,13 +112,14 @@ function Account({ account, change, drop }) {
 /** A search looks at some thousand accounts a page, so a page may be short: it goes on until there is something to see. */
 function useAccounts(query) {
   const [state, setState] = useState({ items: [], cursor: "", looking: true })
-  const asked = useRef(query)
+  const asked = useRef(query), pages = useRef(0), added = useRef(new Set()).current
   const load = async (cursor, before) => {
     asked.current = query
     setState({ items: before, looking: true })
     for (let items = before; ; ) {
       const page = await call("GET", `/users?limit=${PAGE}${query}` + (cursor && "&cursor=" + cursor))
       if (asked.current !== query) return
+      pages.current = (cursor ? pages.current : 0) + Math.sign(page.items.length)
       items = [...items, ...page.items]
       cursor = page.next_cursor
       const enough = !cursor || items.length - before.length >= PAGE
@@ -129,8 +132,14 @@ function useAccounts(query) {
     begin("", [])
     return () => { asked.current = null }
   }, [query])
+  useRefresh(async () => { // an account that was made here stays, even if it belongs on a later page
+    if (state.looking) return
+    const { items, next_cursor } = await readPages(`/users?limit=${PAGE}${query}`, pages.current || 1)
+    const kept = state.items.filter(one => next_cursor && added.has(one.id) && !items.some(({ id }) => id === one.id))
+    setState(now => now === state ? { items: [...kept, ...items], cursor: next_cursor } : now)
+  })
   const put = (id, account) => setState(now => ({ ...now, items: now.items.flatMap(one => one.id !== id ? [one] : account ? [account] : []) }))
-  const add = account => setState(now => ({ ...now, items: [account, ...now.items] }))
+  const add = account => added.add(account.id) && setState(now => ({ ...now, items: [account, ...now.items] }))
   return { ...state, put, add, more: () => begin(state.cursor, state.items) }
 }
 

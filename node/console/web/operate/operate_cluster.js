@@ -106,7 +106,7 @@ function Backup() {
 /** Nothing, while all mails go out. */
 function Mails() {
   const [page] = useFresh("/mails?limit=50", 6 * LOOK_MS), failed = page?.items.filter(mail => mail.failure) ?? []
-  return failed.length > 0 && html`<section class="card"><h2>${say("failedMails", { n: failed.length })}</h2>
+  return failed.length > 0 && html`<section class="card"><h2>${say("failedMails", { n: page.next_cursor ? failed.length + "+" : failed.length })}</h2>
     <ul class="lines">${failed.slice(0, 3).map(mail => html`<li key=${mail.id}><p><time title=${inFull(new Date(mail.created_at))}>${past(new Date(mail.created_at))}</time> <bdi>${mail.failure}</bdi></p></li>`)}</ul></section>`
 }
 

@@ -45,7 +45,7 @@ function Removal({ path, group, again, gone }) {
 
 export function Group({ topic, name, gone }) {
   const path = pathOf(topic, name), [group, problem, readGroup] = useFresh(path, LOOK_MS)
-  const [consumers, refusal, readConsumers] = useFresh(path + "/consumers", LOOK_MS)
+  const [consumers, refusal, readConsumers, moreConsumers] = useFresh(path + "/consumers", LOOK_MS)
   const [counts, , readTopic] = useFresh(pathOf(topic), LOOK_MS)
   const [chosen, setChosen] = useState(null), choose = tenant => setChosen({ path, tenant })
   if (!group) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
@@ -74,5 +74,5 @@ export function Group({ topic, name, gone }) {
         ${isUpgrading ? html`<p class="hint upgrading">${say("jobsUpgrading")}</p>`
         : html`<${FindJob} path=${path} />`}
         ${consumers && html`<${TakeJob} path=${path} changed=${again} />
-          <${Consumers} page=${consumers} />`}</div></div>`
+          <${Consumers} page=${consumers} />${moreConsumers}`}</div></div>`
 }

@@ -1,15 +1,15 @@
 /* What the operators' views are made of: numbers in words, and what is asked for again and again. */
-import { html, useEffect, useRef, useState } from "../preact.js"
-import { call } from "../net/api.js"
+import { html, useEffect, useMemo, useRef, useState } from "../preact.js"
 import { Waiting } from "../ui/parts.js"
-import { explain, locale, say } from "../words.js"
+import { moreButton, readPages, useList } from "../ui/paged_list.js"
+import { explain, locale } from "../words.js"
 
-/** What a path gives, asked for again while somebody looks: [content, problem, again]. */
-export function useFresh(path, everyMs, get = path => call("GET", path)) {
-  const [state, setState] = useState({}), asking = useRef(null)
+/** What a path gives, asked for again while somebody looks: [content, problem, again, the button for a further page]. */
+export function useFresh(path, everyMs, get = readPages) {
+  const [state, setState] = useState({}), asking = useRef(null), wanted = useMemo(() => ({ pages: 1 }), [path])
   const again = async () => {
     asking.current = path
-    const next = await get(path).then(content => ({ content, problem: undefined }), problem => ({ problem }))
+    const next = await get(path, wanted.pages).then(content => ({ content, problem: undefined }), problem => ({ problem }))
     if (asking.current !== path) return // somebody looks at something else now
     asking.current = null
     setState(now => ({ ...now.path === path && now, path, ...next })) // what was there stays while nobody answers
@@ -22,19 +22,18 @@ export function useFresh(path, everyMs, get = path => call("GET", path)) {
       asking.current = null
     }
   }, [path])
-  return state.path === path ? [state.content, state.problem, again] : [undefined, undefined, again]
+  const extend = () => {
+    wanted.pages++
+    again()
+  }
+  return state.path === path ? [state.content, state.problem, again, moreButton(state.content, extend)] : [undefined, undefined, again]
 }
 
 /** A list, page by page: {items, change(items => items), footer}. The footer waits, says what failed, or offers more. */
 export function usePages(path) {
-  const [{ items, cursor, problem }, setState] = useState({})
-  const load = after => call("GET", path + "?limit=100" + (after ? "&cursor=" + encodeURIComponent(after) : "")).then(
-    page => setState(now => ({ items: [...new Map([...now.items ?? [], ...page.items].map(one => [one.id ?? one.name, one])).values()], cursor: page.next_cursor })),
-    problem => setState(now => ({ ...now, problem })))
-  useEffect(() => { load() }, [])
-  const footer = problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : !items ? html`<${Waiting} />`
-    : cursor && html`<button type="button" class="second" onClick=${() => load(cursor)}>${say("showMore")}</button>`
-  return { items, footer, change: how => setState(now => ({ ...now, items: how(now.items ?? []) })) }
+  const [page, problem, change, more] = useList(path + "?limit=100")
+  const footer = problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : !page ? html`<${Waiting} />` : more
+  return { items: page?.items, footer, change }
 }
 
 const number = new Intl.NumberFormat(locale, { maximumFractionDigits: 0 }), small = new Intl.NumberFormat(locale, { maximumSignificantDigits: 2 })

@@ -52,7 +52,7 @@ function useRates(items) {
 
 function All() {
   const [part, setPart] = useState("")
-  const [page, problem] = useFresh("/cluster/queues?limit=200" + (part && "&topic=" + encodeURIComponent(part)), LOOK_MS), rate = useRates(page?.items)
+  const [page, problem, , more] = useFresh("/cluster/queues?limit=200" + (part && "&topic=" + encodeURIComponent(part)), LOOK_MS), rate = useRates(page?.items)
   const number = text => [text, "number"]
   return html`<div class="search"><input type="search" aria-label=${say("findTopic")} placeholder=${say("findTopic")} value=${part} maxlength="200" spellcheck=${false} autocapitalize="none" onInput=${event => setPart(event.target.value)} /></div>
     <${NewTopic} open=${name => go(...base(), name)} /><${ChatPipeline} />
@@ -63,13 +63,13 @@ function All() {
           <th scope="row"><a href=${addressOf(one)}><bdi>${one.topic}</bdi></a></th><td>${one.group ? html`<bdi>${one.group}</bdi>` : html`<span class="hint">${say("nobodyReads")}</span>`}</td>
           <td class="number">${count(one.depth)}</td><td class=${"number " + (one.oldest_age_ms > LATE_MS ? "late" : "")}>${one.oldest_age_ms > 0 && span(one.oldest_age_ms)}</td>
           <td class="number">${count(one.in_flight + one.waiting)}</td><td class=${"number " + (one.dead_letters > 0 ? "late" : "")}>${count(one.dead_letters)}</td>
-          <td class="number">${rate(one, "published")}</td><td class="number">${rate(one, "acked")}</td></tr>`)}<//>`}`
+          <td class="number">${rate(one, "published")}</td><td class="number">${rate(one, "acked")}</td></tr>`)}<//>${more}`}`
 }
 
 // ---- one of them ----
 
 function Topic({ name }) {
-  const [topic, problem, again] = useFresh(pathOf(name), LOOK_MS), [groups, , lookAtGroups] = useFresh(pathOf(name) + "/groups", LOOK_MS)
+  const [topic, problem, again] = useFresh(pathOf(name), LOOK_MS), [groups, , lookAtGroups, moreGroups] = useFresh(pathOf(name) + "/groups", LOOK_MS)
   const [sent, setSent] = useState(0)
   const published = () => {
     again()
@@ -90,7 +90,7 @@ function Topic({ name }) {
   return html`<dl class="figures"><${Figure} name=${say("kept")}>${count(topic.messages)}<//><${Figure} name=${say("publishedEver")}>${count(topic.published)}<//></dl>
     ${groups?.items.length > 0 ? html`<ul class="lines">${groups.items.map(one => html`<li key=${one.group}><a href=${addressOf({ topic: name, group: one.group })}>
         <span class="gist">${say("group")} <b><bdi>${one.group}</bdi></b></span> <span>${backlogOf(one)}</span></a>
-        ${one.held_by && html`<p class="late held">${say("held_" + one.held_by)}</p>`}</li>`)}</ul>`
+        ${one.held_by && html`<p class="late held">${say("held_" + one.held_by)}</p>`}</li>`)}</ul>${moreGroups}`
       : html`<p class="hint">${say("nobodyReads")}</p>`}
     <div class="beside halves"><${Tabs} label=${say("topic")} tabs=${tabs} />
       <div class="aside"><${Schedules} topic=${name} /><${Publish} topic=${name} published=${published} /></div></div>`

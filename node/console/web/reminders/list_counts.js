@@ -1,4 +1,4 @@
-/* Counts the open reminders of Today and of each list, from first pages that are loaded anyway. */
+/* Counts the open reminders of Today and of each list, from pages that are loaded anyway. */
 import { counts, isDueToday } from "./list_links.js"
 import { allSources, usableLists } from "./lists.js"
 import { storedId, withUnsent } from "./reminder_writes.js"

@@ -1,13 +1,13 @@
-import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js"
-import { reached } from "../net/api.js"
+import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../preact.js"
+import { reached, user } from "../net/api.js"
 import { dueInWords, dueOf, isOverdue, isoDay, later, midnight, timeInWords, zone } from "../ui/dates.js"
 import { draftOf, draftsLike } from "../offline/drafts.js"
 import { atAlert, upcoming } from "./early_alerts.js"
 import { Icon } from "../ui/icons.js"
 import { later as onDemand } from "../ui/later.js"
 import { ListLinks, ListMembers, ListMenu, ListsButton, VIEWS, isDueToday } from "./list_links.js"
-import { allSources, listOf, storedLists, useLists } from "./lists.js"
-import { Empty, Menu, Waiting, complain } from "../ui/parts.js"
+import { allLists, allSources, listOf, storedLists, useLists } from "./lists.js"
+import { Empty, Face, Menu, Waiting, complain } from "../ui/parts.js"
 import { QuickEntry, When } from "./quick_entry.js"
 import { relationOf, ringsInWords } from "./relation.js"
 import { attempt, decline, finish, remove, reopen, snooze, unsnooze } from "./reminder_actions.js"
@@ -49,10 +49,11 @@ export function tick(reminder) {
 
 /** What an address shows: {name, title, sources, has(reminder), list?, defaults?: the members of a reminder that is added there}. */
 function viewOf([name = "", id]) {
-  const view = { name, title: say(name && VIEWS[name]?.[1] || "reminders"), sources: allSources(), has: () => true }
+  const version = JSON.stringify([name, id, allLists(), Math.floor(Date.now() / 60000)]) // of what all rows depend on
+  const view = { name, version, title: say(name && VIEWS[name]?.[1] || "reminders"), sources: allSources(), has: () => true }
   if (name === "list") {
     const list = listOf(id), isStored = list && storedLists.get()?.some(one => one.id === list.id && one.role !== "invited")
-    return { name, list, title: list?.name ?? view.title, sources: isStored ? ["list=" + list.id] : [],
+    return { name, version, list, title: list?.name ?? view.title, sources: isStored ? ["list=" + list.id] : [],
       has: one => storedId(one.list) === storedId(id), defaults: list && { list: list.id } }
   }
   if (name === "today") {
@@ -83,17 +84,20 @@ function useReminders(view, completed, typed) {
   const shown = [...new Map([...found, ...drafts, ...edited.use(), ...ticked.use()].map(one => [keyOf(one), one])).values()]
     .filter(one => one.completed === completed && view.has(one))
   const endsToday = view.name === "today" && (last => !view.has({ ...last, snoozed_until: null }))
-  return [(isLoaded || shown.length > 0) && shown, pages?.nextOf(view.sources, endsToday)]
+  const more = pages?.nextOf(view.sources, endsToday), loadsOn = more && view.sources.some(pages.isLoading)
+  return [(isLoaded && !loadsOn || shown.length > 0) && shown, !loadsOn && more]
 }
 
 function Summary({ reminder, words, assigned, view }) {
   const { title, content, due_at, completed, completed_at, completed_by, isUnsent } = reminder, list = !view.list && listOf(reminder.list)
-  const { author, assignee, isCompleter } = relationOf(reminder), audience = due_at && !completed && reminder.list && ringsInWords(reminder)
-  return html`<span class="title" dir="auto">${marked(title, words)}</span>
+  const { author, assignee, isCompleter, ringsHere } = relationOf(reminder), audience = due_at && !completed && reminder.list && !ringsHere && ringsInWords(reminder)
+  const assignment = assignee && !assigned && `${say("assignedTo")} ${assignee.username}`
+  return html`${assignment && html`<span class="assignee" title=${assignment} aria-hidden="true"><${Face} name=${assignee.username} id=${assignee.id} /></span>`}
+    <span class="title" dir="auto">${marked(title, words)}</span>${assignment && html`<span class="hidden">${assignment}</span>`}
     ${content && !isOnlyMessageLink(content) && html`<span class="note" dir="auto">${marked(content, words)}</span>`}
     <span class="when"><${When} reminder=${reminder} />
       ${list && html`<bdi><${Icon} name="list" />${list.name}</bdi>`}
-      ${assignee && html`<span><${Icon} name="person" />${say(assigned ? "assignedBy" : "assignedTo")} <bdi>${(assigned ? author : assignee).username}</bdi></span>`}
+      ${assignee && assigned && html`<span><${Icon} name="person" />${say("assignedBy")} <bdi>${author.username}</bdi></span>`}
       ${audience && html`<bdi><${Icon} name="bell" />${audience}</bdi>`}
       ${completed_at && html`<span>${say(completed ? "doneAt" : "lastDoneAt", { when: dueInWords({ at: new Date(completed_at) }) })}
         ${completed_by && !isCompleter && html` · <bdi>${completed_by}</bdi>`}</span>`}
@@ -136,6 +140,10 @@ function Reminder({ reminder, words, view }) {
   </li>`
 }
 
+/** Draws a row again only if something has changed that it shows: a view can have thousands. */
+const Row = ({ reminder, words, view }) => useMemo(() => html`<${Reminder} reminder=${reminder} words=${words} view=${view} />`,
+  [reminder, words, view.version, upcoming.get(), user.get(), draftOf(EDIT_DRAFT + storedId(reminder.id))])
+
 /** [name, reminders], in the order in which they are due. */
 function groups(reminders) {
   const tomorrow = midnight(later(new Date(), 1)), inAWeek = midnight(later(new Date(), 7)), found = new Map()
@@ -160,18 +168,18 @@ function useMinutes() {
 function Done({ words, view }) {
   const [all, more] = useReminders(view, true, words)
   if (!all) return html`<${Waiting} />`
-  return html`<ul class="reminders done">${all.sort(byCompletion).map(one => html`<${Reminder} key=${keyOf(one)} view=${view} reminder=${one} words=${words} />`)}</ul>
-    ${all.length === 0 && html`<p class="hint">${say(words ? "nothingFound" : "nothingDone")}</p>`}
+  return html`<ul class="reminders done">${all.sort(byCompletion).map(one => html`<${Row} key=${keyOf(one)} view=${view} reminder=${one} words=${words} />`)}</ul>
+    ${all.length === 0 && !more && html`<p class="hint">${say(words ? "nothingFound" : "nothingDone")}</p>`}
     ${more && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
 }
 
 function Rows({ view, words }) {
   const [list, more] = useReminders(view, false, words), [showDone, setShowDone] = useState(false)
-  return html`${!list ? html`<${Waiting} />` : list.length === 0 && (words ? html`<${Empty} title=${say("nothingFound")} />`
+  return html`${!list ? html`<${Waiting} />` : list.length === 0 && !more && (words ? html`<${Empty} title=${say("nothingFound")} />`
       : html`<${Empty} title=${say("noReminders")}>${view.defaults && html`<p>${say("noRemindersNext")}</p>`}<//>`)}
     ${list && groups(list).map(([name, members]) => html`<section key=${name} aria-labelledby=${"group-" + name}>
       <h2 id=${"group-" + name} class=${name}>${say(name)}</h2>
-      <ul class="reminders">${members.map(one => html`<${Reminder} key=${keyOf(one)} view=${view} reminder=${one} words=${words} />`)}</ul>
+      <ul class="reminders">${members.map(one => html`<${Row} key=${keyOf(one)} view=${view} reminder=${one} words=${words} />`)}</ul>
     </section>`)}
     ${more && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}
     ${list && list.some(one => one.due_at) && html`<${Offer} text=${say("mayRing")} otherwise=${say("cannotPush")} />`}
