@@ -5,14 +5,14 @@
 const LANGUAGE = new URL(location.href).searchParams.get("lang") === "fr" ? "fr" : "en"
 const TEXTS = {
   en: { done: "Done", snooze: "Snooze 10 min", due: "Due now.", mention: "{name} mentioned you",
-    friend_request: "{name} sent you a friend request", assignment: "{name} assigned you a reminder",
+    friend_request: "{name} sent you a friend request", assignment: "Assigned to you",
     invitation: "{name} invited you to a community",
     reminder_completed: "{name} completed a reminder", reminder_declined: "{name} declined a reminder",
     upcoming: "Due {when}",
     stopped: "Notifications have stopped", resume: "Open belfry and sign in to get your reminders again.",
     failed: "That did not work. Try again, or open belfry." },
   fr: { done: "Terminé", snooze: "Reporter de 10 min", due: "C’est l’heure.", mention: "Mention de {name}",
-    friend_request: "{name} vous a envoyé une demande d’ami", assignment: "{name} vous a attribué un rappel",
+    friend_request: "{name} vous a envoyé une demande d’ami", assignment: "Attribué à vous",
     invitation: "{name} vous invite dans une communauté",
     reminder_completed: "{name} a terminé un rappel", reminder_declined: "{name} a refusé un rappel",
     upcoming: "Échéance : {when}",

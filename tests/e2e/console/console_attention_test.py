@@ -40,7 +40,7 @@ def test_requests_get_a_toast_and_a_badge_that_outlasts_a_reload(node, page, ada
     bob.call("PUT", "/friends/" + ada.name)
     page.has(chats, "1")
     bob.call("POST", "/reminders", {"title": "<b>Milk", "assignee": ada.name})
-    page.has(".news", f"{bob.name} assigned you a reminder · <b>Milk")
+    page.has(".news", "Assigned to you · <b>Milk")
     page.arrive(lambda: page.call("Page.reload"), "the reload")
     page.has(reminders, "1")
     page.wait("document.title.startsWith('(2) ')")

@@ -209,7 +209,7 @@ def test_requests_and_channel_messages_show_and_an_older_push_replaces_no_newer_
             ([{"type": "friend_request", "id": "1", "title": "bob"}],
              ["bob sent you a friend request", "", []], "#/talks/friends"),
             ([{"type": "assignment", "id": "2", "title": "Milk", "from": "bob"}],
-             ["bob assigned you a reminder", "Milk", []], "#/reminders"),
+             ["Assigned to you", "Milk", []], "#/reminders"),
             ([{**message, "id": "2a", "body": "pay", "webhook": "w"}],
              ["[Bot] bob (#news)", "pay", []], "#/spaces/s/c"),
             ([{**message, "id": "4", "body": "newer"}, {**message, "id": "3", "body": "older"}],
