@@ -39,7 +39,9 @@ export function ListLinks({ current, close }) {
   return html`<div class="list-links">
     ${Object.entries(VIEWS).map(([view, [icon, name]]) => link(view, icon, say(name), view))}<hr />
     ${useLists().map(entry)}
-    <button type="button" onClick=${open("createList")}><${Icon} name="plus" />${say("newList")}</button></div>`
+    <button type="button" onClick=${open("createList")}><${Icon} name="plus" />${say("newList")}</button>
+    <button type="button" name="import" onClick=${() => openLater(import("./import_dialog.js"), "offerImport")}>
+      <${Icon} name="file" />${say("importTasks")}</button></div>`
 }
 
 export const ListsButton = ({ current }) => html`<button type="button" name="lists" class="quiet" aria-haspopup="dialog"

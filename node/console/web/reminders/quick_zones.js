@@ -23,10 +23,38 @@ export const zoneOf = words =>
 /** A local Date that shows what a clock in that zone shows at this moment. */
 export const clockIn = (timeZone, moment) => new Date(moment.toLocaleString("sv", { timeZone }).replace(" ", "T"))
 
-const asUtc = date => date - date.getTimezoneOffset() * 60000
+const DAY_MS = 86400000, formats = new Map()
 
-/** The moment at which a clock in that zone shows what this local Date shows. The second step is for a clock change. */
-export function momentIn(timeZone, clock) {
-  const closer = moment => new Date(moment - (asUtc(clockIn(timeZone, moment)) - asUtc(clock)))
-  return closer(closer(clock))
+/** A wall time is what a clock shows, as milliseconds of UTC. Unlike a local Date, it has no gap in spring. */
+export function wallTimeIn(timeZone, ms) {
+  if (!formats.has(timeZone)) {
+    formats.set(timeZone, new Intl.DateTimeFormat("sv", { timeZone, dateStyle: "short", timeStyle: "medium" }))
+  }
+  return Date.parse(formats.get(timeZone).format(ms).replace(" ", "T") + "Z")
+}
+
+/** The inverse. As in RFC 5545, a time that a clock change skips or repeats has the offset from before the change. */
+export function instantIn(timeZone, wall) {
+  const [before, after] = [wall - DAY_MS, wall + DAY_MS].map(near => wall - (wallTimeIn(timeZone, near) - near))
+  return [before, after].find(ms => wallTimeIn(timeZone, ms) === wall) ?? before
+}
+
+/** The moment at which a clock in that zone shows what this local Date shows. */
+export const momentIn = (timeZone, clock) => isNaN(clock) ? clock
+  : new Date(instantIn(timeZone, clock - clock.getMilliseconds() - clock.getTimezoneOffset() * 60000))
+
+/** The IANA name in a file's name for a zone, as in "/mozilla.org/20070129_1/Europe/Paris", or undefined. */
+export function ianaZone(name) {
+  const parts = name.trim().split("/")
+  for (const timeZone of [3, 2, 1].map(count => parts.slice(-count).join("/")).filter(one => /^[a-z]/i.test(one))) {
+    try {
+      wallTimeIn(timeZone, 0)
+      const known = formats.get(timeZone).resolvedOptions().timeZone
+      // Browsers also take ambiguous abbreviations: BST is Bangladesh.
+      if (/^(?!UTC|GMT|[CEW]ET)[a-z]{3}$/i.test(timeZone)) return undefined
+      return timeZone.includes("/") && known.toLowerCase() !== timeZone.toLowerCase() ? timeZone : known
+    } catch {
+      continue
+    }
+  }
 }

@@ -1,0 +1,129 @@
+/* The dialog that imports tasks from files: their choice, a preview, the progress, and a report. */
+import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js"
+import { user } from "../net/api.js"
+import { openDialog } from "../ui/dialog.js"
+import { NAME_MAX, readFile } from "./import_file.js"
+import { missingOf, planImport, runImport } from "./import_send.js"
+import { checkCount } from "./import_tasks.js"
+import { dress } from "../ui/later.js"
+import { Field, Unreached, Waiting, tellSoon } from "../ui/parts.js"
+import { When } from "./quick_entry.js"
+import { to } from "../ui/route.js"
+import { explain, say } from "../words.js"
+
+const TYPING_PAUSE_MS = 300, PROGRESS_MS = 200, FILE_REMARKS_MAX = 100
+const styled = dress("import.css")
+
+const Failure = ({ problem }) => problem && html`<p class="error" role="alert" dir="auto">${explain(problem)}</p>`
+
+/** Its rows are drawn only while it is open. */
+function Group({ title, reminders, startsOpen = false }) {
+  const [isOpen, setOpen] = useState(startsOpen)
+  const row = ({ body, remarks, isPresent }) => html`<li><div><p dir="auto">${body.title}</p>
+    <p class="when"><${When} reminder=${body} />
+      ${body.steps && html`<span>${say("importSteps", { n: body.steps.length })}</span>`}</p>
+    ${!isPresent && remarks.map(text => html`<p class="hint">${text}</p>`)}</div></li>`
+  return reminders.length > 0 && html`<details open=${isOpen} onToggle=${({ target }) => setOpen(target.open)}>
+    <summary>${say(title, { n: reminders.length })}</summary>
+    ${isOpen && html`<ul class="found">${reminders.map(row)}</ul>`}</details>`
+}
+
+function Plan({ plan }) {
+  const missing = missingOf(plan), present = plan.flatMap(list => list.reminders).filter(one => one.isPresent)
+  const changed = missing.filter(one => one.remarks.length > 0), same = missing.filter(one => one.remarks.length === 0)
+  return html`${plan.map(list => list.id && html`<p class="hint">${say("importExistingList", list)}</p>`)}
+    <${Group} title="importChanged" reminders=${changed} startsOpen />
+    <${Group} title="importPresent" reminders=${present} startsOpen />
+    <${Group} title="importUnchanged" reminders=${same} startsOpen=${changed.length + present.length === 0} />`
+}
+
+function Preview({ chosen, start, close }) {
+  const [files, setFiles] = useState(chosen), [{ plan, problem, planned }, setState] = useState({})
+  useEffect(() => {
+    let isCurrent = true
+    const load = () => planImport(files).then(plan => ({ plan, planned: files }), problem => ({ problem }))
+      .then(next => isCurrent && setState(next))
+    const timer = setTimeout(load, files === chosen ? 0 : TYPING_PAUSE_MS)
+    return () => {
+      isCurrent = false
+      clearTimeout(timer)
+    }
+  }, [files])
+  const field = file => html`<${Field} name="name" label=${say("importListFor", { name: file.source })} required
+      pattern=".*\\S.*" maxlength=${NAME_MAX} autocomplete="off" dir="auto" value=${file.name}
+      onInput=${({ target }) => setFiles(files.map(one => one === file ? { ...file, name: target.value } : one))} />
+    ${file.remarks.slice(0, FILE_REMARKS_MAX).map(text => html`<p class="hint">${text}</p>`)}
+    ${file.remarks.length > FILE_REMARKS_MAX &&
+      html`<p class="hint">${say("importMoreRows", { n: file.remarks.length - FILE_REMARKS_MAX })}</p>`}`
+  const n = plan && missingOf(plan).length
+  const submit = event => {
+    event.preventDefault()
+    start(files, n)
+  }
+  return html`<form onSubmit=${submit}>${files.map(field)}<${Failure} problem=${problem} />
+    ${plan ? html`<${Plan} plan=${plan} />` : !problem && html`<${Waiting} />`}
+    <p class="buttons">${plan && html`<button disabled=${n === 0 || planned !== files}>
+        ${say(n > 0 ? "importStart" : "importNothing", { n })}</button>`}
+      <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p></form>`
+}
+
+/** Imports while it is shown. It plans again, because the preview may be old. */
+function Progress({ files, total, close }) {
+  const [report, setReport] = useState({ total, stored: 0, remarked: [] }), button = useRef()
+  useLayoutEffect(() => {
+    const closed = new AbortController(), { signal } = closed, account = user.get().id
+    let shownAt = 0
+    const show = next => {
+      if (Date.now() - shownAt < PROGRESS_MS) return
+      shownAt = Date.now()
+      setReport(next)
+    }
+    planImport(files).then(plan => runImport(plan, show, signal), problem => ({ ...report, problem })).then(last => {
+      if (!signal.aborted) setReport({ ...last, hasEnded: true })
+      else if (user.get()?.id === account) tellSoon(say("importStopped", last))
+    })
+    button.current.focus()
+    return () => closed.abort()
+  }, [])
+  const { stored, hasEnded, problem, remarked, list } = report
+  const outcome = problem ? "importStopped" : stored < report.total ? "importPartly" : "importDone"
+  return html`<p role="status">${hasEnded ? say(outcome, { ...report, n: stored }) : say("importRunning")}</p>
+    ${!hasEnded && html`<label>${say("importProgress", report)}<progress max=${report.total} value=${stored} /></label>
+      <${Unreached} />`}
+    <${Failure} problem=${problem} /><${Group} title="importRemarked" reminders=${remarked} startsOpen />
+    <p class="buttons">${hasEnded && list && html`
+        <a class="button" href=${to("reminders", "list", list)} onClick=${close}>${say("importShowList")}</a>`}
+      <button type="button" class="second" ref=${button} onClick=${close}>
+        ${say(hasEnded ? "close" : "importStop")}</button></p>`
+}
+
+/** One unreadable file refuses them all. */
+async function readAll(chosen) {
+  const files = []
+  for (const file of chosen) {
+    const found = await readFile(file).catch(error => Promise.reject(new Error(`${file.name}: ${error.message}`)))
+    files.push({ ...found, source: file.name })
+    checkCount(files.reduce((sum, one) => sum + one.count, 0))
+  }
+  return files
+}
+
+function Import({ close }) {
+  const [{ isReading, files, problem, total }, setState] = useState({}), turn = useRef(0)
+  const choose = async ({ target }) => {
+    const own = ++turn.current
+    setState({ isReading: true })
+    const next = await readAll([...target.files]).then(files => ({ files }), problem => ({ problem }))
+    if (own !== turn.current) return
+    if (next.problem) target.value = "" // or choosing the corrected file would be no change
+    setState(next)
+  }
+  if (total) return html`<div class="import"><${Progress} files=${files} total=${total} close=${close} /></div>`
+  return html`<div class="import"><${Field} type="file" multiple accept=".ics,.ical,.csv,.tsv,.txt" onChange=${choose}
+      label=${say("importFiles")} hint=${!files && say("importHint")} />
+    <${Failure} problem=${problem} />${isReading && html`<${Waiting} />`}
+    ${files?.length > 0 && html`<${Preview} key=${turn.current} chosen=${files} close=${close}
+      start=${(files, total) => setState({ files, total })} />`}</div>`
+}
+
+export const offerImport = () => styled.then(() => openDialog(say("importTasks"), Import, {}))

@@ -1,0 +1,121 @@
+/* A VTODO's due time, rule and early alert.
+ * In the file, a rule, its EXDATEs and its RECURRENCE-IDs count from DTSTART (the "anchor"). In belfry they count from
+ * the due time, so all are shifted by the distance between the two. */
+import ICAL from "../ical.js"
+import { icalTime, iso } from "./import_ical_times.js"
+import { wallTimeIn } from "./quick_zones.js"
+
+const DAY_MS = 86400000, DAY_RINGS_MS = 9 * 3600000, ALERT_MS_MAX = 366 * DAY_MS, CANDIDATES_MAX = 2000
+
+const dayOf = wall => iso(wall, true)
+const compact = text => text.replace(/[-:]|\.000/g, "")
+const dueAt = (due, wall = due.wall) => due.isDay ? dayOf(wall) : iso(due.zone.instantOf(wall))
+
+/** ical.js searches for ever if a rule has no next occurrence, as on 30 February. */
+class BoundedIterator extends ICAL.RecurIterator {
+  check_contracting_rules() {
+    if (++this.candidates > CANDIDATES_MAX) throw new RangeError("no occurrence")
+    return super.check_contracting_rules()
+  }
+}
+
+/** {wall, skipped} of the first occurrence that is not excluded, or null. The caller applies COUNT and UNTIL. */
+function firstOpen(rule, anchor, isExcluded) {
+  const endless = rule.split(";").filter(part => part && !/^(?:COUNT|UNTIL)=/.test(part)).join(";")
+  const iterator = new BoundedIterator({ rule: ICAL.Recur.fromString(endless), dtstart: icalTime(anchor.wall) })
+  for (let skipped = 0; ; skipped++) {
+    iterator.candidates = 0
+    const next = iterator.next(), wall = next && Date.parse(next + "Z")
+    if (!next || !isExcluded(wall)) return next && { wall, skipped }
+  }
+}
+
+/** Whether the rule still means the same if its start moves from one wall time to the other. */
+function survivesShift(rule, from, to) {
+  if (dayOf(from) === dayOf(to)) return from === to || !/BY(?:HOUR|MINUTE|SECOND)/.test(rule)
+  const [a, b] = [from, to].map(wall => new Date(wall))
+  return !rule.includes("BY") && (!/MONTHLY|YEARLY/.test(rule) ||
+    a.getUTCMonth() === b.getUTCMonth() && Math.max(a.getUTCDate(), b.getUTCDate()) <= 28)
+}
+
+/** What the anchor's clock shows at this time. */
+function wallAt(anchor, time) {
+  if (time.isDay || time.zone === anchor.zone || anchor.isDay && time.wall % DAY_MS === 0) return time.wall
+  const closer = wall => wall + time.at - anchor.zone.instantOf(wall)
+  return closer(closer(time.at))
+}
+
+/** {due_at, recurrence} from the first open occurrence on, or null if none is left. Throws if a part is invalid.
+ * exclusions: properties with one time each. */
+function seriesOf(rule, anchor, due, exclusions, timeOf) {
+  const read = property => {
+    const time = timeOf(property, anchor.zone.id), wall = wallAt(anchor, time), isDay = time.isDay || anchor.isDay
+    return { isDay, wall: isDay ? Date.parse(dayOf(wall) + iso(anchor.wall).slice(10)) : wall }
+  }
+  const shifted = wall => wall + due.wall - anchor.wall, isSubdaily = /HOURLY|BYHOUR/.test(rule)
+  const write = ({ wall, isDay }) => compact(isDay && isSubdaily ? dayOf(shifted(wall)) : dueAt(due, shifted(wall)))
+  const excluded = exclusions.map(read), keys = new Set(excluded.map(one => one.isDay ? dayOf(one.wall) : one.wall))
+  const isExcluded = wall => keys.has(wall) || keys.has(dayOf(wall))
+  const first = isExcluded(anchor.wall) ? firstOpen(rule, anchor, isExcluded) : { wall: anchor.wall, skipped: 0 }
+  const [, count] = /COUNT=(\d+)/.exec(rule) ?? [], [, end] = /UNTIL=([^;]*)/.exec(rule) ?? []
+  const until = end && read({ value: end })
+  if (!first || first.skipped > 0 && (first.skipped >= count || first.wall > until?.wall)) return null
+  const rest = rule.replace(/COUNT=\d+/, "COUNT=" + (count - first.skipped))
+    .replace(/UNTIL=[^;]+/, () => "UNTIL=" + write(until))
+  const later = [...new Set(excluded.filter(one => one.wall > first.wall).map(one => "EXDATE:" + write(one)))]
+  return { due_at: dueAt(due, shifted(first.wall)),
+    recurrence: later.length > 0 ? ["RRULE:" + rest, ...later].join("\n") : rest }
+}
+
+/** [{at, line}]; `at` is NaN if the alarm has no time. */
+function alarmsOf(todo, start, end, timeOf) {
+  const alarms = todo.children.filter(one => one.first("trigger") && !/^none$/i.test(one.value("action")))
+  return alarms.map(one => one.first("trigger")).map(trigger => {
+    const base = /^end$/i.test(trigger.parameters.related) ? end ?? start : start ?? end, { line } = trigger
+    try {
+      return timeOf(trigger) ?? { line, at: base?.at + 1000 * ICAL.Duration.fromString(trigger.value).toSeconds() }
+    } catch {
+      return { line, at: NaN }
+    }
+  })
+}
+
+function readAlert(task, alarms, due) {
+  const rings = due?.isDay ? due.zone.instantOf(due.wall + DAY_RINGS_MS) : due?.at
+  const [nearest] = alarms.filter(({ at }) => at < rings && rings - at <= ALERT_MS_MAX).sort((a, b) => b.at - a.at)
+  if (nearest) task.fields.alert_before_ms = rings - nearest.at
+  for (const { at, line } of alarms) if (at !== rings && at !== nearest?.at) task.keepInNote(line, "importAlarm")
+}
+
+/** Sets the task's fields. closed: its completed or cancelled occurrences. Returns false if no other is left. */
+export function readSchedule(task, todo, closed, timeOf) {
+  const [start, end] = ["dtstart", "due"].map(name => {
+    const property = todo.first(name), time = timeOf(property)
+    if (property && !time) task.keepInNote(property.line, "importNotUnderstood")
+    return time
+  })
+  const rules = todo.all("rrule"), rule = rules[0]?.value.toUpperCase(), alarms = alarmsOf(todo, start, end, timeOf)
+  const followsStart = rule && start && end && !survivesShift(rule, start.wall, end.wall)
+  const due = followsStart ? start : end ?? start ?? alarms.filter(one => one.zone).sort((a, b) => a.at - b.at)[0]
+  if (followsStart) task.keepInNote(end.line, "importFollowsStart")
+  else if (start && start.at !== due.at) task.keepInNote(start.line)
+  if (due) Object.assign(task.fields, { due_at: dueAt(due), time_zone: due.zone.name })
+  if (due?.zone.remark) task.keepInNote(due.line, due.zone.remark)
+  readAlert(task, alarms, due)
+
+  const written = [...rules, ...todo.all("exdate")].map(one => one.line).join("\n")
+  const exclusions = todo.all("exdate").flatMap(one => one.value.split(",").map(value => ({ ...one, value })))
+    .concat(closed.map(one => one.first("recurrence-id")))
+  const fits = rules.length === 1 && due &&
+    (!due.zone.remark || survivesShift(rule, due.wall, wallTimeIn(due.zone.name, due.at)))
+  let series
+  try {
+    series = fits && seriesOf(rule, start ?? due, due, exclusions, timeOf)
+  } catch {
+    series = false
+  }
+  if (series === null) return false
+  if (series) Object.assign(task.fields, series)
+  else if (written) task.keepInNote(written, "importNoRule")
+  return true
+}

@@ -1,0 +1,396 @@
+"""The console's import of tasks, in Node.js against a node. The samples are written after the programs' forms."""
+import base64
+import contextlib
+import csv
+import io
+import json
+import os
+import random
+import subprocess
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+
+import pytest
+
+import libical
+from console_modules import download
+from harness import Node, wait
+from harness.bulk import post_all
+from harness.hooks import settle
+from harness.settings import ROOT
+from shared_lists import ListUser
+
+pytestmark = [pytest.mark.release, pytest.mark.needs("node", "npm")]
+
+SAVED = datetime(2059, 1, 6, 17, tzinfo=timezone.utc)  # a Monday
+COLUMNS = "TYPE CONTENT DESCRIPTION PRIORITY INDENT AUTHOR RESPONSIBLE DATE DATE_LANG TIMEZONE DEADLINE".split()
+WINDOWS_ZONE = """BEGIN:VTIMEZONE|TZID:Central Standard Time
+BEGIN:STANDARD|DTSTART:16011104T020000|RRULE:FREQ=YEARLY;BYDAY=1SU;BYMONTH=11|TZOFFSETFROM:-0500|TZOFFSETTO:-0600
+END:STANDARD
+BEGIN:DAYLIGHT|DTSTART:16010311T020000|RRULE:FREQ=YEARLY;BYDAY=2SU;BYMONTH=3|TZOFFSETFROM:-0600|TZOFFSETTO:-0500
+END:DAYLIGHT|END:VTIMEZONE|"""
+
+
+def todoist(*rows, columns=COLUMNS, **dialect):
+    text = io.StringIO()
+    writer = csv.DictWriter(text, columns, extrasaction="ignore", **dialect)
+    writer.writeheader()
+    writer.writerows(rows)
+    return text.getvalue()
+
+
+def task(title, date="", **cells):
+    return {"TYPE": "task", "CONTENT": title, "DATE": date, "DATE_LANG": "en", "TIMEZONE": "UTC", **cells}
+
+
+def calendar(*todos, head=""):
+    """A bar stands for a line end."""
+    body = "".join(f"BEGIN:VTODO|{todo}|END:VTODO|" for todo in todos)
+    return f"BEGIN:VCALENDAR|VERSION:2.0|{head}{body}END:VCALENDAR|".replace("|", "\r\n")
+
+
+def alarm(trigger):
+    return f"|BEGIN:VALARM|ACTION:DISPLAY|TRIGGER{trigger}|END:VALARM"
+
+
+def file_of(content):
+    return {"name": "Home.txt", "lastModified": SAVED.timestamp() * 1000,
+            "base64": base64.b64encode(content.encode() if isinstance(content, str) else content).decode()}
+
+
+class Console:
+    def __init__(self, node, process):
+        self.node, self.process = node, process
+
+    def __call__(self, *action):
+        print(json.dumps(action), file=self.process.stdin, flush=True)
+        return json.loads(self.process.stdout.readline())
+
+    def read(self, content):
+        return self("read", file_of(content))
+
+    def reminders(self, content):
+        """The bodies, each with its remarks as one text."""
+        found = self.read(content)
+        assert "error" not in found
+        return [{**one["body"], "remarks": " ".join(one["remarks"])} for one in found["reminders"]]
+
+    def store(self, user, *contents, **options):
+        return self("import", user.client.token, [file_of(one) for one in contents], options)
+
+
+@pytest.fixture(scope="module")
+def console(binary_with_hooks, tmp_path_factory):
+    with contextlib.closing(Node("--partitions", "1", "--limits", "off", "--quotas", "storage-mib=2")) as node:
+        folder = download(node.start(), tmp_path_factory.mktemp("console"), "import_file.js", "import_send.js",
+                          "import_ical.js", "import_todoist.js", "reminder_pages.js")
+        packages = subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip()
+        script, origin = Path(__file__).with_name("import_page.mjs"), f"http://127.0.0.1:{node.port}"
+        with subprocess.Popen(["node", script, folder, origin, packages], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                              encoding="utf-8", env={**os.environ, "TZ": "Europe/Paris"}) as process:
+            yield Console(node, process)
+
+
+@pytest.fixture
+def ada(console):
+    return ListUser(console.node)
+
+
+def stored(user):
+    return user.call(200, "GET", "/reminders?limit=200")["items"]
+
+
+def assert_schedule(found, due, rule, remark):
+    assert (found.get("due_at", "").removesuffix(":00.000Z"), found.get("recurrence", "")) == (due, rule)
+    assert remark in found["remarks"] and bool(remark) == bool(found["remarks"])
+
+
+# ---- Todoist ----
+
+DATES = [
+    ("4 Jan", "2059-01-04", "", "no year"), ("Dec 31", "2059-12-31", "", "no year"),
+    ("1 Jan 00:00", "2059-01-01T00:00", "", "no year"), ("Mar 4 5pm", "2059-03-04T17:00", "", "no year"),
+    ("4-Mar", "2059-03-04", "", "no year"), ("4 févr. à 9h", "2059-02-04T09:00", "", "no year"),
+    ("Jan 4 10:00", "2059-01-04T10:00", "", "no year"), ("3 May", "2059-05-03", "", "no year"),
+    ("yesterday", "2059-01-05", "", "January 6, 2059"), ("3 days ago", "2059-01-03", "", "was saved"),
+    ("hier à 8h", "2059-01-05T08:00", "", "was saved"), ("il y a 2 semaines", "2058-12-23", "", "was saved"),
+    ("today at 9am", "2059-01-06T09:00", "", "was saved"), ("tomorrow", "2059-01-07", "", "was saved"),
+    ("in 2 hours", "2059-01-06T19:00", "", "was saved"), ("friday", "2059-01-10", "", "was saved"),
+    *((text, "2020-03-24", "", "") for text in (
+        "2020-03-24", "2020/3/24", "24 Mar 2020", "March 24, 2020", "24/03/2020", "3/24/20", "24.03.2020", "24-Mar-20",
+        "24-03-2020", "Tuesday, March 24, 2020", "24 mars 2020", "24 MAR 2020")),
+    *((text, "2020-03-24T05:30", "", "") for text in (
+        "2020-03-24 05:30", "2020-03-24T05:30:00", "2020-03-24T07:30:00+02:00", "3/24/2020 5:30", "24.03.20 05:30",
+        "3/24/2020 5:30:00 AM")),
+    ("2020-03-29 02:30", "2020-03-29T02:30", "", ""),  # the browser's zone skips this time
+    ("every afternoon", "2059-01-06T12:00", "FREQ=DAILY", ""), ("every night", "2059-01-06T22:00", "FREQ=DAILY", ""),
+    ("every night at 11pm", "2059-01-06T23:00", "FREQ=DAILY", ""),
+    ("every weekend", "2059-01-11", "FREQ=WEEKLY;BYDAY=SA", ""),
+    ("Every 3rd friday", "2059-01-17", "FREQ=MONTHLY;BYDAY=3FR", ""), ("every 27", "2059-01-27", "FREQ=MONTHLY", ""),
+    ("every 1st at 9am", "2059-02-01T09:00", "FREQ=MONTHLY", ""),
+    ("every last day", "2059-01-31", "FREQ=MONTHLY;BYMONTHDAY=-1", ""),
+    ("ev mon, fri", "2059-01-06", "FREQ=WEEKLY;BYDAY=MO,FR", ""), ("every 14 July", "2059-07-14", "FREQ=YEARLY", ""),
+    ("tous les mardis", "2059-01-07", "FREQ=WEEKLY;BYDAY=TU", ""),
+    ("every day at 9am until 1 Feb", "2059-01-06T09:00", "FREQ=DAILY;UNTIL=20590201T235959Z", ""),
+    ("every day until 2059-02-01", "2059-01-06", "FREQ=DAILY;UNTIL=20590201", ""),
+    ("every 3 days starting 2058-12-01", "2058-12-01", "FREQ=DAILY;INTERVAL=3", ""),
+    ("every year", "2059-01-06", "FREQ=YEARLY", "does not say when"),
+    ("every month", "2059-01-06", "FREQ=MONTHLY", "does not say when"),
+    ("every week", "2059-01-06", "FREQ=WEEKLY", "does not say when"),
+    ("every 2 weeks", "2059-01-06", "FREQ=WEEKLY;INTERVAL=2", "does not say when"),
+    ("every! 3 days", "2059-01-06", "FREQ=DAILY;INTERVAL=3", "its completion"),
+    ("01/02/2059", "", "", "could be swapped"),
+    *((text, "", "", "Not understood") for text in (
+        "every day at 8am and 8pm", "tomorrow or so", "2059-02-30", "2059-13-01", "46391", "after 3 days", "Jan 2059")),
+]
+
+
+@pytest.mark.parametrize("text, due, rule, remark", DATES)
+def test_todoist_dates(console, text, due, rule, remark):
+    [found] = console.reminders(todoist(task("t", text)))
+    assert_schedule(found, due, rule, remark)
+    assert due or found["content"] == "DATE: " + text
+
+
+def test_another_date_settles_the_order_of_day_and_month(console):
+    for other, due in ("13/02/2059", "2059-02-01"), ("02/13/2059", "2059-01-02"):
+        assert console.reminders(todoist(task("a", "01/02/2059"), task("b", other)))[0]["due_at"] == due
+
+
+def test_only_the_date_is_parsed_in_its_language_and_zone(console):
+    title, german, tokyo, unknown = console.reminders(todoist(
+        task("Call @bob tomorrow #home"), task("t", "4 Mai", DATE_LANG="de"),
+        task("t", "today 10:00", TIMEZONE="Asia/Tokyo"), task("t", "2059-01-01 10:00", TIMEZONE="Mars")))
+    assert title == {"title": "Call @bob tomorrow #home", "remarks": ""}
+    assert_schedule(german, "", "", "DATE_LANG")
+    assert_schedule(tokyo, "2059-01-07T01:00", "", "January 7")
+    assert_schedule(unknown, "2059-01-01T09:00", "", "TIMEZONE: Mars")
+
+
+PROJECT = [
+    {"TYPE": "meta", "CONTENT": "view_style=list"}, {}, {"TYPE": "section", "CONTENT": "Café"},
+    task('Pay; "now", <b> @home', "2059-03-24", DESCRIPTION="one\r\ntwo", PRIORITY=1, DEADLINE="2059-04-01"),
+    {"TYPE": "note", "CONTENT": "three"}, {}, task("Step", INDENT=2, PRIORITY=4), task("Deeper", INDENT=3),
+    task("Dated", "2059-03-25", INDENT=2, RESPONSIBLE="Bob (7)"),
+]
+
+
+def test_a_project(console):
+    first, second = console.reminders(todoist(*PROJECT))
+    assert "DEADLINE" in first["remarks"] and "one level" in first.pop("remarks")
+    assert first == {"title": 'Pay; "now", <b> @home @p1', "due_at": "2059-03-24", "time_zone": "UTC",
+                     "content": "one\ntwo\nDEADLINE: 2059-04-01\nthree\nSection: Café",
+                     "steps": [{"text": "Step"}, {"text": "Deeper"}]}
+    assert second["content"] == 'RESPONSIBLE: Bob (7)\nParent: Pay; "now", <b> @home\nSection: Café'
+    assert "of its own" in second["remarks"]
+    assert console.reminders(todoist(task("Old"), columns=["CONTENT", "TYPE"])) == [{"title": "Old", "remarks": ""}]
+
+
+def test_a_file_as_a_spreadsheet_saves_it(console):
+    text = todoist(*PROJECT)
+    expected = console.read(text)
+    for variant in (
+            todoist(*PROJECT, delimiter=";"), todoist(*PROJECT, delimiter="\t").encode("utf-16"), "\ufeff" + text,
+            ("\ufeff" + text).encode("utf-16-be"), todoist(*PROJECT, columns=COLUMNS[::-1], quoting=csv.QUOTE_ALL),
+            'My "tasks\n,,\n\n' + text + "\n,,,\n", "sep=,\n" + text, text.replace("\r\n", "\r"),
+            text.replace("TYPE,CONTENT", "Type, content ").replace("task,", "Task,").replace("DATE_LANG", "Date lang")):
+        assert console.read(variant) == expected, variant
+    legacy = console.read(text.encode("cp1252"))
+    assert legacy["reminders"] == expected["reminders"] and "Windows-1252" in legacy["remarks"][0]
+
+
+def test_what_does_not_fit_is_named(console):
+    text = todoist({"TYPE": "note", "CONTENT": "About"}, task("x" * 201), *[task("s", INDENT=2)] * 101,
+                   task("", PRIORITY="high"), {"CONTENT": "Stray"}, {"TYPE": "section", "CONTENT": "Empty"})
+    about, long, extra, untitled = found = console.reminders(text)
+    assert all(one["remarks"] for one in found)
+    assert (about["content"], long["content"], len(long["steps"]), extra["title"]) == ("About", "x" * 201, 100, "s")
+    assert untitled["content"] == "PRIORITY: high"
+    assert [one.split()[-1] for one in console.read(text)["remarks"]] == ["Stray", "Empty"]
+
+
+def test_the_subtasks_of_an_unknown_row_join_no_other_task(console):
+    found = console.reminders(todoist(task("a"), task("b", TYPE="tsak"), task("c", TYPE="ｔａｓｋ", INDENT="２")))
+    assert [one["title"] for one in found] == ["a", "c"]
+
+
+def test_unreadable_files(console):
+    for content, cause in (
+            (" \n", "empty"), (b"PK\3\4\xff", "ZIP"), (b"\x89PNG\0", "not text"), ("a,b\n1,2", "TYPE and CONTENT"),
+            ("x" * (5 * 2 ** 20 + 1), "5 MiB"), (todoist(*[task("t")] * 2001), "2001 tasks"),
+            (calendar(*["SUMMARY:t"] * 2001), "2001 tasks"), ('TYPE,CONTENT\ntask,a\ntask,"b\ntask,c', "row 3"),
+            ("TYPE,CONTENT\ntask,a,b", "Row 2 has more"), ("TYPE,CONTENT,content", "two columns"),
+            (calendar("SUMMARY:t")[:-15], "END:VCALENDAR"), (calendar("SUMMARY:a|b"), "Line 5"),
+            (calendar().replace("2.0", "1.0"), "vCalendar"), (todoist(task("t", DESCRIPTION="é" * 40000)), "64 KiB")):
+        assert cause in console.read(content)["error"]
+
+
+# ---- iCalendar ----
+
+SCHEDULES = [
+    ("DUE;VALUE=DATE:20590704", "2059-07-04", "", ""), ("DTSTART:20590704", "2059-07-04", "", ""),
+    ("DUE:20590704T100000", "2059-07-04T08:00", "", ""), ("DUE:20590704T100000Z", "2059-07-04T10:00", "", ""),
+    ("DUE;TZID=America/Chicago:20590704T100000", "2059-07-04T15:00", "", ""),
+    ("DUE;TZID=America/Chicago:20200329T023000", "2020-03-29T07:30", "", ""),
+    ("DUE;TZID=America/Chicago:20201101T013000", "2020-11-01T06:30", "", ""),
+    ("DUE;TZID=/example.org/2007_1/America/Chicago:20590704T100000", "2059-07-04T15:00", "", ""),
+    ('DUE;TZID="Central Standard Time":20590704T100000', "2059-07-04T15:00", "", "Converted"),
+    ("DUE;TZID=Central Standard Time:20590704T200000|RRULE:FREQ=WEEKLY;BYDAY=FR", "2059-07-05T01:00", "", "not repeat"),
+    ("DUE;TZID=Nowhere:20590704T100000", "2059-07-04T08:00", "", "unknown"),
+    ("DUE:20590230", "", "", "DUE:20590230"), ("RRULE:FREQ=DAILY", "", "", "RRULE:FREQ=DAILY"),
+    ("DUE:20590704|RDATE:20590801", "2059-07-04", "", "RDATE:20590801"),
+    ("DUE:20590704|RRULE:freq=weekly;interval=1;byday=fr,mo;wkst=su;", "2059-07-04",
+     "FREQ=WEEKLY;INTERVAL=1;BYDAY=FR,MO;WKST=SU;", ""),
+    ("DTSTART:20590701|DUE:20590704|RRULE:FREQ=WEEKLY;UNTIL=20590715|EXDATE:20590708", "2059-07-04",
+     "RRULE:FREQ=WEEKLY;UNTIL=20590718\nEXDATE:20590711", "DTSTART:20590701"),
+    ("DTSTART:20590701|DUE:20590704|RRULE:FREQ=WEEKLY;BYDAY=TU", "2059-07-01", "FREQ=WEEKLY;BYDAY=TU", "DUE:20590704"),
+    ("DUE:20590704|RRULE:FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30|EXDATE:20590704", "2059-07-04", "", "not repeat"),
+    ("UID:a" + alarm(";VALUE=DATE-TIME:20590704T100000Z"), "2059-07-04T10:00", "", ""),
+]
+
+
+@pytest.mark.parametrize("lines, due, rule, remark", SCHEDULES)
+def test_calendar_schedules(console, lines, due, rule, remark):
+    [found] = console.reminders(calendar("SUMMARY:t|" + lines, head=WINDOWS_ZONE))
+    assert_schedule(found, due, rule, remark)
+
+
+def test_alarms(console):
+    due = "SUMMARY:t|DUE:20590704T100000Z"
+    found = console.reminders(calendar(
+        due + alarm(":-P1D") + alarm(":-PT15M"), due + "|DTSTART:20590704T090000Z" + alarm(":-PT5M"),
+        due + "|DTSTART:20590704T090000Z" + alarm(";RELATED=END:-PT5M"), due + alarm(":PT5M"),
+        "SUMMARY:t|DUE:20590704" + alarm(":-PT6H")))
+    assert [one.get("alert_before_ms", 0) / 60000 for one in found] == [15, 65, 5, 0, 900]
+    assert (found[0]["content"], found[3]["content"]) == ("TRIGGER:-P1D", "TRIGGER:PT5M")
+
+
+def test_a_calendar(console):
+    text = calendar(
+        "SUMMARY:Before its parent|RELATED-TO:a",
+        r"UID:a|SUMMARY;LANGUAGE=ja:買い物\; a\, b|DESCRIPTION:שלום\nli| ne|URL:https://example.org/a,b|LOCATION:Shop"
+        "|CATEGORIES:Home,Big jobs|PRIORITY:5", "UID:b|SUMMARY:Done|STATUS:COMPLETED", "STATUS:CANCELLED",
+        "SUMMARY:Orphan|RELATED-TO:b", "UID:c|SUMMARY:C|RELATED-TO:d", "UID:d|SUMMARY:D|RELATED-TO:c",
+        head="X-WR-CALNAME:Chores|BEGIN:VEVENT|RRULE:FREQ=NEVER|END:VEVENT|")
+    first, orphan, cycle = console.reminders(text)
+    assert first == {"title": "買い物; a, b @Home @Big_jobs @p2", "steps": [{"text": "Before its parent"}],
+                     "content": "שלום\nline\nhttps://example.org/a,b\nShop", "remarks": ""}
+    assert (orphan["content"], cycle["title"], cycle["steps"]) == ("Parent: Done", "D", [{"text": "C"}])
+    found = console.read(text)
+    assert (found["name"], [one[:7] for one in found["remarks"]]) == ("Chores", ["2 compl", "1 event"])
+    assert console.read(text.encode().replace(b"\xb2", b"\r\n \xb2")) == found
+    assert len(console.reminders(text + calendar("SUMMARY:Second calendar"))) == 4
+
+
+def test_completed_occurrences_do_not_come_back(console):
+    def read(*days, more=()):
+        return console.reminders(calendar(
+            *(f"UID:a|RECURRENCE-ID:2059070{day}T150000Z|STATUS:COMPLETED" for day in days), *more,
+            "UID:a|SUMMARY:t|DTSTART;TZID=America/Chicago:20590701T100000|RRULE:FREQ=DAILY;COUNT=5"))
+    assert_schedule(*read(1, 2, 4), "2059-07-03T15:00", "RRULE:FREQ=DAILY;COUNT=3\nEXDATE:20590704T150000Z", "")
+    assert read(1, 2, 3, 4, 5) == []
+    assert_schedule(*read(more=["UID:a|RECURRENCE-ID:20590702T150000Z|SUMMARY:Other"]),
+                    "2059-07-01T15:00", "FREQ=DAILY;COUNT=5", "SUMMARY:Other")
+
+
+def generated_series(rng, name):
+    """Its VTODOs, and when libical says that its first five open occurrences are due."""
+    day = datetime(2031, 1, 1, rng.randrange(4, 22), 30) + timedelta(days=rng.randrange(365))
+    weekday, zone = f"{day:%a}"[:2].upper(), rng.choice(["America/Chicago", "Europe/Paris", "Australia/Sydney", None])
+    rule = rng.choice(["DAILY", "WEEKLY", "MONTHLY", "YEARLY", "WEEKLY;BYDAY=" + ",".join(sorted({weekday, "TH"})),
+                       f"MONTHLY;BYDAY={(day.day + 6) // 7}{weekday}", f"MONTHLY;BYMONTHDAY={day.day},-1"])
+    rule += rng.choice(["", ";INTERVAL=2"]) + rng.choice(["", ";COUNT=6", ";UNTIL=20320301" + "T120000Z" * bool(zone)])
+    form, hours = (f";TZID={zone}:%Y%m%dT%H%M%S", rng.randrange(2)) if zone else (";VALUE=DATE:%Y%m%d", 0)
+    todo = f"UID:{name}|SUMMARY:{name}|DTSTART{day:{form}}|DUE{day + timedelta(hours=hours):{form}}|RRULE:FREQ={rule}"
+
+    def starts():
+        until = "20330101T000000Z" if rule.startswith(("DAILY", "WEEKLY")) else "20600101T000000Z"
+        return libical.starts(f"BEGIN:VTODO|{todo}|END:VTODO|".replace("|", "\n"), "20300101T000000Z", until)
+
+    def written(seconds):
+        return datetime.fromtimestamp(seconds, timezone.utc).strftime(":%Y%m%dT%H%M%SZ" if zone else form)
+    todo += "".join("|EXDATE" + written(at) for at in starts()[:4] if rng.random() < 0.2)
+    done = [at for at in starts()[:3] if rng.random() < 0.4]
+    return ([todo, *(f"UID:{name}|RECURRENCE-ID{written(at)}|STATUS:COMPLETED" for at in done)],
+            [at + 3600 * hours for at in starts() if at not in done][:5])
+
+
+@pytest.mark.parametrize("batch", range(int(os.environ.get("RUNS", "1"))))
+def test_occurrences_equal_those_of_libical(console, ada, batch):
+    rng = random.Random(f"{os.environ.get('SEED', '1')} {batch}")
+    series = {str(n): generated_series(rng, n) for n in range(60)}
+    text = calendar(*(todo for todos, _ in series.values() for todo in todos))
+    assert console.store(ada, text)["remarked"] == []
+    found = {name: [] for name in series}
+    for one in stored(ada):
+        while not one["completed"] and len(found[one["title"]]) < 5:
+            found[one["title"]].append(datetime.fromisoformat(one["due_at"]).replace(tzinfo=timezone.utc).timestamp())
+            one = ada.call(200, "PATCH", "/reminders/" + one["id"], {"completed": True, "due_at": one["due_at"]})
+    for name, (todos, expected) in series.items():
+        assert found[name] == expected, todos
+    assert console.store(ada, text)["total"] == 0
+
+
+# ---- sending ----
+
+def test_the_server_takes_all_samples_and_a_second_import_adds_nothing(console, ada):
+    files = [todoist(*(task(text, text, TIMEZONE="US/Eastern") for text, *_ in DATES), *PROJECT),
+             calendar(*("SUMMARY:e\u0301\t\1|DESCRIPTION:a\2b|" + one[0] for one in SCHEDULES), head=WINDOWS_ZONE)]
+    report = console.store(ada, *files)
+    assert (report["remarked"], report["stored"]) == ([], len(DATES) + 2 + len(SCHEDULES))
+    assert [one for one in console.store(ada, *files)["plan"][0]["reminders"] if not one["isPresent"]] == []
+
+
+def test_past_times_do_not_ring(console, ada):
+    due = f"SUMMARY:t|DUE:20180101T{datetime.now(timezone.utc) - timedelta(hours=2):%H%M}00Z"
+    text = calendar(due, due + "|RRULE:FREQ=DAILY", due + "|RRULE:FREQ=DAILY;COUNT=2")
+    assert console.store(ada, text)["stored"] == 3
+    settle(console.node)
+    assert not any("fired_at" in one or one["completed"] for one in stored(ada))
+    assert console.store(ada, text)["total"] == 0
+
+
+def test_refusals_are_named_and_the_others_go_on(console, ada):
+    text = calendar("SUMMARY:First", "SUMMARY:Rule|DUE:20590704|RRULE:FREQ=SOMETIMES", "SUMMARY:Spoilt")
+    report = console.store(ada, text, spoils="Spoilt")
+    rule, spoilt = (one["remarks"][0] for one in report["remarked"])
+    assert "rule was refused" in rule and "Not imported (title:" in spoilt
+    assert [(one["title"], one["content"]) for one in stored(ada)] == [("First", ""), ("Rule", "RRULE:FREQ=SOMETIMES")]
+    assert console.store(ada, text)["total"] == 1
+
+
+def test_an_interrupted_import_adds_only_what_is_missing(console, ada):
+    rows = [task("a"), task("Pills", "every day 8am"), task("same"), task("same"), task("Pills", "every day 8pm")]
+    assert console.store(ada, todoist(*rows), stopAt=2, losesEvery=2)["stored"] == 2
+    for one in stored(ada):
+        ada.call(200, "PATCH", "/reminders/" + one["id"], {"completed": True})
+    report = console.store(ada, todoist(*rows), losesEvery=2)
+    assert [one["isPresent"] for one in report["plan"][0]["reminders"]] == [False, False, False, True, True]
+    assert [one["title"] for one in stored(ada)] == [row["CONTENT"] for row in rows]
+    assert console.store(ada, todoist(task("Pills", "every day 1pm")))["stored"] == 1
+
+
+def test_a_shared_list_of_that_name_gets_nothing(console, ada):
+    shared = ada.share(ListUser(console.node))
+    assert console.store(ada, calendar("SUMMARY:Secret", head="X-WR-CALNAME:Shopping|"))["list"] != shared
+
+
+def test_a_quota_stops_it(console, ada):
+    reports = []
+
+    def is_refused():  # the node measures usage in the background
+        reports.append(console.store(ada, todoist(*[task(str(len(reports)), DESCRIPTION="x" * 60000)] * 20)))
+        return reports[-1].get("problem")
+    assert wait("the quota is reached", is_refused)["code"] == "limit_reached"
+    assert reports[-1]["stored"] < reports[-1]["total"] and reports[-1]["remarked"] == []
+
+
+def test_pasted_cells_become_one_line(console, ada):
+    bodies = console("paste", "Eggs\t6\nFlour\t1 kg")
+    titles = [ada.call(201, "POST", "/reminders", body)["title"] for body in bodies]
+    assert titles == ["Eggs 6", "Flour 1 kg", "Eggs 6 Flour 1 kg"]
+
+
+def test_open_reminders_load_up_to_a_bound_and_a_reload_hides_none(console, ada):
+    post_all(ada.client, "/v1/reminders", [{"title": "t"}] * 2510)
+    assert console("follow", ada.client.token) == [list(range(100, 2501, 200)), [2500], [2510]]
