@@ -4,6 +4,7 @@
 #include "node/bench/bench.h"
 #include "node/cli/operator.h"
 #include "node/cli/operator_accounts.h"
+#include "node/cli/operator_children.h"
 #include "node/cli/operator_compact.h"
 #include "node/cli/operator_copies.h"
 #include "node/cli/operator_jobs.h"
@@ -442,9 +443,13 @@ static const struct command commands[] = {
     {"topics dead", "TOPIC GROUP", "list a group's dead letters", "topics dead orders billing", NULL,
      LISTED | WITH(TENANT), operator_call, .path = "/v1/topics/{}/groups/{}/dead-letters", .columns = dead_letters,
      .missing = no_group},
-    {"topics redrive", "TOPIC GROUP", "redeliver a group's dead letters", "topics redrive orders billing --max 100",
-     NULL, SHOWN | WITH(MAX), operator_redrive, .path = "/v1/topics/{}/groups/{}/dead-letters/redrive",
-     .missing = no_group},
+    {"topics redrive", "TOPIC GROUP [ID]", "redeliver a group's dead letters",
+     "topics redrive orders billing --max 100", "With an ID it redelivers only that dead letter.", SHOWN | WITH(MAX),
+     operator_redrive, .path = "/v1/topics/{}/groups/{}/dead-letters/redrive", .missing = no_group},
+    {"topics redrive-children", "TOPIC GROUP ID", "redeliver the dead children of one job",
+     "topics redrive-children albums workers 3-42",
+     "Once `topics job` shows no failed children, continue with `topics redrive TOPIC GROUP ID`.", SHOWN,
+     operator_redrive_children, .path = "/v1/topics/{}/groups/{}/jobs/{}", .missing = no_message},
     {"topics remove", "TOPIC ID", "erase one message, in any state and for all groups", "topics remove orders 3-42",
      NULL, ASKED, operator_call, .method = "DELETE", .path = "/v1/topics/{}/messages/{}?force=true",
      .question = "{}: this erases message {}.", .done = "{}: message {} is erased", .missing = no_message},

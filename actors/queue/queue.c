@@ -15,6 +15,7 @@
 #include "actors/queue/export/export.h"
 #include "actors/queue/export/grants.h"
 #include "actors/queue/export/import.h"
+#include "actors/queue/forks/admission.h"
 #include "actors/queue/inspection/consumer_list.h"
 #include "actors/queue/inspection/history.h"
 #include "actors/queue/inspection/holds.h"
@@ -38,6 +39,7 @@
 #include "actors/queue/procedures/trim_procedure.h"
 #include "actors/queue/reducers/job.h"
 #include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/rows/lost_result.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/queue/webhooks/webhook.h"
 #include "actors/shared/coalesced.h"
@@ -185,19 +187,21 @@ static const struct field delivery_out_fields[] = {
     FIELDS_NAMED("Delivery")};
 static const struct field delayed_out_fields[] = {
     SHOWN_FIELDS, FIELD_TIME(17, queue_message_out, deliver_at, FIELD_REQUIRED), FIELDS_NAMED("DelayedMessage")};
+#define FORK_SUMMARY_FIELDS                                          \
+    FIELD_INT(50, queue_message_out, step, 1, INT64_MAX, 0),         \
+        {.name = "children",                                         \
+         .tag = 52,                                                  \
+         .type = TYPE_OBJECT,                                        \
+         .offset = offsetof(struct queue_message_out, child_counts), \
+         .sub = child_counts_fields},                                \
+        FIELD_OBJECT(53, queue_message_out, parent, parent_job_fields, 0)
 static const struct field listed_job_out_fields[] = {SHOWN_FIELDS,
                                                      FIELD_INT(11, queue_message_out, attempts, 0, INT64_MAX, 0),
                                                      FIELD_STRING(14, queue_message_out, last_error, 0, 0, FIELD_TEXT),
                                                      FIELD_TIME(17, queue_message_out, deliver_at, 0),
                                                      FIELD_TIME(40, queue_message_out, lease_until, 0),
                                                      FIELD_BOOL(41, queue_message_out, parked, 0),
-                                                     FIELD_INT(50, queue_message_out, step, 1, INT64_MAX, 0),
-                                                     {.name = "children",
-                                                      .tag = 52,
-                                                      .type = TYPE_OBJECT,
-                                                      .offset = offsetof(struct queue_message_out, child_counts),
-                                                      .sub = child_counts_fields},
-                                                     FIELD_OBJECT(53, queue_message_out, parent, parent_job_fields, 0),
+                                                     FORK_SUMMARY_FIELDS,
                                                      FIELDS_NAMED("ListedJob")};
 static const struct field dead_out_fields[] = {
     SHOWN_FIELDS,
@@ -205,6 +209,7 @@ static const struct field dead_out_fields[] = {
     FIELD_ENUM(12, queue_message_out, reason, death_names + 1, FIELD_REQUIRED),
     FIELD_TIME(13, queue_message_out, died_at, FIELD_REQUIRED),
     FIELD_STRING(14, queue_message_out, last_error, 0, 0, FIELD_TEXT),
+    FORK_SUMMARY_FIELDS,
     FIELDS_NAMED("DeadLetter")};
 const struct field queue_messages_out_fields[] = {
     FIELD_OBJECTS(1, queue_messages_out, messages, delivery_out_fields, struct queue_message_out, 0, LIMIT_RECEIVE,
@@ -218,6 +223,7 @@ const struct field ack_one_fields[] = {
     FIELD_MAP(4, ack_one, headers, LIMIT_QUEUE_MESSAGE_HEADERS, FIELD_TEXT),
     {FIELD_AT(TYPE_STRING, 5, ack_one, result, FIELD_IN_BYTES | FIELD_TEXT), .max = LIMIT_JOB_RESULT_BYTES,
      .sub = field_any, .since = 3},
+    {FIELD_AT(TYPE_ENUM, 6, ack_one, result_lost, 0), .choices = result_loss_names, .since = LOST_RESULT_SINCE},
     FIELDS_END};
 #define SETTLE_FIELDS                                                        \
     FIELD_STRING(1, settle_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),     \
@@ -566,6 +572,8 @@ static const struct op ops[] = {
      .reduce = ack_receive_reduce, .since = 2},
     {QUEUE_DO_FORK, OP_COMMAND, .name = "do_fork", IN(coalesced_fields, coalesced), .reduce = fork_reduce,
      .growth = {USAGE_TOPICS, growth_of_insert}, .since = FORK_SINCE},
+    {QUEUE_DO_ADMIT_FORK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_admit_fork", IN(coalesced_fields, coalesced),
+     .reduce = fork_admit_reduce, .since = STRICT_FORK_SINCE},
     {QUEUE_DO_DEAD, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_dead", IN(dead_ask_fields, dead_ask),
      .out = dead_done_fields, .reduce = dead_reduce},
     {QUEUE_DO_GROUP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_group", IN(queue_group_ask_fields, queue_group_ask),

@@ -95,6 +95,7 @@ enum queue_op {
     QUEUE_OWN_JOB,
     QUEUE_FORK = 170,
     QUEUE_DO_FORK,
+    QUEUE_DO_ADMIT_FORK,
     QUEUE_GRANTS = 89,
     QUEUE_DO_COPY = 110,
     QUEUE_DO_ADD_GROUP,

@@ -48,6 +48,11 @@ int operator_redrive(struct line *line)
     if (line->options[OPTION_MAX] != NULL) {
         json_out_raw(&body, "max", bytes_str(line->options[OPTION_MAX]));
     }
+    if (line->words_len > 2) {
+        json_out_open(&body, "ids", '[');
+        json_out_str(&body, NULL, line->words[2]);
+        buf_add_char(&body, ']');
+    }
     buf_add_char(&body, '}');
     int status = operator_ask(line, "POST", (const char *)path.ptr, buf_bytes(&body), &answer);
     buf_free(&path);

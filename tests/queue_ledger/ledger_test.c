@@ -159,8 +159,9 @@ static int name_failed_episode(void **state)
 
 static void test_every_job_is_accounted_for_with_every_pair_of_features(void **state)
 {
-    /* The limit of undeliverable dead letters is beyond an episode. */
-    const uint64_t all_causes = BIT(CAUSES) - 1 - BIT(DROP_UNCOUNTED) - BIT(DROP_UNDELIVERABLE_LIMIT);
+    /* The limit of undeliverable dead letters is beyond an episode, and no job forks. */
+    const uint64_t all_causes =
+        BIT(CAUSES) - 1 - BIT(DROP_UNCOUNTED) - BIT(DROP_UNDELIVERABLE_LIMIT) - BIT(DROP_UNDELIVERABLE_CHILD);
     const uint64_t first = test_seed(__func__) * 1000000;
     const char *only = getenv("EPISODE");
     uint64_t partners[FEATURE_COUNT] = {0}, causes = 0, wanted = 0;

@@ -74,6 +74,7 @@ static enum err begin_anew(struct queue *queue, struct queue_group *old, uint64_
     struct queue_group *group;
     struct bytes name = old->name;
     TRY(queue_group_end(queue, old));
+    TRY(queue_group_store_replay(queue, old, start));
     TRY(queue_group_recreate(queue, name, &group));
     group->state.start = group->state.cursor = start;
     group->state.passed = passed;

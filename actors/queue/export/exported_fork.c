@@ -24,7 +24,7 @@ enum err exported_fork_encode(const struct job_note *note, struct arena *arena, 
     for (size_t i = 0; i < fork_child_count(&fork); i++) {
         const struct fork_slot slot = fork_slot_decode(fork.slots.ptr, i);
         children[CHILD_DIGITS * i] = digits[slot.target];
-        children[CHILD_DIGITS * i + 1] = digits[slot.state];
+        children[CHILD_DIGITS * i + 1] = digits[child_state_shown(slot.state)];
     }
     OUT(step, fork.step);
     OUT(targets, fork.targets);
@@ -49,6 +49,9 @@ enum err exported_fork_decode(const struct exported_fork *in, struct arena *aren
     uint8_t *slots = arena_alloc(arena, len * FORK_SLOT_BYTES);
     for (size_t i = 0; i < len; i++) {
         const uint8_t *child = in->children.ptr + CHILD_DIGITS * i;
+        if (value_of(child[1]) == CHILD_REPLAYED) {
+            return ERR_CORRUPT;
+        }
         fork_slot_encode(slots, i, (struct fork_slot){.target = value_of(child[0]), .state = value_of(child[1])});
     }
     *out = (struct fork_state){0};

@@ -1,4 +1,5 @@
 /* Stores the children of a fork in their topic, or reports them as undeliverable. */
+#include "actors/features.h"
 #include "actors/queue/forks/fork.h"
 #include "node/base/endian.h"
 
@@ -72,6 +73,9 @@ static enum err store_each(struct arrival *arrival)
         if (queue_is_refusal(err)) {
             memcpy(refused + refused_len, index.ptr, index.len);
             refused_len += index.len;
+            if (arrival->queue.ctx->known >= FORK_STEPS_SINCE) {
+                drops_count(arrival->group, DROP_UNDELIVERABLE_CHILD);
+            }
         } else {
             TRY(err);
         }
@@ -94,6 +98,9 @@ enum err fork_children_take(struct command_context *ctx, struct id account, stru
     if (err != OK) {
         return err == ERR_NOT_FOUND ? fork_report_undeliverable(ctx, batch->link, batch->indexes) : err;
     }
+    struct fork_link link = {0};
+    TRY(field_unpack(fork_link_fields, batch->link, &link));
+    arrival.queue.ignores_limits = link.is_strict;
     err = store(&arrival, batch->messages, batch->indexes);
     if (queue_is_refusal(err)) {
         err = store_each(&arrival);

@@ -2,6 +2,10 @@
 #include "actors/queue/forks/fork.h"
 
 #include "actors/events/relay.h"
+#include "actors/features.h"
+#include "actors/queue/reducers/receipts.h"
+#include "actors/queue/reducers/renewal.h"
+#include "actors/queue/rows/last_error.h"
 
 enum { BATCH_UNITS = 4, CHILD_JSON_BYTES = 72 /* a child in a delivery, without its two names */ };
 _Static_assert(BUDGET_UNITS / BATCH_UNITS + LIMIT_FORK_CHILDREN <= RELAY_SENDS, "all forks of one command can send");
@@ -24,6 +28,8 @@ const struct field fork_command_fields[] = {
     FIELD_OBJECTS(3, fork_command, batches, fork_batch_fields, struct fork_batch, 0, LIMIT_FORK_CHILDREN, 0),
     FIELD_INT(4, fork_command, timeout_ms, 0, LIMIT_RETENTION_MS, 0),
     FIELD_OBJECT(5, fork_command, fork, fork_state_fields, 0),
+    {FIELD_AT(TYPE_BOOL, 6, fork_command, is_late, 0), .since = FORK_STEPS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 7, fork_command, is_strict, 0), .since = STRICT_FORK_SINCE},
     FIELDS_END};
 
 /* The arrival relies on this: each message gets the topic's next number. */
@@ -56,15 +62,18 @@ static bool is_valid(const struct command_context *ctx, const struct fork_comman
     return fork_targets_read(&in->fork, targets) == OK;
 }
 
+static int64_t timeout_ms(const struct queue *queue, const struct fork_command *in)
+{
+    return in->timeout_ms > 0 ? in->timeout_ms : queue->topic.retention_ms;
+}
+
 /* Settles the receipt as a release until the deadline, and appends the result. A fork without children waits too,
  * because that renews the job's retention. */
 static enum err release_parent(struct queue *queue, const struct caller *caller, const struct fork_command *in,
                                const struct receipt *receipt, struct buf *out)
 {
-    const struct settle_ask release = {.verb = SETTLE_RELEASE,
-                                       .name_len = (uint32_t)in->group.len,
-                                       .ms = in->timeout_ms > 0 ? in->timeout_ms : queue->topic.retention_ms,
-                                       .priority = -1};
+    const struct settle_ask release = {
+        .verb = SETTLE_RELEASE, .name_len = (uint32_t)in->group.len, .ms = timeout_ms(queue, in), .priority = -1};
     const struct settle_one one = {
         .gid = receipt->gid, .smallest = receipt->smallest, .id = receipt->id, .number = receipt->number};
     struct buf item = {0};
@@ -74,6 +83,66 @@ static enum err release_parent(struct queue *queue, const struct caller *caller,
     enum err err = settle_item(queue, caller, buf_bytes(&item), out);
     buf_free(&item);
     return err;
+}
+
+/* The rule of a late acknowledgement: the receipt once held the job at this step, and nobody holds the job now.
+ * Errors: ERR_NOT_FOUND. */
+static enum err find_late_parent(struct queue *queue, struct bytes name, const struct receipt *receipt,
+                                 struct queue_group **out_group, struct pending *out)
+{
+    const struct settle_one one = {.id = receipt->id, .number = receipt->number};
+    bool was_held;
+    TRY(queue_group_load(queue, receipt->gid, out_group));
+    TRY(receipt_may_act_late(queue, *out_group, &one, &was_held));
+    TRY(queue_group_pending(queue, *out_group, receipt->number, out));
+    return was_held && bytes_eq((*out_group)->name, name) && out->state != PENDING_PARKED ? OK : ERR_NOT_FOUND;
+}
+
+/* As release_parent, after the lease. The step may have had further deliveries, whose receipts must not act late too.
+ * So the fork gets an id above all of theirs. */
+static enum err release_late(struct queue *queue, const struct fork_command *in, struct receipt *receipt,
+                             uint8_t *result)
+{
+    struct queue_group *group;
+    struct pending pending;
+    enum err err = find_late_parent(queue, in->group, receipt, &group, &pending);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    *result = SETTLED_OK;
+    receipt->id = receipt_next_delivery(queue, group);
+    queue_group_is_active(queue, group);
+    TRY(queue_group_unpend(queue, group, receipt->number, &pending));
+    pending.state = PENDING_WAITING;
+    pending.until = queue->ctx->now_ms + timeout_ms(queue, in);
+    pending.flags &= ~(uint64_t)PENDING_HIDDEN;
+    pending.position = (struct retry_position){0};
+    TRY(renewal_start(queue, group, receipt->number, timeout_ms(queue, in)));
+    TRY(queue_group_pend(queue, group, receipt->number, &pending));
+    return renewal_review(queue, receipt->number);
+}
+
+/* Marks a parent that has children to wait for, and clears the failures of the step that has now succeeded. */
+static enum err end_step(struct queue *queue, struct queue_group *group, uint64_t number, const struct pending *old,
+                         const struct fork_command *in)
+{
+    struct pending pending = *old;
+    if (fork_child_count(&in->fork) > 0) {
+        pending.flags |= PENDING_FORKED;
+    }
+    if (queue->ctx->known >= FORK_STEPS_SINCE) {
+        pending.crashes = 0;
+    }
+    if (in->is_strict) {
+        pending.attempts = 0;
+        pending.flags &= ~(uint64_t)PENDING_GOES_LAST;
+        TRY(last_error_forget(queue, group, number));
+    }
+    if (pending.flags == old->flags && pending.crashes == old->crashes && pending.attempts == old->attempts) {
+        return OK;
+    }
+    TRY(queue_group_unpend(queue, group, number, old));
+    return queue_group_pend(queue, group, number, &pending);
 }
 
 static enum err store_fork(struct queue *queue, struct queue_group *group, const struct receipt *receipt,
@@ -89,20 +158,23 @@ static enum err store_fork(struct queue *queue, struct queue_group *group, const
 }
 
 static enum err make_link(struct queue *queue, const struct queue_group *group, const struct receipt *receipt,
-                          struct bytes *out)
+                          bool is_strict, struct bytes *out)
 {
     struct queue_message parent;
     struct buf packed = {0};
     TRY(queue_message_load(queue, receipt->number, &parent));
-    const struct fork_link link = {.set.has = field_bit(FORK_LINK_FIELDS) - 1,
-                                   .partition = queue->ctx->partition,
-                                   .tid = (int64_t)queue->tid,
-                                   .gid = group->gid,
-                                   .number = (int64_t)receipt->number,
-                                   .delivery = (int64_t)receipt->id,
-                                   .id = (int64_t)parent.id,
-                                   .topic = queue->name,
-                                   .group = group->name};
+    struct fork_link link = {.set.has = field_bit(FORK_LINK_REQUIRED_FIELDS) - 1,
+                             .partition = queue->ctx->partition,
+                             .tid = (int64_t)queue->tid,
+                             .gid = group->gid,
+                             .number = (int64_t)receipt->number,
+                             .delivery = (int64_t)receipt->id,
+                             .id = (int64_t)parent.id,
+                             .topic = queue->name,
+                             .group = group->name};
+    if (is_strict) {
+        FIELD_SET(fork_link_fields, &link, struct fork_link, is_strict, true);
+    }
     field_pack(&packed, fork_link_fields, &link);
     *out = arena_copy(queue->ctx->arena, buf_bytes(&packed));
     buf_free(&packed);
@@ -145,6 +217,9 @@ static enum err fork_item(struct queue *queue, const struct caller *caller, stru
         return ERR_BAD_REQUEST;
     }
     TRY(release_parent(queue, caller, &in, &receipt, out));
+    if (out->ptr[0] == SETTLED_GONE && in.is_late) {
+        TRY(release_late(queue, &in, &receipt, out->ptr));
+    }
     if (out->ptr[0] != SETTLED_OK) {
         return OK;
     }
@@ -156,13 +231,11 @@ static enum err fork_item(struct queue *queue, const struct caller *caller, stru
     }
     TRY(err);
     TRY(store_fork(queue, group, &receipt, in.fork));
+    TRY(end_step(queue, group, receipt.number, &pending, &in));
     if (fork_child_count(&in.fork) == 0) {
         return queue_group_wake(queue, group, receipt.number);
     }
-    TRY(queue_group_unpend(queue, group, receipt.number, &pending));
-    pending.flags |= PENDING_FORKED;
-    TRY(queue_group_pend(queue, group, receipt.number, &pending));
-    TRY(make_link(queue, group, &receipt, &link));
+    TRY(make_link(queue, group, &receipt, in.is_strict, &link));
     return send_children(queue, caller, link, in.batches);
 }
 

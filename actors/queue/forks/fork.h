@@ -9,7 +9,13 @@
  *
  * Invariant: a parent returns once for each fork. A receipt settles once, so a delivery forks once, and its id names
  * the fork. The relay applies a parcel once. A report counts only for the fork that it names, and wakes only a job with
- * PENDING_FORKED, which every end of the wait clears. If a link is lost, TIME_WAIT wakes the parent at its deadline. */
+ * PENDING_FORKED, which every end of the wait clears. If a link is lost, TIME_WAIT wakes the parent at its deadline.
+ *
+ * A node with --defaults 0.7 sends a strict fork. The choice is in the command, and is stored in each child's link:
+ *
+ *   - The fork is refused unless its children fit (admission.h), and the arrival then ignores the topic's limits.
+ *   - A child also reports its redrive, and the sweep that erases its link.
+ *   - The parent's next step begins with all its attempts. */
 #ifndef BELFRY_ACTORS_QUEUE_FORK_H
 #define BELFRY_ACTORS_QUEUE_FORK_H
 
@@ -34,6 +40,7 @@ struct fork_command {
     struct bytes group, receipt, batches;
     int64_t timeout_ms;     /* 0: the topic's retention */
     struct fork_state fork; /* without step and delivery */
+    bool is_late, is_strict;
 };
 extern const struct field fork_batch_fields[], fork_command_fields[];
 #define FORK_BATCH_SET(batch, member, value) FIELD_SET(fork_batch_fields, batch, struct fork_batch, member, value)

@@ -12,7 +12,7 @@ static int by_link(const void *a, const void *b)
     return order != 0 ? order : (x.ptr > y.ptr) - (x.ptr < y.ptr);
 }
 
-static void fill_slots(uint8_t *slots, size_t len, const struct fork_report *report)
+static void fill_slots(uint8_t *slots, size_t len, const struct fork_report *report, bool parent_waits)
 {
     for (size_t i = 0; i < report->slots.len / FORK_SLOT_BYTES; i++) {
         const size_t index = get_le(report->indexes.ptr + i * FORK_INDEX_BYTES, FORK_INDEX_BYTES);
@@ -21,7 +21,7 @@ static void fill_slots(uint8_t *slots, size_t len, const struct fork_report *rep
             continue;
         }
         const struct fork_slot slot = fork_slot_decode(slots, index);
-        if (child_state_may_become(slot.state, reported.state)) {
+        if (child_state_may_become(slot.state, reported.state, parent_waits)) {
             reported.target = slot.target;
             fork_slot_encode(slots, index, reported);
         }
@@ -29,14 +29,19 @@ static void fill_slots(uint8_t *slots, size_t len, const struct fork_report *rep
 }
 
 /* The job may be running again, or waiting for a retry, since its deadline or a promotion. */
-static enum err wake_parent(struct queue *queue, struct queue_group *group, uint64_t number)
+static enum err awaits_children(struct queue *queue, struct queue_group *group, uint64_t number, bool *out)
 {
     struct pending pending;
     enum err err = queue_group_pending(queue, group, number, &pending);
-    if (err != OK || pending.state != PENDING_WAITING || (pending.flags & PENDING_FORKED) == 0) {
-        return err == ERR_NOT_FOUND ? OK : err;
-    }
-    err = queue_group_wake(queue, group, number);
+    *out = err == OK && pending.state == PENDING_WAITING && (pending.flags & PENDING_FORKED) != 0;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err wake_parent(struct queue *queue, struct queue_group *group, uint64_t number)
+{
+    bool waits;
+    TRY(awaits_children(queue, group, number, &waits));
+    enum err err = waits ? queue_group_wake(queue, group, number) : OK;
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
 }
 
@@ -57,6 +62,8 @@ static enum err join(struct command_context *ctx, const struct fork_report *repo
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
+    bool waits = false;
+    TRY(link.is_strict ? awaits_children(&queue, group, (uint64_t)link.number, &waits) : OK);
     TRY(fork_note_find(&queue, group, (uint64_t)link.number, &note));
     TRY(fork_state_read(&note, &fork));
     if (fork.slots.len == 0 || fork.slots.len > sizeof slots || !fork_link_is_current(&link, &fork)) {
@@ -65,7 +72,7 @@ static enum err join(struct command_context *ctx, const struct fork_report *repo
     const struct bytes stored = fork.slots;
     fork.slots.ptr = memcpy(slots, fork.slots.ptr, fork.slots.len);
     for (size_t i = 0; i < len; i++) {
-        fill_slots(slots, fork_child_count(&fork), &reports[i]);
+        fill_slots(slots, fork_child_count(&fork), &reports[i], waits);
     }
     if (bytes_eq(fork.slots, stored)) {
         return OK;

@@ -25,10 +25,11 @@ const struct field child_counts_fields[] = {FIELD_INT(1, child_counts, total, 0,
 static struct child_counts count_children(const struct fork_state *fork)
 {
     const size_t total = fork_child_count(fork), done = fork_count_in_state(fork, CHILD_DONE);
+    const size_t pending = fork_count_in_state(fork, CHILD_PENDING) + fork_count_in_state(fork, CHILD_REPLAYED);
     return (struct child_counts){.set.has = field_bit(ARRAY_LEN(child_counts_fields) - 1) - 1,
                                  .total = (int64_t)total,
                                  .done = (int64_t)done,
-                                 .failed = (int64_t)(total - done - fork_count_in_state(fork, CHILD_PENDING))};
+                                 .failed = (int64_t)(total - done - pending)};
 }
 
 enum err fork_summary_read(const struct job_note *note, struct arena *arena, struct fork_summary *out)
@@ -47,6 +48,35 @@ enum err fork_summary_read(const struct job_note *note, struct arena *arena, str
                                        .topic = link.topic,
                                        .group = link.group,
                                        .id = arena_copy(arena, buf_bytes(&id))};
+    buf_free(&id);
+    return OK;
+}
+
+#define CHILD_SET(child, member, value) FIELD_SET(child_job_fields, child, struct related_job, member, value)
+
+enum err fork_dead_children(const struct job_note *note, struct arena *arena, struct bytes *out)
+{
+    struct fork_target targets[LIMIT_FORK_TARGETS];
+    struct fork_state fork;
+    struct buf list = {0}, id = {0};
+    TRY(fork_state_read(note, &fork));
+    TRY(fork_targets_read(&fork, targets));
+    for (size_t i = 0; i < fork_child_count(&fork); i++) {
+        const struct fork_slot slot = fork_slot_decode(fork.slots.ptr, i);
+        struct related_job child = {0};
+        if (slot.state != CHILD_DEAD || slot.partition == 0) { /* an import keeps no ids */
+            continue;
+        }
+        id.len = 0;
+        queue_message_id_add(&id, slot.partition, slot.id);
+        CHILD_SET(&child, topic, targets[slot.target].topic);
+        CHILD_SET(&child, group, targets[slot.target].group);
+        CHILD_SET(&child, id, buf_bytes(&id));
+        CHILD_SET(&child, state, CHILD_DEAD);
+        field_objects_add(&list, child_job_fields, &child);
+    }
+    *out = arena_copy(arena, buf_bytes(&list));
+    buf_free(&list);
     buf_free(&id);
     return OK;
 }
@@ -110,7 +140,7 @@ static enum err add_children(struct buf *out, const struct fork_state *fork)
         if (slot.partition != 0) {
             json_message_id(out, "id", slot.partition, slot.id);
         }
-        json_out_word(out, "state", bytes_str(child_state_names[slot.state]));
+        json_out_word(out, "state", bytes_str(child_state_names[child_state_shown(slot.state)]));
         buf_add_char(out, '}');
     }
     buf_add_char(out, ']');

@@ -1,5 +1,7 @@
 /* Lists a group's dead letters. */
+#include "actors/queue/inspection/fork_view.h"
 #include "actors/queue/inspection/inspect.h"
+#include "actors/queue/rows/fork_note.h"
 
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/rows/last_error.h"
@@ -9,6 +11,22 @@ static enum err dead_begin(struct procedure *p)
 {
     const struct dead_in *in = p->in;
     return inspect_begin_tenant_list(p, in->cursor, in->tenant);
+}
+
+static enum err add_fork(struct procedure *p, uint64_t tid, uint32_t gid, uint64_t number)
+{
+    struct buf *out = &p->reply->body;
+    struct job_note note;
+    bool has_forks;
+    TRY(fork_notes_may_exist(inspect_shard_rows(p), tid, gid, &has_forks));
+    if (!has_forks) {
+        return OK;
+    }
+    TRY(job_note_find(inspect_shard_rows(p), tid, gid, number, &note));
+    out->len--; /* reopen the object */
+    TRY(fork_json_summary(out, &note));
+    buf_add_char(out, '}');
+    return OK;
 }
 
 /* One that came back from its next topic is whole; of the others the message is kept. */
@@ -34,7 +52,7 @@ static enum err add_dead(struct procedure *p, struct message_reader *reader, uin
         error = returned_last_error(value);
     }
     json_last_error(p, error);
-    return OK;
+    return add_fork(p, reader->tid, gid, number);
 }
 
 static enum err dead_rows(struct procedure *p, uint64_t tid, uint32_t gid, size_t limit, bool returned, bool *out_ended)

@@ -7,6 +7,7 @@
 #include "actors/queue/inspection/inspect.h"
 #include "actors/queue/interface/message_encode.h"
 #include "actors/queue/reducers/job_view.h"
+#include "actors/queue/rows/lost_result.h"
 #include "actors/queue/rows/pending_row.h"
 #include "actors/system/past_dates.h"
 #include "node/base/json_out.h"
@@ -29,30 +30,33 @@ const struct field delayed_in_fields[] = {
 
 struct job_out {
     struct fieldset set;
-    struct bytes id, last_error, progress, result;
-    int state, reason, held_by;
+    struct bytes id, last_error, progress, result, dead_children;
+    int state, reason, held_by, result_lost;
     int64_t attempts, deliver_at, lease_until, died_at;
     bool finished;
     int64_t step;
     struct child_counts children;
     struct related_job parent;
 };
-const struct field job_out_fields[] = {FIELD_STRING(1, job_out, id, 0, 0, FIELD_REQUIRED),
-                                       FIELD_ENUM(2, job_out, state, job_status_names, FIELD_REQUIRED),
-                                       FIELD_INT(3, job_out, attempts, 0, INT64_MAX, 0),
-                                       FIELD_TIME(4, job_out, deliver_at, 0),
-                                       FIELD_TIME(5, job_out, lease_until, 0),
-                                       FIELD_TIME(6, job_out, died_at, 0),
-                                       FIELD_ENUM(7, job_out, reason, death_names + 1, 0),
-                                       FIELD_STRING(8, job_out, last_error, 0, 0, FIELD_TEXT),
-                                       FIELD_ANY(9, job_out, progress, 0, FIELD_TEXT),
-                                       FIELD_ANY(10, job_out, result, 0, FIELD_TEXT),
-                                       FIELD_ENUM(20, job_out, held_by, hold_names, 0),
-                                       FIELD_BOOL(21, job_out, finished, 0),
-                                       FIELD_INT(30, job_out, step, 1, INT64_MAX, 0),
-                                       FIELD_OBJECT(31, job_out, children, child_counts_fields, 0),
-                                       FIELD_OBJECT(32, job_out, parent, parent_job_fields, 0),
-                                       FIELDS_NAMED("JobState")};
+const struct field job_out_fields[] = {
+    FIELD_STRING(1, job_out, id, 0, 0, FIELD_REQUIRED),
+    FIELD_ENUM(2, job_out, state, job_status_names, FIELD_REQUIRED),
+    FIELD_INT(3, job_out, attempts, 0, INT64_MAX, 0),
+    FIELD_TIME(4, job_out, deliver_at, 0),
+    FIELD_TIME(5, job_out, lease_until, 0),
+    FIELD_TIME(6, job_out, died_at, 0),
+    FIELD_ENUM(7, job_out, reason, death_names + 1, 0),
+    FIELD_STRING(8, job_out, last_error, 0, 0, FIELD_TEXT),
+    FIELD_ANY(9, job_out, progress, 0, FIELD_TEXT),
+    FIELD_ANY(10, job_out, result, 0, FIELD_TEXT),
+    FIELD_ENUM(20, job_out, held_by, hold_names, 0),
+    FIELD_BOOL(21, job_out, finished, 0),
+    FIELD_INT(30, job_out, step, 1, INT64_MAX, 0),
+    FIELD_OBJECT(31, job_out, children, child_counts_fields, 0),
+    FIELD_OBJECT(32, job_out, parent, parent_job_fields, 0),
+    FIELD_OBJECTS(33, job_out, dead_children, child_job_fields, struct related_job, 0, LIMIT_FORK_CHILDREN, 0),
+    FIELD_ENUM(34, job_out, result_lost, result_loss_names, 0),
+    FIELDS_NAMED("JobState")};
 #define OUT(member, value) FIELD_SET(job_out_fields, out, struct job_out, member, value)
 
 /* The topic in the partition at hand, opened as a reducer does it, but only to read. */
@@ -121,18 +125,29 @@ static void show_view(struct procedure *p, const struct job_view *view, struct j
     if (view->note.progress.len > 0) {
         OUT(progress, any_of(view->note.progress));
     }
-    if (view->note.result.len > 0) {
+    enum result_loss cause;
+    if (lost_result_decode(view->note.result, &cause)) {
+        OUT(result_lost, (int)cause);
+    } else if (view->note.result.len > 0) {
         OUT(result, any_of(view->note.result));
     }
 }
 
 static enum err show_fork(struct procedure *p, const struct job_note *note, struct job_out *out)
 {
+    const struct job_wait *st = p->state;
     struct fork_summary summary;
     TRY(fork_summary_read(note, p->arena, &summary));
     if (summary.step > 0) {
         OUT(step, summary.step);
         OUT(children, summary.children);
+    }
+    if (summary.children.failed > 0 && !st->is_own) {
+        struct bytes dead;
+        TRY(fork_dead_children(note, p->arena, &dead));
+        if (dead.len > 0) {
+            OUT(dead_children, dead);
+        }
     }
     if (summary.parent.id.len > 0) {
         OUT(parent, summary.parent);

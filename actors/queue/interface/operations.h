@@ -127,7 +127,7 @@ struct settle_in {
 struct ack_one { /* and how the message goes on */
     struct fieldset set;
     struct bytes receipt, body, headers, result;
-    int encoding;
+    int encoding, result_lost;
     bool is_json; /* found by the procedure */
 };
 #define ACK_HAS(ack, member) FIELD_HAS(ack_one_fields, ack, struct ack_one, member)

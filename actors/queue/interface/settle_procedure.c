@@ -2,9 +2,11 @@
  * which it is said where they go on to. */
 #include "actors/queue/interface/settle_procedure.h"
 
+#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/rows/lost_result.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/services/leaders.h"
 #include "node/codec/field_map.h"
@@ -16,8 +18,8 @@ static void add_one(struct buf *item, const struct queue_settle *st, size_t at, 
 {
     const struct receipt *receipt = &st->request.receipts[at];
     struct bytes note = st->request.acks != NULL ? st->request.acks[at].result : st->request.progress;
-    if (st->omits_notes) {
-        note = BYTES_NONE;
+    if (st->omits_notes && note.len > 0) {
+        note = st->lost_result;
     }
     struct settle_one one = {.gid = receipt->gid,
                              .target = target,
@@ -119,6 +121,9 @@ static bool drop_refused_notes(struct procedure *p)
     }
     if (had_notes) {
         st->omits_notes = true;
+        if (st->request.acks != NULL && p->known >= LOST_RESULT_SINCE) {
+            st->lost_result = lost_result_encode(p->err == ERR_DISK_FULL ? RESULT_DISK_FULL : RESULT_OVER_QUOTA);
+        }
         p->reply->code = p->reply->detail = NULL;
     }
     return had_notes;

@@ -32,8 +32,9 @@ struct queue_settle {
     size_t slips;            /* receipts whose messages go on, and are not settled yet */
     uint8_t *room;           /* for what such a round sends */
     size_t room_len;
-    unsigned down;    /* a partition that is down, whose receipts were left out; 0: none */
-    bool omits_notes; /* the topic's account was refused storage for results or progress */
+    unsigned down;            /* a partition that is down, whose receipts were left out; 0: none */
+    bool omits_notes;         /* the topic's account was refused storage for results or progress */
+    struct bytes lost_result; /* then replaces each result */
 };
 
 /* Ends a step (procedure_call). Acknowledged messages with destinations go on to their next topics. */

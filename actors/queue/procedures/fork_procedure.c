@@ -1,14 +1,29 @@
 /* Checks a fork as a whole, encodes its children, and sends DO_FORK to the parent's partition. */
 #include "actors/queue/procedures/fork_procedure.h"
 
+#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/interface/message_encode.h"
+#include "actors/queue/procedures/fork_demands.h"
+#include "actors/services/defaults.h"
 #include "actors/services/storage_usage.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/endian.h"
 #include "node/codec/field_any.h"
 
-enum { STEP_OPEN, STEP_PARSE, STEP_READ, STEP_CHECK, STEP_NEXT, STEP_ENCODE, STEP_SEND, STEP_RESPOND };
+enum {
+    STEP_OPEN,
+    STEP_PARSE,
+    STEP_READ,
+    STEP_CHECK,
+    STEP_NEXT,
+    STEP_ENCODE,
+    STEP_READ_SHARD,
+    STEP_ADMIT,
+    STEP_ADMITTED,
+    STEP_SEND,
+    STEP_RESPOND
+};
 enum {
     BATCH_BYTES = 256 * 1024,
     BATCH_UNITS_MAX = BUDGET_UNITS / 2,
@@ -45,6 +60,7 @@ const struct field fork_in_fields[] = {
     FIELD_OBJECTS(4, fork_in, children, new_child_fields, struct new_child, 0, LIMIT_FORK_CHILDREN, 0),
     FIELD_ANY(5, fork_in, data, LIMIT_FORK_DATA_BYTES, FIELD_IN_BYTES | FIELD_TEXT),
     FIELD_INT(6, fork_in, timeout_ms, 1, LIMIT_RETENTION_MS, 0),
+    {FIELD_AT(TYPE_BOOL, 7, fork_in, late, 0), .since = FORK_STEPS_SINCE},
     FIELDS_END};
 #define COMMAND_SET(command, member, value) FIELD_SET(fork_command_fields, command, struct fork_command, member, value)
 
@@ -64,10 +80,19 @@ static enum err refuse_child(struct procedure *p, size_t index, const char *memb
     return reply_invalid(p->reply, (const char *)move_to_arena(p, &pointer).ptr, code, reason);
 }
 
+/* With long names, the text is longer than reply_limit allows. */
 static enum err refuse_topic(struct procedure *p, enum err err, struct bytes topic, const char *reason)
 {
-    return reply_limit(p->reply, p->arena, err, "Cannot fork into the topic %.*s: %s", (int)topic.len,
-                       (const char *)topic.ptr, reason);
+    const struct fork_in *in = p->in;
+    const char *lead = in->children.len > 0 ? "Cannot fork into the topic"
+                                            : "A fork without children counts as a publish to the job's own topic";
+    struct buf detail = {0};
+    buf_printf(&detail, "%s %.*s: %s", lead, (int)topic.len, (const char *)topic.ptr, reason);
+    buf_add_char(&detail, 0);
+    p->reply->pointer = NULL;
+    p->reply->code = err_code(err);
+    p->reply->detail = (const char *)move_to_arena(p, &detail).ptr;
+    return err;
 }
 
 static enum err respond(struct procedure *p, bool has_forked)
@@ -123,6 +148,7 @@ static enum err fork_parse(struct procedure *p)
     struct fork_request *st = p->state;
     struct bytes packed;
     size_t count = 0;
+    st->is_strict = p->known >= STRICT_FORK_SINCE && procedure_defaults(p).set >= DEFAULTS_0_7;
     if (!receipt_parse(in->receipt, &st->receipt)) {
         return reply_invalid(p->reply, "/receipt", "not_a_receipt", "The receipt is not valid");
     }
@@ -179,6 +205,7 @@ static enum err fork_check(struct procedure *p)
     TRY(err);
     TRY(topic_state_find(rows, (uint64_t)topic->tid, &state, &name));
     target->groups = state.groups;
+    target->home_state = memcpy(arena_alloc(p->arena, sizeof state), &state, sizeof state);
     /* A new group must reach all shards before the children do. */
     return target->handle.shards > 1 ? topic_sync(p, &st->sync, &target->handle, target->handle.shards) : OK;
 }
@@ -196,13 +223,16 @@ static enum err fork_next(struct procedure *p)
 
 /* ---- the command ---- */
 
-/* Leaves *out empty if the message is erased: the reducer then responds `gone`. */
-static enum err find_parent(struct procedure *p, struct queue_message *out)
+/* Leaves *out empty if the message is erased: the reducer then responds `gone`. `out_note` may be NULL. */
+static enum err find_parent(struct procedure *p, struct queue_message *out, struct job_note *out_note)
 {
     const struct fork_request *st = p->state;
     struct rows *rows = procedure_rows(p, st->receipt.partition);
     struct topic topic;
     TRY(topic_find(rows, st->handle.name, &topic));
+    if (out_note != NULL) {
+        TRY(job_note_find(rows, (uint64_t)topic.tid, st->receipt.gid, st->receipt.number, out_note));
+    }
     enum err err = queue_message_find(rows, (uint64_t)topic.tid, st->receipt.number, out);
     if (err == ERR_NOT_FOUND) {
         *out = (struct queue_message){0};
@@ -305,6 +335,34 @@ static struct fork_state new_fork(struct procedure *p)
     return fork;
 }
 
+/* Lists what the children need of each shard. A fork that will be `gone` needs nothing: the repeat of one that has
+ * succeeded must not wait behind its own children. */
+static enum err list_demands(struct procedure *p, const struct encoded_message *encoded,
+                             const struct queue_message *parent, const struct job_note *note)
+{
+    struct fork_request *st = p->state;
+    struct fork_state previous;
+    struct fork_link link = {0};
+    TRY(fork_state_read(note, &previous));
+    TRY(note->parent.len > 0 ? field_unpack(fork_link_fields, note->parent, &link) : OK);
+    if (parent->id == 0 || st->receipt.id <= (uint64_t)previous.delivery) {
+        return OK;
+    }
+    for (size_t i = 0; i < st->children_len; i++) {
+        TRY(shard_demands_add(&st->demands, p->arena, &st->targets[st->children[i].target], &encoded[i]));
+    }
+    for (struct shard_demand *at = st->demands; at != NULL; at = at->next) {
+        if (bytes_eq(at->target->handle.name, st->handle.name)) {
+            FORK_DEMAND_SET(&at->demand, relation, FORK_INTO_OWN_TOPIC);
+            FORK_DEMAND_SET(&at->demand, child_since, note->parent.len > 0 ? parent->published_at : 0);
+        } else if (bytes_eq(at->target->handle.name, link.topic)) {
+            FORK_DEMAND_SET(&at->demand, relation, FORK_INTO_PARENTS_TOPIC);
+        }
+        shard_demand_pack_tenants(at, p->arena);
+    }
+    return OK;
+}
+
 static enum err fork_encode(struct procedure *p)
 {
     const struct fork_in *in = p->in;
@@ -314,12 +372,20 @@ static enum err fork_encode(struct procedure *p)
     struct buf batches = {0}, item = {0};
     struct message_metadata metadata;
     struct queue_message parent;
-    TRY(find_parent(p, &parent));
+    struct job_note note = {0};
+    TRY(find_parent(p, &parent, st->is_strict ? &note : NULL));
     message_metadata_read(&parent, &metadata);
     for (size_t i = 0; i < st->children_len; i++) {
         TRY(encode_child(p, i, parent.key, metadata.tenant, &encoded[i]));
     }
     spread(p, encoded);
+    if (st->is_strict) {
+        TRY(list_demands(p, encoded, &parent, &note));
+        COMMAND_SET(&command, is_strict, true);
+    }
+    if (in->late) {
+        COMMAND_SET(&command, is_late, true);
+    }
     for (size_t i = 0; i < st->children_len; i++) {
         if (encoded[i].item.len > 0) {
             add_batch(p, encoded, i, &batches);
@@ -335,6 +401,62 @@ static enum err fork_encode(struct procedure *p)
     st->item = move_to_arena(p, &item);
     return OK;
 }
+
+/* ---- admission ---- */
+
+static enum err fork_read_shard(struct procedure *p)
+{
+    const struct shard_demand *at = ((const struct fork_request *)p->state)->demands;
+    if (at == NULL) {
+        procedure_goto(p, STEP_SEND);
+    } else if (at->shard != 0) {
+        procedure_read(p, topic_partition(p, &at->target->handle, at->shard));
+    }
+    return OK;
+}
+
+static enum err next_demand(struct procedure *p)
+{
+    struct fork_request *st = p->state;
+    st->demands = st->demands->next;
+    procedure_goto(p, STEP_READ_SHARD);
+    return OK;
+}
+
+static enum err fork_admit(struct procedure *p)
+{
+    const struct shard_demand *at = ((const struct fork_request *)p->state)->demands;
+    const struct topic_handle *handle = &at->target->handle;
+    const struct address address = topic_address(p, handle, at->shard);
+    struct topic_state state = *at->target->home_state;
+    struct buf item = {0};
+    if (at->shard != 0) {
+        struct rows *rows = procedure_rows(p, address.partition);
+        struct topic copy;
+        struct bytes name;
+        HINT(rows, PROBE_GROUP, .topic = handle->name, .group = at->target->group);
+        TRY(topic_find(rows, handle->name, &copy));
+        TRY(topic_state_find(rows, (uint64_t)copy.tid, &state, &name));
+    }
+    if (fork_demand_surely_fits(&at->demand, &handle->topic, &state)) {
+        return next_demand(p);
+    }
+    field_pack(&item, fork_demand_fields, &at->demand);
+    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_ADMIT_FORK, address, move_to_arena(p, &item));
+    return OK;
+}
+
+static enum err fork_admitted(struct procedure *p)
+{
+    const struct fork_request *st = p->state;
+    if ((p->err == ERR_TOPIC_FULL || p->err == ERR_LIMIT_REACHED) && p->answer.body.len > 0) {
+        buf_add_char(&p->answer.body, 0);
+        return refuse_topic(p, p->err, st->demands->target->handle.name, (const char *)p->answer.body.ptr);
+    }
+    return p->err == OK ? next_demand(p) : p->err;
+}
+
+/* ---- sending ---- */
 
 static enum err fork_send(struct procedure *p)
 {
@@ -368,6 +490,9 @@ const struct step fork_steps[] = {[STEP_OPEN] = {"open", fork_open, false},
                                   [STEP_CHECK] = {"check", fork_check, false},
                                   [STEP_NEXT] = {"next", fork_next, false},
                                   [STEP_ENCODE] = {"encode", fork_encode, false},
+                                  [STEP_READ_SHARD] = {"read_shard", fork_read_shard, false},
+                                  [STEP_ADMIT] = {"admit", fork_admit, false},
+                                  [STEP_ADMITTED] = {"admitted", fork_admitted, true},
                                   [STEP_SEND] = {"send", fork_send, false},
                                   [STEP_RESPOND] = {"respond", fork_respond, true},
                                   {0}};

@@ -9,6 +9,7 @@ struct fork_in {
     struct fieldset set;
     struct bytes topic, group, receipt, children, data;
     int64_t timeout_ms;
+    bool late;
 };
 extern const struct field fork_in_fields[];
 
@@ -22,9 +23,11 @@ struct fork_request {
         struct topic_handle handle;
         struct bytes group;
         uint32_t groups; /* of its topic */
+        const struct topic_state *home_state;
     } targets[LIMIT_FORK_TARGETS];
-    struct bytes item; /* of DO_FORK */
-    bool has_refreshed_usage;
+    struct shard_demand *demands; /* that are not admitted yet */
+    struct bytes item;            /* of DO_FORK */
+    bool is_strict, has_refreshed_usage;
 };
 extern const struct step fork_steps[];
 

@@ -4,6 +4,7 @@
 #include "actors/queue/activity/survey.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/publish_key.h"
+#include "actors/queue/rows/lost_result.h"
 #include "actors/queue/rows/topic_usage.h"
 
 static size_t size_with_head(struct bytes item, size_t head)
@@ -63,6 +64,9 @@ int64_t settle_growth(const void *in, size_t size)
     struct bytes rest = bytes_of(item.ptr + sizeof ask + ask.name_len, item.len - sizeof ask - ask.name_len);
     while (settle_next(&rest, &one, &image)) {
         bytes += one.target == 0 ? one.image_len : one.note_len; /* without a target, the rest is a reason */
+        if (lost_result_is_uncharged(bytes_of(image.ptr, one.note_len))) {
+            bytes -= one.note_len;
+        }
     }
     return bytes;
 }

@@ -6,6 +6,7 @@
 #include "actors/queue/procedures/publish_digest.h"
 #include "actors/queue/reducers/named_receive.h"
 #include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/lost_result.h"
 #include "node/base/json_out.h"
 #include "node/base/text.h"
 #include "node/codec/field_any.h"
@@ -253,7 +254,12 @@ static enum err take_acks(struct procedure *p, struct bytes list, struct settle_
         TRY(field_unpack(ack_one_fields, item, &acks[i]));
         TRY(take_receipt(p, acks[i].receipt, "/acks", &receipts[i]));
         TRY(take_body(p, &acks[i]));
-        if (ACK_HAS(&acks[i], result)) {
+        if (ACK_HAS(&acks[i], result) && ACK_HAS(&acks[i], result_lost)) {
+            return reply_invalid(p->reply, "/acks", "conflict", "Set result or result_lost, not both");
+        }
+        if (ACK_HAS(&acks[i], result_lost)) {
+            acks[i].result = lost_result_encode((enum result_loss)acks[i].result_lost);
+        } else if (ACK_HAS(&acks[i], result)) {
             acks[i].result = note_of(p, acks[i].result);
         }
     }

@@ -152,6 +152,9 @@ static enum err read_dead(const struct shard *shard, struct queue_key prefix, ui
     struct walk walk = queue_rows(shard->rows, TABLE_QUEUE_GROUP, prefix);
     struct queue_key number = {.len = 0};
     struct bytes rest, value;
+    const uint32_t gid = key_read_u32(prefix.b + sizeof shard->tid);
+    bool has_forks;
+    TRY(fork_notes_may_exist(shard->rows, shard->tid, gid, &has_forks));
     key_u64_add(&number, from);
     walk_begin(&walk, key_of(&number));
     for (; room->rows >= 0 && room->bytes >= 0; room->rows--) {
@@ -162,7 +165,12 @@ static enum err read_dead(const struct shard *shard, struct queue_key prefix, ui
         if (value.len == sizeof(struct dead) && rest.len == sizeof from) {
             uint64_t dead = key_read_u64(rest.ptr);
             struct queue_message message;
-            TRY(last_error_find(shard->rows, shard->tid, key_read_u32(prefix.b + sizeof shard->tid), dead, &value));
+            TRY(last_error_find(shard->rows, shard->tid, gid, dead, &value));
+            if (has_forks) {
+                struct job_note note;
+                TRY(job_note_find(shard->rows, shard->tid, gid, dead, &note));
+                room->bytes -= (int64_t)note.row_bytes;
+            }
             TRY(message_reader_get(&reader, dead, &message));
             room->bytes -= (int64_t)queue_message_bytes(&message);
         }

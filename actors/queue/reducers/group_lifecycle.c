@@ -9,6 +9,7 @@
 #include "actors/queue/reducers/successor.h"
 #include "actors/queue/rows/returned.h"
 #include "actors/queue/tenants/subqueue.h"
+#include "actors/shared/packed_row.h"
 
 enum err queue_group_recreate(struct queue *queue, struct bytes name, struct queue_group **out)
 {
@@ -47,12 +48,45 @@ enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_gr
     return topic_has_copies(&queue->topic, queue->ctx->known) ? ERR_NOT_FOUND : queue_group_new(queue, name, out);
 }
 
+/* The value of a group's TIME_SWEEP, if that is not empty. */
+struct replay {
+    struct fieldset set;
+    int64_t from;
+};
+static const struct field replay_fields[] = {FIELD_INT(1, replay, from, 1, INT64_MAX, 0), FIELDS_END};
+
+static struct queue_key sweep_key(const struct queue *queue, const struct queue_group *group)
+{
+    struct queue_key key = time_key(queue->ctx->now_ms, TIME_SWEEP, queue->tid);
+    key_u32(&key, group->gid);
+    return key;
+}
+
+enum err queue_group_store_replay(struct queue *queue, const struct queue_group *old, uint64_t from)
+{
+    if (queue->ctx->known < STRICT_FORK_SINCE || old->state.has_forks == 0) {
+        return OK;
+    }
+    const struct queue_key sweep = sweep_key(queue, old);
+    struct replay replay = {0};
+    FIELD_SET(replay_fields, &replay, struct replay, from, (int64_t)from);
+    return packed_row_put(queue->rows, TABLE_QUEUE_TIME, key_of(&sweep), replay_fields, &replay);
+}
+
+enum err queue_group_find_replay(struct rows *rows, struct bytes sweep, uint64_t *out)
+{
+    struct replay replay = {0};
+    struct bytes value;
+    TRY(rows_get(rows, TABLE_QUEUE_TIME, sweep, &value));
+    TRY(value.len > 0 ? field_unpack(replay_fields, value, &replay) : OK);
+    *out = (uint64_t)replay.from;
+    return OK;
+}
+
 enum err queue_group_end(struct queue *queue, struct queue_group *group)
 {
-    struct queue_key sweep = time_key(queue->ctx->now_ms, TIME_SWEEP, queue->tid),
-                     name = queue_key(queue->tid, ROW_GROUP_NAME);
+    struct queue_key sweep = sweep_key(queue, group), name = queue_key(queue->tid, ROW_GROUP_NAME);
     struct queue_key row = queue_group_key(queue->tid, group->gid, ROW_GROUP);
-    key_u32(&sweep, group->gid);
     key_bytes_add(&name, group->name);
     TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&name)));
     enum err err = rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&row));

@@ -15,5 +15,9 @@ bool queue_may_add_group(const struct topic *topic, const struct topic_state *st
 const char *queue_group_limit_text(const struct topic *topic);
 /* All that the group remembers ends; its rows are swept. */
 enum err queue_group_end(struct queue *queue, struct queue_group *group) MUST_USE;
+/* After queue_group_end in a seek: tells the sweep of the old group from which number on its messages run again. */
+enum err queue_group_store_replay(struct queue *queue, const struct queue_group *old, uint64_t from) MUST_USE;
+/* Reads that number from a TIME_SWEEP; 0: none. */
+enum err queue_group_find_replay(struct rows *rows, struct bytes sweep, uint64_t *out) MUST_USE;
 
 #endif

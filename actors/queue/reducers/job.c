@@ -333,6 +333,7 @@ static enum err reserve_dead(struct queue *queue, struct queue_group *group, uin
 {
     struct dead dead;
     TRY(queue_group_undead(queue, group, number, &dead));
+    TRY(fork_report_redrive(queue, group, number));
     const struct pending pending = {
         .state = PENDING_READY, .attempts = dead.attempts, .priority = dead.priority, .redriven = true};
     TRY(queue_group_pend(queue, group, number, &pending));

@@ -523,6 +523,7 @@ enum err queue_group_revive(struct queue *queue, struct queue_group *group, uint
     struct queue_message message;
     uint64_t holder = 0;
     TRY(queue_group_undead(queue, group, number, &dead));
+    TRY(fork_report_redrive(queue, group, number));
     queue->moves++;
     TRY(queue_message_load(queue, number, &message)); /* dead letters go when their messages go */
     queue->moves += queue_extra_work(queue->ctx, message.body.len);

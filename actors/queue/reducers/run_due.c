@@ -11,9 +11,11 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/group_lifecycle.h"
 #include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/receipts.h"
 #include "actors/queue/reducers/renewal.h"
+#include "actors/queue/rows/fork_report.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/pending_row.h"
@@ -53,6 +55,7 @@ struct due_run {
         unsigned moves, share;
     } budgets[BUDGETS], *at_work; /* who has moved most; whose rows are at hand */
     struct bytes unsurveyed;      /* as in struct run_due_done */
+    struct fork_sweep children;
 };
 
 static uint64_t budget_owner(uint8_t type, uint64_t tid)
@@ -388,6 +391,9 @@ static enum err erase_time_of_group_row(struct due_run *run, uint64_t tid, struc
     struct dead dead;
     struct queue_key time;
     if (rest.ptr[4] == ROW_NOTE) {
+        bool has_reported;
+        TRY(fork_sweep_report(&run->children, key_read_u64(rest.ptr + 5), value, &has_reported));
+        moved(run, has_reported);
         return job_note_erase_time(run->ctx->rows, tid, gid, key_read_u64(rest.ptr + 5));
     }
     if (rest.ptr[4] == ROW_DELIVERY) {
@@ -460,9 +466,11 @@ static enum err sweep(struct due_run *run, struct bytes time)
     struct bytes prefix = bytes_of(time.ptr + 9, time.len - 9);
     bool whole = prefix.len == 8;
     TRY(close_topic(run));
+    TRY(must(queue_group_find_replay(run->ctx->rows, time, &run->children.replayed_from)));
     for (size_t i = 0; i < (whole ? ARRAY_LEN(tables) : 1); i++) {
         TRY(sweep_table(run, tables[i], prefix));
     }
+    TRY(fork_sweep_flush(&run->children));
     return is_over(run) ? OK : must(rows_del(run->ctx->rows, TABLE_QUEUE_TIME, time));
 }
 
@@ -524,7 +532,8 @@ enum err run_due_reduce(struct command_context *ctx, const void *in, struct repl
     struct due_run run = {.ctx = ctx,
                           .table = ask->dates ? TABLE_QUEUE_DATE : TABLE_QUEUE_TIME,
                           .now = ask->dates ? ctx->wall_ms : ctx->now_ms,
-                          .most = most};
+                          .most = most,
+                          .children.ctx = ctx};
     struct queue_key at = {.len = 0};
     for (;;) {
         enum err err = next_due(&run, &at, &looks);

@@ -5,6 +5,7 @@
 
 #include "actors/features.h"
 #include "actors/queue/reducers/job.h"
+#include "actors/queue/rows/fork_note.h"
 
 /* A released message has no attempts either, but a time. A late ack with its receipt must not finish a newer body. */
 static enum err has_started(struct queue *queue, struct queue_group *group, const struct job_found *job, bool *out)
@@ -15,6 +16,11 @@ static enum err has_started(struct queue *queue, struct queue_group *group, cons
     enum err err = *out ? queue_group_pending(queue, group, job->number, &pending) : ERR_NOT_FOUND;
     if (err == OK) {
         *out = pending.attempts > 0 || pending.redriven != 0 || pending.until > 0;
+    }
+    if (err == OK && !*out && queue->ctx->known >= FORK_STEPS_SINCE) { /* an imported parent has only its step */
+        struct job_note note;
+        TRY(fork_note_find(queue, group, job->number, &note));
+        *out = note.fork.len > 0;
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }

@@ -5,20 +5,24 @@
 #include "actors/queue/rows/group.h"
 #include "actors/shared/packed_row.h"
 
-#define COUNT(reason, text)                                         \
+#define COUNT_SINCE(reason, text, version)                          \
     [reason] = {.name = (text),                                     \
                 .type = TYPE_INT,                                   \
                 .tag = (reason) + 1,                                \
                 .offset = offsetof(struct drop_counts, by[reason]), \
-                .max = INT64_MAX}
-const struct field drop_counts_fields[] = {COUNT(DROP_RETENTION, "retention"),
-                                           COUNT(DROP_OVERFLOW, "overflow"),
-                                           COUNT(DROP_IDLE_GROUP, "idle_group"),
-                                           COUNT(DROP_DELETED, "deleted"),
-                                           COUNT(DROP_DEAD_LETTER_RETENTION, "dead_letter_retention"),
-                                           COUNT(DROP_UNDELIVERABLE_LIMIT, "undeliverable_limit"),
-                                           COUNT(DROP_ERASED_IN_FLIGHT, "erased_in_flight"),
-                                           [DROP_REASONS] = FIELDS_NAMED("DropCounts")};
+                .max = INT64_MAX,                                   \
+                .since = (version)}
+#define COUNT(reason, text) COUNT_SINCE(reason, text, 0)
+const struct field drop_counts_fields[] = {
+    COUNT(DROP_RETENTION, "retention"),
+    COUNT(DROP_OVERFLOW, "overflow"),
+    COUNT(DROP_IDLE_GROUP, "idle_group"),
+    COUNT(DROP_DELETED, "deleted"),
+    COUNT(DROP_DEAD_LETTER_RETENTION, "dead_letter_retention"),
+    COUNT(DROP_UNDELIVERABLE_LIMIT, "undeliverable_limit"),
+    COUNT(DROP_ERASED_IN_FLIGHT, "erased_in_flight"),
+    COUNT_SINCE(DROP_UNDELIVERABLE_CHILD, "undeliverable_child", FORK_STEPS_SINCE),
+    [DROP_REASONS] = FIELDS_NAMED("DropCounts")};
 
 void drops_count(struct queue_group *group, enum drop_reason reason)
 {

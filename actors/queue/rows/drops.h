@@ -13,6 +13,7 @@ enum drop_reason {
     DROP_DEAD_LETTER_RETENTION,
     DROP_UNDELIVERABLE_LIMIT,
     DROP_ERASED_IN_FLIGHT,
+    DROP_UNDELIVERABLE_CHILD, /* since FORK_STEPS_SINCE */
     DROP_REASONS,
     DROP_UNCOUNTED = DROP_REASONS, /* the group loses no work */
     /* These ends have counters of their own. */

@@ -1,6 +1,7 @@
 /* Encodes and decodes the slots of parents and the links of children. */
 #include "actors/queue/rows/fork_note.h"
 
+#include "actors/features.h"
 #include "node/base/endian.h"
 
 const char *const child_state_names[] = {"pending",   "done",  "dead",          "skipped",
@@ -24,6 +25,7 @@ const struct field fork_link_fields[] = {FIELD_INT(1, fork_link, partition, 1, I
                                          FIELD_INT(6, fork_link, id, 0, INT64_MAX, 0),
                                          FIELD_BLOB(7, fork_link, topic, LIMIT_TOPIC_BYTES),
                                          FIELD_BLOB(8, fork_link, group, LIMIT_TOPIC_BYTES),
+                                         {FIELD_AT(TYPE_BOOL, 9, fork_link, is_strict, 0), .since = STRICT_FORK_SINCE},
                                          FIELDS_END};
 
 enum { AT_TARGET = 0, AT_STATE = 1, AT_PARTITION = 2, AT_ID = 4 };

@@ -14,13 +14,20 @@ enum child_state {
     CHILD_CANCELLED,
     CHILD_MOVED,
     CHILD_UNDELIVERABLE,
+    CHILD_REPLAYED, /* by a seek, which has cut its link: it may still run, but its parent does not wait for it */
     CHILD_STATES
 };
 extern const char *const child_state_names[];
-/* A child's first end counts, except that a dead letter can be redriven and succeed. */
-static inline bool child_state_may_become(enum child_state from, enum child_state to)
+/* The state in responses and exports. */
+static inline enum child_state child_state_shown(enum child_state state)
 {
-    return from == CHILD_PENDING || (from == CHILD_DEAD && to == CHILD_DONE);
+    return state == CHILD_REPLAYED ? CHILD_PENDING : state;
+}
+/* A child's first end counts, except that a dead letter can be redriven and succeed. A parent that still waits
+ * also waits for the redriven child. One that has returned keeps it as failed until then, which a repair relies on. */
+static inline bool child_state_may_become(enum child_state from, enum child_state to, bool parent_waits)
+{
+    return from == CHILD_PENDING || (from == CHILD_DEAD && (to == CHILD_DONE || (to == CHILD_PENDING && parent_waits)));
 }
 
 /* A topic that gets children, and the group in which their ends count. */
@@ -45,7 +52,7 @@ struct fork_slot fork_slot_decode(const uint8_t *slots, size_t index);
 struct fork_state {
     struct fieldset set;
     int64_t step;     /* the number of its forks so far */
-    int64_t delivery; /* the one that has forked; 0 after an import */
+    int64_t delivery; /* the one that has forked, or a later id if it was late; 0 after an import */
     struct bytes data, targets, slots;
 };
 extern const struct field fork_state_fields[];
@@ -70,9 +77,10 @@ struct fork_link {
     int64_t partition, tid, gid, number, delivery;
     int64_t id;
     struct bytes topic, group;
+    bool is_strict; /* forks/fork.h */
 };
-enum { FORK_LINK_FIELDS = 8 };
-extern const struct field fork_link_fields[FORK_LINK_FIELDS + 1];
+enum { FORK_LINK_REQUIRED_FIELDS = 8 };
+extern const struct field fork_link_fields[];
 /* Whether the link is to this fork of its job, and not to an earlier one. */
 bool fork_link_is_current(const struct fork_link *link, const struct fork_state *fork);
 

@@ -2,6 +2,7 @@
 #include "actors/queue/rows/fork_report.h"
 
 #include "actors/events/relay.h"
+#include "actors/features.h"
 #include "node/base/endian.h"
 
 enum {
@@ -61,17 +62,37 @@ static enum err find_linger(struct queue *queue, const struct fork_report_draft 
     return OK;
 }
 
+static enum err send_draft(struct command_context *ctx, struct fork_report_draft *draft, int64_t linger_ms)
+{
+    const struct bytes indexes = bytes_of(draft->indexes, draft->len * FORK_INDEX_BYTES);
+    draft->len = 0;
+    return send_report(ctx, draft->link, indexes, draft->slots, linger_ms);
+}
+
 enum err fork_report_save(struct queue *queue)
 {
     struct fork_report_draft *draft = queue->unsaved_report;
     if (draft == NULL || draft->len == 0) {
         return OK;
     }
-    const struct bytes indexes = bytes_of(draft->indexes, draft->len * FORK_INDEX_BYTES);
     int64_t linger_ms;
     TRY(find_linger(queue, draft, &linger_ms));
-    draft->len = 0;
-    return send_report(queue->ctx, draft->link, indexes, draft->slots, linger_ms);
+    return send_draft(queue->ctx, draft, linger_ms);
+}
+
+static void add_slot(struct fork_report_draft *draft, int64_t index, struct fork_slot slot)
+{
+    if (child_state_shown(slot.state) == CHILD_PENDING) { /* a pending child has no id */
+        slot = (struct fork_slot){.state = slot.state};
+    }
+    put_le(draft->indexes + draft->len * FORK_INDEX_BYTES, FORK_INDEX_BYTES, (uint64_t)index);
+    fork_slot_encode(draft->slots, draft->len++, slot);
+}
+
+static bool is_strict_child(const struct job_note *note)
+{
+    struct fork_link link = {0};
+    return note->parent.len > 0 && field_unpack(fork_link_fields, note->parent, &link) == OK && link.is_strict;
 }
 
 /* A child is never delayed, so its number is its id. */
@@ -79,7 +100,7 @@ static enum err report(struct queue *queue, struct queue_group *group, uint64_t 
 {
     struct job_note note;
     TRY(fork_note_find(queue, group, number, &note));
-    if (note.parent.len == 0) {
+    if (note.parent.len == 0 || (state == CHILD_PENDING && !is_strict_child(&note))) {
         return OK;
     }
     if (queue->unsaved_report == NULL) {
@@ -94,9 +115,7 @@ static enum err report(struct queue *queue, struct queue_group *group, uint64_t 
     draft->link = link;
     draft->group = group;
     draft->number = number;
-    put_le(draft->indexes + draft->len * FORK_INDEX_BYTES, FORK_INDEX_BYTES, (uint64_t)note.slot);
-    fork_slot_encode(draft->slots, draft->len++,
-                     (struct fork_slot){.state = state, .partition = queue->ctx->partition, .id = number});
+    add_slot(draft, note.slot, (struct fork_slot){.state = state, .partition = queue->ctx->partition, .id = number});
     return OK;
 }
 
@@ -116,6 +135,11 @@ enum err fork_report_erasure(struct queue *queue, struct queue_group *group, uin
     return fork_report_end(queue, group, number, state);
 }
 
+enum err fork_report_redrive(struct queue *queue, struct queue_group *group, uint64_t number)
+{
+    return queue->ctx->known >= STRICT_FORK_SINCE ? report(queue, group, number, CHILD_PENDING) : OK;
+}
+
 enum err fork_report_undeliverable(struct command_context *ctx, struct bytes link, struct bytes indexes)
 {
     const size_t len = indexes.len / FORK_INDEX_BYTES;
@@ -127,4 +151,32 @@ enum err fork_report_undeliverable(struct command_context *ctx, struct bytes lin
         fork_slot_encode(slots, i, (struct fork_slot){.state = CHILD_UNDELIVERABLE});
     }
     return send_report(ctx, link, indexes, slots, 0);
+}
+
+enum err fork_sweep_flush(struct fork_sweep *sweep)
+{
+    return sweep->draft != NULL && sweep->draft->len > 0 ? send_draft(sweep->ctx, sweep->draft, 0) : OK;
+}
+
+enum err fork_sweep_report(struct fork_sweep *sweep, uint64_t number, struct bytes row, bool *out_has_reported)
+{
+    struct command_context *ctx = sweep->ctx;
+    struct job_note note = {0};
+    TRY(field_unpack(job_note_fields, row, &note));
+    *out_has_reported = note.result.len == 0 && is_strict_child(&note);
+    if (!*out_has_reported) {
+        return OK;
+    }
+    if (sweep->draft == NULL) {
+        sweep->draft = arena_zalloc(ctx->arena, sizeof *sweep->draft);
+    }
+    if (!bytes_eq(sweep->draft->link, note.parent) || sweep->draft->len == DRAFT_CHILDREN_MAX) {
+        const struct bytes link = arena_copy(ctx->arena, note.parent);
+        TRY(fork_sweep_flush(sweep));
+        sweep->draft->link = link;
+    }
+    const bool is_replayed = sweep->replayed_from != 0 && number >= sweep->replayed_from;
+    const enum child_state state = is_replayed ? CHILD_REPLAYED : CHILD_CANCELLED;
+    add_slot(sweep->draft, note.slot, (struct fork_slot){.state = state, .partition = ctx->partition, .id = number});
+    return OK;
 }

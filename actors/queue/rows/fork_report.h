@@ -25,9 +25,24 @@ enum err fork_report_end(struct queue *queue, struct queue_group *group, uint64_
 /* The same for a message that is about to be erased. */
 enum err fork_report_erasure(struct queue *queue, struct queue_group *group, uint64_t number,
                              enum drop_reason reason) MUST_USE;
+/* Reports that a dead letter runs again. It does nothing unless that is the child of a strict fork. */
+enum err fork_report_redrive(struct queue *queue, struct queue_group *group, uint64_t number) MUST_USE;
 /* Reports children that were not stored. */
 enum err fork_report_undeliverable(struct command_context *ctx, struct bytes link, struct bytes indexes) MUST_USE;
 /* A part of queue_save. */
 enum err fork_report_save(struct queue *queue) MUST_USE;
+
+/* A seek, and the deletion of a group or a topic, leave the group's rows to a sweep, which erases the children's links.
+ * It cannot always tell which children have ended, so it may report those again. */
+struct fork_sweep {
+    struct command_context *ctx;
+    uint64_t replayed_from; /* the group that a seek has created begins with this number; 0: there is none */
+    struct fork_report_draft *draft;
+};
+/* Reports the child of a strict fork whose ROW_NOTE is about to be erased. */
+enum err fork_sweep_report(struct fork_sweep *sweep, uint64_t number, struct bytes row,
+                           bool *out_has_reported) MUST_USE;
+/* Sends the last report. */
+enum err fork_sweep_flush(struct fork_sweep *sweep) MUST_USE;
 
 #endif

@@ -155,7 +155,8 @@ struct queue {
     struct queue_group *groups; /* those that were looked at */
     bool all;                   /* that is all of them */
     bool changed, touched;
-    bool needs_survey; /* a message or a unique id was kept only for lack of a survey */
+    bool ignores_limits; /* of its size and its tenants: the messages were admitted earlier (forks/admission.h) */
+    bool needs_survey;   /* a message or a unique id was kept only for lack of a survey */
     enum survey_status survey;
     struct job_changes job_changes;
     size_t sent;                    /* bytes of messages that go on to other topics */

@@ -4,6 +4,7 @@
 #include "actors/features.h"
 #include "actors/queue/rows/fork_note.h"
 #include "actors/queue/rows/last_error.h"
+#include "actors/queue/rows/lost_result.h"
 
 const struct field job_note_fields[] = {
     FIELD_BLOB(1, job_note, progress, 0),
@@ -92,6 +93,9 @@ static enum err update(struct queue *queue, struct queue_group *group, uint64_t 
     struct queue_message message;
     struct job_note note;
     TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
+    if (note.row_bytes == 0 && lost_result_is_uncharged(change.result)) {
+        return OK;
+    }
     const bool skips_read = change.progress.len > 0 && is_known_to_exist(queue, number, note.row_bytes > 0);
     enum err err = skips_read ? OK : queue_message_load(queue, number, &message);
     if (err != OK) {

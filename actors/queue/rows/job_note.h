@@ -6,7 +6,8 @@
 #include "actors/queue/rows/group.h"
 
 enum job_end { JOB_END_NONE, JOB_END_SKIPPED, JOB_END_MOVED, JOB_END_DEAD };
-/* A value is ANY_MARK and JSON text (node/codec/field_any.h), or this mark and a string. Empty: none. */
+/* A value is ANY_MARK and JSON text (node/codec/field_any.h), or this mark and a string. Empty: none.
+ * A result may also be the marker of lost_result.h. */
 enum { JOB_NOTE_STRING_MARK = '"' };
 struct job_note {
     struct fieldset set;

@@ -147,11 +147,11 @@ static enum err refuse(struct queue *queue, const struct tenant_allowance *allow
     return ERR_TOPIC_FULL;
 }
 
-enum err tenant_backlog_admit(struct queue *queue, struct tenant_allowances *allowances,
-                              const struct queue_message *message)
+enum err tenant_allowance_find(struct queue *queue, struct tenant_allowances *allowances, uint64_t tenant,
+                               struct tenant_allowance **out)
 {
     size_t at = 0;
-    while (at < allowances->len && allowances->list[at].tenant != message->tenant_hash) {
+    while (at < allowances->len && allowances->list[at].tenant != tenant) {
         at++;
     }
     if (at == allowances->len) {
@@ -163,7 +163,16 @@ enum err tenant_backlog_admit(struct queue *queue, struct tenant_allowances *all
                 BYTES_LIT("The request has too many tenants to check their backlogs in all groups: split it");
             return ERR_LIMIT_REACHED;
         }
-        TRY(find_allowance(queue, message->tenant_hash, &allowances->list[allowances->len++]));
+        TRY(find_allowance(queue, tenant, &allowances->list[allowances->len++]));
     }
-    return allowances->list[at].left-- > 0 ? OK : refuse(queue, &allowances->list[at], message);
+    *out = &allowances->list[at];
+    return OK;
+}
+
+enum err tenant_backlog_admit(struct queue *queue, struct tenant_allowances *allowances,
+                              const struct queue_message *message)
+{
+    struct tenant_allowance *allowance;
+    TRY(tenant_allowance_find(queue, allowances, message->tenant_hash, &allowance));
+    return allowance->left-- > 0 ? OK : refuse(queue, allowance, message);
 }

@@ -27,6 +27,9 @@ struct tenant_allowances {
  * many tenants; both with queue->refusal. */
 enum err tenant_backlog_admit(struct queue *queue, struct tenant_allowances *allowances,
                               const struct queue_message *message) MUST_USE;
+/* Finds one tenant's allowance, for a caller that does not have the messages. Errors: ERR_LIMIT_REACHED, as above. */
+enum err tenant_allowance_find(struct queue *queue, struct tenant_allowances *allowances, uint64_t tenant,
+                               struct tenant_allowance **out) MUST_USE;
 
 /* A delayed message is in no group yet, so it is counted apart, if tenant_backlog_may_be_bounded. */
 enum err tenant_delayed_add(struct queue *queue, const struct queue_message *message) MUST_USE;

@@ -176,6 +176,7 @@ def test_children_that_do_not_fit_are_undeliverable_and_can_be_forked_again(ada,
     photos.finish(2)
     parent = albums.take()
     assert states(parent) == ["done", "done", "undeliverable"] and "id" not in parent["children"][2]
+    assert photos.get("/groups/g")["dropped_by"] == {"undeliverable_child": 1}
     albums.fork(parent, photos.children())
     photos.finish(1)
     assert states(albums.take()) == ["done"]
@@ -437,6 +438,79 @@ def test_an_exported_parent_returns_at_its_deadline(node, ada, albums, photos, t
     assert "id" not in parent["children"][0]
 
 
+def test_an_imported_parent_gets_a_successor(node, ada, albums, tmp_path):
+    unique = {"unique_id": "u", "unique_mode": "latest"}
+    albums.fork(albums.begin(**unique), [], data=1)
+    operate(node, "topics", "export", albums.name, file := tmp_path / "albums.jsonl")
+    ok(ada.delete(albums.path))
+    operate(node, "topics", "import", file)
+    albums.add("new", **unique)
+    albums.settle("ack", old := albums.take())
+    assert [(job["body"], job.get("step")) for job in (old, albums.take())] == [("parent", 1), ("new", None)]
+
+
+@pytest.mark.parametrize("retain_acked", [True, False])
+def test_a_lost_result_is_in_the_state_and_in_the_record(ada, retain_acked):
+    topic = ForkTopic(ada, retain_acked=retain_acked, result_retention_ms=HOUR_MS)
+    ack = {"receipt": (job := topic.begin())["receipt"], "result_lost": "too_large"}
+    expect(ada.post(topic.group + "/ack", {"acks": [ack | {"result": 1}]}), 422)
+    ok(ada.post(topic.group + "/ack", {"acks": [ack]}))
+    assert topic.state(job) == {"id": job["id"], "state": "done", "result_lost": "too_large"}
+
+
+@pytest.mark.parametrize("fields", [{}, {"key": "k", "tenant": "acme"}], ids=str)
+def test_one_receipt_of_a_step_forks_late_unless_the_job_runs(node, albums, photos, fields):
+    first = albums.begin(**fields)
+    later(node, minutes=61)
+    second = albums.take()
+    albums.fork(first, photos.children(), "gone", late=True)
+    later(node, minutes=61)
+    albums.fork(first, photos.children(), late=True)
+    for job in first, second:
+        albums.fork(job, photos.children(), "gone", late=True)
+        assert albums.settle("ack", job, late=True) == "gone"
+    assert_waits(node, albums, first)
+    photos.finish(1)
+    assert states(albums.fork(albums.take(), [])) == ["done"] and photos.get()["published"] == 1
+
+
+def test_a_step_clears_the_crashes_but_not_the_attempts(node, albums):
+    albums.add("parent")
+    for step in range(3):
+        albums.take()
+        later(node, minutes=61)
+        job = albums.fork(albums.take(), [])
+        assert "alone" not in job and job["attempt"] == step + 2
+
+
+def test_the_guides_repair_completes_one_batch_and_leaves_the_other(node, ada, photos):
+    albums = ForkTopic(ada, result_retention_ms=HOUR_MS)
+
+    def fail_batch():
+        albums.fork(albums.begin(), photos.children(3))
+        for verb in "fail", "ack", "fail":
+            photos.settle(verb, photos.take())
+        albums.settle("fail", parent := albums.take())
+        return parent
+    other, parent = fail_batch(), fail_batch()
+    assert albums.state(parent)["dead_children"] == parent["children"][::2]
+    assert "dead_children" not in albums.get(f"/groups/g/own-jobs/{parent['id']}")
+    place = albums.name, "g", parent["id"]
+    assert parent["children"][2]["id"] in operate(node, "topics", "job", *place)
+    for count in 2, 0:
+        assert json.loads(operate(node, "topics", "redrive-children", *place, "-o", "json")) == {"count": count}
+    photos.finish(2)
+    settle(node)
+    operate(node, "topics", "redrive", *place)
+    assert states(albums.take()) == ["done"] * 3
+    assert [child["parent"]["id"] for child in photos.get("/groups/g/dead-letters")["items"]] == [other["id"]] * 2
+    dead, = albums.get("/groups/g/dead-letters")["items"]
+    assert (dead["id"], dead["children"]["failed"]) == (other["id"], 2)
+    ok(ada.delete(photos.group + "/dead-letters"))
+    refused = belfry("topics", "redrive-children", albums.name, "g", other["id"], "--data", node.data, status=1)
+    assert "2 of the failed children cannot be redriven" in refused.stderr
+
+
 # ---- refusals ----
 
 @pytest.mark.parametrize("children, fields, status, text", [
@@ -476,7 +550,8 @@ def test_a_key_needs_both_scopes_for_each_topic_of_children(node, albums, photos
         expect(albums.try_fork(parent, photos.children(), by=key), 403)
     key = key_of(node, session, scopes=scopes)
     for children in [], photos.children() + albums.children():
-        expect(albums.try_fork(parent, children, by=key), 403)
+        detail = expect(albums.try_fork(parent, children, by=key), 403)["detail"]
+        assert albums.name in detail and ("without children" in detail) == (not children)
     albums.fork(parent, photos.children(), by=key)
 
 
@@ -486,14 +561,16 @@ def test_without_storage_a_fork_is_refused_but_reports_pass(flags, status):
         ada = node.start().signup("ada")
         albums, photos, ballast = ForkTopic(ada), ForkTopic(ada), ForkTopic(ada)
         albums.fork(albums.begin(), photos.children())
+        ForkTopic(node.signup("bob")).publish("x" * 100_000)  # the only account would keep its results on a full disk
         for _ in range(3):
             ballast.publish("x" * 900_000)
         settle(node)
         node.stop()
         ada = albums.owner = photos.owner = ballast.owner = node.start(*flags).client(ada.token)
         wait("a publish is refused", lambda: ballast.send("x").status == status)
-        ok(ada.post(photos.group + "/ack", {"acks": [{"receipt": photos.take()["receipt"], "result": "dropped"}]}))
+        ok(ada.post(photos.group + "/ack", {"acks": [{"receipt": photos.take()["receipt"], "result": "x" * 9999}]}))
         assert states(parent := albums.take()) == ["done"]
+        assert photos.state(parent["children"][0])["result_lost"] == {422: "quota", 507: "disk_full"}[status]
         expect(albums.try_fork(parent, photos.children()), status)
         assert albums.state(parent)["state"] == "in_flight"
 

@@ -245,6 +245,27 @@ class OneNode(Work):
         self.send(page, ".find-job form", job=parent["id"])
         self.shows(page, ".find-job .state, .find-job .fork small", ["waits for its children", *progress])
 
+    def test_a_dead_parent_leads_to_its_dead_children_and_redrives_only_them(self):
+        self.expect_errors("status of 404 .*/webhook")
+        page, api = self.enter(self.node, "repairer")
+        albums, photos, dead = ForkTopic(api(), "failed-albums"), ForkTopic(api(), "failed-photos"), []
+        for _ in range(2):
+            albums.fork(albums.begin(), photos.children())
+            dead.append(photos.take())
+            photos.settle("fail", dead[-1])
+            albums.settle("fail", albums.take())
+        self.go(page, "me/topics/failed-albums/g", ".charts")
+        self.tab(page, "jobs-dead")
+        self.shows(page, ".fork .late", ["Failed: 1"] * 2)
+        page.click(".job-details")
+        self.shows(page, ".dead-children small", [f"{dead[0]['id']} in failed-photos, group g"])
+        self.look(page, "dead-children")
+        page.click(".dead-children button")
+        page.sees("1 message redriven")
+        photos.finish(1)
+        self.shows(page, ".fork .late", ["Failed: 1"])
+        self.assertEqual([job["id"] for job in photos.get("/groups/g/dead-letters")["items"]], [dead[1]["id"]])
+
     def test_a_group_says_why_its_jobs_wait_and_opens_with_its_last_hour(self):
         self.expect_errors("status of 404 .*/webhook")
         page, api = self.enter(self.node, "puzzled")

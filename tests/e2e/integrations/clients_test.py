@@ -718,6 +718,9 @@ def test_typescript_checks_calls(app):
         await belfry.worker<{ to: string }>("t", "g", job => job.body.to.length).stop({ deadlineMs: 1 });
         // @ts-expect-error
         belfry.worker<{ to: string }>("t", "g", job => job.body.from);
+        belfry.worker("t", "g", job => job.data.total);
+        // @ts-expect-error
+        belfry.worker<string, { total: number }>("t", "g", job => job.data?.sum);
         await belfry.publish("t", { to: "ada" }, { delay_ms: 1 });
         belfry.worker("t", "g", async job => job.children?.[0].state === "done"
           ? (await job.childResults<string>())[0]?.length : new Fork([{ body: { to: job.parent?.id } }], { data: 1 }));

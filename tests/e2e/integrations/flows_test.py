@@ -13,7 +13,8 @@ from harness.client import ok
 from harness.settings import ROOT
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("node")]
-PROGRAMS = {code.split()[1]: code for _, code in FENCE.findall((ROOT / "docs/guides/flows.md").read_text())}
+PROGRAMS = {code.split()[1]: code for language, code in FENCE.findall((ROOT / "docs/guides/flows.md").read_text())
+            if language != "text"}
 
 # A job forks the children in its body, and then returns their results. The Fork is that of the other build.
 JS = """

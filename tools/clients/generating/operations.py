@@ -6,7 +6,7 @@ from typing import Any
 
 JSON = "application/json"
 # POSTs without a key that do no harm if they run twice.
-REPEATABLE = re.compile(r"/v1/auth/(login|ldap|refresh)|.*/(receive|ack|nack|release|fail|extend|typing)")
+REPEATABLE = re.compile(r"/v1/auth/(login|ldap|refresh)|.*/(receive|ack|nack|release|fail|fork|extend|typing)")
 # Servers before 0.5.0, and clusters whose upgrade is held, ignore the key of these. A repeat could erase new messages.
 KEY_MAY_BE_IGNORED = ("purgeTopic", "seekGroup")
 

@@ -2,6 +2,12 @@
 
 const FORK = Symbol.for("belfry.fork"); // registered, since a program may load both the module and the CommonJS build
 const READERS = 8;
+const LOSSES = {
+  too_large: "it has more than 16 KiB",
+  not_json: "it is not a JSON value that a node accepts",
+  quota: "the topic's owner had reached the storage quota",
+  disk_full: "the disk was full",
+};
 
 export class Fork {
   constructor(children = [], { data, timeoutMs } = {}) {
@@ -26,8 +32,12 @@ async function readResult(api, parentId, { topic, group, id, state }) {
   const job = id && await api.getJob({ topic, group, id }).catch(error => {
     if (error?.code !== "not_found") throw error;
   });
-  if (job?.parent?.id === parentId) return job.result;
-  throw new Error(`the result of a child in ${topic} is no longer stored: set that topic's result_retention_ms`);
+  if (job?.parent?.id !== parentId) {
+    throw new Error(`the result of a child in ${topic} is no longer stored: set that topic's result_retention_ms`);
+  }
+  if (!job.result_lost) return job.result;
+  const cause = LOSSES[job.result_lost] ?? job.result_lost;
+  throw new Error(`the result of the child ${id} in ${topic} was not stored: ${cause}`);
 }
 
 export async function readChildResults(api, parentId, children = []) {

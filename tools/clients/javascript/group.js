@@ -11,6 +11,11 @@ export function isUnsupported(error) {
   return error?.code === "upgrading" || error?.status === 422 || (error?.status === 404 && !isForeign(error));
 }
 
+function refusesResult(error) {
+  const isOfResult = field => field?.pointer?.endsWith("/result") && field.code !== "unknown_field";
+  return error?.code === "invalid_json" || [error?.problem?.errors].flat().some(isOfResult);
+}
+
 function unexpected(name) {
   return new BelfryError(200, { code: "http_error", detail: `the response to ${name} is not from belfry` });
 }
@@ -56,6 +61,16 @@ export class Group {
     const topic = await this.#call("getTopic", { topic: this.#place.topic }, { retryForMs: POLL_MS });
     if (!Number.isFinite(topic?.visibility_ms)) throw unexpected("getTopic");
     return topic;
+  }
+
+  /** Whether a job in flight can keep the group's other jobs from being delivered. */
+  async limitsJobsInFlight() {
+    const group = await this.#call("getGroup", this.#place, { retryForMs: POLL_MS });
+    return group.max_in_flight > 0 || group.tenant_max_in_flight > 0 || group.held_by === "tenant_max_in_flight";
+  }
+
+  get topicName() {
+    return this.#place.topic;
   }
 
   /** Whether a failed receive may have taken jobs. The next one is then its retry, and gets them. */
@@ -104,20 +119,26 @@ export class Group {
     return request.catch(error => isUnsupported(error) ? fallback() : Promise.reject(error));
   }
 
-  /** Takes objects with a `receipt`, and perhaps a `result`. A result that the node cannot parse is left out. */
+  /** Takes objects with a `receipt`, and perhaps a `result` or `resultLost`. A refused result is sent as lost. */
   async ack(jobs, onRefused) {
     const receipts = jobs.map(job => job.receipt), late = jobs.some(job => job.isLate) && { late: true };
     const timely = () => this.#settle("ackMessages", { receipts });
     const plain = () => late ? this.#orElse(this.#settle("ackMessages", { receipts, ...late }), timely) : timely();
-    if (jobs.every(job => job.result === undefined)) return plain();
-    const acks = jobs.map(({ receipt, result }) => ({ receipt, result }));
+    const hasLosses = jobs.some(job => job.resultLost);
+    if (!hasLosses && jobs.every(job => job.result === undefined)) return plain();
+    const acks = jobs.map(({ receipt, result, resultLost }) =>
+      resultLost ? { receipt, result_lost: resultLost } : { receipt, result });
     try {
-      return await this.#orElse(this.#settle("ackMessages", { acks, ...late }), plain);
+      return await this.#settle("ackMessages", { acks, ...late });
     } catch (error) {
-      if (error?.code !== "invalid_json") throw error;
+      if (!refusesResult(error)) {
+        if (!isUnsupported(error)) throw error;
+        return hasLosses ? this.ack(jobs.map(job => ({ ...job, resultLost: undefined })), onRefused) : plain();
+      }
       if (jobs.length === 1) {
+        if (hasLosses) return plain();
         onRefused(error, jobs[0]);
-        return plain();
+        return this.ack([{ ...jobs[0], result: undefined, resultLost: "not_json" }], onRefused);
       }
     }
     const half = Math.floor(jobs.length / 2);
@@ -143,8 +164,12 @@ export class Group {
     return this.#orElse(this.release([receipt], delayMs), () => this.nack(receipt, delayMs, reason));
   }
 
-  fork(receipt, { children, data, timeoutMs }) {
-    return this.#settle("forkJob", { receipt, children, data: data ?? undefined, timeout_ms: timeoutMs ?? undefined });
+  /** Resolves to its result. `late` comes second, because nodes before 0.7.0 refuse it. */
+  async fork(receipt, { children, data, timeoutMs }, limits) {
+    const body = { receipt, children, data: data ?? undefined, timeout_ms: timeoutMs ?? undefined };
+    const [result] = await this.#settle("forkJob", body, limits);
+    if (result !== "gone") return result;
+    return (await this.#orElse(this.#settle("forkJob", { ...body, late: true }, limits), () => [result]))[0];
   }
 
   extend(receipts, leaseMs, limits, progress) {

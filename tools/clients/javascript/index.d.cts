@@ -84,12 +84,14 @@ export interface Event {
 export type Job<Body = Schemas["Delivery"]["body"]> = Omit<Schemas["Delivery"], "body"> & { body: Body };
 
 /** What a handler gets. */
-export type RunningJob<Body = any> = Job<Body> & {
+export type RunningJob<Body = any, Data = any> = Omit<Job<Body>, "data"> & {
+  /** What the previous step gave its `Fork`. */
+  data?: Data;
   /** Aborts with a `JobCancelled`. If the handler has read it, a cancelled job is not acknowledged. */
   readonly signal: AbortSignal;
   /** Stores a JSON value of up to 1 KiB, in the background. `api.getJob` shows it. */
   reportProgress(value: unknown): void;
-  /** Reads the results of `children`, in their order: undefined for one that is not done. Rejects if one is erased. */
+  /** Reads the results of `children`, in their order: undefined for one that is not done. Rejects if one is lost. */
   childResults<Result = any>(): Promise<(Result | undefined)[]>;
 };
 export type ChannelMessage = Schemas["ChannelMessage"];
@@ -200,6 +202,6 @@ export class Belfry {
   waitForJob(topic: string, group: string, id: string, options?: { waitMs?: number; own?: boolean } & Limits):
     Promise<Schemas["JobState"]>;
   /** A job is acknowledged when `handler` returns, and retried later if it throws. */
-  worker<Body = any>(topic: string, group: string, handler: (job: RunningJob<Body>) => unknown,
+  worker<Body = any, Data = any>(topic: string, group: string, handler: (job: RunningJob<Body, Data>) => unknown,
     options?: WorkerOptions): Worker;
 }

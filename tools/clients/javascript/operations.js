@@ -296,7 +296,7 @@ export const operations = {
   redriveDeadLetters: {"method": "POST", "path": "/v1/topics/{topic}/groups/{group}/dead-letters/redrive", "retry": "once", "sends": "application/json", "returnsJson": true, "paged": false},
   extendMessages: {"method": "POST", "path": "/v1/topics/{topic}/groups/{group}/extend", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},
   failMessages: {"method": "POST", "path": "/v1/topics/{topic}/groups/{group}/fail", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},
-  forkJob: {"method": "POST", "path": "/v1/topics/{topic}/groups/{group}/fork", "retry": "once", "sends": "application/json", "returnsJson": true, "paged": false},
+  forkJob: {"method": "POST", "path": "/v1/topics/{topic}/groups/{group}/fork", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},
   getGroupHistory: {"method": "GET", "path": "/v1/topics/{topic}/groups/{group}/history", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   listJobs: {"method": "GET", "path": "/v1/topics/{topic}/groups/{group}/jobs", "retry": "safe", "sends": null, "returnsJson": true, "paged": true},
   nackMessages: {"method": "POST", "path": "/v1/topics/{topic}/groups/{group}/nack", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},

@@ -213,6 +213,8 @@ export interface components {
         };
         /** @description Any JSON value, of at most 16384 bytes in UTF-8 */
         result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+        /** @enum {string} */
+        result_lost?: "too_large" | "not_json" | "quota" | "disk_full";
       }[];
       late?: boolean;
     };
@@ -239,6 +241,7 @@ export interface components {
       data?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** Format: int64 */
       timeout_ms?: number;
+      late?: boolean;
     };
     NackMessagesBody: {
       receipts: string[];
@@ -3138,6 +3141,8 @@ export interface components {
       undeliverable_limit?: number;
       /** Format: int64 */
       erased_in_flight?: number;
+      /** Format: int64 */
+      undeliverable_child?: number;
     };
     NewMessage: {
       /** @description Any JSON value, of at most 1398104 bytes in UTF-8 */
@@ -3581,6 +3586,10 @@ export interface components {
       /** Format: date-time */
       died_at: string;
       last_error?: string;
+      /** Format: int64 */
+      step?: number;
+      children?: components["schemas"]["ChildCounts"];
+      parent?: components["schemas"]["ParentJob"];
     };
     DeadLetterPage: {
       items: components["schemas"]["DeadLetter"][];
@@ -3951,6 +3960,9 @@ export interface components {
       step?: number;
       children?: components["schemas"]["ChildCounts"];
       parent?: components["schemas"]["ParentJob"];
+      dead_children?: components["schemas"]["ChildJob"][];
+      /** @enum {string} */
+      result_lost?: "too_large" | "not_json" | "quota" | "disk_full";
     };
     EventReminderFired: {
       /** @enum {string} */

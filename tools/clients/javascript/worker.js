@@ -3,6 +3,7 @@
 import { requireVisible } from "./bodies.js";
 import { BelfryError, isForeign } from "./errors.js";
 import { isFork } from "./flows.js";
+import { ForkSender } from "./fork_sender.js";
 import { Group, isUnsupported } from "./group.js";
 import { HeldJob, isPermanent, isSnooze } from "./job.js";
 import { reasonOf } from "./reasons.js";
@@ -15,7 +16,6 @@ const ACK_DELAY_MS = 20; // how long an acknowledgement waits for a receive that
 const TURN_MS = 2; // how long handlers may follow each other without a turn of the event loop
 const CLEANUP_MS = 1_000; // how long a cancelled handler may take to end
 const STOP_RESERVE_MS = 2_000; // the end of a stop's deadline, for cleaning up and returning jobs
-const FORK_RETRY_MS = 5_000; // how long a job waits if the cluster cannot take its fork
 const DRAIN_MS = 10_000; // how long a busy worker takes no jobs, to make room for one that must run alone
 
 /** Takes a handler, or its result: a wrapper hides that it is a generator. */
@@ -34,6 +34,7 @@ function isFatal(error) {
 class Dispatcher {
   #client;
   #group;
+  #forks;
   #handler;
   #options;
   #topic;
@@ -76,6 +77,12 @@ class Dispatcher {
   constructor(client, group, handler, options) {
     this.#client = client;
     this.#group = group;
+    this.#forks = new ForkSender(group, {
+      report: (error, job) => this.#report(error, job),
+      wake: () => this.#wake(),
+      mayWait: ms => !this.#stopping || (this.#cancelAt < Infinity && performance.now() + ms < this.#cancelAt),
+      sizeOf: value => client.json.stringify(value).length,
+    });
     this.#handler = handler;
     this.#options = options;
     this.#wake();
@@ -154,10 +161,15 @@ class Dispatcher {
     return !this.#stopping || (this.#group.owesRetry && !this.#hasRetriedAtStop && !this.#failure);
   }
 
+  /** How many jobs the worker may hold. One request extends them all. */
+  get #capacity() {
+    return Math.min(this.#options.concurrency + this.#forks.freedSlots, BATCH_MAX);
+  }
+
   #receiveDue() {
     const busy = this.#held.size - this.#carried;
     if (!this.#mayReceive || this.#receiving || this.#isolated || this.#waiting.length > 0) return Infinity;
-    if (busy >= this.#options.concurrency) return Infinity;
+    if (busy >= this.#capacity) return Infinity;
     return this.#stopping ? 0 : Math.max(this.#receiveAt, busy > 0 ? this.#drainUntil : 0);
   }
 
@@ -168,7 +180,7 @@ class Dispatcher {
     this.#carrying = acks.length > 0;
     try {
       if (!this.#topic) return await this.#readTopic();
-      const max = this.#options.concurrency - this.#held.size + acks.length;
+      const max = this.#capacity - this.#held.size + acks.length;
       const { messages, results } = await this.#group.receive(max, leaseMs, acks.map(held => held.receipt));
       if (results) this.#acknowledged(acks.splice(0), results);
       if (!this.#ended) this.#take(messages, leaseMs);
@@ -207,13 +219,18 @@ class Dispatcher {
     else this.#waiting.push(...jobs);
   }
 
-  /** A job that has succeeded here, and returns because its lease had ended, is acknowledged without another run. */
+  /** A job that has succeeded here, and returns because its lease had ended, is settled without another run. */
   #reuseSuccess(held) {
-    const earlier = this.#unconfirmed.get(held.id);
+    const earlier = this.#unconfirmed.get(held.id), fork = this.#forks.find(held);
     this.#unconfirmed.delete(held.id);
+    if (fork) {
+      this.#fork(held, fork);
+      return true;
+    }
     if (!earlier || earlier.publishedAt !== held.publishedAt || earlier.attempt >= held.attempt) return false;
     if (earlier.step !== held.step) return false;
     held.result = earlier.result;
+    held.resultLost = earlier.resultLost;
     this.#succeed(held);
     return true;
   }
@@ -289,13 +306,13 @@ class Dispatcher {
     } else if (cancellation && (mayHaveQuit || cancellation.code === "timeout")) {
       this.#retry(held, cancellation);
     } else if (isFork(value)) {
-      this.#spawn(this.#fork(held, value), held.job);
+      this.#fork(held, value);
     } else if (isSnooze(value)) {
       this.#settle(held, this.#group.snooze(receipt, value.delayMs, value.message));
     } else if (failed || isPermanent(value)) {
       this.#retry(held, value);
     } else {
-      if (this.#options.keepResults) held.result = this.#storable(value, held.job);
+      if (this.#options.keepResults) this.#keepResult(held, value);
       held.isLate = now >= held.leaseEndsAt;
       this.#succeed(held);
     }
@@ -313,20 +330,9 @@ class Dispatcher {
     this.#spawn(request.finally(() => this.#held.delete(held)), held.job);
   }
 
-  /** Only a fork that is refused for its content uses an attempt. `gone` is also the response to a repeated request. */
-  async #fork(held, fork) {
-    const mayBeLate = held.cancellation?.code === "lease_lost" || performance.now() >= held.leaseEndsAt;
-    try {
-      const [result] = await this.#group.fork(held.receipt, fork);
-      this.#held.delete(held);
-      if (result === "gone" && mayBeLate) {
-        this.#report(new Error("the lease was lost before the fork, so this step may run again"), held.job);
-      }
-    } catch (error) {
-      if (!(error?.transient || error?.code === "upgrading" || error?.status === 404)) return this.#retry(held, error);
-      this.#report(error, held.job);
-      this.#settle(held, this.#group.release([held.receipt], FORK_RETRY_MS));
-    }
+  #fork(held, fork) {
+    const sent = this.#forks.send(held, fork, this.#topic.retention_ms);
+    this.#spawn(sent.then(() => this.#held.delete(held), error => this.#retry(held, error)), held.job);
   }
 
   #retry(held, error) {
@@ -340,14 +346,20 @@ class Dispatcher {
     this.#settle(held, request());
   }
 
-  /** The job has succeeded, so a result that cannot be stored is only reported. */
-  #storable(result, job) {
+  /** The job has succeeded, so a result that cannot be stored is reported, and acknowledged as lost. */
+  #keepResult(held, result) {
     try {
       requireVisible(result, "the job's result");
-      if (new TextEncoder().encode(this.#client.json.stringify(result)).length <= RESULT_BYTES) return result;
-      throw new RangeError(`the job's result has more than ${RESULT_BYTES} bytes, and is not stored`);
+      const text = this.#client.json.stringify(result);
+      if (text === undefined && result !== undefined) throw new TypeError("the job's result is not a JSON value");
+      if (new TextEncoder().encode(text).length > RESULT_BYTES) {
+        held.resultLost = "too_large";
+        throw new RangeError(`the job's result has more than ${RESULT_BYTES} bytes, and is not stored`);
+      }
+      held.result = result;
     } catch (error) {
-      this.#report(error, job);
+      held.resultLost ??= "not_json";
+      this.#report(error, held.job);
     }
   }
 

@@ -18,6 +18,11 @@ MOVE_ROW = ["new move", "(none)", "drops them", "restores them",
 ROWS_0_7: list[list[str]] = [
     ["a start after a graceful stop, with a state file above the memory budget", "verifies all of it first",
      "[verifies it while serving](../operations/corruption.md#the-deferred-check)"],
+    ["a fork into a [full topic](../guides/flows.md#a-full-topic)", "some children are `undeliverable`",
+     "it is refused as a whole, and the worker waits"],
+    ["a parent whose children's group seeks, or is deleted", "returns at its timeout", "returns within seconds"],
+    ["a waiting parent whose dead child is redriven", "does not wait for it", "waits for it"],
+    ["the failed attempts of a job that forks", "add up over all steps", "count for each step"],
 ]
 
 

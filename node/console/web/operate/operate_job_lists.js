@@ -2,7 +2,8 @@
 import { html, useEffect, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { confirmFirst } from "../ui/dialog.js"
-import { JobState } from "./operate_jobs.js"
+import { DeadChildren } from "./operate_children.js"
+import { JobState, LOOK_MS } from "./operate_jobs.js"
 import { Message, getExact } from "./operate_message.js"
 import { pathOf } from "./operate_topic.js"
 import { Waiting, complain, tell } from "../ui/parts.js"
@@ -62,6 +63,24 @@ export function Messages({ topic, group, list, again, ...rest }) {
   return html`<${List} path=${pathOf(topic, group) + list} row=${row} ...${rest} />`
 }
 
+/** A parent with failed children opens its dead ones, and then follows their repair. */
+function DeadLetter({ path, message, children }) {
+  const [job, setJob] = useState(null), shown = { ...message, children: job?.children ?? message.children }
+  const read = () => getExact(`${path}/jobs/${message.id}`)
+  useEffect(() => {
+    if (!job?.dead_children) return
+    const timer = setInterval(() => read().then(next => setJob(open => open && next), () => {}), LOOK_MS)
+    return () => clearInterval(timer)
+  }, [job])
+  const footer = job && shown.children.failed > 0 && (job.dead_children
+    ? html`<ul class="bodies job-state"><${DeadChildren} job=${job} /></ul>`
+    : html`<p class="hint">${say("deadChildren", { n: 0 })}</p>`)
+  return html`<${Message} message=${shown} footer=${footer}><span class="acts">
+    ${shown.children?.failed > 0 && html`<button type="button" class="quiet job-details" aria-expanded=${Boolean(job)}
+      onClick=${() => job ? setJob(null) : read().then(setJob, complain)}>${say("jobDetails")}</button>`}
+    ${children}</span><//>`
+}
+
 export function DeadLetters({ path, total, filter, again }) {
   const list = path + "/dead-letters"
   const redrive = (body, n, remove) => call("POST", list + "/redrive", body).then(() => {
@@ -72,11 +91,11 @@ export function DeadLetters({ path, total, filter, again }) {
   const dropAll = () => tell(say("deadDropped"), () => {}, () => call("DELETE", list).then(again, complain))
   const drop = (id, remove) => confirmFirst({ title: say("dropOneDead"), text: say("dropOneDeadText", { id }),
     act: () => call("DELETE", `${list}/${id}`).then(remove).then(again) })
-  const row = (message, remove) => html`<${Message} key=${message.id} message=${message}><span class="acts">
+  const row = (message, remove) => html`<${DeadLetter} key=${message.id} path=${path} message=${message}>
     <button type="button" class="quiet" onClick=${() => redrive({ ids: [message.id] }, 1, remove)}>
       ${say("redrive")}</button>
     <button type="button" class="quiet drop" onClick=${() => drop(message.id, remove)}>${say("eraseOne")}</button>
-  </span><//>`
+  <//>`
   if (filter) return html`<${List} path=${`${list}?${filter}`} version=${total} row=${row} />`
   return total === 0 ? html`<p class="hint">${say("noJobsHere")}</p>` : html`<p class="buttons">
       <button type="button" onClick=${() => redrive({ max: total }, total)}>${say("redriveAll")}</button>

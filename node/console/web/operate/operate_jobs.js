@@ -2,6 +2,7 @@
 import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
+import { DeadChildren } from "./operate_children.js"
 import { ForkSummary, Format, asText, getExact } from "./operate_message.js"
 import { Table, count } from "./operate_parts.js"
 import { Name, Refusal } from "./operate_topic.js"
@@ -99,7 +100,9 @@ export const JobState = ({ job }) => html`<ul class="bodies job-state">
     ${job.attempts > 0 && html`<small>${say("attemptCount", { n: job.attempts })}</small>`}
     ${job.deliver_at && html`<small>${say("dueAt", { when: inFull(new Date(job.deliver_at)) })}</small>`}</p>
     <${ForkSummary} job=${job} />
+    ${job.result_lost && html`<p class="late">${say("resultLost", { cause: job.result_lost })}</p>`}
     ${job.held_by && html`<p class="late">${say("held_" + job.held_by)}</p>`}</li>
+  ${job.dead_children && html`<${DeadChildren} job=${job} />`}
   <${Detail} name="jobProgress" value=${job.progress} /><${Detail} name="jobResult" value=${job.result} />
   <${Detail} name="jobError" value=${job.last_error} /></ul>`
 

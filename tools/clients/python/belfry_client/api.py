@@ -165,6 +165,7 @@ ForkJobBody = TypedDict('ForkJobBody', {
     'children': NotRequired['list[NewChild]'],
     'data': NotRequired['Any'],
     'timeout_ms': NotRequired['int'],
+    'late': NotRequired['bool'],
 })
 NackMessagesBody = TypedDict('NackMessagesBody', {
     'receipts': 'list[str]',
@@ -1868,6 +1869,7 @@ DropCounts = TypedDict('DropCounts', {
     'dead_letter_retention': NotRequired['int'],
     'undeliverable_limit': NotRequired['int'],
     'erased_in_flight': NotRequired['int'],
+    'undeliverable_child': NotRequired['int'],
 })
 NewMessage = TypedDict('NewMessage', {
     'body': 'Any',
@@ -2178,6 +2180,9 @@ DeadLetter = TypedDict('DeadLetter', {
     'reason': "Literal['attempts', 'buried', 'undeliverable', 'failed']",
     'died_at': 'str',
     'last_error': NotRequired['str'],
+    'step': NotRequired['int'],
+    'children': NotRequired['ChildCounts'],
+    'parent': NotRequired['ParentJob'],
 })
 DeadLetterPage = TypedDict('DeadLetterPage', {
     'items': 'list[DeadLetter]',
@@ -2418,6 +2423,8 @@ JobState = TypedDict('JobState', {
     'step': NotRequired['int'],
     'children': NotRequired['ChildCounts'],
     'parent': NotRequired['ParentJob'],
+    'dead_children': NotRequired['list[ChildJob]'],
+    'result_lost': NotRequired["Literal['too_large', 'not_json', 'quota', 'disk_full']"],
 })
 AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValueReminderUpcoming | AccountEventValueListChanged | AccountEventValueInvitationReceived | AccountEventValueInvitationEnded | AccountEventValueDoNotDisturbChanged | AccountEventValueNotificationsChanged'
 ReminderEvent: TypeAlias = 'ReminderEventValue | ReminderEventValue_'
@@ -2439,6 +2446,7 @@ AckMessagesBodyAcksItem = TypedDict('AckMessagesBodyAcksItem', {
     'encoding': NotRequired["Literal['utf8', 'base64']"],
     'headers': NotRequired['dict[str, str]'],
     'result': NotRequired['Any'],
+    'result_lost': NotRequired["Literal['too_large', 'not_json', 'quota', 'disk_full']"],
 })
 SecretRotationNodesItem = TypedDict('SecretRotationNodesItem', {
     'address': 'str',
@@ -3523,7 +3531,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'redrive_dead_letters': ('POST', '/v1/topics/{topic}/groups/{group}/dead-letters/redrive', 'once', 'application/json', True),
     'extend_messages': ('POST', '/v1/topics/{topic}/groups/{group}/extend', 'safe', 'application/json', True),
     'fail_messages': ('POST', '/v1/topics/{topic}/groups/{group}/fail', 'safe', 'application/json', True),
-    'fork_job': ('POST', '/v1/topics/{topic}/groups/{group}/fork', 'once', 'application/json', True),
+    'fork_job': ('POST', '/v1/topics/{topic}/groups/{group}/fork', 'safe', 'application/json', True),
     'get_group_history': ('GET', '/v1/topics/{topic}/groups/{group}/history', 'safe', None, True),
     'list_jobs': ('GET', '/v1/topics/{topic}/groups/{group}/jobs', 'safe', None, True),
     'nack_messages': ('POST', '/v1/topics/{topic}/groups/{group}/nack', 'safe', 'application/json', True),

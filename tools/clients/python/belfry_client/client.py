@@ -125,7 +125,7 @@ class Belfry:
     def child_results(self, job: Delivery) -> list[Any]:
         """Reads the results of a job's `children`, in their order: None for one that is not done.
 
-        Raises LookupError if one is erased.
+        Raises LookupError if one is erased, or was not stored.
         """
         return read_child_results(self.api, job)
 

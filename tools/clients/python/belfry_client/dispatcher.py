@@ -19,6 +19,7 @@ from belfry_client.api import Delivery
 from belfry_client.deadlines import ENDS_AT, require_seconds
 from belfry_client.errors import BelfryError, is_foreign
 from belfry_client.flows import Fork
+from belfry_client.fork_sender import ForkSender, KeptFork
 from belfry_client.group import Group
 from belfry_client.job import CANCELLATIONS, HeldJob, JobCancelled, PermanentError, RunningJob, Snooze
 from belfry_client.reasons import reason_of
@@ -30,7 +31,6 @@ RESULT_BYTES, RESULTS_MAX = 16384, 100  # a request has at most 2 MiB
 ACK_DELAY_S = 0.02  # how long an acknowledgement waits for a receive that would carry it
 CLEANUP_S = 1  # how long a cancelled handler may take to end
 STOP_RESERVE_S = 2  # the end of a stop's deadline, for cleaning up and returning jobs
-FORK_RETRY_S = 5  # how long a job waits if the cluster cannot take its fork
 DRAIN_S = 10  # how long a busy worker takes no jobs, to make room for one that must run alone
 ABANDONED_MAX = 256  # further handlers that ignore their timeout keep their slots
 Outcome = tuple[Any, bool]  # what a handler returned or raised, and whether it raised
@@ -81,6 +81,7 @@ class Dispatcher:
     """One run of a worker. Responses, handlers and the timer only change its state; _step then decides what to do."""
     _executor: Executor
     _group: Group
+    _forks: ForkSender
     _finished: "asyncio.Future[None]"
 
     def __init__(self, settings: Settings) -> None:
@@ -115,6 +116,7 @@ class Dispatcher:
         if {settings.topic, settings.group} & {None, "", ".", ".."}:
             raise ValueError('a worker needs a topic and a group, which cannot be "", "." or ".."')
         self._executor, self._group = executor, Group(executor.send, settings.topic, settings.group, settings.name)
+        self._forks = ForkSender(self._group, settings.topic, self._report, self._wake, self._may_wait)
         self._context = contextvars.copy_context()
         self._context.run(ENDS_AT.set, math.inf)
         self._finished = asyncio.get_running_loop().create_future()
@@ -226,9 +228,13 @@ class Dispatcher:
     def _occupied(self) -> int:
         return len(self._held) + max(0, self._abandoned - ABANDONED_MAX)
 
+    def _capacity(self) -> int:
+        """How many jobs the worker may hold. One request extends them all."""
+        return min(self._settings.concurrency + self._forks.freed_slots, BATCH_MAX)
+
     def _receive_due(self) -> float:
         busy = self._occupied() - self._carried()
-        if self._receiving or self._isolated or self._waiting or busy >= self._settings.concurrency:
+        if self._receiving or self._isolated or self._waiting or busy >= self._capacity():
             return math.inf
         if self._stopping:
             return -math.inf if self._may_receive() else math.inf
@@ -241,7 +247,7 @@ class Dispatcher:
                 self._lease = max(self._settings.visibility or topic["visibility_ms"] / 1000, LEASE_S_MIN)
                 self._topic = topic
                 return
-            count, lease = max(1, self._settings.concurrency - self._occupied() + len(acks)), self._lease
+            count, lease = max(1, self._capacity() - self._occupied() + len(acks)), self._lease
             response = await self._group.receive(count, round(lease * 1000), [held.receipt for held in acks])
             if "results" in response:
                 self._acknowledged(acks, response["results"])
@@ -276,13 +282,16 @@ class Dispatcher:
             self._waiting.extend(jobs)
 
     def _reuse_success(self, held: HeldJob) -> bool:
-        """A job that has succeeded here, and returns because its lease had ended, is acknowledged without a run."""
+        """A job that has succeeded here, and returns because its lease had ended, is settled without a run."""
         earlier = self._unconfirmed.pop(held.id, None)
+        if fork := self._forks.find(held):
+            self._spawn(self._fork(held, self._forks.keep(held, fork)), held.job)
+            return True
         if not earlier or earlier.published_at != held.published_at or earlier.attempt >= held.attempt:
             return False
         if earlier.step != held.step:
             return False
-        held.result = earlier.result
+        held.result, held.result_lost = earlier.result, earlier.result_lost
         self._succeed(held)
         return True
 
@@ -351,12 +360,12 @@ class Dispatcher:
         elif held.cancellation and (may_have_quit or held.cancellation.code == "timeout"):
             self._spawn(self._put_back(held, held.cancellation), held.job)
         elif isinstance(value, Fork):
-            self._spawn(self._fork(held, value), held.job)
+            self._spawn(self._fork(held, self._forks.keep(held, value)), held.job)
         elif failed or isinstance(value, (Snooze, PermanentError)):
             self._spawn(self._put_back(held, value), held.job)
         else:
             if self._settings.keep_results:
-                held.result = self._storable(value, held.job)
+                self._keep_result(held, value)
             held.is_late = now >= held.lease_ends_at
             self._succeed(held)
 
@@ -368,20 +377,14 @@ class Dispatcher:
 
     # ---- settling ----
 
-    async def _fork(self, held: HeldJob, fork: Fork) -> None:
-        """Only a fork that is refused for its content uses an attempt. `gone` is also the response to a repeat."""
-        cause = held.cancellation and held.cancellation.code
-        may_be_late = cause == "lease_lost" or time.monotonic() >= held.lease_ends_at
+    def _may_wait(self, seconds: float) -> bool:
+        return not self._stopping or time.monotonic() + seconds < self._cancel_at < math.inf
+
+    async def _fork(self, held: HeldJob, fork: KeptFork) -> None:
         try:
-            if await self._group.fork(held.receipt, fork) == ["gone"] and may_be_late:
-                lost = RuntimeError("the lease was lost before the fork, so this step may run again")
-                await self._report(lost, held.job)
+            await self._forks.send(held, fork, self._topic.get("retention_ms", math.inf) / 1000)
         except Exception as error:
-            if isinstance(error, BelfryError) and (error.transient or error.code == "upgrading" or error.status == 404):
-                await self._report(error, held.job)
-                await self._group.release([held.receipt], FORK_RETRY_S * 1000)
-            else:
-                await self._put_back(held, error)
+            await self._put_back(held, error)
         finally:
             self._forget([held])
 
@@ -406,15 +409,16 @@ class Dispatcher:
         jitter = 1 - random.random() * topic.get("backoff_jitter_percent", 0) / 100
         return int(round(min(first * 2 ** min(attempt - 1, 40), most) * jitter))
 
-    def _storable(self, result: object, job: Delivery) -> object:
-        """The job has succeeded, so a result that cannot be stored is only reported."""
+    def _keep_result(self, held: HeldJob, result: object) -> None:
+        """The job has succeeded, so a result that cannot be stored is reported, and acknowledged as lost."""
         try:
             if len(bodies.encode(result)) > RESULT_BYTES:
+                held.result_lost = "too_large"
                 raise ValueError(f"the job's result has more than {RESULT_BYTES} bytes, and is not stored")
+            held.result = result
         except Exception as error:
-            self._spawn(self._report(error, job))
-            return None
-        return result
+            held.result_lost = held.result_lost or "not_json"
+            self._spawn(self._report(error, held.job))
 
     def _queue_ack(self, held: HeldJob) -> None:
         if not self._acks:

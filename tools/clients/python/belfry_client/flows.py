@@ -10,6 +10,8 @@ from belfry_client.api import Api, AsyncApi, ChildJob, Delivery, JobState, NewCh
 from belfry_client.errors import BelfryError
 
 READERS = 8
+LOSSES = {"too_large": "it has more than 16 KiB", "not_json": "it is not a JSON value that a node accepts",
+          "quota": "the topic's owner had reached the storage quota", "disk_full": "the disk was full"}
 
 
 class Fork:
@@ -43,6 +45,9 @@ def unless_missing() -> Iterator[None]:
 def result_in(state: JobState | None, parent: Delivery, child: ChildJob) -> Any:
     """A topic that was created again may have another job under the child's id."""
     if state and "parent" in state and state["parent"]["id"] == parent["id"]:
+        if cause := state.get("result_lost"):
+            raise LookupError(f"the result of the child {state['id']} in {child['topic']} was not stored: "
+                              + LOSSES.get(cause, cause))
         return state.get("result")
     if child["state"] == "done":
         raise LookupError(f"the result of a child in {child['topic']} is no longer stored: "

@@ -21,6 +21,18 @@ def is_unsupported(error: BelfryError) -> bool:
     return error.code == "upgrading" or error.status == 422 or (error.status == 404 and not is_foreign(error))
 
 
+def refuses_result(error: BelfryError) -> bool:
+    return error.code == "invalid_json" or any(
+        field["pointer"].endswith("/result") and field.get("code") != "unknown_field"
+        for field in error.problem.get("errors", []))
+
+
+def ack_of(held: HeldJob, names_loss: bool) -> dict[str, object]:
+    if held.result_lost and names_loss:
+        return {"receipt": held.receipt, "result_lost": held.result_lost}
+    return {"receipt": held.receipt} if held.result is None else {"receipt": held.receipt, "result": held.result}
+
+
 class Group:
     """All requests go through the client's `send`, with the arguments that it has had since release 0.2.0."""
 
@@ -42,6 +54,12 @@ class Group:
 
     async def topic(self) -> Any:
         return await self._call("get_topic", "visibility_ms", {"topic": self._topic}, retry_for=POLL_S)
+
+    async def limits_jobs_in_flight(self) -> bool:
+        """Whether a job in flight can keep the group's other jobs from being delivered."""
+        group = await self._call("get_group", "group", self._place, retry_for=POLL_S)
+        holds_tenants = group.get("held_by") == "tenant_max_in_flight"
+        return bool(group.get("max_in_flight") or group.get("tenant_max_in_flight") or holds_tenants)
 
     @property
     def owes_retry(self) -> bool:
@@ -85,30 +103,35 @@ class Group:
             await asyncio.sleep(FOREIGN_PAUSE_S)
             tries += 1
 
-    async def _try(self, name: str, body: object) -> list[str] | None:
+    async def _try(self, name: str, body: object, **limits: float) -> list[str] | None:
         """None if the cluster does not support the request."""
         try:
-            return await self._settle(name, body)
+            return await self._settle(name, body, **limits)
         except BelfryError as error:
             if not is_unsupported(error):
                 raise
         return None
 
-    async def ack(self, jobs: list[HeldJob], on_refused: Callable[[BelfryError, HeldJob], None]) -> list[str]:
-        """A result that the node cannot parse is left out."""
+    async def ack(self, jobs: list[HeldJob], on_refused: Callable[[BelfryError, HeldJob], None],
+                  names_losses: bool = True) -> list[str]:
+        """A result that the node refuses is sent as lost."""
         late: dict[str, Any] = {"late": True} if any(held.is_late for held in jobs) else {}
-        if any(held.result is not None for held in jobs):
-            acks = [{"receipt": held.receipt} | ({} if held.result is None else {"result": held.result})
-                    for held in jobs]
+        has_losses = names_losses and any(held.result_lost for held in jobs)
+        has_results = any(held.result is not None for held in jobs)
+        if has_losses or has_results:
             try:
-                if results := await self._try("ack_messages", {"acks": acks, **late}):
-                    return results
+                return await self._settle("ack_messages", {"acks": [ack_of(held, has_losses) for held in jobs], **late})
             except BelfryError as error:
-                if error.code != "invalid_json":
+                if has_results and refuses_result(error):
+                    if half := len(jobs) // 2:
+                        return await self.ack(jobs[:half], on_refused) + await self.ack(jobs[half:], on_refused)
+                    on_refused(error, jobs[0])
+                    jobs[0].result, jobs[0].result_lost = None, "not_json"
+                    return await self.ack(jobs, on_refused)
+                if not is_unsupported(error) and not refuses_result(error):
                     raise
-                if half := len(jobs) // 2:
-                    return await self.ack(jobs[:half], on_refused) + await self.ack(jobs[half:], on_refused)
-                on_refused(error, jobs[0])
+            if has_losses:
+                return await self.ack(jobs, on_refused, names_losses=False)
         receipts = [held.receipt for held in jobs]
         if late and (results := await self._try("ack_messages", {"receipts": receipts, **late})):
             return results
@@ -131,8 +154,13 @@ class Group:
         if not await self.release([receipt], delay_ms):
             await self.nack(receipt, delay_ms, reason)
 
-    async def fork(self, receipt: str, fork: Fork) -> list[str]:
-        return await self._settle("fork_job", fork_request(fork, receipt))
+    async def fork(self, receipt: str, fork: Fork, **limits: float) -> str:
+        """Returns its result. `late` comes second, because nodes before 0.7.0 refuse it."""
+        body = fork_request(fork, receipt)
+        results = await self._settle("fork_job", body, **limits)
+        if results == ["gone"]:
+            results = await self._try("fork_job", body | {"late": True}, **limits) or results
+        return results[0]
 
     async def extend(self, receipts: list[str], lease_ms: int, progress: object, **limits: float) -> list[str]:
         body = {"receipts": receipts, "visibility_ms": lease_ms} | ({} if progress is None else {"progress": progress})

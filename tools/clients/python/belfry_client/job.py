@@ -58,6 +58,7 @@ class HeldJob:
         # Once the handler can learn of a cancellation, this tells it. It may then have ended early.
         self.interrupt: Callable[[], object] | None = None
         self.result: object = None
+        self.result_lost: str | None = None
         self.progress: object = None
         self.is_reporting = False
         self.after_report: Callable[[], None] | None = None

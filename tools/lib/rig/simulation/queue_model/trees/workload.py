@@ -19,9 +19,9 @@ HOUR_MS = 3_600_000
 GHOST = -1  # the body of a child that must not be stored
 WORKER_FATES = {"done": 12, "flaky": 2, "dead": 2, "redriven": 2, "cancelled": 2, "outlives its ttl": 2, "straggler": 2}
 # Such a child has a topic of its own, without a worker.
-OWNER_FATES = ("purged", "moved", "expired", "undeliverable", "group deleted", "group seeks", "topic deleted")
-UNREPORTED = ("straggler", "group deleted", "group seeks", "topic deleted")  # the parent must return without them
-INCIDENTS = {"none": 6, "lost lease": 1, "refused": 1, "lost response": 2, "kill": 1, "parent cancelled": 1}
+SWEPT = ("group deleted", "group seeks", "group replays", "topic deleted")  # only a strict fork learns of these
+OWNER_FATES = ("purged", "moved", "expired", "undeliverable", *SWEPT)
+INCIDENTS = {"none": 6, "lost lease": 2, "refused": 1, "lost response": 2, "kill": 1, "parent cancelled": 1}
 
 
 def draw(chance: random.Random, weights: dict[str, int]) -> str:
@@ -29,7 +29,8 @@ def draw(chance: random.Random, weights: dict[str, int]) -> str:
 
 
 class Trees:
-    def __init__(self, topic: Topic, chance: random.Random) -> None:
+    def __init__(self, topic: Topic, chance: random.Random, is_strict: bool) -> None:
+        self.is_strict = is_strict
         self.main, self.chance, self.figures = topic, chance, topic.figures
         self.topics, self.jobs, self.stored = list[Topic](), list[Job](), Counter[str]()
         self.healthy_since, self.kills = 0.0, 0
@@ -62,8 +63,7 @@ class Trees:
                 elif job.fate in OWNER_FATES:
                     self._manage(job)
                 elif job.fate == "redriven" and job.ends:
-                    job.topic.call("POST", GROUP + "/dead-letters/redrive", {"ids": [job.id]})
-                    job.fate, job.is_owed = "done", True
+                    self._redrive(job)
             if not (unfinished := [job for job in self.jobs if self._is_unfinished(job)]):
                 break
         require(not unfinished, "stuck", ", ".join(map(str, unfinished)))
@@ -89,7 +89,8 @@ class Trees:
                     job.check_delivery(message, known_by)
                     self.figures["returned parents"] += job.is_waiting
                     job.id, job.receipt, job.is_owed, job.is_waiting = message["id"], message["receipt"], False, False
-                    job.acts_at = time.monotonic() + self.chance.choice((0, 0, 0.5, 1))
+                    job.acts_at = time.monotonic() + self.chance.choice((0, 0, 0.5, 1, 2 * RETURN_S))
+                    job.acts_at += 2 * RETURN_S if job.awaited_again_at < math.inf else 0
                     job.acts_at += TTL_S + CLOCK_SLACK_S if job.fate == "outlives its ttl" else 0
         for job in self.jobs:
             require(not job.is_waiting or job.returns_by() > known_by, "late",
@@ -108,7 +109,7 @@ class Trees:
             self._fork(job)
         elif job.fate == "flaky":
             self._settle(job, "nack", delay_ms=500)
-            job.fate, job.is_owed = "done", True
+            job.fate, job.is_owed, job.attempt, job.crashes = "done", True, job.attempt + 1, 0
         elif job.fate in ("dead", "redriven"):
             self._settle(job, "fail")
             job.record_end("dead")
@@ -119,6 +120,10 @@ class Trees:
         elif job.fate == "outlives its ttl":
             self._settle(job, "release")
             job.record_end("skipped")
+        elif self.chance.random() < 0.2:
+            job.result_lost = "too_large"
+            job.topic.call("POST", GROUP + "/ack", {"acks": [{"receipt": job.receipt, "result_lost": job.result_lost}]})
+            job.record_end("done")
         else:
             self._settle(job, "ack")
             job.record_end("done")
@@ -130,7 +135,8 @@ class Trees:
         child = Job(number, chance.choice((self.main, self.side)), parent.depth + 1, draw(chance, WORKER_FATES),
                     parent=parent)
         if chance.random() < 0.15:
-            child.fate, child.is_owed = chance.choice(OWNER_FATES), False
+            fates = [fate for fate in OWNER_FATES if fate != "undeliverable" or not self.is_strict]
+            child.fate, child.is_owed = chance.choice(fates), False
             child.topic = self._new_topic(str(number), 1, **{"max_bytes": 1} if child.fate == "undeliverable" else {})
         elif child.depth < DEPTH and child.fate in ("done", "flaky", "dead", "redriven"):
             child.forks_left = chance.choice((0, 1, 1, 2))
@@ -146,9 +152,20 @@ class Trees:
         self.figures[f"children: {child.fate}"] += 1
         return {"topic": child.topic.name, "body": number, **fields}
 
-    def _require_no_fork(self, job: Job, receipt: str) -> None:
-        results = job.topic.call("POST", GROUP + "/fork", {"receipt": receipt, "children": [{"body": GHOST}]})
+    def _require_no_fork(self, job: Job, receipt: str, late: bool = True) -> None:
+        body = {"receipt": receipt, "children": [{"body": GHOST}], "late": late}
+        results = job.topic.call("POST", GROUP + "/fork", body)
         require(results == {"results": ["gone"]}, "duplicated", f"{job} forks without a lease")
+
+    def _require_no_room(self, job: Job) -> None:
+        """A topic has room for one more message of two. Two children fit later, and three never."""
+        full = self._new_topic(f"full-{job.number}-{job.step}", 1, max_messages=2)
+        full.call("POST", "/messages", {"messages": [{"body": 0}]})
+        self.stored[full.name] = 1
+        for count, code in (2, "topic_full"), (3, "limit_reached"):
+            children = [{"body": GHOST}, *[{"body": GHOST, "topic": full.name}] * count]
+            response = job.topic.request("POST", GROUP + "/fork", {"receipt": job.receipt, "children": children})
+            require(response.json.get("code") == code, "failed", f"a fork of {count} without room: {response.text}")
 
     def _fork(self, job: Job) -> None:
         incident, receipt = draw(self.chance, INCIDENTS), job.receipt
@@ -157,15 +174,23 @@ class Trees:
         if incident == "lost lease":
             self._settle(job, "extend", visibility_ms=0)
             job.topic.lab.wait("the lease ends", lambda: bool(self._state(job)["state"] != "in_flight"))
-            return self._require_no_fork(job, receipt)
+            self._require_no_fork(job, receipt, late=False)
+            job.attempt, job.crashes = job.attempt + 1, job.crashes + 1
+            if self.chance.random() < 0.5:
+                return
+            self.figures["forks: late"] += 1
+        if incident == "refused" and self.is_strict:
+            self._require_no_room(job)
         if incident == "refused":
             children = [{"body": GHOST}, {"body": GHOST, self.chance.choice(("topic", "group")): "missing"}]
             response = job.topic.request("POST", GROUP + "/fork", {"receipt": receipt, "children": children})
             require(response.status == 409, "failed", f"a fork with a missing target: {response.text}")
         job.step, job.forks_left, job.children, job.receipt = job.step + 1, job.forks_left - 1, [], ""
-        body: Json = {"receipt": receipt, "data": [job.number, job.step],
+        job.attempt, job.crashes = 1 if self.is_strict else job.attempt, 0
+        body: Json = {"receipt": receipt, "data": [job.number, job.step], "late": incident == "lost lease",
                       "children": [self._new_child(job) for _ in range(self.chance.choice((0, 1, 2, 3, 6)))]}
-        is_incomplete = any(child.fate in UNREPORTED for child in job.children)
+        unreported = ["straggler"] if self.is_strict else ["straggler", *SWEPT]
+        is_incomplete = any(child.fate in unreported for child in job.children)
         timeout_s = TIMEOUT_S if self.chance.random() < (0.6 if is_incomplete else 0.1) else HOUR_MS // 1000
         job.deadline_from = time.monotonic() + timeout_s - CLOCK_SLACK_S
         self._send_fork(job, body | {"timeout_ms": timeout_s * 1000}, incident)
@@ -205,9 +230,16 @@ class Trees:
         self.healthy_since, self.kills = time.monotonic(), self.kills + 1
         for job in self.jobs:
             job.deadline_by += self.healthy_since - began + RETURN_S
+            job.awaited_again_at += self.healthy_since - began + RETURN_S
             job.acts_at += self.healthy_since - began + RETURN_S
 
     # ---- the owner ----
+
+    def _redrive(self, job: Job) -> None:
+        job.topic.call("POST", GROUP + "/dead-letters/redrive", {"ids": [job.id]})
+        job.fate, job.is_owed, job.attempt, job.crashes = "done", True, 1, 0
+        if self.is_strict:
+            job.awaited_again_at, job.ended_by, job.changed_by = time.monotonic(), math.inf, math.inf
 
     def _manage(self, job: Job) -> None:
         topic, fate, shown = job.topic, job.fate, job.topic.call("GET", "")
@@ -225,13 +257,15 @@ class Trees:
             job.record_end("moved")
         elif fate == "group deleted":
             topic.call("DELETE", GROUP)
-        elif fate == "group seeks":
-            topic.call("POST", GROUP + "/seek", {"to": "end"})
+        elif fate in ("group seeks", "group replays"):
+            topic.call("POST", GROUP + "/seek", {"to": "end" if fate == "group seeks" else "start"})
         elif fate == "topic deleted":
             topic.call("DELETE", "")
             self.topics.remove(topic)
         else:
             job.record_end(job.ends[0])
+        if fate in SWEPT and self.is_strict:
+            job.record_end("pending" if fate == "group replays" else "cancelled")
 
     # ---- at the end ----
 
@@ -246,10 +280,14 @@ class Trees:
             require(published == self.stored[topic.name], "counts", f"{topic.name} has got {published} messages")
         for job in (job for job in self.jobs if job.id):
             shown, ends = self._state(job), [child.ends[-1] for child in job.children if child.ends]
-            require(shown["state"] == job.ends[-1], "state", f"{job} is {job.ends}, not {shown}")
+            require((shown["state"], shown.get("result_lost")) == (job.ends[-1], job.result_lost), "state",
+                    f"{job} is {job.ends}, not {shown}")
             if job.step and job.topic is self.main and job.fate != "cancelled":  # an erased parent takes no reports
                 done = ends.count("done")
-                require(shown["children"] == {"total": len(job.children), "done": done, "failed": len(ends) - done},
+                failed = len(ends) - done - ends.count("pending")
+                dead = [child.id for child in job.children if child.ends[-1:] == ["dead"]]
+                require(shown["children"] == {"total": len(job.children), "done": done, "failed": failed}
+                        and [child["id"] for child in shown.get("dead_children", [])] == dead,
                         "slot", f"the children of {job} are {ends}, not {shown}")
         self.main.call("POST", GROUP + "/seek", {"to": "start"})
         for topic in self.main, self.moved:
@@ -257,7 +295,24 @@ class Trees:
                 require(not {"step", "parent"} & set(message), "step", f"a replayed or moved job comes as {message}")
 
 
+def restart_with_defaults(topic: Topic) -> None:
+    lab = topic.lab
+    for node in lab.members:
+        node.kill()
+    topic.disconnect()
+    lab.flags += ["--defaults", "0.7"]
+    lab.start(*lab.members)
+    if len(lab.members) > 1:
+        lab.wait_healthy()
+
+
 def run_trees(topic: Topic, chance: random.Random) -> None:
-    if '/fork"' in topic.any_client().get("/openapi.json").text:
-        Trees(topic, chance).run()
-        topic.figures["trees"] += ROOTS
+    """It may change the nodes' defaults, so it is the last part of a run."""
+    if '"result_lost"' not in topic.any_client().get("/openapi.json").text:
+        return
+    if chance.random() < 0.5 and "--defaults" not in topic.lab.flags:
+        restart_with_defaults(topic)
+    is_strict = "0.7" in topic.lab.flags
+    Trees(topic, chance, is_strict).run()
+    topic.figures["trees"] += ROOTS
+    topic.figures["strict trees"] += ROOTS * is_strict

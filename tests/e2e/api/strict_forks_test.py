@@ -1,0 +1,162 @@
+"""Forks at a node with --defaults 0.7."""
+import contextlib
+
+import pytest
+
+from forks import ForkTopic, states
+from harness import Node
+from harness.cli import operate
+from harness.client import expect, ok
+from harness.hooks import settle
+
+FLAGS = ("--partitions", "3", "--limits", "off", "--quotas", "topics=1000")
+STRICT = ("--defaults", "0.7")
+BODY = "x" * 1000
+ROOM_FOR_FIVE = pytest.mark.parametrize(
+    "limit, value", [("max_messages", 5), ("max_bytes", 6000), ("tenant_max_backlog", 5)])
+
+
+@pytest.fixture(scope="module")
+def node():
+    with contextlib.closing(Node(*FLAGS, *STRICT)) as started:
+        yield started.start()
+        started.stop()
+        operate(started, "verify", "--invariants")
+
+
+@pytest.fixture(scope="module")
+def ada(node):
+    return node.signup("ada", "correct horse battery staple")
+
+
+@pytest.fixture
+def albums(ada):
+    return ForkTopic(ada)
+
+
+@pytest.fixture
+def photos(ada):
+    return ForkTopic(ada)
+
+
+@ROOM_FOR_FIVE
+@pytest.mark.parametrize("partitions, tenant", [(1, "a"), (3, "a"), (3, "b"), (3, "c")])
+def test_a_fork_fits_now_later_or_never(node, ada, albums, limit, value, partitions, tenant):
+    photos = ForkTopic(ada, partitions=partitions, **{limit: value})
+    three = photos.children(3, body=BODY)
+    first, second = albums.fork(albums.begin(tenant=tenant), three), albums.begin(tenant=tenant)
+    settle(node)
+    albums.fork(first, three, "gone")
+    for children, status, code in (three, 409, "topic_full"), (three * 2, 422, "limit_reached"):
+        refusal = expect(albums.try_fork(second, children), status)
+        assert refusal["code"] == code and f"{photos.name}: {limit} allows {value} " in refusal["detail"]
+    photos.finish(1)
+    albums.fork(second, three)
+    photos.finish(5)
+    assert states(albums.take()) == states(albums.take()) == ["done"] * 3
+
+
+@ROOM_FOR_FIVE
+def test_only_forks_that_pass_together_exceed_a_limit(tmp_path, limit, value):
+    with contextlib.closing(Node(*FLAGS, *STRICT)) as node:
+        fault = tmp_path / "fault"  # stops the relay: tests/hooks/failing_work.c
+        node.prefix = ["env", f"FAILING_WORK={fault}"]
+        ada = node.start().signup("ada", "correct horse battery staple")
+        albums, photos = ForkTopic(ada), ForkTopic(ada, **{limit: value})
+        last, *together = (albums.begin(tenant="acme") for _ in range(4))
+        settle(node)
+        fault.touch()
+        for parent in together:
+            albums.fork(parent, photos.children(4, body=BODY))
+        fault.unlink()
+        settle(node)
+        assert photos.get()["messages"] == 12
+        for _ in range(8):
+            expect(albums.try_fork(last, photos.children(body=BODY)), 409)
+            photos.finish(1)
+        albums.fork(last, photos.children(body=BODY))
+
+
+@ROOM_FOR_FIVE
+def test_parents_that_fill_their_own_topic_do_not_wait(ada, limit, value):
+    topic = ForkTopic(ada, **{limit: value})
+    topic.publish(*[BODY] * 5, tenant="acme")
+    assert limit in expect(topic.try_fork(topic.take(), topic.children(body=BODY)), 422)["detail"]
+
+
+def test_a_job_waits_for_children_in_its_own_topic_but_not_for_its_siblings(node, ada):
+    topic = ForkTopic(ada, max_messages=5)
+    second = topic.begin()
+    topic.fork(topic.begin(), topic.children(3))
+    settle(node)
+    expect(topic.try_fork(second, topic.children()), 409)
+    expect(topic.try_fork(topic.take(), topic.children()), 422)
+
+
+def test_a_child_does_not_wait_for_room_that_its_parent_takes(ada, photos):
+    albums = ForkTopic(ada, "x" * 200, max_messages=1)
+    albums.fork(albums.begin(), photos.children())
+    assert "max_messages" in expect(photos.try_fork(photos.take(), albums.children()), 422)["detail"]
+
+
+def test_a_large_child_erases_many_finished_jobs_in_several_commands(node, ada, albums):
+    photos = ForkTopic(ada, max_bytes=1_500_000)
+    for _ in range(15):
+        photos.publish(*range(1000))
+    ok(ada.post(photos.group + "/seek", {"to": "end"}))
+    albums.fork(albums.begin(), photos.children(2, body="x" * 740_000))
+    settle(node)
+    assert photos.get()["bytes"] <= 1_500_000 and photos.get("/groups/g")["depth"] == 2
+    assert node.metric("belfry_commands_costly_total") == 0
+
+
+@pytest.mark.parametrize("method, path, body, state", [
+    ("DELETE", "", None, "cancelled"), ("DELETE", "/groups/g", None, "cancelled"),
+    ("POST", "/groups/g/seek", {"to": "end"}, "cancelled"), ("POST", "/groups/g/seek", {"to": "start"}, "pending")])
+def test_a_sweep_reports_the_unfinished_children(node, ada, albums, photos, method, path, body, state):
+    albums.fork(albums.begin(), photos.children(1000))
+    settle(node)
+    for verb in "ack", "fail", "extend":
+        photos.settle(verb, photos.take())
+    ok(ada.request(method, photos.path + path, body))
+    assert states(parent := albums.take()) == ["done", "dead"] + [state] * 998
+    assert albums.state(parent)["children"]["failed"] == (1 if state == "pending" else 999)
+    assert node.metric("belfry_commands_costly_total") == 0
+
+
+def test_only_a_waiting_parent_takes_a_redriven_child_for_pending(node, ada, albums, photos):
+    parent = albums.fork(albums.begin(), photos.children(2))
+    first, second = photos.take(), photos.take()
+    photos.settle("fail", first)
+    ok(ada.post(photos.group + "/dead-letters/redrive", {"max": 9}))
+    photos.settle("ack", second)
+    settle(node)
+    assert albums.state(parent)["state"] == "waiting"
+    photos.settle("fail", photos.take())
+    assert states(albums.take()) == ["dead", "done"]
+    ok(ada.post(photos.group + "/dead-letters/redrive", {"max": 9}))
+    settle(node)
+    assert albums.state(parent)["children"]["failed"] == 1
+
+
+def test_each_step_has_all_attempts(ada):
+    topic = ForkTopic(ada, max_attempts=2)
+    topic.add("parent")
+    for _ in range(3):
+        topic.settle("nack", job := topic.take(), delay_ms=0, reason="flaky")
+        assert job["attempt"] == 1
+        assert "last_error" not in topic.state(topic.fork(topic.take(), []))
+
+
+@pytest.mark.parametrize("before, after, state", [(STRICT, (), "ready"), ((), STRICT, "waiting")])
+def test_the_choice_is_stored_with_the_fork(before, after, state):
+    with contextlib.closing(Node(*FLAGS)) as node:
+        ada = node.start(*before).signup("ada", "correct horse battery staple")
+        albums, photos = ForkTopic(ada), ForkTopic(ada)
+        parent = albums.fork(albums.begin(), photos.children())
+        settle(node)
+        node.stop()
+        albums.owner = node.start(*after).client(ada.token)
+        operate(node, "topics", "purge", photos.name, "--yes")
+        settle(node)
+        assert albums.state(parent)["state"] == state

@@ -1,0 +1,147 @@
+"""Sends a worker's forks, so that a step which has succeeded does not run again.
+
+While the cluster cannot take a fork, the job keeps its lease, and the fork is repeated. If the job leaves the worker
+without an `ok`, its fork is kept, and is sent when the job returns at the same step.
+
+Room in the worker's own topic may come only from jobs that this worker has yet to receive. So a fork that waits for it
+frees its slot. Where that is not enough, the job is released for a while. javascript/fork_sender.js has the same rules.
+"""
+import asyncio
+import contextlib
+import dataclasses
+import time
+from collections.abc import Awaitable, Callable, Mapping
+
+from belfry_client.api import Delivery
+from belfry_client.errors import BelfryError, is_foreign
+from belfry_client.flows import Fork
+from belfry_client.group import Group
+from belfry_client.job import HeldJob
+from belfry_client.transport import jittered
+
+KEPT_MAX, KEPT_BYTES_MAX = 2000, 32 * 1024 * 1024  # the oldest is forgotten, and its step may run again
+PAUSE_S, PAUSE_S_MAX = 0.1, 1
+RELEASE_S, RELEASE_S_MAX = 5, 80
+FREED_SLOTS_MAX = 100
+
+
+@dataclasses.dataclass
+class KeptFork:
+    fork: Fork
+    published_at: object
+    step: int | None
+    next_attempt: int
+    release_delay: int
+    size: int = 0
+
+
+class ForkSender:
+    def __init__(self, group: Group, topic: str, report: Callable[[BaseException, Delivery], Awaitable[None]],
+                 wake: Callable[[], None], may_wait: Callable[[float], bool]) -> None:
+        self._group, self._topic, self._report, self._wake, self._may_wait = group, topic, report, wake, may_wait
+        self._kept: dict[str, KeptFork] = {}  # by the job's id, oldest first
+        self._kept_bytes = 0
+        self._slotless: set[HeldJob] = set()
+
+    @property
+    def freed_slots(self) -> int:
+        return len(self._slotless)
+
+    def find(self, held: HeldJob) -> Fork | None:
+        """The fork that this step has returned in an earlier delivery. A replay or a redrive has no higher attempt."""
+        if kept := self._kept.get(held.id):
+            if (kept.published_at, kept.step) == (held.published_at, held.step) and held.attempt >= kept.next_attempt:
+                return kept.fork
+            self._forget(held.id)
+        return None
+
+    def keep(self, held: HeldJob, fork: Fork) -> KeptFork:
+        """Call it as soon as the handler has returned: the job's next delivery may be on its way."""
+        delay = self._kept[held.id].release_delay if held.id in self._kept else RELEASE_S
+        self._forget(held.id)
+        kept = self._kept[held.id] = KeptFork(fork, held.published_at, held.step, held.attempt + 1, delay)
+        return kept
+
+    async def send(self, held: HeldJob, kept: KeptFork, wait: float) -> None:
+        """Settles the job, or raises the error that should fail its attempt."""
+        is_over = True
+        try:
+            result = await self._repeat(held, kept.fork, time.monotonic() + wait)
+            is_over = result == "ok"
+            if result is None:
+                await self._release(held, kept)
+        except BelfryError as error:
+            is_over = not error.transient and not is_foreign(error)
+            raise
+        finally:
+            self._slotless.discard(held)
+            if self._kept.get(held.id) is kept:
+                if is_over:
+                    self._forget(held.id)
+                else:
+                    self._charge(kept)
+
+    async def _send_once(self, held: HeldJob, fork: Fork, is_hasty: bool) -> str:
+        cause = held.cancellation and held.cancellation.code
+        may_be_late = cause == "lease_lost" or time.monotonic() >= held.lease_ends_at
+        result = await self._group.fork(held.receipt, fork, **{"retry_for": 0} if is_hasty else {})
+        if result == "gone" and may_be_late:  # otherwise it is the response to a repeated request
+            await self._report(RuntimeError("the lease was lost before the fork, so this step may run again"), held.job)
+        return result
+
+    async def _repeat(self, held: HeldJob, fork: Fork, until: float) -> str | None:
+        """Returns the result, or None if the job should be released."""
+        may_block_room = any(isinstance(child, Mapping) and child.get("topic") in (None, self._topic)
+                             for child in fork.children)
+        is_hasty = may_block_room  # the transport does not retry, which would keep the slot
+        backoff, reported = PAUSE_S, None
+        while True:
+            try:
+                return await self._send_once(held, fork, is_hasty)
+            except BelfryError as error:
+                if not (error.transient or error.code == "upgrading" or error.status == 404):
+                    raise
+                is_full = error.code == "topic_full"
+                if is_hasty and error.transient and not is_full:
+                    is_hasty = False
+                    continue
+                if is_full and time.monotonic() >= until:
+                    raise
+                if reported != error.code:
+                    await self._report(error, held.job)
+                reported, backoff = error.code, min(max(backoff, error.retry_after), PAUSE_S_MAX)
+                pause = jittered(backoff)
+                if not error.transient or time.monotonic() >= until or not self._may_wait(pause):
+                    return None
+                if (error.status == 507 or (is_full and may_block_room)) and not await self._free_slot(held):
+                    return None
+            await asyncio.sleep(pause)
+            backoff *= 2
+
+    async def _free_slot(self, held: HeldJob) -> bool:
+        with contextlib.suppress(BelfryError):  # the next try checks again
+            if await self._group.limits_jobs_in_flight():
+                return False
+        if self.freed_slots < FREED_SLOTS_MAX:
+            self._slotless.add(held)
+            self._wake()
+        return held in self._slotless
+
+    async def _release(self, held: HeldJob, kept: KeptFork) -> None:
+        """The delay grows, because released jobs return ahead of the children that they wait for."""
+        delay = kept.release_delay
+        kept.next_attempt, kept.release_delay = held.attempt, min(2 * delay, RELEASE_S_MAX)
+        try:
+            await self._group.release([held.receipt], delay * 1000)
+        except BelfryError as error:
+            await self._report(error, held.job)
+
+    def _charge(self, kept: KeptFork) -> None:
+        kept.size = len(repr((kept.fork.children, kept.fork.data)))
+        self._kept_bytes += kept.size
+        while len(self._kept) > KEPT_MAX or self._kept_bytes > KEPT_BYTES_MAX:
+            self._forget(next(iter(self._kept)))
+
+    def _forget(self, job_id: str) -> None:
+        if kept := self._kept.pop(job_id, None):
+            self._kept_bytes -= kept.size
