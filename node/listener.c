@@ -16,6 +16,7 @@
 #include "node/exec/writes/command_costs.h"
 #include "node/membership/members.h"
 #include "node/membership/replica_check.h"
+#include "node/modules/rehearsals/rehearsals.h"
 #include "node/modules/remote_watch/remote_watch.h"
 #include "node/partition/halt.h"
 #include "node/time/clocks.h"
@@ -125,6 +126,7 @@ void listener_shown(void *ctx, struct state *state, bool committed)
         replica_check_committed(node, state);
     }
     shown(node);
+    rehearsals_count_faults(node);
     atomic_thread_fence(memory_order_seq_cst); /* a read that waits does these steps in the other order */
     for (unsigned w = 0; w < node->workers_len; w++) {
         if (atomic_load(&node->workers[w].reads_wait)) {

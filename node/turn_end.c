@@ -4,6 +4,7 @@
 #include "node/core/module.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call.h"
+#include "node/modules/rehearsals/rehearsals.h"
 #include "node/partition/group_timer.h"
 #include "node/partition/partition.h"
 #include "node/partition/propose.h"
@@ -80,6 +81,7 @@ static void turn_end(struct worker *base, struct turn_hook *hook)
     peer_net_flush(worker->peers);
     /* After the frames: a writer that wakes may take this core, while the other nodes wait. */
     if (!list_empty(&batches)) {
+        rehearsals_submit(worker->node, &batches);
         state_writer_submit(worker->node->state_writer, &batches);
     }
     turn_log_flush(worker);

@@ -55,7 +55,8 @@ void activity_crashed(void)
         return;
     }
     struct activity_facts facts = activity_describe();
-    activity_crash_handler *handler = on_crash[facts.entry != 0 ? ACTIVITY_ENTRY : ACTIVITY_OPERATION];
+    enum activity_type type = facts.entry != 0 ? ACTIVITY_ENTRY : ACTIVITY_OPERATION;
+    activity_crash_handler *handler = on_crash[facts.is_rehearsal ? ACTIVITY_REHEARSAL : type];
     if (handler != NULL) {
         handler(&facts);
     }

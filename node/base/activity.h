@@ -12,6 +12,7 @@ struct activity_facts {
     const char *kind, *operation, *route;
     struct bytes request_id;
     unsigned operation_id; /* of node/core/operation_names.h; 0: none */
+    bool is_rehearsal;     /* of a command, whose entry is not to blame */
 };
 
 struct activity {
@@ -40,7 +41,7 @@ void activity_forget(const void *subject);
 struct activity_facts activity_describe(void);
 
 /* Sets the function that activity_crashed calls for one type of work. It must be async-signal-safe. */
-enum activity_type { ACTIVITY_ENTRY, ACTIVITY_OPERATION, ACTIVITY_TYPES };
+enum activity_type { ACTIVITY_ENTRY, ACTIVITY_OPERATION, ACTIVITY_REHEARSAL, ACTIVITY_TYPES };
 typedef void activity_crash_handler(const struct activity_facts *facts);
 void activity_on_crash(enum activity_type type, activity_crash_handler *handler);
 /* A bug on the calling thread is ending the process. */

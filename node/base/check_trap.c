@@ -9,6 +9,7 @@
 struct check_trap {
     sigjmp_buf jump;
     const struct activity *activity;
+    check_trap_reporter *report;
     struct check_trap *outer;
 };
 
@@ -17,7 +18,13 @@ static check_trap_reporter *_Atomic reporter;
 
 bool check_trap_run(void (*function)(void *data), void *data)
 {
+    return check_trap_run_with(reporter, function, data);
+}
+
+bool check_trap_run_with(check_trap_reporter *report, void (*function)(void *data), void *data)
+{
     struct check_trap trap;
+    trap.report = report;
     trap.activity = activity_current;
     trap.outer = current;
     if (sigsetjmp(trap.jump, 0) != 0) { /* saving the signal mask would take a system call */
@@ -33,10 +40,9 @@ bool check_trap_run(void (*function)(void *data), void *data)
 static void unwind(const char *text)
 {
     struct check_trap *trap = current;
-    check_trap_reporter *report = reporter;
     current = NULL; /* a failure in the reporter is fatal */
-    if (trap != NULL && report != NULL && trap->activity == activity_current) {
-        report(text);
+    if (trap != NULL && trap->report != NULL && trap->activity == activity_current) {
+        trap->report(text);
         siglongjmp(trap->jump, 1);
     }
 }

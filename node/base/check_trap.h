@@ -13,5 +13,7 @@ void check_trap_set_reporter(check_trap_reporter *report);
 /* Calls the function, and returns false if a CHECK has failed in it. Lack of memory still ends the process, and so does
  * a failure in an activity (activity.h) that the function enters, such as a reducer. */
 bool check_trap_run(void (*function)(void *data), void *data);
+/* The same with a reporter of its own. */
+bool check_trap_run_with(check_trap_reporter *report, void (*function)(void *data), void *data);
 
 #endif

@@ -477,6 +477,7 @@ static void add_activity(char *to, size_t cap)
         (void)snprintf(to + at, cap - at, ",\"partition\":%u,\"entry\":%llu", facts.partition,
                        (unsigned long long)facts.entry);
     }
+    add_fact(to, cap, "during", facts.is_rehearsal ? BYTES_LIT("rehearsal") : BYTES_NONE);
     add_fact(to, cap, "kind", bytes_str(facts.kind));
     add_fact(to, cap, "operation", bytes_str(facts.operation));
     add_fact(to, cap, "route", bytes_str(facts.route));

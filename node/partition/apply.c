@@ -304,11 +304,10 @@ static enum err skip_command(struct state *state, uint16_t group, const struct a
     return refuse_blocked(out);
 }
 
-static enum err run_command(struct state *state, unsigned partitions, uint16_t group, const struct apply_entry *entry,
-                            const struct command *command, const struct op *op, struct key_slot *slot,
-                            struct outcome *out)
+static enum err run_command(struct rows *rows, const struct state_partition *metadata, unsigned partitions,
+                            uint16_t group, const struct apply_entry *entry, const struct command *command,
+                            const struct op *op, struct key_slot *slot, struct outcome *out)
 {
-    struct rows *rows = state_rows(state, group);
     bool idem = command->idem_key.len > 0;
     if (idem) {
         TRY(expiring_erase(&expiring_idempotency_keys, rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
@@ -318,7 +317,6 @@ static enum err run_command(struct state *state, unsigned partitions, uint16_t g
             return err;
         }
     }
-    const struct state_partition *metadata = state_partition_edit(state, group);
     if (UNLIKELY(metadata->counts[TABLE_BLOCKS] > 0)) {
         const struct command_source source = source_of(command);
         bool is_blocked;
@@ -346,13 +344,12 @@ static enum err run_command(struct state *state, unsigned partitions, uint16_t g
     return idem && keeps ? idem_keep(rows, command, slot, out) : OK;
 }
 
-static enum err apply_command(struct state *state, unsigned partitions, uint16_t group, const struct apply_entry *entry,
-                              struct outcome *out)
+enum err apply_command(struct rows *rows, struct state_partition *metadata, unsigned partitions, uint16_t group,
+                       const struct apply_entry *entry, struct outcome *out)
 {
     struct command command;
     struct response_row answer = {0};
     struct bytes value;
-    struct rows *rows = state_rows(state, group);
     TRY(command_decode(entry->payload, &command));
     const struct kind *kind = kind_find(command.kind);
     const struct op *op = kind == NULL ? NULL : kind_op(kind, command.op);
@@ -361,7 +358,6 @@ static enum err apply_command(struct state *state, unsigned partitions, uint16_t
     }
     out->kind = command.kind;
     out->op = command.op;
-    struct state_partition *metadata = state_partition_edit(state, group);
     metadata->now_ms = command.stamp.now_ms;
     if (command.order_ms > metadata->order_ms) {
         metadata->order_ms = command.order_ms;
@@ -384,7 +380,7 @@ static enum err apply_command(struct state *state, unsigned partitions, uint16_t
         return err;
     }
     struct key_slot slot = {0};
-    TRY(run_command(state, partitions, group, entry, &command, op, &slot, out));
+    TRY(run_command(rows, metadata, partitions, group, entry, &command, op, &slot, out));
     if (op->is_idempotent || slot.has_request) {
         return OK;
     }
@@ -447,7 +443,8 @@ enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct appl
     struct activity activity = {.describe = describe, .subject = &(struct applying){group, entry}};
     activity_enter(&activity);
     enum err err = entry->is_skipped ? skip_command(state, group, entry, out)
-                                     : apply_command(state, *(const unsigned *)ctx, group, entry, out);
+                                     : apply_command(state_rows(state, group), state_partition_edit(state, group),
+                                                     *(const unsigned *)ctx, group, entry, out);
     activity_leave(&activity);
     if (err != OK) {
         outcome_free(out);

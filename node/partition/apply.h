@@ -37,6 +37,9 @@ void outcome_free(struct outcome *outcome);
 /* For struct state_writer_options.apply and .drop. ctx is a const unsigned *: the number of data partitions. */
 enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry);
 void apply_drop(void *ctx, struct apply_entry *entry);
+/* The part of apply_entry that a rehearsal runs too, on any thread. It changes nothing but its arguments. */
+enum err apply_command(struct rows *rows, struct state_partition *metadata, unsigned partitions, uint16_t group,
+                       const struct apply_entry *entry, struct outcome *out);
 /* Applies one entry without a state writer: drops its outcome, and advances the applied index. */
 enum err apply_offline(struct state *state, uint16_t group, unsigned data_partitions,
                        struct apply_entry *entry) MUST_USE;

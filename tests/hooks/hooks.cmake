@@ -30,6 +30,11 @@ target_link_options(test_hooks INTERFACE LINKER:--wrap=flush_policy_add_time LIN
 target_sources(test_hooks PRIVATE hooks/deferred_check.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=verified_file_is_needed LINKER:--wrap=state_check_run)
 
+target_sources(test_hooks PRIVATE hooks/rehearse.c)
+foreach(symbol apply_command cold_reads_are_possible getrusage)
+  target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
+endforeach()
+
 target_sources(test_hooks PRIVATE hooks/undeclared.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=completion_check)
 

@@ -25,7 +25,7 @@ static void stall(const char *variable)
 enum err hooked_apply_entry(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
 {
     stall("STALL_STATE");
-    fault_arm(entry->payload);
+    fault_arm(bytes_is(bytes_str(getenv("REHEARSE")), "faulty") ? BYTES_NONE : entry->payload);
     return real_apply_entry(ctx, state, group, entry);
 }
 

@@ -191,10 +191,15 @@ EXPORT int getrlimit(__rlimit_resource_t resource, struct rlimit *out)
     return 0;
 }
 
+/* While pages are cold, threads take faults, so the node rehearses its commands. */
 EXPORT int getrusage(__rusage_who_t who, struct rusage *out)
 {
-    (void)who;
+    static long faults;
     *out = (struct rusage){0};
+    if (who == RUSAGE_THREAD && world != NULL) {
+        faults += world->machines[this_machine].cache_miss_percent > 0;
+        out->ru_majflt = faults;
+    }
     return 0;
 }
 

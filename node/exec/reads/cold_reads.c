@@ -230,6 +230,11 @@ static void cold_tick(struct node_worker *worker)
     }
 }
 
+bool cold_reads_are_possible(const struct node *node)
+{
+    return atomic_load_explicit(&reads_of(node)->is_partial, memory_order_relaxed);
+}
+
 static void cold_worker_free(void *state)
 {
     struct cold_worker *ours = state;

@@ -39,6 +39,9 @@ bool cold_budget_end(struct node_worker *worker, struct cold_read *read);
 /* Counts a query that has moved to a reader thread, of this node or of a leader that ran its part. */
 void cold_count_moved(struct node *node);
 
+/* Whether pages of the state are known not to be in memory. Any thread. */
+bool cold_reads_are_possible(const struct node *node);
+
 extern struct module cold_reads_module;
 
 #endif

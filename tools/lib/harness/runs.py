@@ -15,7 +15,7 @@ STATUS_AFTER: dict[int, int] = {signal.SIGTERM: 0, signal.SIGINT: 0, signal.SIGK
 
 # Child processes write to the node's log too, in plain text. No pattern matches users' text inside a JSON line.
 _INTERNAL_ERROR = re.compile(
-    rb'^(?!\{).*CHECK failed.*|^.*"msg":"(?:fatal internal error|internal error in a (?:query|procedure))".*', re.M)
+    rb'^(?!\{).*CHECK failed.*|^.*"msg":"(?:fatal internal error|internal error in a \w+)".*', re.M)
 _SANITIZER = re.compile(rb"^(?!\{).*(?:(?:ERROR|WARNING|FATAL): \w+Sanitizer: |: runtime error: )", re.M)
 _CLUES = (b"CHECK failed", b"internal error", b"Sanitizer", b"runtime error")  # much faster than the patterns
 _EXCERPT_BYTES = 3000

@@ -1,0 +1,1 @@
+belfry_module(USES node/exec)

@@ -1,0 +1,235 @@
+/* Decides which commands to rehearse, runs them in the job pool, and contains their crashes. */
+#include "node/modules/rehearsals/rehearsals.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+
+#include "node/base/activity.h"
+#include "node/base/check_trap.h"
+#include "node/base/executable.h"
+#include "node/base/last_words.h"
+#include "node/core/crash_file.h"
+#include "node/core/damage.h"
+#include "node/core/metrics.h"
+#include "node/exec/reads/cold_reads.h"
+#include "node/loop/job_pool.h"
+#include "node/modules/rehearsals/scratch_rows.h"
+#include "node/partition/apply.h"
+#include "node/partition/command.h"
+#include "storage/state_drop.h"
+
+enum {
+    THREADS = 8,
+    WAITING_MAX = 1024,
+    WAITING_BYTES_MAX = 4 << 20,
+    CREDITS_PER_FAULT = 16, /* so rare faults do not double the CPU time of all commands */
+    CREDITS_MAX = 256,
+    FILE_NAME_BYTES = 48
+};
+
+struct rehearsals {
+    struct node *node;
+    struct job_queue *queue;
+    struct state_reader *readers[THREADS]; /* by job slot */
+    atomic_bool is_enabled;
+    atomic_long credits; /* a rehearsal takes one */
+    atomic_size_t waiting_bytes;
+    atomic_uint_fast64_t completed;
+    long writer_faults;               /* the state writer's alone */
+    char crash_file[FILE_NAME_BYTES]; /* it is empty; its name has the build id, so another binary tries again */
+};
+
+struct rehearsal {
+    struct job job;
+    struct rehearsals *owner;
+    uint16_t partition;
+    struct apply_entry entry;
+    uint8_t payload[]; /* a copy, because the state writer may finish first */
+};
+
+struct rehearsal_attempt {
+    const struct rehearsal *rehearsal;
+    struct scratch_rows scratch;
+    struct state_partition metadata;
+    struct outcome *outcome;
+};
+
+extern struct module rehearsals_module;
+
+/* ---- crashes ---- */
+
+static struct rehearsals *own_rehearsals; /* for the crash handler */
+
+static void describe(const void *subject, struct activity_facts *facts)
+{
+    const struct rehearsal *rehearsal = subject;
+    facts->is_rehearsal = true;
+    command_names(rehearsal->entry.payload, &facts->kind, &facts->operation);
+}
+
+static void disable_durably(const struct activity_facts *facts)
+{
+    (void)facts;
+    atomic_store(&own_rehearsals->is_enabled, false);
+    (void)crash_file_replace(own_rehearsals->node->config.data, own_rehearsals->crash_file, BYTES_LIT(""));
+}
+
+static void report_failed_check(const char *text)
+{
+    if (atomic_exchange(&own_rehearsals->is_enabled, false)) {
+        disable_durably(NULL);
+        log_failed_check(own_rehearsals->node->log, "internal error in a rehearsal", text);
+    }
+}
+
+/* ---- credits ---- */
+
+static long thread_faults(void)
+{
+    struct rusage usage;
+    return getrusage(RUSAGE_THREAD, &usage) == 0 ? usage.ru_majflt : 0;
+}
+
+/* A concurrent update may be lost, which changes only how many commands are rehearsed. */
+static void add_credits(struct rehearsals *rehearsals, long faults)
+{
+    if (faults > 0) {
+        long credits = atomic_load(&rehearsals->credits) + faults * CREDITS_PER_FAULT;
+        atomic_store(&rehearsals->credits, MIN(credits, CREDITS_MAX));
+    }
+}
+
+void rehearsals_count_faults(struct node *node)
+{
+    if (cold_reads_are_possible(node)) {
+        struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
+        long faults = thread_faults();
+        add_credits(rehearsals, faults - rehearsals->writer_faults);
+        rehearsals->writer_faults = faults;
+    }
+}
+
+/* ---- jobs ---- */
+
+static void run_command(void *data)
+{
+    struct rehearsal_attempt *attempt = data;
+    const struct rehearsal *rehearsal = attempt->rehearsal;
+    (void)apply_command(&attempt->scratch.rows, &attempt->metadata, rehearsal->owner->node->data_partitions,
+                        rehearsal->partition, &rehearsal->entry, attempt->outcome);
+}
+
+static void rehearse(const struct rehearsal *rehearsal, struct state_reader *reader)
+{
+    struct rehearsal_attempt attempt = {.rehearsal = rehearsal};
+    if (state_reader_renew(reader) != OK ||
+        state_reader_partition(reader, rehearsal->partition, &attempt.metadata) != OK ||
+        attempt.metadata.applied_index >= rehearsal->entry.index || state_is_tombstone(&attempt.metadata)) {
+        return;
+    }
+    long faults = thread_faults();
+    attempt.outcome = mem_zalloc(sizeof *attempt.outcome);
+    scratch_rows_init(&attempt.scratch, state_reader_rows(reader, rehearsal->partition));
+    (void)check_trap_run_with(report_failed_check, run_command, &attempt);
+    scratch_rows_close(&attempt.scratch);
+    outcome_free(attempt.outcome);
+    add_credits(rehearsal->owner, thread_faults() - faults); /* the state writer is spared these */
+    atomic_fetch_add(&rehearsal->owner->completed, 1);
+}
+
+static void rehearsal_free(struct rehearsal *rehearsal)
+{
+    atomic_fetch_sub(&rehearsal->owner->waiting_bytes, rehearsal->entry.payload.len);
+    free(rehearsal);
+}
+
+static void work(struct job *job)
+{
+    struct rehearsal *rehearsal = container_of(job, struct rehearsal, job);
+    struct rehearsals *rehearsals = rehearsal->owner;
+    struct state_reader **reader = &rehearsals->readers[job->slot];
+    struct activity activity = {.describe = describe, .subject = rehearsal};
+    activity_enter(&activity);
+    if (atomic_load(&rehearsals->is_enabled) && !damage_any(rehearsals->node->damage) &&
+        (*reader != NULL || state_reader_new(rehearsals->node->state, reader) == OK)) {
+        rehearse(rehearsal, *reader);
+        state_reader_reset(*reader);
+    }
+    activity_leave(&activity);
+    rehearsal_free(rehearsal);
+}
+
+static void submit_entry(struct rehearsals *rehearsals, uint16_t partition, const struct apply_entry *entry)
+{
+    size_t len = entry->payload.len;
+    if (entry->kind != ENTRY_COMMAND || entry->is_skipped || len > SCRATCH_BYTES_MAX ||
+        atomic_load(&rehearsals->waiting_bytes) + len > WAITING_BYTES_MAX) {
+        return;
+    }
+    struct rehearsal *rehearsal = mem_alloc(sizeof *rehearsal + len);
+    *rehearsal = (struct rehearsal){.job.work = work, .owner = rehearsals, .partition = partition, .entry = *entry};
+    rehearsal->entry.payload.ptr = memcpy(rehearsal->payload, entry->payload.ptr, len);
+    atomic_fetch_add(&rehearsals->waiting_bytes, len);
+    atomic_fetch_sub(&rehearsals->credits, 1);
+    if (!job_submit(rehearsals->queue, &rehearsal->job)) {
+        rehearsal_free(rehearsal);
+    }
+}
+
+static bool is_wanted(const struct rehearsals *rehearsals)
+{
+    return atomic_load(&rehearsals->credits) > 0 && atomic_load(&rehearsals->is_enabled);
+}
+
+void rehearsals_submit(struct node *node, const struct list *batches)
+{
+    struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
+    for (struct list *link = batches->next; link != batches && is_wanted(rehearsals); link = link->next) {
+        const struct apply_batch *batch = container_of(link, struct apply_batch, link);
+        for (size_t i = 0; i < batch->len && is_wanted(rehearsals); i++) {
+            submit_entry(rehearsals, batch->group, &batch->entries[i]);
+        }
+    }
+}
+
+/* ---- the module ---- */
+
+static void run(struct node *node)
+{
+    struct rehearsals *rehearsals = own_rehearsals = module_state(node, &rehearsals_module);
+    rehearsals->node = node;
+    rehearsals->queue = job_queue_new(node->jobs, &(struct job_kind){"rehearsal", THREADS, WAITING_MAX});
+    (void)snprintf(rehearsals->crash_file, sizeof rehearsals->crash_file, "no-rehearsals-%016llx",
+                   (unsigned long long)executable_build_id());
+    if (disk_exists(node->config.data, rehearsals->crash_file)) {
+        log_text(node->log, LOG_WARN, "rehearsals are disabled after a crash",
+                 "writes to data that is not in memory are slower; to try again, delete %s/%s and restart",
+                 node->config.data, rehearsals->crash_file);
+        return;
+    }
+    activity_on_crash(ACTIVITY_REHEARSAL, disable_durably);
+    atomic_store(&rehearsals->is_enabled, true);
+}
+
+static void stop(struct node *node)
+{
+    struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
+    atomic_store(&rehearsals->is_enabled, false);
+    job_queue_free(rehearsals->queue);
+    for (size_t i = 0; i < THREADS; i++) {
+        state_reader_free(rehearsals->readers[i]);
+    }
+}
+
+static void write_metrics(struct node *node, struct buf *out)
+{
+    const struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
+    metrics_single(out, "belfry_state_rehearsals_total", "counter",
+                   "Commands that also ran against a snapshot, to load their pages before the state writer needs them.",
+                   (double)atomic_load(&rehearsals->completed));
+}
+
+struct module rehearsals_module = {
+    .size = sizeof(struct rehearsals), .run = run, .stop = stop, .metrics = write_metrics};

@@ -1,0 +1,39 @@
+/* With REHEARSE, the node acts as if all commands took page faults, so it rehearses them. With REHEARSE=faulty, the bug
+ * that fault.c plants in a reducer strikes only in rehearsals. */
+#include <stdlib.h>
+#include <sys/resource.h>
+
+#include "node/exec/reads/cold_reads.h"
+#include "node/partition/apply.h"
+#include "tests/hooks/hooks.h"
+
+HOOK(apply_command);
+HOOK(cold_reads_are_possible);
+HOOK(getrusage);
+
+/* Only a rehearsal calls it from another file. */
+enum err hooked_apply_command(struct rows *rows, struct state_partition *metadata, unsigned partitions, uint16_t group,
+                              const struct apply_entry *entry, struct outcome *out)
+{
+    fault_arm(entry->payload);
+    reads_are_ignored = true;
+    enum err err = real_apply_command(rows, metadata, partitions, group, entry, out);
+    reads_are_ignored = false;
+    fault_arm(BYTES_NONE);
+    return err;
+}
+
+bool hooked_cold_reads_are_possible(const struct node *node)
+{
+    return getenv("REHEARSE") != NULL || real_cold_reads_are_possible(node);
+}
+
+int hooked_getrusage(__rusage_who_t who, struct rusage *out)
+{
+    static _Thread_local long calls;
+    int result = real_getrusage(who, out);
+    if (who == RUSAGE_THREAD && getenv("REHEARSE") != NULL) {
+        out->ru_majflt += ++calls;
+    }
+    return result;
+}
