@@ -1,6 +1,7 @@
 """This build stores the same bytes as each release did, unless a new format or command version says otherwise."""
 import contextlib
 import os
+import re
 from pathlib import Path
 
 import pytest
@@ -162,6 +163,9 @@ def test_files_are_written_in_the_released_format(newest):
         node.start("--secret-file", str(secret))
         file = node.signup("ada").post("/v1/files?name=a.txt", b"some bytes", raw=True).json["id"]
         node.stop()
+        positions = re.findall(r"applied (\d+),.* log to (\d+)", operate(node, "verify"))
+        if any(applied != logged for applied, logged in positions):  # the backup would have more than the state file
+            node.start("--secret-file", str(secret)).stop()
         operate(node, "backup", str(work / "backup"), "--key-file", str(key))
 
         directory = read_with(reader.read_directory, data)
