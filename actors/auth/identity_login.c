@@ -130,6 +130,10 @@ static enum err enter_account(struct procedure *p)
     }
     if (err == ERR_NOT_FOUND) {
         TRY(st->made || st->has_tried_email ? ERR_CONFLICT : OK);
+        if (st->ask.email_unknown && procedure_identities(p)->oidc_links_by_email) { /* a second account would stay */
+            return reply_limit(p->reply, p->arena, ERR_PROVIDER_FAILED,
+                               "The provider's UserInfo endpoint failed, so your email address is unknown: try again");
+        }
         st->key = identity_key_at(&st->ask, 0, p->arena);
         procedure_chain(p, may_link_by_email(p) ? link_steps : make_steps);
         return OK;

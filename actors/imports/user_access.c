@@ -133,10 +133,25 @@ void access_merge_mailbox(struct access_merge *merge, bool has_imported_password
     }
 }
 
-bool access_bypasses_factor(const struct access_merge *merge)
+static bool has_lost_factor(const struct access_merge *merge)
 {
     return merge->base->factor == FACTOR_LEFT_BEHIND && merge->email.needs_administrator &&
-           merge->account->password.len > 0 && !merge->account->second_factor;
+           !merge->account->second_factor;
+}
+
+bool access_bypasses_factor(const struct access_merge *merge)
+{
+    return has_lost_factor(merge) && merge->account->password.len > 0;
+}
+
+enum err access_identity_bypasses_factor(const struct access_merge *merge, bool *out)
+{
+    uint64_t count = 0;
+    if (merge->rows != NULL && has_lost_factor(merge)) {
+        TRY(walk_count(merge->rows, TABLE_IDENTITY, id_bytes(&merge->account->id), &count));
+    }
+    *out = count > (id_is_none(merge->unlinked) ? 0U : 1U);
+    return OK;
 }
 
 bool access_needs_administrator(const struct access_merge *merge)

@@ -44,6 +44,8 @@ void access_merge_mailbox(struct access_merge *merge, bool has_imported_password
 enum err access_merge_store(struct command_context *ctx, const struct access_merge *merge) MUST_USE;
 /* Whether a password that was used or set here opens the account, although its second factor is left behind. */
 bool access_bypasses_factor(const struct access_merge *merge);
+/* The same for an identity that the import does not unlink. */
+enum err access_identity_bypasses_factor(const struct access_merge *merge, bool *out) MUST_USE;
 /* Whether only an administrator's link can let the user in. */
 bool access_needs_administrator(const struct access_merge *merge);
 

@@ -259,11 +259,6 @@ static enum err merge_fields(const struct imported_user *user, struct merge_base
         buf_add_lit(&kept, "The user had a second factor, but a password alone still opens the account, because it "
                            "was used or set in belfry");
     }
-    if (user->disabled && user_merge_is_enabled(merge)) {
-        buf_add_str(&kept, kept.len > 0 ? ". " : "");
-        buf_add_lit(&kept,
-                    "The account stays enabled, because it was enabled in belfry after an import had disabled it");
-    }
     if (earlier.access.reset == RESET_UNSTATED && base->access.reset == RESET_DENIED) {
         earlier.access.reset = RESET_DENIED; /* the user gains and loses nothing, so that alone is no update */
     }

@@ -4,6 +4,7 @@
 #include "actors/auth/identity.h"
 #include "actors/features.h"
 #include "actors/imports/user_merge.h"
+#include "actors/services/defaults.h"
 
 static const char *const taken_details[USER_KEYS] = {"Another account has this username",
                                                      "Another account has this email address",
@@ -127,6 +128,26 @@ static void begin(struct user_decision *decision, struct id account, const struc
     USER_WRITE_SET(&decision->write, user, *user);
 }
 
+/* Reports the access to an enabled account that the line would end, but that was granted in belfry. */
+static enum err report_kept_access(struct procedure *p, const struct user_merge *merge, struct user_decision *decision)
+{
+    bool bypasses_factor;
+    TRY(access_identity_bypasses_factor(&merge->access, &bypasses_factor));
+    if (bypasses_factor) {
+        decision->outcome = USER_CONFLICT;
+        decision->detail = join(p->arena, decision->detail,
+                                "The user had a second factor, but an identity alone still opens the account, because "
+                                "it was linked in belfry");
+    }
+    if (decision->write.user.disabled) {
+        decision->outcome = procedure_defaults(p).set >= DEFAULTS_0_7 ? USER_CONFLICT : decision->outcome;
+        decision->detail =
+            join(p->arena, decision->detail,
+                 "The account stays enabled, because it was enabled in belfry after an import had disabled it");
+    }
+    return OK;
+}
+
 static enum err merge_user(struct procedure *p, struct user_plan *plan, struct user_merge *out)
 {
     struct user_decision *decision = &plan->decision;
@@ -141,7 +162,7 @@ static enum err merge_user(struct procedure *p, struct user_plan *plan, struct u
     decision->needs_administrator = is_active && access_needs_administrator(&out->access);
     decision->lacks_reset_link = is_active && out->account.password.len > 0 && !out->verifies_email &&
                                  !out->access.email.verified && !out->access.email.allows_reset;
-    return OK;
+    return is_active && !write->user.only_disables ? report_kept_access(p, out, decision) : OK;
 }
 
 /* Sets *out_taken to the first name that another account has, or leaves it. */

@@ -36,6 +36,7 @@ struct identity_ask {
     struct bytes given_name, family_name;
     struct bytes email;  /* may be empty */
     bool email_verified; /* the provider vouches for the address; otherwise it only suggests a username */
+    bool email_unknown;  /* the provider failed to say whether it does */
     enum identity_admin admin;
     const struct identity_subject *legacy; /* under which the same user may already have an account, likeliest first */
     size_t legacy_len;

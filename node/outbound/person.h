@@ -19,6 +19,7 @@ struct person {
     struct buf given_name, family_name;
     struct buf email;    /* may be empty */
     bool email_verified; /* the provider vouches for the address, so an account that has none gets it */
+    bool email_unknown;  /* only the UserInfo endpoint could have vouched for it, and that failed */
     enum person_admin admin;
     char admin_why[PROVIDER_WHY_BYTES]; /* why `admin` is unknown; logged if there is an administrator group */
     /* Issuers and subjects that earlier releases gave the same user. An account found under one of them moves to

@@ -149,6 +149,7 @@ static void copy_answer(struct identifying *identifying)
     to->family_name = keep(identifying->arena, &ask->person.family_name);
     to->email = keep(identifying->arena, &ask->person.email);
     to->email_verified = ask->person.email_verified;
+    to->email_unknown = ask->person.email_unknown;
     to->admin = admin[ask->person.admin];
 }
 

@@ -117,8 +117,9 @@ def test_a_free_address_gets_a_new_account(site):
     ok(send(site.verifying(user, "moved@example.org")))
     made = ok(press(site, name))["user"]
     assert made["id"] != user.user["id"] and made["email"] == name + "@example.org"
-    for number, address in enumerate(["@", "x" * 2000 + "@example.org", "moved@example.org\0", " "]):
+    for number, address in enumerate(["@", "x" * 2000 + "@example.org", " "]):
         assert "email" not in ok(press(site, f"odd{number}", email=address))["user"]
+    refused(press(site, "nul", email="moved@example.org\0"), 502, "provider_failed")  # the JSON parser refuses it
 
 
 @pytest.mark.parametrize("in_token, in_userinfo", [
@@ -131,6 +132,29 @@ def test_the_issuer_must_vouch_for_that_very_address(site, monkeypatch, in_token
                              for claims in (in_token, in_userinfo))
     monkeypatch.setattr(site.issuer, "token_claims", in_token)
     assert account_of(site.sign_on(name, **in_userinfo)) != user.user["id"]
+
+
+@pytest.mark.parametrize("in_token", [(), ("email",), ("email_verified",)])
+def test_a_failure_of_userinfo_makes_no_second_account(site, monkeypatch, in_token):
+    name, user = verified(site)
+    claims = {"email": name + "@example.org", "email_verified": True}
+    partial = {claim: claims[claim] for claim in in_token}
+    monkeypatch.setitem(site.issuer.replies, "/userinfo", (503, b""))
+    monkeypatch.setattr(site.issuer, "token_claims", partial)
+    assert "UserInfo" in refused(press(site, name), 502, "provider_failed")["detail"]
+    for token_claims in claims, partial:  # only the first sign-in needs the address
+        monkeypatch.setattr(site.issuer, "token_claims", token_claims)
+        assert account_of(press(site, name)) == user.user["id"]
+
+
+def test_an_import_reports_a_link_that_outlasts_a_second_factor(site):
+    account = import_user(site.node, "early")
+    assert account_of(press(site, "early")) == account
+    user = {"external_id": "early", "username": "early", "email": "early@example.org", "has_second_factor": True}
+    for _ in range(2):
+        result, = ok(site.node.login("root").post("/v1/imported-users", {"users": [user]}))["results"]
+        assert account_of(press(site, "early")) == account
+        assert result["outcome"] == "conflict" and "identity alone still opens" in result["detail"]
 
 
 def test_another_mailbox_with_the_same_key(site):

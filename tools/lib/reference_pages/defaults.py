@@ -16,6 +16,8 @@ NOT_CHOSEN = {"created_at", "updated_at", "owner", "backoff_max_ms"}  # the last
 MOVE_ROW = ["new move", "(none)", "drops them", "restores them",
             "the `destinations` of a dead letter that [returns to its topic](jobs.md#destinations-of-moved-messages)"]
 ROWS_0_7: list[list[str]] = [
+    ["an import of a disabled user whom an administrator has enabled", "reports the line",
+     "[also counts it as a conflict](../operations/importing-users.md#banned-and-deleted-users)"],
     ["a start after a graceful stop, with a state file above the memory budget", "verifies all of it first",
      "[verifies it while serving](../operations/corruption.md#the-deferred-check)"],
     ["a fork into a [full topic](../guides/flows.md#a-full-topic)", "some children are `undeliverable`",
