@@ -36,6 +36,7 @@ async function handle(job) {
 const options = { keepResults: true, concurrency: Number(SLOTS), onError() {} };
 const workers = TOPICS.split(",").map(topic => belfry.worker(topic, "g", handle, options));
 process.once("SIGUSR2", () => workers[0].stop());
+process.once("SIGHUP", () => workers[0].stop({ graceMs: 0, deadlineMs: 25000 }));
 await Promise.all(workers.map(worker => worker.run()));
 """
 ASYNCIO = """
@@ -54,6 +55,7 @@ async def handle(job):
 options = dict(keep_results=True, concurrency=int(os.environ["SLOTS"]), on_error=lambda *_: None)
 workers = [belfry.worker(topic, "g", handle, **options) for topic in os.environ["TOPICS"].split(",")]
 signal.signal(signal.SIGUSR2, lambda *_: workers[0].stop())
+signal.signal(signal.SIGHUP, lambda *_: workers[0].stop(grace=0, deadline=25))
 """
 WORKERS = {"js": JS, "asyncio": ASYNCIO + """
 async def main(): await asyncio.gather(*(worker.run() for worker in workers))
@@ -228,15 +230,33 @@ def test_parents_that_fill_their_topic_fail_with_the_limits_name(ada, workers, c
 
 
 @EACH_CLIENT
-def test_a_stop_returns_a_waiting_fork_without_an_attempt(ada, proxy, workers, client):
+@pytest.mark.parametrize("status, code, has_deadline", [(409, "topic_full", False), (429, "rate_limited", True)])
+def test_a_stop_returns_a_waiting_fork_without_an_attempt(ada, proxy, workers, client, status, code, has_deadline):
+    """Also after an outage. The transport's own retries would outlast the stop's deadline."""
     topic = ForkTopic(ada, max_attempts=1)
-    job, = topic.publish([batch(topic, "a")])
-    full = Reply(409, {"code": "topic_full", "detail": "full", "retryable": True})
-    proxy.rule = lambda seen: full if seen.path.endswith("/fork") else None
+    job, = topic.publish([[{"topic": "other", "body": "a"}]])
+    refusals = itertools.chain([problem(503, "no_leader")],
+                               itertools.repeat(Reply(status, {"code": code, "detail": "later", "retryable": True})))
+    proxy.rule = lambda seen: next(refusals) if seen.path.endswith("/fork") else None
     program = workers.start(client, topic, urls=[proxy.url])
-    wait("the fork is repeated", lambda: len(proxy.bodies("fork")) > 1)
-    program.send_signal(signal.SIGUSR2)
+    wait("the fork is repeated", lambda: len(proxy.bodies("fork")) > 2)
+    program.send_signal(signal.SIGHUP if has_deadline else signal.SIGUSR2)
     assert program.wait(30) == 0 and topic.state({"id": job})["attempts"] == 0
+
+
+@EACH_CLIENT
+def test_a_stop_repeats_a_fork_through_a_short_rate_limit(ada, proxy, workers, client):
+    topic = ForkTopic(ada, max_attempts=1)
+    program = workers.start(client, topic, urls=[proxy.url])
+
+    def stop_and_refuse(seen):
+        tries = len(proxy.bodies("fork")) if seen.path.endswith("/fork") else 0
+        if tries == 1:
+            program.send_signal(signal.SIGUSR2)
+        return problem(429, "rate_limited") if 1 <= tries <= 3 else None
+    proxy.rule = stop_and_refuse
+    job, = topic.publish([batch(ForkTopic(ada), "a")])
+    assert program.wait(30) == 0 and topic.state({"id": job})["step"] == 1
 
 
 @pytest.mark.needs("history")

@@ -11,6 +11,7 @@ import { jitteredMs, sleep } from "./timing.js";
 
 const KEPT_MAX = 2_000, KEPT_BYTES_MAX = 32 * 1024 * 1024; // the oldest is forgotten, and its step may run again
 const PAUSE_MS = 100, PAUSE_MS_MAX = 1_000;
+const QUIET_TRIES = 10; // a failover or a short rate limit is not reported
 const RELEASE_MS = 5_000, RELEASE_MS_MAX = 80_000;
 const FREED_SLOTS_MAX = 100;
 
@@ -21,7 +22,7 @@ export class ForkSender {
   #keptBytes = 0;
   #slotless = new Set();
 
-  /** `worker` has report(error, job), wake(), mayWait(ms) and sizeOf(value). */
+  /** `worker` has report(error, job), wake(), mayWait(ms), hasDeadline() and sizeOf(value). */
   constructor(group, worker) {
     this.#group = group;
     this.#worker = worker;
@@ -63,35 +64,44 @@ export class ForkSender {
     }
   }
 
-  /** Resolves to the result, or to nothing if the job should be released. */
+  /** Resolves to the result, or to nothing if the job should be released. The transport's retries notice no stop and
+   * free no slot, so only a stop's last try has them. */
   async #repeat(held, fork, until) {
     const mayBlockRoom = fork.children.some(child => (child?.topic ?? this.#group.topicName) === this.#group.topicName);
-    let isHasty = mayBlockRoom, reported; // hasty: the transport does not retry, which would keep the slot
+    let isLast = false, reported;
     for (let tries = 0; ; tries++) {
       const mayBeLate = held.cancellation?.code === "lease_lost" || performance.now() >= held.leaseEndsAt;
       try {
-        const result = await this.#group.fork(held.receipt, fork, isHasty ? { retryForMs: 0 } : undefined);
+        const result = await this.#group.fork(held.receipt, fork, isLast ? undefined : { retryForMs: 0 });
         if (result === "gone" && mayBeLate) { // otherwise it is the response to a repeated request
           this.#worker.report(new Error("the lease was lost before the fork, so this step may run again"), held.job);
         }
         return result;
       } catch (error) {
         if (!(error?.transient || error?.code === "upgrading" || error?.status === 404)) throw error;
-        const isFull = error.code === "topic_full";
-        if (isHasty && error.transient && !isFull) {
-          isHasty = false;
-          continue;
-        }
+        const isFull = error.code === "topic_full", lacksRoom = isFull || error.status === 507;
         if (isFull && performance.now() >= until) throw error;
-        if (reported !== error.code) this.#worker.report(error, held.job);
-        reported = error.code;
-        const pauseMs = jitteredMs(Math.min(Math.max(PAUSE_MS * 2 ** tries, error.retryAfterMs), PAUSE_MS_MAX));
-        const blocksRoom = error.status === 507 || (isFull && mayBlockRoom);
-        if (!error.transient || performance.now() >= until || !this.#worker.mayWait(pauseMs)) return;
-        if (blocksRoom && !await this.#freeSlot(held)) return;
-        await sleep(pauseMs);
+        const givesUp = isLast || !error.transient || performance.now() >= until;
+        if (reported !== error.code && (givesUp || lacksRoom || tries >= QUIET_TRIES)) {
+          this.#worker.report(error, held.job);
+          reported = error.code;
+        }
+        if (givesUp || (lacksRoom && (mayBlockRoom || !isFull) && !await this.#freeSlot(held))) return;
+        if (await this.#pause(error, tries)) continue;
+        if (lacksRoom || (error.status === 429 && this.#worker.hasDeadline())) return;
+        isLast = true;
       }
     }
+  }
+
+  /** Resolves to false as soon as a stop leaves no time for the pause. */
+  async #pause({ status, retryAfterMs }, tries) {
+    const backoffMs = Math.min(Math.max(PAUSE_MS * 2 ** tries, retryAfterMs), PAUSE_MS_MAX);
+    for (let left = jitteredMs(Math.max(backoffMs, status === 429 ? retryAfterMs : 0)); left > 0; left -= PAUSE_MS) {
+      if (!this.#worker.mayWait(left)) return false;
+      await sleep(Math.min(left, PAUSE_MS));
+    }
+    return true;
   }
 
   async #freeSlot(held) {

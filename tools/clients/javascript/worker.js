@@ -81,6 +81,7 @@ class Dispatcher {
       report: (error, job) => this.#report(error, job),
       wake: () => this.#wake(),
       mayWait: ms => !this.#stopping || (this.#cancelAt < Infinity && performance.now() + ms < this.#cancelAt),
+      hasDeadline: () => this.#cancelAt < Infinity,
       sizeOf: value => client.json.stringify(value).length,
     });
     this.#handler = handler;

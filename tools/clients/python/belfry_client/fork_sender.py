@@ -21,6 +21,7 @@ from belfry_client.transport import jittered
 
 KEPT_MAX, KEPT_BYTES_MAX = 2000, 32 * 1024 * 1024  # the oldest is forgotten, and its step may run again
 PAUSE_S, PAUSE_S_MAX = 0.1, 1
+QUIET_TRIES = 10  # a failover or a short rate limit is not reported
 RELEASE_S, RELEASE_S_MAX = 5, 80
 FREED_SLOTS_MAX = 100
 
@@ -37,8 +38,9 @@ class KeptFork:
 
 class ForkSender:
     def __init__(self, group: Group, topic: str, report: Callable[[BaseException, Delivery], Awaitable[None]],
-                 wake: Callable[[], None], may_wait: Callable[[float], bool]) -> None:
+                 wake: Callable[[], None], may_wait: Callable[[float], bool], has_deadline: Callable[[], bool]) -> None:
         self._group, self._topic, self._report, self._wake, self._may_wait = group, topic, report, wake, may_wait
+        self._has_deadline = has_deadline
         self._kept: dict[str, KeptFork] = {}  # by the job's id, oldest first
         self._kept_bytes = 0
         self._slotless: set[HeldJob] = set()
@@ -81,10 +83,11 @@ class ForkSender:
                 else:
                     self._charge(kept)
 
-    async def _send_once(self, held: HeldJob, fork: Fork, is_hasty: bool) -> str:
+    async def _send_once(self, held: HeldJob, fork: Fork, is_last: bool) -> str:
+        """The transport's retries notice no stop and free no slot, so only a stop's last try has them."""
         cause = held.cancellation and held.cancellation.code
         may_be_late = cause == "lease_lost" or time.monotonic() >= held.lease_ends_at
-        result = await self._group.fork(held.receipt, fork, **{"retry_for": 0} if is_hasty else {})
+        result = await self._group.fork(held.receipt, fork, **{} if is_last else {"retry_for": 0})
         if result == "gone" and may_be_late:  # otherwise it is the response to a repeated request
             await self._report(RuntimeError("the lease was lost before the fork, so this step may run again"), held.job)
         return result
@@ -93,30 +96,36 @@ class ForkSender:
         """Returns the result, or None if the job should be released."""
         may_block_room = any(isinstance(child, Mapping) and child.get("topic") in (None, self._topic)
                              for child in fork.children)
-        is_hasty = may_block_room  # the transport does not retry, which would keep the slot
-        backoff, reported = PAUSE_S, None
+        tries, is_last, reported = 0, False, None
         while True:
             try:
-                return await self._send_once(held, fork, is_hasty)
+                return await self._send_once(held, fork, is_last)
             except BelfryError as error:
                 if not (error.transient or error.code == "upgrading" or error.status == 404):
                     raise
                 is_full = error.code == "topic_full"
-                if is_hasty and error.transient and not is_full:
-                    is_hasty = False
-                    continue
                 if is_full and time.monotonic() >= until:
                     raise
-                if reported != error.code:
+                lacks_room = is_full or error.status == 507
+                gives_up = is_last or not error.transient or time.monotonic() >= until
+                if reported != error.code and (gives_up or lacks_room or tries >= QUIET_TRIES):
                     await self._report(error, held.job)
-                reported, backoff = error.code, min(max(backoff, error.retry_after), PAUSE_S_MAX)
-                pause = jittered(backoff)
-                if not error.transient or time.monotonic() >= until or not self._may_wait(pause):
+                    reported = error.code
+                if gives_up or (lacks_room and (may_block_room or not is_full) and not await self._free_slot(held)):
                     return None
-                if (error.status == 507 or (is_full and may_block_room)) and not await self._free_slot(held):
+                is_last = not await self._pause(error, tries)
+                if is_last and (lacks_room or (error.status == 429 and self._has_deadline())):
                     return None
-            await asyncio.sleep(pause)
-            backoff *= 2
+            tries += 1
+
+    async def _pause(self, error: BelfryError, tries: int) -> bool:
+        """Returns False as soon as a stop leaves no time for the pause."""
+        backoff = min(max(PAUSE_S * 2 ** min(tries, 40), error.retry_after), PAUSE_S_MAX)
+        left = jittered(max(backoff, error.retry_after if error.status == 429 else 0))
+        while left > 0 and self._may_wait(left):
+            await asyncio.sleep(min(left, PAUSE_S))
+            left -= PAUSE_S
+        return left <= 0
 
     async def _free_slot(self, held: HeldJob) -> bool:
         with contextlib.suppress(BelfryError):  # the next try checks again
