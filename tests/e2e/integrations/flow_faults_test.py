@@ -221,6 +221,18 @@ def test_a_waiting_fork_lets_its_only_worker_make_room(ada, proxy, workers, clie
 
 
 @EACH_CLIENT
+def test_a_purged_parent_stops_waiting_for_room(ada, proxy, workers, client):
+    albums, photos = ForkTopic(ada, max_attempts=100, visibility_ms=1000), ForkTopic(ada, max_messages=1)
+    photos.publish("stays")
+    albums.publish([batch(photos, "a")])
+    workers.start(client, albums, urls=[proxy.url])
+    wait("the fork is sent", lambda: proxy.bodies("fork"))
+    ok(ada.post(albums.group + "/seek", {"to": "end"}))
+    job, = albums.publish([])
+    assert albums.get(f"/groups/g/jobs/{job}?wait_ms=25000")["state"] == "done"
+
+
+@EACH_CLIENT
 def test_parents_that_fill_their_topic_fail_with_the_limits_name(ada, workers, client):
     topic = ForkTopic(ada, max_attempts=1, max_messages=5)
     ids = topic.publish(*[[batch(topic, "a")]] * 5)

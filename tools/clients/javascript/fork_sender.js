@@ -81,7 +81,8 @@ export class ForkSender {
         if (!(error?.transient || error?.code === "upgrading" || error?.status === 404)) throw error;
         const isFull = error.code === "topic_full", lacksRoom = isFull || error.status === 507;
         if (isFull && performance.now() >= until) throw error;
-        const givesUp = isLast || !error.transient || performance.now() >= until;
+        const mayBeGone = lacksRoom && performance.now() >= held.leaseEndsAt; // a node checks the room first
+        const givesUp = isLast || mayBeGone || !error.transient || performance.now() >= until;
         if (reported !== error.code && (givesUp || lacksRoom || tries >= QUIET_TRIES)) {
           this.#worker.report(error, held.job);
           reported = error.code;

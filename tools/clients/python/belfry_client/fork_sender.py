@@ -107,7 +107,8 @@ class ForkSender:
                 if is_full and time.monotonic() >= until:
                     raise
                 lacks_room = is_full or error.status == 507
-                gives_up = is_last or not error.transient or time.monotonic() >= until
+                may_be_gone = lacks_room and time.monotonic() >= held.lease_ends_at  # a node checks the room first
+                gives_up = is_last or may_be_gone or not error.transient or time.monotonic() >= until
                 if reported != error.code and (gives_up or lacks_room or tries >= QUIET_TRIES):
                     await self._report(error, held.job)
                     reported = error.code
