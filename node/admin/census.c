@@ -52,6 +52,13 @@ static void add_move(struct census *census, struct census_move move)
     census->moves[census->moves_len++] = move;
 }
 
+bool census_reports_copy(struct node *node, unsigned partition, uint64_t replica)
+{
+    struct replica_status status;
+    return partition > 0 && atomic_load(&node->partitions[partition].leader_replica) == 0 &&
+           statuses_find_replica(node, replica, partition, &status) && status.applied > 0;
+}
+
 /* In a set every holder is to vote. Otherwise some holders stay learners, and an unreachable node is no move. */
 static void count_node(struct node *node, struct census *census, unsigned number, struct census_node *member)
 {
@@ -64,9 +71,11 @@ static void count_node(struct node *node, struct census *census, unsigned number
         move = follow_learner(node, number, replica);
         has_rows = !is_in_set && move.state == MOVE_CATCHING_UP;
     }
-    partition->copies += has_rows && member->is_reached;
-    member->holds += has_rows && number > 0;
-    if (!has_rows && number > 0 && (is_in_set || member->is_reached) && layout_wants(node, number, replica)) {
+    bool has_copy = has_rows || census_reports_copy(node, number, replica);
+    partition->copies += has_copy && member->is_reached;
+    member->holds += has_copy && number > 0;
+    if (!has_rows && number > 0 && partition->holders.len > 0 && (is_in_set || member->is_reached) &&
+        layout_wants(node, number, replica)) {
         add_move(census, move);
     }
 }
@@ -105,7 +114,7 @@ static void count_partition(struct node *node, struct census *census, unsigned n
     struct census_partition *partition = &census->partitions[number];
     size_t first_move = census->moves_len;
     members_of_partition(node, number, &partition->holders);
-    for (unsigned i = 0; i < census->members.len && partition->holders.len > 0; i++) {
+    for (unsigned i = 0; i < census->members.len; i++) {
         count_node(node, census, number, &census->nodes[i]);
     }
     add_departures(node, census, number, first_move);

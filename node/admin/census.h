@@ -45,4 +45,8 @@ struct census {
 struct census *census_take(struct node *node);
 void census_free(struct census *census);
 
+/* Whether that node's last status names rows of a data partition that has no leader. Only leaders announce members, so
+ * after its own restart this node may know none, or outdated ones. */
+bool census_reports_copy(struct node *node, unsigned partition, uint64_t replica);
+
 #endif

@@ -9,16 +9,20 @@
 #include "node/membership/statuses.h"
 #include "node/peers/peers.h"
 
+/* A survivor's backup has only what it knows to be committed. After a power cut, its log can have much more. */
 static void advise_without_majority(struct node *node, struct buf *out)
 {
     if (layout_is_sharded(node) || node->config.gateway) {
         buf_add_lit(out, "Some partitions have no majority: start these nodes, or repair the network to them. If "
                          "they are permanently lost, keep the others running and try `belfry backup --partial`, or "
-                         "restore an earlier backup: this node does not hold all data.");
+                         "restore an earlier backup: this node does not hold all data. Restore with --with-log and "
+                         "the directory of the set's survivor, for its last writes "
+                         "(docs/operations/recovery.md#quorum-loss).");
     } else {
         buf_add_lit(out,
                     "Writes need a majority: start these nodes, or repair the network to them. If they are permanently "
-                    "lost, create a new cluster from this node with `belfry backup` and `belfry restore`.");
+                    "lost, create a new cluster from this node with `belfry backup` and `belfry restore`, with "
+                    "--with-log for its last writes (docs/operations/recovery.md#quorum-loss).");
     }
 }
 
@@ -42,7 +46,9 @@ static void advise_occupied(struct node *node, uint64_t missing, bool has_majori
     bool is_new = is_joining(node, occupant);
     bool is_removed =
         !is_new && (members_has_retired(node->members, occupant) || !members_is_in(node->members, occupant));
-    if (!has_majority) {
+    if (!has_majority && !is_removed && members_votes_in_data(node, occupant)) {
+        buf_printf(out, " Another voter runs at %s now: keep it running, with the data that it has.", address);
+    } else if (!has_majority) {
         buf_printf(out, " The node that runs at %s has another data directory, so it does not count.", address);
     } else if (is_removed && !members_cluster_needs(node, NULL, occupant)) {
         buf_printf(out,

@@ -3,6 +3,7 @@
 #include "node/admin/removals.h"
 
 #include "actors/system/depart.h"
+#include "node/admin/census.h"
 #include "node/core/identity.h"
 #include "node/core/module.h"
 #include "node/exec/call_state.h"
@@ -67,6 +68,19 @@ static bool keeps_majority(const struct roster *roster, uint64_t voters, uint64_
     return count(staying & up) + promoted > (count(staying) + promoted) / 2;
 }
 
+/* For a partition without a leader: whether one of the nodes `going` has a copy, and most copies are down. */
+static bool has_last_copy(const struct roster *roster, unsigned partition, uint64_t going)
+{
+    struct layout layout;
+    uint64_t copies = 0;
+    layout_get(roster->node, &layout);
+    for (unsigned i = 0; i < roster->members.len; i++) {
+        copies |= (uint64_t)census_reports_copy(roster->node, partition, roster->members.list[i].replica) << i;
+    }
+    copies &= roster->live;
+    return (copies & going) != 0 && count(copies) <= layout.copies / 2;
+}
+
 static void write_names(const struct roster *roster, uint64_t set, struct buf *out)
 {
     for (unsigned named = 0; set != 0 && named < NAMES_MAX; named++, set &= set - 1) {
@@ -87,7 +101,7 @@ static bool explain_majority(const struct roster *roster, uint64_t going, struct
     for (unsigned p = 0; p < roster->node->partitions_len && (going & up) != 0; p++) {
         uint64_t voters = voters_of(roster, p);
         bool matters = (voters & going) != 0 || keeps_majority(roster, voters, departing & ~going, up);
-        if (matters && !keeps_majority(roster, voters, departing, up)) {
+        if ((matters && !keeps_majority(roster, voters, departing, up)) || has_last_copy(roster, p, going)) {
             buf_printf(out, "partition %u would have no live majority. First start, repair or remove ", p);
             write_names(roster, roster->eligible & ~up & ~departing, out);
             buf_add_lit(out, ", or add a node.");

@@ -165,8 +165,9 @@ bool replacement_explain_wait(struct node *node, struct buf *out)
                    "This node is empty, and these partitions have no majority without the member that had its "
                    "address: %s. If its volume or its share of a restore is missing, stop it, and start it with that "
                    "data. Otherwise start these nodes with their data: %s. If that is lost too, erase nothing: run "
-                   "`belfry backup --partial` at a node with data, and restore that, with --fill-from if it lacks "
-                   "partitions (docs/operations/recovery.md#quorum-loss).",
+                   "`belfry backup --partial` at a node with data, and restore that, with --with-log and the directory "
+                   "of the set's survivor, or with --fill-from if it lacks partitions "
+                   "(docs/operations/recovery.md#quorum-loss).",
                    report->partitions, report->voters);
     }
     CHECK(pthread_mutex_unlock(&report->mutex) == 0);

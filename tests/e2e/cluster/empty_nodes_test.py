@@ -11,7 +11,7 @@ import time
 
 import pytest
 from harness import Cluster, wait
-from harness.cli import operate, succeeds
+from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 from two_sets import FLAGS, TwoSets, served
 
@@ -90,7 +90,9 @@ def test_a_new_disk_waits_while_another_node_of_its_set_is_down(site):
     site.write()
     unmount(site.b)
     assert f"address: {', '.join(map(str, sorted(site.lost)))}." in site.wait_refused(site.b, site.a)
-    assert "empty data directory" not in site.wait_advice("has another data directory")
+    advice = site.wait_advice("has another data directory")
+    assert "empty data directory" not in advice
+    assert "--with-log" in advice and "--with-log" in site.wait_refused(site.b, site.a)
     site.wait("the other set is ready", lambda: all(node.is_ready() for node in site.survivors))
     site.a.launch()
     site.assert_whole()
@@ -126,6 +128,28 @@ def test_a_volume_that_returns_after_its_replacement_is_named_as_outdated(site):
     mount(site.a)
     site.wait_advice(f"{site.a.peer_listen} runs with the data of a removed node")
     unmount(site.a)
+    site.assert_whole()
+
+
+def test_nodes_that_restart_while_a_set_is_down_know_its_last_copy(site):
+    """They have heard no leader of its partitions, and so know no members, or outdated ones."""
+    voters = site.view()["partitions"][0]["voters"]
+    *down, last = sorted((site.a, site.b, site.c), key=lambda node: node.identity() in voters)
+    operate(last, "drain", last.identity())
+    for node in down + site.survivors:
+        node.kill()
+    site.wait("the set has no leader", lambda: not any(
+        each.get("leader") for each in json.loads(operate(last, "nodes", "-o", "json"))["partitions"]))
+    for node in site.survivors:
+        node.launch()
+    site.wait("the other set is ready", lambda: all(node.is_ready() for node in site.survivors))
+    holds = site.wait("its status", lambda: [node["holds"] for node in site.view()["nodes"]
+                                             if node["id"] == last.identity() and node["reached"]])
+    assert "no live majority" in belfry("remove", last.identity(), "--data", site.node.data, status=1).stderr
+    assert holds == [len(site.lost)]
+    for node in down:
+        node.launch()
+    operate(last, "drain", last.identity(), "--off")
     site.assert_whole()
 
 

@@ -236,6 +236,24 @@ def test_a_survivor_without_a_quorum_replays_the_writes(key, tmp_path):
         assert missing(copy.login("ada"), ids) == []
 
 
+def test_the_advice_of_a_survivor_after_a_power_cut_keeps_the_writes(key, tmp_path):
+    """It no longer knows that its last entries are committed, so its backup lacks them."""
+    with Cluster(3, *FLAGS) as cluster, contextlib.closing(Node()) as copy:
+        node = cluster.nodes[0]
+        ids = write_unflushed(node, cluster.signup(0, "ada"))
+        for i in range(3):
+            cluster.kill(i)
+        Path(node.data, "state/applied").unlink()
+        cluster.launch(0)
+        wait("the node serves", lambda: "[-] leaders" in node.probe("/readyz")[1])
+        advice = wait("the advice", lambda: "`belfry restore" in (text := operate(node, "nodes")) and text)
+        succeeds("backup", tmp_path / "backup", "--data", node.data, "--key-file", key)
+        cluster.kill(0)
+        with_log = ("--with-log", node.data) if "--with-log" in advice else ()
+        succeeds("restore", tmp_path / "backup", "--data", copy.data, "--key-file", key, *with_log)
+        assert missing(copy.start().login("ada"), ids) == []
+
+
 @pytest.mark.needs("history")
 def test_the_last_release_opens_the_directory_while_the_upgrade_is_held():
     with contextlib.closing(Node(*FLAGS)) as node:
