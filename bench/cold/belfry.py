@@ -66,8 +66,8 @@ class ColdBelfry(ColdSystem):
         self.cluster.wait_ready(*running, timeout=self.timeout_s)
         self.belfry.settle(running)
 
-    def command(self, i: int, *words: str) -> int:
-        return self.run_limited([self.belfry.binary, *words, "--data", self.nodes[i].data], i)
+    def command(self, i: int, *words: str) -> None:
+        self.run_limited([self.belfry.binary, *words, "--data", self.nodes[i].data], i)
 
     def worker_faults(self, *which: int) -> int:
         """The major page faults of these nodes' event loops. The main thread runs the first."""

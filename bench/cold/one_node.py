@@ -26,7 +26,7 @@ def times(work: str, reads: disk.Reads, size: float) -> Figures:
     yield f"{work}: time, s", reads.seconds
     yield f"{work}: time for each GB, s", reads.seconds / size * 1e9
     yield f"{work}: disk reads", reads.count
-    yield f"{work}: reads in flight", reads.in_flight
+    yield f"{work}: reads in flight (read time over elapsed)", reads.in_flight
 
 
 def restart(trial: Trial, work: str, *flags: str) -> Figures:
@@ -110,7 +110,7 @@ def writes(trial: Trial) -> Figures:
             rate = write()
     yield "cold writes/s", rate
     yield "cold writes: disk reads for each", reads.count / count
-    yield "cold writes: reads in flight", reads.in_flight
+    yield "cold writes: reads in flight (read time over elapsed)", reads.in_flight
     yield from hot.figures("cold writes")
 
 

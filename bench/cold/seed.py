@@ -15,6 +15,7 @@ from core import programs, progress
 from core.belfry import Belfry
 from core.peers import INSTALLED
 from core.requests import Request, post, random_text, send, sign_in, sign_up
+from harness.hooks import post_as_operator
 
 RELEASE = "7e32793f"
 CACHE = INSTALLED.with_name("cold")
@@ -23,6 +24,9 @@ TOPICS = [f"jobs{n}" for n in range(4)]
 OWNER = "owner"  # of the topics
 JOB_BYTES, CONTENT_BYTES, MESSAGE_BYTES, BATCH, CHANNELS_PER_SPACE = 1000, 550, 80, 100, 10
 SAMPLED = 500
+# A flush writes its pages in key order. A small state that is written in a few flushes would have adjacent leaves,
+# unlike a large one, or one that has grown over months.
+FLUSHES = 100
 EXPIRY_S = 190  # responses are kept for retries for three minutes; their expiry must not fall into every row
 
 
@@ -87,9 +91,9 @@ def reminder(token: str, chance: random.Random, content: str) -> Request:
     return post("/v1/reminders", token, {"title": "Call the dentist", "content": content, "due_at": due})
 
 
-def populate(ports: list[int], size: Size) -> list[tuple[str, str]]:
+def populate(cluster: Belfry, size: Size) -> list[tuple[str, str]]:
     """Writes all kinds interleaved, for random accounts. Returns the owner and id of some reminders."""
-    chance, pool = random.Random(1), random_text(1 << 20)
+    ports, chance, pool = cluster.ports, random.Random(1), random_text(1 << 20)
     words = [random_text(7).lower() for _ in range(5000)]
     names = [f"user{n}" for n in range(size.accounts)]
 
@@ -105,7 +109,7 @@ def populate(ports: list[int], size: Size) -> list[tuple[str, str]]:
     channels = send(ports, [post(f"/v1/spaces/{spaces[n]['id']}/channels", users[n], {"name": f"c{c}"})
                             for n in founders for c in range(CHANNELS_PER_SPACE)])
     steps, sample = size.jobs_per_topic // BATCH, []
-    for _ in range(steps):
+    for step in range(steps):
         if time.monotonic() - signed_in > 600:
             signed_in, (owner, *users) = time.monotonic(), tokens(ports, [OWNER, *names])
         writers = chance.choices(range(size.accounts), k=size.reminders // steps)
@@ -116,6 +120,8 @@ def populate(ports: list[int], size: Size) -> list[tuple[str, str]]:
         requests += [post(f"/v1/topics/{topic}/messages", owner,
                           {"messages": [{"body": text(JOB_BYTES)} for _ in range(BATCH)]}) for topic in TOPICS]
         sample.append((names[writers[0]], send(ports, requests)[0]["id"]))
+        if step % max(1, steps // FLUSHES) == 0:
+            post_as_operator(cluster.nodes[0], "/backup/barrier?flush", 60)
     return chance.sample(sample, min(SAMPLED, len(sample)))
 
 
@@ -126,7 +132,7 @@ def single(size: Size) -> Path:
             cluster.nodes[0].data = str(folder / "0")
             cluster.nodes[0].flags += ["--log-level", "warn"]
             cluster.open()
-            (folder / "sample.json").write_text(json.dumps(populate(cluster.ports, size)))
+            (folder / "sample.json").write_text(json.dumps(populate(cluster, size)))
             progress("  waiting until the stored responses have expired")
             time.sleep(EXPIRY_S)
             cluster.cluster.stop_all()

@@ -55,14 +55,15 @@ class ColdSystem(abc.ABC):
                 ended.set()
             sampler.result()
 
-    def run_limited(self, command: Sequence[str], i: int = 0) -> int:
-        """Runs a command within a server's memory limit. Returns the size of its output, which is discarded."""
-        with subprocess.Popen(["timeout", str(self.timeout_s), *command], stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, preexec_fn=self.servers.limits[i].enter) as process:
-            size = int(subprocess.check_output(["wc", "-c"], stdin=process.stdout))
-        if process.returncode != 0:
-            raise Failed(f"{' '.join(command)} exited with {process.returncode}")
-        return size
+    def run_limited(self, command: Sequence[str], i: int = 0) -> None:
+        """Runs a command within a server's memory limit, and discards its output."""
+        try:
+            done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                                  text=True, timeout=self.timeout_s, preexec_fn=self.servers.limits[i].enter)
+        except subprocess.TimeoutExpired as error:
+            raise Failed(str(error)) from error
+        if done.returncode != 0:
+            raise Failed(f"{' '.join(command)} exited with {done.returncode}: {done.stderr}")
 
     @abc.abstractmethod
     def state_bytes(self) -> int:

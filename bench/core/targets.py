@@ -103,7 +103,7 @@ TARGETS = [
     Target("backup of an idle node: MB/s", BASELINE, floor=3, goal=10, gain_over="0.6.0"),
     Target("cold writes/s", BASELINE, 2.5, gain_over="0.6.0"),
     Target("cold writes/s", "PostgreSQL", goal=1),
-    Target("cold writes: reads in flight", floor=3, more_is_better=True),
+    Target("cold writes: reads in flight *", floor=3, more_is_better=True),
     Target("cold GET: bytes read", BASELINE, floor=1.05, goal=1),
 
     *no_worse("*/s", "write latency at 500/s: p??, ms", "delivery latency at 500/s: p??, ms", "failover pause *, ms"),
