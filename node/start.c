@@ -286,9 +286,7 @@ static enum err recover(struct node *node, struct waiting_room *room, struct rec
     enum err err = recovery_run(recovery);
     recovery->hinted_sizes = NULL;
     free(hinted_sizes);
-    if (recovery->is_deferred) {
-        deferred_check_schedule(node);
-    }
+    damage_set_unchecked(node->damage, recovery->is_deferred);
     recovery->bytes_read = NULL;
     waiting_room_step(room, "opening the state and the log");
     (void)snprintf(why, why_cap, "%s", recovery->why);

@@ -15,7 +15,7 @@ struct damage {
     } * findings;
     size_t len;
     unsigned partitions_len;
-    atomic_bool parts[DAMAGE_PARTS], any, whole_state;
+    atomic_bool parts[DAMAGE_PARTS], any, whole_state, is_unchecked;
     atomic_bool *partitions;
 };
 
@@ -85,6 +85,22 @@ bool damage_in(const struct damage *damage, enum damage_part part)
 bool damage_spares(const struct damage *damage, unsigned partition)
 {
     return !atomic_load(&damage->whole_state) && !atomic_load(&damage->partitions[partition]);
+}
+
+void damage_set_unchecked(struct damage *damage, bool is_unchecked)
+{
+    atomic_store(&damage->is_unchecked, is_unchecked);
+}
+
+bool damage_is_unchecked(const struct damage *damage)
+{
+    return atomic_load(&damage->is_unchecked);
+}
+
+/* In this order, because a check adds its findings before it ends. */
+bool damage_is_ruled_out(const struct damage *damage)
+{
+    return !damage_is_unchecked(damage) && !damage_any(damage);
 }
 
 void damage_write(const struct damage *damage, const char *before, struct buf *out)

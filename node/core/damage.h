@@ -20,6 +20,12 @@ bool damage_any(const struct damage *damage);
 bool damage_in(const struct damage *damage, enum damage_part part);
 /* Whether the rows of this partition can be believed. */
 bool damage_spares(const struct damage *damage, unsigned partition);
+/* While a start's check of the state is deferred (node/data/deferred_check.h), having no finding proves little. */
+void damage_set_unchecked(struct damage *damage, bool is_unchecked);
+bool damage_is_unchecked(const struct damage *damage);
+/* Whether this run has checked the whole state, and has no finding. A corrupt page can hide a row, so background work
+ * that destroys something because a row is missing must wait for this. */
+bool damage_is_ruled_out(const struct damage *damage);
 /* Writes one line for each finding: "part: text". */
 void damage_write(const struct damage *damage, const char *before, struct buf *out);
 

@@ -30,7 +30,6 @@ struct deferred_check {
     struct node *node;
     pthread_t thread;
     bool has_thread;
-    atomic_bool is_pending; /* no full check has ended in this run */
     atomic_uint_fast64_t checked_bytes, total_bytes;
 
     pthread_mutex_t mutex; /* for `stop_signal` */
@@ -80,7 +79,7 @@ void deferred_check_leave_hint(const struct node *node)
     if (!is_enabled(node) || damage_any(node->damage)) {
         return;
     }
-    if (atomic_load(&check_of(node)->is_pending)) {
+    if (damage_is_unchecked(node->damage)) {
         log_text(node->log, LOG_WARN, message, "%s", "the deferred check had not finished");
         return;
     }
@@ -190,7 +189,7 @@ static void *run_thread(void *arg)
         enum err err = attempt(check);
         if (err == OK) {
             bool is_intact = check->finding[0] == 0;
-            atomic_store(&check->is_pending, false);
+            damage_set_unchecked(node->damage, false);
             log_text(node->log, is_intact ? LOG_INFO : LOG_ERROR, "deferred check finished", "%s",
                      is_intact ? "the state is intact" : check->finding);
             break;
@@ -208,15 +207,10 @@ static void *run_thread(void *arg)
 
 /* ---- the module ---- */
 
-void deferred_check_schedule(struct node *node)
-{
-    atomic_store(&check_of(node)->is_pending, true);
-}
-
 static void run(struct node *node)
 {
     struct deferred_check *check = check_of(node);
-    if (!atomic_load(&check->is_pending)) {
+    if (!damage_is_unchecked(node->damage)) {
         return;
     }
     check->node = node;
@@ -252,7 +246,7 @@ static void stop(struct node *node)
 static void metrics(struct node *node, struct buf *out)
 {
     struct deferred_check *check = check_of(node);
-    bool is_pending = atomic_load(&check->is_pending);
+    bool is_pending = damage_is_unchecked(node->damage);
     uint64_t total = atomic_load(&check->total_bytes), checked = atomic_load(&check->checked_bytes);
     metrics_single(out, "belfry_state_check_pending", "gauge",
                    "1 until the check that this start has deferred is finished.", is_pending);

@@ -16,8 +16,6 @@
 
 /* Consumes the hint. Returns the partitions' malloc'd sizes if this start may defer its check, or else NULL. */
 struct state_size *deferred_check_take_hint(const struct node *node);
-/* Notes that this start has made only the quick check. */
-void deferred_check_schedule(struct node *node);
 /* Leaves a hint for the next start, if this run has earned one. Call it at the end of a graceful stop. */
 void deferred_check_leave_hint(const struct node *node);
 /* Returns true once, after the first finding, which is in node->damage by then. The scrub acts on it. */

@@ -47,7 +47,7 @@ static bool may_repair(struct node_worker *worker)
 {
     struct node *node = worker->node;
     return upgrade_check(node, batch_op()->since) == OK && clocks_are_agreed(node) && !worker->draining &&
-           !damage_any(node->damage) && !node->config.read_only && !operation_is_disabled(batch_op());
+           damage_is_ruled_out(node->damage) && !node->config.read_only && !operation_is_disabled(batch_op());
 }
 
 bool repair_pass_is_due(const struct partition *partition)

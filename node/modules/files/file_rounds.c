@@ -5,6 +5,7 @@
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
 #include "node/base/walk.h"
+#include "node/core/damage.h"
 #include "node/core/metrics.h"
 #include "node/core/snapshot.h"
 #include "node/core/unguarded_reads.h"
@@ -39,6 +40,8 @@ struct file_rounds {
     int64_t contact_ms; /* the last tick at which the node was in contact with the cluster */
     int64_t marked_ms;
     bool ready;
+    int64_t began_ms;   /* the cluster's time when this run first followed the logs */
+    bool has_postponed; /* an erasure, until the state is checked */
     uint64_t *reported; /* by partition, for statuses_set_verified */
     /* The round: first the rows, then the names on the disk. */
     int64_t next_ms;     /* the next one begins */
@@ -85,6 +88,26 @@ static void take_missing(struct file_rounds *rounds, struct bytes ids)
     }
 }
 
+/* A corrupt page can hide a file's row. So until the state is checked, only this run's deletions erase bytes. */
+static bool may_trust_absence(struct file_rounds *rounds)
+{
+    bool is_checked = damage_is_ruled_out(rounds->worker->node->damage);
+    rounds->has_postponed = rounds->has_postponed || !is_checked;
+    return is_checked;
+}
+
+static void resume_postponed(struct file_rounds *rounds)
+{
+    if (rounds->has_postponed && damage_is_ruled_out(rounds->worker->node->damage)) {
+        rounds->has_postponed = false;
+        rounds->lists = true;
+        rounds->seen = 0;
+        for (unsigned p = 1; p <= rounds->worker->node->data_partitions; p++) {
+            rounds->partitions->list[p].place = (struct id){{0}};
+        }
+    }
+}
+
 /* Returns false at the end of that partition's log. */
 static bool follow_log(struct file_rounds *rounds, struct rows *rows, struct id *place, struct buf *probes)
 {
@@ -99,9 +122,12 @@ static bool follow_log(struct file_rounds *rounds, struct rows *rows, struct id 
     }
     memcpy(id.b, value.ptr, sizeof id.b);
     memcpy(place->b, key.ptr, sizeof place->b);
-    file_backlog_add_changed(rounds->backlog, id);
-    if (file_find(rows, id, &file) == OK) {
+    bool has_row = file_find(rows, id, &file) == OK;
+    if (has_row) {
         add_probe(probes, &file);
+    }
+    if (has_row || id_ms(*place) > rounds->began_ms || may_trust_absence(rounds)) {
+        file_backlog_add_changed(rounds->backlog, id);
     }
     return true;
 }
@@ -119,6 +145,9 @@ static struct rows *rows_of(struct file_rounds *rounds, unsigned partition)
 /* Returns true if all logs were read to their ends. */
 static bool follow_logs(struct file_rounds *rounds, uint64_t shown_seq, struct buf *probes)
 {
+    if (rounds->began_ms == 0) {
+        rounds->began_ms = stamp_now(rounds->worker->node).now_ms;
+    }
     unsigned left = BATCH;
     int64_t deadline = unguarded_deadline(rounds->worker->node);
     for (unsigned p = 1; p <= rounds->worker->node->data_partitions; p++) {
@@ -205,7 +234,7 @@ static bool is_orphan(struct file_rounds *rounds, struct id id)
     struct file file;
     if (id_is_placed(id, node->data_partitions)) {
         const struct file_partition *files = &rounds->partitions->list[id_partition(id)];
-        if (files->phase < FILE_PHASE_SEARCH && !files->is_released) {
+        if (!files->is_released && (files->phase < FILE_PHASE_SEARCH || !may_trust_absence(rounds))) {
             return false;
         }
     }
@@ -420,6 +449,7 @@ static void file_rounds_tick(struct node_worker *worker)
     struct buf reported = file_losses_take_reports(files_losses(worker->node));
     take_missing(rounds, buf_bytes(&reported));
     buf_free(&reported);
+    resume_postponed(rounds);
     notice_absence(rounds);
     catch_up(rounds);
     go_on(rounds);
