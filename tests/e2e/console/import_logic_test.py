@@ -112,13 +112,18 @@ DATES = [
     ("1 Jan 00:00", "2059-01-01T00:00", "", "no year"), ("Mar 4 5pm", "2059-03-04T17:00", "", "no year"),
     ("4-Mar", "2059-03-04", "", "no year"), ("4 févr. à 9h", "2059-02-04T09:00", "", "no year"),
     ("Jan 4 10:00", "2059-01-04T10:00", "", "no year"), ("3 May", "2059-05-03", "", "no year"),
+    ("Jan-04", "2059-01-04", "", "no year"), ("24/03/99", "1999-03-24", "", ""), ("24-Mar-99", "1999-03-24", "", ""),
+    ("4 Jan 2059 at 5", "2059-01-04T17:00", "", "taken as 17:00"), ("4 Jan 2059 at 5 pm", "2059-01-04T17:00", "", ""),
+    ("every day at 5", "2059-01-06T17:00", "FREQ=DAILY", "taken as 17:00"),
+    ("every day at 17", "2059-01-06T17:00", "FREQ=DAILY", ""),
+    ("every day until 3 Jan", "2059-01-06", "FREQ=DAILY;UNTIL=20600103", "taken as 2060"),
     ("yesterday", "2059-01-05", "", "January 6, 2059"), ("3 days ago", "2059-01-03", "", "was saved"),
     ("hier à 8h", "2059-01-05T08:00", "", "was saved"), ("il y a 2 semaines", "2058-12-23", "", "was saved"),
     ("today at 9am", "2059-01-06T09:00", "", "was saved"), ("tomorrow", "2059-01-07", "", "was saved"),
     ("in 2 hours", "2059-01-06T19:00", "", "was saved"), ("friday", "2059-01-10", "", "was saved"),
     *((text, "2020-03-24", "", "") for text in (
         "2020-03-24", "2020/3/24", "24 Mar 2020", "March 24, 2020", "24/03/2020", "3/24/20", "24.03.2020", "24-Mar-20",
-        "24-03-2020", "Tuesday, March 24, 2020", "24 mars 2020", "24 MAR 2020")),
+        "24-03-2020", "Tuesday, March 24, 2020", "24 mars 2020", "24 MAR 2020", "Mar-24-2020")),
     *((text, "2020-03-24T05:30", "", "") for text in (
         "2020-03-24 05:30", "2020-03-24T05:30:00", "2020-03-24T07:30:00+02:00", "3/24/2020 5:30", "24.03.20 05:30",
         "3/24/2020 5:30:00 AM")),
@@ -131,7 +136,7 @@ DATES = [
     ("every last day", "2059-01-31", "FREQ=MONTHLY;BYMONTHDAY=-1", ""),
     ("ev mon, fri", "2059-01-06", "FREQ=WEEKLY;BYDAY=MO,FR", ""), ("every 14 July", "2059-07-14", "FREQ=YEARLY", ""),
     ("tous les mardis", "2059-01-07", "FREQ=WEEKLY;BYDAY=TU", ""),
-    ("every day at 9am until 1 Feb", "2059-01-06T09:00", "FREQ=DAILY;UNTIL=20590201T235959Z", ""),
+    ("every day at 9am until 1 Feb", "2059-01-06T09:00", "FREQ=DAILY;UNTIL=20590201T235959Z", "no year"),
     ("every day until 2059-02-01", "2059-01-06", "FREQ=DAILY;UNTIL=20590201", ""),
     ("every 3 days starting 2058-12-01", "2058-12-01", "FREQ=DAILY;INTERVAL=3", ""),
     ("every year", "2059-01-06", "FREQ=YEARLY", "does not say when"),
@@ -368,6 +373,13 @@ def test_an_interrupted_import_adds_only_what_is_missing(console, ada):
     assert [one["isPresent"] for one in report["plan"][0]["reminders"]] == [False, False, False, True, True]
     assert [one["title"] for one in stored(ada)] == [row["CONTENT"] for row in rows]
     assert console.store(ada, todoist(task("Pills", "every day 1pm")))["stored"] == 1
+
+
+def test_a_skipped_task_names_the_steps_that_stay_behind(console, ada):
+    rows = [task("Pack"), task("Socks", INDENT=2)]
+    console.store(ada, todoist(*rows))
+    [skipped] = console.store(ada, todoist(*rows, task("Passport", INDENT=2)))["plan"][0]["reminders"]
+    assert (skipped["isPresent"], skipped["remarks"]) == (True, ["It lacks this step, which is not added: Passport"])
 
 
 def test_a_shared_list_of_that_name_gets_nothing(console, ada):

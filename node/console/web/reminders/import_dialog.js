@@ -19,10 +19,10 @@ const Failure = ({ problem }) => problem && html`<p class="error" role="alert" d
 /** Its rows are drawn only while it is open. */
 function Group({ title, reminders, startsOpen = false }) {
   const [isOpen, setOpen] = useState(startsOpen)
-  const row = ({ body, remarks, isPresent }) => html`<li><div><p dir="auto">${body.title}</p>
+  const row = ({ body, remarks }) => html`<li><div><p dir="auto">${body.title}</p>
     <p class="when"><${When} reminder=${body} />
       ${body.steps && html`<span>${say("importSteps", { n: body.steps.length })}</span>`}</p>
-    ${!isPresent && remarks.map(text => html`<p class="hint">${text}</p>`)}</div></li>`
+    ${remarks.map(text => html`<p class="hint">${text}</p>`)}</div></li>`
   return reminders.length > 0 && html`<details open=${isOpen} onToggle=${({ target }) => setOpen(target.open)}>
     <summary>${say(title, { n: reminders.length })}</summary>
     ${isOpen && html`<ul class="found">${reminders.map(row)}</ul>`}</details>`

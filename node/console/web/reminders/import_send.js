@@ -26,15 +26,18 @@ function seriesKey({ recurrence, due_at, occurrence_at = due_at, time_zone = "UT
 
 const keyOf = one => JSON.stringify([one.title, one.content ?? "", one.recurrence ? seriesKey(one) : one.due_at])
   .normalize()
+const stepKeysOf = ({ title, steps }) => steps?.map(({ text }) => `${title}\n${text}`.normalize()) ?? []
 
 /** Sets `isPresent`. A stored reminder stands for one task only, and they are matched in the order of sending. */
 function compare(reminders, stored) {
-  const counts = new Map()
+  const counts = new Map(), steps = new Set(stored.flatMap(stepKeysOf))
   for (const key of stored.map(keyOf)) counts.set(key, (counts.get(key) ?? 0) + 1)
   return [...reminders].reverse().map(one => {
     const key = [one.body, ...one.body.recurrence ? [withoutRule(one.body)] : []].map(keyOf).find(counts.get, counts)
-    if (key) counts.set(key, counts.get(key) - 1)
-    return { ...one, isPresent: Boolean(key) }
+    if (!key) return { ...one, isPresent: false }
+    counts.set(key, counts.get(key) - 1)
+    const lacking = stepKeysOf(one.body).flatMap((step, i) => steps.has(step) ? [] : [one.body.steps[i]])
+    return { ...one, isPresent: true, remarks: lacking.map(step => say("importSkippedStep", step)) }
   }).reverse()
 }
 

@@ -15,17 +15,21 @@ const TIMESTAMP = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)? ?(Z|[+-]
 const DAY_NUMBER = "(?<![\\d:])\\d\\d?(?:st|nd|rd|th|er)?"
 const NAMED_DAY = `(?:${DAY_NUMBER} (?:of )?${MONTH}\\b\\.?|\\b${MONTH}\\.? ${DAY_NUMBER}\\b)`
 const STARTING = "\\b(?:starting|beginning|from|partir d[eu])\\b(?: on| from)?"
+const ENDING = /\b(?:until|ending|jusqu)/i
 const SERIES = /\b(?:every|each|chaque|tous|toutes|everyday|until|(?:hour|dai|week|month|quarter|year)ly)\b/i
 const DAY_OF_MONTH = pattern(`${NAMED_DAY}|\\d(?:st|nd|rd|th|er)\\b|\\b(?:first|last|premier|dernier|le \\d|du mois)`)
 const UNTIMED = "(?! (?:at |@ ?)?\\d)", END = "(?=$| (?:at|starting|from|until|ending|for)\\b| @| \\d+(?::| ?[ap]m))"
 
+const fullYear = year => year?.padStart(4, year < 70 ? "20" : "19")
+
 const FRENCH_MONTHS = { jan: "janvier", fev: "fevrier", avr: "avril", jui: "juillet" }
 const REWRITES = [
   // How spreadsheets spell dates and times.
+  [pattern(`^(${MONTH}|mar)\\.?[-/](\\d\\d?)\\b`), "$2-$1"],
   [/(?<=\d\w{0,2}[ /-])mar\b\.?|\bmar\.?(?= \d\d?(?:st|nd|rd|th)?\b(?!:))/gi, "march"],
   [/\b(janv|fevr?|avr|juil)\b\.?/gi, (_, name) => FRENCH_MONTHS[name.slice(0, 3).toLowerCase()]],
   [pattern(`\\b(\\d\\d?)[-/](${MONTH})\\.?(?:[-/](\\d{4}|\\d\\d))?\\b`),
-    (_, day, month, year) => `${day} ${month}${year ? " " + year.padStart(4, "20") : ""}`],
+    (_, day, month, year) => `${day} ${month}${year ? " " + fullYear(year) : ""}`],
   [/(\d:\d\d):\d\d(?:\.\d+)?/, "$1"],
   [/(?<![\d:])\d:\d\d(?! ?[ap]\.?m)/i, "0$&"],
   // What Todoist means.
@@ -61,7 +65,7 @@ function withMonthNames(text, order) {
   const named = text.replace(YEAR_FIRST, (_, ...date) => spelled(...date)).replace(YEAR_LAST, (_, a, mark, b, year) => {
     const first = b > 12 ? "month" : a > 12 || mark === "." || Number(a) === Number(b) ? "day" : order
     isAmbiguous ||= !first
-    return spelled(year?.padStart(4, "20"), ...first === "day" ? [b, a] : [a, b])
+    return spelled(fullYear(year), ...first === "day" ? [b, a] : [a, b])
   })
   return isAmbiguous ? null : named
 }
@@ -83,7 +87,7 @@ function parse(phrase, saved) {
   const found = understand(`${TITLE} ${dated}`, now, true), rule = found.recurrence
   if (!found.due_at || found.title !== TITLE) return null
   if (rule && !pattern(STARTING).test(phrase)) {
-    const namesDays = /DAILY|BYDAY/.test(rule) || DAY_OF_MONTH.test(phrase.split(/\b(?:until|ending|jusqu)/i)[0])
+    const namesDays = /DAILY|BYDAY/.test(rule) || DAY_OF_MONTH.test(phrase.split(ENDING)[0])
     remark = (!namesDays || /INTERVAL|COUNT/.test(rule) || /\b(?:for|pendant)\b/i.test(phrase)) && "importNoStart"
   }
   return { ...found, remark }
@@ -104,6 +108,16 @@ function inZone({ due_at, recurrence }, time_zone, phrase) {
       (_, y, m, dh, min, s) => move(`${y}-${m}-${dh}:${min}:${s}`).replace(/[-:]|\.000/g, "")) }
 }
 
+/** The parser chooses the year of "until 3 Jan", and the afternoon for "at 5". */
+function remarkOnGuesses(task, text, phrase) {
+  const { due_at, recurrence = "", time_zone } = task.fields
+  const [, year] = /UNTIL=(\d{4})/.exec(recurrence) ?? [], [, end] = phrase.split(ENDING)
+  if (year && end && !/\d{4}/.test(end)) task.remark("importNoYear", { text, year })
+  const [, hour] = /(?:\bat |@ ?)(\d\d?)(?:\.\d\d)?(?![\d:.]| ?[ap]\.?m)/i.exec(phrase) ?? []
+  const time = hour && due_at.includes("T") && new Date(wallTimeIn(time_zone, new Date(due_at))).toJSON().slice(11, 16)
+  if (time && parseInt(time) !== Number(hour)) task.remark("importGuessedTime", { text, time })
+}
+
 /** Gives the task its date and rule, or keeps DATE in its note. order: of dateOrderOf(). */
 export function readDate(task, { DATE, DATE_LANG = "", TIMEZONE = zone }, { savedAt, order }) {
   const written = "DATE: " + DATE, known = ianaZone(TIMEZONE), timeZone = known ?? zone
@@ -113,7 +127,8 @@ export function readDate(task, { DATE, DATE_LANG = "", TIMEZONE = zone }, { save
   const plain = DATE.normalize("NFKC").replace(/[éû]/gi, letter => letter.normalize("NFD")[0])
   const named = withMonthNames(offset ? plain.slice(0, -offset.length) : plain, order)?.replace(/\s+/g, " ").trim()
   if (!named) return task.keepInNote(written, "importAmbiguousDate")
-  const found = parse(REWRITES.reduce((text, rewrite) => text.replace(...rewrite), named), clockIn(timeZone, savedAt))
+  const phrase = REWRITES.reduce((text, rewrite) => text.replace(...rewrite), named)
+  const found = parse(phrase, clockIn(timeZone, savedAt))
   const exact = offset && new Date(DATE).toJSON()
   if (!found || exact === null) return task.keepInNote(written, "importNotUnderstood")
   const namesZone = found.time_zone || pattern(`\\b${ZONE}$`).test(named)
@@ -121,6 +136,7 @@ export function readDate(task, { DATE, DATE_LANG = "", TIMEZONE = zone }, { save
   task.fields = { due_at: exact ?? due_at, time_zone, ...recurrence && { recurrence } }
   if (found.remark) task.remark(found.remark, { text: DATE, year: due_at.slice(0, 4),
     day: savedAt.toLocaleDateString(locale, { dateStyle: "long", timeZone }) })
+  remarkOnGuesses(task, DATE, phrase)
   if (recurrence && DATE.includes("!")) task.keepInNote(written, "importFromCompletion")
   if (!known) task.keepInNote("TIMEZONE: " + TIMEZONE, "importUnknownZone")
 }
