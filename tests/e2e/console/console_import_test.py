@@ -19,6 +19,17 @@ CHOOSE = """files => {
     field.files = chosen.files
     field.dispatchEvent(new Event("change"))
 }"""
+LOADED = """performance.getEntriesByType("resource").map(one => one.name.split("/").pop())
+    .filter(name => /^(import|ical|papaparse)/.test(name))"""
+# Each measurement between two changes of the page costs a layout of all its rows.
+COUNT_MEASUREMENTS = """{
+    const {getBoundingClientRect} = Element.prototype
+    window.measuredRows = 0
+    Element.prototype.getBoundingClientRect = function () {
+        if (this.closest(".reminders > li")) measuredRows++
+        return getBoundingClientRect.call(this)
+    }
+}"""
 # The nth write arrives, but its response waits for release(), and is then lost.
 HOLD = """stops => {
     const {fetch} = window
@@ -64,6 +75,12 @@ def choose(page, files):
     page.js(CHOOSE, files)
 
 
+def follow_progress(page, writes):
+    """Waits for so many writes (HOLD). The timeout is for a stall, not for the whole import."""
+    for n in [*range(20, writes, 20), writes]:
+        page.wait(f"writes >= {n}")
+
+
 def all_of(user, query):
     found = [user.call("GET", f"/reminders?limit=200&{query}")]
     while cursor := found[-1].get("next_cursor"):
@@ -82,8 +99,11 @@ def test_preview_and_import(page, ada):
     files = {"Work.csv": f"TYPE;CONTENT;DATE;DATE_LANG\ntask;{MARKUP};{MARKUP};en\ntask;Tax return;every year;en",
              "a.ics": f"BEGIN:VCALENDAR\nX-WR-CALNAME:{MARKUP}\nBEGIN:VTODO\nSUMMARY:Bins\nEND:VTODO\n"
                       "BEGIN:VEVENT\nEND:VEVENT\nEND:VCALENDAR"}
+    page.has(".empty")
+    assert page.js(LOADED) == []
     choose(page, {**files, "Other.csv": "a,b"})
     page.has("dialog .error", "Other.csv: It neither starts")
+    assert {"import.css", "import_words.js", "ical.js", "papaparse.js"} <= set(page.js(LOADED))
     page.lacks("dialog form")
     review(page, "refused")
     choose(page, files)
@@ -117,15 +137,17 @@ def test_each_task_arrives_once_despite_a_killed_node_and_a_closed_tab(browser, 
             page.wait("localStorage.getItem('belfry.nodes')")
             page.js(HOLD, [count // 4, count // 2])
             page.push(f"Import {count} reminders")
-            page.wait("!!window.release")
+            follow_progress(page, count // 4)
             review(page, "progress")
             cluster.kill(1)
             page.js("release()")
-            page.wait(f"writes === {count // 2}")
+            follow_progress(page, count // 2)
         with contextlib.closing(Tab(browser, ada, "reminders")) as page:
             choose(page, files)
             page.has("dialog summary", "are already there")
+            page.js(HOLD, [])
             page.submit()
+            follow_progress(page, count // 2)
             page.has("dialog [role=status]", "Done")
         found = all_of(ada, "scope=mine")
         assert sorted(one["title"] for one in found) == sorted(titles)
@@ -149,12 +171,14 @@ def test_views_and_counts_equal_the_servers(node, page, ada, count, owned):
              "assigned": all_of(ada, "scope=assigned")}
     page.go("reminders/inbox")
     page.reload()
+    page.js(COUNT_MEASUREMENTS)
     for view, reminders in views.items():
         page.go("reminders/" + view)
         wait(f"{view} has all", lambda: sorted(page.texts(".title")) == sorted(one["title"] for one in reminders))
         page.lacks("main button.second", "Show more")
     for view, reminders in counted.items():
         wait(f"{view} is counted", lambda: page.texts(f".list-links [href$='{view}'] small") == [str(len(reminders))])
+    assert page.js("measuredRows") == 0
     review(page, "many", "body")
 
 

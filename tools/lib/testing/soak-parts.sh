@@ -69,6 +69,7 @@ part mishaps "$NODE,belfry_next" "chaos --scenario mishaps" "operators' mistakes
 part real-sockets "$NODE alone" real_sockets "the suites that the gate runs in virtual time, on real sockets"
 part loads "$NODE,benches" loads "large loads, of which no request may fail"
 part api "$NODE,belfry_waits" api "API suites on the optimised build, and calls in a browser"
+part console-import "$NODE" "soak_tests console_import" "the console imports 1,000 tasks, and shows 2,000 reminders"
 part turn "$NODE jmeter" "soak_tests turn" "two browsers call through coturn, where direct UDP is blocked"
 part systemd "$NODE tree:systemd" "suite systemd" "the Debian package under systemd"
 part debian13 "$NODE tree:debian13" "suite debian13" "the build, a cluster and the package on Debian 13"

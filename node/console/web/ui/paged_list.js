@@ -71,5 +71,5 @@ export function useList(path, { read, polls = true } = {}) {
   return [state.page, state.problem, again, moreButton(state.page, extend)]
 }
 
-export const moreButton = (page, extend) =>
-  page?.next_cursor && html`<button type="button" class="second" onClick=${extend}>${say("showMore")}</button>`
+export const moreButton = (page, extend) => page?.next_cursor &&
+  html`<button type="button" class="second next-page" onClick=${extend}>${say("showMore")}</button>`

@@ -71,7 +71,7 @@ function roomOf(element, above) {
 /** A button that opens a list of actions: [[text, action], …]. Escape and a click elsewhere close it. */
 export function Menu({ label, icon, actions }) {
   const [open, setOpen] = useState(false), place = useRef()
-  const isLow = place.current?.getBoundingClientRect().bottom > innerHeight / 2
+  const isLow = open && place.current.getBoundingClientRect().bottom > innerHeight / 2 // it forces a layout, and each row has menus
   useLayoutEffect(() => { if (open) place.current.lastElementChild.style.maxHeight = roomOf(place.current, isLow) + "px" }, [open])
   useEffect(() => {
     if (!open) return
