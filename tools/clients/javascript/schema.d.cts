@@ -3598,6 +3598,16 @@ export interface components {
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
     };
+    ChildCounts: {
+      total: number;
+      done: number;
+      failed: number;
+    };
+    ParentJob: {
+      topic: string;
+      group: string;
+      id: string;
+    };
     DeadLettersDone: {
       /** Format: int64 */
       count: number;
@@ -3690,16 +3700,6 @@ export interface components {
       next_cursor: string | null;
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
-    };
-    ChildCounts: {
-      total: number;
-      done: number;
-      failed: number;
-    };
-    ParentJob: {
-      topic: string;
-      group: string;
-      id: string;
     };
     Deliveries: {
       messages: components["schemas"]["Delivery"][];

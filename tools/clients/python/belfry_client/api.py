@@ -2189,6 +2189,16 @@ DeadLetterPage = TypedDict('DeadLetterPage', {
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
 })
+ChildCounts = TypedDict('ChildCounts', {
+    'total': 'int',
+    'done': 'int',
+    'failed': 'int',
+})
+ParentJob = TypedDict('ParentJob', {
+    'topic': 'str',
+    'group': 'str',
+    'id': 'str',
+})
 DeadLettersDone = TypedDict('DeadLettersDone', {
     'count': 'int',
     'left': 'int',
@@ -2243,16 +2253,6 @@ ListedJobPage = TypedDict('ListedJobPage', {
     'items': 'list[ListedJob]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
-})
-ChildCounts = TypedDict('ChildCounts', {
-    'total': 'int',
-    'done': 'int',
-    'failed': 'int',
-})
-ParentJob = TypedDict('ParentJob', {
-    'topic': 'str',
-    'group': 'str',
-    'id': 'str',
 })
 Deliveries = TypedDict('Deliveries', {
     'messages': 'list[Delivery]',
