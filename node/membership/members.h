@@ -79,7 +79,7 @@ bool members_has_retired(struct members *members, uint64_t replica);
 bool members_is_live(struct node_worker *worker, uint64_t replica);
 /* False if that node reports a failed or hung disk, or no room for the entries or the snapshot that it needs. */
 bool members_can_replicate(struct node *node, uint64_t replica);
-/* Whether that node is a member of the partition. If this node has never heard its leader: whether it may be. */
+/* Whether that node is a member of the partition. While that has no leader: whether it may be. */
 bool members_may_hold(struct node *node, unsigned partition, uint64_t replica);
 /* Whether the partition cannot do without that member. With a worker, its links decide which nodes are live. Other
  * threads pass NULL, and notice a failure up to three seconds later. */

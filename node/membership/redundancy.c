@@ -98,8 +98,8 @@ bool members_may_hold(struct node *node, unsigned partition, uint64_t replica)
             return true;
         }
     }
-    if (holders.len > 0) {
-        return false;
+    if (holders.len > 0) { /* without a leader, the list may be that of a replica which has moved away */
+        return atomic_load(&node->partitions[partition].leader_replica) == 0 && layout_wants(node, partition, replica);
     }
     /* The layout is no proof: it gives the partitions of absent nodes to others, which cannot get them yet. */
     (void)layout_describe(node, replica, &described);
