@@ -138,7 +138,8 @@ def copy_the_state(node):
 
 def bring_an_old_hint_back(node):
     old = hint(node).read_bytes()
-    node.start().stop()
+    node.start().login("amy")  # a run that writes nothing leaves the old hint true
+    node.stop()
     hint(node).write_bytes(old)
 
 

@@ -50,6 +50,7 @@ def test_a_state_in_memory_needs_no_rehearsal(node, monkeypatch):
     assert node.metric(REHEARSALS) == 0
 
 
+@pytest.mark.tsan
 def test_a_rehearsal_changes_no_row_response_or_metric(node, monkeypatch):
     monkeypatch.setenv("REHEARSE", "1")
     client = node.start().signup("ada")
@@ -67,7 +68,9 @@ def test_a_rehearsal_changes_no_row_response_or_metric(node, monkeypatch):
     succeeds("verify", "--data", node.data, "--invariants")
 
 
-@pytest.mark.parametrize("fault", ["check", "segv", "overflow"])
+# Under TSan, endless recursion ends the process before its handler logs anything.
+@pytest.mark.parametrize("fault", [pytest.param("check", marks=pytest.mark.tsan),
+                                   pytest.param("segv", marks=pytest.mark.tsan), "overflow"])
 def test_a_crash_in_a_rehearsal_halts_nothing_and_does_not_recur(node, monkeypatch, fault):
     monkeypatch.setenv("REHEARSE", "faulty")
     plant(node, fault)

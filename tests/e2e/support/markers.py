@@ -11,7 +11,7 @@ MARKERS: dict[str, str] = {
         backup.Backup.test_a_restore_cut second_factor.Clocks waits.Waits.test_cluster""",
     "asan": "waits",
     "tsan": """
-        actors api backup events http kill queue rehearsal reminders remindme tasks.Users tasks.Tokens tasks.Deletions
+        actors api backup events http kill queue reminders remindme tasks.Users tasks.Tokens tasks.Deletions
         tasks.Tasks tasks.Edges tasks.Clusters tasks.SlowLogins waits limits.Rates limits.Guessing ws.Sockets ws.Stops
         webhooks.Delivery webhooks.Events webhooks.Tls webhooks.Failures
         beanstalkd.SameWords.test_one_node_says_the_same beanstalkd.Failover -backup.Backup.test_a_restore_cut
