@@ -241,7 +241,8 @@ static void test_compaction(void **unused)
 {
     (void)unused;
     evict_all();
-    assert_int_equal(compaction_prepare(fixture.dir, fixture.state, &(atomic_uint_fast64_t){0}), OK);
+    atomic_uint_fast64_t copied = 0;
+    assert_int_equal(compaction_prepare(fixture.dir, fixture.state, &copied), OK);
     assert_eight_pages_for_each_wait();
 }
 
@@ -280,7 +281,8 @@ static void test_the_scrub_reads_adjacent_pages_together(void **unused)
     (void)unused;
     struct state_slice slice = {.did_read = count_read, .should_end = never};
     struct state *compacted;
-    assert_int_equal(compaction_prepare(fixture.dir, fixture.state, &(atomic_uint_fast64_t){0}), OK);
+    atomic_uint_fast64_t copied = 0;
+    assert_int_equal(compaction_prepare(fixture.dir, fixture.state, &copied), OK);
     assert_int_equal(compaction_commit(fixture.dir), OK);
     assert_int_equal(state_open(&fixture.state->options, &compacted), OK);
     counts = (struct counts){0};
