@@ -26,6 +26,7 @@
 #include "node/core/identity.h"
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
+#include "node/data/data_lock.h"
 #include "node/data/volume.h"
 #include "node/migrate/first_layout.h"
 #include "storage/disk_names.h"
@@ -98,7 +99,8 @@ struct restore {
     char why[BACKUP_WHY_BYTES]; /* of an error here, not of the backup */
     char files[PATH_MAX];       /* the folder of people's files */
     struct log_tail tail;       /* of with_log, if that is not NULL */
-    int lock;                   /* of `data`; -1: the directory is not this restore's to change */
+    int lock;                   /* of `data`, or -1 */
+    bool owns_directory;        /* so a failure clears it */
     struct state *state;
     const struct backup_manifest *manifest;
     const struct secrets *keys;
@@ -329,24 +331,33 @@ enum err archive_check_base(const struct backup_manifest *manifest, struct id cl
     return check_versions(manifest, why);
 }
 
-/* Finding the backup takes time, in which a node or another restore may have begun to use the empty directory. */
+static bool is_taken(const char *data, bool was_marked)
+{
+    return !was_marked && disk_exists(data, "identity");
+}
+
+/* Finding the backup takes time, in which a node or another restore may have begun to use the empty directory. The
+ * mark is the first file, so that a directory without it is never half restored. Errors: ERR_CONFLICT, the disk's. */
 static enum err claim_directory(struct restore *restore)
 {
     char path[PATH_MAX];
-    disk_path(restore->data, "lock", path);
-    int lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
-    if (lock < 0) {
-        return errno == ENOSPC ? ERR_DISK_FULL : ERR_IO;
-    }
-    if (flock(lock, LOCK_EX | LOCK_NB) != 0 ||
-        (disk_exists(restore->data, "identity") && !disk_exists(restore->data, RESTORE_MARK))) {
-        (void)close(lock);
-        (void)snprintf(restore->why, sizeof restore->why,
-                       "a node or another restore has begun to use %.200s: nothing was restored", restore->data);
+    bool was_marked = disk_exists(restore->data, RESTORE_MARK);
+    if (is_taken(restore->data, was_marked) || data_is_written(restore->data)) {
         return ERR_CONFLICT;
     }
-    restore->lock = lock;
-    return OK;
+    restore->owns_directory = true;
+    TRY(disk_replace(disk_posix(), restore->data, RESTORE_MARK, BYTES_NONE));
+    disk_path(restore->data, "lock", path);
+    restore->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
+    if (restore->lock < 0) {
+        return errno == ENOSPC ? ERR_DISK_FULL : ERR_IO;
+    }
+    restore->owns_directory = flock(restore->lock, LOCK_EX | LOCK_NB) == 0 && !is_taken(restore->data, was_marked);
+    if (!restore->owns_directory && !was_marked) {
+        disk_path(restore->data, RESTORE_MARK, path);
+        (void)unlink(path);
+    }
+    return restore->owns_directory ? OK : ERR_CONFLICT;
 }
 
 /* While the mark is there, no command takes the directory for a data directory. */
@@ -357,8 +368,12 @@ static enum err make_directory(struct restore *restore)
     (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be created%s", restore->data,
                    err == ERR_NOT_FOUND ? ": its parent directory does not exist" : "");
     TRY(err);
-    TRY(claim_directory(restore));
-    TRY(disk_replace(disk, restore->data, RESTORE_MARK, BYTES_NONE));
+    err = claim_directory(restore);
+    if (err == ERR_CONFLICT) {
+        (void)snprintf(restore->why, sizeof restore->why,
+                       "a node or another restore has begun to use %.200s: nothing was restored", restore->data);
+    }
+    TRY(err);
     wipe(restore->data);
     disk_path(restore->data, "files", restore->files);
     return disk->make_dir(disk, restore->files);
@@ -505,9 +520,9 @@ static void clear(const char *data)
 {
     char path[PATH_MAX];
     wipe(data);
-    disk_path(data, RESTORE_MARK, path);
-    (void)unlink(path);
     disk_path(data, "lock", path);
+    (void)unlink(path);
+    disk_path(data, RESTORE_MARK, path);
     (void)unlink(path);
 }
 
@@ -554,7 +569,7 @@ static int restore(const struct backup_where *where, const char *key_file, const
         if (share != NULL) {
             restore_share_print(share, manifest.cluster);
         }
-    } else if (restore.lock >= 0) {
+    } else if (restore.owns_directory) {
         clear(data);
         if (!was_there) {
             (void)rmdir(data);

@@ -137,9 +137,6 @@ static bool holds_input(const char *path, const char *const *inputs)
 static bool is_in_the_way(const char *data, const char *name, const char *const *inputs)
 {
     char path[PATH_MAX];
-    if (strcmp(name, "lock") == 0) {
-        return false; /* it has no data, and a restore that was killed may have left nothing else */
-    }
     disk_path(data, name, path);
     for (size_t i = 0; i < ARRAY_LEN(node_entries); i++) {
         if (strcmp(name, node_entries[i].name) == 0) {

@@ -91,15 +91,15 @@ def test_options_that_do_not_go_together(tmp_path, options, expected):
     assert not list(tmp_path.iterdir())
 
 
-def test_a_restore_leaves_alone_a_directory_that_another_process_has_locked(place):
-    """A node that has only just started, or another restore. A lock that nobody holds is in no one's way."""
+def test_a_restore_leaves_the_directory_of_a_running_restore_alone(place):
     data = place.folder / "data"
     data.mkdir()
+    (data / "restoring").touch()
     succeeds(*planning(place))
     with open(data / "lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         assert "has begun to use" in fails("restore", *place.source, *share(place), "--data", data)
-        assert [file.name for file in data.iterdir()] == ["lock"]
+        assert {file.name for file in data.iterdir()} == {"lock", "restoring"}
     restore(place, "data")
 
 
