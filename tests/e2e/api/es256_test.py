@@ -77,6 +77,7 @@ def test_switching_either_way_signs_nobody_out():
             for node in cluster.nodes:
                 node.kill()
                 node.start("--token-algorithm", name)
+            cluster.wait_ready(0, 1, 2)  # a killed node has its keys only when it has applied its log again
 
             def newest(node):
                 return max(key_set(node)["keys"], key=lambda key: key["kid"])["alg"]

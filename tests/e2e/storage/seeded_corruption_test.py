@@ -27,7 +27,7 @@ CORRUPTIONS = int(os.environ.get("CORRUPTIONS", 5))
 FLAGS = ("--partitions", "2", "--workers", "1", "--log-segment-kib", "256", "--log-keep-mib", "0",
          "--durable-interval-ms", "100", "--election-timeout-ms", "400")
 EXPIRING_TABLE = 2  # the results of recent commands
-READ_ONLY = "the data is corrupt"
+READ_ONLY = "the data is corrupt", "storage_failed"  # a read or a flush has met the corruption
 
 
 class Victim:
@@ -128,7 +128,8 @@ class Victim:
         with contextlib.closing(Node(*FLAGS, "--join", self.node.peer_listen)) as replica:
             def has_ended():
                 installs = [line for line in replica.log_text().splitlines() if f"partition {self.partition}" in line]
-                return READ_ONLY in self.log() or any("installed" in line or "fail" in line for line in installs)
+                is_read_only = any(text in self.log() for text in READ_ONLY)
+                return is_read_only or any("installed" in line or "fail" in line for line in installs)
             replica.peer_listen = f"127.0.0.1:{free_ports(1)[0]}"
             replica.launch()
             try:
