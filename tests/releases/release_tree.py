@@ -72,6 +72,8 @@ class ReleaseTree:
             replace(self.checkout / "tests/e2e/conftest.py", HERE / "conftest_0_1_0.py")
         if release == "0.2.0":  # today's tools/clients imports the harness from there
             replace(self.checkout / "tools/lib", ROOT / "tools/lib")
+        elif release != "0.1.0":  # and this module, which their own harness lacks
+            replace(self.checkout / "tools/lib/harness/any_json.py", ROOT / "tools/lib/harness/any_json.py")
         self.files = suite_files(self.checkout)
         self.plugins = ["pytest_timeout", "no:cacheprovider"]
 
