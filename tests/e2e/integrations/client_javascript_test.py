@@ -121,7 +121,7 @@ def test_nothing_is_stored_as_an_empty_object(app, node):
           const worker = belfry.worker(topic, "g", job => (job.reportProgress(map), worker.stop(), map),
             { keepResults: true, onError: error => errors.push(error.name) });
           await worker.run();
-          assert.deepEqual(await api.getJob({ topic, group: "g", id }), { id, state: "done" });
+          assert.deepEqual(await api.getJob({ topic, group: "g", id }), { id, state: "done", result_lost: "not_json" });
           assert.deepEqual(errors, ["TypeError", "TypeError"]);
         }
         for (const body of [new (class Ping {})(), Object.create(null), { id: 1, map }, new Date(), Buffer.from("a"),
