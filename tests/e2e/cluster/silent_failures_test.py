@@ -41,7 +41,8 @@ def test_all_partitions_take_a_write_after_a_quarter_of_a_second(partitions):
         user = cluster.nodes[0].signup("ann")
         topics, pauses = topic_in_each_partition(user, partitions), []
         for number in range(9):
-            time.sleep(1.6 - time.time() % 0.1 + 0.001 + 0.006 * number)  # meets each phase of the heartbeats
+            # A follower that was frozen three times, each within 2 s of the last, takes its leader for throttled.
+            time.sleep(2.2 - time.time() % 0.1 + 0.001 + 0.006 * number)  # meets each phase of the heartbeats
             victim = cluster.leader(1) if partitions == 1 else cluster.most_leading()
             write = functools.partial(first_write_at, cluster.nodes[(victim + 1 + number % 2) % 3], user.token)
             lost = [topics[partition] for partition in sorted(cluster.leads(victim) - {0})]
