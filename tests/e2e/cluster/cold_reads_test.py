@@ -81,11 +81,15 @@ def world():
                               streamed=streamed)
 
 
-def check_others_are_served(world):
-    await_cold_read(world.node)
+def read_and_write_hot_rows(world):
     ada = world.node.client(world.ada)
     assert ada.get("/v1/reminders/" + world.ids["hot"]).json["content"] == HOT
     add_reminder(ada, "written meanwhile")
+
+
+def check_others_are_served(world):
+    await_cold_read(world.node)
+    read_and_write_hot_rows(world)
     assert world.node.metric("belfry_cold_reads_waiting") >= 1
 
 
@@ -133,9 +137,9 @@ def test_a_client_leaves_while_its_read_waits(world):
     with stalled_disk(world.node):
         with socket.create_connection(("127.0.0.1", world.node.port)) as client:
             client.sendall(f"GET {path} HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {world.ada}\r\n\r\n".encode())
-            await_cold_read(world.node)
+            check_others_are_served(world)
             client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-        check_others_are_served(world)
+        read_and_write_hot_rows(world)  # a load that no thread had begun is dropped, so none may wait any more
     wait("the load has ended", lambda: world.node.metric("belfry_cold_reads_waiting") == 0)
     assert world.node.client(world.ada).get(path).json["content"] == cold("b")
 

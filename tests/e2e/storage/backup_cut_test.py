@@ -91,7 +91,8 @@ def test_a_partition_that_lags_on_the_node_is_waited_for(tmp_path, key):
 
 @pytest.mark.release
 def test_a_pause_holds_writes_on_every_leader():
-    with Cluster(3, "--partitions", "2") as cluster:
+    """Each worker has links of its own, so with several a command could overtake the pause."""
+    with Cluster(3, "--partitions", "2", "--workers", "1") as cluster:
         node = cluster.nodes[0]
         boss = administrator(node, "boss")
         user = node.signup("ada")
