@@ -129,7 +129,7 @@ static const struct command commands[] = {
      .heading = "Trying it out",
      .overview = "run a cluster on this machine; --sqs-port PORT adds the SQS API, as for Celery"},
     {"drill", "[OPTION]...", "run a failover drill, on temporary nodes or on yours", "drill --rounds 3",
-     "It needs Python 3.11 or later. belfry drill --help lists the options.", .main = local_drill_main,
+     "It needs Python 3.10 or later. belfry drill --help lists the options.", .main = local_drill_main,
      .is_common = true},
 
     {"login", "USERNAME", "sign in to a remote node, for the other commands",

@@ -41,7 +41,7 @@ int local_drill_main(int argc, char **argv)
     memcpy(arguments, first, sizeof first);
     memcpy(arguments + ARRAY_LEN(first), argv, (size_t)argc * sizeof *argv);
     (void)execvp(arguments[0], arguments);
-    (void)fprintf(stderr, "belfry: the drill needs python3, version 3.11 or later: %s\n", strerror(errno));
+    (void)fprintf(stderr, "belfry: the drill needs python3, version 3.10 or later: %s\n", strerror(errno));
     free(arguments);
     return END_USAGE;
 }

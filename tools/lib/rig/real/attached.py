@@ -1,5 +1,6 @@
 """An operator's nodes. The drill acts on them by the operator's commands, or by signals if their data is local."""
 import contextlib
+import ctypes
 import os
 import re
 import select
@@ -22,6 +23,7 @@ REFUSALS = {"cut": f"cannot break the link between two nodes: {IN_A_LAB}",
             "isolate": f"cannot isolate a node: pass --isolate-command and --heal-command, or {IN_A_LAB}",
             "jump": "cannot move a node's wall clock: pass --jump-command and --set-command, or preload wall_shim.so "
                     f"and name a WALL_FILE (tests/clocks/wall.c), or {IN_A_LAB}"}
+SYS_PIDFD_OPEN = 434  # on x86-64 and arm64; conda's builds of Python may lack os.pidfd_open
 
 
 def holder(data: str) -> int:
@@ -34,6 +36,18 @@ def holder(data: str) -> int:
                     if os.path.samestat(link.stat(), lock):
                         return int(pid)
     raise SetupError(f"no node uses the data directory {data}")
+
+
+def signal_and_wait(pid: int, number: int) -> bool:
+    """Waits for the end of the process, if the signal causes it. Returns False after a timeout."""
+    descriptor = ctypes.CDLL(None, use_errno=True).syscall(SYS_PIDFD_OPEN, pid, 0)
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    with open(descriptor, "rb") as process:
+        os.kill(pid, number)
+        ended = select.poll()
+        ended.register(process, select.POLLIN)
+        return number not in (signal.SIGKILL, signal.SIGTERM) or bool(ended.poll(1000 * COMMAND_TIMEOUT_S))
 
 
 class Invocation:
@@ -128,10 +142,5 @@ class AttachedNode(Endpoint):
             raise SetupError(f"{line}: exit status {done.returncode}: {(done.stderr or done.stdout).strip()}")
 
     def _signal(self, number: int) -> None:
-        """Waits for the end of the process, if the signal causes it."""
-        with open(os.pidfd_open(holder(self.data)), "rb") as process:
-            signal.pidfd_send_signal(process.fileno(), number)
-            ended = select.poll()
-            ended.register(process, select.POLLIN)
-            if number in (signal.SIGKILL, signal.SIGTERM) and not ended.poll(1000 * COMMAND_TIMEOUT_S):
-                raise SetupError(f"{self.name} has not exited after {COMMAND_TIMEOUT_S} s")
+        if not signal_and_wait(holder(self.data), number):
+            raise SetupError(f"{self.name} has not exited after {COMMAND_TIMEOUT_S} s")

@@ -20,7 +20,7 @@ TIMINGS: tuple[dict[str, Any], ...] = ({"every_ms": 1000}, {"cron": "* * * * * *
 
 
 def _ms(text: str) -> int:
-    return round(datetime.fromisoformat(text).timestamp() * 1000)
+    return round(datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp() * 1000)  # Python 3.10 reads no Z
 
 
 class Schedules(Publisher):
