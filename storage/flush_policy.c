@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 enum { ENTRY_OVERHEAD_BYTES = 128, NS_PER_MS = 1000000 }; /* in the log, and in memory during a replay */
+enum { HAND_BITS = 32 };
 
 void flush_policy_init(struct flush_policy *policy, unsigned partitions, size_t budget_bytes)
 {
@@ -139,9 +140,30 @@ void flush_policy_before_checkpoint(struct flush_policy *policy)
     }
 }
 
+/* Under an even load all overlays begin together, so they would reach the bounds of age and log together, and the disk
+ * would get all their pages in one burst. So a hand goes round the partitions, and makes each due as it passes. A turn
+ * takes as long as the nearer of these bounds allows, so it adds no flush to a steady load. It never delays one. */
+static void turn_hand(struct flush_policy *policy, int64_t now_ns)
+{
+    const double by_age = (double)(now_ns - policy->period_end_ns) / (double)MAX(policy->age_ms * NS_PER_MS, 1);
+    const double by_log =
+        (double)(policy->log_bytes - policy->period_end_log_bytes) / (double)MAX(policy->budget_bytes, 1);
+    const double turns = MAX(by_age, by_log);
+    const uint64_t from = policy->hand, to = from + (uint64_t)(MIN(turns, 1) * (double)(UINT64_C(1) << HAND_BITS)) + 1;
+    for (uint64_t p = from * policy->len >> HAND_BITS; p < to * policy->len >> HAND_BITS; p++) {
+        make_due(policy, &policy->partitions[p % policy->len]);
+    }
+    policy->hand = (uint32_t)to;
+}
+
 /* All partitions share the log, so one small overlay would keep all that the others have written since. */
 void flush_policy_end_period(struct flush_policy *policy, int64_t now_ns)
 {
+    if (policy->was_busy) {
+        turn_hand(policy, now_ns);
+    }
+    policy->period_end_ns = now_ns;
+    policy->period_end_log_bytes = policy->log_bytes;
     policy->was_busy = policy->period_entries > FLUSH_QUIET_ENTRIES;
     policy->period_entries = 0;
     flush_policy_before_checkpoint(policy);

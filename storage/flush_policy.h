@@ -42,7 +42,10 @@ struct flush_policy {
     int64_t apply_ns;
     uint64_t log_bytes; /* of all entries so far */
     size_t period_entries;
-    bool was_busy; /* in the last period */
+    bool was_busy;                 /* in the last period */
+    int64_t period_end_ns;         /* of the last period, */
+    uint64_t period_end_log_bytes; /* and log_bytes then */
+    uint32_t hand;                 /* a fraction of a turn over all partitions; the owner may choose where it begins */
 };
 
 void flush_policy_init(struct flush_policy *policy, unsigned partitions, size_t budget_bytes);

@@ -100,12 +100,53 @@ static void test_without_room_every_period_flushes_all(void **given)
     assert_int_equal(flush_due(*given), ALL);
 }
 
+/* An even load for four turns of `periods` each. Returns the period in which partition 1 was first flushed. */
+static int64_t check_even_load(uint32_t hand, size_t payload_bytes, int64_t periods)
+{
+    enum { TURNS = 4, PERIOD_MS = 500 };
+    struct flush_policy policy;
+    int64_t flushed_in[PARTITIONS] = {0}, first = 0;
+    unsigned flushes = 0;
+    flush_policy_init(&policy, PARTITIONS, SIZE_MAX);
+    policy.hand = hand;
+    for (int64_t period = 1; period <= TURNS * periods; period++) {
+        for (unsigned p = 0; p < PARTITIONS; p++) {
+            flush_policy_add_entry(&policy, p, (struct overlay_usage){.bytes = 1},
+                                   p == PARTITIONS - 1 ? payload_bytes : 0, (period - 1) * PERIOD_MS * MS);
+        }
+        flush_policy_end_period(&policy, period * PERIOD_MS * MS);
+        const unsigned flushed = flush_due(&policy);
+        assert_in_range(__builtin_popcount(flushed >> 1), 0, 2);
+        for (unsigned p = 1; p < PARTITIONS; p++) {
+            assert_in_range(period - flushed_in[p], 1, periods);
+            if (flushed >> p & 1) {
+                flushed_in[p] = period;
+                flushes++;
+            }
+        }
+        if (first == 0) {
+            first = flushed_in[1];
+        }
+    }
+    assert_in_range(flushes, TURNS * (PARTITIONS - 1), TURNS * PARTITIONS);
+    flush_policy_close(&policy);
+    return first;
+}
+
+static void test_flushes_are_spread_out_and_neither_later_nor_more(void **given)
+{
+    (void)given;
+    assert_int_equal(check_even_load(UINT32_MAX / 2, 0, 60) - check_even_load(0, 0, 60), 30);
+    (void)check_even_load(0, FLUSH_BUDGET_BYTES_MAX / 20, 20);
+}
+
 #define WHILE_BUSY(test) cmocka_unit_test_setup_teardown(test, open_busy, close_policy)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         WHILE_BUSY(test_a_busy_period_flushes_the_system_partition_and_a_quiet_one_all),
+        cmocka_unit_test(test_flushes_are_spread_out_and_neither_later_nor_more),
         WHILE_BUSY(test_an_old_overlay_is_due),
         WHILE_BUSY(test_no_overlay_keeps_more_log_than_the_budget),
         WHILE_BUSY(test_each_bound_chooses_the_partition_that_has_most),

@@ -618,6 +618,7 @@ struct state_writer *state_writer_new(const struct state_writer_options *options
     list_init(&writer->shown);
     flush_policy_init(&writer->policy, options->partitions, options->budget_bytes);
     writer->policy.age_ms = MIN(writer->policy.age_ms, FLUSH_AGE_CHECKPOINTS * options->checkpoint_ms);
+    writer->policy.hand = (uint32_t)(options->node_id * UINT64_C(0x9E3779B97F4A7C15) >> 32); /* Fibonacci hashing */
     writer->quota_room = state_quota_room(options->state);
     writer->logs = mem_zalloc(options->partitions * sizeof *writer->logs);
     writer->flushing = mem_alloc(options->partitions * sizeof *writer->flushing);

@@ -76,6 +76,7 @@ struct state_writer_options {
     const char *data;                         /* the directory, for applied_file.h */
     const struct applied_position *recovered; /* NULL, or by partition what the last run had applied; copied */
     const atomic_int *log_err;                /* log_writer_stats.err */
+    uint64_t node_id;                         /* so that the replicas of a partition flush it at different times */
 };
 
 struct state_writer_stats {

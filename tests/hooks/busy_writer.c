@@ -28,6 +28,7 @@ void hooked_flush_policy_end_period(struct flush_policy *policy, int64_t now_ns)
     if (is_busy()) {
         policy->period_entries += FLUSH_QUIET_ENTRIES + 1;
         policy->age_ms = INT_MAX;
+        policy->was_busy = false; /* so that no partition gets its turn */
     }
     real_flush_policy_end_period(policy, now_ns);
 }
