@@ -108,6 +108,9 @@ struct table {
     const char *contents;
 
     const struct table_delegation *acts; /* NULL: its rows act for nobody */
+
+    /* If one command works in several ranges of the table by turns: the first bytes of a key, which name its range. */
+    uint8_t range_bytes;
 };
 
 static inline bool table_is_by_account(const struct table *table)

@@ -7,12 +7,14 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "actors/table.h"
 #include "cluster/raft_group_progress.h"
 #include "node/admin/readiness.h"
 #include "node/api/request.h"
 #include "node/api/request_end.h"
 #include "node/api/streams/streams.h"
 #include "node/backup/increments.h"
+#include "node/base/endian.h"
 #include "node/core/damage.h"
 #include "node/core/identity.h"
 #include "node/core/metrics.h"
@@ -176,6 +178,10 @@ static enum err open_state(struct node *node, bool salvage)
                                     .salvage = salvage,
                                     .damaged = on_damaged,
                                     .ctx = node};
+    const struct table *table;
+    for (struct table_cursor at = {0}; (table = table_next(&at)) != NULL;) {
+        options.range_bytes[table->id] = table->range_bytes;
+    }
     return state_open(&options, &node->state);
 }
 
@@ -386,7 +392,8 @@ static void start_storage(struct node *node, const struct recovery *recovery)
                                            .budget_bytes = memory_budget() / FLUSH_MEMORY_SHARE,
                                            .data = node->config.data,
                                            .recovered = recovery->positions,
-                                           .log_err = &log_writer_stats(node->log_writer)->err};
+                                           .log_err = &log_writer_stats(node->log_writer)->err,
+                                           .node_id = get_le(node->id.b + sizeof(uint64_t), sizeof(uint64_t))};
     node->state_writer = state_writer_new(&options);
     node->durable = durable_new(disk_posix(), node->config.data, node->partitions_len, node->config.durable_interval_ms,
                                 node->state_writer, node->log_writer);

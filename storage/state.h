@@ -45,6 +45,8 @@ struct state_options {
     /* NULL, or told, on any thread, when a row of the partition turns out damaged. */
     void (*damaged)(void *ctx, unsigned partition);
     void *ctx;
+    /* By table: keys that differ within so many first bytes have separate cursors in the writer. */
+    uint8_t range_bytes[UINT8_MAX + 1];
 };
 
 /* Errors: ERR_IO, ERR_CORRUPT. */

@@ -7,7 +7,8 @@
 enum { CURSOR_BITS = 10, GAP_KEY_BYTES = 72, SPAN_BITS = 8, SPAN_ROWS_MIN = 4 };
 
 /* LMDB does not change between flushes, so the writer keeps a cursor for each table, and its last result. A key in
- * time order, or a put after a get, falls into the same gap between two rows, and needs no search. */
+ * time order, or a put after a get, falls into the same gap between two rows, and needs no search. A table whose
+ * ranges would displace each other's gap has a cursor for each (state_options.range_bytes). */
 struct table_cursor {
     MDB_cursor *cursor;
     uint64_t base;           /* state.bases when it was renewed */
@@ -44,12 +45,20 @@ void state_free_table_cursors(struct state *state)
 
 /* ---- LMDB ---- */
 
+/* A cursor may serve any key, so a collision only costs a search. */
+static size_t cursor_slot(const struct state *state, struct bytes key)
+{
+    const size_t len = ROW_PREFIX_BYTES + (size_t)state->options.range_bytes[key.ptr[ROW_PREFIX_BYTES - 1]];
+    const bool has_range = len > ROW_PREFIX_BYTES && len <= key.len;
+    return hash_bits(has_range ? XXH3_64bits(key.ptr, len) : get_be(key.ptr, ROW_PREFIX_BYTES), CURSOR_BITS);
+}
+
 static enum err table_cursor_of(struct state *state, struct bytes key, struct table_cursor **out)
 {
     if (state->cursors == NULL) {
         state->cursors = (struct table_cursor **)mem_zalloc(sizeof(struct table_cursor *) << CURSOR_BITS);
     }
-    struct table_cursor **slot = &state->cursors[hash_bits(get_be(key.ptr, ROW_PREFIX_BYTES), CURSOR_BITS)];
+    struct table_cursor **slot = &state->cursors[cursor_slot(state, key)];
     if (*slot == NULL) {
         *slot = mem_zalloc(sizeof **slot);
     }
