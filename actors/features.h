@@ -171,6 +171,7 @@ enum {
     IMPORTED_BANS_SINCE = 7, /* an import lifts only its own bans, and a line that only disables always does */
     LINK_BY_EMAIL_SINCE = 7, /* a verified address links an identity, unless the account has unlinked one */
     FORK_STEPS_SINCE = 7,    /* a fork can be late, clears the job's crashes, and counts its undeliverable children */
+    KEY_ROWS_SINCE = 7,      /* a publish's ordered key has one row, not two */
     LOST_RESULT_SINCE = 7,   /* a job's note says why its result was not stored */
     STRICT_FORK_SINCE = 7,   /* actors/queue/forks/fork.h */
 };

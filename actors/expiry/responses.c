@@ -116,20 +116,16 @@ const struct expiring expiring_ordered_keys = {.index = TABLE_IDEM,
                                                .row_expires_ms = ordered_key_expires_ms,
                                                .erase = erase_ordered_key};
 
-static enum err keeps_order(struct rows *rows, struct bytes key, int64_t now_ms, int64_t wall_ms, bool *out)
+static enum err read_date(struct bytes value, int64_t *out)
 {
-    const int64_t key_ms = ordered_key_row_time(key);
-    struct response_row next = {0};
-    struct bytes next_key, value;
-    *out = wall_ms >= key_ms - ORDERED_KEY_SKEW_MS && wall_ms <= key_ms + ORDERED_KEY_SKEW_MS;
-    const enum err err = *out ? rows_seek_ge(rows, TABLE_IDEM, key, &next_key, &value) : ERR_NOT_FOUND;
-    if (err != OK) {
-        return err == ERR_NOT_FOUND ? OK : err;
-    }
-    TRY(field_unpack(response_row_fields, value, &next));
-    *out = next.kept_at >= now_ms - ORDERED_KEY_LAG_MS;
+    struct response_row row = {0};
+    TRY(field_unpack(response_row_fields, value, &row));
+    *out = row.kept_at;
     return OK;
 }
+
+static const struct ordered_index own_index = {
+    .table = TABLE_IDEM, .skew_ms = ORDERED_KEY_SKEW_MS, .read_date = read_date};
 
 /* ---- storing ---- */
 
@@ -150,7 +146,7 @@ enum err responses_add_key(struct rows *rows, struct bytes key, const struct res
     struct time_entry entry;
     bool is_in_order = false;
     if (is_own_index(key, row)) {
-        TRY(keeps_order(rows, key, row->kept_at, wall_ms, &is_in_order));
+        TRY(ordered_key_keeps_order(&own_index, rows, key, row->kept_at, wall_ms, &is_in_order));
         if (!is_in_order) {
             key = plain_name(key);
         }

@@ -58,11 +58,6 @@ int64_t ordered_key_take_time(struct bytes *key)
     return time;
 }
 
-int64_t ordered_key_row_time(struct bytes marked)
-{
-    return (int64_t)(key_u64(marked) & UINT64_MAX >> 8 * MARK_BYTES);
-}
-
 static void append(struct ordered_key *key, struct bytes part)
 {
     if (part.len > 0) {
@@ -107,9 +102,33 @@ enum err ordered_key_find(const struct ordered_lookup *lookup, struct ordered_ke
     if (err != ERR_NOT_FOUND || lookup->known < ORDERED_KEYS_SINCE || lookup->time == KEY_TIME_NONE) {
         return err;
     }
+    return ordered_key_find_by_time(lookup, out_key, out_value);
+}
+
+enum err ordered_key_find_by_time(const struct ordered_lookup *lookup, struct ordered_key *out_key,
+                                  struct bytes *out_value)
+{
+    CHECK(lookup->prefix.len + PLACE_BYTES + lookup->name.len <= sizeof out_key->b);
     if (lookup->time == KEY_TIME_UNKNOWN) {
         return search(lookup, out_key, out_value);
     }
     make_key(lookup, lookup->time, out_key);
     return rows_get(lookup->rows, lookup->table, bytes_of(out_key->b, out_key->len), out_value);
+}
+
+enum err ordered_key_keeps_order(const struct ordered_index *index, struct rows *rows, struct bytes key, int64_t at,
+                                 int64_t wall_ms, bool *out)
+{
+    const uint64_t place = key_u64(bytes_of(key.ptr + index->prefix_len, PLACE_BYTES));
+    const int64_t key_ms = (int64_t)(place & UINT64_MAX >> 8 * MARK_BYTES);
+    struct bytes next_key, value;
+    int64_t next_at;
+    *out = wall_ms >= key_ms - index->skew_ms && wall_ms <= key_ms + index->skew_ms;
+    const enum err err = *out ? rows_seek_ge(rows, index->table, key, &next_key, &value) : ERR_NOT_FOUND;
+    if (err != OK || !bytes_start_with(next_key, bytes_of(key.ptr, index->prefix_len))) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(index->read_date(value, &next_at));
+    *out = next_at >= at - 2 * index->skew_ms;
+    return OK;
 }

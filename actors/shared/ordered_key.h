@@ -26,8 +26,6 @@ int64_t ordered_key_take_time(struct bytes *key);
 
 /* What follows the prefix in every ordered row. */
 #define ORDERED_KEY_MARK "\xff\xff"
-/* The time in an ordered row's key, from that mark on. */
-int64_t ordered_key_row_time(struct bytes marked);
 
 struct ordered_lookup {
     struct rows *rows;
@@ -46,5 +44,21 @@ struct ordered_key {
  * the name is too long. */
 enum err ordered_key_find(const struct ordered_lookup *lookup, struct ordered_key *out_key,
                           struct bytes *out_value) MUST_USE;
+/* The same among rows that never have a plain name. With KEY_TIME_UNKNOWN, it sets *out_key only if it finds a row. */
+enum err ordered_key_find_by_time(const struct ordered_lookup *lookup, struct ordered_key *out_key,
+                                  struct bytes *out_value) MUST_USE;
+
+/* Ordered rows that are their own index by age: each is erased when it has expired and is the first. */
+struct ordered_index {
+    uint8_t table;
+    size_t prefix_len;
+    int64_t skew_ms; /* between a key's time and the date; a row may then wait twice as long for its erasure */
+    enum err (*read_date)(struct bytes value, int64_t *out); /* the cluster time from which a row's life counts */
+};
+
+/* Whether a new row with the date `at` would hold up no erasure for longer. The client's clock may be wrong, or the
+ * cluster's date may have been set back. */
+enum err ordered_key_keeps_order(const struct ordered_index *index, struct rows *rows, struct bytes key, int64_t at,
+                                 int64_t wall_ms, bool *out) MUST_USE;
 
 #endif

@@ -106,8 +106,9 @@ static enum err check_messages(struct rows *rows, uint64_t tid, const struct top
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_MOVED), counted.moved));
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_KEYED), counted.keyed));
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_DELAYED), state->delayed));
-    TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_DEDUP), state->dedups));
-    TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_DEDUP_TIME), state->dedups));
+    TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_DEDUP), state->dedups - state->ordered_keys));
+    TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_DEDUP_TIME), state->dedups - state->ordered_keys));
+    TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_ORDERED_KEY), state->ordered_keys));
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_GROUP_NAME), state->groups));
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_SPAN), state->spans));
     struct queue_key retain = time_key(state->retain_at, TIME_RETAIN, tid);
@@ -147,6 +148,15 @@ static enum err check_delays(struct rows *rows, uint64_t tid, const struct topic
         MUST(rows_get(rows, TABLE_QUEUE, key_of(&dedup), &value) == OK && value.len >= sizeof row);
         memcpy(&row, value.ptr, sizeof row);
         MUST(row.at == (int64_t)key_read_u64(rest.ptr));
+    }
+    MUST(err == ERR_NOT_FOUND);
+    walk = queue_rows(rows, TABLE_QUEUE, queue_key(tid, ROW_ORDERED_KEY));
+    while ((err = walk_next(&walk, &rest, &value)) == OK) {
+        struct queue_key dedup = queue_key(tid, ROW_DEDUP);
+        key_bytes_add(&dedup, rest);
+        MUST(value.len >= sizeof row);
+        memcpy(&row, value.ptr, sizeof row);
+        MUST(row.at <= state->ordered_keys_at && !has_row(rows, TABLE_QUEUE, &dedup));
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }

@@ -3,6 +3,8 @@
  * What an index still knows of a lost row is used first: so that messages are delivered once more, not never. */
 #include <stdlib.h>
 
+#include <sys/param.h>
+
 #include "actors/queue/control/control.h"
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
@@ -252,6 +254,26 @@ static enum err repair_delays(struct repair *repair)
     return end_of(err);
 }
 
+/* Lowers *first to the oldest row's date. */
+static enum err count_ordered_keys(struct queue *queue, int64_t *first)
+{
+    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_ORDERED_KEY));
+    struct bytes rest, value;
+    enum err err;
+    queue->state.ordered_keys = 0;
+    queue->state.ordered_keys_at = 0;
+    while ((err = walk_next(&walk, &rest, &value)) == OK) {
+        struct dedup_row row;
+        TRY(value.len >= sizeof row ? OK : ERR_CORRUPT);
+        memcpy(&row, value.ptr, sizeof row);
+        next_is_behind(queue, row.id);
+        *first = MIN(*first, row.at);
+        queue->state.ordered_keys_at = MAX(queue->state.ordered_keys_at, row.at);
+        queue->state.ordered_keys++;
+    }
+    return end_of(err);
+}
+
 static enum err repair_dedups(struct repair *repair)
 {
     struct queue *queue = repair->queue;
@@ -259,7 +281,8 @@ static enum err repair_dedups(struct repair *repair)
     struct bytes rest, value;
     int64_t first = INT64_MAX;
     enum err err;
-    queue->state.dedups = 0;
+    TRY(count_ordered_keys(queue, &first));
+    queue->state.dedups = queue->state.ordered_keys;
     queue->state.dedup_at = 0;
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct queue_key time = queue_key(queue->tid, ROW_DEDUP_TIME);

@@ -6,6 +6,7 @@
 #include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/dedup_rows.h"
 #include "actors/queue/reducers/message_store.h"
 #include "actors/queue/reducers/retention.h"
 #include "actors/shared/erasure_time.h"
@@ -13,7 +14,6 @@
 enum {
     BATCH_MESSAGES_MAX = 500, /* small ones, in a topic with few groups: one command can catch up on them */
     GROUPS_PER_MOVE = 2,
-    CATCH_UP_DEDUPS_MAX = 4000,
     BATCH_TIMES_MAX = 32 /* rows of TABLE_QUEUE_TIME that the alarm reads ahead */
 };
 
@@ -73,35 +73,6 @@ static enum err find_finished_end(struct rows *rows, uint64_t tid, uint64_t from
 }
 
 /* ---- one time for each topic ---- */
-
-enum err erasure_schedule_dedup(struct queue *queue, int64_t end_ms)
-{
-    return queue_dedup_at(queue, queue->ctx->known >= BATCHED_ERASURE_SINCE ? erasure_time(end_ms) : end_ms);
-}
-
-enum err erasure_find_oldest_dedup(struct queue *queue, struct queue_key *out_time, int64_t *out_end_ms)
-{
-    const struct queue_key prefix = queue_key(queue->tid, ROW_DEDUP_TIME);
-    struct bytes found, value;
-    TRY(queue_seek_ge(queue->rows, TABLE_QUEUE, &prefix, prefix.len, &found, &value));
-    *out_end_ms = (int64_t)key_read_u64(found.ptr + prefix.len) + queue->topic.dedup_window_ms;
-    out_time->len = 0;
-    key_bytes_add(out_time, found);
-    return OK;
-}
-
-enum err erasure_erase_dedup(struct queue *queue, const struct queue_key *time)
-{
-    struct queue_key row = queue_key(queue->tid, ROW_DEDUP);
-    const size_t name_at = row.len + sizeof(uint64_t);
-    key_bytes_add(&row, bytes_of(key_of(time).ptr + name_at, time->len - name_at));
-    TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(time)));
-    TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&row)));
-    queue->state.dedups--;
-    queue->changed = true;
-    queue->moves++;
-    return OK;
-}
 
 enum err erasure_find_oldest(struct queue *queue, uint64_t *out_number, int64_t *out_end_ms)
 {
@@ -183,28 +154,13 @@ static enum err catch_up_on_finished(struct queue *queue)
     return catch_up_before(queue, finished_end, 0, &erased);
 }
 
-static enum err catch_up_on_dedups(struct queue *queue)
-{
-    for (unsigned count = 0; count < CATCH_UP_DEDUPS_MAX && queue->state.dedups > 0; count++) {
-        struct queue_key time;
-        int64_t end_ms;
-        TRY(erasure_find_oldest_dedup(queue, &time, &end_ms));
-        if (end_ms > queue->ctx->now_ms) {
-            break;
-        }
-        TRY(erasure_erase_dedup(queue, &time));
-        budget_spend(queue->ctx, 3);
-    }
-    return queue->state.dedups == 0 ? queue_dedup_at(queue, 0) : OK;
-}
-
 enum err erasure_prepare_settings(struct queue *queue, const struct topic *next)
 {
     if (queue->ctx->known < BATCHED_ERASURE_SINCE) {
         return OK;
     }
     TRY(next->retention_ms > queue->topic.retention_ms ? catch_up_on_finished(queue) : OK);
-    return next->dedup_window_ms > queue->topic.dedup_window_ms ? catch_up_on_dedups(queue) : OK;
+    return next->dedup_window_ms > queue->topic.dedup_window_ms ? dedup_catch_up(queue) : OK;
 }
 
 /* ---- one time for each message ---- */

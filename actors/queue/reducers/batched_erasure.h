@@ -9,11 +9,6 @@
 
 #include "actors/queue/rows/group.h"
 
-/* Sets TIME_DEDUP for an oldest row that expires at `end_ms`. */
-enum err erasure_schedule_dedup(struct queue *queue, int64_t end_ms) MUST_USE;
-/* Finds that row's ROW_DEDUP_TIME. Errors: ERR_NOT_FOUND. */
-enum err erasure_find_oldest_dedup(struct queue *queue, struct queue_key *out_time, int64_t *out_end_ms) MUST_USE;
-enum err erasure_erase_dedup(struct queue *queue, const struct queue_key *time) MUST_USE;
 /* Sets TIME_RETAIN for the message whose retention ends next, at `end_ms`. */
 enum err erasure_schedule_retention(struct queue *queue, uint64_t number, int64_t end_ms) MUST_USE;
 /* Finds that message. Errors: ERR_NOT_FOUND. */

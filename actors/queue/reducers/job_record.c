@@ -190,7 +190,7 @@ static enum err expire(struct queue *queue, uint64_t id, uint32_t gid)
     return err == OK && group->state.in_flight > 0 ? job_record_put(queue, record) : erase(queue, row);
 }
 
-enum err job_records_expire(struct queue *queue, bool *out_more)
+enum err job_records_expire(struct queue *queue, struct queue_key *from, bool *out_more)
 {
     int64_t next = INT64_MAX;
     queue->moves++;
@@ -199,7 +199,8 @@ enum err job_records_expire(struct queue *queue, bool *out_more)
         const struct queue_key prefix = row_key(TOPIC_ROW(queue, &ages, (uint64_t)purpose));
         uint64_t oldest[ROW_KEY_PARTS];
         struct bytes key, value;
-        enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE, &prefix, prefix.len, &key, &value);
+        const struct queue_key *start = bytes_start_with(key_of(from), key_of(&prefix)) ? from : &prefix;
+        enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE, start, prefix.len, &key, &value);
         if (err == ERR_NOT_FOUND) {
             continue;
         }
@@ -207,6 +208,9 @@ enum err job_records_expire(struct queue *queue, bool *out_more)
         TRY(row_key_read(&ages, key, oldest));
         next = MIN(next, (int64_t)oldest[AGE_AT] + lifetime_ms(&queue->topic, purpose));
         if (next <= queue->ctx->now_ms) {
+            from->len = 0;
+            key_bytes_add(from, key);
+            from->b[from->len++] = 0;
             return expire(queue, oldest[AGE_ID], (uint32_t)oldest[AGE_GID]);
         }
     }

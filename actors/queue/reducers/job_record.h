@@ -38,8 +38,9 @@ enum err job_record_put(struct queue *queue, struct job_record record) MUST_USE;
 enum err job_records_erase_next(struct queue *queue, uint64_t from, uint64_t end) MUST_USE;
 /* Erases this ROW_RECORD if it has that tenant, and an id before `end`. */
 enum err job_record_erase_of_tenant(struct queue *queue, struct bytes row, uint64_t tenant_hash, uint64_t end) MUST_USE;
-/* For TIME_RECORDS: erases one expired record, or sets the next time and returns *out_more false. */
-enum err job_records_expire(struct queue *queue, bool *out_more) MUST_USE;
+/* For TIME_RECORDS: erases one expired record, or sets the next time and returns *out_more false. The next call in
+ * the same command goes on at *from, which is empty at first. */
+enum err job_records_expire(struct queue *queue, struct queue_key *from, bool *out_more) MUST_USE;
 /* Moves TIME_RECORDS; 0 erases it. */
 enum err job_records_due_at(struct queue *queue, int64_t at) MUST_USE;
 

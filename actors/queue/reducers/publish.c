@@ -6,9 +6,9 @@
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
-#include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/debounce.h"
+#include "actors/queue/reducers/dedup_rows.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/reducers/successor.h"
 #include "actors/queue/reducers/unique.h"
@@ -92,39 +92,10 @@ static enum err find_duplicate(struct queue *queue, struct unique_cache *cache, 
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static struct queue_key dedup_time_key(const struct queue *queue, int64_t at, struct bytes row_key)
-{
-    struct queue_key key = queue_key(queue->tid, ROW_DEDUP_TIME);
-    const struct bytes name = bytes_of(row_key.ptr + key.len, row_key.len - key.len);
-    key_u64_add(&key, (uint64_t)at);
-    key_bytes_add(&key, name);
-    return key;
-}
-
-enum err publish_keep_dedup_row(struct queue *queue, struct bytes key, int64_t at, struct bytes whole)
-{
-    struct dedup_row old;
-    struct bytes value;
-    enum err err = rows_get(queue->rows, TABLE_QUEUE, key, &value);
-    if (err == OK) { /* its window is over, and it was not erased yet */
-        TRY(value.len >= sizeof old ? OK : ERR_CORRUPT);
-        memcpy(&old, value.ptr, sizeof old);
-        struct queue_key time = dedup_time_key(queue, old.at, key);
-        TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&time)));
-    } else if (err == ERR_NOT_FOUND) {
-        TRY(queue->state.dedups++ == 0 ? erasure_schedule_dedup(queue, at + queue->topic.dedup_window_ms) : OK);
-    } else {
-        return err;
-    }
-    struct queue_key time = dedup_time_key(queue, at, key);
-    TRY(rows_put(queue->rows, TABLE_QUEUE, key, whole));
-    return rows_put(queue->rows, TABLE_QUEUE, key_of(&time), BYTES_NONE);
-}
-
-static enum err keep_dedup(struct queue *queue, const uint8_t digest[16], int64_t at, struct bytes whole)
+static enum err keep_dedup(struct queue *queue, const uint8_t digest[16], struct bytes whole)
 {
     const struct queue_key key = dedup_key(queue, digest);
-    return publish_keep_dedup_row(queue, key_of(&key), at, whole);
+    return dedup_put(queue, key_of(&key), whole);
 }
 
 static enum err release_dedups(struct queue *queue, uint64_t under, uint64_t id)
@@ -135,7 +106,7 @@ static enum err release_dedups(struct queue *queue, uint64_t under, uint64_t id)
     const struct dedup_row row = {queue->ctx->now_ms, id};
     struct digest digest = cancellation_digest(under);
     queue->changed = true;
-    return keep_dedup(queue, digest.b, row.at, bytes_of(&row, sizeof row));
+    return keep_dedup(queue, digest.b, bytes_of(&row, sizeof row));
 }
 
 enum err queue_release_dedup_id(struct queue *queue, uint64_t id)
@@ -293,7 +264,7 @@ static enum err publish_one(struct queue *queue, struct unique_cache *cache, con
         return OK;
     }
     const struct dedup_row kept = {queue->ctx->now_ms, out->first};
-    return keep_dedup(queue, head->dedup, kept.at, bytes_of(&kept, sizeof kept));
+    return keep_dedup(queue, head->dedup, bytes_of(&kept, sizeof kept));
 }
 
 static enum err publish_latest(struct queue *queue, struct successor_cache *cache, const struct caller *caller,

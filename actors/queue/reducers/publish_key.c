@@ -6,8 +6,8 @@
 #include "actors/queue/control/withdrawal.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/dedup_rows.h"
 #include "actors/queue/reducers/publish.h"
-#include "actors/shared/ordered_key.h"
 #include "actors/shared/packed_row.h"
 
 enum { HALF_DIGEST = DIGEST_BYTES / 2 };
@@ -33,25 +33,19 @@ static struct digest key_with(struct digest key, const struct digest *request)
 struct answer_row {
     struct publish_once once;
     int64_t time;
-    struct ordered_key key; /* set by find_first_answer */
+    bool is_hashed;
+    struct dedup_slot slot; /* set by find_first_answer */
 };
 
 /* The runs of ids that the key's first request got; empty: there was none. Errors: ERR_IDEMPOTENCY_KEY_REUSE. */
 static enum err find_first_answer(struct queue *queue, struct answer_row *answer, struct bytes *out)
 {
     const struct publish_once *once = &answer->once;
-    const struct queue_key prefix = queue_key(queue->tid, ROW_DEDUP);
-    const struct ordered_lookup lookup = {.rows = queue->rows,
-                                          .table = TABLE_QUEUE,
-                                          .prefix = key_of(&prefix),
-                                          .name = digest_bytes(&once->key),
-                                          .time = answer->time,
-                                          .known = queue->ctx->known};
     struct dedup_row row;
     struct bytes value;
     const size_t head = sizeof row + sizeof once->body;
     *out = BYTES_NONE;
-    enum err err = ordered_key_find(&lookup, &answer->key, &value);
+    enum err err = dedup_find_key(queue, digest_bytes(&once->key), answer->time, &answer->slot, &value);
     if (err != OK || value.len <= head) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
@@ -75,7 +69,8 @@ static enum err find_repeat(struct queue *queue, struct answer_row *row, struct 
     return find_first_answer(queue, row, out);
 }
 
-/* If the topic's window is too short, the row is dated ahead. */
+/* If the topic's window is too short, the row is dated ahead. A row that is named by digests always has a time row,
+ * for find_digests_end. */
 static enum err keep_answer(struct queue *queue, const struct answer_row *answer, struct bytes runs)
 {
     int64_t ahead_ms = LIMIT_PUBLISH_KEY_MS - queue->topic.dedup_window_ms;
@@ -85,7 +80,9 @@ static enum err keep_answer(struct queue *queue, const struct answer_row *answer
     buf_add(&whole, &answer->once.body, sizeof answer->once.body);
     buf_add_bytes(&whole, runs);
     queue->changed = true;
-    enum err err = publish_keep_dedup_row(queue, bytes_of(answer->key.b, answer->key.len), row.at, buf_bytes(&whole));
+    enum err err = answer->is_hashed
+                       ? dedup_put_key(queue, &answer->slot, buf_bytes(&whole))
+                       : dedup_put(queue, bytes_of(answer->slot.key.b, answer->slot.key.len), buf_bytes(&whole));
     buf_free(&whole);
     return err;
 }
@@ -241,7 +238,7 @@ static enum err publish_hashed(struct queue *queue, const struct caller *caller,
                                const struct publish_ordered *form, struct buf *out)
 {
     const bool has_digests = form->op == PUBLISH_HASHED_WITH_DIGESTS;
-    struct answer_row row = {.time = form->time};
+    struct answer_row row = {.time = form->time, .is_hashed = true};
     struct publish_canonical digests = {0};
     struct digests_end end;
     struct bytes first;

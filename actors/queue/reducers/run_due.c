@@ -11,6 +11,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/dedup_rows.h"
 #include "actors/queue/reducers/group_lifecycle.h"
 #include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/receipts.h"
@@ -320,30 +321,22 @@ static enum err retention_ends(struct due_run *run)
 
 static enum err dedup_ends(struct due_run *run)
 {
-    struct queue *queue = &run->queue;
-    int64_t now = run->ctx->now_ms;
-    for (;;) {
-        struct queue_key time;
-        int64_t end;
-        enum err err = erasure_find_oldest_dedup(queue, &time, &end);
-        if (err == ERR_NOT_FOUND) {
-            return must(queue_dedup_at(queue, 0));
-        }
-        TRY(err);
-        if (end > now) {
-            return must(erasure_schedule_dedup(queue, end));
-        }
+    struct dedup_expiry expiry;
+    TRY(dedup_expiry_begin(&run->queue, &expiry));
+    while (dedup_expiry_is_due(&expiry)) {
         if (is_over(run)) {
             return OK;
         }
-        TRY(must(erasure_erase_dedup(queue, &time)));
+        TRY(must(dedup_expiry_erase_next(&expiry)));
     }
+    return must(dedup_expiry_schedule(&expiry));
 }
 
 static enum err records_end(struct due_run *run)
 {
+    struct queue_key from = {.len = 0};
     for (bool more = true; more && !is_over(run);) {
-        TRY(must(job_records_expire(&run->queue, &more)));
+        TRY(must(job_records_expire(&run->queue, &from, &more)));
     }
     return OK;
 }
@@ -443,17 +436,15 @@ static enum err erase_time_of_row(struct due_run *run, uint8_t table, struct byt
 
 static enum err sweep_table(struct due_run *run, uint8_t table, struct bytes prefix)
 {
+    struct walk walk = walk_of(run->ctx->rows, table, prefix);
     while (!is_over(run)) {
-        struct bytes key, value;
-        enum err err = rows_seek_ge(run->ctx->rows, table, prefix, &key, &value);
-        if (err == ERR_NOT_FOUND || (err == OK && !bytes_start_with(key, prefix))) {
-            return OK;
+        struct bytes rest, value;
+        enum err err = walk_next(&walk, &rest, &value);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
         }
-        TRY(err);
-        struct queue_key copy = {.len = 0};
-        key_bytes_add(&copy, key);
-        TRY(erase_time_of_row(run, table, key_of(&copy), value));
-        TRY(must(rows_del(run->ctx->rows, table, key_of(&copy))));
+        TRY(erase_time_of_row(run, table, walk_key(&walk), value));
+        TRY(must(rows_del(run->ctx->rows, table, walk_key(&walk))));
         moved(run, 1 + queue_extra_work(run->ctx, value.len));
     }
     return OK;

@@ -141,6 +141,9 @@ struct topic_state {
     uint64_t has_tenant_bounds; /* 1: one of the following rows may have a max_backlog */
     uint64_t tenant_settings;   /* ROW_TENANT_SETTINGS rows */
     struct topic_ends ends;
+    /* Since command version 7. */
+    uint64_t ordered_keys;   /* ROW_ORDERED_KEY rows, which count in `dedups` too */
+    int64_t ordered_keys_at; /* none of them has a later dedup_row.at */
 };
 
 /* ---- keys ---- */
@@ -168,6 +171,8 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_SEEK = 'S',       /* the same */
                  /* publish_key.h */
                  ROW_DIGESTS_END = 'H',
+                 /* dedup_rows.h. It is a topic's last type, where an overlay appends fastest. */
+                 ROW_ORDERED_KEY = 'y',
                  /* tenants/subqueue.h */
                  ROW_SUBQUEUE = 'Q',        /* tenant, priority -> struct subqueue */
                  ROW_SUBQUEUE_ENTRY = 'E',  /* tenant, priority, number -> ordinal in the subqueue */
@@ -271,7 +276,8 @@ struct queue_key time_key(int64_t at, enum queue_time type, uint64_t tid);
 /* Of a delayed message. Those with a date stand in TABLE_QUEUE_DATE, which goes by wall_ms and has such keys too. */
 struct queue_key delayed_time(uint64_t tid, const struct queue_message *message, uint8_t *out_table);
 
-/* ROW_DEDUP. That of an Idempotency-Key goes on with the digest of the request's body, and its runs of ids. */
+/* ROW_DEDUP and ROW_ORDERED_KEY. That of an Idempotency-Key goes on with the digest of the request's body, and its
+ * runs of ids. */
 struct dedup_row {
     int64_t at;
     uint64_t id;

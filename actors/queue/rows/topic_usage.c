@@ -7,7 +7,6 @@
 #pragma GCC diagnostic error "-Wswitch"
 
 enum { SAMPLES_MAX = 16, ROW_TYPE_FIRST = 'A', ROW_TYPE_LAST = 'z' };
-enum { DEDUP_KEYS_BYTES = 100 }; /* the keys of both rows of a deduplication id, with LMDB's overhead */
 /* The keys of a row, and the rows that follow from it, with LMDB's overhead. */
 enum { SUBQUEUE_BYTES = 90, POSITION_BYTES = 150, TENANT_KEYS_BYTES = 150 };
 
@@ -36,8 +35,12 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
     case ROW_UNIQUE:
     case ROW_UNIQUE_OF: return BOUND("one for each message");
     case ROW_DEDUP:
+        return (struct row_charge){.unsized = state->dedups - state->ordered_keys,
+                                   .category = USAGE_TOPIC_EXTRAS,
+                                   .overhead = DEDUP_KEYS_BYTES};
+    case ROW_ORDERED_KEY:
         return (struct row_charge){
-            .unsized = state->dedups, .category = USAGE_TOPIC_EXTRAS, .overhead = DEDUP_KEYS_BYTES};
+            .unsized = state->ordered_keys, .category = USAGE_TOPIC_EXTRAS, .overhead = ORDERED_KEY_BYTES};
     case ROW_SUBQUEUE:
         return (struct row_charge){.unsized = state->tenants.subqueues,
                                    .category = USAGE_TOPIC_EXTRAS,
@@ -226,7 +229,8 @@ size_t topic_settings_bytes(const struct topic *topic)
 
 uint64_t topic_dedup_bytes(const struct topic_state *state)
 {
-    return state->dedups * (DEDUP_KEYS_BYTES + sizeof(struct dedup_row));
+    return state->dedups * (DEDUP_KEYS_BYTES + sizeof(struct dedup_row)) -
+           state->ordered_keys * (DEDUP_KEYS_BYTES - ORDERED_KEY_BYTES);
 }
 
 enum err topic_of_child(struct rows *rows, struct bytes key, struct topic *out)
