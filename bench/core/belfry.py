@@ -8,7 +8,7 @@ import random
 import re
 import subprocess
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -131,14 +131,22 @@ class Belfry(Store):
     def state_file(self, i: int = 0) -> Path:
         return Path(self.nodes[i].data, "state", "data.mdb")
 
-    def state_written_bytes(self) -> int:
-        """What the threads that write the state files have passed to the kernel."""
-        total = 0
+    def state_writers(self) -> Iterator[Path]:
+        """The folder in /proc of each node's state writer."""
         for thread in (thread for pid in self.main_pids() for thread in Path(f"/proc/{pid}/task").iterdir()):
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has just exited
                 if (thread / "comm").read_text() == "state\n":
-                    total += int((thread / "io").read_text().partition("wchar:")[2].split()[0])
-        return total
+                    yield thread
+
+    def state_written_bytes_by_node(self) -> list[int]:
+        """What the threads that write the state files have passed to the kernel."""
+        return [int((thread / "io").read_text().partition("wchar:")[2].split()[0]) for thread in self.state_writers()]
+
+    def state_written_bytes(self) -> int:
+        return sum(self.state_written_bytes_by_node())
+
+    def state_writers_cpu_seconds(self) -> float:
+        return sum(int((thread / "schedstat").read_text().split()[0]) for thread in self.state_writers()) / 1e9
 
     def evict_state(self, i: int = 0) -> None:
         """Drops the state file from the page cache. The kernel keeps the pages that a running node has mapped."""

@@ -44,6 +44,9 @@ def objections(rows: Mapping[str, Measured]) -> Iterator[str]:
             yield f"the systems of {name} had different rounds: {report.rounds(row)}"
         if any("p99.9" in figure for figure in row.figures) and row.rounds(BELFRY) * row.seconds[BELFRY] < TAIL_S_MIN:
             yield f"{name} had less than {TAIL_S_MIN} s, which is too short for a tail: leave out --rounds"
+        for shares in (systems for figure, systems in row.figures.items() if figure.endswith(tails.CPU_SHARE)):
+            yield from (f"{system} took over {tails.CPU_SHARE_MAX} % of the cores in {name}: use a faster machine"
+                        for system, values in shares.items() if max(values) > tails.CPU_SHARE_MAX)
     for system in report.unique(system for row in rows.values() for system in row.versions):
         yield from mixed(f"several builds of {system}",
                          {name: row.versions[system] for name, row in rows.items() if system in row.versions})

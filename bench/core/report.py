@@ -6,10 +6,9 @@ from collections.abc import Iterable, Sequence
 from core import chart
 from core.results import BASELINE, BELFRY, Measured, short
 from core.sizes import Sizes
-from core.targets import Judged, is_rate, judge
+from core.targets import Judged, is_comparable, is_rate, judge
 
 COLUMN = " @ "
-CONDITION = "the disk's"  # in a figure that describes the machine, and ranks no system
 LEVEL_MAX = 1.15  # a smaller lead is within the noise
 
 
@@ -60,7 +59,7 @@ def rounds(row: Measured) -> str:
 def standing(row: Measured, figure: str) -> str:
     """Says how belfry compares with each peer."""
     own, parts = row.median(figure, BELFRY), []
-    for system in row.figures[figure] if CONDITION not in figure else ():
+    for system in (system for system in row.figures[figure] if is_comparable(row, figure, system)):
         if system not in (BELFRY, BASELINE) and own and (other := row.median(figure, system)):
             lead = own / other if is_rate(figure) else other / own
             if lead > LEVEL_MAX:

@@ -2,7 +2,7 @@
 
 A percentile of a short round is decided by a few samples, and a median of rounds hides a rare stall. So the systems
 take turns in slices, and each percentile is that of all slices' samples together. The shared disk stalls too, so its
-longest sync stands beside them.
+longest sync stands beside them. So does the servers' share of the cores: one that is short of CPU measures its queue.
 """
 import concurrent.futures
 import contextlib
@@ -20,6 +20,8 @@ from core.trial import Figures, Row, Trial
 
 SLICES, SLICE_S = 5, 12
 PROBE_INTERVAL_S = 0.05
+LONGEST_SYNC, CPU_SHARE = ": the disk's longest sync, ms", ": share of the cores, %"
+CPU_SHARE_MAX = 50
 SLOW_SYNC_S, SLOW_DISK_RATE, DELAYED_MS = 0.02, 100, 12
 
 
@@ -41,11 +43,11 @@ def probe_disk(is_done: threading.Event) -> list[float]:
 
 
 @contextlib.contextmanager
-def recorded(trial: Trial, name: str) -> Iterator[list[float]]:
+def recorded(trial: Trial, servers: Servers, name: str) -> Iterator[list[float]]:
     """The block runs one slice, and adds its latencies in milliseconds to the list."""
     latencies: list[float] = []
-    is_done = threading.Event()
-    with concurrent.futures.ThreadPoolExecutor(1) as threads:
+    is_done, began = threading.Event(), time.monotonic()
+    with servers.metered_steadily() as usage, concurrent.futures.ThreadPoolExecutor(1) as threads:
         syncs = threads.submit(probe_disk, is_done)
         try:
             yield latencies
@@ -53,7 +55,9 @@ def recorded(trial: Trial, name: str) -> Iterator[list[float]]:
             is_done.set()
     for percent in 50, 99, 99.9:
         trial.samples[f"{name}: p{percent}, ms"] = latencies, functools.partial(percentile, share=percent / 100)
-    trial.samples[f"{name}: the disk's longest sync, ms"] = syncs.result(), max
+    trial.samples[name + LONGEST_SYNC] = syncs.result(), max
+    core_seconds = (time.monotonic() - began) * len(os.sched_getaffinity(0))
+    trial.samples[name + CPU_SHARE] = [100 * usage.cpu_seconds / core_seconds], max
 
 
 def delayed_percent(latencies: Sequence[float]) -> float:

@@ -4,8 +4,10 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from core.results import BASELINE, BELFRY, Measured
+from core.tails import CPU_SHARE, LONGEST_SYNC
 
 NOISE = 0.1
+SYNC_RATIO_MAX = 2
 
 
 class Target(NamedTuple):
@@ -24,6 +26,18 @@ def no_worse(*figures: str) -> list[Target]:
 
 def is_rate(figure: str) -> bool:
     return figure.endswith("/s")
+
+
+def is_comparable(row: Measured, figure: str, system: str) -> bool:
+    """False if the figure says more about the machine or the run than about belfry and that system."""
+    def both(name: str) -> list[float]:
+        return [row.median(name, each) or 0 for each in (BELFRY, system)]
+    if figure.endswith("disk bytes per byte"):  # below 1, the data was still in memory
+        return min(both(figure)) >= 1
+    if figure.endswith(": p99.9, ms"):
+        syncs = both(figure.rpartition(":")[0] + LONGEST_SYNC)
+        return max(syncs) <= SYNC_RATIO_MAX * min(syncs)
+    return not figure.endswith((LONGEST_SYNC, CPU_SHARE))
 
 
 TARGETS = [
@@ -55,6 +69,11 @@ TARGETS = [
     *(Target(f"{request} @ CPU, µs", BASELINE, 1 + NOISE, goal=0.9)
       for request in ("200 bytes, object *", "*, string without a key", "single receive *", "plain reminder",
                       "GET of a reminder", "list of open reminders")),
+    Target("keyed publish on three nodes @ state writers, µs", BASELINE, 0.7, goal=0.5, gain_over="0.6.0"),
+    Target("keyed publish on three nodes @ CPU, µs", BASELINE, 0.85, gain_over="0.6.0"),
+    Target("memory while keys expire, MiB", BASELINE, 1.05),
+    Target("flushes: the most *", BASELINE, 0.3, goal=0.1, gain_over="0.6.0"),
+    Target("flushes: state bytes *", BASELINE, 1.2, goal=1),
     Target("memory under load above the baseline's, MiB", floor=96),
     *no_worse("memory when idle, MiB", "200 bytes, object * @ state bytes"),
     Target("publishes at three times capacity @ timeouts", BASELINE, 0.333, goal=0, gain_over="0.4.0"),
@@ -65,7 +84,7 @@ TARGETS = [
     Target("JSON objects * published with a key/s", "NATS", goal=1),
     Target("reminders created with a date and a key/s", "PostgreSQL", goal=1.5),
 
-    *(Target("* latency at 500/s: p99*", peer, goal=0.5) for peer in ("etcd", "PostgreSQL", "RabbitMQ", "synced NATS")),
+    *(Target("* latency at */s: p99*", peer, goal=0.5) for peer in ("etcd", "PostgreSQL", "RabbitMQ", "synced NATS")),
     Target("* with one slow disk: slower than *", goal=0),
     Target("failover pause with a frozen node, ms", "etcd", goal=0.5),
     Target("idle node * 256 partitions: % of a core", BASELINE, 0.65, gain_over="0.5.0"),
@@ -106,7 +125,7 @@ TARGETS = [
     Target("cold writes: reads in flight *", floor=3, more_is_better=True),
     Target("cold GET: bytes read", BASELINE, floor=1.05, goal=1),
 
-    *no_worse("*/s", "write latency at 500/s: p??, ms", "delivery latency at 500/s: p??, ms", "failover pause *, ms"),
+    *no_worse("*/s", "write latency at */s: p??, ms", "delivery latency at */s: p??, ms", "failover pause *, ms"),
     *(Target(f"{work}, * @ 3x: goodput, %", floor=50, goal=90, more_is_better=True)
       for work in ("publishes", "writes", "searches", "sign-ins")),
     Target("* @ *x: light, %", BASELINE, 1 - NOISE, more_is_better=True),
@@ -147,6 +166,8 @@ def judge(rows: Sequence[Measured]) -> Iterator[Judged]:
                 if own is None or not other or (figure, target.over) in seen:
                     continue
                 seen.add((figure, target.over))
+                if not is_comparable(row, figure, target.over or BELFRY):
+                    continue
                 if target.gain_over and not row.versions[BASELINE].startswith(target.gain_over):
                     yield Judged(figure, no_worse(figure)[0], row, own / other)
                 else:

@@ -1,12 +1,13 @@
 """What realistic requests cost at a fixed rate. With --against, both builds run at the same time.
 
 The figures are CPU time, bytes and counts, so a busy machine changes them little. Requests come in bursts, which share
-a sync as they do on a loaded node. The rows `follower` and `timeouts` need root.
+a sync as they do on a loaded node. The rows `follower`, `timeouts` and `goodput` need root.
 
 examples:
   sudo bench/run costs --against aa80f77b --check
   bench/run costs --against aa80f77b --rows objects_4k --age-seconds 0 --no-wrap   # a quick look
 """
+import concurrent.futures
 import contextlib
 import dataclasses
 import functools
@@ -19,12 +20,12 @@ from core import Failed, loads
 from core.belfry import CHECKPOINT_S, Belfry
 from core.flags import AddFlag, natural, positive
 from core.limits import PATIENT_FLAGS
-from core.requests import DATE, NUMBER, VALUE_BYTES, Request, post, send
+from core.requests import DATE, NUMBER, VALUE_BYTES, Request, post, random_text, send
 from core.servers import cpu_seconds
 from core.trial import Figures, Order, Row, Trial
 from overload import peaks
 from overload.generator import TIMED_OUT, Phase, goodput, open_loop
-from overload.works import WORKS
+from overload.works import WORKS, Account
 
 PROGRAMS = ["bench_queue_load", "bench_store_load"]
 BURST = 32
@@ -33,6 +34,7 @@ FLUSH_S = 30  # a partition's changes reach the state file within this time
 LONE_RATE, SHORT_LIFE_S = 30, 5
 RECEIVED_MESSAGES, READ_RATE, PAGE_ITEMS = 20_000, 2000, 20
 HEAVY_ACCOUNTS, CAPACITY_S = 4, 4
+KEY_RATE, FLUSH_RATE, PAUSE_S, SAMPLES_A_SECOND = 2000, 500, 5, 10
 
 
 class Publishes(NamedTuple):
@@ -45,6 +47,8 @@ class Publishes(NamedTuple):
 
 def add_flags(add: AddFlag) -> None:
     add("--reminders", type=natural, default=100_000, metavar="N", help="dated: stored beforehand (%(default)s)")
+    add("--flush-reminders", type=natural, default=370_000, metavar="N",
+        help="flushes: stored beforehand (%(default)s)")
     add("--reminder-rate", type=positive, default=1000, metavar="N", help="dated, plain: writes a second (%(default)s)")
 
 
@@ -54,11 +58,13 @@ def costs(trial: Trial, name: str, node: Belfry,
     leaves for the next checkpoint makes up for what this one leaves."""
     trial.partners.wait()
     cpu_before, bytes_before = node.total(cpu_seconds), node.state_written_bytes()
+    writers_before = node.state_writers_cpu_seconds()
     result = load()
     if not result.succeeded:
         raise Failed("the node has refused every request")
     cpu_us = 1e6 * (node.total(cpu_seconds) - cpu_before) / result.succeeded
     yield f"{name} @ CPU, µs", cpu_us
+    yield f"{name} @ state writers, µs", 1e6 * (node.state_writers_cpu_seconds() - writers_before) / result.succeeded
     yield f"{name} @ state bytes", (node.state_written_bytes() - bytes_before) / result.succeeded
     yield f"{name} @ p99, ms", result.p99_ms
     yield f"{name} @ requests/s", result.rate
@@ -83,6 +89,22 @@ def publishes(plan: Publishes, trial: Trial) -> Figures:
         for body, form in ("object", "object with a key"), ("spaced", "object with spaces and a key"):
             own_us = yield from costs(trial, f"{plan.name}, {form}", node, functools.partial(load, body))
             yield f"{plan.name}, {form} @ CPU over a string's", own_us / plain_us
+
+
+def key_life(trial: Trial) -> Figures:
+    """One key expires for each that is stored, so a request's cost is that of a key's whole life."""
+    with trial.started(trial.belfry(3)) as cluster:
+        trial.wrap(cluster)
+        queue = trial.queue(cluster)
+
+        def load(seconds: float = trial.seconds) -> loads.Result:
+            counts = queue.load("publish", body="object", keys=1, rate=KEY_RATE, burst=loads.CONNECTIONS,
+                                publishers=loads.CONNECTIONS, warm_up=0, seconds=seconds)
+            return loads.Result(int(counts["confirmed"]), seconds, counts["p50_ms"], counts["p99_ms"])
+        trial.partners.wait()
+        load(trial.options.age_seconds + CHECKPOINT_S)
+        yield from costs(trial, "keyed publish on three nodes", cluster, load)
+        yield "memory while keys expire, MiB", cluster.memory_mib()
 
 
 def expiry(trial: Trial) -> Figures:
@@ -156,6 +178,29 @@ def dated(trial: Trial) -> Figures:
         yield from steady_costs(trial, "list of open reminders", node, lists, rate, 1)
 
 
+def flushes(trial: Trial) -> Figures:
+    """After a pause, all overlays begin together. All bytes include the flush after the load; the peak does not."""
+    with trial.started(trial.belfry(3)) as cluster, concurrent.futures.ThreadPoolExecutor(1) as threads:
+        writes = cluster.dated_writes(trial.options.dated_accounts)
+        load = functools.partial(loads.generate, trial.options.binary, "http",
+                                 {port: writes[i::cluster.count] for i, port in enumerate(cluster.ports)})
+        stored = 0
+        while stored < trial.options.flush_reminders:
+            stored += load(PAUSE_S, 4 * loads.CONNECTIONS).succeeded
+        trial.partners.wait()
+        time.sleep(PAUSE_S)
+        samples = [cluster.state_written_bytes_by_node()]
+        running = threads.submit(load, trial.seconds, BURST, FLUSH_RATE)
+        while concurrent.futures.wait([running], 1 / SAMPLES_A_SECOND).not_done:
+            samples.append(cluster.state_written_bytes_by_node())
+        time.sleep(CHECKPOINT_S)
+        total = cluster.state_written_bytes() - sum(samples[0])
+    peak_bytes = max((after - before for second in zip(samples, samples[SAMPLES_A_SECOND:])
+                      for before, after in zip(*second)), default=0)
+    yield "flushes: the most to a state file in one second, MB", peak_bytes / 1e6
+    yield "flushes: state bytes for a reminder", total / cluster.count / running.result().succeeded
+
+
 def plain(trial: Trial) -> Figures:
     with trial.started(trial.belfry(1)) as node:
         trial.wrap(node)
@@ -218,15 +263,37 @@ def timeouts(trial: Trial) -> Figures:
     yield from peak("writes", trial)
 
 
+def sustained_goodput(trial: Trial) -> Figures:
+    """The last two thirds of a peak, which include flushes. The worker runs for 1 ms in each 20."""
+    topics, clients, capacity_s, batch = 8, 24, 6, {"messages": [{"body": random_text(300)} for _ in range(70)]}
+    node = trial.belfry(1, "--workers", "1")
+    node.limits[0].cpu(1)
+    with trial.started(node), contextlib.ExitStack() as stack:
+        accounts = [Account(node.ports[0], f"heavy{n}") for n in range(topics)]
+        requests = [account.post(account.new_topic() + "/messages", batch).encode() for account in accounts]
+        time.sleep(CHECKPOINT_S)
+        node.limits[0].cpu(0.05, period_ms=20)
+        stack.callback(node.limits[0].cpu, 1)
+        capacity, end = peaks.measure_capacity(node.ports, requests, clients, capacity_s)[0], PAUSE_S + trial.seconds
+        phases = [Phase(0, PAUSE_S, peaks.NORMAL_MULTIPLE * capacity),
+                  Phase(PAUSE_S, end, peaks.REQUIRED_MULTIPLE * capacity)]
+        samples = open_loop(node.ports, requests, time.monotonic(), phases)
+    yield "throttled batches: capacity/s", capacity
+    yield "throttled batches: sustained goodput/s", goodput(samples, PAUSE_S + trial.seconds / 3, end)
+
+
 PLANS = {"keys": Publishes("200 bytes", VALUE_BYTES, 2000), "objects_4k": Publishes("4 KiB", 4096, 500),
          "objects_64k": Publishes("64 KiB", 65536, 50, burst=8),
          "objects_100": Publishes("100 × 200 bytes", VALUE_BYTES, 100, burst=8, batch=100)}
 ROWS = [*(Row(name, functools.partial(publishes, plan), rounds=1, order=Order.TOGETHER)
           for name, plan in PLANS.items()),
+        Row("key_life", key_life, rounds=1, seconds=FLUSH_S, order=Order.TOGETHER),
         Row("expiry", expiry, rounds=1, order=Order.TOGETHER),
         Row("receives", receives, rounds=3, order=Order.TOGETHER),
         Row("dated", dated, rounds=1, seconds=FLUSH_S, order=Order.TOGETHER),
+        Row("flushes", flushes, rounds=1, seconds=2 * FLUSH_S + PAUSE_S, order=Order.TOGETHER),
         Row("plain", plain, rounds=1, seconds=FLUSH_S, order=Order.TOGETHER),
         Row("idle", idle, rounds=1, order=Order.TOGETHER),
         Row("follower", follower, rounds=1, order=Order.TOGETHER),
-        Row("timeouts", timeouts, rounds=3, order=Order.TOGETHER)]
+        Row("timeouts", timeouts, rounds=3, order=Order.TOGETHER),
+        Row("goodput", sustained_goodput, seconds=15)]

@@ -16,7 +16,7 @@ from peers.rabbitmq import Rabbitmq
 
 PROGRAMS = ["bench_queue_load"]
 PEERS = [Rabbitmq, Nats, SyncedNats]
-RATE = 500
+RATE = 100
 HINTED_S = 2  # enough for a median
 WARM_UP_S, RECEIVE_WARM_UP_S = 0.3, 0.1
 SINGLE_RECEIVES_MAX_PER_S = 40_000
@@ -32,7 +32,7 @@ def delivery(trial: Trial) -> Figures:
     servers = trial.kept(Servers)
     queue = trial.queue(servers)
     flags = {"publishers": 16, "consumers": 8, "rate": RATE, "warm_up": WARM_UP_S}
-    with servers.metered() as usage, tails.recorded(trial, f"delivery latency at {RATE}/s") as latencies:
+    with servers.metered() as usage, tails.recorded(trial, servers, f"delivery latency at {RATE}/s") as latencies:
         result = queue.deliver(seconds=trial.seconds, **flags)
         latencies += queue.latencies_ms
     yield f"delivery at {RATE}/s: CPU, µs", 1e6 * usage.cpu_seconds / result["issued"]

@@ -20,7 +20,8 @@ from peers.valkey import Valkey
 
 PROGRAMS = ["bench_queue_load", "bench_store_load"]
 CLUSTERS = [Etcd, Postgresql]
-RATE = 500
+RATE, DATED_RATE = 200, 500
+KEYED_S, TWO_FLUSHES_S = 30, 65
 FAILOVERS = 9
 AGE_MARGIN = 13 / 12  # request ids live as long as the keys of publishes, and their expiry must be under way
 WRITERS, RETRY_MS, FAULT_AT_S, WRITING_S = 16, 100, 0.5, 1.5
@@ -77,14 +78,18 @@ def read(trial: Trial) -> Figures:
     yield "linearizable read: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
 
 
-def write_latency(trial: Trial) -> Figures:
-    store = trial.kept(Store)
-    routes, before = loads.spread(store.ports, store.writes()), store.stored_writes()
-    with store.metered() as usage, tails.recorded(trial, f"write latency at {RATE}/s") as latencies:
-        result = generate(trial, store, routes, trial.seconds, WRITERS, RATE)
+def latency(trial: Trial, name: str, store: Store, routes: loads.Routes, rate: int) -> Figures:
+    before = store.stored_writes()
+    with store.metered() as usage, tails.recorded(trial, store, f"{name} latency at {rate}/s") as latencies:
+        result = generate(trial, store, routes, trial.seconds, WRITERS, rate)
         latencies += result.latencies_ms
     check_stored(result.succeeded, lambda: store.stored_writes() - before)
-    yield f"write at {RATE}/s: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
+    yield f"{name} at {rate}/s: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
+
+
+def write_latency(trial: Trial) -> Figures:
+    store = trial.kept(Store)
+    return latency(trial, "write", store, loads.spread(store.ports, store.writes()), RATE)
 
 
 def write(trial: Trial) -> Figures:
@@ -112,14 +117,30 @@ def load_with_checkpoint(trial: Trial, store: Store, routes: loads.Routes, secon
     return running.result()
 
 
-def write_keyed(trial: Trial) -> Figures:
-    """Reminders with random dates and idempotency keys, in many accounts. Each account stays at one node.
+def dated_routes(trial: Trial, store: Store) -> loads.Routes:
+    """Reminders with random dates and idempotency keys, in many accounts. Each account stays at one node."""
+    writes = store.dated_writes(trial.options.dated_accounts)
+    return {port: writes[i::store.count] for i, port in enumerate(store.ports)}
 
-    The round continues an equal load, which has verified all tokens, and whose request ids expire meanwhile."""
+
+def aging_seconds(trial: Trial) -> int:
+    return max(round(AGE_MARGIN * trial.options.age_seconds), 1)
+
+
+def dated_latency(trial: Trial) -> Figures:
+    """On a store that has had the load of `write_keyed`, for long enough that belfry flushes each partition twice."""
     store = trial.kept(Store)
-    writes, before = store.dated_writes(trial.options.dated_accounts), store.stored_writes()
-    routes = {port: writes[i::store.count] for i, port in enumerate(store.ports)}
-    aging = load_with_checkpoint(trial, store, routes, max(round(AGE_MARGIN * trial.options.age_seconds), 1))
+    routes = dated_routes(trial, store)
+    load_with_checkpoint(trial, store, routes, aging_seconds(trial) + min(KEYED_S, trial.seconds))
+    store.drain()
+    return latency(trial, "dated write", store, routes, DATED_RATE)
+
+
+def write_keyed(trial: Trial) -> Figures:
+    """The round continues an equal load, which has verified all tokens, and whose request ids expire meanwhile."""
+    store = trial.kept(Store)
+    routes, before = dated_routes(trial, store), store.stored_writes()
+    aging = load_with_checkpoint(trial, store, routes, aging_seconds(trial))
     with store.metered_steadily() as usage:
         result = load_with_checkpoint(trial, store, routes, trial.seconds)
     check_stored(aging.succeeded + result.succeeded, lambda: store.stored_writes() - before)
@@ -150,4 +171,5 @@ ROWS = [Row("write_alone", write_alone, [Postgresql, Valkey], seconds=3),
         tails.row("write_latency", write_latency, CLUSTERS),
         Row("few", functools.partial(few_clients, "three nodes with hints", 3), CLUSTERS, seconds=2),
         Row("write", write, CLUSTERS, seconds=5),
-        Row("write_keyed", write_keyed, [Postgresql], rounds=1, seconds=30, order=Order.CONSECUTIVE)]
+        Row("write_keyed", write_keyed, [Postgresql], rounds=1, seconds=KEYED_S, order=Order.CONSECUTIVE),
+        Row("dated_latency", dated_latency, [Postgresql], rounds=1, seconds=TWO_FLUSHES_S, order=Order.CONSECUTIVE)]

@@ -19,6 +19,11 @@ class Other(Peer):
     name, program = "Other", "sh"
 
 
+class Idle(servers.Servers):
+    def main_pids(self):
+        return []
+
+
 def measured(figure, baseline_version="0.3.0-dev", workload="queue", **systems):
     versions = {name: {"belfry": "9.0.0 (abcdef12)", "baseline": baseline_version}.get(name, "1") for name in systems}
     return Measured(workload, "a day, 2 cores", versions, dict.fromkeys(systems, 10), {figure: systems},
@@ -50,7 +55,7 @@ def test_a_tail_is_that_of_all_slices_without_the_warm_up(tmp_path):
     slices = iter([[999] * 1000, [1] * 900 + [50] * 90 + [80] * 10, *[[1] * 1000] * 4])
 
     def measure(trial):
-        with tails.recorded(trial, "wait") as latencies:
+        with tails.recorded(trial, Idle(), "wait") as latencies:
             latencies += next(slices)
         yield "CPU", 1
     (row,) = run(tmp_path, [tails.row("a", measure, [])])
@@ -114,6 +119,15 @@ def test_targets_are_judged_by_medians(row, line):
     assert report.targets([row]).endswith(line)
 
 
+def test_a_figure_that_shows_the_disk_gets_no_verdict():
+    name = "write latency at 200/s"
+    row = measured(name + ": p99.9, ms", belfry=[70], etcd=[35], PostgreSQL=[20])
+    row.figures[name + tails.LONGEST_SYNC] = {"belfry": [108], "etcd": [54], "PostgreSQL": [42]}
+    row.figures["disk bytes per byte"] = {"belfry": [5], "etcd": [10], "NATS": [0.018]}
+    assert [report.standing(row, each) for each in row.figures] == ["**2.0× behind etcd**", "", "2.0× ahead of etcd"]
+    assert "etcd" in report.targets([row]) and "PostgreSQL" not in report.targets([row])
+
+
 PAGES = {page: "".join(f"<!-- bench/run {name} -->\nold\n<!-- end -->\n" for name in names)
          for page, names in {"readme": ["headline"], "page": ["summary", "machine", "queue", "others"]}.items()}
 ROWS = {"large": measured("messages of 64 KiB published/s", belfry=[500], baseline=[432], NATS=[1000], RabbitMQ=[510]),
@@ -164,6 +178,7 @@ def test_a_page_states_a_shortfall_once_and_one_round_to_two_digits():
     ({"figures": {"things/s": {"belfry": [1]}}}, "the headline lacks"),
     ({"figures": {"messages of 64 KiB published/s": {"belfry": [1]}}}, "the headline lacks"),
     ({"figures": {"wait: p99.9, ms": {"belfry": [1]}}}, "too short for a tail"),
+    ({"figures": {"wait" + tails.CPU_SHARE: {"belfry": [9], "NATS": [51]}}}, "NATS took over 50 % of the cores"),
     ({"workload": "new"}, "the block queue would keep older figures")])
 def test_publishing_refuses(change, reason):
     with pytest.raises(Failed, match=reason):
