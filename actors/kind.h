@@ -145,6 +145,8 @@ struct op {
     bool has_follow_ups;
     /* OP_COMMAND: it may end somebody's access, so a full outbox does not refuse it (node/partition/full_outbox.h). */
     bool ends_access;
+    /* OP_COMMAND: it works through the head of a table, where read-ahead helps and a rehearsal does not. */
+    bool is_sweep;
     /* enum op_completion. On a command, it declares that command's part in every procedure that sends it. */
     uint8_t completion;
     uint32_t body_max; /* bytes, LIMIT_BODY_BYTES_MIN to LIMIT_BODY_BYTES_MAX: 413; 0: LIMIT_BODY_BYTES */

@@ -94,6 +94,7 @@ enum err listener_apply(void *ctx, struct state *state, uint16_t group, struct a
 {
     struct node *node = container_of(ctx, struct node, data_partitions);
     node->unshown[group / 64] |= 1ULL << group % 64;
+    rehearsals_note_entry(node, entry);
     TRY(halt_guard_apply(ctx, state, group, entry));
     replica_check_applied(node, state, group, entry->index);
     return OK;

@@ -49,6 +49,7 @@ static const struct op ops[] = {
      .type = OP_COMMAND,
      .flags = OP_WHEN_FULL,
      .name = "erase",
+     .is_sweep = true,
      .reduce = erase_reduce,
      .is_idempotent = true, /* a remembered response would make the alarm due again, for ever */
      .since = EXPIRY_SINCE},

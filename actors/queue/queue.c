@@ -585,7 +585,7 @@ static const struct op ops[] = {
     {QUEUE_DO_WEBHOOK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_webhook", IN(webhook_ask_fields, webhook_ask),
      .out = webhook_fields, .etag = webhook_tag, .reduce = webhook_reduce},
     {QUEUE_DO_RUN_DUE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_ring", IN(run_due_ask_fields, run_due_ask),
-     .reduce = run_due_reduce},
+     .reduce = run_due_reduce, .is_sweep = true},
     {0}};
 
 static const struct parcel_type parcels[] = {{SLIP, "slip", routing_slip_arrive},

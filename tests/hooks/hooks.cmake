@@ -31,7 +31,7 @@ target_sources(test_hooks PRIVATE hooks/deferred_check.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=verified_file_is_needed LINKER:--wrap=state_check_run)
 
 target_sources(test_hooks PRIVATE hooks/rehearse.c)
-foreach(symbol apply_command cold_reads_are_possible getrusage)
+foreach(symbol apply_command cold_reads_are_possible getrusage run_due_reduce)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 

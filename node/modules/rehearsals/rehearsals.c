@@ -37,7 +37,8 @@ struct rehearsals {
     atomic_long credits; /* a rehearsal takes one */
     atomic_size_t waiting_bytes;
     atomic_uint_fast64_t completed;
-    long writer_faults;               /* the state writer's alone */
+    long writer_faults;               /* the state writer's alone, */
+    bool is_counting;                 /* as is this: its present entries could be rehearsed */
     char crash_file[FILE_NAME_BYTES]; /* it is empty; its name has the build id, so another binary tries again */
 };
 
@@ -101,14 +102,31 @@ static void add_credits(struct rehearsals *rehearsals, long faults)
     }
 }
 
+static bool can_rehearse(const struct apply_entry *entry)
+{
+    const struct op *op = entry->kind == ENTRY_COMMAND && !entry->is_skipped ? command_op(entry->payload) : NULL;
+    return op != NULL && !op->is_sweep && entry->payload.len <= SCRATCH_BYTES_MAX;
+}
+
+static void set_counting(struct node *node, bool is_counting)
+{
+    struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
+    if (rehearsals->is_counting != is_counting) {
+        long faults = thread_faults();
+        add_credits(rehearsals, is_counting ? 0 : faults - rehearsals->writer_faults);
+        rehearsals->writer_faults = faults;
+        rehearsals->is_counting = is_counting;
+    }
+}
+
+void rehearsals_note_entry(struct node *node, const struct apply_entry *entry)
+{
+    set_counting(node, cold_reads_are_possible(node) && can_rehearse(entry));
+}
+
 void rehearsals_count_faults(struct node *node)
 {
-    if (cold_reads_are_possible(node)) {
-        struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
-        long faults = thread_faults();
-        add_credits(rehearsals, faults - rehearsals->writer_faults);
-        rehearsals->writer_faults = faults;
-    }
+    set_counting(node, false);
 }
 
 /* ---- jobs ---- */
@@ -164,8 +182,7 @@ static void work(struct job *job)
 static void submit_entry(struct rehearsals *rehearsals, uint16_t partition, const struct apply_entry *entry)
 {
     size_t len = entry->payload.len;
-    if (entry->kind != ENTRY_COMMAND || entry->is_skipped || len > SCRATCH_BYTES_MAX ||
-        atomic_load(&rehearsals->waiting_bytes) + len > WAITING_BYTES_MAX) {
+    if (!can_rehearse(entry) || atomic_load(&rehearsals->waiting_bytes) + len > WAITING_BYTES_MAX) {
         return;
     }
     struct rehearsal *rehearsal = mem_alloc(sizeof *rehearsal + len);

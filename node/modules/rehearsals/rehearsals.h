@@ -12,9 +12,13 @@
 
 #include "node/core/module.h"
 
+struct apply_entry;
+
 /* On a worker, before the state writer gets this list of struct apply_batch. */
 void rehearsals_submit(struct node *node, const struct list *batches);
-/* On the state writer, after it has applied entries. */
+/* On the state writer: for each entry, and when it has applied some. Only faults that a rehearsal could have spared it
+ * count. Otherwise the expiry of old rows, which are often cold, would have all other commands run twice. */
+void rehearsals_note_entry(struct node *node, const struct apply_entry *entry);
 void rehearsals_count_faults(struct node *node);
 
 #endif

@@ -9,7 +9,7 @@ from harness import Node, wait
 from harness.bulk import post_all
 from harness.cli import succeeds
 from harness.client import ok
-from harness.hooks import settle
+from harness.hooks import advance, settle
 from planted_faults import POISON, attempt, fatal_lines, log_lines, plant, reminder
 
 REHEARSALS = "belfry_state_rehearsals_total"
@@ -47,6 +47,17 @@ def test_a_state_in_memory_needs_no_rehearsal(node, monkeypatch):
     monkeypatch.delenv("REHEARSE", raising=False)
     monkeypatch.setenv("SLOW_DISK", f"{node.dir}/slow")  # all pages count as in memory, whatever the kernel evicts
     post_all(node.start().signup("ada"), "/v1/reminders", [reminder("hot")] * 200)
+    assert node.metric(REHEARSALS) == 0
+
+
+def test_the_expiry_of_cold_rows_causes_no_rehearsal(node, monkeypatch):
+    monkeypatch.setenv("REHEARSE", "sweeps")
+    client = node.start().signup("ada")
+    ok(client.put("/v1/topics/t", {}))
+    ok(client.post("/v1/topics/t/messages", {"messages": [{"body": "m", "dedup_id": "d"}]}))
+    advance(node, seconds=122)
+    wait("the sweep", lambda: "dedup_bytes" not in ok(client.get("/v1/topics/t")))
+    post_all(client, "/v1/reminders", [reminder("hot")] * 200)
     assert node.metric(REHEARSALS) == 0
 
 
