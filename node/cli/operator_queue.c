@@ -57,7 +57,15 @@ int operator_redrive(struct line *line)
     int status = operator_ask(line, "POST", (const char *)path.ptr, buf_bytes(&body), &answer);
     buf_free(&path);
     buf_free(&body);
-    return operator_answer(line, status, &answer, line->command->missing);
+    json_t *result = json_loadb((const char *)answer.ptr, answer.len, 0, NULL);
+    const bool is_missing = line->words_len > 2 && json_integer_value(json_object_get(result, "count")) == 0;
+    json_decref(result);
+    const int end = operator_answer(line, status, &answer, line->command->missing);
+    if (end == END_GOOD && is_missing) {
+        (void)fprintf(stderr, "belfry: that job is no dead letter of the group: `belfry topics job` shows its state\n");
+        return END_FAILED;
+    }
+    return end;
 }
 
 /* ---- as a client does ---- */

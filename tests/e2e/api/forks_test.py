@@ -502,6 +502,7 @@ def test_the_guides_repair_completes_one_batch_and_leaves_the_other(node, ada, p
     photos.finish(2)
     settle(node)
     operate(node, "topics", "redrive", *place)
+    assert "no dead letter" in belfry("topics", "redrive", *place, "--data", node.data, status=1).stderr
     assert states(albums.take()) == ["done"] * 3
     assert [child["parent"]["id"] for child in photos.get("/groups/g/dead-letters")["items"]] == [other["id"]] * 2
     dead, = albums.get("/groups/g/dead-letters")["items"]
