@@ -173,6 +173,7 @@ enum {
     FORK_STEPS_SINCE = 7,    /* a fork can be late, clears the job's crashes, and counts its undeliverable children */
     KEY_ROWS_SINCE = 7,      /* a publish's ordered key has one row, not two */
     LOST_RESULT_SINCE = 7,   /* a job's note says why its result was not stored */
+    RARE_EXPIRY_SINCE = 7,   /* only some commands look for expired responses */
     STRICT_FORK_SINCE = 7,   /* actors/queue/forks/fork.h */
 };
 

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "actors/expiry/expiry.h"
 #include "actors/expiry/response_row.h"
 #include "actors/features.h"
 #include "actors/shared/audit_lines.h"
@@ -75,6 +76,30 @@ static void recall(struct rows *rows, const struct response_row *answer, const s
         reply->fields = op->out;
         buf_add_bytes(&reply->body, body);
     }
+}
+
+/* ---- expiry ---- */
+
+/* Looking for expired rows takes three searches, which mostly find none. So one command in EXPIRY_EVERY does it for
+ * all. No result depends on that: lookups compare the time, and an account at its limit of keys looks immediately. */
+enum { EXPIRY_EVERY = 16, EXPIRY_ROWS = EXPIRY_EVERY * LIMIT_EXPIRE_STEP }; /* stored rows depend on these */
+
+static enum err erase_expired_keys(struct rows *rows, int64_t now_ms, unsigned rows_max, size_t bytes_max)
+{
+    TRY(expiring_erase(&expiring_idempotency_keys, rows, now_ms, rows_max, bytes_max));
+    return expiring_erase(&expiring_ordered_keys, rows, now_ms, rows_max, bytes_max);
+}
+
+static enum err erase_expired(struct rows *rows, const struct command *command, uint64_t index)
+{
+    if (command->version < RARE_EXPIRY_SINCE) {
+        return expiring_erase(&expiring_requests, rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX);
+    }
+    if (index % EXPIRY_EVERY != 0) {
+        return OK;
+    }
+    TRY(expiring_erase(&expiring_requests, rows, command->stamp.now_ms, EXPIRY_ROWS, EXPIRY_STEP_BYTES));
+    return erase_expired_keys(rows, command->stamp.now_ms, EXPIRY_ROWS, EXPIRY_STEP_BYTES);
 }
 
 /* ---- Idempotency-Key ---- */
@@ -151,6 +176,10 @@ static enum err idem_find(struct rows *rows, const struct command *command, cons
         return err;
     }
     TRY(idem_count(rows, command, &slot->count));
+    if (slot->count >= LIMIT_IDEMPOTENCY_KEYS && command->version >= RARE_EXPIRY_SINCE) {
+        TRY(erase_expired_keys(rows, command->stamp.now_ms, EXPIRY_ROWS, EXPIRY_STEP_BYTES));
+        TRY(idem_count(rows, command, &slot->count));
+    }
     if (slot->count >= LIMIT_IDEMPOTENCY_KEYS) {
         _Static_assert(LIMIT_IDEMPOTENCY_KEYS == 10000 && LIMIT_IDEMPOTENCY_MS == 86400000, "the detail names them");
         out->err = ERR_LIMIT_REACHED;
@@ -310,8 +339,9 @@ static enum err run_command(struct rows *rows, const struct state_partition *met
 {
     bool idem = command->idem_key.len > 0;
     if (idem) {
-        TRY(expiring_erase(&expiring_idempotency_keys, rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
-        TRY(expiring_erase(&expiring_ordered_keys, rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
+        if (command->version < RARE_EXPIRY_SINCE) {
+            TRY(erase_expired_keys(rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
+        }
         enum err err = idem_find(rows, command, op, slot, out);
         if (err != ERR_NOT_FOUND) {
             return err;
@@ -365,7 +395,7 @@ enum err apply_command(struct rows *rows, struct state_partition *metadata, unsi
     }
     metadata->version = command.version > metadata->version ? command.version : metadata->version; /* it never falls */
     command.version = (uint8_t)metadata->version;
-    TRY(expiring_erase(&expiring_requests, rows, command.stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
+    TRY(erase_expired(rows, &command, entry->index));
     if (id_ms(command.request_id) < command.stamp.now_ms - LIMIT_REQUEST_WINDOW_MS) {
         out->err = ERR_STALE_REQUEST;
         return OK;

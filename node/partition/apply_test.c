@@ -594,6 +594,41 @@ static void test_a_key_is_erased_within_a_minute_after_its_day(void **state)
     assert_int_equal(rows_in(world, TABLE_IDEM_TIME) + rows_in(world, TABLE_IDEM_COUNT), 0);
 }
 
+static void raise_version(struct world *world, int64_t keys_of_account)
+{
+    const struct id account = account_of(1);
+    assert_int_equal(state_begin(world->state), OK);
+    state_partition_edit(world->state, 1)->version = RARE_EXPIRY_SINCE;
+    assert_int_equal(rows_put(state_rows(world->state, 1), TABLE_IDEM_COUNT, id_bytes(&account),
+                              bytes_of(&keys_of_account, sizeof keys_of_account)),
+                     OK);
+    assert_int_equal(state_commit(world->state), OK);
+}
+
+static void test_one_command_in_sixteen_erases_expired_keys(void **state)
+{
+    struct world *world = *state;
+    uint64_t tag;
+    put_account(world, account_of(1), &tag);
+    raise_version(world, 0);
+    world->index = 0;
+    for (uint64_t day = 1; day <= 40; day++) {
+        expect(world, keyed_write(write_number(day * LIMIT_IDEMPOTENCY_MS)), OK, false);
+        assert_int_equal(rows_in(world, TABLE_IDEM), day < 16 ? day : 1 + day % 16);
+    }
+}
+
+static void test_an_expired_key_does_not_count_toward_the_limit(void **state)
+{
+    struct world *world = *state;
+    uint64_t tag;
+    put_account(world, account_of(1), &tag);
+    raise_version(world, LIMIT_IDEMPOTENCY_KEYS - 1);
+    expect(world, keyed_write(write_number(1)), OK, false);
+    expect(world, keyed_write(write_number(LIMIT_IDEMPOTENCY_MS)), ERR_LIMIT_REACHED, false);
+    expect(world, keyed_write(write_number(LIMIT_IDEMPOTENCY_MS + 1)), OK, false);
+}
+
 static unsigned changes;
 
 static enum err count_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
@@ -660,6 +695,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_request_id_is_applied_once, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_no_reducer_hides_a_storage_failure, open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_one_command_in_sixteen_erases_expired_keys, open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_an_expired_key_does_not_count_toward_the_limit, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_answer_names_its_entry, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_a_request_id_older_than_the_window_is_refused, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_idempotency_key_lives_for_a_day, open_world, close_world),
