@@ -54,10 +54,10 @@ class Workload(abc.ABC):
         """After verify(), a workload may check that this node shows the same."""
 
     def write(self, key: str, value: Value, user: User | None, method: str, path: str, body: Any = None,
-              is_idempotent: bool = False) -> Result:
+              idempotency_key: str | None = None) -> Result:
         """Sends a request that sets a register of this kind, and records it."""
         write = self.ledger.begin(self.kind, key, value, time.monotonic())
-        result = self.api.send(user, method, path, body, key=key if is_idempotent else None)
+        result = self.api.send(user, method, path, body, key=idempotency_key)
         is_doubtful = result.status >= 400 and not self.refusals_are_definite
         self.ledger.finish(write, Outcome.UNKNOWN if is_doubtful else result.outcome, result.end)
         return result

@@ -60,7 +60,7 @@ class Retries(Reminders):
         with self._lock:
             user, key = self._pending.pop() if self._pending else (rng.choice(self.users), self.unique())
         body = {"title": self.kind, "content": key}
-        result = self.write(key, key, user, "POST", "/reminders", body, is_idempotent=True)
+        result = self.write(key, key, user, "POST", "/reminders", body, idempotency_key=key)
         if result.status in TEMPORARY_STATUSES:
             self._pending.append((user, key))
         elif not result.ok:

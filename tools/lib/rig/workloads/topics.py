@@ -1,8 +1,20 @@
 """What the workloads that publish to topics have in common."""
 import time
+import uuid
+import zlib
 
 from rig.workloads.base import Workload
 from rig.workloads.ledger import Window
+
+CLOCK_ERRORS_MS = 0, 100, -100, -1500, 60_000, None, None  # None: no key
+
+
+def ordered_key(name: str) -> str | None:
+    """A UUIDv7, as the official clients send it. The client's clock decides which rows it gets."""
+    number = zlib.crc32(name.encode())
+    if (error_ms := CLOCK_ERRORS_MS[number % len(CLOCK_ERRORS_MS)]) is None:
+        return None
+    return str(uuid.UUID(int=(time.time_ns() // 10**6 + error_ms) << 80 | 7 << 76 | 2 << 62 | number))
 
 
 class Publisher(Workload):
@@ -17,7 +29,7 @@ class Publisher(Workload):
         key = self.unique()
         message = {"body": key, "destinations": destinations} if destinations else {"body": key}
         result = self.write(key, "published", self.users[0], "POST", f"/topics/{topic}/messages",
-                            {"messages": [message]})
+                            {"messages": [message]}, ordered_key(key))
         if result.ok:
             self.ledger.check_id(self.kind, f"{result.json['ids'][0]} of {topic}", key)
 
