@@ -124,7 +124,7 @@ def dated_routes(trial: Trial, store: Store) -> loads.Routes:
 
 
 def aging_seconds(trial: Trial) -> int:
-    return max(round(AGE_MARGIN * trial.options.age_seconds), 1)
+    return max(round(AGE_MARGIN * int(trial.options.age_seconds)), 1)
 
 
 def dated_latency(trial: Trial) -> Figures:
