@@ -11,8 +11,10 @@
 #include "tests/simulation/io.h"
 
 enum { CORES = 2, MEMORY_PAGES = 1 << 20, OPEN_FILES_MAX = 1 << 20, CLOCK_READ_NS = 100, UPTIME_AT_BOOT_S = 30 };
+enum { FREE_READS_MAX = 10000 };
 
 static uint64_t entropy;
+static int process_with_free_reads;
 
 static bool is_simulated(void)
 {
@@ -60,6 +62,27 @@ int64_t deadline_at(const struct timespec *reading)
     return deadline_after(reading) - read_clock(reading->tv_sec > START_DATE_S / 2);
 }
 
+/* A read of the clock takes time, so that a loop that watches it ends. But how often pytest reads it depends on which
+ * modules the other suites have imported, and that must not change a test's schedule. So after this call, this
+ * process's reads are free, except in a loop: after FREE_READS_MAX of them without a thread switch. */
+EXPORT void simulation_make_clock_reads_free(void)
+{
+    process_with_free_reads = this_process;
+}
+
+static bool take_free_read(void)
+{
+    static uint64_t switches, reads;
+    if (this_process != process_with_free_reads) {
+        return false;
+    }
+    if (switches != world->switches) {
+        switches = world->switches;
+        reads = 0;
+    }
+    return ++reads <= FREE_READS_MAX;
+}
+
 EXPORT int clock_gettime(clockid_t clock, struct timespec *out)
 {
     if (!is_simulated()) {
@@ -67,7 +90,7 @@ EXPORT int clock_gettime(clockid_t clock, struct timespec *out)
     }
     int64_t ns = 0;
     if (!is_helper) {
-        world->now_ns += scaled_ns(CLOCK_READ_NS); /* so a loop that watches the clock ends */
+        world->now_ns += take_free_read() ? 0 : scaled_ns(CLOCK_READ_NS);
         ns = read_clock(clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE);
     }
     *out = (struct timespec){.tv_sec = ns / SECOND, .tv_nsec = ns % SECOND};

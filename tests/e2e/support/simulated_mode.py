@@ -56,6 +56,14 @@ def install() -> None:
     """Nothing changes until a test's process is forked."""
 
 
+def _run_test(item: pytest.Item, following: pytest.Item | None) -> list[Any]:
+    reports = runtestprotocol(item, log=False, nextitem=following)
+    for report in reports:
+        if report.when == "call" or report.failed:
+            report.sections.append(("digest", world.digest()))  # -rP prints it
+    return [item.config.hook.pytest_report_to_serializable(config=item.config, report=report) for report in reports]
+
+
 def _drive(items: list[pytest.Item], folder: Path) -> NoReturn:
     """Runs in the forked process, and leaves the tests' reports in the folder."""
     try:
@@ -64,10 +72,8 @@ def _drive(items: list[pytest.Item], folder: Path) -> NoReturn:
         faulthandler.register(signal.SIGUSR1, os.open("stacks", os.O_WRONLY | os.O_CREAT, 0o600))
         launcher.pin_to_core(0, launcher.current_core())
         loopback.begin(zlib.crc32(f"{os.environ['SEED']} {items[0].nodeid}".encode()))
-        config = items[0].config
-        reports = {item.nodeid: [config.hook.pytest_report_to_serializable(config=config, report=report)
-                                 for report in runtestprotocol(item, log=False, nextitem=following)]
-                   for item, following in zip(items, [*items[1:], None])}
+        world.make_clock_reads_free()
+        reports = {item.nodeid: _run_test(item, following) for item, following in zip(items, [*items[1:], None])}
         (folder / "reports").write_bytes(pickle.dumps(reports))
     except BaseException:
         (folder / "error").write_text(traceback.format_exc())

@@ -41,6 +41,15 @@ def test_a_seed_gives_the_same_run_alone_and_in_a_search(simulate):
     assert all(re.search(r"[1-9]\d* acknowledged writes, \d+ faults", done.stdout) for done in alone)
 
 
+def test_a_suite_gives_the_same_run_whatever_was_imported_before(simulate):
+    """Another suite may import a module that this one would load, and read the clock for, in the middle of its run."""
+    suite = ROOT / "tests/e2e/cluster/snapshot_install_test.py"
+    runs = [simulate(f"--pytest {imports} -rP {shlex.quote(str(suite))}")
+            for imports in ("", "-p encodings.idna")]
+    alone, beside_others = (re.findall(r"^-+ digest -+\n(\w{16})$", done.stdout, re.M) for done in runs)
+    assert alone and alone == beside_others
+
+
 @pytest.mark.soak
 def test_a_run_with_deferred_checks_passes_and_repeats(simulate):
     runs = [simulate("--seed 1 --scenario deferred-check", Path(BINARY).with_name("belfry_hooks")) for _ in range(2)]

@@ -41,6 +41,11 @@ def begin_lockstep() -> None:
     _library.simulation_begin_lockstep()
 
 
+def make_clock_reads_free() -> None:
+    """See simulation_make_clock_reads_free in machine.c."""
+    _library.simulation_make_clock_reads_free()
+
+
 def digest() -> str:
     """Covers every thread switch with its time, and every byte that was sent."""
     return f"{_library.simulation_digest():016x}"
