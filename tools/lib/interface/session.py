@@ -111,6 +111,7 @@ class Session:
             wait(f"the metric {name}", lambda: name + "{" in self.client.request("GET", "/metrics").text)
 
     def cluster(self) -> None:
+        """Wait here for each member of /v1/cluster that a node samples. Otherwise two recordings may differ."""
         wait("the node's status", lambda: "since" in self.client.request("GET", "/v1/cluster").json["nodes"][0])
         if "belfry_partition_bytes" in self.client.request("GET", "/metrics").text:  # not up to 0.3.0
             wait("a partition is measured",
