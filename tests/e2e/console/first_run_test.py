@@ -28,6 +28,7 @@ FAULTY_FETCH = """fault => {
         if (++writes === 5 && fault === "late") return real(url, init).finally(() => real(url, window.late))
         if (writes !== 3) return real(url, init)
         if (fault === "dropped") return Response.json({})
+        if (fault === "renamed") return real(url, {...init, body: '{"title":"mine"}'}).then(() => real(url, init))
         if (fault === "late") window.late = {...init, signal: null}
         else await real(url, init)
         throw new TypeError("no response")
@@ -94,7 +95,7 @@ class FirstRun(BrowserTest):
         tab = self.tab(ada, "operate/drill")
         tab.has(".lead", "this page’s own")
         for fault, banner, text in (("unanswered", "good", "were kept"), ("dropped", "bad", "Lost writes: 1 of"),
-                                    ("late", "good", "were kept")):
+                                    ("late", "good", "were kept"), ("renamed", "good", "were kept")):
             tab.js(FAULTY_FETCH, fault)
             tab.click(".operators .buttons button")
             tab.has(f".banner.{banner}", text)

@@ -19,7 +19,7 @@ async function attempt(method, path, body, headers) {
   await renew()
   const answer = await fetch("/v1" + path, { method, headers: { "Content-Type": "application/json", ...headers }, body: JSON.stringify(body), cache: "no-store", signal: AbortSignal.timeout(ANSWER_MS) })
   if (!answer.ok && answer.status !== 404 && answer.status !== 412) throw new Error(`${method} ${path}: ${answer.status}`)
-  return { isGone: answer.status === 404, content: (await answer.json()).content, tag: answer.headers.get("ETag")?.replace(/^W\//, "") }
+  return { isGone: answer.status === 404, isRefused: answer.status === 412, content: (await answer.json()).content, tag: answer.headers.get("ETag")?.replace(/^W\//, "") }
 }
 
 async function retry(...request) {
@@ -33,15 +33,19 @@ async function retry(...request) {
 }
 
 /** Changes a reminder again and again, and reads each write before the next one. A write's time is that of all its attempts, and of the read before it.
- * With If-Match, no write hides the loss of the one that was read, and an attempt that arrives twice or late changes nothing. */
+ * With If-Match, no write hides the loss of the one that was read, and an attempt that arrives twice or late changes nothing.
+ * A refused write was not acknowledged: an earlier attempt has made it, or the user has edited the reminder. */
 async function write(run) {
   const { id } = await call("POST", "/reminders", { title: say("drillReminder"), content: "0" }), path = "/reminders/" + id
-  for (let last = 0; ; last++) {
+  for (let last = 0, wasRefused = false; ; last++) {
     const from = now(), { isGone, content, tag } = await retry("GET", path)
-    if (content !== String(last)) run.lost++
+    if (wasRefused && content === String(last - 1)) {
+      last--
+      run.writes.pop()
+    } else if (content !== String(last)) run.lost++
     if (isGone) return
     if (run.over) break
-    await retry("PATCH", path, { content: String(last + 1) }, tag && { "If-Match": tag })
+    wasRefused = (await retry("PATCH", path, { content: String(last + 1) }, tag && { "If-Match": tag })).isRefused
     run.writes.push({ from, to: now() })
     await pause(BETWEEN_MS)
   }
