@@ -10,15 +10,25 @@ source tools/lib/debian-tree.sh
 BUILD_TREE=$TREE_CACHE/build-tree
 NPMRC=${NPM_CONFIG_USERCONFIG:-${npm_config_userconfig:-$HOME/.npmrc}}
 
+HOST_GLIBC_MIN="glibc 2.34" # what the tarball needs
+
+has_new_glibc() {
+    local own
+    own=$(getconf GNU_LIBC_VERSION 2>/dev/null) && printf '%s\n' "$HOST_GLIBC_MIN" "$own" | sort -VC
+}
+
 # Installs what this machine needs for a tree. Where it cannot have one, tools/deps lists the libraries, and fails.
 prepare_host() {
-    if ! in_namespaces 'mount -t proc proc /proc' 2>/dev/null; then
+    if ! has_new_glibc; then
+        echo "A build from a Debian tree runs only on Linux with $HOST_GLIBC_MIN or later." >&2
+    elif ! in_namespaces 'mount -t proc proc /proc' 2>/dev/null; then
         echo "A build in a Debian tree needs sudo and the permission to mount, which an unprivileged container lacks." >&2
     elif tools/deps --tree-host && [ -e "$DEBIAN_KEYRING" ]; then
         return
     else
         echo "A build in a Debian tree needs debootstrap and $DEBIAN_KEYRING." >&2
     fi
+    echo "With Docker or Podman, tools/packaging/container/compose.yaml starts three nodes (see README.md)." >&2
     if [ build/belfry -ef build/tarball/bin/belfry ]; then rm build/belfry; fi # so that the next run decides again
     tools/deps "$@"
     exit 1
@@ -27,7 +37,15 @@ prepare_host() {
 # npm_setting NAME: this machine need not have npm.
 npm_setting() {
     printenv "npm_config_$1" || printenv "NPM_CONFIG_${1^^}" || npm config get "$1" 2>/dev/null ||
-        sed -n "s/^$1 *= *//p" "$NPMRC" 2>/dev/null || true
+        sed -nE "s/^$1 *= *[\"']?([^\"']*).*/\1/p" "$NPMRC" 2>/dev/null || true
+}
+
+# apt's general proxies, unless the variables name others. Those for single hosts are left out.
+export_apt_proxies() {
+    local http='' https=''
+    eval "$(apt-config shell http Acquire::http::Proxy https Acquire::https::Proxy 2>/dev/null)"
+    [[ $http != http* ]] || export http_proxy=${http_proxy:-$http}
+    [[ $https != http* ]] || export https_proxy=${https_proxy:-$https}
 }
 
 # A laptop changes networks, so each use of the tree gets the resolver and the trusted authorities again.
@@ -44,12 +62,10 @@ copy_network_settings() {
 
 # prepare_tree OPTION: makes the tree if it is missing, and runs tools/deps in it with this option.
 prepare_tree() (
-    local proxy
     mkdir -p "$TREE_CACHE/downloads"
     exec 9>"$BUILD_TREE.lock"
     flock --nonblock 9 || { echo "waiting for another command that installs into $BUILD_TREE" && flock 9; }
-    proxy=$(apt-config dump --format %v Acquire::http::Proxy 2>/dev/null | grep '^http') || true
-    [ -z "$proxy" ] || export http_proxy=${http_proxy:-$proxy}
+    export_apt_proxies
     if [ ! -d "$BUILD_TREE" ]; then
         echo "installing Debian 12 there"
         as_root rm -rf --one-file-system "$BUILD_TREE.new"
@@ -103,8 +119,8 @@ build_in_tree() {
     if [ "$sources" != "$(cat build/tarball/sources.sha256 2>/dev/null)" ]; then
         use_tree ""
         prepare_tree --package
-        run_in_tree tools/up --build-only
-        tarball=$(run_in_tree tools/package --tarball --no-build </dev/null)
+        # In one call, or sudo might ask for its password again after the compilation.
+        tarball=$(run_in_tree sh -ec 'tools/up --build-only >&2; tools/package --tarball --no-build' </dev/null)
         # In place, since running nodes load their libraries from this path when they start a process.
         mkdir -p build/tarball
         rm -f build/tarball/sources.sha256

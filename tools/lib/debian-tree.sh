@@ -67,7 +67,8 @@ bootstrap_tree() {
     output=$(run_debootstrap "$DEBIAN_KEYRING" "$@") && return
     if [[ $output == *"unknown key"* ]]; then
         output=$(bootstrap_with_newer_keys "$@") && return
-        output+=$'\n'"$DEBIAN_KEYRING is too old for Debian $1: install a newer debian-archive-keyring."
+        output+=$'\n'"$DEBIAN_KEYRING is too old for Debian $1, and the newer keys of Debian 11 could not be used."
+        output+=" Download Debian 12's package debian-archive-keyring, and install it with dpkg -i."
     elif [[ $output == *"noexec or nodev"* ]]; then
         output+=$'\n'"Set XDG_CACHE_HOME to a folder on another file system."
     fi

@@ -1,5 +1,6 @@
 """When tools/up and tools/test choose a Debian tree. fresh_machine_test.py builds in a real one."""
 import re
+import shlex
 import shutil
 import subprocess
 
@@ -8,7 +9,7 @@ import pytest
 from harness.settings import ROOT
 
 pytestmark = [pytest.mark.release, pytest.mark.disk]  # /dev/shm may forbid code
-PROGRAMS = "bash cat sort awk mkdir rm dirname grep paste find sha256sum".split()
+PROGRAMS = "bash cat sort awk mkdir rm dirname grep paste find sha256sum env sed".split()
 # Every change to the system goes through this sudo, which only records it, and may not mount.
 SUDO = 'echo "$*" >>"$HOME/changes"; case $1 in tee) cat >>"$HOME/written" ;; unshare) exit 1 ;; esac'
 OLD_LIBRAFT = {"dpkg-query": "exit 1", "apt-get": "echo mirror jammy main Packages",
@@ -25,11 +26,11 @@ def run(folder, command, stubs):
         (folder / name).symlink_to(ROOT / name)
     for name in PROGRAMS:
         (folder / "bin" / name).symlink_to(shutil.which(name, path="/usr/bin:/bin"))
-    for name, script in ({"id": "echo 1000", "sudo": SUDO} | stubs).items():
+    for name, script in ({"id": "echo 1000", "sudo": SUDO, "getconf": "echo glibc 2.34"} | stubs).items():
         (folder / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
         (folder / "bin" / name).chmod(0o755)
     (folder / "changes").touch()
-    done = subprocess.run(command.split(), cwd=folder, env={"PATH": f"{folder}/bin", "HOME": str(folder)},
+    done = subprocess.run(shlex.split(command), cwd=folder, env={"PATH": f"{folder}/bin", "HOME": str(folder)},
                           capture_output=True, text=True)
     return done.returncode, done.stdout + done.stderr, (folder / "changes").read_text()
 
@@ -57,8 +58,46 @@ def test_the_host_gets_debootstrap_and_the_keyring_but_no_library(tmp_path, stub
 def test_an_unprivileged_container_gets_the_list_of_libraries(tmp_path, command):
     status, output, changes = run(tmp_path, command, OLD_LIBRAFT)
     assert status == 1 and "install" not in changes
-    for text in "unprivileged container", "  liblmdb-dev\n", "tag v0.22.1", "SKIP_PACKAGES=1":
+    for text in "unprivileged container", "compose.yaml", "  liblmdb-dev\n", "tag v0.22.1", "SKIP_PACKAGES=1":
         assert text in output
+
+
+@pytest.mark.parametrize("getconf", ["echo glibc 2.31", "echo glibc 2.9", "exit 1"])
+def test_no_tree_is_made_for_a_system_that_cannot_run_its_build(tmp_path, getconf):
+    status, output, changes = run(tmp_path, "tools/up", {"getconf": getconf})
+    assert (status, changes) == (1, "") and "glibc 2.34" in output and "compose.yaml" in output
+
+
+@pytest.mark.parametrize("stubs", [OLD_LIBRAFT, {"dnf": ""}], ids=["apt", "dnf"])
+def test_the_hosts_packages_come_through_the_users_proxy(tmp_path, stubs):
+    status, _, changes = run(tmp_path, "env https_proxy=http://u:secret@127.0.0.1:1 tools/deps --tree-host", stubs)
+    downloads = re.findall(r"^.*(?:apt-get|dnf) .*", changes, re.M)
+    assert status == 0 and downloads and "secret" not in changes
+    assert all(line.startswith("--preserve-env=https_proxy ") for line in downloads)
+
+
+@pytest.mark.needs("apt-config")
+@pytest.mark.parametrize("settings, expected", [
+    ('Acquire::http::Proxy "http://127.0.0.1:1"; Acquire::http::Proxy::localhost "DIRECT";', "http://127.0.0.1:1,"),
+    ('Acquire::http::Proxy::localhost "http://127.0.0.1:1";', ","),
+    ('Acquire::http::Proxy "DIRECT"; Acquire::https::Proxy "http://127.0.0.1:2";', ",http://127.0.0.1:2")])
+def test_the_tree_gets_apts_general_proxies(tmp_path, settings, expected):
+    (tmp_path / "apt.conf").write_text('Dir::Etc::parts "none"; Dir::Etc::main "none"; ' + settings + "\n")
+    command = "bash -euc 'source tools/lib/build-tree.sh; export_apt_proxies; echo ${http_proxy:-},${https_proxy:-}'"
+    stub = f'APT_CONFIG=$HOME/apt.conf exec {shutil.which("apt-config")} "$@"'
+    assert run(tmp_path, command, {"apt-config": stub})[:2] == (0, expected + "\n")
+
+
+def test_a_quoted_setting_of_npm_is_read_without_npm(tmp_path):
+    (tmp_path / ".npmrc").write_text('cafile = "/my authorities.pem"\n')
+    command = "bash -euc 'source tools/lib/build-tree.sh; npm_setting cafile'"
+    assert run(tmp_path, command, {"printenv": "exit 1"})[:2] == (0, "/my authorities.pem\n")
+
+
+@pytest.mark.parametrize("stubs, expected", [(OLD_LIBRAFT, 3), (DEBIAN_13, 0)])
+def test_one_dead_source_of_packages_stops_nothing(tmp_path, stubs, expected):
+    sudo = SUDO + '; [ "$2" != update ] || exit 100'
+    assert run(tmp_path, "tools/deps --or-tree", stubs | {"sudo": sudo})[0] == expected
 
 
 def test_archived_backports_are_named_and_leave_no_broken_source(tmp_path):
