@@ -48,6 +48,12 @@ static void make_due(struct flush_policy *policy, struct unflushed *partition)
     }
 }
 
+static void make_due_before_turn(struct flush_policy *policy, struct unflushed *partition)
+{
+    partition->skips_turn = true;
+    make_due(policy, partition);
+}
+
 void flush_policy_add_entry(struct flush_policy *policy, unsigned partition, struct overlay_usage usage,
                             size_t payload_bytes, int64_t now_ns)
 {
@@ -63,7 +69,7 @@ void flush_policy_add_entry(struct flush_policy *policy, unsigned partition, str
     policy->period_entries++;
     unflushed->usage = usage;
     if (usage.bytes >= partition_bytes_max(policy) || usage.erased >= FLUSH_ERASED_ROWS) {
-        make_due(policy, unflushed);
+        make_due_before_turn(policy, unflushed);
     }
 }
 
@@ -82,7 +88,7 @@ void flush_policy_flushed(struct flush_policy *policy, unsigned partition)
     policy->due -= unflushed->is_due;
     policy->postponed -= unflushed->postponement != 0;
     policy->dirty--;
-    *unflushed = (struct unflushed){0};
+    *unflushed = (struct unflushed){.skips_turn = unflushed->skips_turn};
 }
 
 void flush_policy_postpone(struct flush_policy *policy, unsigned partition)
@@ -121,12 +127,13 @@ void flush_policy_check_sums(struct flush_policy *policy)
             largest = &policy->partitions[p];
         }
     }
-    make_due(policy, largest);
+    make_due_before_turn(policy, largest);
 }
 
 void flush_policy_want_all(struct flush_policy *policy)
 {
     for (unsigned p = 0; p < policy->len; p++) {
+        policy->partitions[p].skips_turn = false; /* the next overlays begin together */
         make_due(policy, &policy->partitions[p]);
     }
 }
@@ -142,7 +149,8 @@ void flush_policy_before_checkpoint(struct flush_policy *policy)
 
 /* Under an even load all overlays begin together, so they would reach the bounds of age and log together, and the disk
  * would get all their pages in one burst. So a hand goes round the partitions, and makes each due as it passes. A turn
- * takes as long as the nearer of these bounds allows, so it adds no flush to a steady load. It never delays one. */
+ * takes as long as the nearer of these bounds allows, and it skips a partition that another bound has made due since
+ * the last one. So it adds no flush to a steady load. It never delays one. */
 static void turn_hand(struct flush_policy *policy, int64_t now_ns)
 {
     const double by_age = (double)(now_ns - policy->period_end_ns) / (double)MAX(policy->age_ms * NS_PER_MS, 1);
@@ -151,7 +159,11 @@ static void turn_hand(struct flush_policy *policy, int64_t now_ns)
     const double turns = MAX(by_age, by_log);
     const uint64_t from = policy->hand, to = from + (uint64_t)(MIN(turns, 1) * (double)(UINT64_C(1) << HAND_BITS)) + 1;
     for (uint64_t p = from * policy->len >> HAND_BITS; p < to * policy->len >> HAND_BITS; p++) {
-        make_due(policy, &policy->partitions[p % policy->len]);
+        struct unflushed *partition = &policy->partitions[p % policy->len];
+        if (!partition->skips_turn) {
+            make_due(policy, partition);
+        }
+        partition->skips_turn = false;
     }
     policy->hand = (uint32_t)to;
 }

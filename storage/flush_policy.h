@@ -26,6 +26,7 @@ struct unflushed {
     int64_t since_ns;         /* the time of its first entry, */
     uint64_t since_log_bytes; /* and the policy's log_bytes then */
     bool is_due;
+    bool skips_turn;       /* a bound on size or time has made it due since its last turn; this outlasts the flush */
     uint64_t postponement; /* the number of the last one; 0: no flush of it has met a full disk */
 };
 

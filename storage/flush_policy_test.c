@@ -140,6 +140,35 @@ static void test_flushes_are_spread_out_and_neither_later_nor_more(void **given)
     (void)check_even_load(0, FLUSH_BUDGET_BYTES_MAX / 20, 20);
 }
 
+/* Partition 1 outgrows its share in every seventh period. Returns how often it was flushed in two turns. */
+static unsigned count_flushes_of_hot_partition(struct flush_policy *policy)
+{
+    enum { PERIODS = 120, PERIOD_MS = 500, FULL_AFTER = 7 };
+    unsigned flushes = 0;
+    for (int64_t period = 1; period <= PERIODS; period++) {
+        for (unsigned p = 0; p < PARTITIONS; p++) {
+            const size_t bytes = p == 1 && period % FULL_AFTER == 0 ? FLUSH_BUDGET_BYTES_MAX / 2 : 1;
+            flush_policy_add_entry(policy, p, (struct overlay_usage){.bytes = bytes}, 0, (period - 1) * PERIOD_MS * MS);
+        }
+        flush_policy_end_period(policy, period * PERIOD_MS * MS);
+        flushes += flush_due(policy) >> 1 & 1;
+    }
+    return flushes;
+}
+
+static void test_the_turn_adds_no_flush_to_a_partition_that_fills_sooner(void **given)
+{
+    struct flush_policy policy;
+    (void)given;
+    flush_policy_init(&policy, PARTITIONS, SIZE_MAX);
+    policy.hand = UINT32_MAX / 2;
+    assert_int_equal(count_flushes_of_hot_partition(&policy), 120 / 7);
+    assert_true(policy.partitions[1].skips_turn);
+    flush_policy_want_all(&policy);
+    assert_false(policy.partitions[1].skips_turn);
+    flush_policy_close(&policy);
+}
+
 #define WHILE_BUSY(test) cmocka_unit_test_setup_teardown(test, open_busy, close_policy)
 
 int main(void)
@@ -147,6 +176,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WHILE_BUSY(test_a_busy_period_flushes_the_system_partition_and_a_quiet_one_all),
         cmocka_unit_test(test_flushes_are_spread_out_and_neither_later_nor_more),
+        cmocka_unit_test(test_the_turn_adds_no_flush_to_a_partition_that_fills_sooner),
         WHILE_BUSY(test_an_old_overlay_is_due),
         WHILE_BUSY(test_no_overlay_keeps_more_log_than_the_budget),
         WHILE_BUSY(test_each_bound_chooses_the_partition_that_has_most),
