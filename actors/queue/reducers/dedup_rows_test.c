@@ -33,7 +33,7 @@ static void set_window(struct world *world, int64_t window_ms)
 }
 
 /* Returns the message's id. */
-static uint64_t publish(struct world *world, struct client_key key)
+static uint64_t publish_with(struct world *world, struct client_key key, struct publish_head head)
 {
     const struct caller caller = caller_of(ADMIN);
     struct publish_once once = {.key.b = {0xff, 0xff}}; /* a plain name that begins like an ordered one */
@@ -45,7 +45,7 @@ static uint64_t publish(struct world *world, struct client_key key)
     memcpy(once.key.b + 2, &key.name, sizeof key.name);
     buf_add(&item, &(struct publish_ordered){key.time, PUBLISH_HASHED}, sizeof(struct publish_ordered));
     buf_add(&item, &once, sizeof once);
-    publish_add(&item, world->known, (struct publish_head){0}, &(struct queue_message){.priority = PRIORITY_DEFAULT});
+    publish_add(&item, world->known, head, &(struct queue_message){.priority = PRIORITY_DEFAULT});
     coalesced_add(&items, &caller, buf_bytes(&item));
     assert_int_equal(run_coalesced(world, QUEUE_DO_PUBLISH_ORDERED, RICH, &items, &reply), OK);
     struct bytes rest = buf_bytes(&reply.body);
@@ -55,6 +55,11 @@ static uint64_t publish(struct world *world, struct client_key key)
     buf_free(&item);
     buf_free(&items);
     return ids.first;
+}
+
+static uint64_t publish(struct world *world, struct client_key key)
+{
+    return publish_with(world, key, (struct publish_head){0});
 }
 
 /* Small commands, so that a sweep is interrupted. The next publish may find rows that have expired since. */
@@ -149,6 +154,25 @@ static void test_a_steady_load_takes_no_more_of_a_quota(void **state)
         queue_world_close(worlds[OLD]);
         queue_world_close(worlds[NEW]);
     }
+}
+
+/* With two rows, a topic's sample of rows begins with those of its dedup_ids, which are shorter than a key's. */
+static void test_keys_beside_dedup_ids_are_charged_by_the_same_sample(void **state)
+{
+    enum { PUBLISHES = 100 };
+    (void)state;
+    struct world *worlds[] = {world_at(KEY_ROWS_SINCE - 1), world_at(KEY_ROWS_SINCE)};
+    for (int w = OLD; w <= NEW; w++) {
+        set_window(worlds[w], LIMIT_DEDUP_DEFAULT_MS);
+        for (uint64_t name = 0; name < PUBLISHES; name++) {
+            (void)publish_with(worlds[w], (struct client_key){worlds[w]->now, name},
+                               (struct publish_head){.has_dedup = 1, .dedup = {(uint8_t)name}});
+        }
+    }
+    assert_int_equal(charged_bytes(worlds[NEW]),
+                     charged_bytes(worlds[OLD]) - (uint64_t)PUBLISHES * (DEDUP_KEYS_BYTES - ORDERED_KEY_BYTES));
+    queue_world_close(worlds[OLD]);
+    queue_world_close(worlds[NEW]);
 }
 
 /* ---- retries ---- */
@@ -275,6 +299,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_ordered_key_takes_one_put_and_one_delete),
         cmocka_unit_test(test_a_steady_load_takes_no_more_of_a_quota),
+        cmocka_unit_test(test_keys_beside_dedup_ids_are_charged_by_the_same_sample),
         cmocka_unit_test(test_a_longer_window_brings_back_no_key_that_waits_behind_another),
         cmocka_unit_test(test_a_retry_gets_what_it_got_with_two_rows)};
     return cmocka_run_group_tests(tests, NULL, NULL);

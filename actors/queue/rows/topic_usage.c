@@ -35,12 +35,7 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
     case ROW_UNIQUE:
     case ROW_UNIQUE_OF: return BOUND("one for each message");
     case ROW_DEDUP:
-        return (struct row_charge){.unsized = state->dedups - state->ordered_keys,
-                                   .category = USAGE_TOPIC_EXTRAS,
-                                   .overhead = DEDUP_KEYS_BYTES};
-    case ROW_ORDERED_KEY:
-        return (struct row_charge){
-            .unsized = state->ordered_keys, .category = USAGE_TOPIC_EXTRAS, .overhead = ORDERED_KEY_BYTES};
+    case ROW_ORDERED_KEY: return (struct row_charge){0}; /* add_dedups charges them together */
     case ROW_SUBQUEUE:
         return (struct row_charge){.unsized = state->tenants.subqueues,
                                    .category = USAGE_TOPIC_EXTRAS,
@@ -137,6 +132,24 @@ static enum err add_spread(struct row_usage *usage, uint8_t table, struct queue_
     return OK;
 }
 
+struct sample {
+    uint64_t rows, bytes;
+};
+
+/* Adds the first of these `count` rows, until the sample is full. */
+static enum err extend_sample(struct row_usage *usage, uint8_t table, struct queue_key prefix, uint64_t count,
+                              struct sample *sample)
+{
+    struct walk walk = queue_rows(usage->rows, table, prefix);
+    for (; count > 0 && sample->rows < SAMPLES_MAX; count--, sample->rows++) {
+        struct bytes key, value;
+        TRY(walk_next(&walk, &key, &value));
+        usage->cost += row_usage_cost(value);
+        sample->bytes += value.len;
+    }
+    return OK;
+}
+
 /* A few unsized rows stand for all of them. */
 static enum err add_charge(struct row_usage *usage, uint8_t table, struct queue_key prefix, struct row_charge charge)
 {
@@ -150,15 +163,26 @@ static enum err add_charge(struct row_usage *usage, uint8_t table, struct queue_
     if (charge.is_numbered && charge.unsized > SAMPLES_MAX) {
         return add_spread(usage, table, prefix, charge.unsized);
     }
-    struct walk walk = queue_rows(usage->rows, table, prefix);
-    uint64_t samples = 0, bytes = 0;
-    for (; samples < charge.unsized && samples < SAMPLES_MAX; samples++) {
-        struct bytes key, value;
-        TRY(walk_next(&walk, &key, &value));
-        usage->cost += row_usage_cost(value);
-        bytes += value.len;
+    struct sample sample = {0};
+    TRY(extend_sample(usage, table, prefix, charge.unsized, &sample));
+    usage->bytes += sample.bytes * charge.unsized / sample.rows;
+    return OK;
+}
+
+/* Both types share one sample, as if all were of the first. So no key counts for more because it has only one row. */
+static enum err add_dedups(struct row_usage *usage, uint64_t tid, const struct topic_state *state)
+{
+    const uint64_t timed = state->dedups - state->ordered_keys;
+    struct sample sample = {0};
+    if (usage->category != USAGE_TOPIC_EXTRAS) {
+        return OK;
     }
-    usage->bytes += bytes * charge.unsized / samples;
+    TRY(extend_sample(usage, TABLE_QUEUE, queue_key(tid, ROW_DEDUP), timed, &sample));
+    TRY(extend_sample(usage, TABLE_QUEUE, queue_key(tid, ROW_ORDERED_KEY), state->ordered_keys, &sample));
+    if (sample.rows > 0) {
+        usage->bytes += timed * DEDUP_KEYS_BYTES + state->ordered_keys * ORDERED_KEY_BYTES +
+                        sample.bytes * state->dedups / sample.rows;
+    }
     return OK;
 }
 
@@ -213,6 +237,7 @@ enum err topic_measure(struct row_usage *row)
             TRY(add_charge(row, TABLE_QUEUE, queue_key(tid, type), charge));
         }
     }
+    TRY(add_dedups(row, tid, &state));
     return add_groups(row, tid);
 }
 
