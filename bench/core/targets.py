@@ -125,7 +125,7 @@ TARGETS = [
     Target("cold writes: reads in flight *", floor=3, more_is_better=True),
     Target("cold GET: bytes read", BASELINE, floor=1.05, goal=1),
 
-    *no_worse("*/s", "write latency at */s: p??, ms", "delivery latency at */s: p??, ms", "failover pause *, ms"),
+    *no_worse("*/s", "*write latency at */s: p??, ms", "delivery latency at */s: p??, ms", "failover pause *, ms"),
     *(Target(f"{work}, * @ 3x: goodput, %", floor=50, goal=90, more_is_better=True)
       for work in ("publishes", "writes", "searches", "sign-ins")),
     Target("* @ *x: light, %", BASELINE, 1 - NOISE, more_is_better=True),
