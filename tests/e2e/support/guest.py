@@ -24,6 +24,7 @@ mount -t tmpfs tmpfs /dev/shm
 mount -t tmpfs tmpfs /run
 mount --make-rshared /
 ln -s /proc/self/fd /dev/fd
+taskset -p 1 $$ # QEMU runs one CPU at a time, so they would only spin for each other
 hostname guest
 ip link set lo up
 exec 3<>/dev/ttyS1
@@ -42,6 +43,8 @@ mkdir disk-files
 mount --bind root disk-files # without /proc and /dev
 mke2fs -q -t ext4 -O ^has_journal -d disk-files disk 16G
 """
+# These make emulation cheaper: QEMU translates code again for each new address, and clears pages slowly.
+KERNEL_OPTIONS = "mitigations=off norandmaps init_on_alloc=0 transparent_hugepage=never"
 
 
 class Guest:
@@ -60,15 +63,15 @@ class Guest:
 
 
 @contextlib.contextmanager
-def boot(folder: Path, prepare: str) -> Iterator[Guest]:
+def boot(folder: Path, prepare: str, tree: str = "engine", cpus: int = 1) -> Iterator[Guest]:
     """The script `prepare` runs in `folder` first, and adds the guest's files to root/."""
     (folder / "init").write_text(INIT)
-    run(folder, "tree engine root\n" + prepare + DISK, "engine")
+    run(folder, f"tree {tree} root\n" + prepare + DISK, tree)
     # Debian's cloud kernel needs no initrd for ext4 on NVMe. With -icount, the guest's time follows its instructions,
     # so neither emulation nor a busy machine makes its timeouts expire.
     command = ["qemu-system-x86_64", "-nodefaults", "-display", "none", "-no-reboot", "-nic", "none", "-m", "4G",
-               "-accel", "tcg", "-cpu", "Westmere", "-icount", "shift=0", "-kernel", "kernel",
-               "-append", "root=/dev/nvme0n1 rootwait rw init=/init console=ttyS0 panic=-1 mitigations=off quiet",
+               "-accel", "tcg", "-cpu", "Westmere", "-smp", str(cpus), "-icount", "shift=0", "-kernel", "kernel",
+               "-append", "root=/dev/nvme0n1 rootwait rw init=/init console=ttyS0 panic=-1 quiet " + KERNEL_OPTIONS,
                "-drive", "file=disk,format=raw,if=none,id=disk,cache=unsafe", "-device", "nvme,drive=disk,serial=1",
                "-serial", "file:console.log", "-serial", "unix:serial,server=on"]
     with subprocess.Popen(command, cwd=folder) as qemu, socket.socket(socket.AF_UNIX) as serial:

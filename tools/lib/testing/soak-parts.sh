@@ -80,7 +80,7 @@ part source-install tree:libraries "soak_tests source_builds::test_without_root_
 part clang-shared alone "soak_tests source_builds::test_clang_with_shared_libraries_passes_the_contributors_check" \
     "clang, shared libraries under a prefix, and tools/test --no-root"
 part containerfile tree:bare-12 containerfile "the Containerfile's steps, without a container engine"
-part compose "$NODE qemu tree:engine alone" "soak_tests compose" "compose.yaml under a real engine in a QEMU guest"
+part compose "release:belfry qemu tree:engine alone" "soak_tests compose" "compose.yaml under Docker in a QEMU guest"
 part arm64 "tree:arm64 alone" "soak_tests arm64" "a cross-build: the unit tests and the tour under QEMU"
 part install "$NODE jmeter" "soak_tests doc_commands" "the docs' commands from a fresh install"
 part proxies "$NODE" "soak_tests proxies" "Chromium, long polls and a canary through nginx, Caddy and HAProxy"
