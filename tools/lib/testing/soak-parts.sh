@@ -81,6 +81,7 @@ part clang-shared alone "soak_tests source_builds::test_clang_with_shared_librar
     "clang, shared libraries under a prefix, and tools/test --no-root"
 part containerfile tree:bare-12 containerfile "the Containerfile's steps, without a container engine"
 part compose "release:belfry qemu tree:engine alone" "soak_tests compose" "compose.yaml under Docker in a QEMU guest"
+part kubelet "release:belfry qemu tree:cni alone" static_pods "kubernetes.yaml's pods under a real kubelet in a QEMU guest"
 part arm64 "tree:arm64 alone" "soak_tests arm64" "a cross-build: the unit tests and the tour under QEMU"
 part install "$NODE jmeter" "soak_tests doc_commands" "the docs' commands from a fresh install"
 part proxies "$NODE" "soak_tests proxies" "Chromium, long polls and a canary through nginx, Caddy and HAProxy"
@@ -156,6 +157,11 @@ release_tests() {
 
 containerfile() {
     step containerfile as_root "${PYTEST[@]}" tests/e2e/operations/containerfile_test.py
+}
+
+static_pods() {
+    step "install the kubelet" tools/deps --kubelet # tests have no network
+    soak_tests static_pods
 }
 
 fresh() {
