@@ -26,6 +26,7 @@ class Job:
     attempts: int = 0
     is_running: bool = False
     lease_until: float = 0  # or when the last attempt was settled
+    awaits_receive: bool = False  # in SQS, an exhausted job dies only when a receive reaches it
     end: str = ""  # the state that a worker or the owner has given it
     ended_at: float = math.inf
     result: Json | None = None
@@ -59,10 +60,13 @@ class Job:
         return bool(self.end) or (not self.is_running and (self.is_exhausted or self.may_have_expired()))
 
     def over_by(self) -> float:
-        """From this time on, every view must show an end."""
+        """From this time on, it must be over, or be so at the next receive."""
         if self.end or self.is_running:
             return self.ended_at + GRACE_S
         return max(self.lease_until, 0 if self.is_exhausted else self.available_by + self.ttl_s) + GRACE_S
+
+    def must_show_end(self, at: float) -> bool:
+        return at > self.over_by() and (bool(self.end) or not self.awaits_receive)
 
     def is_deliverable(self) -> bool:
         """Whether it waits for its first attempt, and no delay or key explains that."""
@@ -96,4 +100,5 @@ class Job:
                   "parked": bool(self.predecessors),
                   "waiting": self.attempts > 0 or is_pushed,
                   "in_flight": is_pushed or asked_at < self.lease_until + GRACE_S}
-        return {state for state, applies in (ends if asked_at > self.over_by() else ends | others).items() if applies}
+        allowed = ends if self.must_show_end(asked_at) else ends | others
+        return {state for state, applies in allowed.items() if applies}

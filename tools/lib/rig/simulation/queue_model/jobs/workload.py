@@ -19,7 +19,7 @@ from rig.simulation.queue_model.jobs.owner import Owner
 from rig.simulation.queue_model.jobs.plan import ARRIVAL_ROUNDS, JOBS, ROUND_S, SLOW_ROUNDS, Plan
 from rig.simulation.queue_model.jobs.views import Views
 from rig.simulation.queue_model.jobs.workers import Delivery, Worker
-from rig.simulation.queue_model.ledger import Json, Violation, require
+from rig.simulation.queue_model.ledger import CLOCK_SLACK_S, Json, Violation, require
 from rig.simulation.queue_model.topic import Topic
 
 BYSTANDER = "bystander"  # a second group, which receives only at the end
@@ -69,7 +69,7 @@ class Workload:
             self.violations.setdefault(str(violation).partition(":")[0], str(violation))
 
     def _run_rounds(self) -> None:
-        while self.callers or self.running or any(time.monotonic() < job.over_by() for job in self.jobs):
+        while self.callers or self.running or not all(job.must_show_end(time.monotonic()) for job in self.jobs):
             self._publish()
             time.sleep(ROUND_S)
             self._take()
@@ -143,11 +143,13 @@ class Workload:
         return self.jobs[number]
 
     def _take(self) -> None:
+        began = time.monotonic()
         while deliveries := self.worker.take(self.worker.slots - len(self.running)):
             for delivery in deliveries:
                 job = self._job_of(delivery.message)
                 job.id = job.id or delivery.message.get("id", "")
                 job.record_delivery(delivery.arrived_at + self.worker.lease_s)
+                job.awaits_receive = self.plan.is_sqs and job.is_exhausted
                 require(delivery.message.get("attempt", job.attempts) == job.attempts, "attempts",
                         f"{job} comes as {delivery.message}")
                 require(all(other.may_be_over() and not other.is_running for other in job.predecessors),
@@ -155,6 +157,10 @@ class Workload:
                 self.owner.check_delivery(job, delivery.arrived_at)
                 duration_s = SLOW_ROUNDS * ROUND_S if job.behaviour == "slow" else 0
                 self.running.append(Attempt(job, delivery, delivery.arrived_at + duration_s))
+        if len(self.running) < self.worker.slots:  # the last receive was empty, so it has reached every partition
+            for job in self.jobs:
+                if job.awaits_receive and not job.is_running and job.lease_until + CLOCK_SLACK_S < began:
+                    job.awaits_receive = False
 
     def _verb_for(self, job: Job) -> str:
         if job.is_bad and not self.is_cured:
@@ -198,7 +204,7 @@ class Workload:
             require(False, "stuck", ", ".join(str(job) for job in self.jobs if time.monotonic() < job.over_by()))
 
     def _check_callers(self) -> None:
-        for caller in [caller for caller in self.callers if time.monotonic() > caller.job.over_by()]:
+        for caller in [caller for caller in self.callers if caller.job.must_show_end(time.monotonic())]:
             self.callers.remove(caller)
             with self._noting_violations():
                 caller.check()
