@@ -175,6 +175,8 @@ def test_a_set_without_quorum_is_saved_and_one_that_is_down_is_named(six, tmp_pa
 
     cluster.kill(others[0])
     cluster.kill(others[1])
+    # While the survivor leads with a lease, a backup is still a consistent cut.
+    wait("the lease has ended", lambda: cluster.at(survivor, users[0]).get("/v1/reminders").status != 200)
     done = belfry(*backup_words(six, at, tmp_path / "doubtful"))
     assert done.returncode == 0 and DOUBT + ": there is no quorum for partitions " in done.stderr, done.stderr
     cluster.stop(survivor)

@@ -318,6 +318,7 @@ def test_survivors_without_the_system_partition_are_saved_too(saved, tmp_path):
     """As when the lost set has three of its five voters."""
     w = saved
     w.sets.survivors[-1].kill()
+    wait("no lease is left", lambda: not any(0 in node.leads() for node in w.sets.survivors))
     done = belfry("backup", tmp_path / "file", "--partial", "--data", w.sets.node.data, "--key-file", w.key, status=0)
     assert DOUBT + ": there is no quorum for partition 0" in done.stderr
     with contextlib.closing(Node(*w.flags)) as node:
