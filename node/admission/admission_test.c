@@ -269,6 +269,21 @@ static void test_window_does_not_grow_while_the_worker_lacks_cpu(void **state)
     assert_in_range(loads[0].served + loads[1].served, 20 * 159, 20 * 160);
 }
 
+/* Work waits for several periods of the quota, however little of it runs. */
+static void test_pauses_of_a_cpu_quota_are_no_queue(void **state)
+{
+    (void)state;
+    flood_set_worker_millicores(50);
+    world.late_ms = 19;
+    world.service_us = 1000;
+    world.link_ms = 120;
+    loads[0].per_s = 3000;
+    loads[1].per_s = 2;
+    run(20);
+    assert_in_range(loads[0].served, 19000, 20000);
+    assert_in_range(loads[1].slowest_ms, 1, 250);
+}
+
 static void test_no_wait_is_endless(void **state)
 {
     (void)state;
@@ -427,6 +442,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_slow_link_is_no_queue, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_slow_link_is_no_queue_within_a_cpu_quota, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_window_does_not_grow_while_the_worker_lacks_cpu, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_pauses_of_a_cpu_quota_are_no_queue, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_wait_is_endless, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_each_owner_leaves_memory_for_others, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_only_sleeping_work_returns_its_memory, set_up, tear_down),

@@ -1,11 +1,12 @@
 /* Derives the concurrency limit from the throughput and latency of each period. */
 #include "node/admission/window.h"
 
-enum { LATENCY_MS = 100, IDLE_MS = 3000 };
+enum { LATENCY_MS = 100, THROTTLED_LATENCY_MS = 200, IDLE_MS = 3000 };
 
-static int64_t latency_goal_ms(const struct window *window)
+static int64_t latency_goal_ms(const struct window *window, bool lacks_cpu)
 {
-    return 2 * window->unloaded_ms > LATENCY_MS ? 2 * window->unloaded_ms : LATENCY_MS;
+    int64_t least_ms = lacks_cpu ? THROTTLED_LATENCY_MS : LATENCY_MS;
+    return 2 * window->unloaded_ms > least_ms ? 2 * window->unloaded_ms : least_ms;
 }
 
 static void set_limit(struct window *window, uint64_t limit)
@@ -25,7 +26,7 @@ static void end_period(struct window *window, uint64_t elapsed_ms, bool lacks_cp
     if (is_unloaded || mean_ms < window->unloaded_ms) {
         window->unloaded_ms = mean_ms;
     }
-    set_limit(window, window->completed * (uint64_t)latency_goal_ms(window) / elapsed_ms);
+    set_limit(window, window->completed * (uint64_t)latency_goal_ms(window, lacks_cpu) / elapsed_ms);
 }
 
 void window_expect_slow(struct window *window, int64_t now_ms)
@@ -37,7 +38,7 @@ void window_expect_slow(struct window *window, int64_t now_ms)
 
 void window_completed(struct window *window, unsigned cost, int64_t latency_ms, bool lacks_cpu, int64_t now_ms)
 {
-    if (now_ms - window->period_ms >= latency_goal_ms(window)) {
+    if (now_ms - window->period_ms >= latency_goal_ms(window, lacks_cpu)) {
         if (window->completed > 0) {
             end_period(window, (uint64_t)(now_ms - window->period_ms), lacks_cpu);
             window->is_starting = false;
@@ -50,7 +51,7 @@ void window_completed(struct window *window, unsigned cost, int64_t latency_ms, 
     if (UNLIKELY(window->is_starting) && !lacks_cpu) {
         window->unloaded_ms = (int64_t)(window->completed_ms / window->completed);
         set_limit(window, window->limit + cost);
-    } else if (window->completed > window->limit && latency_ms < latency_goal_ms(window)) {
+    } else if (window->completed > window->limit && latency_ms < latency_goal_ms(window, lacks_cpu)) {
         set_limit(window, window->completed);
     }
 }

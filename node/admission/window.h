@@ -6,7 +6,9 @@
  * each completion, as in TCP's slow start.
  *
  * A worker that lacks CPU time is loaded even at the smallest limit. Its latency must not count as that of light load:
- * the window would grow, and light owners, who go first only in front of it, would wait behind all that it holds. */
+ * the window would grow, and light owners, who go first only in front of it, would wait behind all that it holds.
+ * But its work waits for several periods of the CPU quota even without a queue, so its T is 200 ms. With less, the
+ * limit would stay at the smallest, where too few writes share each sync. */
 #ifndef BELFRY_ADMISSION_WINDOW_H
 #define BELFRY_ADMISSION_WINDOW_H
 
