@@ -15,7 +15,7 @@ struct kind_metrics {
     pthread_mutex_t mutex;
     struct buf text;
     int64_t asked_ms, took_ms; /* asked_ms 0: never */
-    bool asking;
+    bool asking, is_expired;
 };
 
 static struct kind_metrics *kind_metrics_of(const struct node *node)
@@ -130,13 +130,22 @@ bool kind_metrics_ready(struct node_worker *worker, bool first)
     }
     CHECK(pthread_mutex_lock(&metrics->mutex) == 0);
     bool due = metrics->asked_ms == 0 || now_ms - metrics->asked_ms > metrics->took_ms * (SHARE + 1);
-    if (first && due && !metrics->asking) {
+    if (first && (due || metrics->is_expired) && !metrics->asking) {
+        metrics->is_expired = false;
         metrics->asked_ms = now_ms;
         metrics->asking = ask(worker);
     }
     bool ready = !metrics->asking;
     CHECK(pthread_mutex_unlock(&metrics->mutex) == 0);
     return ready;
+}
+
+void kind_metrics_expire(struct node *node)
+{
+    struct kind_metrics *metrics = kind_metrics_of(node);
+    CHECK(pthread_mutex_lock(&metrics->mutex) == 0);
+    metrics->is_expired = true;
+    CHECK(pthread_mutex_unlock(&metrics->mutex) == 0);
 }
 
 void kind_metrics_write(struct node *node, struct buf *out)

@@ -10,6 +10,8 @@
 void kind_metrics_write(struct node *node, struct buf *out);
 /* For struct page_route.ready: false while a reader thread looks. */
 bool kind_metrics_ready(struct node_worker *worker, bool first);
+/* For tests: the next request counts again. */
+void kind_metrics_expire(struct node *node);
 
 extern struct module kind_metrics_module;
 

@@ -1,5 +1,6 @@
 /* Waits until the node is quiescent: every entry is applied, no alarm is due or running (outboxes are emptied by an
  * alarm), every background job has seen the present state and time and is idle, and the text log is written.
+ * It then expires the cached statistics of /metrics.
  *
  * A thread of its own probes the workers one after the other. Work can move between them meanwhile, so the node counts
  * as quiescent only after two idle passes with the same log indexes. */
@@ -9,6 +10,7 @@
 
 #include "actors/events/follow_up_delivery.h"
 #include "actors/events/relay.h"
+#include "node/admin/kind_metrics.h"
 #include "node/api/detached_requests.h"
 #include "node/core/disabled_operations.h"
 #include "node/core/snapshot.h"
@@ -265,6 +267,7 @@ static void respond(struct worker *worker, struct worker_message *message)
     (void)worker;
     CHECK(pthread_join(settle->thread, NULL) == 0);
     list_remove(&settle->link);
+    kind_metrics_expire(settle->node);
     for (unsigned p = 0; quiescent && p < settle->node->partitions_len; p++) {
         buf_printf(&settle->busy, "%llu %s\n", (unsigned long long)settle->indexes[p],
                    role_of(&settle->node->partitions[p]));

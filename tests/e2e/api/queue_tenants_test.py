@@ -237,6 +237,7 @@ def test_the_largest_tenants_are_listed_and_counted(node, ada):
         {"tenant": "a", "depth": 0, "parked": 0, "in_flight": 0, "waiting": 1}]
     group = topic.get("/groups/g")
     assert (group["tenants"], group["held_tenants"], group["depth"]) == (3, 2, 3)
+    settle(node)
     assert [getattr(node, "holder", node).metric("belfry_queue_" + name, topic=topic.name)
             for name in ("tenants", "held_tenants", "tenant_held_messages")] == [3, 2, 3]
     expect(node.signup("eve").get(topic.path + "/groups/g/tenants"), 404)

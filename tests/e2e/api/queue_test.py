@@ -584,7 +584,6 @@ class Operator(QueueTest):
         queue.settle("nack", messages[1:])
         advance(self.node, seconds=1)
         settle(self.node)
-        self.node.holder.metric("belfry_queue_age_seconds")  # renews the cached statistics
         text = self.node.holder.client().get("/metrics").text  # each node reports the topics that it stores
         def value(name, group=',group="g"'):
             found = re.search(r'^%s\{topic="%s",partition="\d+"%s\} (\S+)$' % (name, queue.topic, group), text, re.M)

@@ -115,6 +115,7 @@ def test_a_step_after_a_write_runs_again_and_counts_each_delivery_once(world):
         assert not response.done()
     messages = response.result().json["messages"]
     assert [(m["body"], m["attempt"]) for m in messages] == [(b, 1) for b in [HOT, cold("j"), HOT, *map(cold, "kl")]]
+    settle(world.node)
     assert world.node.metric("belfry_queue_delivery_seconds_count") == 5
 
 

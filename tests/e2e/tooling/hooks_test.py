@@ -116,6 +116,17 @@ def test_settle_flushes_the_log(node):
         assert f'"request-{n}"' in node.log_text()
 
 
+def test_settle_renews_the_cached_metrics(node):
+    """A node keeps them for twenty times as long as it took to count, and it takes longer with many topics."""
+    ada = node.signup("ada")
+    for n in range(90):
+        assert ada.put(f"/v1/topics/t{n}", {}).status == 201
+    for count in range(1, 11):
+        publish(ada)
+        settle(node)
+        assert node.metrics().total("belfry_queue_messages") == count
+
+
 def test_settle_waits_for_outboxes_and_webhooks(node, receiver):
     ada, bob = node.signup("ada"), node.signup("bob")
     assert bob.put("/v1/users/me/webhook", {"url": receiver.url}).status == 201

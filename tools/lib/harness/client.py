@@ -10,7 +10,6 @@ from urllib.parse import quote
 
 from harness import settings
 from harness.metrics import Metrics
-from harness.waiting import wait
 
 # Each observer sees every exchange: method, path, request headers, request body, status, response headers and response
 # body. The end-to-end tests register one that checks it against the OpenAPI description.
@@ -159,14 +158,8 @@ class Endpoint:
         return Metrics(text)
 
     def metric(self, name: str, **labels: object) -> float:
-        """A node caches the queue's statistics between scrapes. For those, this waits until it has renewed them."""
-        began = time.monotonic()
-
-        def current() -> Metrics | None:
-            waited, metrics = time.monotonic() - began, self.metrics()
-            is_stale = name.startswith("belfry_queue_") and metrics.total("belfry_queue_age_seconds") >= waited
-            return None if is_stale else metrics
-        return wait("the queue's statistics are renewed", current).value(name, **labels)
+        """A node caches the statistics of its topics and other actors between scrapes. settle() renews them."""
+        return self.metrics().value(name, **labels)
 
     def leaderships(self) -> dict[int, bool]:
         """Whether the node leads each partition; empty if it does not respond. Fails if it refuses to tell."""

@@ -61,7 +61,8 @@ def hashing_paused(target: Target) -> Iterator[None]:
 
 def settle(target: Target, timeout: float = 20) -> None:
     """Returns when commits are applied, outboxes are empty, due alarms and background jobs (webhooks, mail, scripts)
-    have run, and the text log is flushed. For a cluster, all running nodes have then applied the same entries.
+    have run, and the text log is flushed. For a cluster, all running nodes have then applied the same entries. The
+    next scrape of /metrics has new statistics.
 
     Raises HookError with what is still busy after `timeout` seconds, stretched by BELFRY_SLOW.
     """
