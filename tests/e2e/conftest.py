@@ -31,7 +31,7 @@ DISK_TMP = tempfile.gettempdir()
 MEMORY_TMP = os.environ.get("BELFRY_MEMORY_TMP", DISK_TMP)  # tools/test provides it
 FUNCTIONAL_ELECTION_TIMEOUT_MS = 2000
 
-MODES = [mode for mode in (gateway_mode, http2_mode, simulated_mode) if mode.ENABLED]
+MODES = [mode for mode in (gateway_mode, http2_mode) if mode.ENABLED]
 for enabled in MODES:
     enabled.install()  # before any suite imports Node or Cluster
 if not simulated_mode.ENABLED:
@@ -71,9 +71,9 @@ def apply_markers(items, all_collected):
         costly_suites.mark(suite, by_suite.get(suite, []), all_collected)
 
 
-def is_simulated(item):
-    real = " ".join(simulated_mode.LEFT_OUT.values()).split()
-    return suite_of(item) in simulated_mode.SUITES and not any(is_selected(item, selector) for selector in real)
+def deselect(config, items, left_out):
+    config.hook.pytest_deselected(items=list(left_out))
+    items[:] = [item for item in items if item not in left_out]
 
 
 def select_for_mode(mode, config, items, all_collected):
@@ -83,8 +83,7 @@ def select_for_mode(mode, config, items, all_collected):
         if all_collected and not selected:
             raise pytest.UsageError(f"{mode.__name__}.py: {selector} selects no test")
         left_out |= selected
-    config.hook.pytest_deselected(items=list(left_out))
-    items[:] = [item for item in items if item not in left_out]
+    deselect(config, items, left_out)
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -93,10 +92,11 @@ def pytest_collection_modifyitems(config, items):
     apply_markers(items, all_collected and not MODES)
     for mode in MODES:
         select_for_mode(mode, config, items, all_collected)
+    if simulated_mode.ENABLED:
+        deselect(config, items, {item for item in items if not simulated_mode.is_simulated(item)})
     for item in items:
-        if is_simulated(item):
+        if simulated_mode.is_simulated(item):
             item.add_marker("simulated")
-            item.add_marker(pytest.mark.needs("simulation"))
         if not item.get_closest_marker("release"):
             item.add_marker("asan")
         if hasattr(config, "workerinput"):  # under xdist: a group runs on one worker, in order
@@ -117,8 +117,7 @@ class Half:
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, config, items):
         suites = sorted(set(map(suite_of, items)))[int(os.environ["HALF"]) - 1::2]
-        config.hook.pytest_deselected(items=[item for item in items if suite_of(item) not in suites])
-        items[:] = [item for item in items if suite_of(item) in suites]
+        deselect(config, items, {item for item in items if suite_of(item) not in suites})
 
 
 def pytest_configure(config):
@@ -144,8 +143,9 @@ def pytest_report_collectionfinish(config, items):
     if not config.option.collectonly:
         return []
     short = [item for item in items if not item.get_closest_marker("soak") and not item.get_closest_marker("speed")]
-    sessions = {"simulated" if is_simulated(item) else "isolated" if needs.of(item) else "portable" for item in short}
-    return ["left out: " + line for line in needs.summary(short)] + ["session: " + name for name in sorted(sessions)]
+    kinds = {f"{'full' if needs.of(item) else 'default'} {'simulated' if simulated_mode.is_simulated(item) else 'real'}"
+             for item in short}
+    return ["left out: " + line for line in needs.summary(short)] + ["kind: " + name for name in sorted(kinds)]
 
 
 def pytest_report_header():
@@ -158,7 +158,7 @@ def pytest_report_header():
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_protocol(item):
     if simulated_mode.ENABLED:
-        simulated_mode.run(item, suite_of(item))
+        simulated_mode.run(item)
         return True
 
 
@@ -242,7 +242,8 @@ def keep_logs(item):
 def pytest_runtest_makereport(item, call):
     report = (yield).get_result()
     is_own_build = item.get_closest_marker(BUILD) or (BUILD == "release" and not needs.of(item))
-    is_own_mode = simulated_mode.ENABLED if item.get_closest_marker("simulated") else is_own_build
+    needs_virtual_time = item.get_closest_marker("simulated") and "simulation" in needs.of(item)
+    is_own_mode = simulated_mode.ENABLED if needs_virtual_time else is_own_build
     if report.skipped and is_own_mode:  # a test may skip only on a build that is not its own
         report.outcome, report.longrepr = "failed", f"unexpected skip: {report.longrepr[-1]}"
     if report.failed:

@@ -228,7 +228,8 @@ EXPORT int getrusage(__rusage_who_t who, struct rusage *out)
 
 EXPORT int gethostname(char *out, size_t cap)
 {
-    (void)snprintf(out, cap, "node%d", this_machine);
+    const char *suffix = getenv("SIMULATION_HOST_SUFFIX");
+    (void)snprintf(out, cap, "node%d%s", this_machine, suffix != NULL ? suffix : "");
     return 0;
 }
 

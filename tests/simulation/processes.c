@@ -14,7 +14,8 @@
 
 #include "tests/simulation/io.h"
 
-#define WORLD_FILE "world" /* in the working directory, which all processes share */
+#define WORLD_FILE "world"            /* in the driver's working directory */
+#define WORLD_PATH "SIMULATION_WORLD" /* names that file for processes with another working directory */
 #define ROLE "SIMULATION_ROLE"
 enum { FIRST_PID = 1 << 23 }; /* above those of the kernel */
 
@@ -27,7 +28,8 @@ struct launch {
 
 static void map_world(void)
 {
-    int fd = REAL(open)(WORLD_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    const char *path = getenv(WORLD_PATH);
+    int fd = REAL(open)(path != NULL ? path : WORLD_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0 || ftruncate(fd, sizeof *world) != 0) {
         die("cannot create the shared file");
     }

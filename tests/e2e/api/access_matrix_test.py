@@ -31,6 +31,7 @@ from strict_receivers import Server
 from strict_smtp import StrictSmtp
 from ws import Socket
 
+pytestmark = pytest.mark.real_time("it calls select(), which is not simulated")
 PAGE = Path(__file__).parents[3] / "docs/reference/access.md"
 FACADES = ("tasks", "remindme", "minitwit", "beep", "chat", "beanstalkd", "sqs")
 INVITE, SEND = 8, 0x80

@@ -11,6 +11,7 @@ from calls import voice_pair
 from harness import Node, settings
 from harness.cli import succeeds
 
+pytestmark = pytest.mark.real_time("calls use UDP")
 URLS = ["turn:turn.example.org", "turns:[2001:db8::1]:443?transport=tcp"]
 
 

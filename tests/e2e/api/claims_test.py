@@ -11,6 +11,7 @@ from harness.cli import operate
 from harness.client import ok
 from harness.hooks import advance, settle
 
+pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 CLAIMED, DECIDED = 1, 2  # commands of a request
 
 

@@ -6,6 +6,8 @@ import struct
 import subprocess
 import urllib.parse
 
+import pytest
+
 from belfry import BINARY, Node, NodeTest, wait_until
 from cluster import ClusterTest
 from harness.cli import belfry, succeeds
@@ -235,6 +237,7 @@ class Backup(FilesTest):
         again.start()
         self.assertTrue(self.expect(again.client(amy.token).get("/v1/files/" + file["id"]), 200).body == content)
 
+    @pytest.mark.real_time("it runs a command in the background")
     def test_a_backup_waits_for_files_or_says_how_many_it_lacks(self):
         node = Node().start()
         self.addCleanup(node.close)

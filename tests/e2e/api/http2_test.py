@@ -22,6 +22,7 @@ from harness import free_ports
 from harness.browser import Browser
 from stalled_start import HOLD_SECONDS, stalled_start
 
+pytestmark = pytest.mark.real_time("the protocol must meet real sockets and parallel threads")
 MIB = 1 << 20
 STREAMS_MAX, RESETS_MAX = 128, 500  # node/http/http2_inner.h
 CONTENT = random.Random(1).randbytes(2_500_000)

@@ -13,6 +13,7 @@ from belfry import NodeTest, SLOW, raw, wait_until
 from harness.cli import belfry
 from harness.hooks import settle
 
+pytestmark = pytest.mark.real_time("the protocol must meet real sockets and parallel threads")
 OK = b"GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"
 
 

@@ -9,6 +9,7 @@ from harness.cli import operate
 from harness.cuts import Cutter
 from harness.hooks import advance, settle
 
+pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 ROUTE, PIPELINE = "/cluster/event-route", "/cluster/chat-pipeline"
 
 

@@ -6,6 +6,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from accounts import sent_by
 from belfry import Client, Node, NodeTest, raw, wait_until
 from cluster import ClusterTest
@@ -60,6 +62,7 @@ class Rates(NodeTest):
 
 
 class Settings(unittest.TestCase):
+    @pytest.mark.real_time("it starts the node through env -u")
     def test_listeners_have_their_own_and_they_change_while_the_node_runs(self):
         node = Node()
         self.addCleanup(node.close)

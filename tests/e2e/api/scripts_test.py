@@ -206,6 +206,7 @@ class Programs(NodeTest):
         self.expect(self.amy.delete(PROGRAMS + "incoming"), 204)
         self.expect(self.amy.delete(PROGRAMS + "incoming"), 404)
 
+    @pytest.mark.real_time("it pauses the node's helper processes")
     def test_a_program_that_cannot_be_checked_now_is_not_called_wrong(self):
         def refused():
             runners = self.node.runners()

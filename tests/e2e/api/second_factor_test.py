@@ -8,6 +8,8 @@ import unittest
 from email.utils import parsedate_to_datetime
 import urllib.parse
 
+import pytest
+
 from accounts import PASSWORD, administrator, login, sent_by
 from authenticator import App, FactorTest
 from belfry import Client, Node, NodeTest, wait_until
@@ -266,6 +268,7 @@ class Secret(FactorTest, unittest.TestCase):
             self.expect(login(node, name, code=app.code()), 200)
 
 
+@pytest.mark.real_time("it preloads a library that sets the clock")
 class Clocks(FactorTest, unittest.TestCase):
     """A wall clock that jumps: codes go by the cluster's date, which does not follow it."""
     expect = NodeTest.expect

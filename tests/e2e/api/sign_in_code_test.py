@@ -81,6 +81,7 @@ def test_no_response_reveals_who_gets_a_code(site):
     expect(site.post("forgot", email=others[0]), 204)
 
 
+@pytest.mark.real_time("it runs the clients' programs")
 @pytest.mark.parametrize("language", ["python", pytest.param("js", marks=pytest.mark.needs("node"))])
 def test_the_clients_sign_in_with_a_code(site, tmp_path, language):
     ada = Owner(site)

@@ -70,6 +70,7 @@ def test_the_key_of_a_qr_code_works_once(site):
     assert len(alan.get("/v1/auth/sessions").json["items"]) == 3
 
 
+@pytest.mark.real_time("oathtool reads the real clock")
 def test_a_qr_code_makes_a_session_of_its_own(site):
     node, port = site[0], site[1]["beep"]
     grace, phone, shared, own = node.signup("grace"), Beep(port), Beep(port), Beep(port)

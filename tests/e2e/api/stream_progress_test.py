@@ -9,6 +9,7 @@ import harness
 from harness.client import expect
 from rig.simulation.queue_model.consumers import streamed
 
+pytestmark = pytest.mark.needs("time")
 TOPIC = "/v1/topics/jobs"
 GROUP = TOPIC + "/groups/g"
 ATTEMPTS, LEASE_S = 6, 5

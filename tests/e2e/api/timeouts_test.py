@@ -52,6 +52,7 @@ def assert_silent_for(node, sock, ms):
     wait("the timeout", lambda: has_input(sock))
 
 
+@pytest.mark.real_time("it duplicates a socket")
 @pytest.mark.parametrize("sent, ms, response", [(b"GET / HT", 10_000, b"HTTP/1.1 408"),
                                                 (LOGIN + b"x", 30_000, b"HTTP/1.1 408"),
                                                 (b"", 75_000, b"")], ids=["head", "body", "idle"])

@@ -18,6 +18,7 @@ from topics import HOUR_MS, Topic
 from webhook_receiver import Receiver
 from wide_topics import COUNT, MESSAGES, WideTopic
 
+pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 KEY = {"Idempotency-Key": "once"}
 
 

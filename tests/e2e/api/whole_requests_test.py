@@ -19,6 +19,7 @@ from harness.runs import faults_in_log
 from http2 import Connection
 from releases import release_binary
 
+pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 NO_ALARM = ("--disable-operations", "events.resume_follow_ups,consistency.repair")  # both deliver follow-ups
 numbers = itertools.count()
 

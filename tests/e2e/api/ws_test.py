@@ -19,6 +19,7 @@ from cluster import ClusterTest
 from events import Stream
 from ws import BINARY as BINARY_FRAME, CLOSE, CONTINUATION, PING, PONG, TEXT, Refused, Socket, frame
 
+pytestmark = pytest.mark.real_time("the protocol must meet real sockets and parallel threads")
 MESSAGE_MAX, CALLS_MAX, SIGN_IN_S, PING_S = 64 * 1024, 32, 10, 20  # as in node/base/limits.h
 SPLIT = "κόσμε 𐍈".encode()
 

@@ -16,6 +16,7 @@ import cluster
 from belfry import CHEAP, SLOW, Node, wait_until
 from harness.hooks import hashing_paused
 
+pytestmark = pytest.mark.real_time("it loads nodes from parallel threads")
 SECONDS = float(os.environ.get("SECONDS_EACH", "4"))
 # Long enough to outweigh what surrounds a hash; still a fraction of the default.
 COST = ["--argon2-memory-kib", "4096", "--argon2-passes", "1"]

@@ -20,7 +20,7 @@ from queue_trouble import SECONDS, SEED, Trouble, TroubleTest
 from total_queue import millis
 from wall_clock import DAY, HOUR, S, YEAR, can_lie
 
-pytestmark = pytest.mark.needs("time")
+pytestmark = [pytest.mark.needs("time"), pytest.mark.real_time("it preloads a library that sets the clock")]
 
 
 def date(in_ms):

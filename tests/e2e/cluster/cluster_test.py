@@ -24,6 +24,7 @@ from harness import free_ports
 from harness.cli import belfry, succeeds
 from secret_files import wait_complete
 
+pytestmark = pytest.mark.needs("time")
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
 ROUNDS = int(os.environ.get("ROUNDS", "1"))
 PAIRS = int(os.environ.get("PAIRS", "300"))
@@ -82,6 +83,7 @@ class Starts(ClusterTest):
             cluster.wait_ready()
             self.assertEqual(self.expect(cluster.at(i, user).get("/v1/reminders/" + made["id"]), 200).json, made)
 
+    @pytest.mark.real_time("it reads the kernel's socket statistics")
     @pytest.mark.needs("ss")
     @unittest.skipIf(shutil.which("ss") is None, "ss (Debian: iproute2) counts the bytes of a connection")
     def test_after_a_node_comes_back_each_speaks_to_each_without_a_detour(self):

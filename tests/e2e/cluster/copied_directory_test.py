@@ -7,7 +7,7 @@ import pytest
 from harness import Node, free_ports
 from shared_fixtures import cluster_fixture
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 ORIGINAL, COPY = 2, 3
 REPORT_INTERVAL_S = 0.4  # a node reports its progress every 100 ms, and proposes its run every 300 ms
 

@@ -7,6 +7,7 @@ import pytest
 from harness import Cluster, wait
 from harness.cli import belfry, operate
 
+pytestmark = pytest.mark.needs("time")
 SMALL = ("--workers", "1", "--partitions", "2")
 
 

@@ -15,7 +15,7 @@ from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 from two_sets import FLAGS, TwoSets, served
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 
 
 class Site(TwoSets):

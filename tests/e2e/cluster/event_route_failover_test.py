@@ -10,7 +10,7 @@ from harness import Cluster
 from harness.cli import operate
 from harness.client import expect
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 
 
 def create_reminders(cluster, user, stop):

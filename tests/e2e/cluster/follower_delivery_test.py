@@ -15,7 +15,8 @@ from rig.simulation.lab import SimulatedLab
 from rig.workloads.sqs_fifo import signed_headers
 
 pytestmark = [pytest.mark.release,
-              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest")]
+              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest"),
+              pytest.mark.needs("simulation")]
 
 SYNC_S, SETTLE_S, TIMEOUT_S = 0.02, 0.08, 2
 HINTS_PORT, SQS_PORT, BEANSTALKD_PORT = 8090, 9324, 11300

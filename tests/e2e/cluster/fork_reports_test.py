@@ -8,7 +8,8 @@ import simulated_mode
 from forks import ForkTopic
 from harness import Node
 
-pytestmark = [pytest.mark.release, pytest.mark.skipif(not simulated_mode.ENABLED, reason="it needs virtual time")]
+pytestmark = [pytest.mark.release, pytest.mark.skipif(not simulated_mode.ENABLED, reason="it needs virtual time"),
+              pytest.mark.needs("simulation")]
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ import pytest
 import belfry  # noqa: F401
 from harness import Cluster, free_ports
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 
 GATEWAYS = (3, 4)
 WRITES_EACH_PHASE = 40

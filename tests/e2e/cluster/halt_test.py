@@ -7,9 +7,12 @@ import random
 import threading
 import time
 
+import pytest
+
 from belfry import halt
 from cluster import ClusterTest
 
+pytestmark = pytest.mark.needs("time")
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
 ROUNDS = int(os.environ.get("ROUNDS", "5"))
 RECENT, PAGE = 60, 200  # every read must show the reminders made last, if its page goes back that far

@@ -193,6 +193,7 @@ def test_a_large_reply_is_made_at_the_entry_node(site):
     assert search.result().headers["X-Belfry-Node"] == id_of(site.entry)
 
 
+@pytest.mark.real_time("it resets a connection by SO_LINGER")
 def test_a_peer_drops_the_query_of_a_client_that_has_left(site):
     def begin():
         sock = sockets.enter_context(socket.create_connection(("127.0.0.1", site.entry.port)))

@@ -17,6 +17,8 @@ from cluster import ClusterTest
 from harness import free_ports, preload
 from harness.cli import belfry, succeeds
 
+pytestmark = pytest.mark.needs("time")
+
 
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
 SMALL_LOG = ("--log-segment-mib", "4", "--log-keep-mib", "0", "--durable-interval-ms", "200")

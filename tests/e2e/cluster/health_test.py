@@ -30,7 +30,7 @@ from harness import Cluster, wait
 from harness.cli import belfry, operate
 from harness.hooks import settle
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 
 STALLS = ("SYNC", "STATE", "WORKER")
 

@@ -9,6 +9,7 @@ from harness.browser import Browser
 from harness.cli import operate
 from shared_fixtures import closing_fixture
 
+pytestmark = pytest.mark.needs("time")
 SMALL = ("--workers", "1", "--partitions", "4", "--log-segment-mib", "4")
 
 

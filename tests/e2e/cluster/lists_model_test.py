@@ -12,7 +12,7 @@ from harness.hooks import settle
 from harness.records import partition_of
 from shared_lists import ListUser, due_in, user_apart_from
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 
 WEIGHTS = {"create_list": 3, "invite": 12, "accept": 16, "remove": 3, "delete_list": 1, "block": 2, "add": 10,
            "assign": 8, "tick": 3, "fire": 8, "move": 4, "delete": 2, "delete_account": 0.7}

@@ -8,7 +8,7 @@ import pytest
 from harness import Cluster
 from harness.cli import operate
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 ANNOUNCED_S = 30  # for an empty state
 
 

@@ -33,6 +33,7 @@ def test_a_status_lists_only_the_partitions_of_its_sender(gateway):
     assert status_bytes(gateway) < 16 * 24 < status_bytes(gateway.storage)
 
 
+@pytest.mark.real_time("that release reads its memory from /proc")
 @pytest.mark.needs("history")
 def test_an_earlier_release_gets_a_status_that_it_can_read():
     old = Node("--workers", "1", "--partitions", "4", binary=release_binary("0.4.0"))

@@ -13,7 +13,8 @@ from harness.records import partition_of
 from rig.simulation import world
 
 pytestmark = [pytest.mark.release,
-              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest")]
+              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest"),
+              pytest.mark.needs("simulation")]
 
 FLAGS = ("--workers", "1", "--limits", "off")
 ROUND_TRIP_S = 0.03

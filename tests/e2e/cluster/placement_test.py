@@ -28,7 +28,7 @@ from harness.client import ok
 from harness.records import partition_of
 from two_sets import partition_of_name, served
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 MIB = 1 << 20
 BODY = "x" * 60_000
 PLAIN = ("--workers", "1", "--limits", "off", "--log-segment-mib", "4")

@@ -28,7 +28,7 @@ from harness.records import partition_of
 from releases import all_fixtures
 from two_sets import partition_of_name, served
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 MIB = 1 << 20
 PARTITIONS = 3
 PLAIN = ("--workers", "1", "--limits", "off", "--quotas", "off", "--log-segment-mib", "4")

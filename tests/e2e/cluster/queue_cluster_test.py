@@ -10,6 +10,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from belfry import BINARY, SLOW
 from cluster import Cluster, ClusterTest
 from harness.hooks import settle
@@ -19,6 +21,8 @@ from total_queue import Entry, Judge, Load, Topic, number_of
 from rig.simulation.lab import SimulatedLab
 import simulated_mode
 from harness.cli import belfry
+
+pytestmark = pytest.mark.needs("time")
 
 
 class Cut(Trouble):

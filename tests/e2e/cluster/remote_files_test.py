@@ -68,6 +68,7 @@ def test_a_gateway_neither_serves_nor_counts_a_corrupt_file(pair):
     assert pair.gateway.is_ready() and stored(pair.gateway) == set()
 
 
+@pytest.mark.real_time("it uses UDP")
 def test_a_voice_call_is_joined_at_a_gateway(pair, request):
     def assert_equal(left, right):
         assert left == right
@@ -173,6 +174,7 @@ def test_an_upload_needs_a_majority_of_its_own_partition(sets):
     cluster.wait("the third holder fetches it", lambda: cluster.having(file, b"on two disks") == holders)
 
 
+@pytest.mark.real_time("it depends on the times of files")
 def test_files_survive_a_move_whose_source_dies_and_old_holders_free_their_disks(sets):
     cluster, amy, partition = sets.cluster, sets.amy, sets.partition
     old = cluster.voters(partition)

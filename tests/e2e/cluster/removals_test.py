@@ -11,7 +11,7 @@ from accounts import administrator
 from harness import Cluster as BaseCluster, wait
 from harness.cli import belfry, operate
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 SMALL = ("--partitions", "2", "--workers", "1", "--replace-after-s", "3600")
 
 

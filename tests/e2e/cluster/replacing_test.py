@@ -14,7 +14,7 @@ from harness.cli import operate
 from harness.metrics import Metrics
 from harness.records import upload
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 SMALL = ("--partitions", "2", "--workers", "1")
 MIB = 1 << 20
 

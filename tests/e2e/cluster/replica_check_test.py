@@ -26,6 +26,7 @@ from harness.hooks import settle
 from planted_faults import reminder
 from rig.machine import ALARM
 
+pytestmark = pytest.mark.needs("time")
 FLAGS = ("--partitions", "1", "--workers", "1", "--limits", "off")
 PARTITIONS = (0, 1)
 MARK = "diverge-?"  # of tests/hooks/divergence.c

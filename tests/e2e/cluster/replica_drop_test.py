@@ -5,9 +5,12 @@ The cheapest way to move all partitions off a node is to restart it as a gateway
 import json
 import re
 
+import pytest
+
 from harness import Cluster
 from harness.cli import operate
 
+pytestmark = pytest.mark.needs("time")
 PARTITIONS = 2
 FLAGS = ("--partitions", str(PARTITIONS), "--workers", "2", "--log-segment-mib", "4", "--log-keep-mib", "0",
          "--durable-interval-ms", "100", "--limits", "off")

@@ -13,7 +13,7 @@ from harness import Cluster, Node, free_ports
 from harness.cli import belfry
 from harness.records import partition_of
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 MIB = 1 << 20
 PARTITION_MIB, RATE_MIB = 18, 16
 GATEWAY = 6  # it never restarts

@@ -13,6 +13,8 @@ from harness.client import expect
 from harness.hooks import settle
 from ws import Refused, Socket
 
+pytestmark = pytest.mark.needs("time")
+
 
 @pytest.fixture
 def three():

@@ -8,7 +8,7 @@ from harness import Cluster
 from harness.cli import belfry
 from secret_files import NEW, OLD, counts, give, report, wait_complete
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 
 
 def start(cluster, *secrets):

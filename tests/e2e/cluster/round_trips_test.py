@@ -20,6 +20,7 @@ from harness.cli import operate
 from harness.gateway import GatewayNode
 from harness.hooks import settle
 
+pytestmark = pytest.mark.needs("time")
 HOT_PATH, LIST = 3, 8  # round trips at most
 PARTITIONS = 16
 PAGE = 200  # the largest

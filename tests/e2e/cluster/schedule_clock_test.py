@@ -11,7 +11,8 @@ from harness.cli import operate
 from harness.client import expect, ok
 from wall_clock import DAY, can_lie
 
-pytestmark = [pytest.mark.needs("time"), pytest.mark.release]
+pytestmark = [pytest.mark.needs("time"), pytest.mark.release,
+              pytest.mark.real_time("it preloads a library that sets the clock")]
 SCHEDULES = "/v1/topics/t/schedules"
 
 

@@ -14,7 +14,8 @@ from rig.simulation.world import Route
 from two_sets import FLAGS, partition_of_name
 
 pytestmark = [pytest.mark.release,
-              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest")]
+              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest"),
+              pytest.mark.needs("simulation")]
 
 
 def lateness(owner, topic, due):

@@ -11,6 +11,7 @@ from harness import Cluster as BaseCluster, client as harness_client, wait
 from harness.cli import belfry, operate
 from releases import release_binary
 
+pytestmark = pytest.mark.needs("time")
 PARTITIONS = 4
 SMALL = ("--partitions", str(PARTITIONS), "--workers", "1", "--limits", "off")
 

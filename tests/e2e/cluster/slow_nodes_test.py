@@ -18,7 +18,8 @@ from rig.simulation.world import Route
 from two_sets import FLAGS, PARTITIONS, partition_of_name
 
 pytestmark = [pytest.mark.failover, pytest.mark.release,
-              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest")]
+              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest"),
+              pytest.mark.needs("simulation")]
 
 LARGE = b"x" * 16_000  # four fill the smallest window
 BEANSTALKD_PORT = 11300

@@ -11,7 +11,7 @@ import pytest
 from comparisons import assert_never_differed, wait_compared
 from harness import Node, free_ports, wait
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 FLAGS = ("--partitions", "1", "--workers", "1", "--log-segment-mib", "4", "--log-keep-mib", "0",
          "--durable-interval-ms", "100")
 MIB = 1 << 20

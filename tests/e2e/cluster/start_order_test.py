@@ -14,7 +14,7 @@ import pytest
 from harness import Cluster, settings
 from harness.cli import belfry, operate, succeeds
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 ADA = {"username": "ada", "email": "ada@example.org", "password": "correct horse"}
 DECIDE_S = 3  # an empty node listens for two seconds
 

@@ -9,7 +9,7 @@ from harness.cli import belfry
 from harness.hooks import settle
 from harness.ports import free_ports
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 SMALL = ("--partitions", "1", "--workers", "1")
 
 

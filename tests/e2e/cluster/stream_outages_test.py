@@ -12,6 +12,7 @@ from harness.hooks import advance, settle
 from harness.records import partition_of
 from ws import Socket
 
+pytestmark = pytest.mark.needs("time")
 SMALL = ("--partitions", "4", "--workers", "1", "--limits", "off")
 
 

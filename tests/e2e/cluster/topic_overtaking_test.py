@@ -14,6 +14,7 @@ from harness.hooks import advance, settle
 from topics import HOUR_MS
 from wide_topics import COUNT, WideTopic
 
+pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 QUEUE, DO_RUN_DUE = 5, 39
 
 

@@ -19,6 +19,7 @@ from belfry import SANITIZER, SLOW
 from facade import FacadeTest, facade_cluster
 from harness.hooks import advance, settle
 
+pytestmark = pytest.mark.real_time("it calls select(), which is not simulated")
 ROUNDS = int(os.environ.get("ROUNDS", "3"))
 
 

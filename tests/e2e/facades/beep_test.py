@@ -11,6 +11,8 @@ import tempfile
 import urllib.parse
 import zlib
 
+import pytest
+
 from authenticator import App
 from beep import ORIGIN, Beep
 from belfry import wait_until
@@ -523,6 +525,7 @@ class Call(Port):
         self.media.close()
 
 
+@pytest.mark.real_time("calls use UDP")
 class Calls(FacadeTest):
     """People in a voice channel."""
     facade = "beep"

@@ -98,6 +98,7 @@ def manuals_worker(node, nodes):
             worker.kill()
 
 
+@pytest.mark.real_time("it runs a Python program")
 def test_the_manuals_worker_is_added_and_removed_under_load(chat, node, root):
     senders, reader = [Chatter(*entry) for entry in chat], Chatter(*chat[0])
     phase, allowance, stops, sent = "before", 100, threading.Event(), {sender: [] for sender in senders}

@@ -429,6 +429,7 @@ def test_concurrent_creations_and_tags(cluster):
 
 # ---- real clients ----
 
+@pytest.mark.real_time("it runs a Python program")
 @pytest.mark.parametrize("source", ["system", pytest.param("newest", marks=pytest.mark.needs("conda"))])
 def test_boto3(cluster, source):
     python = sqs.installed("--boto3") / "bin/python" if source == "newest" else "/usr/bin/python3"

@@ -197,6 +197,7 @@ def test_active_directory_follows_nested_groups(node, directory):
 # ---- several servers, and servers that hang ----
 
 
+@pytest.mark.real_time("it reads the node's CPU time")
 def test_every_step_has_a_deadline_and_none_spins(node, directory):
     """All wait at the same time: for the TLS handshake, in the middle of a response, and for a whole one."""
     for login in "half", "mute", "groupless":

@@ -17,6 +17,7 @@ from harness.client import expect, ok
 from harness.hooks import advance, now_ms, settle
 from mock_issuer import REDIRECT
 
+pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 SESSION, APP = "/v1/auth/oidc/session", "https://app.example.org"
 CHEAP = "--argon2-memory-kib", "8", "--argon2-passes", "1"
 FLAGS = "--oidc-link-by-email", "--oidc-admin-group", "staff", "--cors-origins", APP, *CHEAP

@@ -117,6 +117,7 @@ def test_only_an_account_without_a_password_sets_its_address_without_one(site):
     assert local.put("/v1/users/me/email", {"email": "x@example.org", "password": ""}).status == 401
 
 
+@pytest.mark.real_time("oathtool reads the real clock")
 def test_the_second_factor_is_required(site):
     user, password = site.node.signup("careful"), {"password": "correct horse"}
     assert user.post("/v1/users/me/identities/oidc", {**site.come_back("careful"), **password}).status == 201

@@ -11,6 +11,7 @@ from harness.client import ok
 from push_service import PushService
 from webhook_receiver import LOOPBACK, Receiver
 
+pytestmark = pytest.mark.needs("time")
 FLAGS = ("--workers", "2", *LOOPBACK)
 IN_ORDER = "+1 -1 +2 -2 +3 -3".split()
 

@@ -12,6 +12,7 @@ from harness.client import expect
 from harness.settings import SLOW
 from webhook_receiver import LOOPBACK, Receiver
 
+pytestmark = pytest.mark.needs("time")
 numbers = itertools.count()
 
 

@@ -17,6 +17,7 @@ from certificates import Certificates
 from harness import Node, free_ports, wait
 from harness.cli import belfry, operate
 
+pytestmark = pytest.mark.real_time("belfry bench waits in calls that are not simulated")
 JMETER = Path(__file__).resolve().parents[3] / "bench/jmeter/run"
 TIMEOUT_S = 120 * SLOW
 NO_PROXY = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}

@@ -20,6 +20,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 from harness import Node, settings, wait
 from harness.cli import belfry
 
+pytestmark = pytest.mark.real_time("the protocol must meet real sockets and parallel threads")
 PEM, DER = serialization.Encoding.PEM, serialization.Encoding.DER
 PKCS8, TRADITIONAL = serialization.PrivateFormat.PKCS8, serialization.PrivateFormat.TraditionalOpenSSL
 PASSPHRASE = serialization.BestAvailableEncryption(b"secret")

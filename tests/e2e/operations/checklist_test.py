@@ -17,7 +17,7 @@ from harness.client import ok
 from harness.metrics import Metrics
 from recipes import adapted, running
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.real_time("it runs openssl, and uses TLS")]
 
 NO_PROXY = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
 SHORT_BENCH = ("--seconds", 1, "--connections", 3, "--rate", 30)

@@ -57,6 +57,7 @@ def test_the_reference_of_the_commands_is_short():
     assert (ROOT / "docs/reference/commands.md").stat().st_size <= 35_000
 
 
+@pytest.mark.real_time("it runs bash")
 @pytest.mark.parametrize("words, expected", [("re", "restart remove redrive restore recover"), ("nod", "nodes"),
                                              ("backups c", "create"), ("serve --sync", "--sync-gap-us")])
 def test_completion_knows_more_than_the_short_help(words, expected):

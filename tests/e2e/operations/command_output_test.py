@@ -94,6 +94,7 @@ def test_bodies_are_printed_as_published(node):
     assert acknowledged(user) == {"dead": 0, "table": len(BODIES), "json": len(BODIES)}
 
 
+@pytest.mark.real_time("the command writes to a given file")
 def test_messages_that_cannot_be_printed_are_not_acknowledged(node):
     user = publish(node, "1")
     with open("/dev/full", "w") as full:

@@ -7,6 +7,8 @@ import stat
 import threading
 import unittest
 
+import pytest
+
 from authenticator import App
 from belfry import Node
 from certificates import Certificates
@@ -14,6 +16,8 @@ from cluster import ClusterTest
 from harness import free_ports
 from harness.cli import belfry
 from terminal import wide
+
+pytestmark = pytest.mark.real_time("it runs openssl, and uses TLS")
 
 
 def run(*words, typed=None, **settings):

@@ -12,6 +12,7 @@ import yaml
 from harness.cli import belfry
 from harness.settings import ROOT
 
+pytestmark = pytest.mark.real_time("it runs shell scripts")
 FORMER, CURRENT = ROOT / "tools/container", ROOT / "tools/packaging/container"
 CHECKOUT = {"tools/deps": "", "tools/package": 'mkdir "$1" && touch "$1/belfry_built.deb"'}
 BUILD = {"belfry_0.9.0-1_amd64.deb": "", "belfry_0.10.0-1_amd64.deb": ""}

@@ -2,12 +2,15 @@
 import contextlib
 import subprocess
 
+import pytest
+
 from documented_steps import steps
 from harness import Node, ports, wait
 from harness.cli import belfry
 from harness.client import expect
 
 
+@pytest.mark.real_time("it runs bash")
 def test_three_nodes_keep_the_tokens_and_data_of_the_first():
     with contextlib.ExitStack() as stack:
         first, *others = nodes = [stack.enter_context(contextlib.closing(Node())) for _ in range(3)]

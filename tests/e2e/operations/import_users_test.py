@@ -324,6 +324,7 @@ def test_a_request_refuses_its_own_repetitions(root):
     assert [result["outcome"] for result in results] == ["created", "refused", "refused", "refused"]
 
 
+@pytest.mark.real_time("it preloads a library that interrupts requests")
 def test_an_import_that_is_killed_and_repeated_gives_each_user_once():
     with contextlib.closing(Node(*FLAGS)) as node:
         cutter = Cutter(node)

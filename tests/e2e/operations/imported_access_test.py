@@ -26,6 +26,7 @@ from harness.hooks import advance, now_ms, post_as_operator, settle
 from releases import release_binary
 from user_sources import BCRYPT, MANUAL, OLD_PASSWORD, TOTP_KEY, TOTP_SECRET, SourceUser, keycloak_record
 
+pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 FLAGS = "--email-sign-in", "--argon2-memory-kib", "8", "--argon2-passes", "1"
 KINDS = {
     "password": [{"username": "Ann"}],

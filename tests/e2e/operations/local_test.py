@@ -22,7 +22,7 @@ from harness.runs import faults_in_log
 from rig.real.attached import Invocation, holder
 from rig.real.system import SetupError
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.real_time("belfry local starts nodes of its own")]
 CHEAP = ["--partitions", "2", *settings.CHEAP_HASHING]
 SHORT_DRILL = ["--rounds", "1", "--every", "1", "--away", "0.3", "--warm-up", "0.3", "--connections", "4",
                "--client-timeout", 10 * settings.SLOW, "--json"]

@@ -5,6 +5,8 @@ import signal
 import subprocess
 import unittest
 
+import pytest
+
 from accounts import administrator
 from belfry import BINARY, SLOW, Node, raw, wait_until
 from cluster import Cluster
@@ -99,6 +101,7 @@ class Logs(unittest.TestCase):
         code, _, err = run(node, "level=loud")
         self.assertEqual((code, "the level must be" in err), (1, True))
 
+    @pytest.mark.real_time("it runs a command in the background")
     def test_follow(self):
         with subprocess.Popen([BINARY, "logs", "--data", self.cluster.nodes[0].data, "--follow", "path=/v1/reminders/new-*"], stdout=subprocess.PIPE, text=True) as follower:
             try:
@@ -158,6 +161,7 @@ class Masks(unittest.TestCase):
 
 
 class Faults(unittest.TestCase):
+    @pytest.mark.real_time("it sends a fatal signal")
     def test_a_node_that_ends_by_a_fault_says_so_and_one_that_is_gone_is_named(self):
         with Cluster(3) as cluster:
             victim, name = cluster.nodes[2], cluster.nodes[2].log_text()

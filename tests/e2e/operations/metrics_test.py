@@ -15,6 +15,7 @@ from cluster import ClusterTest
 from harness.cli import belfry, succeeds
 from webhook_receiver import Receiver
 
+pytestmark = pytest.mark.real_time("it runs openssl, and uses TLS")
 MONITORING = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "tools", "packaging", "monitoring")
 
 

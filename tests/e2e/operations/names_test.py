@@ -6,11 +6,14 @@ import socket
 import ssl
 import unittest
 
+import pytest
+
 from belfry import SLOW, Node, NodeTest, raw, wait_until
 from certificates import Certificates, TlsTest
 from harness import free_ports
 from harness.cli import belfry, succeeds
 
+pytestmark = pytest.mark.real_time("it runs openssl, and uses TLS")
 GET = b"GET %s HTTP/1.1\r\nHost: %s\r\n\r\n"
 LAST = b"GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n"
 

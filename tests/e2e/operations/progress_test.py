@@ -20,6 +20,7 @@ from harness import Node, free_ports, preload, settings, wait
 from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 
+pytestmark = pytest.mark.real_time("it holds commands and nodes in calls that are not simulated")
 FIRST_LINE_S = 2.1
 
 

@@ -14,6 +14,8 @@ from harness.cli import belfry, succeeds
 from harness.ports import free_ports
 from stalled_start import HOLD_SECONDS, stalled_start
 
+pytestmark = pytest.mark.real_time("it holds commands and nodes in calls that are not simulated")
+
 
 @pytest.fixture
 def node():

@@ -12,6 +12,7 @@ from harness.cuts import Cutter
 from harness.hooks import settle
 from harness.records import partition_of
 
+pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 WORKERS = 2
 DELIVERY, ERASURE = 2, 3  # the outbox's commands after a post
 

@@ -231,6 +231,7 @@ class Moves(TenantsTest):
             page = self.expect(boss.get("/v1/cluster/spaces/%s/export?cursor=%s" % (space, base64.urlsafe_b64encode(place).decode().rstrip("="))), 200).json
             self.assertEqual([sort for item in page["items"] for sort in item], sorts)
 
+    @pytest.mark.real_time("it calls select(), which is not simulated")
     def test_members_see_what_they_saw(self):
         here = {name: self.node.signup(name) for name in ("ada", "ben", "cat", "dan", "eve", "fay")}
         there = {name: self.target.signup("benedict" if name == "ben" else name) for name in here}

@@ -93,6 +93,7 @@ def test_login_explains_a_password_that_fails(running, tmp_path):
     assert status == 2 and "none was given" in errors
 
 
+@pytest.mark.real_time("it runs a command in the background")
 @pytest.mark.parametrize("channel", [os.pipe, lambda: os.openpty()[::-1]], ids=["pipe", "terminal"])
 def test_login_does_not_wait_for_the_end_of_its_input(running, tmp_path, channel):
     theirs, ours = channel()

@@ -6,11 +6,14 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from belfry import SLOW, Node, raw, wait_until
 from certificates import Certificates, TlsTest
 from harness import free_ports
 from harness.cli import belfry
 
+pytestmark = pytest.mark.real_time("the protocol must meet real sockets and parallel threads")
 GET = b"GET %s HTTP/1.1\r\nHost: localhost\r\n\r\n"
 LAST = GET[:-2] + b"Connection: close\r\n\r\n"  # raw() waits for its answer, and no longer
 

@@ -419,6 +419,7 @@ def test_users_are_found_behind_more_accounts_than_a_search_scans():
         assert Topic(site).put(consume=["root"]).copy().get()["consume"] == ["root"]
 
 
+@pytest.mark.real_time("it preloads a library that interrupts requests")
 def test_another_cluster_and_a_file_without_ids_go_by_name(site, other):
     bob = ok(other.node.signup("bob").get("/v1/users/me"))
     for path in Topic(site).put(publish=["bob"]).export(), FIXTURE:
@@ -427,6 +428,7 @@ def test_another_cluster_and_a_file_without_ids_go_by_name(site, other):
         assert target.get()["publish"] == ["bob"]
 
 
+@pytest.mark.real_time("it preloads a library that interrupts requests")
 def test_another_part_completes_the_states_of_an_interrupted_message(other):
     target, root = Topic(other).put().put("/groups/g"), administrator(other.node)
     for _ in range(3):
@@ -441,6 +443,7 @@ def test_another_part_completes_the_states_of_an_interrupted_message(other):
     assert target.get("/groups/g")["dead_letters"] == 1
 
 
+@pytest.mark.real_time("it preloads a library that interrupts requests")
 def test_a_read_only_copy_keeps_the_time_left_and_the_ids(other, tmp_path):
     site = other
     leaver, minute = site.node.signup("leaver"), 60_000

@@ -2,11 +2,14 @@
 import os
 import subprocess
 
+import pytest
+
 from chains import Place, saved
 from documented_steps import steps
 from harness import free_ports, settings, wait
 from harness.client import ok
 
+pytestmark = pytest.mark.real_time("it runs shell scripts")
 REMINDERS = [{"title": "kept"}, {"title": "it's \\ \"quoted\" $HOME", "content": "two\nlines", "completed": True},
              {"title": "weekly", "due_at": "2047-01-07T08:00:00Z", "time_zone": "Europe/Paris",
               "recurrence": "FREQ=WEEKLY"}, {"title": "assigned", "assignee": "bob", "due_at": "2020-01-01"}]

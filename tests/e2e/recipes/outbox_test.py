@@ -14,6 +14,7 @@ from doc_blocks import parse
 from harness.client import expect
 from harness.settings import ROOT
 
+pytestmark = pytest.mark.real_time("its programs connect to the node")
 PROGRAMS = parse((ROOT / "docs/guides/outbox.md").read_text()).files
 TOPIC = "/v1/topics/receipts"
 

@@ -83,6 +83,7 @@ def test_raw_rows_are_not_served_over_the_network(pair):
     assert boss.exchange("POST", "/backup/relay", survey, {"Authorization": "Bearer " + boss.token}).status == 403
 
 
+@pytest.mark.real_time("it runs a command in the background")
 def test_a_file_that_is_deleted_meanwhile_is_not_missed(pair, tmp_path):
     ada = pair.holder.client(pair.token)
     file = ada.post("/v1/files?name=b.bin", b"soon gone", raw=True).json["id"]
@@ -104,6 +105,7 @@ def test_a_file_that_no_node_has_is_reported(pair, tmp_path):
     assert "missing uploaded files: 1" in succeeds("verify", tmp_path / "backup", "--key-file", pair.key)
 
 
+@pytest.mark.real_time("it runs a command in the background")
 def test_a_source_that_restarts_fails_the_backup(pair, tmp_path):
     with held_backup(pair.flags, tmp_path / "backup", 1) as result:
         pair.holder.stop()
@@ -114,6 +116,7 @@ def test_a_source_that_restarts_fails_the_backup(pair, tmp_path):
     assert belfry("verify", tmp_path / "backup", "--key-file", pair.key).stdout.startswith("damaged\n")
 
 
+@pytest.mark.real_time("it runs a command in the background")
 def test_files_and_partitions_out_of_reach_are_named(pair, tmp_path):
     with held_backup(pair.flags, tmp_path / "held", MIB) as result:  # behind the rows, in the file's first part
         pair.holder.stop()

@@ -303,6 +303,7 @@ def die_after_100_kb():
     resource.setrlimit(resource.RLIMIT_FSIZE, (100_000, 100_000))
 
 
+@pytest.mark.real_time("it sets a limit for the command")
 def test_killed_backup_leaves_nothing(tmp_path, source):
     done = belfry("backup", tmp_path / "a.backup", *source.flags, preexec_fn=die_after_100_kb)
     assert (done.returncode, os.listdir(tmp_path)) == (-signal.SIGXFSZ, [])
@@ -366,6 +367,7 @@ def test_backup_and_restore_through_a_pipe(tmp_path, source):
         assert_serves_source(node.start(), source)
 
 
+@pytest.mark.real_time("the command writes to a given file")
 def test_backup_fails_if_standard_output_cannot_hold_it(source):
     command = ["backup", "-", *source.flags]
     with open("/dev/full", "wb") as full:

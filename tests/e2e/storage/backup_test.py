@@ -251,6 +251,7 @@ class Backup(NodeTest):
         os.chmod(other, 0o644)
         self.assertIn("readable by others", belfry("verify", file, "--key-file", other).stderr)
 
+    @pytest.mark.real_time("it preloads a library that records or fails writes")
     @pytest.mark.needs("time")
     @unittest.skipIf(SANITIZER, "the shim cannot be preloaded there; the release build runs it")
     def test_a_restore_cut_short(self):

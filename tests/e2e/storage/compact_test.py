@@ -114,6 +114,7 @@ def shim(node, **settings):
     return ["env", *(f"{name}={value}" for name, value in settings.items())]
 
 
+@pytest.mark.real_time("it preloads a library that records or fails writes")
 @pytest.mark.release
 @pytest.mark.parametrize("fault", ["write /state/compact 28",
                                    pytest.param("sync /state/compact.mdb 5", marks=pytest.mark.soak)])
@@ -132,6 +133,7 @@ def test_a_failed_copy_leaves_the_state_unchanged(node, fault):
     assert_no_leftovers(node)
 
 
+@pytest.mark.real_time("it preloads a library that records or fails writes")
 @pytest.mark.needs("time")
 @pytest.mark.release
 @pytest.mark.parametrize("after", [

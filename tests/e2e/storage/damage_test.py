@@ -13,7 +13,8 @@ from harness import preload
 from harness.bulk import get_all
 from harness.cli import belfry
 
-pytestmark = pytest.mark.needs("time")
+pytestmark = [pytest.mark.needs("time"),
+              pytest.mark.real_time("its setup relies on a flush in the time that its writes take")]
 PAGE = 4096
 BRANCH, LEAF = 1, 2
 ENTRY, HARD_STATE = 4, 2

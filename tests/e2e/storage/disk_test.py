@@ -11,6 +11,7 @@ from belfry import Node, NodeTest, SLOW, fill_log, wait_until
 from harness import preload
 from harness.bulk import get_all
 
+pytestmark = pytest.mark.real_time("it preloads a library that records or fails writes")
 SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]
 
 

@@ -98,6 +98,7 @@ def test_a_store_that_replaces_nothing_still_gets_increments(bucket, s3):
         assert "backup increment failed" not in node.log_text()
 
 
+@pytest.mark.real_time("it finds the node's children in /proc")
 def test_another_node_writes_to_s3_while_the_leaders_writer_hangs(bucket):
     with Cluster(3, *SMALL, *bucket.flags) as cluster:
         user = cluster.signup(0, "ada")

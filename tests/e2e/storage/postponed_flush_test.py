@@ -14,6 +14,8 @@ from harness.client import ok
 from harness.hooks import post_as_operator, settle
 from planted_faults import POISON, attempt, plant, reminder
 
+pytestmark = pytest.mark.real_time("it preloads a library that records or fails writes")
+
 
 @pytest.fixture
 def node():

@@ -168,6 +168,7 @@ def test_the_log_of_the_old_node_keeps_its_ids(site):
     assert int(site.publish("new").split("-")[1]) > int(logged.split("-")[1]) + 1000000
 
 
+@pytest.mark.real_time("it preloads a library that sets the clock")
 def test_ids_skip_100_for_each_millisecond_of_the_backups_age(site):
     site.publish("kept")
     file, node = site.back_up(), can_lie(site.new_node())

@@ -103,6 +103,7 @@ def test_a_restore_leaves_the_directory_of_a_running_restore_alone(place):
     restore(place, "data")
 
 
+@pytest.mark.real_time("the command blocks on a named pipe")
 def test_a_node_that_starts_while_a_restore_awaits_its_backup_keeps_its_files(place):
     pipe = place.folder / "pipe"
     os.mkfifo(pipe)

@@ -280,6 +280,7 @@ def test_each_file_is_stored_once_when_its_upload_ends(place):
     assert_files(place, [large, (slow, bytes(200_000) + b"5678")])
 
 
+@pytest.mark.real_time("it finds the node's children in /proc")
 @pytest.mark.needs("time")
 def test_the_chain_goes_on_when_the_log_and_the_list_of_new_files_are_gone(place):
     with place.node("--log-segment-kib", "16", "--log-keep-mib", "0", "--durable-interval-ms", "100") as node:
@@ -376,6 +377,7 @@ def test_a_failure_is_shown_until_the_chain_goes_on(place):
     assert place.titles(user) == {"a"}
 
 
+@pytest.mark.real_time("the node blocks in a call that is not simulated")
 def test_a_hung_directory_blocks_neither_writes_nor_the_shutdown(place):
     """A lease blocks whoever opens the file, as a hung mount would. The kernel breaks each after 45 s."""
     place.dir.mkdir()

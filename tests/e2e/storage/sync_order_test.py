@@ -20,7 +20,7 @@ from planted_faults import POISON, attempt, fatal_lines, plant, reminder
 from power_journal import CHOWN, DIR_SYNC_END, LINK, RENAME, UNLINK, WRITE, records
 from sync_order import violations
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.real_time("it preloads a library that records or fails writes")]
 
 FLAGS = ("--partitions", "1", "--workers", "1", "--log-segment-kib", "128", "--limits", "off")
 FIRST_LAYOUT = Path(__file__).resolve().parents[2] / "fixtures" / "first-layout"

@@ -11,6 +11,7 @@ from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 from releases import release_binary
 
+pytestmark = pytest.mark.needs("time")
 FLAGS = ("--partitions", "1", "--limits", "off")
 WRITES = 40
 

@@ -191,6 +191,7 @@ class MockDirectory:
         self.listener = socket.create_server((host, 0))
         self.address = f"{host}:{self.listener.getsockname()[1]}"
         self.url = self.referral = "ldap://" + self.address
+        self.is_closing = False
         self.thread = threading.Thread(target=self.accept)
         self.thread.start()
 
@@ -204,12 +205,12 @@ class MockDirectory:
 
     def accept(self) -> None:
         with contextlib.suppress(OSError):
-            while True:
-                connection = self.listener.accept()[0]
+            while (connection := self.listener.accept()[0]) and not self.is_closing:
                 connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 threading.Thread(target=Peer(self, connection).serve, daemon=True).start()
 
     def close(self) -> None:
-        self.listener.shutdown(socket.SHUT_RDWR)
-        self.thread.join()
+        self.is_closing = True
+        with socket.create_connection(self.listener.getsockname()):  # wakes the thread, also in the simulation
+            self.thread.join()
         self.listener.close()

@@ -9,6 +9,7 @@ from typing import Any
 
 from harness import Client, Node
 from harness.runs import Run
+from rig.simulation import world
 
 POISON = "poisonous"
 # What the log gives as the cause of each fault's crash.
@@ -16,12 +17,19 @@ CAUSES = {"check": b"hooks/fault.c", "memory": b"out of memory", "segv": b"signa
           "bus": b"signal BUS", "error": b"returns no error after a write"}
 
 
+def forbid_core_files() -> None:
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+
+
 def plant(node: Node, fault: str, operation: str = "do_create", text: str = POISON) -> None:
     """Takes effect at the node's next start."""
     sanitizers = [f"{name}={os.environ.get(name, '')}:handle_segv=0:handle_sigbus=0:allocator_may_return_null=1"
                   for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")]
     node.prefix = ["env", f"FAULT={fault}", f"FAULT_OPERATION={operation}", f"FAULT_TEXT={text}", *sanitizers]
-    node.before_exec = lambda: resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    if world.is_preloaded():  # the test has this process to itself, and its nodes inherit the limit
+        forbid_core_files()
+    else:
+        node.before_exec = forbid_core_files
 
 
 def expect_planted_end(run: Run) -> None:

@@ -50,6 +50,7 @@ def test_systems_alternate_and_peers_may_have_fewer_rounds(tmp_path):
         report.markdown([row]))
 
 
+@pytest.mark.real_time("it times the real disk")
 def test_a_tail_is_that_of_all_slices_without_the_warm_up(tmp_path):
     """One slice of five has a stall, which the median of their percentiles would hide."""
     slices = iter([[999] * 1000, [1] * 900 + [50] * 90 + [80] * 10, *[[1] * 1000] * 4])

@@ -2,8 +2,11 @@
 import re
 import subprocess
 
+import pytest
+
 from harness.settings import ROOT
 
+pytestmark = pytest.mark.real_time("it runs shell scripts")
 CMAKE = """[ "$1" = --build ] || exit 0
 echo '[100%] Re-checking globbed directories...'
 seq -f '[%3g%%] Building C object' 0 35

@@ -13,6 +13,7 @@ import pytest
 from belfry import BINARY, CHEAP, SLOW
 from cluster import Cluster
 
+pytestmark = pytest.mark.real_time("it runs tools/drill")
 DRILL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "tools", "drill")
 
 

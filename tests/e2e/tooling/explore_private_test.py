@@ -8,7 +8,8 @@ from explorer.command import LIBRARY
 from explorer.job import Job, Outcome
 from rig.simulation.launcher import Launcher
 
-pytestmark = [pytest.mark.needs("simulation"), pytest.mark.release, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.needs("simulation"), pytest.mark.release, pytest.mark.timeout(1800),
+              pytest.mark.real_time("it starts simulations of its own")]
 
 
 def explore(switches, only=None, module="anonymous_explorer"):

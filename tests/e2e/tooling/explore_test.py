@@ -11,7 +11,7 @@ from belfry import BINARY
 from harness.settings import ROOT
 from releases import COMMITS, release_binary
 
-pytestmark = pytest.mark.needs("simulation")
+pytestmark = [pytest.mark.needs("simulation"), pytest.mark.real_time("it starts simulations of its own")]
 
 
 @pytest.fixture

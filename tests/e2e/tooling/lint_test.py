@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from harness.settings import ROOT
 
-pytestmark = pytest.mark.needs("history")
+pytestmark = [pytest.mark.needs("history"), pytest.mark.real_time("it runs the linters")]
 BASELINE = "a8fdf882"
 TOOL = ["tools/lint", "tools/lint-docs", "tools/deps", ".clang-format", ".clang-tidy", ".eslint.config.cjs", ".flake8",
         ".mypy.ini"]

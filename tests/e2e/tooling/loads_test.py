@@ -8,7 +8,7 @@ import pytest
 from belfry import BINARY
 from harness.settings import ROOT
 
-pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("time"), pytest.mark.real_time("it runs bench/run")]
 
 
 @pytest.fixture

@@ -14,7 +14,8 @@ from releases import release_binary
 from rig.simulation.delivery.listeners import difference
 from rig.simulation.scenarios import SCENARIOS
 
-pytestmark = [pytest.mark.release, pytest.mark.simulated, pytest.mark.needs("simulation")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("simulation"),
+              pytest.mark.real_time("it starts simulations of its own")]
 ROOT = Path(__file__).resolve().parents[3]
 
 

@@ -70,8 +70,16 @@ def test_suites_are_found_by_name_or_path_and_get_the_sessions_of_their_tests():
     status, output = bash(SOURCES + SUITES + """
         for name in gate::test_outcomes tests/e2e/cluster/departure_test.py storage/state_test.c
         do add_suite $name; done
-        plan_sessions; echo "plan: ${SESSIONS[*]} ${UNIT_PROGRAMS[*]}"; finish""")
+        plan_sessions release; echo "plan: ${SESSIONS[*]} ${UNIT_PROGRAMS[*]}"; finish""")
     assert status == 0 and "plan: portable simulated storage_state_test\n" in output, output
+
+
+@pytest.mark.parametrize("words, sessions", [("release", "portable"), ("asan", "simulated"),
+                                             ("release stress", "portable simulated")])
+def test_a_suite_of_the_default_tier_is_simulated_under_asan_and_for_stress(words, sessions):
+    status, output = bash(SOURCES + SUITES + f"""add_suite profiles
+        plan_sessions {words}; echo "<${{SESSIONS[*]}}>"; finish""")
+    assert status == 0 and f"<{sessions}>" in output, output
 
 
 @pytest.mark.parametrize("failing, summary", [(0, "20 passed, 0 failed"), (3, "2 passed, 1 failed")])

@@ -12,7 +12,8 @@ from harness.client import ok
 from harness.hooks import settle
 from releases import release_binary
 
-pytestmark = [pytest.mark.release, pytest.mark.needs("history")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("history"),
+              pytest.mark.real_time("it preloads a library that interrupts requests")]
 
 FAULTS = {"disabled_accounts": 1, "leaked_names": 4}
 

@@ -71,6 +71,7 @@ def test_peek(node, admin):
     assert as_json == admin.get("/v1/topics/news/messages?limit=1").text + "\n"
 
 
+@pytest.mark.real_time("it uses a terminal")
 def test_peek_sends_control_characters_to_a_pipe_but_not_to_a_terminal(node, admin):
     publish(admin, "colours", [{"body": "\x1b[31mred"}])
     assert output(node, "peek", "colours").endswith("  \x1b[31mred\n")

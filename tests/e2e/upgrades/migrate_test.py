@@ -286,6 +286,7 @@ def test_corrupt_backup_restores_nothing(tmp_path, key):
 
 # ---- migrate ----
 
+@pytest.mark.real_time("it depends on the times of files")
 @pytest.mark.parametrize("fixture", ["stopped", "killed"])
 def test_directory_migrates(stopped_node, fixture):
     data = unpack(fixture, stopped_node.data)
@@ -328,6 +329,7 @@ def test_other_commands_name_the_release_and_change_nothing(tmp_path, key):
     check_refusals(unpack("stopped", tmp_path / "data"), key)
 
 
+@pytest.mark.real_time("it preloads a library that records or fails writes")
 @pytest.mark.needs("time")
 @pytest.mark.release
 def test_migration_killed_at_each_step(stopped_node, tmp_path, key):
@@ -397,6 +399,7 @@ def test_corrupt_directory_is_refused(tmp_path):
     check_migration_refused(tmp_path, "fails its checksums")
 
 
+@pytest.mark.real_time("it preloads a library that records or fails writes")
 @pytest.mark.release
 def test_full_disk_leaves_the_original(tmp_path):
     data = unpack("stopped", tmp_path / "data")
@@ -418,6 +421,7 @@ def test_directory_in_use_is_refused(tmp_path, node):
     assert done.returncode == 1 and "a node is using" in done.stderr
 
 
+@pytest.mark.real_time("it depends on the times of files")
 @pytest.mark.needs("time")
 def test_cluster_migrates_member_by_member(key):
     """The first member was killed, the second stopped, and the third lags by all of the queue's records."""

@@ -19,7 +19,7 @@ from harness.cli import succeeds
 from releases import release_binary
 from ws import Socket
 
-pytestmark = pytest.mark.needs("history")
+pytestmark = [pytest.mark.needs("history"), pytest.mark.real_time("it calls select(), which is not simulated")]
 PASSWORD = "Secret!123"
 
 

@@ -22,7 +22,9 @@ from harness.client import ok
 from releases import release_binary
 from wall_clock import HOUR, can_lie
 
-pytestmark = [pytest.mark.needs("history"), pytest.mark.release]  # 0.4.0 cannot load a clock shim built with ASan
+# 0.4.0 cannot load a clock shim built with ASan
+pytestmark = [pytest.mark.needs("history"), pytest.mark.release,
+              pytest.mark.real_time("it preloads a library that sets the clock")]
 SEED = int(os.environ.get("SEED", "1"))
 START = datetime.datetime(2080, 1, 1, tzinfo=datetime.UTC)
 RELEASES = ["0.4.0", "0.5.0"]

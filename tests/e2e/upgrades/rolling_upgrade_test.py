@@ -22,7 +22,7 @@ from replay import Replay
 from scenario import Scenario, features
 from ws import Socket
 
-pytestmark = [pytest.mark.release, pytest.mark.needs("history")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("history"), pytest.mark.real_time("calls use UDP")]
 UNAVAILABLE = ("no_quorum", "overloaded", "shutting_down")
 
 

@@ -143,6 +143,7 @@ def read_with(reader, *arguments):
     return require_none([problem], FIXTURES[-1])
 
 
+@pytest.mark.real_time("ctypes runs ldconfig to find libsodium")
 @each_release
 def test_the_reader_of_the_format_reads_the_release(fixture, replays):
     folder, reader = replays[fixture.release][0], READERS[fixture.format]
@@ -153,6 +154,7 @@ def test_the_reader_of_the_format_reads_the_release(fixture, replays):
     assert backup.files == {path.name: path.read_bytes() for path in (folder / "data/files").iterdir()}
 
 
+@pytest.mark.real_time("ctypes runs ldconfig to find libsodium")
 def test_files_are_written_in_the_released_format(newest):
     """A new directory, and its backup."""
     reader = READERS[numbers(newest)[0]]

@@ -163,6 +163,7 @@ def test_the_data_directory_opens(fixture, unpacked):
     check_node(unpacked, fixture)
 
 
+@pytest.mark.real_time("ctypes runs ldconfig to find libsodium")
 @each_release
 def test_the_backup_opens(fixture, unpacked):
     node = unpacked
@@ -176,6 +177,7 @@ def test_the_backup_opens(fixture, unpacked):
     check_node(node, fixture)
 
 
+@pytest.mark.real_time("it preloads a library that sets the clock")
 @pytest.mark.release
 @each_release
 def test_it_opens_thirty_years_later(fixture, unpacked):

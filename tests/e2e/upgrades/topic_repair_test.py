@@ -15,7 +15,8 @@ from releases import release_binary
 from two_sets import partition_of_name
 from wide_topics import COUNT, MESSAGES, WideTopic
 
-pytestmark = [pytest.mark.release, pytest.mark.needs("history")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("history"),
+              pytest.mark.real_time("it preloads a library that interrupts requests")]
 QUEUE, DO_LOWER, DO_RUN_DUE = 5, 47, 39
 
 

@@ -66,7 +66,8 @@ part queue-search release:belfry,simulation_shim queue_search "every message of 
 part failover "$NODE" failover "accounts, event streams and chat through leader changes"
 part queue-failover "$NODE,simulation_shim" queue_failover "the queue while nodes are killed, paused and cut off"
 part mishaps "$NODE,belfry_next" "chaos --scenario mishaps" "operators' mistakes in random order, in real time"
-part real-sockets "$NODE alone" real_sockets "the suites that the gate runs in virtual time, on real sockets"
+part real-sockets "$NODE,belfry_next,belfry_replay alone" real_sockets \
+    "the tests that the gate runs on the release build only in virtual time, on real sockets"
 part loads "$NODE,benches" loads "large loads, of which no request may fail"
 part api "$NODE,belfry_waits" api "API suites on the optimised build, and calls in a browser"
 part console-import "$NODE" "soak_tests console_import" "the console imports 1,000 tasks, and shows 2,000 reminders"
@@ -100,6 +101,8 @@ part units "fuzz:all alone" units "unit tests with more random runs"
 for half in 1 2; do
     part "fuzz-$half" "fuzz:fuzz alone" "fuzz $half" "fuzzing: half of the harnesses"
     part "tsan-$half" tsan:belfry,belfry_waits "tsan $half" "suites under ThreadSanitizer: half of them"
+    part "real-sockets-asan-$half" "$NODE asan:belfry,belfry_next,belfry_replay alone" "real_sockets_asan $half" \
+        "the tests that the gate runs under ASan in virtual time, on real sockets: half of them"
     part "gateway-$half" "$NODE,belfry_waits" "gateway $half" "functional suites at a gateway: half of them"
     part "long-$half" "$NODE,belfry_replay jmeter alone" "long_tests $half" "other tests marked soak: half of them"
 done
@@ -117,7 +120,7 @@ part planted-sharded "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bu
     "the same in sharded clusters"
 
 mapfile -t RELEASE_PARTS < <(printf '%s\n' "${PARTS[@]}" |
-    grep -xE '(release|fresh|tsan)-.*|simulate-scripts|explore.*|sqs|celery|tarball|debian13')
+    grep -xE '(release|fresh|tsan)-.*|real-sockets.*|simulate-scripts|explore.*|sqs|celery|tarball|debian13')
 
 # ---- helpers ----
 
@@ -298,7 +301,11 @@ queue_failover() {
 }
 
 real_sockets() {
-    step "e2e on real sockets" e2e release 3 "simulated and not soak and not speed"
+    step "e2e on real sockets" e2e release 3 "simulated and needs and not asan and not soak"
+}
+
+real_sockets_asan() {
+    HALF=$1 step "e2e asan on real sockets $1" e2e asan 6 "simulated and asan and not soak"
 }
 
 loads() {

@@ -3,6 +3,7 @@
 
 STRESS_RUNS=20 STRESS_LATE_WORK_MS=700
 E2E_SUITES=() UNIT_PROGRAMS=() SESSIONS=()
+PORTABLE="not needs" SIMULATED=needs # the markers that select the tests of these sessions
 
 # add_suite NAME[::TEST]: NAME is an end-to-end suite, a unit test program, or the path of either's source file.
 add_suite() {
@@ -20,12 +21,22 @@ add_suite() {
     fi
 }
 
-# Sets SESSIONS to the kinds of pytest session that have a selected test (tests/e2e/conftest.py).
+# plan_sessions BUILD [stress]: sets SESSIONS to the kinds of pytest session that have a selected test. A test of the
+# default tier runs in real time on the release build, and if it can, in virtual time under ASan and for --stress.
 plan_sessions() {
+    local -A sessions=(["default real"]=portable ["default simulated"]=portable ["full real"]=isolated
+        ["full simulated"]=simulated)
+    local kind
+    if [ "$1" = asan ]; then
+        sessions["default simulated"]=simulated PORTABLE="not simulated" SIMULATED=simulated
+    elif [ -n "${2:-}" ]; then
+        sessions["default simulated"]=$'portable\nsimulated' SIMULATED=simulated
+    fi
     [ "${#E2E_SUITES[@]}" -gt 0 ] || return 0
     (clear_environment && step "e2e collection" collect "$SHORT" "${E2E_SUITES[@]}")
     require_success
-    mapfile -t SESSIONS < <(sed -n 's/^session: //p' "$LOGS/e2e-collection.txt")
+    mapfile -t SESSIONS < <(sed -n 's/^kind: //p' "$LOGS/e2e-collection.txt" |
+        while read -r kind; do echo "${sessions[$kind]}"; done | sort -u)
 }
 
 # build_suites BUILD
@@ -60,24 +71,28 @@ run_suites() {
     fi
     for session in "${SESSIONS[@]}"; do
         case $session in
-        portable) step "end-to-end tests$2" portable_e2e "$1" "$workers" "${E2E_SUITES[@]}" ;;
+        portable) SHORT="$PORTABLE and $SHORT" step "end-to-end tests$2" portable_e2e "$1" "$workers" "${E2E_SUITES[@]}" ;;
         isolated) step "e2e $1$2" e2e "$1" "$workers" "needs and not simulated and $SHORT" "${E2E_SUITES[@]}" ;;
-        simulated) step "e2e simulated $1$2" simulated "$1" "$SHORT" "${E2E_SUITES[@]}" ;;
+        simulated) step "e2e simulated $1$2" simulated "$1" "$SIMULATED and $SHORT" "${E2E_SUITES[@]}" ;;
         esac
     done
 }
 
-# stress_suites BUILD: a test that depends on the machine's speed fails sooner beside busy loops. In every second run
-# background work starts late (tests/hooks/late_work.c), which fails a test that does not wait for it.
+# stress_suites BUILD: a test that depends on the machine's speed fails sooner beside busy loops, and one that depends
+# on a simulation's schedule fails with another seed. In every second run background work starts late
+# (tests/hooks/late_work.c), which fails a test that does not wait for it.
 stress_suites() {
-    local run loops=()
-    for _ in 1 2; do
-        while kill -0 $$; do :; done 2>/dev/null &
-        loops+=($!)
-    done
+    local run loops=() first_seed=${SEED:-1}
+    if [ "${SESSIONS[*]}" != simulated ] || [ "${#UNIT_PROGRAMS[@]}" -gt 0 ]; then
+        for _ in 1 2; do
+            while kill -0 $$; do :; done 2>/dev/null &
+            loops+=($!)
+        done
+    fi
     for run in $(seq $STRESS_RUNS); do
+        export SEED=$((first_seed + run - 1))
         if ((run % 2)); then export LATE_WORK_MS=$STRESS_LATE_WORK_MS; else unset LATE_WORK_MS; fi
         [ -s "$LOGS/failed" ] || run_suites "$1" ", run $run"
     done
-    kill "${loops[@]}"
+    [ "${#loops[@]}" -eq 0 ] || kill "${loops[@]}"
 }

@@ -84,9 +84,9 @@ full_tier_lane() {
     BELFRY_SLOW=3 shared_step "e2e release" \
         e2e release "$workers" "release and needs and not simulated and not generated and $SHORT"
     shared_step "e2e asan" e2e asan "$workers" "asan and not simulated and $SHORT"
-    shared_step "e2e simulated asan" simulated asan "asan and $SHORT"
-    shared_step "simulated scenarios" e2e release 1 "$SHORT" simulate
-    shared_step "e2e simulated release" simulated release "release and $SHORT"
+    HALF=1 shared_step "e2e simulated asan 1" simulated asan "asan and $SHORT"
+    HALF=2 shared_step "e2e simulated asan 2" simulated asan "asan and $SHORT"
+    shared_step "e2e simulated release" simulated release "release and needs and not generated and $SHORT"
     AT_GATEWAY=1 shared_step "e2e asan at a gateway" e2e asan 1 "$SHORT" messages
     OVER_HTTP2=1 shared_step "e2e asan over HTTP2" e2e asan 1 "$SHORT" api
     shared_step "unit tests asan" unit_tests build-asan "$CORES"

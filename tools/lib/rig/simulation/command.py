@@ -66,7 +66,7 @@ def make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--keep", action="store_true", help="keep the logs of runs that pass too")
     parser.add_argument("--trace", action="store_true", help="keep a log of every thread switch and every send")
     parser.add_argument("--pytest", nargs=argparse.REMAINDER, metavar="ARGUMENT",
-                        help="run the end-to-end suites that have a simulated mode; the rest of the line is for pytest")
+                        help="run the end-to-end tests that need no real time; the rest of the line is for pytest")
     return parser
 
 

@@ -143,6 +143,10 @@ class Process:
         status = ctypes.c_int()
         return status.value if _library.simulation_wait(self.pid, _ns(timeout), ctypes.byref(status)) else None
 
+    @property
+    def returncode(self) -> int | None:
+        return self.poll()
+
     def wait(self, timeout: float = 60) -> int:
         status = self.poll(timeout)
         if status is None:
