@@ -281,6 +281,7 @@ static void test_pauses_of_a_cpu_quota_are_no_queue(void **state)
     loads[1].per_s = 2;
     run(20);
     assert_in_range(loads[0].served, 19000, 20000);
+    assert_int_equal(loads[1].refused, 0);
     assert_in_range(loads[1].slowest_ms, 1, 250);
 }
 

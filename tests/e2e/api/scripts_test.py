@@ -19,6 +19,7 @@ def when(ms):
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + ms / 1000 + 1))
 
 
+@pytest.mark.real_time("it finds the node's helper processes in /proc, and needs their limit of CPU time")
 class Programs(NodeTest):
     @classmethod
     def setUpClass(cls):
@@ -206,7 +207,6 @@ class Programs(NodeTest):
         self.expect(self.amy.delete(PROGRAMS + "incoming"), 204)
         self.expect(self.amy.delete(PROGRAMS + "incoming"), 404)
 
-    @pytest.mark.real_time("it pauses the node's helper processes")
     def test_a_program_that_cannot_be_checked_now_is_not_called_wrong(self):
         def refused():
             runners = self.node.runners()

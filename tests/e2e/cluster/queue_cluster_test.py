@@ -67,6 +67,7 @@ class Total(TroubleTest):
                 self.assertEqual(hashes.setdefault((partition, applied), what), what, "partition %s of node %d" % (partition, i))
         self.assertTrue(0 < len(hashes) < 3 * 17, "nothing to compare")
 
+    @pytest.mark.needs("simulation")
     def test_a_node_that_is_cut_off_acknowledges_nothing_that_is_lost(self):
         print("seed", SEED, flush=True)
         if not simulated_mode.ENABLED:

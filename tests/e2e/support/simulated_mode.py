@@ -43,6 +43,8 @@ _not_run: dict[str, str] = {}  # the tests after one that ended its suite's simu
 
 
 def is_simulated(item: pytest.Item) -> bool:
+    if item.get_closest_marker("release") and not item.get_closest_marker("asan") and not needs.of(item):
+        return False  # only the default tier runs it
     return needs.of(item) <= SIMULATED_NEEDS and not any(map(item.get_closest_marker, REAL_TIME_MARKERS))
 
 
@@ -193,7 +195,8 @@ def _replay_command(item: pytest.Item, shares: bool) -> str:
     options = item.config.option
     selection = [f"{item.path}::{item.nodeid.partition('::')[2]}"]
     if shares:
-        selection = [str(item.path), "-m", options.markexpr, *(["-k", options.keyword] if options.keyword else [])]
+        named = [os.path.abspath(word) for word in item.config.args if Path(word.split("::")[0]).resolve() == item.path]
+        selection = [*(named or [str(item.path)]), "-m", options.markexpr, "-k", options.keyword]
     return shlex.join([*variables, "tools/simulate", "--binary", settings.BINARY, "--pytest", *selection])
 
 

@@ -67,6 +67,9 @@ class Shared(unittest.TestCase):
 
     def test_second_fails_beside_it(self):
         self.node.signup("ada")
+
+    def test_third_fails_without_it(self):
+        self.node.login("ada")
 '''
 HANGING = '''
 import ctypes
@@ -120,7 +123,8 @@ def section(output, test, name):
 
 def test_a_test_is_simulated_unless_it_needs_real_time(output):
     assert outcomes(output) == {
-        **dict.fromkeys(["own_process[1]", "own_process[2]", "another_directory", "first"], "PASSED"),
+        **dict.fromkeys(["own_process[1]", "own_process[2]", "another_directory"], "PASSED"),
+        **dict.fromkeys(["first", "third_fails_without_it"], "PASSED"),
         **dict.fromkeys(["program", "popen", "limit", "fails_alone[a b]", "second_fails_beside_it"], "FAILED")}, output
 
 
@@ -132,6 +136,11 @@ def test_what_cannot_be_simulated_is_named(output, what):
 @pytest.mark.parametrize("test", ["fails_alone", "second_fails_beside_it"])
 def test_the_printed_command_replays_a_failure(run, output, test):
     assert section(run(section(output, test, "replay")), test, "digest") == section(output, test, "digest")
+
+
+def test_a_part_of_a_shared_suite_is_replayed_as_that_part(run):
+    first = run('tools/simulate --binary "$BELFRY" --pytest shared_test.py::Shared::test_third_fails_without_it')
+    assert outcomes(run(section(first, "third_fails_without_it", "replay"))) == {"third_fails_without_it": "FAILED"}
 
 
 def test_a_suite_that_hangs_fails_once(run):

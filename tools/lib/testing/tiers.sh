@@ -38,13 +38,17 @@ print_left_out() {
 
 # ---- the full tier ----
 
-prepare_full_tier() {
+build_releases() {
     local commit
+    for commit in $(tools/release-binary --list); do tools/release-binary "$commit" >/dev/null; done
+}
+
+prepare_full_tier() {
     if [ "$(id -u)" -ne 0 ]; then # sudo would forget the password before the last worker starts
         (while sleep 50 && kill -0 $$ && sudo --non-interactive --validate; do :; done &>/dev/null &)
     fi
     tools/lib/testing/debian-tree >/dev/null
-    for commit in $(tools/release-binary --list); do tools/release-binary "$commit" >/dev/null; done
+    build_releases
 }
 
 # check_generated [SUITE...]: the tests that fail if a file of tools/generate, or a list in a test, is stale.

@@ -175,9 +175,10 @@ class Search:
 
 
 def run_pytest(options: argparse.Namespace) -> NoReturn:
-    """tests/e2e/support/simulated_mode.py does the rest. Timeouts need no stretching in virtual time."""
+    """tests/e2e/support/simulated_mode.py does the rest, and bounds each test. Timeouts need no stretching."""
     environment = {**os.environ, "LD_PRELOAD": preload.checked(options.library), "PYTHONHASHSEED": "0",
-                   "BELFRY": os.path.abspath(options.binary), "BELFRY_SLOW": "1", "SEED": str(options.seed)}
+                   "BELFRY": os.path.abspath(options.binary), "BELFRY_SLOW": "1", "SEED": str(options.seed),
+                   "PYTEST_TIMEOUT": "0"}
     os.execve(sys.executable, [sys.executable, "-m", "pytest", *options.pytest], environment)
 
 
