@@ -36,7 +36,7 @@ def _environment_of(command: Sequence[str], variables: Mapping[str, str] | None)
         name, is_assignment, value = command[0].partition("=")
         variables |= {name: value} if is_assignment else {}
         command = command[1:]
-    if variables["LD_PRELOAD"] != os.environ["LD_PRELOAD"]:
+    if os.environ["LD_PRELOAD"] not in variables["LD_PRELOAD"].split(":"):
         raise NotSimulated("another preloaded library")
     if not os.path.basename(command[0]).startswith("belfry"):
         raise NotSimulated(f"the program {command[0]}")
