@@ -89,6 +89,8 @@ def _drive(items: list[pytest.Item], folder: Path) -> NoReturn:
         faulthandler.register(signal.SIGUSR1, os.open("stacks", os.O_WRONLY | os.O_CREAT, 0o600))
         launcher.pin_to_core(0, launcher.current_core())
         os.environ["SIMULATION_HOST_SUFFIX"] = ".example"  # without a domain, a node needs UDP to greet a mail server
+        for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):  # a report would wait for the symbolizer, which gets no turn
+            os.environ[name] += ":symbolize=0"
         loopback.begin(zlib.crc32(f"{os.environ['SEED']} {items[0].nodeid}".encode()))
         world.make_clock_reads_free()
         for number, (item, following) in enumerate(zip(items, [*items[1:], None])):
