@@ -53,6 +53,7 @@ def io_counts(node):
 
 
 @pytest.mark.release
+@pytest.mark.real_time("it reads a node's /proc")
 def test_only_a_state_above_the_memory_budget_is_deferred_and_only_with_defaults_0_7():
     chosen, small = ("--defaults", "0.7"), ("--memory-mib", "64")
     with contextlib.closing(defer_at_any_size(Node(*SMALL))) as node:
