@@ -159,6 +159,31 @@ static void test_a_copy_under_way_needs_no_headroom_and_ends_without_room(void *
     assert_int_equal(next.holders[1] & (model.in.learners[1] | bit(0)), 0);
 }
 
+static void test_rows_received_for_one_copy_are_no_room_for_another(void **unused)
+{
+    (void)unused;
+    struct model model;
+    struct layout next;
+    bootstrap(&model, 2, 150, 100, 101);
+    model.capacity[3] = 250;
+    model.in.voters[1] = 013;
+    model.in.learners[1] = bit(2);
+    model.in.voters[2] = 030;
+    model.in.learners[2] = bit(5);
+    model.capacity[5] = 100; /* too small, so all missing copies are packed */
+    report_rooms(&model);
+
+    model.in.nodes[2].received_bytes = 100;
+    (void)layout_next(&model.layout, &model.in, &next);
+    assert_int_equal(next.holders[1], 007);
+    assert_int_equal(next.holders[2], 070);
+
+    model.in.nodes[2].received_bytes = 0;
+    (void)layout_next(&model.layout, &model.in, &next);
+    assert_int_equal(next.holders[1], 013);
+    assert_int_equal(next.holders[2], 034);
+}
+
 static void test_a_set_is_dissolved_only_if_its_data_fits(void **unused)
 {
     (void)unused;
@@ -409,6 +434,7 @@ int main(void)
         cmocka_unit_test(test_a_node_lends_its_room_once_and_files_count),
         cmocka_unit_test(test_free_pages_take_no_files_and_a_quota_limits_only_rows),
         cmocka_unit_test(test_a_copy_under_way_needs_no_headroom_and_ends_without_room),
+        cmocka_unit_test(test_rows_received_for_one_copy_are_no_room_for_another),
         cmocka_unit_test(test_a_set_is_dissolved_only_if_its_data_fits),
         cmocka_unit_test(test_small_new_nodes_get_a_small_share),
         cmocka_unit_test(test_other_nodes_take_what_a_small_spare_cannot),

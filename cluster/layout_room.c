@@ -1,6 +1,8 @@
 /* Counts planned copies against the room of their nodes. */
 #include "cluster/layout_room.h"
 
+#include <sys/param.h>
+
 #include "cluster/layout_masks.h"
 
 enum { HEADROOM_SHARE = 8 };
@@ -27,6 +29,9 @@ void layout_budget_init(struct layout_budget *budget, const struct layout_input 
         for (uint64_t nodes = input->voters[p]; nodes != 0; nodes = rest(nodes)) {
             budget->held[first(nodes)] = sum(budget->held[first(nodes)], input->sizes[p]);
         }
+        for (uint64_t nodes = input->learners[p]; nodes != 0; nodes = rest(nodes)) {
+            budget->unreserved_rows[first(nodes)] += input->sizes[p].rows;
+        }
     }
 }
 
@@ -35,6 +40,7 @@ static bool fits(const struct layout_budget *budget, unsigned index, struct layo
     const struct layout_input_node *node = &budget->in->nodes[index];
     struct layout_size added = sum(budget->reserved[index], size);
     struct layout_size held = fit == LAYOUT_FIT_HEADROOM ? sum(budget->held[index], added) : (struct layout_size){0};
+    added.rows += MIN(node->received_bytes, budget->unreserved_rows[index]);
     return !node->reports_room || (layout_bytes(added) + layout_bytes(held) / HEADROOM_SHARE <= node->room_bytes &&
                                    added.rows + held.rows / HEADROOM_SHARE <= node->room.rows &&
                                    (size.files == 0 || added.files <= node->room.files));
@@ -68,6 +74,9 @@ void layout_budget_reserve(struct layout_budget *budget, unsigned partition, uns
 {
     if ((budget->in->voters[partition] & bit(node)) == 0) {
         budget->reserved[node] = sum(budget->reserved[node], budget->in->sizes[partition]);
+    }
+    if ((budget->in->learners[partition] & bit(node)) != 0) {
+        budget->unreserved_rows[node] -= MIN(budget->unreserved_rows[node], budget->in->sizes[partition].rows);
     }
 }
 

@@ -8,11 +8,13 @@
 
 #include "cluster/layout_types.h"
 
-/* Space that a node will get back from partitions that leave it never counts. */
+/* Space that a node will get back from partitions that leave it never counts. A node's room includes the rows that it
+ * has received as a learner, so other copies may use that part only once the learner's whole copy is reserved. */
 struct layout_budget {
     const struct layout_input *in;
     struct layout_size held[LAYOUT_NODES_MAX];     /* the partitions in which the node votes */
     struct layout_size reserved[LAYOUT_NODES_MAX]; /* the copies that it is to get */
+    uint64_t unreserved_rows[LAYOUT_NODES_MAX];    /* of its copies under way that are not among those */
 };
 
 enum layout_fit { LAYOUT_FIT_TIGHT, LAYOUT_FIT_HEADROOM };

@@ -62,10 +62,10 @@ struct layout_input {
         bool is_gateway, is_leaving;
         enum layout_health health;
         bool is_only_full; /* it would be up if it had space, which a further set may give it */
-        /* Its room in all, and for each kind of data. The rows that it has received as a learner count as room. A node
-         * that reports none is taken to have enough. */
+        /* Its room in all, and for each kind of data. That includes `received_bytes`, the rows that it has received as
+         * a learner. A node that reports none is taken to have enough. */
         bool reports_room;
-        uint64_t room_bytes;
+        uint64_t room_bytes, received_bytes;
         struct layout_size room;
     } nodes[LAYOUT_NODES_MAX]; /* sorted by replica */
     /* By partition. Sizes and loads are 0 if they are unknown. */

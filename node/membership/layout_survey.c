@@ -51,6 +51,7 @@ static void add_learner(struct node *node, struct layout_input *input, unsigned 
     struct replica_weight weight = statuses_weight(node, learner->replica, partition);
     uint64_t received = MIN(weight.row_bytes + weight.staged_bytes, input->sizes[partition].rows);
     input->learners[partition] |= UINT64_C(1) << index;
+    learner->received_bytes += received;
     learner->room_bytes += received;
     learner->room.rows += received;
 }
