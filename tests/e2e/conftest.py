@@ -86,6 +86,11 @@ def select_for_mode(mode, config, items, all_collected):
     deselect(config, items, left_out)
 
 
+def needs_virtual_time(item):
+    """The other tests with this need start simulations of their own."""
+    return "simulation" in needs.of(item) and simulated_mode.is_simulated(item)
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
     all_collected = [Path(arg).resolve() for arg in config.args] == [config.rootpath]
@@ -97,6 +102,8 @@ def pytest_collection_modifyitems(config, items):
     for item in items:
         if simulated_mode.is_simulated(item):
             item.add_marker("simulated")
+        if needs_virtual_time(item) and not simulated_mode.ENABLED:
+            item.add_marker(pytest.mark.skip(reason="it needs virtual time: run it with tools/simulate --pytest"))
         if not item.get_closest_marker("release"):
             item.add_marker("asan")
         if hasattr(config, "workerinput"):  # under xdist: a group runs on one worker, in order
@@ -242,8 +249,7 @@ def keep_logs(item):
 def pytest_runtest_makereport(item, call):
     report = (yield).get_result()
     is_own_build = item.get_closest_marker(BUILD) or (BUILD == "release" and not needs.of(item))
-    needs_virtual_time = item.get_closest_marker("simulated") and "simulation" in needs.of(item)
-    is_own_mode = simulated_mode.ENABLED if needs_virtual_time else is_own_build
+    is_own_mode = simulated_mode.ENABLED if needs_virtual_time(item) else is_own_build
     if report.skipped and is_own_mode:  # a test may skip only on a build that is not its own
         report.outcome, report.longrepr = "failed", f"unexpected skip: {report.longrepr[-1]}"
     if report.failed:

@@ -8,15 +8,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-import simulated_mode
 from harness import Client, settings
 from harness.client import expect
 from rig.simulation.lab import SimulatedLab
 from rig.workloads.sqs_fifo import signed_headers
 
-pytestmark = [pytest.mark.release,
-              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest"),
-              pytest.mark.needs("simulation")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("simulation")]
 
 SYNC_S, SETTLE_S, TIMEOUT_S = 0.02, 0.08, 2
 HINTS_PORT, SQS_PORT, BEANSTALKD_PORT = 8090, 9324, 11300

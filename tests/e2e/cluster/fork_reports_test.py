@@ -4,12 +4,10 @@ import time
 
 import pytest
 
-import simulated_mode
 from forks import ForkTopic
 from harness import Node
 
-pytestmark = [pytest.mark.release, pytest.mark.skipif(not simulated_mode.ENABLED, reason="it needs virtual time"),
-              pytest.mark.needs("simulation")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("simulation")]
 
 
 @pytest.fixture

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-import simulated_mode
 from harness import Cluster
 from harness.cli import belfry
 from harness.client import ok
@@ -14,8 +13,7 @@ from planted_faults import log_lines
 from rig.simulation import world
 from topics import Topic
 
-pytestmark = [pytest.mark.release, pytest.mark.skipif(not simulated_mode.ENABLED, reason="it needs simulated disks"),
-              pytest.mark.needs("simulation")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("simulation")]
 
 MIB = 1 << 20
 FLAGS = ("--partitions", "1", "--workers", "1", "--log-segment-mib", "4", "--disk-reserve-mib", "12",

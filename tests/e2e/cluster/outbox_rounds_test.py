@@ -4,7 +4,6 @@ import time
 
 import pytest
 
-import simulated_mode
 from chat_users import Community, User
 from events import Stream
 from harness import Cluster, Node
@@ -12,9 +11,7 @@ from harness.hooks import settle
 from harness.records import partition_of
 from rig.simulation import world
 
-pytestmark = [pytest.mark.release,
-              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest"),
-              pytest.mark.needs("simulation")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("simulation")]
 
 FLAGS = ("--workers", "1", "--limits", "off")
 ROUND_TRIP_S = 0.03

@@ -19,7 +19,6 @@ from queue_trouble import READY_S, SEED, Trouble, TroubleTest
 from total_queue import Entry, Judge, Load, Topic, number_of
 
 from rig.simulation.lab import SimulatedLab
-import simulated_mode
 from harness.cli import belfry
 
 pytestmark = pytest.mark.needs("time")
@@ -70,8 +69,6 @@ class Total(TroubleTest):
     @pytest.mark.needs("simulation")
     def test_a_node_that_is_cut_off_acknowledges_nothing_that_is_lost(self):
         print("seed", SEED, flush=True)
-        if not simulated_mode.ENABLED:
-            self.skipTest("it needs the simulated network")
         cluster = LabCluster()
         addresses = [(n.host, n.port) for n in cluster.nodes]
         name = {"username": "ada", "email": "ada@example.org", "password": "correct horse"}

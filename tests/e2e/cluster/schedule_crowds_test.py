@@ -6,16 +6,13 @@ from datetime import datetime, timezone
 
 import pytest
 
-import simulated_mode
 from harness import settings
 from harness.client import ok
 from rig.simulation.lab import SimulatedLab, impaired_routes
 from rig.simulation.world import Route
 from two_sets import FLAGS, partition_of_name
 
-pytestmark = [pytest.mark.release,
-              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest"),
-              pytest.mark.needs("simulation")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("simulation")]
 
 
 def lateness(owner, topic, due):

@@ -9,7 +9,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-import simulated_mode
 from harness import Client, settings
 from harness.client import ok
 from rig.simulation.lab import SimulatedLab, impaired_routes
@@ -17,9 +16,7 @@ from rig.simulation.sick_disks import terms, wait_balanced
 from rig.simulation.world import Route
 from two_sets import FLAGS, PARTITIONS, partition_of_name
 
-pytestmark = [pytest.mark.failover, pytest.mark.release,
-              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest"),
-              pytest.mark.needs("simulation")]
+pytestmark = [pytest.mark.failover, pytest.mark.release, pytest.mark.needs("simulation")]
 
 LARGE = b"x" * 16_000  # four fill the smallest window
 BEANSTALKD_PORT = 11300

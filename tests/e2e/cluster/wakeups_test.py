@@ -22,7 +22,7 @@ from releases import release_binary
 from sqs import Request, Signer, signing_key
 from ws import Socket
 
-pytestmark = pytest.mark.needs("time")
+pytestmark = pytest.mark.needs("simulation")
 SHARDS = 8
 FLAGS = ("--workers", "1", "--limits", "off")
 WAYS = ("poll", "stream", "socket", "sqs", "beanstalkd")
