@@ -127,10 +127,10 @@ def test_an_operator_who_slips_loses_nothing(simulate):
 
 @pytest.mark.soak
 @pytest.mark.needs("history")
-@pytest.mark.parametrize("story", ["slip-replace", "slip-plan"])
-def test_the_forming_search_finds_a_false_ready_of_release_0_6_0(simulate, story):
-    done = simulate(f"--search forming --seed 1 --runs 60 --fail-fast --nodes 6 --only {story}",
-                    release_binary("0.6.0"))
+@pytest.mark.parametrize("story, runs", [("slip-replace", 40), ("slip-plan", 10)])
+def test_the_forming_search_finds_a_false_ready_of_release_0_6_0(simulate, story, runs):
+    """Earlier seeds may find that release's wrong advice, so the search goes on after a failure."""
+    done = simulate(f"--search forming --seed 1 --runs {runs} --nodes 6 --only {story}", release_binary("0.6.0"))
     assert "is ready without partition" in done.stdout
 
 
