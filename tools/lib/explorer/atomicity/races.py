@@ -12,13 +12,19 @@ from explorer.atomicity import partial
 from explorer.atomicity.scene import Variant, variants_of
 from explorer.atomicity.trials import REFRESH, Experiment, Order, Trials
 from explorer.monitor import is_success
-from explorer.operations import Operation
+from explorer.operations import NATIVE, Operation
 from harness import Node
 
 PAUSE_S = 0.3  # the second request may have to wait for the first
 READS_S = 0.02
 POINTS_MAX = 3  # at which one pair's first request is overtaken
 DRAWS_MAX = 100_000
+CONFIRM_FACTOR = "POST /v1/users/me/second-factor/confirm"
+
+
+def _lacks_twin(operations: Sequence[Operation]) -> bool:
+    """A new second factor revokes the other request's token but keeps its session, and a facade cannot refresh that."""
+    return any(one.name == CONFIRM_FACTOR for one in operations) and any(one.api != NATIVE for one in operations)
 
 
 def _race(trials: Trials, gateway: Node, experiment: Experiment, after: int) -> str | None:
@@ -45,7 +51,8 @@ def _race(trials: Trials, gateway: Node, experiment: Experiment, after: int) -> 
         allowed["only what has succeeded"] = accepted
     else:  # both were authenticated before either could revoke the other's access token
         allowed |= {f"{name} with a refreshed token": (*order, REFRESH) for name, order in allowed.items()}
-    fault = trials.fault(experiment, observer.observe(), allowed)
+    view = observer.observe()
+    fault = None if len(accepted) == 2 and _lacks_twin(operations) else trials.fault(experiment, view, allowed)
     return fault and f"  the responses are {responses[0].status} and {responses[1].status}\n{fault}"
 
 

@@ -27,6 +27,8 @@ MESSAGES = [{"body": "old", "key": key} for key in KEYS]
 # With these values, a request changes something in as many partitions as it can.
 FIELDS = {"new": NEW_PASSWORD, "newPassword": NEW_PASSWORD, "partitions": PARTITIONS, "own_password": PASSWORD,
           "email": "{email}"}
+# A slow move would still run when the trial is compared, and its progress depends on how long a restart took.
+CHOICES: dict[tuple[str, str], list[Any]] = {("POST /v1/topics/{topic}/moves", "rate_limit"): [500]}
 # Settings of the whole cluster, each with the method and body that restore the default for the next scene.
 RESETS: dict[str, tuple[str, dict[str, Any]]] = {
     "/v1/cluster/event-route": ("DELETE", {}), "/v1/cluster/chat-pipeline": ("PUT", {"topics": [], "strict": False}),
@@ -54,6 +56,7 @@ def variants_of(operation: Operation) -> list[Variant]:
     for schema in (operation.query, operation.body or {}):
         for name, field in schema.get("properties", {}).items():
             choices = field.get("enum") or ([True, False] if "boolean" in field.get("type", ()) else [])
+            choices = CHOICES.get((operation.name, name), choices)
             if not field.get("readOnly") and (choices or name not in (*schema.get("required", ()), *FIELDS)):
                 found += [Variant(operation, name, value) for value in choices or [None]]
     return found
