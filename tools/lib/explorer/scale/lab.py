@@ -1,5 +1,6 @@
 """A node that holds all data, a gateway in front of it, and the counters of their work."""
 import contextlib
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from rig.simulation import world
 from rig.simulation.loopback import MACHINE
 
 PEER_HOST = f"10.77.0.{MACHINE}"  # clients and mocks use the loopback address, so this route carries only peer traffic
+TRAILING_S = 0.001  # for a command that the response does not await, such as the record of an API key's use
 
 
 class MeteredLab(GatedLab):
@@ -53,6 +55,7 @@ class MeteredLab(GatedLab):
         before = self._counters()
         with self.gate.holding():
             yield cost
+            time.sleep(TRAILING_S)
             if self.gate.commands():
                 self.settle()
         cost |= {counter: value - before[counter] for counter, value in self._counters().items()}
