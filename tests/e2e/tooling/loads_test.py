@@ -50,6 +50,17 @@ def test_slow_disks_take_turns(bench):
 
 
 @pytest.mark.soak
+@pytest.mark.needs("root")
+def test_the_drills_give_each_scenario_its_figures(bench):
+    rows, _ = bench("drills", "--systems=belfry", "--rows=sick_disks")
+    figures = {name: systems["belfry"] for name, systems in rows["sick_disks"]["figures"].items()}
+    for scenario in "one-disk-hangs", "one-disk-is-slow", "one-disk-fails", "one-disk-is-full":
+        assert figures[f"`{scenario}` @ failed"] == [0]
+        assert figures[f"`{scenario}` @ requests at the other nodes"][0] > 0
+        assert figures[f"`{scenario}` @ the victim serves again after, s"][0] > 0
+
+
+@pytest.mark.soak
 def test_beep(bench):
     _, report = bench("beep", "--users=1000", "--rate=100", "--seconds=5")
     assert "1,000 users, 100 posts/s: delivery p99" in report

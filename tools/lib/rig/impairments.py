@@ -55,7 +55,8 @@ class Impairments:
         slowest = max(sample.latency for sample in samples)
         self.stage.count("requests at healthy nodes", len(samples))
         self.stage.count("of them took over 1 s", sum(sample.latency > 1 for sample in samples))
-        self.stage.did(f"the slowest of {len(samples)} requests at healthy nodes took {slowest:.2f} s")
+        self.stage.did(f"the slowest of {len(samples)} requests at healthy nodes took {slowest:.2f} s",
+                       pause_s=slowest, requests=len(samples), failed=len(failed))
         require(not failed, f"{len(failed)} of {len(samples)} requests failed at healthy nodes: " +
                 "".join(f"after {sample.latency:.2f} s, {sample.failure}" for sample in failed[:1]))
         require(slowest <= pause_s_max, f"a request at a healthy node took {slowest:.1f} s")

@@ -22,6 +22,7 @@ class Step:
     checked: float = 0
     actions: list[str] = field(default_factory=list)
     problems: list[Problem] = field(default_factory=list)
+    measured: dict[str, float] = field(default_factory=dict)  # the figures that the actions name, for bench/run drills
 
 
 @dataclass(frozen=True)

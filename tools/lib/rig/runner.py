@@ -76,7 +76,7 @@ class Run:
         stage = Stage(self.lab, self.traffic, random.Random(f"{self.result.seed} {number}"), self.binary)
         self.traffic.resume()
         time.sleep(WARM_UP_S)
-        step = Step(fault, self.now(), actions=stage.actions)
+        step = Step(fault, self.now(), actions=stage.actions, measured=stage.measured)
         try:
             try:
                 self.steps[fault](stage)

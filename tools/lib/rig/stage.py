@@ -16,11 +16,13 @@ class Stage:
     actions: list[str] = field(default_factory=list)
     findings: list[Finding] = field(default_factory=list)
     figures: Counter[str] = field(default_factory=Counter)
+    measured: dict[str, float] = field(default_factory=dict)
     restored: tuple[float, float] | None = None  # when the backup was taken that the cluster now runs on
     has_ended: bool = False  # the last step has stopped the cluster for good
 
-    def did(self, action: str) -> None:
+    def did(self, action: str, **measured: float) -> None:
         self.actions.append(action)
+        self.measured.update(measured)
 
     def count(self, what: str, number: int = 1) -> None:
         self.figures[what] += number

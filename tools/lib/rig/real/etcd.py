@@ -76,5 +76,6 @@ def etcd_disk_hangs(stage: Stage) -> None:
         write_for(WARM_UP_S)
         successes = sorted(filter(None, (write.result() for write in writes)))
     pause = max(later - earlier for earlier, later in itertools.pairwise(successes))
-    stage.did(f"{len(writes) - len(successes)} of {len(writes)} writes failed at etcd's healthy nodes, "
-              f"and none succeeded for {pause:.2f} s")
+    failed = len(writes) - len(successes)
+    stage.did(f"{failed} of {len(writes)} writes failed at etcd's healthy nodes, and none succeeded for {pause:.2f} s",
+              pause_s=pause, requests=len(writes), failed=failed)

@@ -89,7 +89,8 @@ def survive(stage: Stage, fault: DiskFault, reason: str, partition: int = 0) -> 
         ended = time.monotonic()
         lab.wait_ready(victim)
         lab.wait_writable(victim)
-        stage.did(f"it served again after {time.monotonic() - ended:.1f} s")
+        recovery_s = time.monotonic() - ended
+        stage.did(f"it served again after {recovery_s:.1f} s", recovery_s=recovery_s)
         lab.wait_healthy()
         require("this node is unhealthy" in victim.log_text(), f"{victim.name} has logged no warning")
         if len(lab.members) == 3:

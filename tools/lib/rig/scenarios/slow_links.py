@@ -74,7 +74,8 @@ def fail_over(stage: Stage, victims: int, seconds_max: float, is_silent: bool = 
 
     with ThreadPoolExecutor(len(stage.traffic.context.users)) as pool:
         took = max(pool.map(first_write, stage.traffic.context.users))
-    stage.did(f"{'silent ' * is_silent}failover in {took:.2f} s and {terms(survivor) - terms_before} terms")
+    stage.did(f"{'silent ' * is_silent}failover in {took:.2f} s and {terms(survivor) - terms_before} terms",
+              **{"silent_failover_s" if is_silent else "failover_s": took})
     require(took <= seconds_max, f"the failover took {took:.2f} s, more than {seconds_max:g} s")
     elections_before = elections(stage)
     require(elections(stage) == elections_before, "a new leader did not last")
@@ -145,7 +146,8 @@ def catch_up(stage: Stage, publishes: int, megabits: int) -> Machine:
         took = time.monotonic() - began
         wait_for_even_leaders(stage)
         ratio = (late.received_bytes() - bytes_before) / (publishes * PUBLISH_BYTES)
-        stage.did(f"caught up in {took:.1f} s, with {ratio:.2f} times the missing bytes")
+        stage.did(f"caught up in {took:.1f} s, with {ratio:.2f} times the missing bytes",
+                  catch_up_s=took, received_ratio=ratio)
         require(ratio < 2, f"catching up sent {ratio:.1f} times the missing bytes")
     return late
 
