@@ -124,6 +124,7 @@ def parse(arguments: Sequence[str]) -> tuple[dict[str, ModuleType], argparse.Nam
         parser.error("--disk takes two numbers, like 3000,125")
     defaults = parser.parse_args([])
     options.commands = {name: command_of(name, groups[name]._group_actions, options, defaults) for name in modules}
+    options.workload_rows = {name: [row.name for row in module.ROWS] for name, module in modules.items()}
     return modules, options
 
 

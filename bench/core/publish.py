@@ -54,16 +54,19 @@ def objections(rows: Mapping[str, Measured]) -> Iterator[str]:
 
 
 def rounded(row: Measured) -> Measured:
-    """A single round does not justify a third digit."""
+    """A single round does not justify a third digit, except in a count."""
     if row.rounds(BELFRY) > 1:
         return row
     return dataclasses.replace(row, figures={
-        figure: {system: [float(f"{value:.2g}") for value in values] for system, values in systems.items()}
+        figure: {system: [value if isinstance(value, int) else float(f"{value:.2g}") for value in values]
+                 for system, values in systems.items()}
         for figure, systems in row.figures.items()})
 
 
-def workload_block(rows: Sequence[Measured]) -> list[str]:
-    commands = " and ".join(f"`{command}`" for command in report.unique(row.command for row in rows))
+def workload_block(named: Mapping[str, Measured]) -> list[str]:
+    rows = list(named.values())
+    selection = "" if named.keys() >= set(rows[0].workload_rows) else " --rows " + ",".join(named)
+    commands = " and ".join(f"`{command}{selection}`" for command in report.unique(row.command for row in rows))
     plots = [f"![The results of bench/run {row.workload}](../docs/{row.workload}.svg)" for row in rows if row.plot]
     return [f"Command: {commands}.", *report.figures(list(map(rounded, rows))), *plots]
 
@@ -114,7 +117,8 @@ def files(pages: Mapping[str, str], results: Mapping[str, Measured]) -> dict[str
     problems += [f"the headline lacks {line.figure}" for line in headline.README
                  if "headline" in placed and not headline.cells(line, rows)]
     refuse(problems)
-    blocks = {name: workload_block(own) for name, own in workloads.items()}
+    blocks = {workload: workload_block({name: row for name, row in named.items() if row.workload == workload})
+              for workload in workloads}
     blocks["others"] = [part for name in workloads if name not in placed
                         for part in (f"## `bench/run {name}`", *blocks[name])]
     quoted = [row for row in rows if any(line.figure in row.figures for line in headline.README)]

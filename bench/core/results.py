@@ -26,6 +26,7 @@ class Measured:
     setups: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     command: str = ""
     plot: str = ""
+    workload_rows: list[str] = dataclasses.field(default_factory=list)  # all that the command measures
 
     @property
     def conditions(self) -> str:

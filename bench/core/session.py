@@ -141,7 +141,8 @@ class Session:
         measured = Measured(workload, setting(self.options), {system.name: system.version for system in systems},
                             {system.name: self.size(row, system)[1] for system in systems},
                             setups={system.name: (system.peer or Belfry).setup() for system in systems},
-                            command=self.options.commands.get(workload, ""))
+                            command=self.options.commands.get(workload, ""),
+                            workload_rows=self.options.workload_rows.get(workload, []))
         for group in [[system] for system in systems] if row.order is Order.CONSECUTIVE else [systems]:
             self.run_rounds(row, group, measured)
         return measured

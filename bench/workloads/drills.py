@@ -3,7 +3,6 @@
 Each row runs tools/drill, and fails if the drill finds a problem or a time bound is missed."""
 import json
 import os
-import statistics
 import subprocess
 from collections.abc import Mapping
 from typing import Any
@@ -15,7 +14,6 @@ from peers.etcd import Etcd
 
 PROGRAMS = ["wall_shim"]
 FAULTS = {"term": "graceful restart", "stop": "SIGSTOP for 5 s", "isolate": "node cut off", "link": "one broken link"}
-FAULT_ROUNDS = 3
 DISK_COLUMNS = {"requests": "requests at the other nodes", "failed": "failed", "pause_s": "pause, s",
                 "recovery_s": "the victim serves again after, s"}
 LINKS = "failover-on-lan", "failover-at-100-ms", "failover-at-300-ms", "catch-up-at-100-mbit"
@@ -25,6 +23,8 @@ LINK_COLUMNS = {"failover_s": "failover, s", "silent_failover_s": "after a silen
 
 def drill(trial: Trial, *arguments: str) -> Any:
     """Returns its report. It finds the benchmarks' etcd before the system's."""
+    if trial.options.share or trial.options.disk:
+        raise Failed("the drills start their own nodes, so --share and --disk do not apply")
     path = os.pathsep.join([os.path.dirname(Etcd.path()), os.environ["PATH"]])
     done = subprocess.run([ROOT / "tools/drill", *arguments, "--json", "--binary", trial.system.binary,
                            "--flags=" + " ".join(trial.options.flags)],
@@ -37,11 +37,11 @@ def drill(trial: Trial, *arguments: str) -> Any:
 
 def pauses(trial: Trial) -> Figures:
     for fault, name in FAULTS.items():
-        report = drill(trial, "lab", "3", f"--fault={fault}", "--every=6", "--warm-up=1", f"--rounds={FAULT_ROUNDS}")
-        yield f"{name}{COLUMN}median pause, s", report["pause_s"]["p50"]
-        yield f"{name}{COLUMN}longest pause, s", report["pause_s"]["max"]
-        if healed := [each["healed_s"] for each in report["rounds"] if each["healed_s"] is not None]:
-            yield f"{name}{COLUMN}median recovery, s", statistics.median(healed)
+        report = drill(trial, "lab", "3", f"--fault={fault}", "--every=6", "--warm-up=1", "--rounds=1")
+        (measured,) = report["rounds"]
+        yield f"{name}{COLUMN}pause, s", measured["pause"]
+        if measured["healed_s"] is not None:
+            yield f"{name}{COLUMN}recovery, s", measured["healed_s"]
 
 
 def scenario(trial: Trial, name: str, columns: Mapping[str, str], *flags: str) -> Figures:
@@ -63,4 +63,6 @@ def slow_links(trial: Trial) -> Figures:
         yield from scenario(trial, name, LINK_COLUMNS)
 
 
-ROWS = [Row(row.__name__, row, rounds=1, seconds=0) for row in (pauses, sick_disks, slow_links)]
+ROWS = [Row("pauses", pauses, rounds=3, seconds=0),
+        Row("sick_disks", sick_disks, rounds=1, seconds=0),
+        Row("slow_links", slow_links, rounds=1, seconds=0)]

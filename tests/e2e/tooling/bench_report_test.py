@@ -30,10 +30,10 @@ def measured(figure, baseline_version="0.3.0-dev", workload="queue", **systems):
                     setups=dict.fromkeys(systems, ["TCP", "synced", "none"]), command="bench/run " + workload)
 
 
-def run(tmp_path, rows, *flags):
+def run(tmp_path, rows, *flags, workload="made_up"):
     _, options = command.parse(["get", "--binary", BINARY, "--results", str(tmp_path / "results.json"), *flags])
     command.find_binaries(options, [])
-    return Session(options).run([("made_up", row) for row in rows])
+    return Session(options).run([(workload, row) for row in rows])
 
 
 def test_systems_alternate_and_peers_may_have_fewer_rounds(tmp_path):
@@ -163,10 +163,24 @@ def test_the_fastest_of_a_latency_is_the_lowest():
 
 
 def test_a_page_states_a_shortfall_once_and_one_round_to_two_digits():
-    row = measured("things/s", workload="new", belfry=[1234])
+    row = measured("things/s", workload="new", belfry=[1234.5])
     row.shortfalls = ["It is slow: a", "It is slow: b", "It is slow: a"]
     page = publish.files(PAGES, ROWS | {"new": row})["page"]
     assert "\nIt is slow (a; b).\n" in page and "| things/s | 1,200 |" in page
+
+
+def test_a_count_of_one_round_stays_exact():
+    page = publish.files(PAGES, ROWS | {"new": measured("failed", workload="new", belfry=[136])})["page"]
+    assert "| failed | 136 |" in page
+
+
+def test_a_command_names_its_rows_if_the_workload_has_further_ones(tmp_path):
+    (row,) = run(tmp_path, [Row("a", lambda _: [("things/s", 1)], rounds=1)], workload="get")
+    row = dataclasses.replace(ROWS["new"], workload_rows=row.workload_rows)
+    assert len(row.workload_rows) > 1
+    some, every = {row.workload_rows[0]: row}, dict.fromkeys(row.workload_rows, row)
+    assert "`bench/run new --rows get`." in publish.files(PAGES, {"large": ROWS["large"]} | some)["page"]
+    assert "`bench/run new`." in publish.files(PAGES, {"large": ROWS["large"]} | every)["page"]
 
 
 @pytest.mark.parametrize("change, reason", [

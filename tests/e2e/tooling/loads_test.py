@@ -52,8 +52,11 @@ def test_slow_disks_take_turns(bench):
 @pytest.mark.soak
 @pytest.mark.needs("root")
 def test_the_drills_give_each_scenario_its_figures(bench):
-    rows, _ = bench("drills", "--systems=belfry", "--rows=sick_disks")
-    figures = {name: systems["belfry"] for name, systems in rows["sick_disks"]["figures"].items()}
+    rows, _ = bench("drills", "--systems=belfry", "--rounds=1")
+    figures = {name: systems["belfry"] for row in rows.values() for name, systems in row["figures"].items()}
+    for name in ("graceful restart @ recovery, s", "one broken link @ pause, s", "`failover-on-lan` @ failover, s",
+                 "`failover-at-300-ms` @ after a silent death, s", "`catch-up-at-100-mbit` @ catching up, s"):
+        assert figures[name][0] > 0
     for scenario in "one-disk-hangs", "one-disk-is-slow", "one-disk-fails", "one-disk-is-full":
         assert figures[f"`{scenario}` @ failed"] == [0]
         assert figures[f"`{scenario}` @ requests at the other nodes"][0] > 0
