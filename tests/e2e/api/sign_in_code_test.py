@@ -36,7 +36,8 @@ def test_the_newest_code_works_as_it_is_pasted_for_ten_minutes(site):
     advance(site, minutes=9)
     expect(sign_in(ada, older), 401)
     expect(site.post("code/session", email=f" {ada.address.upper()}", code=f"{code[:4]} {code[4:]}\u00a0"), 200)
-    expect(sign_in(ada, ada.code() + " \r\n"), 200)
+    for separator in " \r\n", "-":
+        expect(sign_in(ada, ada.code() + separator), 200)
     code = ada.code()
     advance(site, minutes=10)
     expect(sign_in(ada, code), 401)
