@@ -49,9 +49,12 @@ def test_slow_disks_take_turns(bench):
     assert "writes with one slow disk: p99" in report and "deliveries with one slow disk: p99" in report
 
 
-@pytest.mark.soak
+@pytest.mark.speed
+@pytest.mark.failover
 @pytest.mark.needs("root")
+@pytest.mark.timeout(900)
 def test_the_drills_give_each_scenario_its_figures(bench):
+    """The drills judge time bounds, so they need an idle machine."""
     rows, _ = bench("drills", "--systems=belfry", "--rounds=1")
     figures = {name: systems["belfry"] for row in rows.values() for name, systems in row["figures"].items()}
     for name in ("graceful restart @ recovery, s", "one broken link @ pause, s", "`failover-on-lan` @ failover, s",
