@@ -34,6 +34,8 @@ def is_comparable(row: Measured, figure: str, system: str) -> bool:
         return [row.median(name, each) or 0 for each in (BELFRY, system)]
     if figure.endswith("disk bytes per byte"):  # below 1, the data was still in memory
         return min(both(figure)) >= 1
+    if ": reads in flight" in figure:  # a system that reads less, or has fewer connections, needs fewer
+        return system in (BELFRY, BASELINE)
     if figure.endswith(": p99.9, ms"):
         syncs = both(figure.rpartition(":")[0] + LONGEST_SYNC)
         return max(syncs) <= SYNC_RATIO_MAX * min(syncs)

@@ -129,6 +129,13 @@ def test_a_figure_that_shows_the_disk_gets_no_verdict():
     assert "etcd" in report.targets([row]) and "PostgreSQL" not in report.targets([row])
 
 
+def test_more_reads_in_flight_are_no_loss():
+    figure = "cold writes: reads in flight (read time over elapsed)"
+    row = measured(figure, belfry=[7], PostgreSQL=[2])
+    assert report.standing(row, figure) == ""
+    assert "≥ 3: met" in report.targets([row])
+
+
 PAGES = {page: "".join(f"<!-- bench/run {name} -->\nold\n<!-- end -->\n" for name in names)
          for page, names in {"readme": ["headline"], "page": ["summary", "machine", "queue", "others"]}.items()}
 ROWS = {"large": measured("messages of 64 KiB published/s", belfry=[500], baseline=[432], NATS=[1000], RabbitMQ=[510]),
