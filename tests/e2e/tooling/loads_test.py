@@ -1,4 +1,6 @@
-"""The workloads of bench/run, at small sizes. They fail if a request fails or a message is lost. No speed is judged."""
+"""The workloads of bench/run, at small sizes. They fail if a request fails or a message is lost.
+
+Only the drills judge speed, so `bench/run checks` runs their test."""
 import json
 import os
 import subprocess
