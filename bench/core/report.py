@@ -10,6 +10,7 @@ from core.targets import Judged, is_comparable, is_rate, judge
 
 COLUMN = " @ "
 LEVEL_MAX = 1.15  # a smaller lead is within the noise
+EXACT_MAX = 100  # a larger lead rests on a few samples, or on the length of the run
 
 
 def cell(values: Sequence[float] | None, with_range: bool = True) -> str:
@@ -56,6 +57,10 @@ def rounds(row: Measured) -> str:
     return "; ".join(f"{', '.join(systems)} {text}" if i else text for i, (text, systems) in enumerate(names.items()))
 
 
+def factor(lead: float) -> str:
+    return f"over {EXACT_MAX}×" if lead > EXACT_MAX else f"{lead:.1f}×"
+
+
 def standing(row: Measured, figure: str) -> str:
     """Says how belfry compares with each peer."""
     own, parts = row.median(figure, BELFRY), []
@@ -63,9 +68,9 @@ def standing(row: Measured, figure: str) -> str:
         if system not in (BELFRY, BASELINE) and own and (other := row.median(figure, system)):
             lead = own / other if is_rate(figure) else other / own
             if lead > LEVEL_MAX:
-                parts.append(f"{lead:.1f}× ahead of {system}")
+                parts.append(f"{factor(lead)} ahead of {system}")
             elif 1 / lead > LEVEL_MAX:
-                parts.append(f"**{1 / lead:.1f}× behind {system}**")
+                parts.append(f"**{factor(1 / lead)} behind {system}**")
             else:
                 parts.append(f"level with {system}")
     return ", ".join(parts)

@@ -129,6 +129,12 @@ def test_a_figure_that_shows_the_disk_gets_no_verdict():
     assert "etcd" in report.targets([row]) and "PostgreSQL" not in report.targets([row])
 
 
+def test_a_lead_over_a_system_that_could_not_keep_up_has_no_exact_figure():
+    row = measured("wait, ms", belfry=[2], NATS=[5000], etcd=[200], Valkey=[0.01])
+    assert report.standing(row, "wait, ms").split(", ") == [
+        "over 100× ahead of NATS", "100.0× ahead of etcd", "**over 100× behind Valkey**"]
+
+
 def test_more_reads_in_flight_are_no_loss():
     figure = "cold writes: reads in flight (read time over elapsed)"
     row = measured(figure, belfry=[7], PostgreSQL=[2])
