@@ -144,6 +144,7 @@ def test_a_series_stops_ringing_and_pushing(node, end):
     amy, bob, root = User(node), User(node), admin(node)
     assign(amy, bob, "rings", **hourly(node, -1))
     assign(amy, bob, "will ring", **hourly(node, 120))
+    advance(node, seconds=0.003)  # what different partitions create in the same millisecond has no order
     assign(root, bob, "wanted", **hourly(node, 130))
     settle(node)
     with contextlib.closing(PushService(bob.get("/push/key")["public_key"], lambda: now_ms(node) / 1000)) as device:
