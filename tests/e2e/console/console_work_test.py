@@ -10,6 +10,7 @@ from accessibility import Looks
 from belfry import Node, wait_until
 from cluster import Cluster
 from forks import ForkTopic
+from harness.bulk import post_all
 from harness.cli import succeeds
 from village import GO, Village
 
@@ -99,9 +100,11 @@ class OneNode(Work):
         page, api = self.enter(self.node, "busy")
         client = api()
         self.expect(client.post("/v1/reminders", {"title": "Overdue tax", "due_at": "2020-01-01"}), 201)
-        for n in range(101):
-            self.expect(client.post("/v1/reminders", {"title": "Idea %d" % n if n else "Old tomatoes"}), 201)
-        page.open(page.js("location.origin"))
+        self.expect(client.post("/v1/reminders", {"title": "Old tomatoes"}), 201)
+        origin = page.js("location.origin")
+        page.open("about:blank")  # the console need not draw each new reminder
+        post_all(client, "/v1/reminders", [{"title": "Idea"}] * 2500)  # as many as it loads by itself
+        page.open(origin)
         self.shows(page, "[aria-labelledby=group-overdue] .title", ["Overdue tax"])
         self.assertNotIn("Old tomatoes", page.js("document.body.innerText"))
         page.type(".heading input", "TOMATO")
