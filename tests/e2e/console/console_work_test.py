@@ -167,6 +167,8 @@ class OneNode(Work):
         self.assertRegex(page.wait("document.querySelector('.share input')?.value"), "^whsec_")
         self.shows(page, ".lines a[href$='/g']", ["Group g 1 dead letter"])
         self.look(page, "topic")
+        wait_until("the webhook's sender has created its group",
+                   lambda: api().get("/v1/topics/mails/groups/hooked").status == 200)
         self.go(page, "me/topics/mails/hooked", ".reasons")
         self.tab(page, "setup")
         self.look(page, "group-settings")
