@@ -196,7 +196,7 @@ def binary_with_hooks(request):
     """A suite that imports a hook gets the release build with hooks. Sanitizer builds always have them."""
     with pytest.MonkeyPatch.context() as patch:
         hooks = {"advance", "settle", "hashing_paused", "busy_writers"} & set(vars(request.module))
-        if BUILD == "release" and (hooks or "LATE_WORK_MS" in os.environ):
+        if BUILD == "release" and (hooks or os.environ.keys() & {"LATE_WORK_MS", "COARSE_TIME_MS"}):
             patch.setattr(harness.settings, "BINARY", belfry.BINARY + "_hooks")
         yield
 

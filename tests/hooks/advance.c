@@ -41,7 +41,7 @@ bool advance_load(const char *data, char *why, size_t why_cap)
 
 struct stamp hooked_stamp_now(const struct node *node)
 {
-    struct stamp stamp = real_stamp_now(node);
+    struct stamp stamp = coarse_time_round(real_stamp_now(node));
     int64_t by_ms = atomic_load_explicit(&offset_ms, memory_order_relaxed); /* orders nothing: TSan must see races */
     return (struct stamp){stamp.now_ms + by_ms, stamp.wall_ms + by_ms};
 }

@@ -8,6 +8,8 @@ foreach(symbol node_start node_stop request_handler stamp_now clocks_open listen
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 
+target_sources(test_hooks PRIVATE hooks/coarse_time.c)
+
 target_sources(test_hooks PRIVATE hooks/failing_work.c hooks/late_work.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=call_start LINKER:--wrap=call_abandon)
 

@@ -11,6 +11,7 @@
 #define BELFRY_TESTS_HOOKS_H
 
 #include "node/core/node.h"
+#include "node/time/stamp.h"
 
 /* Declares hooked_NAME, which other modules call in place of NAME, and real_NAME, the product's function. */
 #define HOOK(name)                                         \
@@ -31,6 +32,9 @@ bool settle_is_waiting(void);
 /* Starts a call, late if it is background work and LATE_WORK_MS is set. */
 struct call;
 void late_work_start(struct call *call);
+
+/* Rounds the time down to a multiple of COARSE_TIME_MS, if that is set. The date keeps its distance from it. */
+struct stamp coarse_time_round(struct stamp stamp);
 
 void paused_hashing_init(const char *data);
 

@@ -106,7 +106,7 @@ def test_first_start_upload_and_stop(recorder, node):
 
 
 def test_the_promise_to_skip_an_entry(recorder, node):
-    node.binary = settings.BINARY + "_hooks"
+    node.binary = str(Path(settings.BINARY).with_name("belfry_hooks"))
     plant(node, "check")
     attempt(node.start().signup("ada"), "POST", "/v1/reminders", reminder(POISON))
     wait("the first crash", lambda: not node.is_running())

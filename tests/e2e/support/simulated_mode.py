@@ -36,7 +36,7 @@ LIMIT_S = float(os.environ.get("SIMULATION_LIMIT_S", 240))  # of real time, for 
 SIMULATED_NEEDS = {"history", "simulation", "time"}
 REAL_TIME_MARKERS = ("real_time", "disk", "speed", "tsan")  # only in real time does ASan see threads run in parallel
 LATE_IMPORTS = ("encodings.idna", "fastjsonschema")  # which each simulation would load again
-SCHEDULE_VARIABLES = ("SEED", "BELFRY_LOG_SEGMENT_MIB", "LATE_WORK_MS")
+SCHEDULE_VARIABLES = ("SEED", "BELFRY_LOG_SEGMENT_MIB", "LATE_WORK_MS", "COARSE_TIME_MS")
 
 _reports: dict[str, list[Any]] = {}  # serialized, by test
 _not_run: dict[str, str] = {}  # the tests after one that ended its suite's simulation, with the name of that one

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # tools/test SUITE...: builds what the named suites need, and runs each test the way that its tier would.
 
-STRESS_RUNS=20 STRESS_LATE_WORK_MS=700
+STRESS_RUNS=20 STRESS_LATE_WORK_MS=700 STRESS_COARSE_TIME_MS=10
 E2E_SUITES=() UNIT_PROGRAMS=() SESSIONS=()
 PORTABLE="not needs" SIMULATED=needs # the markers that select the tests of these sessions
 
@@ -81,7 +81,8 @@ run_suites() {
 
 # stress_suites BUILD: a test that depends on the machine's speed fails sooner beside busy loops, and one that depends
 # on a simulation's schedule fails with another seed. In every second run background work starts late
-# (tests/hooks/late_work.c), which fails a test that does not wait for it.
+# (tests/hooks/late_work.c), which fails a test that does not wait for it. In the others time moves in steps
+# (tests/hooks/coarse_time.c), which fails a test that expects two requests to get different times.
 stress_suites() {
     local run loops=() first_seed=${SEED:-1}
     if [ "${SESSIONS[*]}" != simulated ] || [ "${#UNIT_PROGRAMS[@]}" -gt 0 ]; then
@@ -92,7 +93,8 @@ stress_suites() {
     fi
     for run in $(seq $STRESS_RUNS); do
         export SEED=$((first_seed + run - 1))
-        if ((run % 2)); then export LATE_WORK_MS=$STRESS_LATE_WORK_MS; else unset LATE_WORK_MS; fi
+        unset LATE_WORK_MS COARSE_TIME_MS
+        if ((run % 2)); then export LATE_WORK_MS=$STRESS_LATE_WORK_MS; else export COARSE_TIME_MS=$STRESS_COARSE_TIME_MS; fi
         [ -s "$LOGS/failed" ] || run_suites "$1" ", run $run"
     done
     [ "${#loops[@]}" -eq 0 ] || kill "${loops[@]}"
