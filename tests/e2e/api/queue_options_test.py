@@ -149,6 +149,7 @@ def test_a_move_keeps_order_and_its_rate_through_a_restart(node, ada):
     source.publish(*sent)
     started = expect(move(source, to=target.name, rate_limit=1), 201)
     assert (started["status"], started["total"]) == ("running", 500) and move(source, to=target.name).status == 409
+    settle(node)  # the first message has moved, so the next is due within the five seconds below
     node.kill()
     node.start()
     ada.close()

@@ -119,6 +119,7 @@ def test_a_sweep_reports_the_unfinished_children(node, ada, albums, photos, meth
     for verb in "ack", "fail", "extend":
         photos.settle(verb, photos.take())
     ok(ada.request(method, photos.path + path, body))
+    settle(node)
     assert states(parent := albums.take()) == ["done", "dead"] + [state] * 998
     assert albums.state(parent)["children"]["failed"] == (1 if state == "pending" else 999)
     assert node.metric("belfry_commands_costly_total") == 0
