@@ -5,7 +5,7 @@ import urllib.parse
 
 from belfry import NodeTest, wait_until
 from events import Stream
-from harness.hooks import advance
+from milliseconds import next_millisecond
 
 
 def at(name, what="follow"):
@@ -23,7 +23,9 @@ class People(NodeTest):
         return [message["text"] for message in self.expect(client.get(path), 200).json["items"]]
 
     def test_follow_and_unfollow(self):
-        ann, ben, _ = self.people("ann", "ben", "cat o'nine")
+        ann, ben = self.people("ann", "ben")
+        next_millisecond()  # the newest account is listed first
+        self.people("cat o'nine")
         for _ in range(2):  # twice is once
             self.expect(ann.put(at("BEN")), 204)
         self.expect(ann.put(at("cat o'nine")), 204)
@@ -52,7 +54,7 @@ class People(NodeTest):
         for n in range(5):
             for client, who in ((eve, "eve"), (fay, "fay"), (gus, "gus")):
                 self.expect(client.post("/v1/users/me/posts", {"text": "%s %d" % (who, n)}), 201)
-                advance(self.node, seconds=0.003)  # what different walls get in the same millisecond has no order
+                next_millisecond()
         expected = [text % n for n in (4, 3, 2, 1, 0) for text in ("fay %d", "eve %d")]
         self.assertEqual(self.texts(eve), expected)
         self.assertEqual(self.texts(gus), ["gus %d" % n for n in (4, 3, 2, 1, 0)])
@@ -92,7 +94,7 @@ class People(NodeTest):
         for n in range(40):
             jon.post("/v1/users/me/posts", {"text": "not for hal"})
             crowd[7 * n].post("/v1/users/me/posts", {"text": "crowd %d" % n})
-            advance(self.node, seconds=0.003)
+            next_millisecond()
             expected.insert(0, "crowd %d" % n)
         self.assertEqual(self.texts(hal, "/v1/timeline?limit=10"), expected[:10])
         texts, path = [], "/v1/timeline?limit=15"

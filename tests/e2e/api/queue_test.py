@@ -10,6 +10,7 @@ import time
 from belfry import SLOW, NodeTest
 from harness.cli import belfry, operate
 from harness.hooks import advance, settle
+from milliseconds import next_millisecond
 
 
 class Queue:
@@ -561,6 +562,7 @@ class Operator(QueueTest):
         late.publish("a", "b", "c")
         late.settle("nack", late.take())
         wide.publish(*[{"body": "m", "key": str(i)} for i in range(20)])
+        next_millisecond()
         def backlogs(query):
             out = operate(self.node, "api", "GET", "/v1/cluster/queues?" + query)
             return json.loads(out)["items"]

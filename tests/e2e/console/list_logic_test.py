@@ -13,6 +13,7 @@ from console_modules import download
 from harness import Node, wait
 from harness.hooks import advance, settle
 from harness.settings import ROOT
+from milliseconds import next_millisecond
 from shared_lists import ListUser, due_in
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("node", "npm")]
@@ -169,6 +170,7 @@ def test_undo_of_adding_leaves_the_step_of_another_user(users):
     ada, bob = users
     bob("add", {"title": "Cake", "list": bob.list})
     cake, = ada.items("/reminders?list=" + ada.list)
+    next_millisecond()  # Undo recognises a change by updated_at
     ada.call(200, "PUT", f"/reminders/{cake['id']}/steps/a", {"text": "Flour"})
     bob("undo")
     assert ada.titles("list=" + ada.list) == ["Cake"]

@@ -20,6 +20,7 @@ from harness import free_ports, wait
 from harness.client import expect
 from harness.hooks import advance, now_ms, settle
 from harness.settings import ROOT
+from milliseconds import next_millisecond
 from sqs import refused
 
 pytestmark = pytest.mark.needs("conda")
@@ -202,6 +203,7 @@ def creating_and_deleting(a):
     a.delete_queue(QueueUrl=url)
     with refused("NonExistentQueue"):
         a.send_message(QueueUrl=url, MessageBody="x")
+    next_millisecond()  # a message's id contains the time at which its queue was created
     a.create_queue(QueueName=name)
     assert "Messages" not in a.receive_message(QueueUrl=url)
     assert uuid.UUID(a.send_message(QueueUrl=url, MessageBody="x")["MessageId"]) != uuid.UUID(first)

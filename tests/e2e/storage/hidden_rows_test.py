@@ -12,6 +12,7 @@ from harness import Node, wait
 from harness.bulk import post_all
 from harness.client import ok
 from harness.hooks import advance, settle
+from milliseconds import next_millisecond
 from state_pages import StatePages, overwrite_silently, state_file
 
 TABLE_ACCOUNT, TABLE_FILE = 20, 130
@@ -82,6 +83,7 @@ def test_new_deletions_erase_at_once_and_earlier_ones_after_the_check(node, tmp_
     with check_held(node):
         assert start_defers(node)
         wait("it has followed the file log", lambda: node.probe("/readyz")[0] == 200)
+        next_millisecond()
         ok(node.login("amy").delete("/v1/files/" + later))
         wait("the new deletion", lambda: stored_files(node) == {leftover})
     wait_checked(node)
