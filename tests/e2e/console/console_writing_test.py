@@ -6,6 +6,7 @@ import pytest
 from console_users import Tab, User
 from harness.browser import Browser
 from harness.cli import operate
+from harness.hooks import settle
 from shared_fixtures import closing_fixture, node_fixture
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("browser")]
@@ -99,6 +100,7 @@ def test_a_reply_quotes_a_message_that_is_not_loaded(node, page, ada):
     for message in quoted:
         ada.call("POST", f"/channels/{channel}/messages", {"text": "a reply", "reply_to": message})
     ada.call("PUT", f"/users/{eve.name}/block")
+    settle(node)  # a block applies once the outbox has delivered it
     page.go(f"spaces/{space}/{channel}")
     page.has(".answers", "Pay this")
     assert page.texts(".answers") == ["an earlier message", f"{bob.name}: the question", f"[Bot] {bob.name}: Pay this"]

@@ -107,7 +107,7 @@ def test_a_deletion_heals_a_full_disk(node):
     assert user.delete("/v1/topics/t").status == 204
     wait_committing(node, "writes are accepted", lambda: remind(user) == 201)
     wait_committing(node, "the pages are free", lambda: node.metric("belfry_state_reusable_bytes") > 20 * MIB)
-    assert node.metric("belfry_state_used_bytes") < 2 * MIB
+    wait_committing(node, "the topic is erased", lambda: node.metric("belfry_state_used_bytes") < 2 * MIB)
 
     node.kill()
     user = node.start().client(user.token)
