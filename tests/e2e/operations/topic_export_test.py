@@ -17,6 +17,7 @@ from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 from harness.cuts import Cutter
 from harness.hooks import advance, now_ms, settle
+from milliseconds import next_millisecond
 from releases import fixture_folders, release_binary
 
 FIXTURE = settings.ROOT / "tests/fixtures/topics/format1.jsonl"
@@ -412,6 +413,7 @@ def test_users_are_found_behind_more_accounts_than_a_search_scans():
     with contextlib.closing(Node("--partitions", "1", "--limits", "off")) as node:
         site = SimpleNamespace(node=node.start(), ada=node.signup("ada"))
         root = administrator(node)
+        next_millisecond()
         for first in range(0, 5000, 100):
             ok(root.post("/v1/cluster/products/minitwit/records", {"records": [
                 {"type": "account", "id": str(n), "username": f"user{n}"} for n in range(first, first + 100)]}))
