@@ -562,7 +562,7 @@ class Operator(QueueTest):
         late.publish("a", "b", "c")
         late.settle("nack", late.take())
         wide.publish(*[{"body": "m", "key": str(i)} for i in range(20)])
-        next_millisecond()
+        next_millisecond()  # so that the messages have an age
         def backlogs(query):
             out = operate(self.node, "api", "GET", "/v1/cluster/queues?" + query)
             return json.loads(out)["items"]

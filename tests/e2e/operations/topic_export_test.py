@@ -413,7 +413,7 @@ def test_users_are_found_behind_more_accounts_than_a_search_scans():
     with contextlib.closing(Node("--partitions", "1", "--limits", "off")) as node:
         site = SimpleNamespace(node=node.start(), ada=node.signup("ada"))
         root = administrator(node)
-        next_millisecond()
+        next_millisecond()  # imported ids are random within a millisecond
         for first in range(0, 5000, 100):
             ok(root.post("/v1/cluster/products/minitwit/records", {"records": [
                 {"type": "account", "id": str(n), "username": f"user{n}"} for n in range(first, first + 100)]}))

@@ -83,7 +83,7 @@ def test_new_deletions_erase_at_once_and_earlier_ones_after_the_check(node, tmp_
     with check_held(node):
         assert start_defers(node)
         wait("it has followed the file log", lambda: node.probe("/readyz")[0] == 200)
-        next_millisecond()
+        next_millisecond()  # a deletion in the start's own millisecond counts as an earlier one
         ok(node.login("amy").delete("/v1/files/" + later))
         wait("the new deletion", lambda: stored_files(node) == {leftover})
     wait_checked(node)

@@ -94,7 +94,11 @@ stress_suites() {
     for run in $(seq $STRESS_RUNS); do
         export SEED=$((first_seed + run - 1))
         unset LATE_WORK_MS COARSE_TIME_MS
-        if ((run % 2)); then export LATE_WORK_MS=$STRESS_LATE_WORK_MS; else export COARSE_TIME_MS=$STRESS_COARSE_TIME_MS; fi
+        if ((run % 2)); then
+            export LATE_WORK_MS=$STRESS_LATE_WORK_MS
+        else
+            export COARSE_TIME_MS=$STRESS_COARSE_TIME_MS
+        fi
         [ -s "$LOGS/failed" ] || run_suites "$1" ", run $run"
     done
     [ "${#loops[@]}" -eq 0 ] || kill "${loops[@]}"
