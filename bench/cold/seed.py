@@ -17,7 +17,7 @@ from core.peers import INSTALLED
 from core.requests import Request, post, random_text, send, sign_in, sign_up
 from harness.hooks import post_as_operator
 
-RELEASE = "7e32793f"
+RELEASE = "0.6.0"
 CACHE = INSTALLED.with_name("cold")
 SMALL_MB, FULL_MB = 250, 2090
 TOPICS = [f"jobs{n}" for n in range(4)]

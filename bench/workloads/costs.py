@@ -4,8 +4,8 @@ The figures are CPU time, bytes and counts, so a busy machine changes them littl
 a sync as they do on a loaded node. The rows `follower`, `timeouts` and `goodput` need root.
 
 examples:
-  sudo bench/run costs --against aa80f77b --check
-  bench/run costs --against aa80f77b --rows objects_4k --age-seconds 0 --no-wrap   # a quick look
+  sudo bench/run costs --against 0.5.0 --check
+  bench/run costs --against 0.5.0 --rows objects_4k --age-seconds 0 --no-wrap   # a quick look
 """
 import concurrent.futures
 import contextlib

@@ -5,8 +5,8 @@ needs root. It runs two clusters of each build with the default election timeout
 light load and a node that has a CPU quota.
 
 examples:
-  bench/run idle --rows idle_1,idle_3 --against aa80f77b
-  sudo bench/run idle --rows elections --against aa80f77b
+  bench/run idle --rows idle_1,idle_3 --against 0.5.0
+  sudo bench/run idle --rows elections --against 0.5.0
 """
 import concurrent.futures
 import contextlib

@@ -17,7 +17,7 @@ from harness import client as harness_client
 from harness.cli import operate
 from make_sharded import settled_layout
 from presence_listener import Listener
-from releases import release_binary
+from releases import COMMITS, ROOT, Fixture, release_binary
 from replay import Replay
 from scenario import Scenario, features
 from ws import Socket
@@ -218,7 +218,11 @@ class UpgradeTest(unittest.TestCase):
 
 
 class RollingUpgrade(UpgradeTest):
-    def upgrade_three_nodes(self, release, version, *scenario_parts):
+    """Each release gets the tests test_from_0_2_0 and test_a_sharded_cluster_from_0_2_0, below the class."""
+
+    def upgrade_three_nodes(self, release):
+        version = Fixture(ROOT / "tests/fixtures" / release).version
+
         def check_rows(node):
             """It has applied entries that this build wrote, and must have got this build's rows."""
             self.assertEqual(Replay(Path(node.data), version).differences(), [])
@@ -232,8 +236,9 @@ class RollingUpgrade(UpgradeTest):
         self.start_writers()
         with contextlib.closing(Scenario(self.nodes[0])) as scenario:
             upgrade(0, *scenario.flags)
-            for part in scenario_parts:  # this build encodes every kind of command, and the release applies it
-                part(scenario)
+            scenario.run()  # this build encodes every kind of command, and the release applies it
+            if version >= 2:
+                scenario.run_version_2()
             for later in range(3, version + 1):
                 run_features(scenario, later)
         self.check_live_events()
@@ -241,43 +246,6 @@ class RollingUpgrade(UpgradeTest):
         upgrade(1, while_stopped=check_rows)
         upgrade(2, while_stopped=check_rows)
         self.finish()
-
-    def test_from_0_1_0(self):
-        self.upgrade_three_nodes("0.1.0", 1, Scenario.run)
-
-    def test_from_0_2_0(self):
-        self.upgrade_three_nodes("0.2.0", 2, Scenario.run, Scenario.run_version_2)
-
-    def test_from_0_3_0(self):
-        self.upgrade_three_nodes("0.3.0", 3, Scenario.run, Scenario.run_version_2)
-
-    def test_from_0_4_0(self):
-        self.upgrade_three_nodes("0.4.0", 4, Scenario.run, Scenario.run_version_2)
-
-    def test_from_0_5_0(self):
-        self.upgrade_three_nodes("0.5.0", 5, Scenario.run, Scenario.run_version_2)
-
-    def test_from_0_6_0(self):
-        self.upgrade_three_nodes("0.6.0", 6, Scenario.run, Scenario.run_version_2)
-
-    def test_a_sharded_cluster_from_0_2_0(self):
-        self.upgrade_six_nodes("0.2.0")
-
-    @pytest.mark.soak
-    def test_a_sharded_cluster_from_0_3_0(self):
-        self.upgrade_six_nodes("0.3.0")
-
-    @pytest.mark.soak
-    def test_a_sharded_cluster_from_0_4_0(self):
-        self.upgrade_six_nodes("0.4.0")
-
-    @pytest.mark.soak
-    def test_a_sharded_cluster_from_0_5_0(self):
-        self.upgrade_six_nodes("0.5.0")
-
-    @pytest.mark.soak
-    def test_a_sharded_cluster_from_0_6_0(self):
-        self.upgrade_six_nodes("0.6.0")
 
     def upgrade_six_nodes(self, release):
         """No node holds all partitions, so each release serves remote reads, files and events to the other."""
@@ -300,3 +268,19 @@ class RollingUpgrade(UpgradeTest):
             name, file = writer.files.copy().popitem()
             with contextlib.closing(node.client(writer.client.token)) as client:
                 self.assertEqual(client.get("/v1/files/" + file).text, name)
+
+
+def add_tests(release):
+    """pytest does not parametrise the methods of a TestCase. 0.1.0 has no sharding."""
+    suffix = release.replace(".", "_")
+    setattr(RollingUpgrade, "test_from_" + suffix, lambda self: self.upgrade_three_nodes(release))
+
+    def sharded(self):
+        self.upgrade_six_nodes(release)
+    if release != "0.1.0":
+        setattr(RollingUpgrade, "test_a_sharded_cluster_from_" + suffix,
+                sharded if release == "0.2.0" else pytest.mark.soak(sharded))
+
+
+for each in COMMITS:
+    add_tests(each)

@@ -21,7 +21,7 @@ def find_binary(release: str) -> str | None:
     """Builds a version or a commit, unless it is cached."""
     if os.path.isfile(release):
         return os.path.abspath(release) if os.access(release, os.X_OK) else None
-    built = subprocess.run([ROOT / "tools/release-binary", COMMITS.get(release, release)], stdout=subprocess.PIPE,
+    built = subprocess.run([ROOT / "tools/release-binary", release], stdout=subprocess.PIPE,
                            text=True)
     return built.stdout.strip() if built.returncode == 0 else None
 

@@ -20,14 +20,11 @@ part() {
     NEEDS[$1]=$2 COMMAND[$1]=$3 SUMMARY[$1]=$4
 }
 NODE=release:belfry,belfry_hooks,power_shim,wall_shim,cut_shim
-LAST_RELEASE=0.6.0
 
-part release-0.1.0 "$NODE alone" "release_tests 0.1.0" "the tests of release 0.1.0 against this build"
-part release-0.2.0 "$NODE alone" "release_tests 0.2.0" "the tests of release 0.2.0 against this build and its clients"
-part release-0.3.0 "$NODE alone" "release_tests 0.3.0" "the tests of release 0.3.0 against this build and its clients"
-part release-0.4.0 "$NODE alone" "release_tests 0.4.0" "the tests of release 0.4.0 against this build and its clients"
-part release-0.5.0 "$NODE alone" "release_tests 0.5.0" "the tests of release 0.5.0 against this build and its clients"
-part release-0.6.0 "$NODE alone" "release_tests 0.6.0" "the tests of release 0.6.0 against this build and its clients"
+while read -r release _; do
+    part "release-$release" "$NODE alone" "release_tests $release" "the tests of release $release against this build"
+    LAST_RELEASE=$release
+done <tools/lib/testing/releases.txt
 part release-held "$NODE alone" "release_tests $LAST_RELEASE --held" "the tests of release $LAST_RELEASE, with the upgrade held"
 for debian in 12 13; do
     part "fresh-$debian" "tree:bare-$debian alone" "fresh $debian" "tools/up, the tour and tools/test on a new Debian $debian"

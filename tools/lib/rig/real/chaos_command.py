@@ -19,7 +19,7 @@ from rig.runner import Run, node_flags, zones_for
 from rig.traffic import SERVER_FLAGS
 
 ROOT = Path(__file__).resolve().parents[4]
-OLD_RELEASE = "a8fdf882"  # 0.1.0
+OLD_RELEASE = "0.1.0"
 DEFAULT_FLAGS_DISK_BYTES = 1024 * disk.MIB  # log segments are larger then
 DESCRIPTION = """Starts a cluster in namespaces of its own, writes every kind of data, and injects faults in
 random order. After each fault it compares all acknowledged writes with what the API returns.
