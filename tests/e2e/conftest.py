@@ -18,6 +18,7 @@ import belfry  # noqa: E402
 import costly_suites  # noqa: E402
 import cpu_times  # noqa: E402
 import crash_check  # noqa: E402
+import failure_reasons  # noqa: E402
 import gateway_mode  # noqa: E402
 import harness.node  # noqa: E402
 import http2_mode  # noqa: E402
@@ -132,6 +133,7 @@ def pytest_configure(config):
         raise pytest.UsageError("simulated tests cannot have xdist workers: run HALF=1 and HALF=2 side by side")
     config.pluginmanager.register(crash_check)
     config.pluginmanager.register(cpu_times)
+    config.pluginmanager.register(failure_reasons)
     if "HALF" in os.environ:
         config.pluginmanager.register(Half())
 

@@ -133,20 +133,54 @@ FAULTS = {"a_follower_crashes": "unexpected exit status -6", "crash_before_resta
           "report_beside_expected_crash": "a sanitizer report"}
 
 
-@pytest.fixture(scope="module")
-def run(tmp_path_factory):
-    """The output of pytest on the planted suite, and the folder with the logs that it kept."""
-    folder = tmp_path_factory.mktemp("gate")
-    (folder / "planted_test.py").write_text(PLANTED)
+def run_planted(folder, suite, *options):
+    (folder / "planted_test.py").write_text(suite)
     for name in ("conftest.py", "pytest.ini"):
         shutil.copy(E2E / name, folder)
     env = {key: value for key, value in os.environ.items() if not key.startswith("PYTEST_")}
     env.update(PYTHONPATH=str(E2E / "support"), BELFRY=os.path.abspath(BINARY),
                BELFRY_FAILURE_LOGS=str(folder / "logs"), TEST_TIMES_LOG=str(folder / "planted.times"))
-    done = subprocess.run([sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-rA", "planted_test.py"],
+    done = subprocess.run([sys.executable, "-m", "pytest", "-p", "no:cacheprovider", *options, "planted_test.py"],
                           cwd=folder, env=env, capture_output=True, text=True)
     assert done.returncode == 1, done.stdout + done.stderr
-    return done.stdout, folder / "logs"
+    return done.stdout
+
+
+@pytest.fixture(scope="module")
+def run(tmp_path_factory):
+    """The output of pytest on the planted suite, and the folder with the logs that it kept."""
+    folder = tmp_path_factory.mktemp("gate")
+    return run_planted(folder, PLANTED, "-rA"), folder / "logs"
+
+
+LONG_NAME = "the_public_timeline_lists_the_newest_messages_first_" * 6
+WITH_REASONS = f'''
+import pytest
+
+@pytest.fixture
+def broken():
+    raise OSError("no such port")
+
+def test_{LONG_NAME}():
+    assert ["b", "a"] == ["a", "b"]
+
+def test_skip():
+    pytest.skip("a tool is missing")
+
+def test_setup(broken):
+    pass
+'''
+
+
+@pytest.mark.parametrize("options", [(), ("-n", "1")], ids=["alone", "xdist"])
+def test_the_summary_of_a_run_has_each_reason(tmp_path, options):
+    (tmp_path / "output").write_text(run_planted(tmp_path, WITH_REASONS, *options))
+    script = f'source {E2E}/../../tools/lib/testing/steps.sh; cp output "$LOGS/e2e.txt"; echo e2e >"$LOGS/failed"\n' \
+             'trap \'rm -r "$LOGS"\' EXIT; finish'
+    summary = subprocess.run(["bash", "-c", script], cwd=tmp_path, capture_output=True, text=True).stdout
+    reasons = dict(re.findall(r"^(?:FAILED|ERROR) planted_test.py::test_(\w+)\S* - (.*)", summary, re.M))
+    assert reasons.pop(LONG_NAME).startswith("AssertionError: assert ['b', 'a'] == ['a', 'b']"), summary
+    assert reasons == {"skip": "unexpected skip: Skipped: a tool is missing", "setup": "OSError: no such port"}
 
 
 def test_outcomes(run):

@@ -139,7 +139,7 @@ finish() {
         rm -rf "$LOGS"
     else
         sed 's/^/failed: /' "$LOGS/failed"
-        grep -hE '^(FAILED|ERROR) ' "$LOGS"/*.txt | cut -c1-300 || true
+        grep -hE '^(FAILED|ERROR) ' "$LOGS"/*.txt | cut -c1-600 || true
         echo "logs: $LOGS"
     fi
     echo "steps: $passed passed, $failed failed"
