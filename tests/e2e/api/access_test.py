@@ -8,7 +8,6 @@ from harness import wait
 from harness.cli import operate
 from harness.client import expect
 from harness.hooks import advance, settle
-from milliseconds import next_millisecond
 from shared_fixtures import closing_fixture, node_fixture
 from strict_receivers import Server
 
@@ -152,7 +151,6 @@ def test_bots_are_listed_and_marked(node, ada):
 # ---- heirs ----
 
 def bequeath(node, owner):
-    next_millisecond()  # joining in the millisecond of an inheritance counts as joining after it
     owner.call(204, "DELETE", "/users/me?keep_messages=true")
     advance(node, seconds=1)  # messages of the inheritance's millisecond are hidden too
 

@@ -16,7 +16,6 @@ from facade import Product
 from harness.hooks import advance, now_ms, settle
 from harness import free_ports
 from harness.cli import succeeds
-from milliseconds import next_millisecond
 
 
 class Accounts(NodeTest):
@@ -100,7 +99,6 @@ class Accounts(NodeTest):
     def test_found_by_a_part_of_a_name(self):
         for name in ("Zoé", "zoey", "zack"):
             self.node.signup(name)
-            next_millisecond()
         self.expect(self.admin.patch("/v1/users/zack", {"disabled": True}), 200)
         found = lambda query: [user["username"] for user in self.expect(self.admin.get("/v1/users?" + query), 200).json["items"]]
         self.assertEqual(found("q=ZO"), ["zoey", "Zoé"])

@@ -10,7 +10,6 @@ from harness import Node, wait
 from harness.hooks import advance, now_ms, settle
 from harness import free_ports
 from harness.cli import succeeds
-from milliseconds import next_millisecond
 from push_service import PushService
 from releases import release_binary
 
@@ -145,7 +144,6 @@ def test_a_series_stops_ringing_and_pushing(node, end):
     amy, bob, root = User(node), User(node), admin(node)
     assign(amy, bob, "rings", **hourly(node, -1))
     assign(amy, bob, "will ring", **hourly(node, 120))
-    next_millisecond()
     assign(root, bob, "wanted", **hourly(node, 130))
     settle(node)
     with contextlib.closing(PushService(bob.get("/push/key")["public_key"], lambda: now_ms(node) / 1000)) as device:

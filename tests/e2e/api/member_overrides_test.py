@@ -11,7 +11,6 @@ from harness import free_ports
 from harness.cli import operate
 from harness.client import expect
 from harness.hooks import settle
-from milliseconds import next_millisecond
 
 MANAGE_CHANNELS, SEND = 0x10, 0x80
 
@@ -158,7 +157,6 @@ def test_an_admitted_member_keeps_the_history_that_an_heir_does_not_get(server, 
     garden.role(ben, rights=SEND)  # makes Ben the heir
     override(amy, board, cat, allow=VIEW, history=True)
     amy.say(board, "sealed")
-    next_millisecond()  # joining in the millisecond of an inheritance counts as joining after it
     amy.call(204, "DELETE", "/users/me?keep_messages=true")
     settle(server)
     assert ben.get(garden.path)["owner"] == ben.name

@@ -5,7 +5,6 @@ import urllib.parse
 
 from belfry import NodeTest, wait_until
 from events import Stream
-from milliseconds import next_millisecond
 
 
 def at(name, what="follow"):
@@ -24,7 +23,6 @@ class People(NodeTest):
 
     def test_follow_and_unfollow(self):
         ann, ben = self.people("ann", "ben")
-        next_millisecond()  # the newest account is listed first
         self.people("cat o'nine")
         for _ in range(2):  # twice is once
             self.expect(ann.put(at("BEN")), 204)
@@ -54,7 +52,6 @@ class People(NodeTest):
         for n in range(5):
             for client, who in ((eve, "eve"), (fay, "fay"), (gus, "gus")):
                 self.expect(client.post("/v1/users/me/posts", {"text": "%s %d" % (who, n)}), 201)
-                next_millisecond()
         expected = [text % n for n in (4, 3, 2, 1, 0) for text in ("fay %d", "eve %d")]
         self.assertEqual(self.texts(eve), expected)
         self.assertEqual(self.texts(gus), ["gus %d" % n for n in (4, 3, 2, 1, 0)])
@@ -94,7 +91,6 @@ class People(NodeTest):
         for n in range(40):
             jon.post("/v1/users/me/posts", {"text": "not for hal"})
             crowd[7 * n].post("/v1/users/me/posts", {"text": "crowd %d" % n})
-            next_millisecond()
             expected.insert(0, "crowd %d" % n)
         self.assertEqual(self.texts(hal, "/v1/timeline?limit=10"), expected[:10])
         texts, path = [], "/v1/timeline?limit=15"

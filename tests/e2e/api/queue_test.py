@@ -10,7 +10,6 @@ import time
 from belfry import SLOW, NodeTest
 from harness.cli import belfry, operate
 from harness.hooks import advance, settle
-from milliseconds import next_millisecond
 
 
 class Queue:
@@ -562,7 +561,6 @@ class Operator(QueueTest):
         late.publish("a", "b", "c")
         late.settle("nack", late.take())
         wide.publish(*[{"body": "m", "key": str(i)} for i in range(20)])
-        next_millisecond()  # so that the messages have an age
         def backlogs(query):
             out = operate(self.node, "api", "GET", "/v1/cluster/queues?" + query)
             return json.loads(out)["items"]

@@ -5,7 +5,6 @@ import urllib.parse
 
 from belfry import NodeTest, wait_until
 from harness.hooks import advance, now_ms, settle
-from milliseconds import next_millisecond
 
 ADMINISTRATOR, MANAGE_SPACE, MANAGE_ROLES, INVITE, MANAGE_CHANNELS = 1, 2, 4, 8, 0x10
 VIEW, SEND, CHANGE_NICKNAME, MANAGE_MEMBERS = 0x40, 0x80, 0x200, 0x1000
@@ -56,7 +55,6 @@ class SpacesTest(NodeTest):
 
 class Communities(SpacesTest):
     def test_founded_changed_and_deleted(self):
-        next_millisecond()
         private = self.expect(self.ada.post("/v1/spaces", {"name": "Attic", "description": "old\nthings"}), 201)
         path = private.headers["Location"]
         self.assertEqual(path, "/v1/spaces/" + private.json["id"])

@@ -17,7 +17,6 @@ from belfry import Node, NodeTest, SLOW
 from facade import Product, ended, facade_cluster
 from harness import free_ports
 from harness.cli import succeeds
-from milliseconds import next_millisecond
 
 GATE = "Basic c2ltdWxhdG9yOnN1cGVyX3NhZmUh"
 CLOSED = {"error_msg": "You are not authorized to use this resource!", "status": 403}
@@ -275,7 +274,6 @@ class Web(MinitwitTest):
     def test_timelines(self):
         foo, bar = self.person("foo"), self.person("b'ar")
         self.read(foo, "POST", "/add_message", {"text": "the message by foo"})
-        next_millisecond()
         self.read(bar, "POST", "/add_message", {"text": "the message by bar"})
         both = ["b'ar the message by bar", "foo the message by foo"]
         public = self.messages(foo.get("/public").text)

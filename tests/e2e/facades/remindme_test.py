@@ -5,7 +5,6 @@ import unittest
 from belfry import Node
 from facade import FacadeTest, Product, claims, ended, facade_cluster, until_no_majority
 from harness import free_ports
-from milliseconds import next_millisecond
 
 LOGGED_OUT = {"detail": "You are not logged in! Or Token Expired Log in again."}
 NO_ACCESS = {"msg": "You do not have access to this item!"}
@@ -224,7 +223,6 @@ class Reminders(RemindmeTest):
         self.expect(v1.patch("/v1/reminders/" + item["id"], {"completed": True, "public": True}), 200)
         seen = ole.get("/api/task-detail/%d/" % made["id"]).json
         self.assertEqual((seen["completed"], seen["public"], seen["regisDate"]), (True, True, item["created_at"]))
-        next_millisecond()
         other = self.expect(v1.post("/v1/reminders", {"title": "from v1"}), 201).json
         self.assertEqual(ole.get("/api/task-list/").json[0]["title"], "from v1")
         number = ole.get("/api/task-list/").json[0]["id"]

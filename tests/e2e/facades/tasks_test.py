@@ -14,7 +14,6 @@ from facade import FacadeTest, Product, claims, ended, facade_cluster, until_no_
 from harness.hooks import advance, hashing_paused, now_ms, settle
 from harness.waiting import wait
 from harness import free_ports
-from milliseconds import next_millisecond
 from harness.cli import belfry, succeeds
 
 NOT_FOUND = {"erro": "error 404", "message": "not found"}
@@ -62,7 +61,6 @@ class Users(TasksTest):
         ids = []
         for _ in range(4):
             ids.append(self.expect(self.product().post("/users/signup", body), 200).json["user"]["_id"])
-            next_millisecond()
         self.assertEqual(len(set(ids)), 4)
         for login in ("a@b", "admin", "ADMIN"):  # the oldest one
             answer = self.expect(self.product().post("/users/login", {"email": login, "password": "1234"}), 200)

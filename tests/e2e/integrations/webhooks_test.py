@@ -12,7 +12,6 @@ from belfry import Node, NodeTest, wait_until
 from certificates import AUTHORITIES, Certificates
 from cluster import ClusterTest
 from harness.hooks import advance, now_ms, settle
-from milliseconds import next_millisecond
 from webhook_receiver import LOOPBACK, Receiver, signature
 
 
@@ -327,7 +326,6 @@ class Addresses(WebhookTest):
     flags = ("--webhook-allow", "127.0.0.9")
 
     def refused(self, url):
-        next_millisecond()  # the sender recognises a changed webhook by its updated_at
         self.expect(self.owner.put(self.hook, {"url": url, "retry_ms": 100}), self.made)
         self.made = 200
         wait_until("%s fails" % url, lambda: "failure" in self.owner.get(self.hook).json, 40)

@@ -15,12 +15,14 @@ import openapi
 from harness import Client, Node, Response as Answer, client, settings, wait as wait_until
 from harness.processes import halt
 from harness.settings import BINARY, CHEAP_HASHING as CHEAP, SLOW
+from milliseconds import separate_writes
 
 SANITIZER = {"build-asan": "asan", "build-tsan": "tsan"}.get(os.path.basename(os.path.dirname(os.path.abspath(BINARY))))
 os.environ.setdefault("BELFRY_WORKERS", "2")  # also where a node would have one alone: threads that meet are to be tested
 os.environ.setdefault("BELFRY_LIMITS", "off")  # tests send more than people do; limits_test.py is about them
 os.environ[settings.JOIN_IS_COMPLETE] = "1"  # it saves two seconds for each cluster; start_order_test.py does without
 client.observers.append(lambda *exchange: openapi.check(settings.BINARY, *exchange))
+separate_writes(Client)
 
 
 def fill_log(client, messages, body="x"):

@@ -5,7 +5,6 @@ from urllib.parse import quote
 
 from harness import Node
 from harness.client import Client, expect
-from milliseconds import next_millisecond
 
 MANAGE_SPACE, MANAGE_WEBHOOKS, VIEW, MANAGE_MESSAGES, MANAGE_MEMBERS = 2, 0x20, 0x40, 0x400, 0x1000
 PASSWORD = "correct horse"
@@ -19,7 +18,6 @@ class User:
         self.name = name or f"user{next(numbers)}"
         self.client: Client = node.signup(self.name, PASSWORD)
         self.id: str = self.get("/users/me")["id"]
-        next_millisecond()  # the oldest account inherits a community
 
     def sign_in(self, node: Node) -> None:
         self.client = node.login(self.name, PASSWORD)

@@ -9,6 +9,7 @@ import urllib.parse
 from belfry import Answer, Node, NodeTest, SLOW, wait_until
 from cluster import Cluster
 from harness import free_ports
+from milliseconds import separate_writes
 
 
 class FacadeTest(NodeTest):
@@ -107,6 +108,9 @@ class Product:
 
     def delete(self, path, **kw):
         return self.request("DELETE", path, **kw)
+
+
+separate_writes(Product, read_method=None)  # MiniTwit follows a user with a GET
 
 
 def claims(token):
