@@ -66,7 +66,7 @@ SAMPLES = {
     "scrub": "a_single_node only_administrators",
     "second_factor": "codes_count off_again recovery_codes an_app_has",
     "sqs": "a_wrong_or_expired a_presigned forms_of a_queue_is boto3",
-    "stored_data": "the_data_directory_opens the_backup_opens[0.6.0]",
+    "stored_data": "the_data_directory_opens the_backup_opens[0.7.0]",
     "stored_secrets": "the_command_counts",
     "sync_order": "first_start",
     "topic_copies": "an_interrupted_change_reaches if_none_match a_purge_or_seek",
