@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.22)
-project(belfry VERSION 0.7.0 LANGUAGES C)
+project(belfry VERSION 0.8.0 LANGUAGES C)
 set(BELFRY_PRERELEASE "-dev") # tools/release empties it
 set(BELFRY_VERSION ${PROJECT_VERSION}${BELFRY_PRERELEASE})
 

@@ -175,6 +175,8 @@ enum {
     LOST_RESULT_SINCE = 7,   /* a job's note says why its result was not stored */
     RARE_EXPIRY_SINCE = 7,   /* only some commands look for expired responses */
     STRICT_FORK_SINCE = 7,   /* actors/queue/forks/fork.h */
+
+    /* Release 0.8.0 */
 };
 
 #endif

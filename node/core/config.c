@@ -31,7 +31,8 @@
 
 static enum defaults_set find_defaults(const char *name)
 {
-    static const char *const names[DEFAULTS_SETS] = {[DEFAULTS_0_6] = "0.6", [DEFAULTS_0_7] = "0.7"};
+    static const char *const names[DEFAULTS_SETS] = {
+        [DEFAULTS_0_6] = "0.6", [DEFAULTS_0_7] = "0.7", [DEFAULTS_0_8] = "0.8"};
     enum defaults_set set = DEFAULTS_SETS - 1;
     while (set != DEFAULTS_NONE && strcmp(name, names[set]) != 0) {
         set--;
@@ -46,7 +47,7 @@ enum defaults_set config_defaults(const struct config *config)
 
 static bool setting_defaults(const char *value, struct buf *why)
 {
-    buf_printf(why, "'%s' is not a set of defaults that this release knows: use 0.6 or 0.7", value);
+    buf_printf(why, "'%s' is not a set of defaults that this release knows: use 0.6, 0.7 or 0.8", value);
     return value[0] == 0 || find_defaults(value) != DEFAULTS_NONE;
 }
 
@@ -121,8 +122,8 @@ const struct flag config_flags[] = {
          "FILE with the cluster's secret, which all nodes share (belfry secret FILE generates one)"),
     TEXT("lost-secret", RECOVERY, lost_secret, "", "ID of a lost secret: start without the data that it encrypted"),
     TEXT("config", NODE, config_file, "", "FILE with these settings, as lines of name = value", .is_action = true),
-    CHECKED("defaults", NODE, defaults, "", "0.6 or 0.7: use that release's recommended defaults", setting_defaults,
-            .is_cluster_wide = true),
+    CHECKED("defaults", NODE, defaults, "", "0.6, 0.7 or 0.8: use that release's recommended defaults",
+            setting_defaults, .is_cluster_wide = true),
     CHECKED("log-level", NODE, log_level, "info", "minimum level to log: debug, info, warn or error", setting_level,
             .is_live = true),
     TEXT("log-file", LOGS, log_file, "", "FILE to log to instead of stderr; rotated at 64 MiB", .is_live = true),

@@ -49,13 +49,14 @@ def test_the_set_never_changes():
     assert dict(private) == expected | {"scoped-metrics": "true"}
 
 
-def test_a_later_set_includes_it():
-    assert printed("--defaults", "0.7", "--private") == printed(*DEFAULTS, "--private") | {"defaults": "0.7"}
+@pytest.mark.parametrize("name", ["0.7", "0.8"])
+def test_a_later_set_includes_it(name):
+    assert printed("--defaults", name, "--private") == printed(*DEFAULTS, "--private") | {"defaults": name}
 
 
-@pytest.mark.parametrize("name", ["0.5", "0.8", "0.6.0", "latest"])
+@pytest.mark.parametrize("name", ["0.5", "0.99", "0.6.0", "latest"])
 def test_another_set_is_refused(name):
-    assert "use 0.6 or 0.7" in belfry("serve", "--defaults", name, "--print-config", status=2).stderr
+    assert "use 0.6, 0.7 or 0.8" in belfry("serve", "--defaults", name, "--print-config", status=2).stderr
 
 
 def test_a_printed_file_keeps_a_node_private(tmp_path):

@@ -26,6 +26,8 @@ ROWS_0_7: list[list[str]] = [
     ["a waiting parent whose dead child is redriven", "does not wait for it", "waits for it"],
     ["the failed attempts of a job that forks", "add up over all steps", "count for each step"],
 ]
+ROWS_0_8: list[list[str]] = [
+]
 
 
 def node_rows(binary: Path) -> list[list[str]]:
@@ -56,4 +58,6 @@ def defaults_page(binary: Path) -> str:
                 table(["of a", "setting", "without it", "with it", "meaning"],
                       [*node_rows(binary), *topic_rows(binary), MOVE_ROW]),
                 "`--defaults 0.7` includes all of these, and changes the following too.",
-                table(["what", "without it", "with it"], ROWS_0_7))
+                table(["what", "without it", "with it"], ROWS_0_7),
+                "`--defaults 0.8` includes both, and changes the following too.",
+                table(["what", "without it", "with it"], ROWS_0_8))
