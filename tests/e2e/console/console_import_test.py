@@ -121,6 +121,19 @@ def test_preview_and_import(page, ada):
     wait("the list shows them", lambda: page.texts(".title") == ["Tax return", MARKUP])
 
 
+def test_the_preview_skips_a_similar_task_unless_it_is_wanted(page, ada):
+    home = ada.call("POST", "/lists", {"name": "Home"})["id"]
+    ada.call("POST", "/reminders", {"title": "Rent", "content": "DATE: 4 Mai 2047", "list": home})
+    choose(page, {"Home.csv": "TYPE,CONTENT,DATE,DATE_LANG\ntask,Rent,4 Mai 2047,de\ntask,Bins,20 nov,pt"})
+    page.has("dialog summary", "1 seems to be there already")
+    page.has("dialog form > .hint", "“20 nov” has no year")
+    page.has("dialog button", "Import 1 reminder")
+    review(page, "similar")
+    page.fill(similar=True)
+    page.push("Import 2 reminders")
+    page.has("dialog [role=status]", "Done: 2 reminders")
+
+
 @pytest.mark.failover
 @pytest.mark.parametrize("count", [20, pytest.param(1000, marks=pytest.mark.soak)])
 def test_each_task_arrives_once_despite_a_killed_node_and_a_closed_tab(browser, count):

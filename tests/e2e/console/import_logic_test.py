@@ -18,6 +18,7 @@ from harness import Node, wait
 from harness.bulk import post_all
 from harness.hooks import settle
 from harness.settings import ROOT
+from releases import release_binary
 from shared_lists import ListUser
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("node", "npm")]
@@ -70,25 +71,33 @@ class Console:
         return self("read", file_of(content))
 
     def reminders(self, content):
-        """The bodies, each with its remarks as one text."""
+        """The bodies, each with its remarks as one text. An only task also has those of the file."""
         found = self.read(content)
         assert "error" not in found
-        return [{**one["body"], "remarks": " ".join(one["remarks"])} for one in found["reminders"]]
+        general = found["remarks"] if len(found["reminders"]) == 1 else []
+        return [{**one["body"], "remarks": " ".join(one["remarks"] + general)} for one in found["reminders"]]
 
     def store(self, user, *contents, **options):
         return self("import", user.client.token, [file_of(one) for one in contents], options)
 
 
+@contextlib.contextmanager
+def console_of(source, node, folder):
+    """The modules that `source` serves, as a page of `node`."""
+    download(source, folder, "import_file.js", "import_send.js", "import_ical.js", "import_todoist.js",
+             "reminder_pages.js", "reminder_text.js")
+    packages = subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip()
+    script, origin = Path(__file__).with_name("import_page.mjs"), f"http://127.0.0.1:{node.port}"
+    with subprocess.Popen(["node", script, folder, origin, packages], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          encoding="utf-8", env={**os.environ, "TZ": "Europe/Paris"}) as process:
+        yield Console(node, process)
+
+
 @pytest.fixture(scope="module")
 def console(binary_with_hooks, tmp_path_factory):
     with contextlib.closing(Node("--partitions", "1", "--limits", "off", "--quotas", "storage-mib=2")) as node:
-        folder = download(node.start(), tmp_path_factory.mktemp("console"), "import_file.js", "import_send.js",
-                          "import_ical.js", "import_todoist.js", "reminder_pages.js")
-        packages = subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip()
-        script, origin = Path(__file__).with_name("import_page.mjs"), f"http://127.0.0.1:{node.port}"
-        with subprocess.Popen(["node", script, folder, origin, packages], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                              encoding="utf-8", env={**os.environ, "TZ": "Europe/Paris"}) as process:
-            yield Console(node, process)
+        with console_of(node.start(), node, tmp_path_factory.mktemp("console")) as opened:
+            yield opened
 
 
 @pytest.fixture
@@ -163,13 +172,119 @@ def test_another_date_settles_the_order_of_day_and_month(console):
 
 
 def test_only_the_date_is_parsed_in_its_language_and_zone(console):
-    title, german, tokyo, unknown = console.reminders(todoist(
-        task("Call @bob tomorrow #home"), task("t", "4 Mai", DATE_LANG="de"),
+    [title], [german], [tokyo], [unknown] = (console.reminders(todoist(row)) for row in (
+        task("Call @bob tomorrow #home"), task("t", "jeden Montag", DATE_LANG="de"),
         task("t", "today 10:00", TIMEZONE="Asia/Tokyo"), task("t", "2059-01-01 10:00", TIMEZONE="Mars")))
     assert title == {"title": "Call @bob tomorrow #home", "remarks": ""}
     assert_schedule(german, "", "", "DATE_LANG")
     assert_schedule(tokyo, "2059-01-07T01:00", "", "January 7")
     assert_schedule(unknown, "2059-01-01T09:00", "", "TIMEZONE: Mars")
+
+
+OTHER_LANGUAGES = [
+    ("4 Mai 2047", "de", "2047-05-04"), ("20 nov", "pt", "2059-11-20"), ("01.03.2047", "de", "2047-03-01"),
+    ("16 Apr 2047", "", "2047-04-16"), ("every day", "", "2059-01-06"),
+    ("4. März 2047 um 9:30", "de", "2047-03-04T09:30"),
+    ("4 MÄR 2047", "de", "2047-03-04"), ("20 de out de 2047 às 17:00", "pt_BR", "2047-10-20T17:00"),
+    ("4 ene 2047", "es", "2047-01-04"), ("4 sep 2047", "es", "2047-09-04"),
+    ("4 mag 2047 5:30 PM", "it", "2047-05-04T17:30"),
+    ("4 mrt. 2047", "nl", "2047-03-04"), ("4 мая 2047", "ru", "2047-05-04"), ("2047年5月4日", "ja", "2047-05-04"),
+    ("12月4日 09:30", "zh_CN", "2059-12-04T09:30"), ("4 listopada 2047", "pl", "2047-11-04"),
+    ("4 listopada 2047", "hr", "2047-10-04"), ("24/03/2047 17:00", "it", "2047-03-24T17:00"),
+    ("01.03.2047", "no such", "2047-03-01"), ("4 May 2047", "de", ""), ("4 Okt 2047", "es", ""),
+    ("4 Okt 2047", "xx", ""),
+    ("jeden Montag", "de", ""), ("cada 4 de mayo", "es", ""), ("4 Mai um 17", "de", ""), ("31 Feb 2047", "de", ""),
+    ("4 Mai - 6 Mai", "de", ""), ("4 Ju 2047", "de", ""), ("Mai 2047", "de", ""), ("01/02/2047", "it", ""),
+]
+
+
+@pytest.mark.parametrize("text, language, due", OTHER_LANGUAGES)
+def test_days_in_other_languages(console, text, language, due):
+    [found] = console.reminders(todoist(task("t", text, DATE_LANG=language)))
+    assert found.get("due_at", "").removesuffix(":00.000Z") == due
+    assert found.get("content") == (None if due else "DATE: " + text)
+    assert due or found["remarks"]
+
+
+ALARM_COLUMNS = [*COLUMNS, "REMINDER_TYPE", "REMINDER_OFFSET", "REMINDER_DATE", "REMINDER_DATE_LANG"]
+DENTIST = """TYPE,CONTENT,INDENT,DATE,DATE_LANG,REMINDER_TYPE,REMINDER_OFFSET,REMINDER_DATE
+task,Dentist,1,20 Jan 2047 at 09:30,en,,,
+reminder,,,,,relative,30,
+note,Bring the X-ray,,,,,,
+task,Find the card,2,,,,,
+"""
+
+
+def reminder(value, **cells):
+    """A number of minutes, or a date."""
+    kind, column = ("relative", "REMINDER_OFFSET") if isinstance(value, int) else ("absolute", "REMINDER_DATE")
+    return {"TYPE": "reminder", "REMINDER_TYPE": kind, column: value, **cells}
+
+
+def test_a_task_with_a_reminder_stays_whole(console):
+    assert console.reminders(DENTIST) == [{
+        "title": "Dentist", "content": "Bring the X-ray", "due_at": "2047-01-20T08:30:00.000Z", "remarks": "",
+        "time_zone": "Europe/Paris", "alert_before_ms": 1800000, "steps": [{"text": "Find the card"}]}]
+
+
+AT_TEN = "2059-07-04T10:00"
+TODOIST_ALARMS = [
+    (AT_TEN, [reminder(0)], AT_TEN, 0, "", ""), (AT_TEN, [reminder("3 Jul 2059 10:00")], AT_TEN, 1440, "", ""),
+    (AT_TEN, [reminder(90), reminder(0), reminder(10)], AT_TEN, 10, "Alarm: 1 hour 30 minutes before", "one alert"),
+    (AT_TEN, [reminder("5 Jul 2059 10:00")], AT_TEN, 0, "", "after its due time"),
+    (AT_TEN, [reminder("every day at 8am")], AT_TEN, 0, "Alarm: every day at 8am", "one alert"),
+    (AT_TEN, [reminder("soon")], AT_TEN, 0, "REMINDER_DATE: soon", "Not understood"),
+    (AT_TEN, [reminder(0, REMINDER_OFFSET="1,440")], AT_TEN, 1440, "", ""),
+    (AT_TEN, [reminder(-5)], AT_TEN, 0, "Alarm: relative, -5", "Not understood"),
+    (AT_TEN, [{"TYPE": "reminder", "REMINDER_TYPE": "location"}], AT_TEN, 0, "", "at a place"),
+    ("2059-07-04", [reminder("3 Juli 2059 18:00", REMINDER_DATE_LANG="de")], "2059-07-04", 900, "", ""),
+    ("", [reminder("4 Jul 2059 10:00")], AT_TEN, 0, "", ""),
+    ("", [reminder("5 Jul 2059 10:00"), reminder(AT_TEN)], AT_TEN, 0, "Alarm: 2059-07-05 12:00", "one alert"),
+    ("", [reminder(30)], "", 0, "Alarm: 30 minutes before", "Kept in the note"),
+]
+
+
+def assert_alert(found, due, minutes, note, remark):
+    assert_schedule(found, due, "", remark)
+    assert (found.get("alert_before_ms", 0), found.get("content", "")) == (minutes * 60000, note)
+
+
+@pytest.mark.parametrize("date, rows, due, minutes, note, remark", TODOIST_ALARMS)
+def test_todoist_reminders(console, date, rows, due, minutes, note, remark):
+    [found] = console.reminders(todoist(task("t", date), *rows, columns=ALARM_COLUMNS))
+    assert_alert(found, due, minutes, note, remark)
+
+
+def test_the_reminder_of_a_mistyped_task_goes_to_no_other(console):
+    found = console.read(todoist(task("a", AT_TEN), task("b", TYPE="tsak"), reminder(30), columns=ALARM_COLUMNS))
+    assert "alert_before_ms" not in found["reminders"][0]["body"]
+    assert [one[:5] for one in found["remarks"]] == ["Row 3", "Row 4"]
+
+
+MARKDOWN = [
+    {"TYPE": "note", "CONTENT": "About", "DATE": "2026-11-25T13:10:31.530000Z"},
+    task("Read [the guide](https://example.org/a)", DESCRIPTION="**Soon**, see [this](https://example.org/b_(c))"),
+    {"TYPE": "note", "CONTENT": "Begun", "DATE": "2026-11-25 23:10:31+0000"},
+    {"TYPE": "note", "CONTENT": ' [[file {"file_name":"a.pdf","file_url":"https://example.org/a.pdf"}]]'},
+    task("[Part 2](https://example.org/2)", INDENT=2), task("2**3**4 a[0](1) **now**"),
+    task("Long [link](https://example.org/" + "x" * 200 + ")"),
+]
+
+
+def test_texts_read_as_if_they_were_typed(console):
+    about, guide, formula, long = console.reminders(todoist(*MARKDOWN))
+    assert about["title"] == "About · 2026-11-25"
+    assert guide == {"title": "Read the guide", "steps": [{"text": "Part 2"}], "remarks": "", "content": (
+        "Soon, see this (https://example.org/b_(c))\nBegun · 2026-11-26\na.pdf https://example.org/a.pdf\n"
+        "https://example.org/a\nhttps://example.org/2")}
+    assert (formula["title"], long["title"], long["remarks"]) == ("2**3**4 a[0](1) now", "Long link", "")
+
+
+def test_dates_without_a_year_get_one_remark_for_the_file(console):
+    found = console.read(todoist(task("a", "Jan 20"), task("b", "in 3 days"), task("c", "every year")))
+    assert [len(one["remarks"]) for one in found["reminders"]] == [0, 0, 1]
+    assert found["remarks"] == [
+        "2 dates have no year, such as “Jan 20”. They are counted from January 6, 2059, when the file was saved."]
 
 
 PROJECT = [
@@ -247,8 +362,9 @@ SCHEDULES = [
     ("DUE:20590704|RRULE:freq=weekly;interval=1;byday=fr,mo;wkst=su;", "2059-07-04",
      "FREQ=WEEKLY;INTERVAL=1;BYDAY=FR,MO;WKST=SU;", ""),
     ("DTSTART:20590701|DUE:20590704|RRULE:FREQ=WEEKLY;UNTIL=20590715|EXDATE:20590708", "2059-07-04",
-     "RRULE:FREQ=WEEKLY;UNTIL=20590718\nEXDATE:20590711", "DTSTART:20590701"),
-    ("DTSTART:20590701|DUE:20590704|RRULE:FREQ=WEEKLY;BYDAY=TU", "2059-07-01", "FREQ=WEEKLY;BYDAY=TU", "DUE:20590704"),
+     "RRULE:FREQ=WEEKLY;UNTIL=20590718\nEXDATE:20590711", "Start: 2059-07-01"),
+    ("DTSTART:20590701|DUE:20590704|RRULE:FREQ=WEEKLY;BYDAY=TU", "2059-07-01", "FREQ=WEEKLY;BYDAY=TU",
+     "Due: 2059-07-04"),
     ("DUE:20590704|RRULE:FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30|EXDATE:20590704", "2059-07-04", "", "not repeat"),
     ("UID:a" + alarm(";VALUE=DATE-TIME:20590704T100000Z"), "2059-07-04T10:00", "", ""),
 ]
@@ -260,14 +376,55 @@ def test_calendar_schedules(console, lines, due, rule, remark):
     assert_schedule(found, due, rule, remark)
 
 
-def test_alarms(console):
-    due = "SUMMARY:t|DUE:20590704T100000Z"
-    found = console.reminders(calendar(
-        due + alarm(":-P1D") + alarm(":-PT15M"), due + "|DTSTART:20590704T090000Z" + alarm(":-PT5M"),
-        due + "|DTSTART:20590704T090000Z" + alarm(";RELATED=END:-PT5M"), due + alarm(":PT5M"),
-        "SUMMARY:t|DUE:20590704" + alarm(":-PT6H")))
-    assert [one.get("alert_before_ms", 0) / 60000 for one in found] == [15, 65, 5, 0, 900]
-    assert (found[0]["content"], found[3]["content"]) == ("TRIGGER:-P1D", "TRIGGER:PT5M")
+APPLE = alarm(";VALUE=DATE-TIME:19760401T005545Z|X-APPLE-PROXIMITY:ARRIVE"
+              "|X-APPLE-STRUCTURED-LOCATION;VALUE=URI;X-TITLE=Post office:geo:52.5,13.4")
+RFC_9074 = alarm(r";VALUE=DATE-TIME:19760401T005545Z|PROXIMITY:DEPART|BEGIN:VLOCATION|NAME:Work\, east|END:VLOCATION")
+DAY, TIME, WHEN_DUE = "DUE;VALUE=DATE:20590704", "DUE:20590704T100000Z", alarm(";RELATED=END:PT0S")
+ALARMS = [
+    (TIME + alarm(":-P1D") + alarm(":-PT15M"), AT_TEN, 15, "Alarm: 1 day before", "one alert"),
+    (TIME + "|DTSTART:20590704T090000Z" + alarm(":-PT5M"), AT_TEN, 65, "Start: 2059-07-04 11:00", "Start"),
+    (TIME + "|DTSTART:20590704T090000Z" + alarm(";RELATED=END:-PT5M"), AT_TEN, 5, "Start: 2059-07-04 11:00", "Start"),
+    (TIME + WHEN_DUE + alarm(";RELATED=END:P1D"), AT_TEN, 0, "", "1 task has an alarm after"),
+    (TIME + alarm(":soon"), AT_TEN, 0, "TRIGGER:soon", "Not understood"),
+    (DAY + WHEN_DUE, "2059-07-04", 0, "", ""), (DAY + alarm(";RELATED=END:-P1D"), "2059-07-04", 1440, "", ""),
+    (DAY + alarm(":-PT15H"), "2059-07-04", 1440, "", ""), (DAY + alarm(":-PT6H"), "2059-07-04", 900, "", ""),
+    (DAY + alarm(":PT9H"), "2059-07-04", 0, "", ""), (DAY + alarm(":-P1W"), "2059-07-04", 7 * 1440, "", ""),
+    ("DUE;VALUE=DATE:20590330" + alarm(":-P1D"), "2059-03-30", 1440, "", ""),  # the clocks change in that night
+    (DAY + "|DTSTART;VALUE=DATE:20590702" + alarm(":PT0S"), "2059-07-04", 2880, "Start: 2059-07-02", "Start"),
+    (DAY + "|DTSTART;TZID=America/Bogota:20590704T000000" + alarm(":PT0S"), "2059-07-04", 0, "", ""),
+    ("DUE;TZID=America/Bogota:20590704T100000|DTSTART;TZID=America/Bogota:20590703T000000" + alarm(":PT0S"),
+     "2059-07-04T15:00", 1500, "Start: 2059-07-03", "Start"),
+    ("DUE:20590704T000000Z" + alarm(":-P1D"), "2059-07-04T00:00", 1440, "", ""),
+    ("DUE:20590704T100001Z" + alarm(";VALUE=DATE-TIME:20590704T100000Z"), "2059-07-04T10:00:01.000Z", 0, "", ""),
+    ("DUE:20590704T100001Z" + alarm(";VALUE=DATE-TIME:20590704T090000Z"), "2059-07-04T10:00:01.000Z", 60, "", ""),
+    ("DUE:20590704T235959Z" + alarm(";VALUE=DATE-TIME:20590704T080000Z"), "2059-07-04T23:59:59.000Z", 959, "", ""),
+    ('DUE;TZID="Central Standard Time":20590704T100000', "2059-07-04T15:00", 0, "", "Converted"),
+    ("UID:a" + APPLE, "", 0, "Place: Post office", "at a place"),
+    ("UID:b" + RFC_9074, "", 0, "Place: Work, east", "at a place"),
+    (TIME + APPLE + alarm(":-PT5M"), AT_TEN, 5, "Place: Post office", "at a place"),
+    ("UID:c" + alarm(";VALUE=DATE-TIME:19760401T005545Z"), "", 0, "", ""),
+    ("UID:d" + WHEN_DUE, "", 0, "", "has no date"),
+    ("PERCENT-COMPLETE:40|ATTENDEE;CN=Bob:mailto:bob@example.org", "", 0,
+     "Progress: 40%\nAttendee: Bob, bob@example.org", "Kept in the note"),
+]
+
+
+@pytest.mark.parametrize("lines, due, minutes, note, remark", ALARMS)
+def test_calendar_alarms(console, lines, due, minutes, note, remark):
+    [found] = console.reminders(calendar("SUMMARY:t|" + lines, head=WINDOWS_ZONE))
+    assert_alert(found, due, minutes, note, remark)
+
+
+def test_alarms_after_the_due_time_get_one_remark_for_the_file(console):
+    found = console.read(calendar(*["SUMMARY:t|" + DAY + WHEN_DUE + alarm(";RELATED=END:P1D")] * 3))
+    assert [one["remarks"] for one in found["reminders"]] == [[]] * 3
+    assert found["remarks"] == ["3 tasks have an alarm after their due time, which is left out."]
+
+
+def test_an_alert_in_words(console):
+    assert console("alerts", [60000 * minutes for minutes in (959, 45, 33 * 60, 1440, 1505, 0.5)]) == [
+        text + " before" for text in ("15 hours 59 minutes", "45 minutes", "33 hours", "1 day",
+                                      "1 day 1 hour 5 minutes", "30 seconds")]
 
 
 def test_a_calendar(console):
@@ -380,6 +537,31 @@ def test_a_skipped_task_names_the_steps_that_stay_behind(console, ada):
     console.store(ada, todoist(*rows))
     [skipped] = console.store(ada, todoist(*rows, task("Passport", INDENT=2)))["plan"][0]["reminders"]
     assert (skipped["isPresent"], skipped["remarks"]) == (True, ["It lacks this step, which is not added: Passport"])
+
+
+def test_a_task_that_resembles_a_reminder_is_skipped_or_named(console, ada):
+    console.store(ada, todoist(task("Noted", AT_TEN), task("Moved", AT_TEN), task("Dated"), task("Step", INDENT=2)))
+    text = todoist(task("Noted", AT_TEN, DESCRIPTION="new"), task("Moved", "2059-08-01"), task("Dated", AT_TEN),
+                   task("Step", AT_TEN, INDENT=2))
+    noted, moved, dated, step = console.store(ada, text)["plan"][0]["reminders"]
+    assert all(one["isPresent"] and one["isSimilar"] for one in (noted, dated))
+    assert all(not one["isPresent"] and "already in the list" in one["remarks"][0] for one in (moved, step))
+    assert console.store(ada, text, addsSimilar=True)["stored"] == 2
+    assert console.store(ada, text, addsSimilar=True)["stored"] == 0
+
+
+@pytest.mark.needs("history")
+def test_what_0_7_0_has_imported_does_not_arrive_twice(console, ada, tmp_path):
+    alarmed = [row for n, (date, rows, *_) in enumerate(TODOIST_ALARMS) for row in (task(f"alarm {n}", date), *rows)]
+    foreign = [task(f"day {n}", text, DATE_LANG=language) for n, (text, language, _) in enumerate(OTHER_LANGUAGES)]
+    files = [DENTIST, todoist(*MARKDOWN, *alarmed, *foreign, *PROJECT, columns=ALARM_COLUMNS),
+             calendar(*(f"SUMMARY:todo {n}|{one[0]}" for n, one in enumerate(ALARMS + SCHEDULES)), head=WINDOWS_ZONE)]
+    with contextlib.closing(Node("--partitions", "1", binary=release_binary("0.7.0"))) as old:
+        with console_of(old.start(), console.node, tmp_path) as earlier:
+            assert earlier.store(ada, *files)["stored"] > 90
+    again = console.store(ada, *files)["plan"][0]["reminders"]
+    assert [one for one in again if not one["isPresent"]] == []
+    assert any(one["isSimilar"] for one in again)
 
 
 def test_a_shared_list_of_that_name_gets_nothing(console, ada):

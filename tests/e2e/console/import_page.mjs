@@ -4,7 +4,7 @@ import { load, page } from "./chat_page.mjs"
 
 const app = {}, { fetch } = globalThis
 for (const name of ["api", "import_file", "import_send", "quick", "quick_text", "lists",
-  "reminder_pages"]) Object.assign(app, await load(name))
+  "reminder_pages", "reminder_text"]) Object.assign(app, await load(name))
 page.timeScale = 0.02
 
 const read = ({ name, base64, lastModified }) =>
@@ -17,9 +17,10 @@ async function signIn(token) {
 
 const actions = {
   read: file => read(file).catch(error => ({ error: error.message })),
+  alerts: async all => all.map(ms => app.alertInWords(ms)),
   paste: async text => [...app.linesOf(text), text].map(line => app.bodyOf(app.understand(line))),
   /** stopAt: so many are stored. losesEvery: each nth response to a write is lost. spoils: a body's title. */
-  async import(token, files, { stopAt, losesEvery, spoils }) {
+  async import(token, files, { stopAt, losesEvery, spoils, addsSimilar }) {
     const stop = new AbortController()
     let writes = 0
     globalThis.fetch = async (path, init) => {
@@ -28,7 +29,7 @@ const actions = {
       return response
     }
     await signIn(token)
-    const plan = await app.planImport(await Promise.all(files.map(read)))
+    const plan = await app.planImport((await Promise.all(files.map(read))).map(file => ({ ...file, addsSimilar })))
     const report = await app.runImport(plan, ({ stored }) => stored === stopAt && stop.abort(), stop.signal)
     globalThis.fetch = fetch
     return { ...report, plan }

@@ -17,24 +17,29 @@ const styled = dress("import.css")
 const Failure = ({ problem }) => problem && html`<p class="error" role="alert" dir="auto">${explain(problem)}</p>`
 
 /** Its rows are drawn only while it is open. */
-function Group({ title, reminders, startsOpen = false }) {
+function Group({ title, reminders, startsOpen = false, children }) {
   const [isOpen, setOpen] = useState(startsOpen)
   const row = ({ body, remarks }) => html`<li><div><p dir="auto">${body.title}</p>
     <p class="when"><${When} reminder=${body} />
       ${body.steps && html`<span>${say("importSteps", { n: body.steps.length })}</span>`}</p>
     ${remarks.map(text => html`<p class="hint">${text}</p>`)}</div></li>`
   return reminders.length > 0 && html`<details open=${isOpen} onToggle=${({ target }) => setOpen(target.open)}>
-    <summary>${say(title, { n: reminders.length })}</summary>
+    <summary>${say(title, { n: reminders.length })}</summary>${children}
     ${isOpen && html`<ul class="found">${reminders.map(row)}</ul>`}</details>`
 }
 
-function Plan({ plan }) {
-  const missing = missingOf(plan), present = plan.flatMap(list => list.reminders).filter(one => one.isPresent)
+function Plan({ plan, addsSimilar, setAddsSimilar }) {
+  const all = plan.flatMap(list => list.reminders), similar = all.filter(one => one.isSimilar)
+  const missing = missingOf(plan).filter(one => !one.isSimilar)
+  const present = all.filter(one => one.isPresent && !one.isSimilar)
   const changed = missing.filter(one => one.remarks.length > 0), same = missing.filter(one => one.remarks.length === 0)
   return html`${plan.map(list => list.id && html`<p class="hint">${say("importExistingList", list)}</p>`)}
     <${Group} title="importChanged" reminders=${changed} startsOpen />
+    <${Group} title="importSimilar" reminders=${similar} startsOpen><p class="hint">${say("importSimilarHint")}</p>
+      <label class="choice"><input type="checkbox" name="similar" checked=${addsSimilar}
+        onChange=${({ target }) => setAddsSimilar(target.checked)} />${say("importAddSimilar")}</label><//>
     <${Group} title="importPresent" reminders=${present} startsOpen />
-    <${Group} title="importUnchanged" reminders=${same} startsOpen=${changed.length + present.length === 0} />`
+    <${Group} title="importUnchanged" reminders=${same} startsOpen=${same.length === all.length} />`
 }
 
 function Preview({ chosen, start, close }) {
@@ -56,12 +61,14 @@ function Preview({ chosen, start, close }) {
     ${file.remarks.length > FILE_REMARKS_MAX &&
       html`<p class="hint">${say("importMoreRows", { n: file.remarks.length - FILE_REMARKS_MAX })}</p>`}`
   const n = plan && missingOf(plan).length
+  const setAddsSimilar = addsSimilar => setFiles(files.map(file => ({ ...file, addsSimilar })))
   const submit = event => {
     event.preventDefault()
     start(files, n)
   }
   return html`<form onSubmit=${submit}>${files.map(field)}<${Failure} problem=${problem} />
-    ${plan ? html`<${Plan} plan=${plan} />` : !problem && html`<${Waiting} />`}
+    ${plan ? html`<${Plan} plan=${plan} addsSimilar=${files[0].addsSimilar} setAddsSimilar=${setAddsSimilar} />`
+      : !problem && html`<${Waiting} />`}
     <p class="buttons">${plan && html`<button disabled=${n === 0 || planned !== files}>
         ${say(n > 0 ? "importStart" : "importNothing", { n })}</button>`}
       <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p></form>`

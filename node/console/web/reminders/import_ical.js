@@ -3,10 +3,11 @@
 import ICAL from "../ical.js"
 import { readSchedule } from "./import_ical_schedule.js"
 import { timeReader } from "./import_ical_times.js"
-import { Task, checkCount, excerpt, remindersOf } from "./import_tasks.js"
+import { Task, checkCount, excerpt, fileRemarksOf, remindersOf } from "./import_tasks.js"
 import { say } from "../words.js"
 
-const TEXTS = ["summary", "description", "location", "comment", "x-wr-calname"], { icalendar } = ICAL.design
+const TEXTS = ["summary", "description", "location", "comment", "name", "x-wr-calname"]
+const { icalendar } = ICAL.design
 const DESIGN = { ...icalendar, value: { text: icalendar.value.text }, property: {
   categories: icalendar.property.categories, ...Object.fromEntries(TEXTS.map(name => [name, { defaultType: "text" }])),
 } }
@@ -74,6 +75,17 @@ function componentsOf(text) {
 
 const parentOf = todo => todo.all("related-to").find(one => /^parent$/i.test(one.parameters.reltype ?? "parent"))
 
+const personOf = ({ value, parameters }) => [parameters.cn, value.replace(/^mailto:/i, "")].filter(Boolean).join(", ")
+
+/* How a note says the usual properties that a reminder has no field for. */
+const IN_WORDS = new Map(Object.entries({
+  "percent-complete": ({ value }) => `Progress: ${value}%`,
+  attach: ({ value }) => value,
+  attendee: property => "Attendee: " + personOf(property),
+  geo: ({ value }) => "Coordinates: " + value.replace(";", ", "),
+  organizer: property => "Organizer: " + personOf(property),
+}))
+
 function readDetails(task, todo) {
   const used = [...SINGLE.map(name => todo.first(name)), task.parent && parentOf(todo)], notes = []
   for (const property of todo.properties) {
@@ -85,7 +97,7 @@ function readDetails(task, todo) {
     else if (name === "categories") task.labels = task.labels.concat(values.filter(one => one.trim()))
     else if (name === "priority" && /^[1-9]$/.test(value)) task.labels.push(value < 5 ? "p1" : value > 5 ? "p3" : "p2")
     else if (name === "attach" && parameters.encoding) task.remark("importAttachment")
-    else task.keepInNote(line)
+    else task.keepInNote(IN_WORDS.get(name)?.(property) ?? line)
   }
   task.notes = notes.concat(task.notes)
   if (/^in-process$/i.test(todo.value("status"))) task.fields.status = "doing"
@@ -129,5 +141,5 @@ export function read(text) {
   }
   const leftOut = [["importClosed", todos.size - tasks.length], ["importEvents", named("VEVENT", "VJOURNAL").length]]
   return { name: all[0].value("x-wr-calname"), count: tasks.length, reminders: remindersOf(tasks),
-    remarks: leftOut.filter(([, n]) => n > 0).map(([key, n]) => say(key, { n })) }
+    remarks: [...leftOut.filter(([, n]) => n > 0).map(([key, n]) => say(key, { n })), ...fileRemarksOf(tasks)] }
 }

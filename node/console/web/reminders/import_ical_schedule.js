@@ -2,10 +2,13 @@
  * In the file, a rule, its EXDATEs and its RECURRENCE-IDs count from DTSTART (the "anchor"). In belfry they count from
  * the due time, so all are shifted by the distance between the two. */
 import ICAL from "../ical.js"
+import { DAY_MS, clockText, keepLaterAlarms, setAlert } from "./import_alarms.js"
+import { alarmsOf } from "./import_ical_alarms.js"
 import { icalTime, iso } from "./import_ical_times.js"
+import { excerpt } from "./import_tasks.js"
 import { wallTimeIn } from "./quick_zones.js"
 
-const DAY_MS = 86400000, DAY_RINGS_MS = 9 * 3600000, ALERT_MS_MAX = 366 * DAY_MS, CANDIDATES_MAX = 2000
+const CANDIDATES_MAX = 2000
 
 const dayOf = wall => iso(wall, true)
 const compact = text => text.replace(/[-:]|\.000/g, "")
@@ -67,25 +70,8 @@ function seriesOf(rule, anchor, due, exclusions, timeOf) {
     recurrence: later.length > 0 ? ["RRULE:" + rest, ...later].join("\n") : rest }
 }
 
-/** [{at, line}]; `at` is NaN if the alarm has no time. */
-function alarmsOf(todo, start, end, timeOf) {
-  const alarms = todo.children.filter(one => one.first("trigger") && !/^none$/i.test(one.value("action")))
-  return alarms.map(one => one.first("trigger")).map(trigger => {
-    const base = /^end$/i.test(trigger.parameters.related) ? end ?? start : start ?? end, { line } = trigger
-    try {
-      return timeOf(trigger) ?? { line, at: base?.at + 1000 * ICAL.Duration.fromString(trigger.value).toSeconds() }
-    } catch {
-      return { line, at: NaN }
-    }
-  })
-}
-
-function readAlert(task, alarms, due) {
-  const rings = due?.isDay ? due.zone.instantOf(due.wall + DAY_RINGS_MS) : due?.at
-  const [nearest] = alarms.filter(({ at }) => at < rings && rings - at <= ALERT_MS_MAX).sort((a, b) => b.at - a.at)
-  if (nearest) task.fields.alert_before_ms = rings - nearest.at
-  for (const { at, line } of alarms) if (at !== rings && at !== nearest?.at) task.keepInNote(line, "importAlarm")
-}
+/** For a note. Midnight stands for its day. */
+const inWords = time => time.wall % DAY_MS === 0 ? dayOf(time.wall) : clockText(time.at)
 
 /** Sets the task's fields. closed: its completed or cancelled occurrences. Returns false if no other is left. */
 export function readSchedule(task, todo, closed, timeOf) {
@@ -94,14 +80,18 @@ export function readSchedule(task, todo, closed, timeOf) {
     if (property && !time) task.keepInNote(property.line, "importNotUnderstood")
     return time
   })
-  const rules = todo.all("rrule"), rule = rules[0]?.value.toUpperCase(), alarms = alarmsOf(todo, start, end, timeOf)
+  const rules = todo.all("rrule"), rule = rules[0]?.value.toUpperCase()
   const followsStart = rule && start && end && !survivesShift(rule, start.wall, end.wall)
-  const due = followsStart ? start : end ?? start ?? alarms.filter(one => one.zone).sort((a, b) => a.at - b.at)[0]
-  if (followsStart) task.keepInNote(end.line, "importFollowsStart")
-  else if (start && start.at !== due.at) task.keepInNote(start.line)
+  const own = followsStart ? start : end ?? start
+  const alarms = alarmsOf(task, todo, { start, end, due: own }, timeOf).sort((a, b) => a.at - b.at)
+  const due = own ?? alarms[0], times = alarms.map(one => one.at)
+  if (followsStart) task.keepInNote("Due: " + inWords(end), "importFollowsStart")
+  else if (start && start.at !== due.at && inWords(start) !== dueAt(due)) task.keepInNote("Start: " + inWords(start))
   if (due) Object.assign(task.fields, { due_at: dueAt(due), time_zone: due.zone.name })
-  if (due?.zone.remark) task.keepInNote(due.line, due.zone.remark)
-  readAlert(task, alarms, due)
+  if (due?.zone.remark === "importConvertedZone") task.remark(due.zone.remark, { text: excerpt(due.zone.id) })
+  else if (due?.zone.remark) task.keepInNote("Time zone: " + due.zone.id, due.zone.remark)
+  if (own) setAlert(task, times)
+  else keepLaterAlarms(task, times)
 
   const written = [...rules, ...todo.all("exdate")].map(one => one.line).join("\n")
   const exclusions = todo.all("exdate").flatMap(one => one.value.split(",").map(value => ({ ...one, value })))

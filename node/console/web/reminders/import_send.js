@@ -1,47 +1,17 @@
 /* Stores imported reminders, each exactly once.
  * They bypass the outbox, which is too small, and would hold up the user's own changes. Within a run, an idempotency
  * key makes a repeated request harmless. Between runs, as after a closed tab, the list itself is the record: a plan
- * leaves out what the user's private list of that name already has. */
+ * leaves out what the user's private list of that name already has (import_matches.js). */
 import { backOff, call, newKey } from "../net/api.js"
 import { allOf } from "../chat/unread.js"
-import { joinNotes } from "./import_tasks.js"
+import { compare, withoutRule } from "./import_matches.js"
 import { oneLine } from "./quick_text.js"
-import { wallTimeIn } from "./quick_zones.js"
 import { explain, say } from "../words.js"
 
 const OUTAGE_MS_MAX = 120000, RETRY_MS = 1000, TIMEOUT_MS = 15000
 
-const withoutRule = ({ recurrence, ...body }) =>
-  ({ ...body, content: joinNotes([body.content, recurrence.replace(/^(?!RRULE:)/, "RRULE:")]) })
-
-/** What stays the same while a series advances, however the server spells its rule. */
-function seriesKey({ recurrence, due_at, occurrence_at = due_at, time_zone = "UTC" }) {
-  const rule = /^(?:RRULE:)?(.*FREQ=.*)/m.exec(recurrence)?.[1] ?? recurrence, isTimed = due_at.includes("T")
-  const parts = rule.replace(/[+\s]/g, "").split(";").filter(part => part && !/^(?:INTERVAL=1|WKST=MO)$/.test(part))
-  const wall = new Date(isTimed ? wallTimeIn(time_zone, Date.parse(occurrence_at)) : occurrence_at)
-  const day = { WEEKLY: wall.getUTCDay(), MONTHLY: wall.getUTCDate(), YEARLY: wall.toISOString().slice(5, 10) }
-  return [parts.sort(), !rule.includes("BY") && day[/FREQ=(\w+)/.exec(rule)?.[1]],
-    isTimed && !/HOUR|MINUTE/.test(rule) && wall.toISOString().slice(11)]
-}
-
-const keyOf = one => JSON.stringify([one.title, one.content ?? "", one.recurrence ? seriesKey(one) : one.due_at])
-  .normalize()
-const stepKeysOf = ({ title, steps }) => steps?.map(({ text }) => `${title}\n${text}`.normalize()) ?? []
-
-/** Sets `isPresent`. A stored reminder stands for one task only, and they are matched in the order of sending. */
-function compare(reminders, stored) {
-  const counts = new Map(), steps = new Set(stored.flatMap(stepKeysOf))
-  for (const key of stored.map(keyOf)) counts.set(key, (counts.get(key) ?? 0) + 1)
-  return [...reminders].reverse().map(one => {
-    const key = [one.body, ...one.body.recurrence ? [withoutRule(one.body)] : []].map(keyOf).find(counts.get, counts)
-    if (!key) return { ...one, isPresent: false }
-    counts.set(key, counts.get(key) - 1)
-    const lacking = stepKeysOf(one.body).flatMap((step, i) => steps.has(step) ? [] : [one.body.steps[i]])
-    return { ...one, isPresent: true, remarks: lacking.map(step => say("importSkippedStep", step)) }
-  }).reverse()
-}
-
-/** [{name, id?: of the list if it exists, reminders}] for what readFile() returned. Files of one name share a list. */
+/** [{name, id?: of the list if it exists, reminders}] for what readFile() returned. Files of one name share a list.
+ * A file may have `addsSimilar`, as compare() describes it. */
 export async function planImport(files) {
   const own = (await allOf("/lists?limit=200")).filter(one => one.role === "owner" && !one.members?.length), plan = []
   const nameOf = one => oneLine(one.name).normalize()
@@ -49,7 +19,8 @@ export async function planImport(files) {
     // With `list` first, no offline copy stands in for the response (copies.js).
     const id = own.find(one => nameOf(one) === name)?.id
     const stored = id ? await allOf(`/reminders?list=${id}&limit=200`) : []
-    const reminders = files.filter(file => nameOf(file) === name).flatMap(file => file.reminders)
+    const reminders = files.filter(file => nameOf(file) === name)
+      .flatMap(({ reminders, addsSimilar }) => reminders.map(one => ({ ...one, addsSimilar })))
     plan.push({ name, id, reminders: compare(reminders, stored) })
   }
   return plan

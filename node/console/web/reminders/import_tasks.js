@@ -1,6 +1,7 @@
 /* Turns the tasks that a reader has found into bodies for POST /reminders.
- * Nothing is guessed or dropped in silence: a value that belfry cannot hold goes into the note as it was written, and
- * the task gets a remark. Notes are the same in every language, because a second import compares them. */
+ * Nothing is guessed or dropped in silence: a value that belfry cannot hold goes into the note, in plain words if it is
+ * understood, and the task gets a remark. What a program writes for most of its tasks gets one remark for the file.
+ * Notes are the same in every language, because a second import compares them. */
 import { STEPS_MAX, STEP_TEXT_MAX, oneLine, titleAndNote } from "./quick_text.js"
 import { say } from "../words.js"
 import "./import_words.js"
@@ -15,11 +16,14 @@ export function checkCount(n) {
   if (n > TASKS_MAX) throw new Error(say("importTooMany", { n, max: TASKS_MAX }))
 }
 
-/** A reader may also set `parent`, a task, which need not be imported itself, and `section`. */
+/** A reader may also set `parent`, a task, which need not be imported itself; `section`; and `written`, the title as
+ * the file has it. */
 export class Task {
   labels = []
+  links = [] // addresses that the title had
   notes = []
   remarks = []
+  onFile = new Map() // the values of remarks on the file, by key
   fields = {} // further members of the body
 
   constructor(title) {
@@ -30,10 +34,23 @@ export class Task {
     this.remarks.push(say(key, values))
   }
 
+  /** The file gets it once, with the number of tasks and the values of the first. */
+  remarkOnFile(key, values = {}) {
+    this.onFile.set(key, values)
+  }
+
   keepInNote(text, reason = "importNoField") {
     this.notes.push(text)
     this.remark(reason, { text: excerpt(text) })
   }
+}
+
+export function fileRemarksOf(tasks) {
+  const remarks = new Map()
+  for (const [key, values] of tasks.flatMap(task => [...task.onFile])) {
+    remarks.set(key, { ...values, ...remarks.get(key), n: (remarks.get(key)?.n ?? 0) + 1 })
+  }
+  return [...remarks].map(([key, values]) => say(key, values))
 }
 
 const textOf = ({ title, labels }) => [title || "…", ...labels.map(one => "@" + oneLine(one).replace(/\s+/g, "_"))]
@@ -45,18 +62,20 @@ export const joinNotes = notes => notes.filter(Boolean).join("\n").replace(/[^\P
 
 function reminderOf(task, steps) {
   const { title, content: overflow } = titleAndNote(textOf(task)), { parent, section } = task
-  const content = joinNotes([overflow, ...task.notes, parent && "Parent: " + excerpt(parent.title),
-    section && "Section: " + section])
+  const content = joinNotes([overflow, ...task.notes, ...new Set(task.links),
+    parent && "Parent: " + excerpt(parent.title), section && "Section: " + section])
   if (!task.title) task.remark("importNoTitle")
   if (overflow) task.remark("importLongTitle")
   if (parent) task.remark("importOwnReminder", { title: excerpt(parent.title) })
   if (new TextEncoder().encode(content).length > NOTE_BYTES_MAX) throw new Error(say("importLongNote", { title }))
   return { body: { title, ...content && { content }, ...task.fields, ...steps.length > 0 && { steps } },
-    remarks: [...new Set(task.remarks)] }
+    remarks: [...new Set(task.remarks)], isSubtask: Boolean(parent),
+    writtenTitle: titleAndNote(textOf({ ...task, title: oneLine(task.written ?? task.title) })).title }
 }
 
-/** [{body, remarks}], in the order of the tasks. A subtask that is only a title becomes a step of its nearest ancestor
- * that is a reminder. It may stand before its parent, and parents may form a cycle. */
+/** [{body, remarks, isSubtask, writtenTitle}], in the order of the tasks. A subtask that is only a title becomes a step
+ * of its nearest ancestor that is a reminder, whose note gets its links. It may stand before its parent, and parents
+ * may form a cycle. */
 export function remindersOf(tasks) {
   const unvisited = new Set(tasks), holders = new Map(), steps = new Map()
   const visit = task => {
@@ -66,6 +85,7 @@ export function remindersOf(tasks) {
     holders.set(task, isStep ? holder : task)
     if (!isStep) return void steps.set(task, [])
     steps.get(holder).push({ text: textOf(task) })
+    holder.links.push(...task.links)
     if (holder !== task.parent) holder.remark("importFlattened")
   }
   tasks.forEach(visit)

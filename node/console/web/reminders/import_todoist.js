@@ -1,12 +1,16 @@
 /* Reads Todoist's CSV, also as a spreadsheet has saved it. */
 import Papa from "../papaparse.js"
-import { Task, checkCount, excerpt, remindersOf } from "./import_tasks.js"
+import { Task, checkCount, excerpt, fileRemarksOf, remindersOf } from "./import_tasks.js"
+import { ALARM_COLUMNS, hasAlarm, readAlarms } from "./import_todoist_alarms.js"
 import { dateOrderOf, readDate } from "./import_todoist_dates.js"
+import { commentOf, plainNote, plainTitle } from "./import_todoist_text.js"
 import { say } from "../words.js"
 
 const DELIMITERS = [",", ";", "\t", "|"], HEADER_LINES_MAX = 100
 /* All other columns go into the note. */
-const READ = ["TYPE", "CONTENT", "DESCRIPTION", "PRIORITY", "INDENT", "DATE", "DATE_LANG", "TIMEZONE"]
+const READ = ["TYPE", "CONTENT", "DESCRIPTION", "PRIORITY", "INDENT", "DATE", "DATE_LANG", "TIMEZONE",
+  ...ALARM_COLUMNS]
+const DATES = ["DATE", "DEADLINE", "REMINDER_DATE"]
 const IGNORED = ["AUTHOR", "DEADLINE_LANG", "IS_COLLAPSED"]
 
 const columnOf = cell => cell.trim().toUpperCase().replace(/[\s-]+/g, "_")
@@ -42,9 +46,10 @@ function rowsOf(text) {
 }
 
 function taskOf(cells, dates) {
-  const { CONTENT = "", DESCRIPTION, PRIORITY = "4", INDENT = "1" } = cells, task = new Task(CONTENT)
+  const { CONTENT = "", DESCRIPTION, PRIORITY = "4", INDENT = "1" } = cells, { title, links } = plainTitle(CONTENT)
+  const task = Object.assign(new Task(title), { links, written: CONTENT })
   const priority = numberOf(PRIORITY.replace(/^p/i, ""))
-  task.notes.push(DESCRIPTION)
+  task.notes.push(plainNote(DESCRIPTION))
   task.indent = numberOf(INDENT) || 1
   if (isNaN(numberOf(INDENT))) task.keepInNote("INDENT: " + INDENT, "importNotUnderstood")
   if ([1, 2, 3].includes(priority)) task.labels.push("p" + priority)
@@ -59,8 +64,8 @@ function taskOf(cells, dates) {
 
 /** As readFile() returns it. savedAt: relative dates count from then. */
 export function read(text, savedAt) {
-  const rows = rowsOf(text), tasks = [], unused = new Set()
-  const dates = { savedAt, order: dateOrderOf(rows.flatMap(({ cells }) => [cells.DATE, cells.DEADLINE])) }
+  const rows = rowsOf(text), tasks = [], unused = new Set(), alarms = new Map()
+  const dates = { savedAt, order: dateOrderOf(rows.flatMap(({ cells }) => DATES.map(name => cells[name]))) }
   let ancestors = [], section = null
   checkCount(rows.filter(row => row.type === "task").length)
   for (const row of rows) {
@@ -69,22 +74,26 @@ export function read(text, savedAt) {
       const task = taskOf(cells, dates)
       ancestors = [...ancestors.filter(one => one.indent < task.indent), task]
       tasks.push(Object.assign(task, { parent: ancestors.at(-2), section: section?.texts }))
+      alarms.set(task, { cells, rows: hasAlarm(cells) ? [cells] : [] })
       unused.delete(section)
+    } else if (type === "reminder" && ancestors.length > 0) {
+      alarms.get(ancestors.at(-1)).rows.push(cells)
     } else if (type === "section") {
       ancestors = []
       unused.add(section = { ...row, texts })
     } else if (type === "note" && ancestors.length > 0) {
-      ancestors.at(-1).notes.push(texts)
+      ancestors.at(-1).notes.push(commentOf(cells))
     } else if (type === "note" && texts) {
-      tasks.push(new Task(excerpt(texts)))
-      tasks.at(-1).keepInNote(texts, "importLoneNote")
+      tasks.push(Object.assign(new Task(excerpt(commentOf(cells))), { written: excerpt(texts) }))
+      tasks.at(-1).keepInNote(commentOf(cells), "importLoneNote")
     } else if (type !== "meta" && type !== "type") { // the project's layout, or the header again
       unused.add(row)
       ancestors = [] // its comments and subtasks are not those of the task above
     }
   }
   checkCount(tasks.length)
+  for (const [task, { cells, rows }] of alarms) readAlarms(task, cells, rows, dates)
   const remarks = [...unused]
     .map(({ n, cells }) => say("importNoTask", { n, text: excerpt(Object.values(cells).join(", ")) }))
-  return { count: tasks.length, reminders: remindersOf(tasks), remarks }
+  return { count: tasks.length, reminders: remindersOf(tasks), remarks: [...fileRemarksOf(tasks), ...remarks] }
 }

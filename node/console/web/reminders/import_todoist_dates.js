@@ -2,12 +2,14 @@
  * phrases another meaning. So a phrase is first rewritten, and then parsed as of a time before the day that it names.
  * For example, "yesterday 5pm" in a file of 6 January 2030 is parsed as "5 January 2030 5pm", at the end of 2029. */
 import { midnight, zone } from "../ui/dates.js"
+import { dateIn } from "./import_todoist_months.js"
 import { understand } from "./quick.js"
 import { MONTH } from "./quick_pieces.js"
 import { ZONE, clockIn, ianaZone, instantIn, wallTimeIn } from "./quick_zones.js"
 import { locale } from "../words.js"
 
 const PHRASE_MAX = 200, HOUR_MS = 3600000, TITLE = "Task"
+const FROM_SAVING = "importRelativeDates" // Todoist writes most dates so, and they would hide the other remarks
 const pattern = (source, flags = "i") => new RegExp(source, flags)
 const YEAR_FIRST = /\b(\d{4})[-/.](\d\d?)[-/.](\d\d?)(?:T|\b)/gi
 const YEAR_LAST = /(?<![\d:/.-])(\d\d?)(?=\/|[.-]\d\d?[.-])([-/.])(\d\d?)(?:\2(\d{4}|\d\d)?)?(?![\d:/.-])/g
@@ -73,14 +75,14 @@ function withMonthNames(text, order) {
 /** What understand() returns if it takes the whole phrase, with `remark`: what had to be assumed. */
 function parse(phrase, saved) {
   const isSeries = SERIES.test(phrase)
-  let now = /\b(?:in|dans) .*(?:hour|min|heure)/i.test(phrase) ? saved : midnight(saved), remark = "importRelativeDate"
+  let now = /\b(?:in|dans) .*(?:hour|min|heure)/i.test(phrase) ? saved : midnight(saved), remark = FROM_SAVING
   const past = phrase.replace(/^(\d{1,4}) (day|week)s? ago/i, (_, n, unit) => {
     const day = new Date(saved.getFullYear(), saved.getMonth(), saved.getDate() - n * (/^w/i.test(unit) ? 7 : 1))
     return spelled(day.getFullYear(), day.getMonth() + 1, day.getDate()).trim()
   })
   const start = pattern(`(${isSeries ? STARTING + " " : ""}${NAMED_DAY})(?:,? (\\d{4}))?`)
   const dated = past.replace(start, (_, day, year) => {
-    if (past === phrase) remark = !year && "importNoYear"
+    if (past === phrase) remark = !year && FROM_SAVING
     now = new Date(year ?? saved.getFullYear(), 0, 0, 12)
     return `${day} ${year ?? saved.getFullYear()}`
   })
@@ -118,13 +120,20 @@ function remarkOnGuesses(task, text, phrase) {
   if (time && parseInt(time) !== Number(hour)) task.remark("importGuessedTime", { text, time })
 }
 
-/** Gives the task its date and rule, or keeps DATE in its note. order: of dateOrderOf(). */
-export function readDate(task, { DATE, DATE_LANG = "", TIMEZONE = zone }, { savedAt, order }) {
-  const written = "DATE: " + DATE, known = ianaZone(TIMEZONE), timeZone = known ?? zone
-  const [timestamp, offset] = TIMESTAMP.exec(DATE) ?? []
+/** The text as the parser can read it, or null. Without a language, it is taken for English. */
+function translated(text, language) {
+  if (!language || /^(?:en|fr)(?![a-z])/i.test(language) || TIMESTAMP.test(text)) return text
+  const date = dateIn(language, text)
+  return date && `${date.numeric ?? spelled(date.year, date.month, date.day)} ${date.time}`
+}
+
+/** Gives the task its date and rule, or keeps DATE in its note, under `label`. order: of dateOrderOf(). */
+export function readDate(task, { DATE, DATE_LANG, TIMEZONE = zone }, { savedAt, order }, label = "DATE") {
+  const written = `${label}: ${DATE}`, known = ianaZone(TIMEZONE), timeZone = known ?? zone
+  const [, offset] = TIMESTAMP.exec(DATE) ?? []
   if (DATE.length > PHRASE_MAX) return task.keepInNote(written, "importNotUnderstood")
-  if (!timestamp && !/^(?:en|fr)(?![a-z])/i.test(DATE_LANG)) return task.keepInNote(written, "importOtherLanguage")
-  const plain = DATE.normalize("NFKC").replace(/[éû]/gi, letter => letter.normalize("NFD")[0])
+  const plain = translated(DATE, DATE_LANG)?.normalize("NFKC").replace(/[éû]/gi, letter => letter.normalize("NFD")[0])
+  if (!plain) return task.keepInNote(written, "importOtherLanguage")
   const named = withMonthNames(offset ? plain.slice(0, -offset.length) : plain, order)?.replace(/\s+/g, " ").trim()
   if (!named) return task.keepInNote(written, "importAmbiguousDate")
   const phrase = REWRITES.reduce((text, rewrite) => text.replace(...rewrite), named)
@@ -134,8 +143,11 @@ export function readDate(task, { DATE, DATE_LANG = "", TIMEZONE = zone }, { save
   const namesZone = found.time_zone || pattern(`\\b${ZONE}$`).test(named)
   const { due_at, recurrence, time_zone = timeZone } = namesZone ? found : inZone(found, timeZone, named)
   task.fields = { due_at: exact ?? due_at, time_zone, ...recurrence && { recurrence } }
-  if (found.remark) task.remark(found.remark, { text: DATE, year: due_at.slice(0, 4),
-    day: savedAt.toLocaleDateString(locale, { dateStyle: "long", timeZone }) })
+  if (found.remark) {
+    const values = { text: DATE, day: savedAt.toLocaleDateString(locale, { dateStyle: "long", timeZone }) }
+    if (found.remark === FROM_SAVING) task.remarkOnFile(FROM_SAVING, values)
+    else task.remark(found.remark, values)
+  }
   remarkOnGuesses(task, DATE, phrase)
   if (recurrence && DATE.includes("!")) task.keepInNote(written, "importFromCompletion")
   if (!known) task.keepInNote("TIMEZONE: " + TIMEZONE, "importUnknownZone")

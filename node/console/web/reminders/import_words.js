@@ -12,6 +12,14 @@ learn({
   importChanged: ["{n} task changes on the way|{n} tasks change on the way", "{n} sera modifié|{n} seront modifiés"],
   importPresent: ["{n} is already there, and is skipped|{n} are already there, and are skipped",
     "{n} déjà présent, ignoré|{n} déjà présents, ignorés"],
+  importSimilar: ["{n} seems to be there already|{n} seem to be there already",
+    "{n} semble déjà présent|{n} semblent déjà présents"],
+  importSimilarHint: [
+    "The list has these titles with another note or no date, as after an edit or an import by an earlier release.",
+    "La liste a ces titres avec une autre note ou sans date, comme après une modification ou un ancien import."],
+  importAddSimilar: ["Import them too, instead of skipping them", "Les importer aussi, au lieu de les ignorer"],
+  importSameTitle: ["This title is already in the list, with another date or as a step. It is added again.",
+    "Ce titre figure déjà dans la liste, à une autre date ou comme étape. Il est ajouté à nouveau."],
   importUnchanged: ["{n} arrives as it is|{n} arrive as they are", "{n} arrive tel quel|{n} arrivent tels quels"],
   importSkippedStep: ["It lacks this step, which is not added: {text}",
     "Cette étape lui manque, et n’est pas ajoutée : {text}"],
@@ -77,13 +85,17 @@ learn({
   importLoneNote: ["This comment belongs to no task, and becomes a reminder.",
     "Ce commentaire n’appartient à aucune tâche, et devient un rappel."],
   importAttachment: ["An attachment is left out.", "Une pièce jointe est ignorée."],
-  importOtherLanguage: ["No date, because DATE_LANG is not en or fr. Kept in the note: {text}",
-    "Sans date, car DATE_LANG n’est ni en ni fr. Conservé dans la note : {text}"],
+  importOtherLanguage: [
+    "No date: set it afterwards, or write it in English and set DATE_LANG to en. Kept in the note: {text}",
+    "Sans date : fixez-la ensuite, ou écrivez-la en français avec DATE_LANG à fr. Conservé dans la note : {text}"],
   importAmbiguousDate: [
     "No date, because day and month could be swapped: write it as YYYY-MM-DD. Kept in the note: {text}",
     "Sans date, car le jour et le mois sont ambigus : écrivez AAAA-MM-JJ. Conservé dans la note : {text}"],
-  importRelativeDate: ["“{text}” is counted from {day}, when the file was saved.",
-    "« {text} » est compté à partir du {day}, date du fichier."],
+  importRelativeDates: [
+    "“{text}” has no year, and is counted from {day}, when the file was saved.|" +
+      "{n} dates have no year, such as “{text}”. They are counted from {day}, when the file was saved.",
+    "« {text} » n’a pas d’année, et est compté à partir du {day}, date du fichier.|" +
+      "{n} dates n’ont pas d’année, comme « {text} ». Elles sont comptées à partir du {day}, date du fichier."],
   importGuessedTime: ["“{text}” is taken as {time}.", "« {text} » est compris comme {time}."],
   importNoYear: ["“{text}” has no year, and is taken as {year}.",
     "« {text} » n’a pas d’année, et est placé en {year}."],
@@ -96,6 +108,16 @@ learn({
   importConvertedZone: ["Converted to your time zone: {text}", "Converti dans votre fuseau horaire : {text}"],
   importAlarm: ["A reminder has one alert, before its due time. This alarm is kept in the note: {text}",
     "Un rappel a une seule alerte, avant son échéance. Cette alarme est conservée dans la note : {text}"],
+  importLateAlarms: [
+    "{n} task has an alarm after its due time, which is left out.|" +
+      "{n} tasks have an alarm after their due time, which is left out.",
+    "{n} tâche a une alarme après son échéance, qui est ignorée.|" +
+      "{n} tâches ont une alarme après leur échéance, qui est ignorée."],
+  importUndatedAlarms: [
+    "{n} task has no date, so its alarm is left out.|{n} tasks have no date, so their alarms are left out.",
+    "{n} tâche n’a pas de date : son alarme est ignorée.|{n} tâches n’ont pas de date : leurs alarmes sont ignorées."],
+  importPlaceAlarm: ["Its alarm at a place is left out: a reminder rings only at a time.",
+    "Son alarme liée à un lieu est ignorée : un rappel ne sonne qu’à une heure donnée."],
   importFollowsStart: ["It is due at its start, which its rule describes. Kept in the note: {text}",
     "Il est dû à son début, que sa règle décrit. Conservé dans la note : {text}"],
   importOverride: ["A change of one occurrence is only kept in the note: {text}",

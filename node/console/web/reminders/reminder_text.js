@@ -15,10 +15,16 @@ export const labelOf = name => knows(LABELS[name]) ? say(LABELS[name]) : name
 
 export const about = ({ title }, text) => `${title.replace(/^(.{50}).{2,}/su, "$1…")} · ${text}`
 
-export function alertInWords(ms) {
-  const [unit, size] = UNITS.find(([, size]) => ms % size === 0) ?? UNITS.at(-1)
-  return say("alertBefore", { time: (ms / size).toLocaleString(locale, { style: "unit", unit, unitDisplay: "long" }) })
+/** "36 hours", but "15 hours 59 minutes". */
+export function durationInWords(ms, language = locale) {
+  const [unit, size] = UNITS.slice(0, 3).find(([, size]) => ms % size === 0) ??
+    UNITS.slice(1).find(([, size]) => ms >= size) ?? UNITS.at(-1)
+  const rest = size > 1000 ? ms % size : 0
+  return ((ms - rest) / size).toLocaleString(language, { style: "unit", unit, unitDisplay: "long" }) +
+    (rest ? " " + durationInWords(rest, language) : "")
 }
+
+export const alertInWords = ms => say("alertBefore", { time: durationInWords(ms) })
 
 /** Of the same length, without case and accents. */
 const folded = text =>
