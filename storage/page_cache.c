@@ -8,6 +8,10 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#ifndef MADV_POPULATE_READ /* glibc has it from 2.35 on */
+#define MADV_POPULATE_READ 22
+#endif
+
 enum { PAGE = PAGE_RUN_BYTES, PAGES_A_CALL = 1024 };
 enum { ADVICE_PAGES = 32 }; /* Linux cuts longer advice down to the device's read-ahead, by default 128 KiB */
 
@@ -48,6 +52,24 @@ static enum err await_page(int fd, uint64_t page)
     return got == 1 ? OK : ERR_IO;
 }
 
+/* ZFS reads into a cache of its own, and only a fault through the map puts a page into the page cache. Linux before
+ * 5.14 cannot populate. There the pages are touched, which is safe because they have just been read. */
+static enum err map_run(const struct mapped_file *file, struct page_run run)
+{
+    const uint8_t *start = file->map + run.first * PAGE;
+    int result;
+    do {
+        result = madvise((void *)(uintptr_t)start, run.count * PAGE, MADV_POPULATE_READ);
+    } while (result != 0 && errno == EINTR);
+    if (result != 0 && errno != EINVAL) {
+        return ERR_IO;
+    }
+    for (uint64_t n = 0; result != 0 && n < run.count; n++) {
+        (void)*(const volatile uint8_t *)(start + n * PAGE);
+    }
+    return page_cache_has(file, run) ? OK : ERR_NOT_FOUND;
+}
+
 static int compare_runs(const void *a, const void *b)
 {
     const struct page_run *left = a, *right = b;
@@ -85,6 +107,7 @@ enum err page_cache_load(const struct mapped_file *file, const struct page_run *
         for (uint64_t n = 0; n < runs[i].count; n++) {
             TRY(await_page(file->fd, runs[i].first + n));
         }
+        TRY(page_cache_has(file, runs[i]) ? OK : map_run(file, runs[i]));
     }
     return OK;
 }

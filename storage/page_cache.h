@@ -25,7 +25,8 @@ bool page_cache_has(const struct mapped_file *file, struct page_run run);
 size_t page_runs_merge(struct page_run *runs, size_t len);
 /* Starts reading the runs from the disk, all at once. */
 void page_cache_advise(const struct mapped_file *file, const struct page_run *runs, size_t len);
-/* Reads the runs from the disk, all at once, and waits for them. Errors: ERR_IO, also beyond the end of the file. */
+/* Reads the runs from the disk, all at once, and waits until page_cache_has them. Errors: ERR_IO, also beyond the end
+ * of the file; ERR_NOT_FOUND if a page still counts as missing, so that loading it again is of no use. */
 enum err page_cache_load(const struct mapped_file *file, const struct page_run *runs, size_t len) MUST_USE;
 
 #endif

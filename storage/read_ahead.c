@@ -158,7 +158,7 @@ static void load(struct view_owner *owner, const struct page_run *runs, size_t l
     }
     int64_t began_ns = clock_boot_ns(clock_system());
     /* An error is left to LMDB's own read. */
-    if (page_cache_load(&file, runs, len) == OK && owner->read_ahead_mode == READ_AHEAD_PACED) {
+    if (page_cache_load(&file, runs, len) != ERR_IO && owner->read_ahead_mode == READ_AHEAD_PACED) {
         int64_t now_ns = clock_boot_ns(clock_system());
         owner->read_ahead->rest_until_ns = now_ns + MIN(now_ns - began_ns, REST_NS_MAX);
     }

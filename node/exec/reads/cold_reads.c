@@ -75,7 +75,7 @@ static void on_loaded(struct job *job)
         return;
     }
     read->load = NULL;
-    read->rounds = failed ? ROUNDS_MAX : read->rounds; /* LMDB meets the error, as it would without the guard */
+    read->rounds = failed ? ROUNDS_MAX : read->rounds; /* LMDB reads the page, or meets the error, by itself */
     if (reads->queue != NULL) {
         read->retry(read);
     }
