@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "node/base/cgroup.h"
@@ -27,11 +28,26 @@ unsigned memory_limit_of_cgroups(const char *root)
     return cgroup_limit(root, &(struct cgroup_controller){"memory", read_limit});
 }
 
+/* A system container may show its limit only in /proc/meminfo. sysconf asks the kernel, and gets the host's memory. */
+static size_t machine_bytes(void)
+{
+    size_t host = (size_t)sysconf(_SC_PHYS_PAGES) * (size_t)sysconf(_SC_PAGESIZE);
+    static const char name[] = "MemTotal:";
+    char line[128] = "";
+    FILE *file = fopen("/proc/meminfo", "re");
+    if (file != NULL) {
+        line[fread(line, 1, sizeof line - 1, file)] = 0;
+        (void)fclose(file);
+    }
+    size_t total_kib = strncmp(line, name, sizeof name - 1) == 0 ? strtoull(line + sizeof name - 1, NULL, 10) : 0;
+    return total_kib > 0 && total_kib < host >> 10 ? total_kib << 10 : host;
+}
+
 size_t memory_limit(void)
 {
-    size_t machine = (size_t)sysconf(_SC_PHYS_PAGES) * (size_t)sysconf(_SC_PAGESIZE);
+    size_t machine = machine_bytes();
     size_t limit = (size_t)memory_limit_of_cgroups("") << 20;
-    return limit > 0 && limit < machine ? limit : machine / 2;
+    return limit > 0 && limit <= machine ? limit : machine / 2;
 }
 
 /* statm begins with the pages that are mapped, resident, and resident but backed by a file. */

@@ -17,7 +17,7 @@ from belfry import BINARY
 from documented_steps import restore_steps
 from harness import Client
 from hosts import Hosts
-from kubelet import Kubelet, manifest
+from kubelet import Kubelet, environment_of, manifest
 from recipes import run
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("root")]
@@ -64,6 +64,14 @@ def exec_line(*words):
 def kubelet():
     with tempfile.TemporaryDirectory(prefix="belfry-") as folder, Hosts(STATEFUL_SET["spec"]["replicas"]) as hosts:
         yield Pods(Path(folder), hosts)
+
+
+@pytest.mark.parametrize("name", ["kubernetes.yaml", "gateways.yaml"])
+def test_a_pods_memory_request_is_its_budget(name):
+    spec = manifest(name)["StatefulSet"]["spec"]["template"]["spec"]
+    variables = environment_of({"metadata": {"name": "pod", "labels": {}}, "spec": spec})
+    assert "\nmemory-mib = 512" in run("env", *map("=".join, variables.items()), BINARY, "serve", "--print-config")
+    assert "memory" not in spec["containers"][0]["resources"]["limits"], "a limit would bound the page cache"
 
 
 def test_back_up_lose_everything_restore_and_start(kubelet):

@@ -19,14 +19,26 @@ def manifest(name: str) -> dict[str, Any]:
     return {part["kind"]: part for part in yaml.safe_load_all((PACKAGING / "container" / name).read_text())}
 
 
-def arguments_of(pod: Any) -> list[str]:
-    """With $(NAME) replaced from the downward API."""
-    def value_of(path: str) -> str:
+def environment_of(pod: Any) -> dict[str, str]:
+    """The variables from the downward API."""
+    container, = pod["spec"]["containers"]
+
+    def value_of(source: Any) -> str:
+        if "resourceFieldRef" in source:
+            assert source["resourceFieldRef"]["divisor"] == "1Mi"
+            kind, resource = source["resourceFieldRef"]["resource"].split(".")
+            return str(int(container["resources"][kind][resource].removesuffix("Mi")))
+        path = source["fieldRef"]["fieldPath"]
         label = re.fullmatch(r"metadata\.labels\['(.*)'\]", path)
         return str(pod["metadata"]["labels"].get(label[1], "") if label else pod["metadata"][path.split(".")[1]])
+    return {one["name"]: value_of(one["valueFrom"]) for one in container["env"]}
+
+
+def arguments_of(pod: Any) -> list[str]:
+    """With $(NAME) replaced from the environment."""
     container, = pod["spec"]["containers"]
-    values = {one["name"]: value_of(one["valueFrom"]["fieldRef"]["fieldPath"]) for one in container["env"]}
-    return [re.sub(r"\$\((\w+)\)", lambda name: values[name[1]], argument) for argument in container["args"]]
+    values = environment_of(pod)
+    return [re.sub(r"\$\((\w+)\)", lambda name: values[str(name[1])], argument) for argument in container["args"]]
 
 
 class Kubelet:
@@ -95,4 +107,6 @@ class Kubelet:
 
     def launch(self, host: Any, pod: Any, partitions: int = 2) -> None:
         prefix = self.prefixes[pod["metadata"]["name"]] = [*host.prefix, *self.container(pod)]
-        host.launch_command([*prefix, "belfry", *arguments_of(pod), *host.hashing_flags, f"--partitions={partitions}"])
+        variables = [f"{name}={value}" for name, value in environment_of(pod).items()]
+        host.launch_command([*prefix, "env", *variables, "belfry", *arguments_of(pod), *host.hashing_flags,
+                             f"--partitions={partitions}"])

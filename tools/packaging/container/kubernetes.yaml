@@ -96,6 +96,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: ZONE # Kubernetes copies this label from the machine: PodTopologyLabelsAdmission
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            - name: BELFRY_MEMORY_MIB # the request is the budget; a memory limit would also bound the page cache
+              valueFrom: {resourceFieldRef: {resource: requests.memory, divisor: 1Mi}}
           ports:
             - {name: http, containerPort: 8080}
             - {name: peers, containerPort: 9080}
