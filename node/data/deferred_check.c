@@ -21,6 +21,7 @@ enum {
     MEMORY_SHARE = 12, /* of the budget, most of which belongs to requests */
     GROWTH_SHARE = 4,  /* of the file's size at the start */
     GROWTH_BYTES_MIN = 8 << 20,
+    CHECKED_FIRST_BYTES_MAX = 128 << 20, /* about a second on a cloud volume */
     BURST_NS = 5000000,
     REST_NS_MAX = 1000000000, /* the process may have been stalled */
     RETRY_S = 600
@@ -58,8 +59,12 @@ static struct deferred_check *check_of(const struct node *node)
 
 static bool is_enabled(const struct node *node)
 {
-    bool is_chosen = config_defaults(&node->config) >= DEFAULTS_0_7;
-    return verified_file_is_needed(node->config.data, is_chosen ? memory_budget() : UINT64_MAX);
+    enum defaults_set defaults = config_defaults(&node->config);
+    uint64_t checked_first_max = defaults >= DEFAULTS_0_7 ? memory_budget() : UINT64_MAX;
+    if (defaults >= DEFAULTS_0_8) { /* after a reboot, a state that fits in memory is not in memory */
+        checked_first_max = MIN(checked_first_max, (uint64_t)CHECKED_FIRST_BYTES_MAX);
+    }
+    return verified_file_is_needed(node->config.data, checked_first_max);
 }
 
 /* A compaction reads every page through LMDB, and then deletes the original, so it needs a verified file. */

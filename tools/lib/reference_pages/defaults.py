@@ -27,6 +27,8 @@ ROWS_0_7: list[list[str]] = [
     ["the failed attempts of a job that forks", "add up over all steps", "count for each step"],
 ]
 ROWS_0_8: list[list[str]] = [
+    ["a start after a graceful stop, with a state file between 128 MiB and the memory budget",
+     "verifies all of it first", "[verifies it while serving](../operations/corruption.md#the-deferred-check)"],
 ]
 
 
