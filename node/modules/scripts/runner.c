@@ -160,7 +160,9 @@ static void forget(struct runner *runner)
 {
     explicit_bzero(runner->job.ptr, runner->job.len);
     explicit_bzero(runner->result.ptr, runner->result.len);
-    CHECK(madvise(runner->answer, sizeof *runner->answer, MADV_REMOVE) == 0);
+    if (madvise(runner->answer, sizeof *runner->answer, MADV_REMOVE) != 0) { /* gVisor lacks it */
+        explicit_bzero(runner->answer, sizeof *runner->answer);
+    }
 }
 
 /* ---- the process ---- */
