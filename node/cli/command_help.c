@@ -10,7 +10,7 @@ enum { OVERVIEW_INDENT = 14, LIST_INDENT = 40 };
 
 static const char usage[] = "usage: belfry COMMAND\n";
 static const char footer[] =
-    "\nCommands reach a local node by --data DIR (default ./belfry-data), or a remote one by --url URL.\n"
+    "\nCommands reach the node of --url URL, --data DIR, ./belfry-data or /etc/belfry/belfry.conf.\n"
     "Exit status: 0 success, 1 rejected or not found, 2 usage error, 3 node unreachable, 4 not signed in.\n"
     "belfry COMMAND --help shows its subcommands, options and an example.";
 

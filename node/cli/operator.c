@@ -12,6 +12,7 @@
 #include "node/base/clock.h"
 #include "node/base/quantity.h"
 #include "node/base/when.h"
+#include "node/cli/local_data.h"
 #include "node/cli/operator_json.h"
 #include "node/cli/operator_page.h"
 #include "node/cli/operator_table.h"
@@ -339,7 +340,7 @@ static int back_up(struct line *line, bool is_for_chain)
 
 int operator_backup(struct line *line)
 {
-    return back_up(line, false);
+    return local_data_find(line) ? back_up(line, false) : END_FAILED;
 }
 
 int operator_backup_base(struct line *line)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "node/base/url_secrets.h"
+#include "node/cli/local_data.h"
 #include "node/cli/operator.h"
 #include "node/outbound/transfer.h"
 
@@ -163,11 +164,15 @@ static int read_url(struct operator_client *client, const char *text)
 
 int operator_open(struct line *line)
 {
+    bool is_found = local_data_find(line);
     const char *url = line->options[OPTION_URL], *data = line->options[OPTION_DATA];
     struct operator_client *client = mem_zalloc(sizeof *client);
     line->client = client;
     client->dir = -1;
-    client->data = data == NULL ? "./belfry-data" : data;
+    client->data = data == NULL ? LOCAL_DATA_DEFAULT : data;
+    if (!is_found) {
+        return END_NO_ANSWER;
+    }
     if (url != NULL && read_url(client, url) != END_GOOD) {
         return END_USAGE;
     }
