@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "node/base/cond.h"
 #include "node/base/crc32c.h"
@@ -207,6 +208,17 @@ static enum err sync_directories(struct durable *durable)
     return durable->disk->sync_dir(durable->disk, durable->dir);
 }
 
+/* A file that could not be opened for lack of descriptors has had no failed sync. Call it directly after the step. */
+static enum err unless_out_of_files(enum err err)
+{
+    return err == ERR_IO && (errno == EMFILE || errno == ENFILE) ? ERR_OVERLOADED : err;
+}
+
+bool durable_is_postponed(enum err err)
+{
+    return err == ERR_DISK_FULL || err == ERR_OVERLOADED;
+}
+
 static enum err take_point(struct durable *durable, bool flushes_all)
 {
     struct state_pin *pin;
@@ -217,12 +229,13 @@ static enum err take_point(struct durable *durable, bool flushes_all)
         state_pin_free(pin); /* nothing happened since the last point */
         return OK;
     }
-    enum err err = durable->any ? OK : sync_directories(durable);
+    enum err err = durable->any ? OK : unless_out_of_files(sync_directories(durable));
     if (err == OK) {
         err = sync_state(pin, durable->pin);
     }
     if (err == OK) {
-        err = durable_save(durable->disk, durable->dir, "durable", durable->partitions, pin);
+        errno = 0;
+        err = unless_out_of_files(durable_save(durable->disk, durable->dir, "durable", durable->partitions, pin));
     }
     if (err != OK) {
         state_pin_free(pin);
@@ -244,7 +257,7 @@ static enum err checkpoint(struct durable *durable, bool flushes_all)
 {
     CHECK(pthread_mutex_lock(&durable->point_mutex) == 0);
     enum err err = atomic_load(&durable->failed) ? ERR_IO : take_point(durable, flushes_all);
-    if (err != OK && err != ERR_DISK_FULL && err != ERR_SHUTTING_DOWN && !atomic_load(&durable->failed)) {
+    if (err != OK && !durable_is_postponed(err) && err != ERR_SHUTTING_DOWN && !atomic_load(&durable->failed)) {
         /* A failed sync ends trust in the file: it may never be told again which pages are on disk. No
          * identity of a run matches this one, so the next start goes back to the last point. */
         atomic_store(&durable->failed, true);
@@ -258,7 +271,12 @@ static enum err checkpoint(struct durable *durable, bool flushes_all)
 
 enum err durable_point(struct durable *durable)
 {
-    return checkpoint(durable, true);
+    enum { RETRY_PAUSE_US = 100000 };
+    enum err err = checkpoint(durable, true);
+    if (err == ERR_OVERLOADED) {
+        (void)usleep(RETRY_PAUSE_US); /* callers try again at once */
+    }
+    return err;
 }
 
 uint64_t durable_index(struct durable *durable, unsigned partition)
@@ -298,7 +316,7 @@ static void *durable_main(void *arg)
     struct durable *durable = arg;
     while (wait_interval(durable)) {
         enum err err = checkpoint(durable, false);
-        if (err != OK && err != ERR_DISK_FULL) {
+        if (err != OK && !durable_is_postponed(err)) {
             break;
         }
     }

@@ -59,6 +59,8 @@ struct durable *durable_new(struct disk *disk, const char *dir, unsigned partiti
                             struct state_writer *states, struct log_writer *log);
 /* Takes a point now, and waits for it. Unlike the periodic ones, it first flushes all overlays if the disk allows. */
 enum err durable_point(struct durable *durable) MUST_USE;
+/* Whether a point has failed only for lack of disk space, reader slots or file descriptors: a later one may succeed. */
+bool durable_is_postponed(enum err err);
 /* The partition's last entry in the newest point. Waits for a point that is being taken. */
 uint64_t durable_index(struct durable *durable, unsigned partition);
 uint64_t durable_points(const struct durable *durable);

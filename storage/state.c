@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-enum { MAX_READERS = 256, NO_ROOM_BYTES = 16 << 20 };
+enum { NO_ROOM_BYTES = 16 << 20 };
 
 static const char metadata_key[] = STATE_METADATA_KEY;
 
@@ -108,12 +108,9 @@ enum err state_open(const struct state_options *options, struct state **out)
     if (!options->read_only) {
         (void)mkdir(options->dir, 0750);
     }
-    enum err err = state_err_of(mdb_env_create(&state->env));
+    enum err err = reader_table_create_env(state);
     if (err == OK) {
         err = options->map_bytes == 0 ? ERR_IO : state_err_of(mdb_env_set_mapsize(state->env, options->map_bytes));
-    }
-    if (err == OK) {
-        err = state_err_of(mdb_env_set_maxreaders(state->env, MAX_READERS));
     }
     if (err == OK) {
         unsigned how = options->read_only ? MDB_RDONLY : MDB_NOSYNC;
@@ -147,7 +144,7 @@ void state_close(struct state *state)
         mdb_txn_abort(state->base);
     }
     if (state->env != NULL) {
-        mdb_env_close(state->env);
+        reader_table_close_env(state);
     }
     free(state->writer.views);
     buf_free(&state->writer.sealed);
@@ -326,7 +323,7 @@ enum err state_reader_new(struct state *state, struct state_reader **out)
 {
     struct state_reader *reader = mem_zalloc(sizeof *reader);
     reader->state = reader->owner.state = state;
-    enum err err = state_err_of(mdb_txn_begin(state->env, NULL, MDB_RDONLY, &reader->owner.txn));
+    enum err err = reader_table_begin(state, &reader->owner.txn);
     if (err == OK) {
         err = state_err_of(mdb_cursor_open(reader->owner.txn, state->writer.dbi, &reader->owner.cursor));
     }
@@ -440,10 +437,4 @@ enum err state_reader_scan(struct state_reader *reader, unsigned partition,
     }
     TRY(state_told(view, state_lookup_confirm(&reader->owner, (struct overlay_row){0})));
     return rc == MDB_NOTFOUND ? OK : state_err_of(rc);
-}
-
-void state_drop_dead_readers(struct state *state)
-{
-    int dead;
-    (void)mdb_reader_check(state->env, &dead);
 }

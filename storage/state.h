@@ -52,6 +52,8 @@ struct state_options {
 /* Errors: ERR_IO, ERR_CORRUPT. */
 enum err state_open(const struct state_options *options, struct state **out) MUST_USE;
 void state_close(struct state *state);
+/* The cause of this process's last ERR_IO from LMDB, which need not be the disk. Any thread. */
+const char *state_failure_text(void);
 /* The committed bookkeeping of a partition; for the thread that writes, or before it starts. */
 const struct state_partition *state_partition(const struct state *state, unsigned partition);
 /* Size of the file in use, pages that can be used again included. */
@@ -84,6 +86,7 @@ void state_abort(struct state *state);
 
 /* ---- reading: any thread, a reader each ---- */
 struct state_reader; /* a snapshot that is renewed, not made anew */
+/* Errors: ERR_OVERLOADED (storage/reader_table.h), ERR_IO. */
 enum err state_reader_new(struct state *state, struct state_reader **out) MUST_USE;
 void state_reader_free(struct state_reader *reader);
 /* Starts a snapshot of what is committed or shown now. */

@@ -58,6 +58,7 @@ struct view_owner {
 
 struct state {
     MDB_env *env;
+    pid_t reader_id;              /* storage/reader_table.h */
     _Atomic(const uint8_t *) map; /* state_map_find */
     atomic_bool is_resident;      /* read_ahead_set_resident */
     struct state_options options;
@@ -122,6 +123,13 @@ void state_overlay_metadata(struct view *view, struct bytes packed);
 enum err state_put_row(MDB_txn *txn, MDB_dbi dbi, unsigned prefix, uint8_t table, struct bytes key, struct bytes value,
                        uint64_t *out_sum);
 enum err state_open_value(MDB_val key, MDB_val raw, struct bytes *out, uint64_t *out_sum);
+
+/* ---- reader_table.c ---- */
+/* After an error, state->env may still need closing. */
+enum err reader_table_create_env(struct state *state);
+void reader_table_close_env(struct state *state);
+/* Begins a read transaction. Errors: ERR_OVERLOADED if live readers have all slots. */
+enum err reader_table_begin(struct state *state, MDB_txn **out);
 
 /* ---- state_rows.c ---- */
 extern const struct rows_ops state_reader_ops, state_writer_ops;

@@ -86,8 +86,7 @@ enum err state_begin_overlays(struct state *state)
     if (state->has_base) {
         return OK;
     }
-    TRY(state_err_of(state->base == NULL ? mdb_txn_begin(state->env, NULL, MDB_RDONLY, &state->base)
-                                         : mdb_txn_renew(state->base)));
+    TRY(state->base == NULL ? reader_table_begin(state, &state->base) : state_err_of(mdb_txn_renew(state->base)));
     state->has_base = true;
     state->bases++;
     state->writer.tree = state_map_tree(state, mdb_txn_id(state->base));

@@ -24,7 +24,7 @@ enum err state_pin(struct state *state, struct state_pin **out)
     MDB_envinfo info;
     MDB_stat stat;
     pin->state = state;
-    enum err err = state_err_of(mdb_txn_begin(state->env, NULL, MDB_RDONLY, &pin->txn));
+    enum err err = reader_table_begin(state, &pin->txn);
     if (err != OK) {
         free(pin);
         return err;

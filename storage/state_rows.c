@@ -7,6 +7,15 @@
 #include "storage/state_changes.h"
 #include "storage/state_sizes.h"
 
+static atomic_int last_failure; /* LMDB's code behind the last ERR_IO */
+
+const char *state_failure_text(void)
+{
+    int rc = atomic_load(&last_failure);
+    return rc == 0 ? "no cause is known" : mdb_strerror(rc);
+}
+
+/* What has no code of its own stays ERR_IO: a reducer's other errors count as results that all replicas share. */
 enum err state_err_of(int rc)
 {
     switch (rc) {
@@ -19,7 +28,8 @@ enum err state_err_of(int rc)
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
     case MDB_VERSION_MISMATCH: return ERR_CORRUPT;
-    default: return ERR_IO;
+    case MDB_READERS_FULL: return ERR_OVERLOADED;
+    default: atomic_store(&last_failure, rc); return ERR_IO;
     }
 }
 

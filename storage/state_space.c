@@ -26,7 +26,7 @@ static int note_reader(const char *line, void *ctx)
 {
     struct state_snapshots *open = ctx;
     const char *last = strrchr(line, ' ');
-    if (last != NULL && last[1] >= '0' && last[1] <= '9' && open->len < STATE_SNAPSHOTS_MAX) {
+    if (last != NULL && last[1] >= '0' && last[1] <= '9' && open->len < READER_SLOTS) {
         uint64_t txn = strtoull(last + 1, NULL, 10);
         open->txns[open->len++] = txn;
         open->oldest_txn = MIN(open->oldest_txn, txn);

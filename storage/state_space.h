@@ -3,18 +3,16 @@
 #ifndef BELFRY_STORAGE_STATE_SPACE_H
 #define BELFRY_STORAGE_STATE_SPACE_H
 
-#include "storage/state.h"
+#include "storage/reader_table.h"
 
 /* Returns the bytes of the pages that hold the rows of the last commit. Takes constant time. */
 uint64_t state_used_bytes(const struct state *state);
 /* What the quota leaves for further rows. */
 uint64_t state_quota_room(const struct state *state);
 
-enum { STATE_SNAPSHOTS_MAX = 256 }; /* as many as the reader table of state.c has slots */
-
 /* The open snapshots of all processes, named by the transaction that they show. */
 struct state_snapshots {
-    uint64_t txns[STATE_SNAPSHOTS_MAX];
+    uint64_t txns[READER_SLOTS];
     unsigned len;
     uint64_t newest_txn; /* the last commit */
     uint64_t oldest_txn; /* that one, if no snapshot is open */

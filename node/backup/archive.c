@@ -482,7 +482,9 @@ static int backup(const struct archive_node *node, const struct backup_where *wh
         .dir = state_dir, .partitions = job.identity.partitions + 1, .map_bytes = map_size_bytes(), .read_only = true};
     err = state_open(&options, &job.state);
     if (err != OK) {
-        return archive_fail("the state cannot be opened", err);
+        (void)snprintf(why, sizeof why, "the state cannot be opened: %s",
+                       err == ERR_IO ? state_failure_text() : err_title(err));
+        return archive_fail(why, err);
     }
     job.options = (struct gather_options){.data = data,
                                           .replica = replica_of(job.identity.node),

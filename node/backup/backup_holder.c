@@ -24,6 +24,7 @@
 #include "storage/file_bytes.h"
 #include "storage/partition_metadata.h"
 #include "storage/read_ahead.h"
+#include "storage/reader_table.h"
 #include "storage/state_sizes.h"
 #include "storage/state_space.h"
 
@@ -33,6 +34,7 @@ enum {
     FILE_THREADS = 2,
     POLL_MS = 1
 };
+_Static_assert((int)SNAPSHOTS_MAX <= (int)READERS_FOR_PEER_BACKUPS, "each snapshot takes a reader");
 
 struct snapshot {
     struct state_reader *reader; /* NULL: the slot is free */

@@ -23,7 +23,7 @@ enum {
 
 struct snapshot_expiry {
     struct state_snapshots open;
-    int64_t outdated_ms[STATE_SNAPSHOTS_MAX]; /* of each: when it was last the newest commit, or was first seen */
+    int64_t outdated_ms[READER_SLOTS]; /* of each: when it was last the newest commit, or was first seen */
     atomic_int_fast64_t oldest_age_ms;
     atomic_uint_fast64_t expired_txn;
 };
@@ -65,7 +65,7 @@ static void update_ages(struct node *node, int64_t now_ms)
 {
     struct snapshot_expiry *expiry = expiry_of(node);
     struct state_snapshots open;
-    int64_t outdated_ms[STATE_SNAPSHOTS_MAX], oldest_ms = now_ms;
+    int64_t outdated_ms[READER_SLOTS], oldest_ms = now_ms;
     state_list_snapshots(node->state, &open);
     for (unsigned i = 0; i < open.len; i++) {
         outdated_ms[i] = now_ms;

@@ -192,7 +192,7 @@ static void checkpoint_taken(struct job *job)
 {
     struct drop *drop = container_of(job, struct drop, checkpoint);
     struct node *node = drop->partition->node;
-    if (drop->err == ERR_DISK_FULL && !atomic_load(&node->stopping)) { /* waits for room, like all writes */
+    if (durable_is_postponed(drop->err) && !atomic_load(&node->stopping)) { /* waits for room, like all writes */
         CHECK(job_submit(node->io_thread, job));
     } else {
         step_ended(drop);

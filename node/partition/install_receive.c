@@ -197,8 +197,8 @@ static void point_taken(struct job *job)
         free(point);
         return;
     }
-    if (point->err == ERR_DISK_FULL) {
-        start_point(receiver); /* the disk has no room; waits for it, like all writes */
+    if (durable_is_postponed(point->err)) {
+        start_point(receiver); /* waits for room, like all writes */
     } else if (point->err == OK) {
         resume_group(receiver);
         receiver->phase = PHASE_TIDIES;

@@ -8,6 +8,7 @@
 #include "node/partition/install_source.h"
 #include "node/partition/move_rate.h"
 #include "node/peers/peers.h"
+#include "storage/reader_table.h"
 #include "storage/segment_hold.h"
 #include "storage/state_sizes.h"
 
@@ -17,7 +18,7 @@ enum {
     GIVE_UP_MS = 20000,
     STARVED_MS = GIVE_UP_MS / 4, /* a sender that is held back sends a chunk at least this often */
     STUCK_MS = 600000, /* a replica that has all rows, and takes no entry for this long, holds the log no longer */
-    SENDERS_MAX = 2    /* for each partition at a time */
+    SENDERS_MAX = READERS_PER_PARTITION /* for each partition at a time */
 };
 
 struct install_sender {

@@ -17,12 +17,13 @@
 #include "node/remote/view_answer.h"
 #include "node/time/stamp.h"
 #include "storage/read_ahead.h"
+#include "storage/reader_table.h"
 
 enum {
-    WAITING_MAX = 16384, /* fetches and queries of a worker; further ones are refused, and asked again */
-    PINS_OF_NODE = 64,   /* each takes one of LMDB's readers */
-    PIN_MS = 200,        /* after its last use */
-    PIN_BUSY_MS = 10     /* for this long after its last use, a pin does not make room for another */
+    WAITING_MAX = 16384,                /* fetches and queries of a worker; further ones are refused, and asked again */
+    PINS_OF_NODE = READERS_FOR_FETCHES, /* each takes one of LMDB's readers */
+    PIN_MS = 200,                       /* after its last use */
+    PIN_BUSY_MS = 10                    /* for this long after its last use, a pin does not make room for another */
 };
 
 /* A snapshot that is kept, so that a view of a partition that keeps changing can grow. */

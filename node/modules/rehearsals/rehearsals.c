@@ -18,10 +18,11 @@
 #include "node/modules/rehearsals/scratch_rows.h"
 #include "node/partition/apply.h"
 #include "node/partition/command.h"
+#include "storage/reader_table.h"
 #include "storage/state_drop.h"
 
 enum {
-    THREADS = 8,
+    THREADS = READERS_FOR_REHEARSALS,
     WAITING_MAX = 1024,
     WAITING_BYTES_MAX = 4 << 20,
     CREDITS_PER_FAULT = 16, /* so rare faults do not double the CPU time of all commands */
