@@ -177,6 +177,7 @@ enum {
     STRICT_FORK_SINCE = 7,   /* actors/queue/forks/fork.h */
 
     /* Release 0.8.0 */
+    BACKUP_RECORD_SINCE = 8, /* a node of this version records its backup directory */
 };
 
 #endif

@@ -18,6 +18,7 @@
 #include "node/core/config_help.h"
 #include "node/core/format.h"
 #include "node/data/rejoin.h"
+#include "node/data/writable_path.h"
 #include "node/departure.h"
 #include "node/echo.h"
 #include "node/modules/hashing/compute.h"
@@ -244,6 +245,18 @@ static void block_signals(sigset_t *out)
     CHECK(pthread_sigmask(SIG_BLOCK, out, NULL) == 0);
 }
 
+/* errno has the cause. */
+static void explain_log_file(const char *path)
+{
+    char why[PATH_MAX];
+    if (errno == EROFS) {
+        writable_path_explain_read_only(path, why, sizeof why);
+    } else {
+        (void)snprintf(why, sizeof why, "%s", strerror(errno));
+    }
+    (void)fprintf(stderr, "belfry: the log file %s cannot be opened: %s\n", path, why);
+}
+
 static int serve(int argc, char **argv)
 {
     struct start start = {.argc = argc, .argv = argv};
@@ -283,7 +296,7 @@ static int serve(int argc, char **argv)
     block_signals(&start.signals);
     start.log = log_new(config->log_file[0] != 0 ? config->log_file : NULL, level, clock_system());
     if (start.log == NULL) {
-        (void)fprintf(stderr, "belfry: the log file %s cannot be opened: %s\n", config->log_file, strerror(errno));
+        explain_log_file(config->log_file);
         print_warnings(&warnings);
         return 1;
     }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "actors/facades/facade.h"
+#include "node/backup/backup_directory.h"
 #include "node/backup/backup_place.h"
 #include "node/base/host_port.h"
 #include "node/base/limits.h"
@@ -19,6 +20,7 @@
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
 #include "node/data/volume.h"
+#include "node/data/writable_path.h"
 #include "node/net/listen.h"
 #include "node/net/tls_checks.h"
 #include "node/peers/peers.h"
@@ -32,49 +34,11 @@ struct flight {
 
 /* ---- files ---- */
 
-/* Checks the place of a file or directory that will be made. */
-static void check_parent(struct flight *flight, const char *name, const char *path)
+static void check_path(struct flight *flight, const char *name, const char *path, enum path_kind kind)
 {
-    char parent[CONFIG_PATH] = ".";
-    size_t len = strlen(path);
-    while (len > 1 && path[len - 1] == '/') {
-        len--;
-    }
-    while (len > 0 && path[len - 1] != '/') {
-        len--;
-    }
-    while (len > 1 && path[len - 1] == '/') {
-        len--;
-    }
-    if (len > 0) {
-        (void)snprintf(parent, sizeof parent, "%.*s", (int)len, path);
-    }
-    if (access(parent, F_OK) != 0) {
-        config_refuse(flight->config, flight->refused, name, "'%s' cannot be created: there is no directory %s", path,
-                      parent);
-    } else if (access(parent, W_OK | X_OK) != 0) {
-        config_refuse(flight->config, flight->refused, name, "'%s' cannot be created: user %u may not write to %s",
-                      path, (unsigned)geteuid(), parent);
-    }
-}
-
-static void check_path(struct flight *flight, const char *name, const char *path, bool directory)
-{
-    struct stat st;
-    if (path[0] == 0) {
-        return;
-    }
-    if (stat(path, &st) != 0) {
-        if (errno == ENOENT) {
-            check_parent(flight, name, path);
-        } else {
-            config_refuse(flight->config, flight->refused, name, "'%s' cannot be used: %s", path, strerror(errno));
-        }
-    } else if (S_ISDIR(st.st_mode) != directory) {
-        config_refuse(flight->config, flight->refused, name, "'%s' is %s directory", path, directory ? "no" : "a");
-    } else if (access(path, directory ? R_OK | W_OK | X_OK : W_OK) != 0) {
-        config_refuse(flight->config, flight->refused, name, "'%s' belongs to user %u; user %u may not write there",
-                      path, (unsigned)st.st_uid, (unsigned)geteuid());
+    char why[PATH_MAX];
+    if (path[0] != 0 && !writable_path_check(path, kind, why, sizeof why)) {
+        config_refuse(flight->config, flight->refused, name, "%s", why);
     }
 }
 
@@ -85,7 +49,7 @@ static void check_data(struct flight *flight)
     struct secrets own;
     char why[640];
     size_t before = flight->refused->len;
-    check_path(flight, "data", data, true);
+    check_path(flight, "data", data, PATH_DIRECTORY);
     if (flight->refused->len > before) {
         return;
     }
@@ -160,6 +124,26 @@ static void check_keys(struct flight *flight, const char *name, const char *path
     sodium_memzero(&keys, sizeof keys);
 }
 
+/* Also true while a node rebuilds its data from its peers. */
+static bool has_data(const char *data)
+{
+    struct identity identity;
+    return backup_directory_has_record(data) ||
+           (identity_read(disk_posix(), data, "identity", &identity) == OK && identity.partitions > 0);
+}
+
+/* The start of a node that has data does not touch the directory, which may be a share that is away or hangs. The
+ * node reports that while it serves (node/backup/backups.c). */
+static void check_backup_directory(struct flight *flight)
+{
+    const struct config *config = flight->config;
+    char why[PATH_MAX];
+    if (config->backup_dir[0] != 0 && (config->check_config || !has_data(config->data)) &&
+        !backup_directory_check(config->data, config->backup_dir, why, sizeof why)) {
+        config_refuse(config, flight->refused, "backup-dir", "%s", why);
+    }
+}
+
 /* Does not ask the storage: a node must start without it. */
 static void check_backups(struct flight *flight)
 {
@@ -170,7 +154,7 @@ static void check_backups(struct flight *flight)
     struct backup_place *place;
     char why[BACKUP_WHY_BYTES] = "";
     if (!backup_is_remote(config->backup_dir)) {
-        check_path(flight, "backup-dir", config->backup_dir, true);
+        check_backup_directory(flight);
     } else if (backup_place_new(&where, 1, NULL, &place, why) != OK) {
         config_refuse(config, flight->refused, "backup-dir", "%s", why);
     } else {
@@ -393,7 +377,7 @@ enum err preflight(const struct config *config, struct buf *refused, struct buf 
     check_address_space(&flight);
     check_page_size(&flight);
     check_boot_id(&flight);
-    check_path(&flight, "log-file", config->log_file, false);
+    check_path(&flight, "log-file", config->log_file, PATH_FILE);
     check_backups(&flight);
     check_secrets(&flight);
     check_tls(&flight);

@@ -13,6 +13,7 @@
 #include "node/api/request.h"
 #include "node/api/request_end.h"
 #include "node/api/streams/streams.h"
+#include "node/backup/backup_directory.h"
 #include "node/backup/increments.h"
 #include "node/base/endian.h"
 #include "node/core/damage.h"
@@ -65,6 +66,7 @@
 #include "storage/flush_policy.h"
 #include "storage/map_size.h"
 #include "storage/read_ahead.h"
+#include "storage/reader_table.h"
 #include "storage/space.h"
 #include "storage/state_drop.h"
 #include "storage/state_sizes.h"
@@ -228,6 +230,23 @@ static enum err open_damaged(struct node *node, struct recovery *recovery)
     return OK;
 }
 
+static enum err open_for_writing(struct node *node, char *why, size_t why_cap)
+{
+    enum err err = open_state(node, false);
+    if (err == ERR_IO) {
+        (void)snprintf(why, why_cap, "the state in %s cannot be opened: %s", node->config.data, state_failure_text());
+    }
+    TRY(err);
+    unsigned slots = reader_table_slots(node->state), need = reader_table_need(node->workers_len, node->partitions_len);
+    if (slots < need) {
+        log_text(node->log, LOG_WARN, "the reader table is too small",
+                 "a process of an earlier release, such as a backup, keeps it at %u slots, and this node may need %u. "
+                 "Copies and checkpoints may wait: restart the node when that process has ended",
+                 slots, need);
+    }
+    return OK;
+}
+
 static enum err open_whole(struct node *node, struct waiting_room *room, struct recovery *recovery, char *why,
                            size_t why_cap)
 {
@@ -252,9 +271,10 @@ static enum err open_whole(struct node *node, struct waiting_room *room, struct 
                  crashed ? "the state was rolled back to its last checkpoint" : "replaying the log");
     }
     TRY(durable_mark_running(disk, node->config.data));
-    TRY(open_state(node, false));
+    TRY(open_for_writing(node, why, why_cap));
     TRY(compact_if_requested(node, room, open_state));
     state_sizes_init(node->state, recovery->sizes);
+    backup_directory_inherit(node);
     TRY(load_configurations(node, recovery));
     TRY(recovery_restart_logs(recovery, node->state, node->segments));
     return found_groups(node, recovery);

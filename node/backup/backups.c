@@ -8,6 +8,7 @@
 
 #include "node/backup/backup_catalog.h"
 #include "node/backup/backup_chain.h"
+#include "node/backup/backup_directory.h"
 #include "node/backup/backup_drill.h"
 #include "node/backup/backup_lock.h"
 #include "node/backup/backup_retention.h"
@@ -19,7 +20,6 @@
 #include "node/loop/job_pool.h"
 #include "node/membership/precedence.h"
 #include "node/partition/partition.h"
-#include "storage/disk_names.h"
 
 enum {
     INSPECTED_MAX = 8,   /* the newest backups, in search of a recovery point */
@@ -30,6 +30,8 @@ enum {
     AGAIN_MS_MIN = 500,
     AGAIN_MS_MAX = 600000,
     BASE_RETRY_MS = 5000, /* after a failed base, beyond the time that it took */
+    RECHECK_MS = 1000,    /* between checks of a directory that cannot be used */
+    HUNG_MS = 5000,       /* a check that takes so long counts as failed */
     LISTED_MAX = 50       /* the newest backups, in the API */
 };
 
@@ -69,6 +71,8 @@ struct backups {
     bool is_base_fresh;    /* the writer of increments may not have seen the last backup yet */
     int64_t base_retry_ms; /* by the boot clock: its requests wait until then, after a failure */
     struct run last, drill;
+    struct run outage;         /* `any`: the directory cannot be used, and this is shown in place of `last` */
+    int64_t checking_since_ms; /* by the boot clock; 0: the job is not checking the directory */
     int64_t good_ms, named_ms; /* the last good backup of this node: when it began, and the time in its name */
     int64_t newest_ms;  /* what was acknowledged by then is in the newest backup, whoever made it; 0: there is none */
     int64_t behind_ms;  /* so much the last backup made here lacks; -1: not known */
@@ -212,6 +216,9 @@ static enum err read_catalog(struct backups *backups, const struct place_access 
             report_foreign(backups, &backups->catalog.entries[i]);
             foreign++;
         }
+    }
+    if (foreign < backups->catalog.len && !backup_is_remote(backups->dir)) {
+        backup_directory_remember(backups->data, backups->dir);
     }
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     backups->foreign = foreign;
@@ -503,6 +510,60 @@ static void make_one(struct backups *backups)
     }
 }
 
+/* ---- a directory that is away ---- */
+
+/* Warns once of each cause. The caller holds the mutex. */
+static void note_outage(struct backups *backups, const char *why)
+{
+    struct run *outage = &backups->outage;
+    if (backups->node != NULL && (!outage->any || strcmp(outage->said, why) != 0)) {
+        log_text(backups->node->log, LOG_WARN, "the backup directory cannot be used: serving without backups", "%s",
+                 why);
+    }
+    *outage = (struct run){.started_ms = clock_wall_ms(clock_system())};
+    (void)snprintf(outage->file, sizeof outage->file, "%s", backups->dir);
+    end(outage, false, why);
+}
+
+/* Returns false, and fails a request for a backup, while the directory cannot be used. */
+static bool check_directory(struct backups *backups)
+{
+    char why[BACKUP_SAID_BYTES];
+    if (backup_is_remote(backups->dir)) {
+        return true;
+    }
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    backups->checking_since_ms = clock_boot_ms(clock_system());
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    bool is_usable = backup_directory_check(backups->data, backups->dir, why, sizeof why);
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    bool is_back = is_usable && backups->outage.any;
+    backups->checking_since_ms = 0;
+    if (is_usable) {
+        backups->outage.any = false;
+    } else {
+        note_outage(backups, why);
+        backups->asked = false;
+    }
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    if (is_back) {
+        job_log(backups, LOG_INFO, "the backup directory can be used again", "%s", backups->dir);
+    }
+    return is_usable;
+}
+
+/* The job cannot report that it hangs. */
+static void watch_check(struct backups *backups)
+{
+    char why[BACKUP_SAID_BYTES];
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    if (backups->checking_since_ms != 0 && clock_boot_ms(clock_system()) - backups->checking_since_ms >= HUNG_MS) {
+        (void)snprintf(why, sizeof why, "'%.300s' does not respond: check the server of its file system", backups->dir);
+        note_outage(backups, why);
+    }
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+}
+
 /* ---- the schedule ---- */
 
 /* In a storage, the leader of the system partition makes the backups for all. A directory may be this node's alone, so
@@ -537,7 +598,9 @@ static void first_turn(struct job *job)
 {
     struct backups *backups = container_of(job, struct backups, job);
     backup_drill_clean(backups->data);
-    (void)look(backups);
+    if (check_directory(backups)) {
+        (void)look(backups);
+    }
     backups->turn_ms = clock_boot_ms(clock_system());
 }
 
@@ -547,7 +610,8 @@ static bool lock_directory(struct backups *backups, int64_t hold_ms_max)
     if (backup_is_remote(backups->dir)) {
         return true;
     }
-    (void)disk_create_dir(backups->dir);
+    char why[BACKUP_SAID_BYTES];
+    (void)backup_directory_prepare(backups->data, backups->dir, why, sizeof why); /* else the backup fails */
     int64_t stale_ms = clock_wall_ms(clock_system()) - MAX(hold_ms_max, LOCK_MS_MIN);
     if (backup_lock_try(&backups->lock, backups->dir, backups->cluster, stale_ms)) {
         return true;
@@ -565,7 +629,7 @@ static void take_turn(struct job *job)
     backups->needs_listing = false;
     backups->planned_s = backups->every_s;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    if (!atomic_load(&backups->cut) && (asked || is_due(backups, &backups->pause_ms)) &&
+    if (!atomic_load(&backups->cut) && check_directory(backups) && (asked || is_due(backups, &backups->pause_ms)) &&
         lock_directory(backups, asked ? 0 : every_ms)) {
         /* The lock's last holder may have finished since the first look. */
         if (asked || !backups->lock.is_held || is_due(backups, &backups->pause_ms)) {
@@ -600,17 +664,22 @@ static bool is_barred(struct backups *backups, struct node *node)
     return why != NULL;
 }
 
-/* Starts a turn if a backup is asked for, the schedule has changed, or the pause of a schedule is over. */
+/* Starts a turn if a backup is asked for, the schedule has changed, or the pause of a schedule or outage is over. */
 static void tick(struct node_worker *worker)
 {
     struct backups *backups = backups_of(worker->node);
-    if (backups == NULL || !job_queue_is_idle(backups->process.queue) || is_barred(backups, worker->node)) {
+    if (backups == NULL) {
         return;
     }
-    bool paused = clock_boot_ms(clock_system()) - backups->turn_ms < backups->pause_ms;
+    watch_check(backups);
+    if (!job_queue_is_idle(backups->process.queue) || is_barred(backups, worker->node)) {
+        return;
+    }
+    int64_t idle_ms = clock_boot_ms(clock_system()) - backups->turn_ms;
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    bool wanted = backups->asked || backups->needs_listing || backups->planned_s != backups->every_s ||
-                  (backups->every_s > 0 && !paused);
+    bool is_pause_over =
+        backups->outage.any ? idle_ms >= RECHECK_MS : backups->every_s > 0 && idle_ms >= backups->pause_ms;
+    bool wanted = backups->asked || backups->needs_listing || backups->planned_s != backups->every_s || is_pause_over;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     bool retains = backups->retention_due_ms != 0 && clock_boot_ms(clock_system()) >= backups->retention_due_ms;
     backups->job.work = wanted ? take_turn : retain_again;
@@ -757,13 +826,14 @@ static struct run_out say(const struct run *run, unsigned required)
 void backups_pack(struct backups *backups, struct buf *out)
 {
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    const struct run *last = &backups->last, *drill = &backups->drill;
+    bool is_out = backups->outage.any;
+    const struct run *last = is_out ? &backups->outage : &backups->last, *drill = &backups->drill;
     struct backups_out answer = {.set.has = field_bit(0), .running = backups->running || backups->asked};
     if (last->any) {
         answer.last = say(last, 5);
-        answer.last.bytes = (int64_t)backups->bytes;
+        answer.last.bytes = is_out ? 0 : (int64_t)backups->bytes;
         answer.last.behind_ms = backups->behind_ms;
-        answer.last.set.has |= backups->behind_ms >= 0 ? field_bit(5) : 0;
+        answer.last.set.has |= !is_out && backups->behind_ms >= 0 ? field_bit(5) : 0;
         answer.last.set.has |= last->said[0] != 0 ? field_bit(6) : 0;
         answer.set.has |= field_bit(1);
     }
@@ -801,7 +871,8 @@ void backups_figures(struct backups *backups, struct backups_figures *out)
                                     .foreign = backups->foreign,
                                     .failed = backups->last.any && !backups->last.good &&
                                               backups->newest_ms <= backups->last.started_ms,
-                                    .drill_failed = backups->drill.any && !backups->drill.good};
+                                    .drill_failed = backups->drill.any && !backups->drill.good,
+                                    .is_directory_unusable = backups->outage.any};
     out->drill_ms = backups->drill.any ? backups->drill.finished_ms - backups->drill.started_ms : 0;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
 }
@@ -824,6 +895,9 @@ void backups_describe(struct backups *backups, struct buf *out)
     }
     buf_printf(out, "%s%s", figures.failed ? "; the last one failed" : "",
                figures.drill_failed ? "; the last restore drill failed" : "");
+    if (figures.is_directory_unusable) {
+        buf_add_lit(out, "; they fail, because the backup directory cannot be used: run belfry backups");
+    }
     if (figures.foreign > 0) {
         buf_printf(out, "; backups of another cluster in the same location: %zu", figures.foreign);
     }
@@ -863,7 +937,8 @@ static void write_backups(struct node *node, struct buf *out)
                    "Replication lag of this node at its last backup; -1: unknown.",
                    figures.behind_ms < 0 ? -1 : (double)figures.behind_ms / 1000);
     metrics_single(out, "belfry_backup_failed", "gauge",
-                   "1 when the last backup of this node failed, and there is no newer one.", figures.failed);
+                   "1 when this node's last backup failed and there is no newer one, or it cannot use --backup-dir.",
+                   figures.failed || figures.is_directory_unusable);
     metrics_single(out, "belfry_backup_foreign", "gauge", "Backups in --backup-dir from another or an unknown cluster.",
                    (double)figures.foreign);
     metrics_single(out, "belfry_backup_drill_last_success_seconds", "gauge",

@@ -29,6 +29,7 @@ struct backups_figures {
     int64_t drill_ms;   /* the last drill took so long */
     size_t foreign;     /* backups in the place that are not known to be this cluster's */
     bool failed, drill_failed; /* the last one */
+    bool is_directory_unusable;
 };
 void backups_figures(struct backups *backups, struct backups_figures *out);
 /* Says in words how old the newest backup is, and what failed. */

@@ -8,6 +8,7 @@
 
 #include "actors/versions.h"
 #include "node/backup/archive_inner.h"
+#include "node/backup/backup_directory.h"
 #include "node/backup/chain_end.h"
 #include "node/backup/increment_output.h"
 #include "node/backup/writer_election.h"
@@ -247,9 +248,19 @@ static void stand_by(struct increment_writer *writer)
     }
 }
 
-static enum err take_turn(struct increment_writer *writer)
+/* A lock that is still held shows that the directory is the same. */
+static enum err prepare_directory(struct increment_writer *writer, const char *dir)
+{
+    if (backup_is_remote(dir) || !writer->orders.may_write || backup_lock_is_held(&writer->election.lock)) {
+        return OK;
+    }
+    return backup_directory_prepare(writer->options.data, dir, writer->why, sizeof writer->why) ? OK : ERR_IO;
+}
+
+static enum err take_turn(struct increment_writer *writer, const struct backup_where *where)
 {
     TRY(read_orders(writer));
+    TRY(prepare_directory(writer, where->path));
     enum writer_role role = writer_election_poll(&writer->election, &writer->orders);
     if (role == WRITER_STANDBY) {
         stand_by(writer);
@@ -295,7 +306,7 @@ static enum err run(struct increment_writer *writer, const struct backup_where *
     writer->election =
         (struct writer_election){.place = end->place, .client = &writer->client, .cluster = end->cluster};
     for (;;) {
-        TRY(take_turn(writer));
+        TRY(take_turn(writer, where));
         await_turn(writer);
     }
 }

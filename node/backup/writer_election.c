@@ -30,8 +30,6 @@ static bool take_lock(struct writer_election *election)
     int64_t renewed_ms = lock->renewed_ms;
     bool is_silent = now_ms() - election->watched_ms >= TAKE_OVER_MS;
     backup_lock_release(lock);
-    backup_place_path(election->place, "", dir);
-    (void)disk_create_dir(dir);
     backup_place_path(election->place, INCREMENTS_FOLDER, dir);
     (void)disk_create_dir(dir);
     bool is_taken = backup_lock_try(lock, dir, election->cluster, is_silent ? renewed_ms + 1 : 0);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "node/core/sealed.h"
+#include "node/data/writable_path.h"
 #include "storage/disk.h"
 
 enum { SAMPLED_FILES = 256, READ_WRITE = R_OK | W_OK };
@@ -55,7 +56,7 @@ static enum err check_path(const char *data, const char *path, int mode, char *o
         return OK;
     }
     if (errno == EROFS) {
-        (void)snprintf(out_why, why_cap, "%.200s is on a read-only file system", path);
+        writable_path_explain_read_only(path, out_why, why_cap);
         return ERR_FORBIDDEN;
     }
     if (errno != EACCES || stat(path, &st) != 0) {

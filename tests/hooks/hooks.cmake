@@ -37,6 +37,11 @@ foreach(symbol apply_command cold_reads_are_possible getrusage run_due_reduce)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 
+target_sources(test_hooks PRIVATE hooks/hosts.c)
+foreach(symbol stat access cpu_limit mincore posix_fadvise madvise)
+  target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
+endforeach()
+
 target_sources(test_hooks PRIVATE hooks/undeclared.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=completion_check)
 
