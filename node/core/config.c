@@ -226,7 +226,9 @@ const struct flag config_flags[] = {
          "FILE with HTTP headers for the collector, such as an API key, as lines of Name: value"),
     NUMBER("trace-one-in", LOGS, trace_one_in, 0, 1000000000, 0,
            "sample one in this many requests, in addition to those that their callers sample; 0: only those"),
-    NUMBER("workers", TUNING, workers, 1, 64, 0, "threads that serve requests; default: the number of cores minus one"),
+    NUMBER("workers", TUNING, workers, 1, 64, 0,
+           "threads that serve requests; default: the number of cores minus one, or fewer under a low limit of open "
+           "files"),
     NUMBER("partitions", PLACEMENT, partitions, 1, 256, 16, "number of data partitions; fixed at bootstrap"),
     NUMBER("election-timeout-ms", TUNING, election_timeout_ms, 50, 60000, 200,
            "a follower starts an election after this long without contact to a leader"),

@@ -4,8 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/param.h>
+#include <sys/resource.h>
 
 #include "node/base/cpu_limit.h"
+#include "node/base/limits.h"
 #include "node/base/quantity.h"
 #include "node/base/text.h"
 #include "node/base/text_file.h"
@@ -187,6 +190,22 @@ static void set_defaults(struct config *config)
      * (docs/internals/threads.md). */
     long cores = (long)config_cores();
     config->workers = cores > 1 ? cores - 1 : 1;
+}
+
+/* Each worker has a loop, its listeners, and a link to and from each node. Without --workers, they leave half of the
+ * file descriptors for connections to clients. */
+static void fit_workers_to_file_limit(struct config *config)
+{
+    enum { FILES_OF_LOOP = 8, NODES_MIN = 3 };
+    struct rlimit limit;
+    rlim_t nodes = 1;
+    for (const char *at = config->join; *at != 0; at++) {
+        nodes += *at == ',';
+    }
+    CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
+    rlim_t files = (limit.rlim_cur - MIN(limit.rlim_cur / 2, (rlim_t)LIMIT_FILES_KEPT)) / 2;
+    rlim_t workers = files / (FILES_OF_LOOP + config_listens(config) + 2 * MAX(nodes, (rlim_t)NODES_MIN));
+    config->workers = (int64_t)MAX(MIN(workers, (rlim_t)config->workers), (rlim_t)1);
 }
 
 static void warn_of_unknown_variables(const struct reading *in)
@@ -401,6 +420,9 @@ enum err config_parse_and_warn(struct config *config, int argc, char **argv, str
     url_hide_secrets(refused, before);
     if (config_defaults(config) >= DEFAULTS_0_6) {
         take_recommended(config);
+    }
+    if (!config_is_set(config, "workers")) {
+        fit_workers_to_file_limit(config);
     }
     if (!config_is_set(config, "move-after-s") && config_is_set(config, "replace-after-s")) {
         config->move_after_s = config->replace_after_s;

@@ -1,6 +1,7 @@
 /* Listening sockets, the connections that they accept, and how connections share a turn. */
 #include "node/net/server.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -268,6 +269,17 @@ static int files_for_connections(void)
     CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
     rlim_t files = limit.rlim_cur < INT_MAX ? limit.rlim_cur : INT_MAX;
     return (int)(files - (files > 2 * LIMIT_FILES_KEPT ? LIMIT_FILES_KEPT : files / 2));
+}
+
+/* The highest numbers are the last to be taken. */
+bool server_lacks_files(const struct server *server)
+{
+    enum { SAMPLE = 16 };
+    int taken = 0;
+    for (int file = server->max_file - SAMPLE; file < server->max_file; file++) {
+        taken += fcntl(file, F_GETFD) >= 0;
+    }
+    return taken > SAMPLE / 2;
 }
 
 void server_init(struct server *server, struct worker *worker, unsigned max_connections)

@@ -52,6 +52,8 @@ struct server {
 /* Call this before the worker's other hooks are added: then the server handles its messages first, and those hooks send
  * what the messages leave for the turn's end. */
 void server_init(struct server *server, struct worker *worker, unsigned max_connections);
+/* Whether (nearly) all file descriptors that clients may have are taken. Any thread. */
+bool server_lacks_files(const struct server *server);
 /* Listens at an address that all workers of this process share. For *out_port and the errors see LISTEN_SHARED in
  * node/net/listen.h. */
 enum err server_listen(struct server *server, const char *address, const struct service *service,
