@@ -6,6 +6,7 @@
 #include "node/admin/removals.h"
 #include "node/core/disabled_operations.h"
 #include "node/data/rejoin.h"
+#include "node/membership/address_check.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
 #include "node/membership/replacement.h"
@@ -241,6 +242,18 @@ static bool say_kept_empty(struct node *node, const struct readiness *found, str
     return is_kept_empty;
 }
 
+static bool say_few_files(const struct node *node, struct buf *out)
+{
+    bool any = server_lacks_files(&node->workers[0].server);
+    if (any) {
+        buf_printf(out,
+                   "This node has run out of file descriptors, and closes new connections: raise ulimit -n (systemd: "
+                   "LimitNOFILE), or lower --workers from %u. Then restart it.",
+                   node->workers_len);
+    }
+    return any;
+}
+
 bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
@@ -255,9 +268,13 @@ bool advice_write(struct node *node, struct buf *out)
         return true;
     }
     readiness_now(node, &found);
+    if (fails(&found, "log") && say_few_files(node, out)) { /* a new segment needs one: the disk may be fine */
+        return true;
+    }
     return say_rejoining(out) || say_own_shortage(node, &found, out) || say_first(faults, &found, out) ||
-           say_halted(node, out) || say_state_full(node, &found, out) || removals_advise_blocked(node, out) ||
-           say_own_removal(node, out) || replacement_explain_wait(node, out) ||
+           say_halted(node, out) || say_few_files(node, out) || say_state_full(node, &found, out) ||
+           removals_advise_blocked(node, out) || say_own_removal(node, out) || address_check_explain(node, out) ||
+           replacement_explain_wait(node, out) ||
            missing_advice_write(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
            say_differing(node, out) || member_health_advise(node, out) || say_kept_empty(node, &found, out) ||
            say_first(states, &found, out) || say_leaderless(node, out) || say_files(node, out) ||

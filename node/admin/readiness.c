@@ -7,6 +7,7 @@
 #include "node/crypto/token.h"
 #include "node/data/rejoin.h"
 #include "node/data/shortage.h"
+#include "node/membership/address_check.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
 #include "node/membership/replacement.h"
@@ -102,10 +103,12 @@ static void check_storage(struct node *node, struct readiness *out)
 {
     enum err state = (enum err)atomic_load(&state_writer_stats(node->state_writer)->err);
     enum err log = (enum err)atomic_load(&log_writer_stats(node->log_writer)->err);
-    readiness_add(out, state == OK, "state",
-                  state == ERR_DISK_FULL
-                      ? "disk_full: changes stay in the log until space is freed; it resumes automatically"
-                      : "it cannot be written: read-only, restart the node");
+    readiness_add(
+        out, state == OK, "state",
+        state == ERR_DISK_FULL ? "disk_full: changes stay in the log until space is freed; it resumes automatically"
+        : state == ERR_IO
+            ? readiness_text(out, "it cannot be written: read-only, restart the node (%s)", state_failure_text())
+            : "it cannot be written: read-only, restart the node");
     readiness_add(out, log == OK || log == ERR_DISK_FULL, "log",
                   "a write or sync of the log failed: read-only, check the disk and restart the node");
     char shortage[SHORTAGE_TEXT_BYTES];
@@ -133,7 +136,7 @@ static const char *why_no_member(struct node *node, struct readiness *out)
     }
     const char *why = "the cluster has not admitted this node yet";
     struct buf wait = {0};
-    if (replacement_explain_wait(node, &wait)) {
+    if (address_check_explain(node, &wait) || replacement_explain_wait(node, &wait)) {
         why = readiness_text(out, "%s. %.*s", why, (int)wait.len, (const char *)wait.ptr);
     }
     buf_free(&wait);

@@ -358,6 +358,9 @@ static void add_joining(struct node_worker *worker, struct rows *rows, struct ra
         if (!member_versions_admit(&members->versions, worker->node, joining->replica)) {
             continue; /* an older binary, or its version is not known yet */
         }
+        if (strcmp(joining->address, peers_own_address(worker->node)) == 0) {
+            continue; /* node/membership/address_check.h */
+        }
         uint64_t place = place_taken(worker, rows, wanted, joining);
         /* A request outlasts its sender, which may have been stopped to start the member again. */
         if (place != 0 && !is_retired(rows, place) && !peers_reach(worker, place) &&
