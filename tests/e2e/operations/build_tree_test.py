@@ -9,7 +9,7 @@ import pytest
 from harness.settings import ROOT
 
 pytestmark = [pytest.mark.release, pytest.mark.disk]  # /dev/shm may forbid code
-PROGRAMS = "bash cat sort awk mkdir rm dirname grep paste find sha256sum env sed".split()
+PROGRAMS = "bash cat sort awk mkdir rm dirname grep paste find sha256sum env sed mktemp chmod tail".split()
 # Every change to the system goes through this sudo, which only records it, and may not mount.
 SUDO = 'echo "$*" >>"$HOME/changes"; case $1 in tee) cat >>"$HOME/written" ;; unshare) exit 1 ;; esac'
 OLD_LIBRAFT = {"dpkg-query": "exit 1", "apt-get": "echo mirror jammy main Packages",
@@ -100,11 +100,29 @@ def test_one_dead_source_of_packages_stops_nothing(tmp_path, stubs, expected):
     assert run(tmp_path, "tools/deps --or-tree", stubs | {"sudo": sudo})[0] == expected
 
 
-def test_archived_backports_are_named_and_leave_no_broken_source(tmp_path):
-    sudo = SUDO + '; [ "$2" != update ] || ! grep -qs backports "$HOME/written"'
-    status, output, changes = run(tmp_path, "tools/deps --or-tree", DEBIAN_12 | {"sudo": sudo})
-    assert status == 1 and "bookworm-backports" in output and "its archive" in output
+def without_backports(build):
+    """fresh_machine_test.py builds the real package."""
+    return DEBIAN_12 | {
+        "sudo": SUDO + '; case $* in *" -t bookworm-backports "*) exit 100 ;; esac', "dpkg-buildpackage": build,
+        "apt-get": 'case $* in *" source raft") mkdir raft-0.22.1; cat sources.list >"$HOME/source" ;; esac\n'
+                   + DEBIAN_12["apt-get"]}
+
+
+def test_without_backports_libraft_is_built_and_no_broken_source_stays(tmp_path):
+    build = "touch ../libraft0_0.22.1-1_amd64.deb ../libraft-dev_0.22.1-1_amd64.deb"
+    status, output, changes = run(tmp_path, "tools/deps --or-tree", without_backports(build))
+    assert status == 0, output
+    assert (tmp_path / "source").read_text() == "deb-src mirror trixie main\n"
+    assert "trixie" not in (tmp_path / "written").read_text()
     assert re.search("^rm .*belfry-backports.list", changes, re.M)
+    assert re.search(r"install .*/libraft0_0.22.1-1_amd64.deb \S+/libraft-dev_0.22.1-1_amd64.deb$", changes, re.M)
+
+
+def test_without_any_source_of_libraft_both_are_named(tmp_path):
+    status, output, _ = run(tmp_path, "tools/deps --or-tree", without_backports("echo no compiler; exit 2"))
+    assert status == 1
+    for text in "no compiler", "bookworm-backports", "Debian 13", "SKIP_PACKAGES=1":
+        assert text in output
 
 
 def test_the_readme_tells_a_newcomer_what_the_first_run_needs():

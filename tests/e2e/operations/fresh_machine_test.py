@@ -3,12 +3,17 @@
 They install packages from the machine's apt mirror and npm registry, so this suite runs outside
 tools/lib/testing/isolate, and needs the README's ports to be free.
 """
+import contextlib
+import http.server
 import re
 import shlex
+import subprocess
+import threading
 
 import pytest
 
 from debian_trees import blocks, run, tour_output
+from harness.settings import ROOT
 
 pytestmark = [pytest.mark.release, pytest.mark.soak, pytest.mark.needs("root", "history"), pytest.mark.timeout(7200)]
 
@@ -71,6 +76,43 @@ def test_debian_13_in_an_unprivileged_container(tmp_path):
     lacks = follow_readme(tmp_path, 13, variables, "if unshare --user true || sudo unshare --net true; then exit 1; fi",
                           busy_loops=2)
     assert "Debian 12" in lacks and "/dev/shm" in lacks and "namespaces" in lacks
+
+
+@contextlib.contextmanager
+def mirror_without_backports():
+    """Yields the URL of a mirror that redirects to the tree's own, and the paths that it has refused."""
+    tree = subprocess.check_output([ROOT / "tools/lib/testing/debian-tree", "--bare-12"], text=True).strip()
+    original, refused = (ROOT / tree / "etc/apt/sources.list").read_text().split()[1].rstrip("/"), []
+
+    class Mirror(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            is_archived = "backports" in self.path or "~bpo" in self.path.lower().replace("%7e", "~")
+            refused.extend([self.path] * is_archived)
+            self.send_response(404 if is_archived else 302)
+            self.send_header("Location", original + self.path)
+            self.send_header("Content-Length", "0")
+            self.end_headers()
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Mirror) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}", refused
+        finally:
+            server.shutdown()
+
+
+def test_a_mirror_without_backports(tmp_path):
+    commands = "\n".join(["tools/up", *blocks("README.md", "A five-minute tour"), "tools/down --wipe >/dev/null",
+                          "dpkg-query -W libraft-dev", "sudo apt-get update >&2",
+                          "echo further sources: $(ls /etc/apt/sources.list.d)"])
+    with mirror_without_backports() as (url, refused):
+        output = run(tmp_path, f"""tree bare-12 root; echo 'deb {url} bookworm main' >root/etc/apt/sources.list
+            folder=belfry shm=50% restricted=() commands={shlex.quote(commands)}""" + MACHINE, "bare-12", network=True)
+    assert refused and tour_output() in output
+    assert re.search(r"^libraft-dev\S*\t0.22.1-\d+\nfurther sources:\n", output, re.M)
 
 
 # Ctrl-C reaches a whole process group. The first run ends inside debootstrap, and the second while dpkg unpacks.
