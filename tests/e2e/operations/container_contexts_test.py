@@ -48,7 +48,9 @@ def test_the_first_stage_yields_one_package(tmp_path, folder, context, package):
 
 
 def test_both_folders_give_the_same_image_and_manifests():
-    assert stages(FORMER)[1:] == stages(CURRENT)[1:]
+    """The former takes a package of Debian 12, whose libraries Debian 13 does not have."""
+    (former,), (current,) = stages(FORMER)[1:], stages(CURRENT)[1:]
+    assert former.removeprefix("debian:12-slim\n") == current.removeprefix("debian:13-slim\n")
     for name in "Containerfile.dockerignore", "gateways.yaml", "kubernetes.yaml", "resize", "restore.yaml":
         assert (FORMER / name).read_bytes() == (CURRENT / name).read_bytes()
 

@@ -1,4 +1,4 @@
-"""Carries out the Containerfile's instructions without a container engine: each stage is a chroot of a bare Debian 12.
+"""Carries out the Containerfile's instructions without a container engine: each stage is a chroot of a bare Debian 13.
 
 Its RUN steps install packages from the machine's apt mirror, so this suite runs outside tools/lib/testing/isolate.
 """
@@ -31,9 +31,9 @@ def script_of(containerfile):
         instruction, _, rest = line.partition(" ")
         words = rest.split()
         if instruction == "FROM":
-            assert words[0] == "debian:12-slim"
+            assert words[0] == "debian:13-slim"
             stage, folder = words[2] if words[1:] else "root", "/"
-            lines.append(f"tree bare-12 {stage}; cat /etc/resolv.conf >{stage}/etc/resolv.conf")
+            lines.append(f"tree bare-13 {stage}; cat /etc/resolv.conf >{stage}/etc/resolv.conf")
             if words[1:]:
                 lines.append(f"install -D -t {stage}/root/.cache/belfry/downloads downloads/*")
         elif instruction == "WORKDIR":
@@ -67,6 +67,6 @@ def script_of(containerfile):
 
 def test_the_image_builds_from_source_and_serves(tmp_path):
     script = script_of((ROOT / "tools/packaging/container/Containerfile").read_text())
-    output = run(tmp_path, script + "git -C context rev-parse --short=8 HEAD", "bare-12", network=True)
+    output = run(tmp_path, script + "git -C context rev-parse --short=8 HEAD", "bare-13", network=True)
     assert f"(commit {output.split()[-1]}," in output and "compilers: 0\n" in output
     assert '"access_token"' in output and "/preact.js" in output

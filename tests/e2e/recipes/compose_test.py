@@ -10,8 +10,9 @@ from harness import settings
 pytestmark = [pytest.mark.release, pytest.mark.soak, pytest.mark.disk, pytest.mark.timeout(3600),
               pytest.mark.needs("root", "qemu-system-x86_64")]
 
-# The engine builds the real Containerfile, but without a network or a compiler. So the base image has the package's
-# dependencies, and in the checkout, tools/package only copies the package. containerfile_test.py runs the real one.
+# The engine builds the real Containerfile, but without a network or a compiler. So in the checkout,
+# tools/package only copies this machine's package, and the base image is a Debian 12 with that package's dependencies.
+# containerfile_test.py runs the real steps on Debian 13.
 FILES = r"""
 mkdir -p root/src/tools/packaging
 cp -r "$ROOT/tools/packaging/container" root/src/tools/packaging/
@@ -29,7 +30,7 @@ tar -cf root/base.tar -C base --exclude=./{proc,dev,var/{cache/apt,lib/apt/lists
 DOCKER = """
 dockerd >/var/log/dockerd.log 2>&1 &
 until grep -qs 'API listen' /var/log/dockerd.log; do kill -0 $! || { tail /var/log/dockerd.log; exit 1; }; sleep 1; done
-docker import /base.tar debian:12-slim
+docker import /base.tar debian:13-slim
 """
 # The tour names the checkout's tools, so functions of those names do what the manual says for Compose.
 PRELUDE = """
@@ -51,7 +52,7 @@ def follow_the_manual(guest):
     def run(script):
         return guest.run(PRELUDE + script)
 
-    start, administer = blocks("docs/operations/containers.md", "Three nodes with Compose")
+    start, administer, measure = blocks("docs/operations/containers.md", "Three nodes with Compose")
     assert start.strip() in (settings.ROOT / "README.md").read_text()
     run(f"cd /src; {start} ready")
     assert run("".join(blocks("README.md", "A five-minute tour"))) == tour_output()
@@ -62,6 +63,7 @@ def follow_the_manual(guest):
     assert "http://localhost:8082" in policy, "the console can continue at another node"
 
     run(administer)
+    assert " 0 errors" in run(measure.splitlines()[0])  # the guest has no Python for the drill
     members = run("as_ada 8081 cluster '.nodes[].id' | sort")
     assert len(members.split()) == 3
     assert run("docker compose stop >&2; docker inspect -f '{{.State.ExitCode}}' $(docker ps -aq)") == "0\n" * 4
