@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import freeze
 from belfry import BINARY
 from harness import Node
 from harness.client import expect
@@ -73,3 +74,17 @@ def test_the_release_still_runs_on_the_data_of_a_held_node():
         node.stop()
         node.binary = release_binary("0.3.0")
         expect(node.start().login("ada").get("/v1/topics/t"), 200)
+
+
+@pytest.mark.parametrize("version, commit, reason", [
+    ("0.7.0", "16bead6d", "0.7.0 is frozen already"), ("0.99.0", "16bead6d", "is not of version 0.99.0"),
+    ("0.99.0", "no-such-commit", "has no commit no-such-commit")])
+def test_a_wrong_release_is_not_frozen(version, commit, reason):
+    status, output = run("tools/generate", "--freeze", version, commit)
+    assert status == 1 and reason in output and "nothing was changed" in output
+
+
+def test_a_release_is_frozen_only_from_its_own_sources(monkeypatch):
+    monkeypatch.setattr(freeze, "COMMITS", {})
+    monkeypatch.setattr(freeze, "FIXTURES", ROOT / "tests/fixtures/peers")
+    assert freeze.refusal("0.7.0", "16bead6d").startswith("the product's sources differ from those of 16bead6d: ")
