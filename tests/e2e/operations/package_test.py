@@ -55,6 +55,10 @@ class Package(unittest.TestCase):
         for library in ("preact", "chrono-node", "markdown-it", "emoji-picker-element", "emoji-picker-element-data"):
             self.assertIn("==== npm: %s\n" % library, copyright)
 
+    def test_it_has_no_file_about_which_dpkg_would_ask(self):
+        self.assertEqual(glob.glob(self.root + "/etc/**", recursive=True), [self.root + "/etc/", self.root + "/etc/belfry"])
+        self.assertNotIn("conffiles", run("dpkg-deb", "--info", self.package))
+
     def test_an_existing_binary_is_not_packaged_without_a_build(self):
         with tempfile.TemporaryDirectory() as folder:
             with open(folder + "/cmake", "w") as f:
@@ -123,7 +127,7 @@ class Package(unittest.TestCase):
 
     def test_its_command_line_speaks_to_systemd(self):
         (line,) = re.findall("^ExecStart=(.*)$", self.read(UNIT), re.M)
-        settings = self.read("etc/belfry/belfry.conf")
+        settings = self.read("usr/share/belfry/belfry.conf")
         self.assertIn("\ndata = /var/lib/belfry\n", settings)
         with open(self.dir.name + "/conf", "w") as f:
             f.write(settings.replace("/var/lib/belfry", self.dir.name + "/data") + "\nlisten = 127.0.0.1:0\npeer-listen = 127.0.0.1:0\n")

@@ -27,6 +27,7 @@ string(CONFIGURE [[
   cmake_path(APPEND prefix "@CMAKE_INSTALL_BINDIR@" belfry OUTPUT_VARIABLE binary)
   cmake_path(APPEND prefix "@CMAKE_INSTALL_MANDIR@" man1 OUTPUT_VARIABLE man)
   cmake_path(APPEND prefix "@CMAKE_INSTALL_DOCDIR@" OUTPUT_VARIABLE doc)
+  cmake_path(APPEND prefix "@CMAKE_INSTALL_DATADIR@" belfry OUTPUT_VARIABLE share)
   cmake_path(APPEND root "@CMAKE_INSTALL_SYSCONFDIR@" belfry OUTPUT_VARIABLE etc)
   cmake_path(APPEND root lib/systemd/system OUTPUT_VARIABLE units)
 
@@ -39,6 +40,7 @@ string(CONFIGURE [[
   endif()
   file(INSTALL "${made}/changelog.gz" DESTINATION "${doc}")
   file(INSTALL "${made}/belfry.service" DESTINATION "${units}")
+  file(INSTALL "${made}/belfry.conf" DESTINATION "${share}")
   if(EXISTS "$ENV{DESTDIR}${etc}/belfry.conf")
     message(STATUS "Keeping: $ENV{DESTDIR}${etc}/belfry.conf")
   else()
