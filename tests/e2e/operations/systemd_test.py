@@ -88,7 +88,7 @@ def test_the_package_works_under_its_unit(machine):
     assert machine.unit("NRestarts") == "1"
 
     machine.sh(f"cp {backup} /root/today.backup; systemctl stop belfry; rm -r /var/lib/belfry/*")
-    steps = restore_steps("systemctl stop belfry", "belfry restore")
+    steps = restore_steps("# on each machine", "systemctl stop") + restore_steps("# on one machine", "belfry restore")
     machine.sh("cd /root\n" + steps.replace("KEY", "/etc/belfry/backup.key"))
     machine.wait_ready(len(restarts) + 2)
     assert texts() == ["away", "hello"]

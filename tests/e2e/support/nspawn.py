@@ -15,7 +15,7 @@ BOOT = """
 tree=$1; cd "$2"
 for procs in $3; do echo $$ >"$procs"; done
 shift 3
-mkdir root upper work
+mkdir -p root upper work
 mount -t tmpfs tmpfs /run
 mount -t overlay overlay -o "lowerdir=$tree,upperdir=upper,workdir=work" root
 exec systemd-nspawn --quiet --boot --directory root --machine belfry-test --register=no --keep-unit \

@@ -30,6 +30,7 @@ for debian in 12 13; do
     part "fresh-$debian" "tree:bare-$debian alone" "fresh $debian" "tools/up, the tour and tools/test on a new Debian $debian"
 done
 part fresh-tree "tree:bare-13 alone" fresh_tree "the same where apt has no libraft, so that they use a Debian tree"
+part fresh-mirror "tree:bare-12 alone" fresh_mirror "tools/up and the tour on a Debian 12 whose mirror has no backports"
 part simulator release:group_sim simulator "random runs of a Raft group in virtual time"
 part simulate release:belfry_hooks,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
 part rewind release:belfry,simulation_shim rewind "increments under faults, and restores to random points in time"
@@ -70,6 +71,8 @@ part api "$NODE,belfry_waits" api "API suites on the optimised build, and calls 
 part console-import "$NODE" "soak_tests console_import" "the console imports 1,000 tasks, and shows 2,000 reminders"
 part turn "$NODE jmeter" "soak_tests turn" "two browsers call through coturn, where direct UDP is blocked"
 part systemd "$NODE tree:systemd" "suite systemd" "the Debian package under systemd"
+part life "$NODE tree:server" "soak_tests installation_life" \
+    "by the manual: release $LAST_RELEASE is set up, upgraded, rolled back, rebooted, replaced and restored"
 part debian13 "$NODE tree:debian13" "suite debian13" "the build, a cluster and the package on Debian 13"
 part tarball "$NODE glibc tree:bare-12 tree:bare-13 tree:python-12 tree:python-13" "soak_tests tarball" \
     "the tarball on bare systems of Debian 12 and 13, and on glibc 2.34"
@@ -77,7 +80,7 @@ part source-install tree:libraries "soak_tests source_builds::test_without_root_
     "a build and an install without root, npm and the console"
 part clang-shared alone "soak_tests source_builds::test_clang_with_shared_libraries_passes_the_contributors_check" \
     "clang, shared libraries under a prefix, and tools/test --no-root"
-part containerfile tree:bare-12 containerfile "the Containerfile's steps, without a container engine"
+part containerfile tree:bare-13 containerfile "the Containerfile's steps, without a container engine"
 part compose "release:belfry qemu tree:engine alone" "soak_tests compose" "compose.yaml under Docker in a QEMU guest"
 part kubelet "release:belfry qemu tree:cni alone" static_pods "kubernetes.yaml's pods under a real kubelet in a QEMU guest"
 part arm64 "tree:arm64 alone" "soak_tests arm64" "a cross-build: the unit tests and the tour under QEMU"
@@ -117,7 +120,7 @@ part planted-sharded "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bu
     "the same in sharded clusters"
 
 mapfile -t RELEASE_PARTS < <(printf '%s\n' "${PARTS[@]}" |
-    grep -xE '(release|fresh|tsan)-.*|real-sockets.*|simulate-scripts|explore.*|sqs|celery|tarball|debian13')
+    grep -xE '(release|fresh|tsan)-.*|real-sockets.*|simulate-scripts|explore.*|sqs|celery|tarball|debian13|life')
 
 # ---- helpers ----
 
@@ -172,6 +175,11 @@ fresh() {
 fresh_tree() {
     BELFRY_SLOW=2 step "fresh with a tree" \
         as_root "${PYTEST[@]}" tests/e2e/operations/fresh_machine_test.py -k "without_libraft or keyring"
+}
+
+fresh_mirror() {
+    BELFRY_SLOW=2 step "fresh without backports" \
+        as_root "${PYTEST[@]}" tests/e2e/operations/fresh_machine_test.py -k without_backports
 }
 
 simulator() {
@@ -353,7 +361,7 @@ http2() {
 long_tests() {
     local files suites
     mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py | grep -v /recipes/ |
-        grep -vE '/(chaos|simulate|loads|systemd|debian13|sqs_clients|doc_commands|turn)_test' |
+        grep -vE '/(chaos|simulate|loads|systemd|debian13|sqs_clients|doc_commands|turn|installation_life)_test' |
         grep -vE '/(tarball|source_builds|containerfile|fresh_machine|arm64|full_node|removals|slow_nodes)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")
     step "long tests $1" e2e release 3 "soak and not speed" "${suites[@]}"
