@@ -175,9 +175,9 @@ def test_setup(broken):
 @pytest.mark.parametrize("options", [(), ("-n", "1")], ids=["alone", "xdist"])
 def test_the_summary_of_a_run_has_each_reason(tmp_path, options):
     (tmp_path / "output").write_text(run_planted(tmp_path, WITH_REASONS, *options))
-    script = f'source {E2E}/../../tools/lib/testing/steps.sh; cp output "$LOGS/e2e.txt"; echo e2e >"$LOGS/failed"\n' \
-             'trap \'rm -r "$LOGS"\' EXIT; finish'
-    summary = subprocess.run(["bash", "-c", script], cwd=tmp_path, capture_output=True, text=True).stdout
+    script = """source "$0"; trap 'rm -r "$LOGS"' EXIT; cp output "$LOGS/e2e.txt"; echo e2e >"$LOGS/failed"; finish"""
+    summary = subprocess.run(["bash", "-c", script, E2E.parents[1] / "tools/lib/testing/steps.sh"], cwd=tmp_path,
+                             env={"PATH": "/usr/bin:/bin"}, capture_output=True, text=True).stdout
     reasons = dict(re.findall(r"^(?:FAILED|ERROR) planted_test.py::test_(\w+)\S* - (.*)", summary, re.M))
     assert reasons.pop(LONG_NAME).startswith("AssertionError: assert ['b', 'a'] == ['a', 'b']"), summary
     assert reasons == {"skip": "unexpected skip: Skipped: a tool is missing", "setup": "OSError: no such port"}
