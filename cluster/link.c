@@ -243,6 +243,8 @@ struct hello_body {
     struct bytes runs_before; /* 8 bytes each */
     int64_t version, needs, begins_at, protocol, election_ms;
     bool is_control;
+    int64_t uptime_ms, yielded_to;
+    struct bytes writes; /* run and count, 8 bytes each */
 };
 
 static const struct field hello_fields[] = {FIELD_ID(1, hello_body, node, FIELD_REQUIRED),
@@ -267,9 +269,17 @@ static const struct field hello_fields[] = {FIELD_ID(1, hello_body, node, FIELD_
                                             FIELD_INT(20, hello_body, protocol, 0, UINT16_MAX, 0),
                                             FIELD_INT(21, hello_body, election_ms, 0, INT32_MAX, 0),
                                             FIELD_BOOL(22, hello_body, is_control, 0),
+                                            FIELD_INT(23, hello_body, uptime_ms, 0, INT64_MAX, 0),
+                                            FIELD_INT(24, hello_body, yielded_to, INT64_MIN, INT64_MAX, 0),
+                                            FIELD_BLOB(25, hello_body, writes, 0),
                                             FIELDS_END};
 FIELDS_FOR_PEERS(hello, hello_fields);
-enum { HELLO_FIELDS = ARRAY_LEN(hello_fields) - 1, HELLO_FIELDS_V2 = 20, HELLO_MANDATORY = 7 /* the first ones */ };
+enum {
+    HELLO_FIELDS = ARRAY_LEN(hello_fields) - 1,
+    HELLO_FIELDS_V2 = 20,
+    HELLO_FIELDS_V7 = 22,
+    HELLO_MANDATORY = 7 /* the first ones */
+};
 
 void link_hello_pack(struct buf *out, const struct link_hello *hello)
 {
@@ -295,7 +305,13 @@ void link_hello_pack(struct buf *out, const struct link_hello *hello)
                               (int64_t)hello->begins_at,
                               hello->protocol,
                               hello->election_ms,
-                              hello->is_control};
+                              hello->is_control,
+                              hello->uptime_ms,
+                              (int64_t)hello->yielded_to,
+                              bytes_of(hello->writes, hello->writes_len * sizeof *hello->writes)};
+    if (hello->uptime_ms == 0) {
+        body.set.has = field_bit(HELLO_FIELDS_V7) - 1;
+    }
     if (hello->election_ms == 0 && !hello->is_control) { /* as before protocol 3 */
         body.set.has = field_bit(HELLO_FIELDS_V2) - 1;
     }
@@ -332,7 +348,8 @@ bool link_hello_unpack(struct bytes packed, struct link_hello *out)
         body.members < 0 || body.members > UINT16_MAX || body.run_number < 0 ||
         body.runs_before.len > sizeof out->runs_before || body.version < 0 || body.version > UINT8_MAX ||
         body.needs < 0 || body.needs > UINT8_MAX || body.begins_at < 0 || body.protocol < 0 ||
-        body.protocol > UINT16_MAX || body.election_ms < 0 || body.election_ms > INT32_MAX) {
+        body.protocol > UINT16_MAX || body.election_ms < 0 || body.election_ms > INT32_MAX || body.uptime_ms < 0 ||
+        body.writes.len > sizeof out->writes) {
         return false;
     }
     *out = (struct link_hello){.node = body.node,
@@ -357,6 +374,12 @@ bool link_hello_unpack(struct bytes packed, struct link_hello *out)
     out->runs_before_len = (unsigned)(body.runs_before.len / sizeof *out->runs_before);
     if (out->runs_before_len > 0) {
         memcpy(out->runs_before, body.runs_before.ptr, out->runs_before_len * sizeof *out->runs_before);
+    }
+    out->uptime_ms = body.uptime_ms;
+    out->yielded_to = (uint64_t)body.yielded_to;
+    out->writes_len = (unsigned)(body.writes.len / sizeof *out->writes);
+    if (out->writes_len > 0) {
+        memcpy(out->writes, body.writes.ptr, out->writes_len * sizeof *out->writes);
     }
     return take_text(body.address, out->address, sizeof out->address) &&
            take_text(body.software, out->software, sizeof out->software);

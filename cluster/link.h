@@ -48,6 +48,12 @@ enum {
 /* What link_reason begins with when the peer said why. */
 #define LINK_REFUSED "the peer refused: "
 
+/* A run in which a single node has taken clients' writes (node/membership/write_marks.h). */
+struct link_writes {
+    uint64_t run;
+    uint64_t count; /* at its end; it rises through all runs */
+};
+
 /* What a node says of itself. */
 struct link_hello {
     struct id node;
@@ -73,6 +79,11 @@ struct link_hello {
     uint32_t protocol;    /* the newest peer protocol version it speaks (node/peers/messages.h); 1 if it names none */
     uint32_t election_ms; /* its --election-timeout-ms; 0 if it names none */
     bool is_control;      /* this is the second connection of a link, for urgent messages (node/peers/peer_net.h) */
+    /* What two processes of one node compare (node/membership/twin_rule.h). Since protocol 8. */
+    int64_t uptime_ms;                    /* 0: it names none of these */
+    uint64_t yielded_to;                  /* the run of the twin for which it has stopped serving; 0: none */
+    struct link_writes writes[LINK_RUNS]; /* the newest first */
+    unsigned writes_len;
 };
 
 /* For who passes on what another node said (node/peers/detour.h). False: it is not well-formed. */

@@ -170,6 +170,12 @@ static void describe_link(struct buf *out)
     control.is_control = true;
     link_hello_pack(&example, &control);
     add_example(out, "hello of a control connection", &example);
+    struct link_hello twin = control;
+    twin.uptime_ms = 18;
+    twin.yielded_to = 19;
+    twin.writes[twin.writes_len++] = (struct link_writes){20, 21};
+    link_hello_pack(&example, &twin);
+    add_example(out, "hello of a twin", &example);
     next_random = 0;
     struct link *acceptor = link_new(&options);
     options.dials = true;

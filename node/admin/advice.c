@@ -15,6 +15,7 @@
 #include "node/membership/shortage_reports.h"
 #include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
+#include "node/membership/twins.h"
 #include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
@@ -35,9 +36,6 @@ static const struct cure faults[] = {
     {"log", "A write to the log failed: check the disk, then restart this node."},
     {"state", "The state file cannot be written: free disk space or check the disk, then restart this node."},
     {"durable points", "The disk failed: check it, then restart this node."},
-    {"copy",
-     "Another process has run with this node's identity: stop this one, and start it with an empty data directory. "
-     "Keep the old directory until the node is ready."},
     {"disk", "The disk is nearly full: free some space. Writes resume automatically."},
     {0}};
 /* What may come from nodes that are missing, or passes. */
@@ -271,10 +269,10 @@ bool advice_write(struct node *node, struct buf *out)
     if (fails(&found, "log") && say_few_files(node, out)) { /* a new segment needs one: the disk may be fine */
         return true;
     }
-    return say_rejoining(out) || say_own_shortage(node, &found, out) || say_first(faults, &found, out) ||
-           say_halted(node, out) || say_few_files(node, out) || say_state_full(node, &found, out) ||
-           removals_advise_blocked(node, out) || say_own_removal(node, out) || address_check_explain(node, out) ||
-           replacement_explain_wait(node, out) ||
+    return twins_explain_refusal(node, out) || say_rejoining(out) || say_own_shortage(node, &found, out) ||
+           say_first(faults, &found, out) || say_halted(node, out) || say_few_files(node, out) ||
+           say_state_full(node, &found, out) || removals_advise_blocked(node, out) || say_own_removal(node, out) ||
+           address_check_explain(node, out) || replacement_explain_wait(node, out) || twins_advise(node, out) ||
            missing_advice_write(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
            say_differing(node, out) || member_health_advise(node, out) || say_kept_empty(node, &found, out) ||
            say_first(states, &found, out) || say_leaderless(node, out) || say_files(node, out) ||

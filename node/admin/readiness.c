@@ -13,10 +13,10 @@
 #include "node/membership/replacement.h"
 #include "node/membership/shortage_reports.h"
 #include "node/membership/timekeeper.h"
+#include "node/membership/twins.h"
 #include "node/partition/halt.h"
 #include "node/partition/holding.h"
 #include "node/peers/peers.h"
-#include "node/peers/runs.h"
 #include "storage/map_size.h"
 
 /* A node that joins a small cluster is about to get every partition, and is not ready before that, within bounds. */
@@ -77,7 +77,7 @@ static void check_leaders(struct node *node, struct readiness *out)
     bool led = readiness_is_led(node);
     if (members_is_retired(node->members)) {
         why = "no contact with a leader: this node was removed";
-    } else if (runs_is_copy(node->runs)) {
+    } else if (twins_explain_refusal(node, &unled)) {
         why = "no contact with a leader: peers reject a copied data directory";
     } else if (halt_index(&node->partitions[0]) != 0) {
         why = "partition 0 is halted, so no token is accepted";
@@ -143,6 +143,15 @@ static const char *why_no_member(struct node *node, struct readiness *out)
     return why;
 }
 
+static void check_copy(struct node *node, struct readiness *out)
+{
+    struct buf why = {0};
+    bool is_copy = twins_explain_refusal(node, &why);
+    readiness_add(out, !is_copy, "copy",
+                  is_copy ? readiness_text(out, "%.*s", (int)why.len, (const char *)why.ptr) : "");
+    buf_free(&why);
+}
+
 void readiness_now(struct node *node, struct readiness *out)
 {
     *out = (struct readiness){0};
@@ -177,11 +186,8 @@ void readiness_now(struct node *node, struct readiness *out)
     bool retired = members_is_retired(node->members);
     readiness_add(out, !retired && (node->durable == NULL || members_is_in(node->members, node->replica)), "member",
                   why_no_member(node, out));
-    readiness_add(out, precedence_why(node) == NULL, "cluster", precedence_why(node));
-    readiness_add(
-        out, !runs_is_copy(node->runs), "copy",
-        "another process has run with this node's identity: the data directory is a copy, or was rolled back; stop "
-        "the node, and start it with an empty directory. Keep the old one until it is ready");
+    readiness_add(out, precedence_why(node) == NULL || twins_has_yielded(node), "cluster", precedence_why(node));
+    check_copy(node, out);
 }
 
 unsigned readiness_check(struct node *node, struct buf *out_text, bool verbose)

@@ -28,6 +28,8 @@
 #include "node/exec/writes/read_only.h"
 #include "node/exec/writes/storage_admission.h"
 #include "node/membership/precedence.h"
+#include "node/membership/twins.h"
+#include "node/membership/write_marks.h"
 #include "node/partition/forward.h"
 #include "node/partition/halt.h"
 #include "node/partition/homes.h"
@@ -110,9 +112,18 @@ static void detach(struct call *call)
     reply_close(&call->procedure.answer);
 }
 
+/* Alarms and other background work have no address, no facade and no account. */
+static bool is_for_client(const struct call *call)
+{
+    return call->errand == NULL && (call->remote.len > 0 || call->facade != NULL || !id_is_none(call->caller.account));
+}
+
 static void finish(struct call *call, enum err err)
 {
     CHECK(call->under_way);
+    if (call->has_written && err == OK && is_for_client(call)) {
+        write_marks_note(call->worker->node);
+    }
     detach(call);
     if (err == OK && call->reply.body.len > MEMORY_SMALL_BYTES) {
         err = call_claim_reply(call);
@@ -1078,6 +1089,10 @@ static const struct call_engine engine = {resume,           finish,         canc
 
 static enum err refuse_for_precedence(struct call *call)
 {
+    if (twins_has_yielded(call->worker->node)) {
+        return reply_limit(&call->reply, call->arena, ERR_OTHER_CLUSTER,
+                           "Another process runs as this node, because a data directory was copied: see /readyz");
+    }
     if (!precedence_is_waiting(call->worker->node)) {
         return ERR_OTHER_CLUSTER;
     }

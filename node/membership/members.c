@@ -7,6 +7,7 @@
 #include "cluster/raft_group_position.h"
 #include "cluster/raft_group_progress.h"
 #include "node/codec/field_peers.h"
+#include "node/core/damage.h"
 #include "node/core/identity.h"
 #include "node/core/snapshot.h"
 #include "node/core/tick_grid.h"
@@ -516,6 +517,7 @@ static void tend_run(struct node_worker *worker, const struct partition *system,
     struct runs_view view = {.is_member = is_member,
                              .has_leader = atomic_load(&system->leader_replica) != 0,
                              .has_others = list.len > 1,
+                             .is_current = partition_is_in_contact(worker->node) && !damage_any(worker->node->damage),
                              .applied = atomic_load(&system->applied)};
     if (runs_tend(worker->node, rows, &view, &in)) {
         forward_system(worker, SYSTEM_RUN, &in);

@@ -7,6 +7,7 @@
 #include "node/base/host_port.h"
 #include "node/loop/job_pool.h"
 #include "node/membership/members.h"
+#include "node/membership/twins.h"
 #include "node/partition/partition.h"
 
 enum {
@@ -108,7 +109,7 @@ bool precedence_looks_around(const struct node *node)
 
 bool precedence_is_waiting(const struct node *node)
 {
-    return precedence_looks_around(node) && !atomic_load(&node->gave_way);
+    return precedence_looks_around(node) && !atomic_load(&node->gave_way) && !twins_has_yielded(node);
 }
 
 static void precedence_free(void *state)
@@ -284,7 +285,7 @@ void precedence_tend(struct node *node, bool looked, bool late)
     }
     looked = looked && !precedence->awaits;
     unlock(precedence);
-    if (looked || late) {
+    if (late || (looked && !twins_is_contested(node))) {
         atomic_store(&precedence_of(node)->looks_around, false);
     }
 }
@@ -301,13 +302,16 @@ void precedence_tell(struct node *node, struct link_hello *out)
     out->led_ms =
         precedence->led_ms == 0 || now_ms - precedence->led_ms > GAP_MS ? 0 : now_ms - precedence->led_since_ms;
     unlock(precedence);
-    out->gave_way = atomic_load(&node->gave_way) || members_is_retired(node->members);
+    out->gave_way = atomic_load(&node->gave_way) || members_is_retired(node->members) || twins_has_yielded(node);
 }
 
 const char *precedence_why(struct node *node)
 {
     if (atomic_load(&node->gave_way)) {
         return precedence_of(node)->why;
+    }
+    if (twins_has_yielded(node)) {
+        return "another process runs as this node, and has precedence: /readyz says what to do";
     }
     return atomic_load(&precedence_of(node)->looks_around)
                ? "this single node is checking whether the nodes in --join form another cluster: start them, even "

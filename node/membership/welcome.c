@@ -6,6 +6,7 @@
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
+#include "node/membership/twins.h"
 #include "node/partition/partition.h"
 #include "node/peers/runs.h"
 
@@ -33,16 +34,43 @@ static enum err check_spared(struct node *node, uint64_t replica, char *why)
     return OK;
 }
 
+static enum err met_own_id(struct node_worker *worker, const struct link_hello *peer, bool dialed, char *why)
+{
+    if (peer->run == worker->peers->hello.run) {
+        (void)snprintf(why, LINK_REASON_BYTES, "it is this very node");
+        return ERR_FORBIDDEN;
+    }
+    (void)snprintf(why, LINK_REASON_BYTES, "another process runs as this node: a copied data directory");
+    if (!id_eq(peer->cluster, worker->node->cluster_id)) {
+        twins_note(worker->node, peer->address);
+        return ERR_FORBIDDEN;
+    }
+    twins_met(worker->node, &worker->peers->hello, peer, dialed);
+    return dialed ? ERR_FORBIDDEN : OK; /* the twin that dials hears who we are, and decides by the same rule */
+}
+
+/* A twin that has yielded must not take the place of the other one while that restarts. */
+static enum err check_run(struct node *node, const struct link_hello *peer, char *why)
+{
+    if (peer->yielded_to != 0 || twins_has_yielded(node)) {
+        (void)snprintf(why, LINK_REASON_BYTES, "one of the two runs on a copied data directory, and serves nothing");
+        twins_note(node, peer->address);
+        return ERR_FORBIDDEN;
+    }
+    enum err err = runs_meet(node->runs, peer, clock_boot_ms(node->clock), why);
+    if (err != OK && runs_names_copy(why)) {
+        peers_forget_address(node->peers, replica_of(peer->node), peer->address);
+        twins_note(node, peer->address);
+    }
+    return err;
+}
+
 static enum err met(struct node_worker *worker, const struct link_hello *peer, bool dialed, char *why)
 {
     struct node *node = worker->node;
     TRY(welcome_check_release(peer, why));
     if (id_eq(peer->node, node->id)) {
-        (void)snprintf(why, LINK_REASON_BYTES, "%s",
-                       peer->run == worker->peers->hello.run
-                           ? "it is this very node"
-                           : "another process runs as this node: a copied data directory");
-        return ERR_FORBIDDEN;
+        return met_own_id(worker, peer, dialed, why);
     }
     if (id_is_none(peer->cluster) && !dialed && node->config.gateway && !worker->peers->hello.has_leader) {
         (void)snprintf(why, LINK_REASON_BYTES, WELCOME_LEADERLESS_GATEWAY);
@@ -62,7 +90,7 @@ static enum err met(struct node_worker *worker, const struct link_hello *peer, b
         return ERR_FORBIDDEN;
     }
     TRY(peer->run_number == 0 ? check_spared(node, replica_of(peer->node), why) : OK);
-    TRY(runs_meet(node->runs, peer, clock_boot_ms(node->clock), why));
+    TRY(check_run(node, peer, why));
     precedence_heard(node, peer);
     peers_learn(node->peers, peer);
     upgrade_met(node, peer);
@@ -74,9 +102,10 @@ static void tell(struct node *node, struct link_hello *own)
     own->has_leader = atomic_load(&node->partitions[0].leader_replica) != 0;
     own->needs = upgrade_version(node);
     precedence_tell(node, own);
+    twins_tell(node, own);
     if (node->config.gateway && !own->has_leader) {
         own->led_ms = 0; /* it prevents no bootstrap, so it must not fence the new cluster either */
     }
 }
 
-const struct peers_policy welcome_policy = {met, tell};
+const struct peers_policy welcome_policy = {met, tell, twins_check_dials};

@@ -177,6 +177,17 @@ void peers_moved(struct peers *peers, uint64_t replica, const char *address)
     unlock(peers);
 }
 
+void peers_forget_address(struct peers *peers, uint64_t replica, const char *address)
+{
+    lock(peers);
+    for (unsigned i = 0; i < peers->len; i++) {
+        if (peers->list[i].replica == replica && strcmp(peers->list[i].address, address) == 0) {
+            peers->list[i].address[0] = 0;
+        }
+    }
+    unlock(peers);
+}
+
 unsigned peers_version(struct peers *peers, uint64_t replica, struct id *out_node, char out_release[PEER_RELEASE_BYTES])
 {
     unsigned version = 0;

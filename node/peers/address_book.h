@@ -34,6 +34,8 @@ unsigned peers_missing(struct peers *peers, struct buf *out);
 size_t peers_list_missing(struct peers *peers, uint64_t out[LIMIT_PEERS]);
 /* Another node reaches that one at this address. It is used only while this node does not reach it. */
 void peers_moved(struct peers *peers, uint64_t replica, const char *address);
+/* A copy of that node runs at this address. If the book has learned it, peers_note replaces it. */
+void peers_forget_address(struct peers *peers, uint64_t replica, const char *address);
 /* The command version that the node itself named, with its id and release. 0: it was never met. */
 unsigned peers_version(struct peers *peers, uint64_t replica, struct id *out_node,
                        char out_release[PEER_RELEASE_BYTES]);

@@ -163,7 +163,7 @@ static bool tend_named(struct node_worker *worker, const struct peer_entry *list
             links->answered_ms = clock_boot_ms(worker->node->clock);
         }
         looked = looked && (has_answered || (dial != NULL && peer_dial_reason(dial)[0] != 0));
-        if (tenant == 0 && named->replica != worker->node->replica) {
+        if (tenant == 0) {
             if (dial == NULL) {
                 peer_net_dial(net, 0, named->address);
             }
@@ -190,6 +190,7 @@ static void peers_sync(struct node_worker *worker)
     links_of(node)->policy->tell(node, &net->hello);
     unsigned len = peers_list(node->peers, first ? net : NULL, list);
     if (first) {
+        links_of(node)->policy->check_dials(worker);
         links_of(node)->looked = tend_named(worker, list, len);
     }
     for (unsigned i = 0; i < len; i++) {
@@ -201,7 +202,6 @@ static void peers_sync(struct node_worker *worker)
     for (struct list *link = net->dials.next; link != &net->dials; link = next) {
         struct peer_dial *dial = peer_dial_of(link);
         bool wanted = false;
-        runs_refused(worker->node, peer_dial_reason(dial));
         next = link->next;
         for (unsigned i = 0; i < len; i++) {
             wanted = wanted || list[i].replica == peer_dial_replica(dial);

@@ -14,6 +14,8 @@ struct peers_policy {
     enum err (*met)(struct node_worker *worker, const struct link_hello *peer, bool dialed, char *why);
     /* Updates the parts of this node's hello that may have changed. */
     void (*tell)(struct node *node, struct link_hello *own);
+    /* Judges why the first worker's dials are refused. */
+    void (*check_dials)(struct node_worker *worker);
 };
 
 /* Dials each address of --join, for any node that answers there. Returns the number of addresses. */

@@ -14,12 +14,17 @@
 
 #define COPY_WORDS "another process has run as that node since: a copied data directory, or one set back"
 #define TWICE_WORDS "another process runs as that node just now"
+#define AHEAD_WORDS "this node's log does not have that node's last run yet"
+/* These follow COPY_WORDS, which earlier releases compare as a prefix. */
+#define REFUSER_WORDS "; says run "
+#define LOST_LOG_WORDS ", which misses entries"
 
 enum {
     BELIEVE_MS = 3000,   /* a claim without news for this long has lapsed */
     FIRSTHAND_MS = 1000, /* a claim is passed on for this long after its run was last heard */
     ASK_MS = 300,
     HOLDS_MS = 10000,
+    AHEAD_MS = 3000, /* a node that is up to date for so long has applied each run that was recorded before */
     FILE_MAX = 4096,
     /* In calls of runs_tick, so that a stall of this process counts against nobody. */
     SILENT_TICKS = 50, /* a run that is silent for this long is gone, although its link is up */
@@ -54,6 +59,8 @@ struct record {
     unsigned silent_ticks;           /* since its last report */
     uint64_t rival;                  /* a run that was refused because the trusted one lives; 0: none */
     unsigned rival_ticks;
+    uint64_t ahead; /* a run that follows runs which this node's log lacks; 0: none */
+    int64_t ahead_ms;
 };
 
 /* What the file says of this run (see pack). */
@@ -65,6 +72,8 @@ struct runs {
     size_t len;
     atomic_uint changes;
     atomic_bool copy;
+    bool is_current; /* see runs_note_current */
+    int64_t current_since_ms;
     atomic_int state;    /* enum run_state */
     bool has_news;       /* for runs_reports */
     unsigned news_ticks; /* so many further ticks have news */
@@ -123,8 +132,8 @@ static bool names(const struct link_hello *hello, uint64_t run)
     return named;
 }
 
-/* The peer's run may follow one that this node has not heard of. Then this node accepts it, and the log decides
- * soon. */
+/* The peer's run may follow one that this node has not heard of. Then a node that is behind accepts it, and the log
+ * decides soon. */
 static bool is_successor(const struct record *record, const struct link_hello *peer)
 {
     return record->run == 0 ||
@@ -205,6 +214,26 @@ static void set_claim(struct runs *runs, struct record *record, const struct lin
     runs->has_news = true;
 }
 
+/* Whether the peer counts more runs than this node's log has, although that is up to date. Then another log has
+ * recorded them: the peer has run in a cloned cluster. */
+static bool is_ahead(const struct runs *runs, const struct record *record, const struct link_hello *peer)
+{
+    return runs->is_current && record->run != 0 && peer->run_number > record->number + 1;
+}
+
+static const char *refuse_ahead(struct runs *runs, struct record *record, uint64_t run, int64_t now_ms)
+{
+    if (record->ahead != run) {
+        record->ahead = run;
+        record->ahead_ms = now_ms;
+    }
+    if (now_ms - record->ahead_ms < AHEAD_MS || now_ms - runs->current_since_ms < AHEAD_MS) {
+        return AHEAD_WORDS;
+    }
+    condemn(runs, record, run);
+    return COPY_WORDS;
+}
+
 /* Returns NULL, or why the run is refused. */
 static const char *meet(struct runs *runs, struct record *record, const struct link_hello *peer, int64_t now_ms)
 {
@@ -214,6 +243,9 @@ static const char *meet(struct runs *runs, struct record *record, const struct l
     }
     if (peer->run == record->run) {
         return NULL;
+    }
+    if (is_ahead(runs, record, peer)) {
+        return refuse_ahead(runs, record, peer->run, now_ms);
     }
     if (is_occupied(record, peer->run, now_ms)) {
         if (record->rival != peer->run) {
@@ -239,9 +271,14 @@ enum err runs_meet(struct runs *runs, const struct link_hello *peer, int64_t now
         return OK; /* it only asks a question, and belongs to no group */
     }
     CHECK(pthread_mutex_lock(&runs->lock) == 0);
-    const char *words = meet(runs, record_of(runs, replica_of(peer->node)), peer, now_ms);
+    struct record *record = record_of(runs, replica_of(peer->node));
+    const char *words = meet(runs, record, peer, now_ms);
+    bool has_lost_log = record->forgot == peer->run;
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);
-    if (words != NULL) {
+    if (words != NULL && runs_names_copy(words)) {
+        (void)snprintf(why, LINK_REASON_BYTES, COPY_WORDS REFUSER_WORDS "%016llx%s", (unsigned long long)runs->own.run,
+                       has_lost_log ? LOST_LOG_WORDS : "");
+    } else if (words != NULL) {
         (void)snprintf(why, LINK_REASON_BYTES, "%s", words);
     }
     return words == NULL ? OK : ERR_FORBIDDEN;
@@ -253,6 +290,41 @@ bool runs_trusts(struct runs *runs, uint64_t replica, uint64_t run, int64_t now_
     bool trusted = is_trusted(record_of(runs, replica), run, now_ms);
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);
     return trusted;
+}
+
+bool runs_is_recorded(struct runs *runs, uint64_t run)
+{
+    bool is_recorded = false;
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    for (size_t i = 0; i < runs->len && !is_recorded; i++) {
+        is_recorded = runs->list[i].run == run;
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+    return is_recorded;
+}
+
+bool runs_distrust(struct runs *runs, uint64_t run)
+{
+    bool was_claim = false;
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    for (size_t i = 0; i < runs->len && run != 0; i++) {
+        if (runs->list[i].claim.hello.run == run) {
+            condemn(runs, &runs->list[i], run);
+            was_claim = true;
+        }
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+    return was_claim;
+}
+
+void runs_note_current(struct runs *runs, bool is_current, int64_t now_ms)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    if (is_current && !runs->is_current) {
+        runs->current_since_ms = now_ms;
+    }
+    runs->is_current = is_current;
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
 }
 
 void runs_forgot(struct runs *runs, uint64_t replica)
@@ -308,10 +380,12 @@ void runs_hear_self(struct runs *runs, const struct link_hello *peer, struct run
 
 /* Whether this node gives up its claim for the one that another node reports. Of two runs of which neither follows the
  * other, all nodes prefer a confirmed one, and then the lower number; so no two nodes can change in opposite ways. */
-static bool yields(const struct record *record, const struct run_report *report, int64_t now_ms)
+static bool yields(const struct runs *runs, const struct record *record, const struct run_report *report,
+                   int64_t now_ms)
 {
     const struct claim *claim = &record->claim;
-    if (is_copy(record, &report->hello) || is_occupied(record, report->run, now_ms)) {
+    if (is_copy(record, &report->hello) || is_ahead(runs, record, &report->hello) ||
+        is_occupied(record, report->run, now_ms)) {
         return false;
     }
     if (!has_claim(record, now_ms) || names(&report->hello, claim->hello.run)) {
@@ -339,7 +413,7 @@ void runs_hear(struct runs *runs, uint64_t from, const struct run_report *report
     if (report->run == record->run) {
         record->is_asked = record->is_asked || !report->is_confirmed;
         runs->has_news = runs->has_news || !report->is_confirmed;
-    } else if (report->is_firsthand && report->run != claim->hello.run && yields(record, report, now_ms)) {
+    } else if (report->is_firsthand && report->run != claim->hello.run && yields(runs, record, report, now_ms)) {
         set_claim(runs, record, &report->hello, now_ms);
     }
     if (report->run == claim->hello.run && !has_agreed(claim, from) && claim->agreed_len < LIMIT_PEERS) {
@@ -722,21 +796,31 @@ enum err runs_begin(struct node *node, struct link_hello *hello)
     return err;
 }
 
-static void set_copy(struct node *node)
+bool runs_names_copy(const char *why)
 {
-    if (!atomic_exchange(&node->runs->copy, true)) {
-        log_text(node->log, LOG_ERROR, "rejecting requests: the data directory is a copy, or was rolled back",
-                 "another process has run with this node's identity; stop this one, and start it with an empty data "
-                 "directory");
-    }
+    return strncmp(why, COPY_WORDS, sizeof COPY_WORDS - 1) == 0;
 }
 
-void runs_refused(struct node *node, const char *reason)
+bool runs_read_refusal(const char *reason, struct run_refusal *out)
 {
     static const char words[] = LINK_REFUSED COPY_WORDS; /* without LINK_REFUSED the words are our own, about a peer */
-    if (strncmp(reason, words, sizeof words - 1) == 0) {
-        set_copy(node);
+    _Static_assert(sizeof words + sizeof REFUSER_WORDS LOST_LOG_WORDS + 16 <= LINK_REASON_BYTES, "a link cuts nothing");
+    *out = (struct run_refusal){0};
+    if (strncmp(reason, words, sizeof words - 1) != 0) {
+        return false;
     }
+    const char *rest = reason + sizeof words - 1;
+    if (strncmp(rest, REFUSER_WORDS, sizeof REFUSER_WORDS - 1) == 0) {
+        char *end;
+        out->run = strtoull(rest + sizeof REFUSER_WORDS - 1, &end, 16);
+        out->is_for_lost_log = strcmp(end, LOST_LOG_WORDS) == 0;
+    }
+    return true;
+}
+
+void runs_set_copy(struct runs *runs)
+{
+    atomic_store(&runs->copy, true);
 }
 
 bool runs_is_copy(const struct runs *runs)
@@ -784,6 +868,7 @@ bool runs_tend(struct node *node, struct rows *rows, const struct runs_view *vie
     struct runs *runs = node->runs;
     int64_t now_ms = clock_boot_ms(node->clock);
     (void)learn_all(runs, rows);
+    runs_note_current(runs, view->is_current, now_ms);
     CHECK(pthread_mutex_lock(&runs->lock) == 0);
     struct record own = *record_of(runs, node->replica);
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);
@@ -795,7 +880,9 @@ bool runs_tend(struct node *node, struct rows *rows, const struct runs_view *vie
         return tell_holds(node, view, now_ms, out);
     }
     if (!is_successor(&own, &runs->own)) {
-        set_copy(node);
+        runs_set_copy(runs);
+        log_text(node->log, LOG_ERROR, "rejecting requests: the data directory is a copy, or was rolled back",
+                 "the cluster has recorded another process as this node; /readyz says what to do");
         return false;
     }
     if (!view->is_member || !view->has_leader || now_ms - runs->asked_ms < ASK_MS || !ensure_kept(node)) {

@@ -4,7 +4,8 @@
  * So each start of a node is a run with a random number. The node writes the number down before it tells anybody, and
  * also names the runs before it. The system partition keeps the newest run of each node. It accepts another run only if
  * that names the kept one as an earlier run. Members refuse links to a run that does not follow the one that they know,
- * and the refused process takes no part in the cluster any more.
+ * and the refused process takes no part in the cluster any more. A refusal names the refuser's run, because the refuser
+ * may itself be a member of a cloned cluster: node/membership/twin_rule.h decides which refusals count.
  *
  * A directory that was set back may belong to the newest run, if that run went on after the snapshot. So every ten
  * seconds each node says which entries of the system partition it has, and a node that comes back with fewer is refused
@@ -40,10 +41,17 @@ void runs_learn(struct runs *runs, uint64_t replica, uint64_t run, uint64_t numb
 /* Whether a peer really is the node that it says. Errors: ERR_FORBIDDEN, with the reason in `why`
  * (LINK_REASON_BYTES). */
 enum err runs_meet(struct runs *runs, const struct link_hello *peer, int64_t now_ms, char *why) MUST_USE;
+/* Whether the system partition, as this node has it, names that run for some node. Any thread. */
+bool runs_is_recorded(struct runs *runs, uint64_t run);
+/* That run takes this node for a copy, and so has another history. If it is only a claim, it is refused from now on,
+ * and this returns true. */
+bool runs_distrust(struct runs *runs, uint64_t run);
 /* The present run of that node lacks entries that the node had acknowledged. It is refused from now on. Any thread. */
 void runs_forgot(struct runs *runs, uint64_t replica);
 /* Whether this node exchanges Raft messages with that run. Any thread. */
 bool runs_trusts(struct runs *runs, uint64_t replica, uint64_t run, int64_t now_ms);
+/* This node's system partition is, or is not, up to date now. runs_tend calls this. */
+void runs_note_current(struct runs *runs, bool is_current, int64_t now_ms);
 /* A number that rises whenever a node that was welcome may no longer be. */
 unsigned runs_changes(const struct runs *runs);
 
@@ -112,13 +120,23 @@ enum err runs_record_timeout(struct node *node) MUST_USE;
 struct runs_view {
     bool is_member, has_leader;
     bool has_others; /* the cluster has other members */
+    bool is_current; /* as partition_is_in_contact */
     uint64_t applied;
 };
 /* Call this regularly on the system partition's worker. Reads the partition's rows. Returns true if *out should be
  * written there (SYSTEM_RUN); *out points to memory that lives as long as the node. */
 bool runs_tend(struct node *node, struct rows *rows, const struct runs_view *view, struct run_in *out);
-/* A peer ended a link, with this reason. */
-void runs_refused(struct node *node, const char *reason);
+
+/* A refusal of a process as a copy. */
+struct run_refusal {
+    uint64_t run;         /* of the refuser; 0: its release does not tell */
+    bool is_for_lost_log; /* see runs_forgot */
+};
+/* Whether a `why` of runs_meet calls the peer a copy, and so is final. */
+bool runs_names_copy(const char *why);
+/* Returns false unless a peer has ended a link with such a refusal. `reason` is that of the link. */
+bool runs_read_refusal(const char *reason, struct run_refusal *out) MUST_USE;
+void runs_set_copy(struct runs *runs);
 /* Whether this directory is a copy or was set back. Then the node takes no part in the cluster. */
 bool runs_is_copy(const struct runs *runs);
 

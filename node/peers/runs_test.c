@@ -210,6 +210,30 @@ static void test_a_restart_waits_only_for_witnesses_that_answer(void **state)
     runs_free(ahead);
 }
 
+/* The peer has recorded a run of its own in the log of a cloned cluster. */
+static void test_a_run_that_another_log_has_counted_takes_no_absent_nodes_place(void **state)
+{
+    (void)state;
+    struct runs *runs = member(), *behind = member();
+    struct link_hello clone = process(70, 7, 60, 50);
+    struct run_refusal refusal;
+    char why[LINK_REASON_BYTES], reason[2 * LINK_REASON_BYTES];
+    runs_note_current(runs, true, 0);
+    assert_int_equal(runs_meet(runs, &clone, 1000, why), ERR_FORBIDDEN);
+    assert_false(runs_names_copy(why)); /* run 60 may be applied in a moment */
+    assert_int_equal(runs_meet(runs, &clone, 5000, why), ERR_FORBIDDEN);
+    (void)snprintf(reason, sizeof reason, LINK_REFUSED "%s", why);
+    assert_true(runs_read_refusal(reason, &refusal) && !refusal.is_for_lost_log && !runs_read_refusal(why, &refusal));
+    assert_true(is_welcome(runs, process(61, 6, 50, 40), 5000));
+
+    assert_true(is_welcome(behind, clone, 0));
+    assert_true(runs_distrust(behind, clone.run));
+    assert_false(is_welcome(behind, clone, 0));
+    assert_true(is_welcome(behind, process(61, 6, 50, 40), 0));
+    runs_free(runs);
+    runs_free(behind);
+}
+
 static enum err hold(struct model_rows *rows, uint64_t replica, int64_t run, int64_t before, int64_t holds)
 {
     struct command_context ctx = {.rows = &rows->rows};
@@ -259,6 +283,7 @@ int main(void)
         cmocka_unit_test(test_a_new_run_is_refused_while_the_last_one_lives),
         cmocka_unit_test(test_a_run_that_starts_with_less_progress_is_never_trusted),
         cmocka_unit_test(test_a_restart_waits_only_for_witnesses_that_answer),
+        cmocka_unit_test(test_a_run_that_another_log_has_counted_takes_no_absent_nodes_place),
         cmocka_unit_test(test_the_log_takes_successors_alone)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

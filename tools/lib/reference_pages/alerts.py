@@ -18,6 +18,7 @@ RUNBOOKS = {
     "operations/monitoring.md#prometheus-and-grafana": "Absent",
     "operations/monitoring.md#failing-background-work": "BackgroundWorkFailing",
     "operations/recovery.md#quorum-loss": "PartitionWithoutLeader",
+    "operations/recovery.md#copied-directories": "CopyDetected",
     "operations/recovery.md#clock-skew": "Clock",
     "operations/replacing-nodes.md#replace-a-node-or-a-disk": "NoFailureTolerated",
     "operations/replacing-nodes.md#missing-and-lost-files": "FileCopiesMissing FilesLost",

@@ -29,6 +29,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready."
           description: "GET /readyz lists the failing checks."
+      - alert: BelfryCopyDetected
+        expr: "belfry_copy_detected == 1"
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} runs on a copied data directory, or meets a process that does."
+          description: "belfry nodes on that node names the other process, and says which of the two to stop."
       - alert: BelfryUnhealthy
         expr: "avg_over_time(belfry_health_fault[5m]) > 0.2"
         for: 1m

@@ -156,6 +156,14 @@ tests:
     promql_expr_test:
       - {expr: 'count by (cluster) (ALERTS{alertname=~"BelfryBackupForeign|BelfryRestoreOutgrown", alertstate="firing"})',
          eval_time: 35m, exp_samples: [{labels: '{cluster="x"}', value: 2}]}
+  - name: a node meets its twin, and another one meets a copy briefly
+    interval: 10s
+    input_series:
+      - {series: 'belfry_copy_detected{instance="a"}', values: '1x20'}
+      - {series: 'belfry_copy_detected{instance="b"}', values: '0x16 1x4'}
+    promql_expr_test:
+      - {expr: 'count by (instance) (ALERTS{alertname="BelfryCopyDetected", alertstate="firing"})', eval_time: 3m,
+         exp_samples: [{labels: '{instance="a"}', value: 1}]}
   - name: increments have stopped on one node
     interval: 10s
     input_series:

@@ -7,7 +7,7 @@ from harness import WaitTimeout, settings
 from rig.lab import Unavailable
 from rig.machine import CommandFailed
 from rig.simulation import world
-from rig.simulation.forming import oracle, slips, stories
+from rig.simulation.forming import clones, oracle, slips, stories
 from rig.simulation.forming.site import BALLAST_MIB, RESERVE_MIB, Site
 from rig.simulation.healing.search import print_state
 from rig.simulation.lab import SimulatedLab
@@ -16,9 +16,10 @@ from rig.simulation.shape import Shape
 
 STORIES: dict[str, Callable[[Site], None]] = {story.__name__.replace("_", "-"): story for story in (
     stories.restore, stories.restore_plan, stories.lost_disk, stories.lost_majority, stories.grow,
-    slips.slip_replace, slips.slip_volumes, slips.slip_plan, slips.slip_quorum_loss, slips.slip_lost_set)}
+    slips.slip_replace, slips.slip_volumes, slips.slip_plan, slips.slip_quorum_loss, slips.slip_lost_set,
+    clones.clone_single, clones.clone_member, clones.clone_cluster)}
 KINDS = [*STORIES, *BALLAST_MIB]
-NEED_NO_SPACE = ("lost-", "slip-")
+NEED_NO_SPACE = ("lost-", "slip-", "clone-")
 
 
 def choose(job: Job, chance: random.Random, kinds: Iterable[str]) -> str:
@@ -30,6 +31,8 @@ def choose(job: Job, chance: random.Random, kinds: Iterable[str]) -> str:
 def sizes(story: str, has_ballast: bool) -> tuple[int, ...]:
     if story == "slip-lost-set":
         return 6, 7
+    if story.startswith("clone-"):
+        return 3, 3, 3, 3, 5
     if story.startswith("slip-"):
         return 3, 4, 6, 6, 6, 7
     return (4, 6, 6, 6, 6, 7) if has_ballast or story == "grow" else (3, 3, 4, 5, 6)

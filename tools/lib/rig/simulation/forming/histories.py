@@ -1,0 +1,100 @@
+"""What each copy of a database has acknowledged, and the rules for restoring the backups that the copies share."""
+import contextlib
+import http.client
+import itertools
+import re
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from rig.lab import require
+from rig.machine import Machine
+from rig.simulation.forming.site import Site
+from rig.simulation.launcher import BINARY
+
+PLACE = "backups"  # all machines share it
+SAVE_S = 25  # whatever hinders a writer of increments, it has saved all writes by then
+DRIFT_S = 0.3  # of the machines' clocks in a run
+
+
+@dataclass(eq=False)
+class History:
+    """A database, with the time at which each of its writes was acknowledged."""
+    machines: list[Machine]
+    writes: dict[str, float] = field(default_factory=dict)
+    has_own_writes: bool = False  # since it was copied, or a copy was made of it
+
+    def name(self) -> str:
+        return self.machines[0].name
+
+
+class Ledger:
+    def __init__(self, site: Site) -> None:
+        self.site, self.lab = site, site.lab
+        self.histories: list[History] = []
+        self.source = (PLACE, "--key-file", str(site.lab.backup_key))
+        self._titles = (f"w{number}" for number in itertools.count())
+
+    def write(self, history: History, count: int) -> None:
+        self.site.log(f"writes {count} times at", history.machines[:1])
+        for title in itertools.islice(self._titles, count):
+            machine = self.site.chance.choice([each for each in history.machines if each.is_running()])
+            self.lab.wait(f"{machine.name} takes a write", lambda: self._creates(machine, title), 20)
+            history.writes[title], history.has_own_writes = time.time(), True
+            self.site.figures["acknowledged writes"] += 1
+
+    def _creates(self, machine: Machine, title: str) -> bool:
+        with contextlib.closing(machine.client(self.site.token)) as client:
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                return client.post("/v1/reminders", {"title": title}).status == 201
+        return False
+
+    def titles(self, machine: Machine) -> set[str]:
+        with contextlib.closing(machine.client(self.site.token)) as client:
+            self.lab.wait(f"{machine.name} serves reads", lambda: client.get("/v1/reminders").status == 200)
+            return {item["title"] for item in client.items("/v1/reminders?limit=200")} - {"probe"}  # of the lab
+
+    def check_serves(self, history: History) -> None:
+        for machine in filter(Machine.is_running, history.machines):
+            found = self.titles(machine)
+            require(found == set(history.writes), f"{machine.name} lacks {sorted(set(history.writes) - found)}, "
+                                                  f"and must not have {sorted(found - set(history.writes))}")
+
+    # ---- restores ----
+
+    def _restore(self, spare: Machine, *options: str) -> tuple[set[str] | None, str]:
+        """Returns the restored writes, or None after a refusal; and the output."""
+        spare.erase()
+        self.site.figures["restores"] += 1
+        status, output = spare.execute([BINARY, "restore", *self.source, "--data", spare.data, *options])
+        self.site.log(f"restore {' '.join(options)}: {output}")
+        if status != 0:
+            return None, output
+        spare.flags = ["--read-only", "--workers", "1", "--limits", "off", "--log-segment-kib", "256"]
+        spare.start()
+        found = self.titles(spare)
+        spare.kill()
+        printed = re.search(r"all writes acknowledged by (\d\S+Z)", output)
+        until = datetime.fromisoformat(printed[1]).timestamp() - DRIFT_S if printed else 0
+        require(any({title for title, at in each.writes.items() if at < until} <= found <= set(each.writes)
+                    for each in self.histories), f"a restore has no single history up to its time: {sorted(found)}")
+        return found, output
+
+    def check_restores(self, saved: Sequence[History], have_overlapped: bool) -> set[str] | None:
+        """The operator restores, and tries each --chain that the restore names. `saved`: their writers had the time
+        to save everything. `have_overlapped`: two of those have both written while both ran. Returns what a restore
+        without options has."""
+        spare = self.lab.new_machine()
+        found, output = self._restore(spare)
+        chains = re.findall(r"--chain (belfry-\S*\w)", output)
+        require(found is not None or len(chains) > 1, f"a restore fails, and names no two histories: {output}")
+        results = [found, *(self._restore(spare, "--chain", chain)[0] for chain in chains)]
+        for history in saved:
+            require(any(result is not None and result >= set(history.writes) for result in results),
+                    f"no restore that belfry names has the writes of {history.name()}")
+        require(found is None or not have_overlapped, "a restore silently chooses between two live histories")
+        status, _ = spare.execute([BINARY, "verify", *self.source])
+        require((status == 0) == (found is not None), f"verify exits with {status}, unlike the restore")
+        self.site.figures["refused restores"] += found is None
+        return found
