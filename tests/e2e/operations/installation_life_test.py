@@ -105,8 +105,8 @@ class Life:
             machine.boot(self.site.tree)
         self.wait_ready()
         with self.under_writes():
-            wait("each node reports it", lambda: all(state.get("warnings") for state in self.backups()), 30, 1,
-                 lambda: str(self.backups()))
+            wait("each node reports it", lambda: self.metric("belfry_backup_failed") == [1] * 3, 30, 1)
+            assert all(f"'{BACKUPS}' is missing" in state["last"]["detail"] for state in self.backups())
             assert self.each("ls -A /mnt/backups") == [""] * 3, "nothing is stored on the root disk"
             processes = self.each("systemctl show --value -p MainPID belfry")
             for machine in self.site.members:
