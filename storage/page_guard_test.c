@@ -136,10 +136,10 @@ static unsigned read_guarded(const struct query *query, struct buf *out)
             return round;
         }
         assert_true(bytes_is(buf_bytes(out), "-"));
-        assert_int_equal(page_cache_load(page_guard_file(fixture.guard), runs, len), OK);
         for (size_t i = 0; i < len; i++) {
-            set_evicted(runs[i], false);
+            set_evicted(runs[i], false); /* as the load's reads do, before it checks their effect */
         }
+        assert_int_equal(page_cache_load(page_guard_file(fixture.guard), runs, len), OK);
     }
     fail_msg("the read keeps missing");
     return 0;
