@@ -10,7 +10,7 @@
 const struct field first_admin_fields[] = {
     FIELD_STRING(1, first_admin_in, token, 1, 100, FIELD_REQUIRED | FIELD_SECRET),
     FIELD_STRING(2, first_admin_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),
-    FIELD_STRING(3, first_admin_in, email, 3, LIMIT_EMAIL_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES),
+    FIELD_STRING(3, first_admin_in, email, 3, LIMIT_EMAIL_BYTES, FIELD_IN_BYTES),
     FIELD_STRING(4, first_admin_in, password, LIMIT_PASSWORD_CHARS_MIN, LIMIT_PASSWORD_BYTES,
                  FIELD_REQUIRED | FIELD_IN_BYTES | FIELD_SECRET),
     FIELDS_NAMED("FirstAdministrator")};
@@ -131,7 +131,9 @@ static enum err link_use(struct procedure *p)
     }
     struct signup_in *signup = arena_zalloc(p->arena, sizeof *signup);
     FIELD_SET(signup_fields, signup, struct signup_in, username, in->username);
-    FIELD_SET(signup_fields, signup, struct signup_in, email, in->email);
+    if (in->email.len > 0) {
+        FIELD_SET(signup_fields, signup, struct signup_in, email, in->email);
+    }
     FIELD_SET(signup_fields, signup, struct signup_in, password, in->password);
     st->first_admin = true;
     signup_start(p, signup);

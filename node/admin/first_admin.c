@@ -127,7 +127,7 @@ static const char script[] =
     "const post=(path,body)=>fetch('/v1/auth/'+path,\n"
     "{method:'POST',headers:{'Content-Type':'application/json'},body:JSON.stringify(body)});\n"
     "async function signIn({user,refresh_token}){\n"
-    "form.previousElementSibling.remove();\n"
+    "for(const part of document.querySelectorAll('.lead,h2'))part.remove();\n"
     "form.textContent=user.username+' is the administrator of this cluster.';\n"
     "if(!(await fetch('/',{method:'HEAD',headers:{Accept:'text/html'}})).ok)return;\n"
     "const response=await post('cookie',{refresh_token}),rest='; Path=/; SameSite=Strict; Max-Age=';\n"
@@ -141,6 +141,7 @@ static const char script[] =
     "event.preventDefault();\n"
     "say.textContent='';\n"
     "const sent={...Object.fromEntries(new FormData(form)),token:location.hash.slice(1)};\n"
+    "if(!sent.email)delete sent.email;\n"
     "try{\n"
     "const answer=await post('administrator',sent);\n"
     "const said=await answer.json();\n"
@@ -149,21 +150,29 @@ static const char script[] =
     "}catch{say.textContent='The node is unreachable. Try again.'}\n"
     "};\n";
 
-static const char page[] =
-    "<h1><img src=/favicon.ico alt=''>The first administrator</h1>\n"
-    "<p>This cluster has no administrator yet. The account that you create here becomes one.</p>\n"
-    "<form>\n"
-    "<p><label>Username<br><input name=username required maxlength=64 autocomplete=username></label></p>\n"
-    "<p><label>Email<br><input name=email type=email required autocomplete=email></label></p>\n"
-    "<p><label>Password, at least 8 characters<br>"
-    "<input name=password type=password required minlength=8 autocomplete=new-password></label></p>\n"
-    "<p><button>Create account</button></p>\n"
-    "<p><output></output></p>\n"
-    "</form>\n";
-
+/* It looks like the console's sign-up page, and asks for an email address in the same words. */
 int first_admin_page(struct node *node, const struct http_request *request, struct page_out *out)
 {
-    (void)node;
+    bool needs_email = node->config.require_verified_email, sends_email = node->config.smtp_url[0] != 0;
+    struct buf page = {0};
     (void)request;
-    return html_script_page(out, "The first administrator", page, script);
+    buf_printf(&page,
+               "<main class=door>\n<h1><img src=/favicon.ico alt=''>belfry</h1>\n"
+               "<p class=lead>This cluster has no administrator yet. The account that you create here becomes one.\n"
+               "<h2>The first administrator</h2>\n<form>\n"
+               "<p><label for=username>Username</label>"
+               "<input id=username name=username required maxlength=64 autocomplete=username autocapitalize=none>\n"
+               "<p><label for=email>%s</label>"
+               "<input id=email name=email type=email%s autocomplete=email aria-describedby=email-hint>"
+               "<small id=email-hint>%s</small>\n"
+               "<p><label for=password>Password</label><input id=password name=password type=password required "
+               "minlength=8 autocomplete=new-password aria-describedby=password-hint>"
+               "<small id=password-hint>At least 8 characters.</small>\n"
+               "<p><output></output><button>Create account</button>\n</form>\n</main>\n",
+               needs_email ? "Email" : "Email (optional)", needs_email ? " required" : "",
+               sends_email ? "Used to reset your password." : "This server does not send email.");
+    buf_add_char(&page, 0);
+    int status = html_script_page(out, "The first administrator", (const char *)page.ptr, script);
+    buf_free(&page);
+    return status;
 }

@@ -7,10 +7,10 @@
 static const char style[] =
     ":root{color-scheme:light dark;"
     "--paper:#fdfcf9;--ink:#24211c;--faint:#6b645a;--line:#e4dfd5;--code:#f4f1ea;--link:#85550a;--good:#2f7a3d;--bad:#"
-    "b3401f}\n"
+    "b3401f;--field:#fff}\n"
     "@media(prefers-color-scheme:dark){:root{"
     "--paper:#191816;--ink:#e9e5dc;--faint:#a39c8f;--line:#37342e;--code:#24221e;--link:#e6b455;--good:#7cc489;--bad:#"
-    "f08a66}}\n"
+    "f08a66;--field:#22201d}}\n"
     "*{box-sizing:border-box}\n"
     "body{max-width:44rem;margin:0 auto;padding:3rem 1.25rem 4rem;background:var(--paper);color:var(--ink);"
     "font:1.0625rem/1.6 system-ui,sans-serif;text-wrap:pretty}\n"
@@ -38,6 +38,15 @@ static const char style[] =
     "var(--line);border-radius:.375rem;background:var(--code);color:inherit}\n"
     "input{width:100%;max-width:24rem}\n"
     "output{color:var(--bad)}\n"
+    ".door{max-width:22rem;margin:1rem auto 0;font-size:1rem;line-height:1.5}\n"
+    ".door .lead{margin:.5rem 0 2rem;color:var(--faint)}\n"
+    ".door h2{margin:0;font-size:1.2rem}\n"
+    ".door form,.door form p{margin:.75rem 0}\n"
+    ".door label{display:block;margin-bottom:.2rem;font-size:.9rem;font-weight:600}\n"
+    ".door small,.door output{display:block;margin-top:.25rem}\n"
+    ".door input,.door button{width:100%;min-height:2.5rem;border-radius:.6rem;background:var(--field)}\n"
+    ".door button{margin-top:.5rem;border:0;background:var(--link);color:var(--paper);font-weight:600;cursor:pointer}\n"
+    ".door :focus-visible{outline:2px solid var(--link);outline-offset:2px}\n"
     "@media(max-width:30rem){body{padding-top:1.5rem}code,pre{font-size:.8125rem}pre{padding:.75rem}}\n";
 
 /* A bell, in a brass colour that can be seen on any background. */

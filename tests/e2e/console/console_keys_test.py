@@ -80,7 +80,7 @@ def test_an_administrator_creates_a_bot_whose_profile_and_messages_say_so(server
     operate(server, "admin", root.name)
     page = tab(root, "operate/accounts")
     page.has(".accounts li", root.name)
-    page.push("New bot", "summary")
+    page.push("New bot")
     page.fill(bot="deploybot")
     page.push("Create bot")
     page.has(".accounts .badge", "Bot")

@@ -273,12 +273,14 @@ def test_operate_and_sessions(server, mail_server, tab):
     root.call("PUT", "/topics/mails", {})
     page = tab(root, "operate/queues/mails")
     for count in (1, 2):
+        page.push("Publish a test message")
         page.has(".publish")
         page.type(".publish [name=body]", '{"to":"x"}')
         if count == 2:
             page.js("document.querySelector('.publish [name=format]').value = 'text'")
         page.push("Publish", ".publish button")
         page.wait(f"document.querySelectorAll('.bodies .format').length == {count}")
+        page.lacks("dialog")
     assert page.texts(".bodies .format") == ["JSON", "Text"]
     assert [one["body"] for one in root.call("GET", "/topics/mails/messages")["items"]] == [{"to": "x"}, '{"to":"x"}']
     page.push("Settings", ".page-tabs button")
@@ -286,7 +288,6 @@ def test_operate_and_sessions(server, mail_server, tab):
     page.fill(backoff_ms="2.5")
     page.push("Save", ".topic-settings button")
     has(root, "/topics/mails", backoff_ms=2500)
-    page.js("document.querySelector('.publish').scrollIntoView()")
     look(page, "topic-format")
 
     page.go("operate")

@@ -217,6 +217,6 @@ def test_the_cluster_page_shows_only_what_is_current(server, page, ada):
     page.js(ADD_LOST_NODE)
     page.go("operate")
     page.has("tr", "unreachable")
-    assert page.texts("tr:has(.state.bad) td")[1:8] == ["?"] * 5 + ["", ""]
+    assert page.texts("tr:has(.state.bad) td")[1:8] == ["?"] * 7
     page.check("main")
     assert "no administrator yet" not in page.texts("main")[0]

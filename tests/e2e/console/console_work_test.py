@@ -43,10 +43,14 @@ class Work(Looks):
         page.wait("document.querySelector(%s) !== null" % json.dumps(form))
         page.js("""(selector, fields) => {
             const form = document.querySelector(selector)
-            form.closest("details")?.setAttribute("open", "")
             for (const [name, value] of Object.entries(fields)) form.elements[name].value = value
             form.requestSubmit()
         }""", form, fields)
+
+    def create(self, page, button, **fields):
+        """Opens the dialog of this button, and sends its form."""
+        page.click(f"button[name={button}]")
+        self.send(page, "dialog form", **fields)
 
     def tab(self, page, name):
         page.click(f".page-tabs [name={name}]")
@@ -146,8 +150,8 @@ class OneNode(Work):
         self.expect_errors("status of (404 .*/webhook|412)")
         self.node.signup("reader")
         page, api = self.enter(self.node, "owner")
-        self.go(page, "me/topics", ".new-topic")
-        self.send(page, ".new-topic form", topic="mails")
+        self.go(page, "me/topics", "[name=new-topic]")
+        self.create(page, "new-topic", topic="mails")
         self.tab(page, "setup")
         self.look(page, "topic-settings")
         self.send(page, ".topic-settings form", visibility_ms="2.5", max_attempts="1", consume="reader, owner")
@@ -156,16 +160,16 @@ class OneNode(Work):
         self.assertEqual((topic["visibility_ms"], sorted(topic["consume"]), topic["retention_ms"]),
                          (2500, ["owner", "reader"], 7 * 86400000))
         self.tab(page, "retained")
-        self.send(page, ".publish form", body="hello")
+        self.create(page, "publish", body="hello")
         self.shows(page, ".bodies pre", ["hello"])
         received = api().post("/v1/topics/mails/groups/g/receive", {"visibility_ms": 600000})
         receipt = received.json["messages"][0]["receipt"]
         self.expect(api().post("/v1/topics/mails/groups/g/nack", {"receipts": [receipt]}), 200)
         url = "http://127.0.0.1:%d/livez" % self.node.port
-        self.tab(page, "add-group")
-        self.send(page, ".webhook form", name="hooked", url=url)
+        self.create(page, "new-webhook", name="hooked", url=url)
         self.assertRegex(page.wait("document.querySelector('.share input')?.value"), "^whsec_")
-        self.shows(page, ".lines a[href$='/g']", ["Group g 1 dead letter"])
+        page.press("Escape")
+        self.shows(page, ".lines a[href$='/g']", ["g 1 dead letter"])
         self.look(page, "topic")
         wait_until("the webhook's sender has created its group",
                    lambda: api().get("/v1/topics/mails/groups/hooked").status == 200)
@@ -176,7 +180,7 @@ class OneNode(Work):
         page.js("document.querySelector('.webhook .bad').click()")
         wait_until("the webhook is deleted", lambda: api().get("/v1/topics/mails/groups/hooked/webhook").status == 404)
         self.go(page, "me/topics", "table a[href='#/me/topics/mails']")
-        self.send(page, ".new-topic form", topic="mails")
+        self.create(page, "new-topic", topic="mails")
         page.sees("already exists")
         self.look(page, "own-topics")
 
@@ -185,9 +189,9 @@ class OneNode(Work):
         topic, group = "/v1/topics/reports", "/v1/topics/reports/groups/g"
         for path in (topic, topic + "-dead"):
             self.expect(api().put(path, {"visibility_ms": 600000}), 201)
-        self.go(page, "me/topics/reports", ".new-group")
-        self.send(page, ".new-group form", name="g", start="end")
-        self.shows(page, ".lines a[href$='/g']", ["Group g no backlog"])
+        self.go(page, "me/topics/reports", "[name=new-group]")
+        self.create(page, "new-group", name="g", start="end")
+        self.shows(page, ".lines a[href$='/g']", ["g no backlog"])
         messages = [{"body": word} for word in ("running", "snoozed", "failed", "ready")]
         messages.append({"body": "later", "delay_ms": 600000})
         ids = api().post(topic + "/messages", {"messages": messages}).json["ids"]
@@ -248,7 +252,7 @@ class OneNode(Work):
         progress = ["Step 1", "Children done: 1 of 3", "Failed: 1"]
         self.shows(page, ".tab-panel .fork small", progress)
         self.send(page, ".find-job form", job=parent["id"])
-        self.shows(page, ".find-job .state, .find-job .fork small", ["waits for its children", *progress])
+        self.shows(page, ".find-job .state, .find-job .fork small", ["waiting for its children", *progress])
 
     def test_a_dead_parent_leads_to_its_dead_children_and_redrives_only_them(self):
         self.expect_errors("status of 404 .*/webhook")
@@ -295,7 +299,7 @@ class OneNode(Work):
         self.go(page, "me/topics/stuck", ".held")
         page.sees("their tenant is at its limit")
         self.go(page, "me/topics/stuck/g", ".tenants")
-        self.shows(page, ".tenants tbody :is(bdi, small, td)", ["<b>acme", "at its limit in flight", "2", "1"])
+        self.shows(page, ".tenants tbody :is(bdi, small, td)", ["<b>acme", "at its limit in flight", "2", "1", "0"])
         self.look(page, "group-reasons")
         self.expect(api().post(topic + "/messages", {"messages": [{"body": "stays", "tenant": "other"}]}), 201)
         page.click(".tenants button")
@@ -362,8 +366,8 @@ class OneNode(Work):
         self.expect(api().put("/v1/topics/plans", {}), 201)
         message = {"body": {"n": 2 ** 64 + 1}, "headers": {"a": "b"}, "priority": 7}
         self.expect(api().put(path + "daily", {"every_ms": 86400000, "message": message}), 201)
-        self.go(page, "me/topics/plans", ".new-schedule")
-        self.send(page, ".new-schedule form", name="daily", timing="@daily", body="x")
+        self.go(page, "me/topics/plans", "[name=new-schedule]")
+        self.create(page, "new-schedule", name="daily", timing="@daily", body="x")
         page.sees("already exists")
         self.send(page, ".new-schedule form", name="nightly", timing="0 0 30 2 *", time_zone="Europe/Berlin")
         self.shows(page, "[name=timing] + .error", ["None of these months has such a day"])
@@ -404,17 +408,18 @@ class OneNode(Work):
         for view in ("mixed", "mixed/g"):
             self.go(page, "me/topics/" + view, ".bodies")
             page.sees("until all nodes are upgraded")
-            self.shows(page, ".bodies pre, .take, .new-schedule, .pause", ["still here"])
+            self.shows(page, ".bodies pre, .take, [name=new-schedule], .pause", ["still here"])
         self.assertIsNone(page.js("window.wasOffline"))
 
     def test_an_administrator_invites_and_sees_private_communities(self):
         self.expect(self.node.signup("founder").post("/v1/spaces", {"name": "Secret garden"}), 201)
         page, api = self.enter(self.node, "root")
-        self.go(page, "operate/invitations", "[name=uses]")
-        self.send(page, ".operators form", note="for the team", uses="3")
+        self.go(page, "operate/invitations", "[name=new-invitation]")
+        self.create(page, "new-invitation", note="for the team", uses="3")
         self.assertIn("/#/signup/", page.wait("document.querySelector('.share input')?.value"))
         self.assertEqual([(one["note"], one["max_uses"]) for one in api().get("/v1/auth/invitations").json["items"]],
                          [("for the team", 3)])
+        page.press("Escape")
         self.look(page, "operate-invitations")
         page.click("td button")
         page.sees("No active invitations.")

@@ -167,6 +167,11 @@ class Village(Cluster):
             if count:
                 self.ask(ada, "POST", "/topics/%s/messages" % topic, {"messages": [{"body": "%s %d" % (topic, n), "tenant": ("acme", "acme", "globex")[n % 3]} for n in range(count)]})
             self.ask(ada, "POST", "/topics/%s/groups/workers/receive" % topic, {"max": 1})
+        group = "/topics/photos/groups/workers/"
+        for verb, count, more in (("ack", 6, {}), ("nack", 5, {"delay_ms": 3600000}), ("fail", 1, {"reason": "Not a picture"})):
+            taken = self.ask(ada, "POST", group + "receive", {"max": count, "consumer": "resizer-1"})["messages"]
+            self.ask(ada, "POST", group + verb, {"receipts": [one["receipt"] for one in taken], **more})
+        self.ask(ada, "POST", group + "receive", {"max": 2, "consumer": "resizer-1", "visibility_ms": 3600000})
         self.ask(ada, "PUT", "/topics/photos/schedules/clean-up",
                  {"cron": "30 2 1 1 *", "time_zone": "Europe/Berlin", "message": {"body": {"task": "clean-up"}}})
 

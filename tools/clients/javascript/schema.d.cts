@@ -343,7 +343,7 @@ export interface components {
       token: string;
       username: string;
       /** @description At most 254 bytes in UTF-8 */
-      email: string;
+      email?: string;
       /**
        * Format: password
        * @description At most 1024 bytes in UTF-8

@@ -19,12 +19,12 @@ import { say } from "../words.js"
 /* [second part of the address, name, view] */
 const VIEWS = [
   [undefined, "cluster", Cluster],
-  ["load", "load", Load],
   ["queues", "queues", Queues],
+  ["load", "load", Load],
+  ["logs", "logs", Logs],
   ["accounts", "accounts", Accounts],
   ["invitations", "signupInvitations", Invitations],
   ["communities", "spaces", Communities],
-  ["logs", "logs", Logs],
   ["settings", "settings", NodeSettings],
   ["drill", "drill", Drill],
 ]

@@ -3,6 +3,7 @@ import { html, useEffect, useRef, useState } from "../preact.js"
 import { call, random, user } from "../net/api.js"
 import { ApiKeys } from "../account/api_keys.js"
 import { inFull, past } from "../ui/dates.js"
+import { Create, FormButtons } from "./operate_create.js"
 import { EventRoute } from "./operate_event_route.js"
 import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
 import { readPages, useRefresh } from "../ui/paged_list.js"
@@ -44,7 +45,7 @@ function PasswordLink({ account }) {
 }
 
 /** Nobody knows its first password: the link sets another one. */
-function NewAccount({ add }) {
+function NewAccount({ add, close }) {
   const [link, setLink] = useState(null)
   const [busy, problem, submit] = useSubmit(async ({ username, email }, form) => {
     const account = await call("POST", "/users", { username, password: random(), ...(email && { email }) })
@@ -53,22 +54,22 @@ function NewAccount({ add }) {
     setLink(await makeLink(account))
   })
   const wrong = name => explainField(problem, name) ?? (problem?.code === name + "_taken" ? explain(problem) : null)
-  return html`<details><summary>${say("newAccount")}</summary><form onSubmit=${submit} novalidate>
-    <div class="row"><${Field} name="username" label=${say("username")} error=${wrong("username")} autocomplete="off" autocapitalize="none" spellcheck=${false} required />
-      <${Field} name="email" type="email" label=${say("emailIfWanted")} error=${wrong("email")} autocomplete="off" /></div>
+  return link ? html`<${Link} link=${link} close=${close} />` : html`<form onSubmit=${submit} novalidate>
+    <${Field} name="username" label=${say("username")} error=${wrong("username")} autocomplete="off" autocapitalize="none" spellcheck=${false} required />
+    <${Field} name="email" type="email" label=${say("emailIfWanted")} error=${wrong("email")} autocomplete="off" />
     ${problem && !problem.errors && !problem.code.endsWith("_taken") && html`<p class="error" role="alert">${explain(problem)}</p>`}
-    <button disabled=${busy}>${say("makeAccount")}</button></form>${link && html`<${Link} link=${link} close=${() => setLink(null)} />`}</details>`
+    <${FormButtons} busy=${busy} text=${say("makeAccount")} close=${close} /></form>`
 }
 
-function NewBot({ add }) {
-  const [busy, problem, submit] = useSubmit(async ({ bot }, form) => {
+function NewBot({ add, close }) {
+  const [busy, problem, submit] = useSubmit(async ({ bot }) => {
     add(await call("POST", "/bots", { username: bot }))
-    form.reset()
+    close()
   })
-  return html`<details class="new-bot"><summary>${say("newBot")}</summary><form onSubmit=${submit}>
+  return html`<form class="new-bot" onSubmit=${submit}>
     <${Field} name="bot" label=${say("botName")} hint=${say("botHint")} error=${problem && explain(problem)}
       autocomplete="off" autocapitalize="none" spellcheck=${false} required />
-    <button disabled=${busy}>${say("createBot")}</button></form></details>`
+    <${FormButtons} busy=${busy} text=${say("createBot")} close=${close} /></form>`
 }
 
 function OnlyAdminWarning() {
@@ -152,9 +153,11 @@ export function Accounts({ at: [text = ""] }) {
     typing.current = setTimeout(() => wanted ? go("operate", "accounts", wanted) : go("operate", "accounts"), PAUSE_MS)
   }
   return html`<div class="search"><input type="search" aria-label=${say("findAccount")} placeholder=${say("findAccount")} defaultValue=${text} maxlength="100" spellcheck=${false} autocapitalize="none" onInput=${search} />
-      <select aria-label=${say("whichAccounts")} onChange=${event => setFilter(event.target.value)}>${Object.keys(FILTERS).map(key => html`<option value=${key}>${say("which_" + key)}</option>`)}</select></div>
-    <${NewAccount} add=${add} /><${NewBot} add=${add} /><${EventRoute} />
+      <select aria-label=${say("whichAccounts")} onChange=${event => setFilter(event.target.value)}>${Object.keys(FILTERS).map(key => html`<option value=${key}>${say("which_" + key)}</option>`)}</select>
+      <p class="buttons"><${Create} isMain name="new-account" title=${say("newAccount")} Form=${NewAccount} add=${add} />
+        <${Create} name="new-bot" title=${say("newBot")} Form=${NewBot} add=${add} /></p></div>
     ${problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : items.length === 0 && !looking ? html`<${Empty} title=${say("noAccounts")} />` : html`
       <ul class="accounts">${items.map(account => html`<${Account} key=${account.id} account=${account} change=${changed => put(account.id, changed)} drop=${() => put(account.id)} />`)}</ul>`}
-    ${looking ? html`<${Waiting} />` : cursor && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
+    ${looking ? html`<${Waiting} />` : cursor && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}
+    <${EventRoute} />`
 }

@@ -2,6 +2,7 @@
 import { html, useState } from "../preact.js"
 import { dueInWords, timeInWords } from "../ui/dates.js"
 import { count } from "./operate_parts.js"
+import { say } from "../words.js"
 
 const WIDTH = 600, HEIGHT = 120, HALF_DAY_MS = 43200000
 
@@ -22,8 +23,9 @@ function path(points, x, y, stepMs) {
   return drawn
 }
 
-/** lines: for each node [[milliseconds, value], …], oldest first. sum: what the nodes make together at a moment. href: where to look further. */
-export function Chart({ title, href, lines, from, to, stepMs, now, sum, format = count }) {
+/** lines: for each node [[milliseconds, value], …], oldest first. sum: what the nodes make together at a moment. href: where to look further.
+ * none: what it means if all values are zero. */
+export function Chart({ title, href, lines, from, to, stepMs, now, sum, none = say("chartNone"), format = count }) {
   const [at, setAt] = useState(null)
   const label = time => to - from > HALF_DAY_MS ? dueInWords({ at: new Date(time) }) : timeInWords(new Date(time))
   const x = time => (time - from) / (to - from) * WIDTH
@@ -32,6 +34,8 @@ export function Chart({ title, href, lines, from, to, stepMs, now, sum, format =
     const { left, width } = event.currentTarget.getBoundingClientRect()
     setAt(from + Math.round((event.clientX - left) / width * (to - from) / stepMs) * stepMs)
   }
+  const isNew = lines.every(points => points.length < 2)
+  const why = isNew ? say("chartNew") : lines.flat().every(([, value]) => value === 0) && none
   const there = at && lines.flatMap(points => points.filter(([time]) => Math.abs(time - at) < stepMs / 2).map(([, value]) => value))
   return html`<figure class="chart">
     <figcaption>${href ? html`<a href=${href}>${title}</a>` : html`<span>${title}</span>`} <strong>${there?.length ? html`<small>${label(at)}</small> ${format(sum(there))}` : now}</strong></figcaption>
@@ -40,7 +44,7 @@ export function Chart({ title, href, lines, from, to, stepMs, now, sum, format =
         <path class="grid" d="M0 2H${WIDTH}M0 ${HEIGHT / 2}H${WIDTH}M0 ${HEIGHT - 2}H${WIDTH}" />
         ${lines.map((points, n) => html`<path class=${"line-" + n % 6} d=${path(points, x, y, stepMs)} />`)}
         ${there?.length > 0 && html`<path class="cursor" d="M${x(at)} 0V${HEIGHT}" />`}
-      </svg><small class="top">${format(most)}</small>
+      </svg>${why ? html`<small class="why">${why}</small>` : html`<small class="top">${format(most)}</small>`}
     </div>
     <p class="axis"><small>${label(from)}</small><small>${label(to)}</small></p>
   </figure>`

@@ -16,7 +16,7 @@ const Stage = ({ stage, role }) => html`<tr>
   <td class=${"number " + (stage.dead_letters > 0 ? "late" : "")}>${count(stage.dead_letters)}</td></tr>`
 
 const Stages = ({ pipeline: { stages, removed, delivery } }) => html`<${Table} label=${say("chatPipeline")}
-    heads=${[[say("topic")], [say("stage")], [say("depth"), "number"], [say("deadLetters"), "number"]]}>
+    heads=${[[say("topic")], [say("stage")], [say("stageUnfinished"), "number"], [say("jobs_dead"), "number"]]}>
   ${stages.map((stage, i) => html`<${Stage} key=${stage.topic} stage=${stage} role=${i + 1} />`)}
   ${removed.map(stage => html`<${Stage} key=${stage.topic} stage=${stage} role=${say("stageRemoved")} />`)}
   <${Stage} stage=${delivery} role=${say("stageDelivery")} /><//>`
@@ -47,6 +47,6 @@ function Form() {
 
 export function ChatPipeline() {
   const [isOpen, setOpen] = useState(false)
-  return html`<details class="chat-pipeline" onToggle=${event => setOpen(event.currentTarget.open)}>
+  return html`<details class="card chat-pipeline" onToggle=${event => setOpen(event.currentTarget.open)}>
     <summary>${say("chatPipeline")}</summary>${isOpen && html`<${Form} />`}</details>`
 }

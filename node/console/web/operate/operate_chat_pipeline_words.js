@@ -11,6 +11,7 @@ learn({
   pipelineStrict: ["Strict: refuse messages rather than bypass a stage",
     "Strict : refuser les messages plutôt que de contourner une étape"],
   stage: ["Stage", "Étape"],
+  stageUnfinished: ["Unfinished", "Inachevés"],
   stageRemoved: ["Removed", "Retirée"],
   stageDelivery: ["Delivery", "Remise"],
   stageUnusable: ["Missing or unsuitable", "Absente ou inadaptée"],

@@ -2,17 +2,17 @@
 import { html, useEffect, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
+import { Backlogs, Totals, useBacklogs } from "./operate_backlogs.js"
 import { Layout, Weights, hasLayout } from "./operate_layout.js"
 import { Lines, bySort } from "./operate_logs.js"
-import { Dot, Table, bytes, count, nameOf, span, useFresh } from "./operate_parts.js"
-import { Backlogs } from "./operate_queues.js"
+import { Dot, Outdated, Table, bytes, count, nameOf, nodesOf, span, useFresh } from "./operate_parts.js"
 import { Traffic } from "./operate_traffic.js"
 import { Empty, Menu, Waiting, complain, tell } from "../ui/parts.js"
 import { to } from "../ui/route.js"
 import { Text } from "../chat/text.js"
 import { explain, locale, say } from "../words.js"
 
-const LOOK_MS = 5000, BACKUPS_SHOWN = 5
+const LOOK_MS = 5000, BACKUPS_SHOWN = 5, ERRORS_SHOWN = 4
 
 // ---- nodes ----
 
@@ -32,25 +32,25 @@ const order = (node, again) => {
   ]
 }
 
-const clockIn = ahead => ahead === undefined ? "" : Math.abs(ahead) < 100 ? say("right") : say(ahead > 0 ? "ahead" : "behind", { span: span(Math.abs(ahead)) })
+const clockIn = ahead => ahead === undefined ? "?" : Math.abs(ahead) < 100 ? say("right") : say(ahead > 0 ? "ahead" : "behind", { span: span(Math.abs(ahead)) })
 
 function Node({ node, n, ahead, again, isLaidOut }) {
   const live = node.state === "lost" ? {} : node // an unreachable node's last report is not its present state
-  const number = (value, show = count, extra = "") => html`<td class=${"number" + extra}>${value === undefined ? "?" : show(value)}</td>`
+  const number = (value, show = count) => html`<td class="number extra">${value === undefined ? "?" : show(value)}</td>`
   return html`<tr>
     <th scope="row"><${Dot} n=${n} /><bdi title=${node.id}>${nameOf(node)}</bdi></th>
     <td><span class=${"state " + (node.state === "up" ? "good" : "bad")}>${say("state_" + node.state)}</span>${node.role === "learner" && !isLaidOut ? " " + say("learner") : ""}
       ${node.health_reason && html`<br /><small>${say(node.health === "recovering" ? "recovering" : "fault_" + node.health_reason)}</small>`}</td>
-    ${number(live.leads)}${number(live.lag, count, " extra")}${number(live.cpu_percent, percent => count(percent) + " %", " extra")}
-    ${number(live.memory_bytes, bytes, " extra")}${number(live.disk_free_bytes, bytes, " extra")}<td class="number extra">${clockIn(ahead)}</td>
-    <td class="extra"><time title=${live.since && inFull(new Date(live.since))}>${live.since && past(new Date(live.since))}</time></td><td class="extra">${node.version}</td>
+    ${number(live.leads)}${number(live.lag)}${number(live.cpu_percent, percent => count(percent) + " %")}
+    ${number(live.memory_bytes, bytes)}${number(live.disk_free_bytes, bytes)}<td class="number extra">${clockIn(live === node ? ahead : undefined)}</td>
+    <td class="extra"><time title=${live.since && inFull(new Date(live.since))}>${live.since ? past(new Date(live.since)) : "?"}</time></td><td class="extra">${node.version}</td>
     <td><${Menu} icon="more" label=${say("moreAbout", { name: nameOf(node) })} actions=${order(node, again)} /></td></tr>`
 }
 
 function Nodes({ nodes, again, isLaidOut }) {
   const [clock] = useFresh("/cluster/clock", 3 * LOOK_MS)
-  const number = (text, extra = " extra") => [text, "number" + extra], ahead = id => clock?.nodes.find(one => one.id === id)?.ahead_ms
-  return html`<${Table} label=${say("nodes")} heads=${[[say("node")], [say("state")], number(say("leads"), ""), number(say("lag")),
+  const number = text => [text, "number extra"], ahead = id => clock?.nodes.find(one => one.id === id)?.ahead_ms
+  return html`<${Table} label=${say("nodes")} look="node-table" heads=${[[say("node")], [say("state")], number(say("leads")), number(say("lag")),
     number(say("cpu")), number(say("memory")), number(say("diskFree")), number(say("clock")), [say("runsSince"), "extra"], [say("version"), "extra"], null]}>
     ${nodes.map((node, n) => html`<${Node} key=${node.id} node=${node} n=${n} ahead=${ahead(node.id)} again=${again} isLaidOut=${isLaidOut} />`)}<//>`
 }
@@ -66,11 +66,12 @@ const awaitsStart = (line, nodes) => line.msg === "peer unreachable" &&
 
 function Failures({ nodes }) {
   const [found, problem] = useFresh("/logs?limit=200&since=1h&q=" + encodeURIComponent(FAILURES), 3 * LOOK_MS)
-  const lines = found?.filter(line => !awaitsStart(line, nodes))
-  return html`<section class="card"><h2><a href=${to("operate", "logs", "level>=warn")}>${say("newestErrors")}</a></h2>
+  const lines = found?.filter(line => !awaitsStart(line, nodes)), silent = found?.at(-1).silent?.length
+  return html`<section class="card errors"><h2><a href=${to("operate", "logs", "level>=warn")}>${say("newestErrors")}</a></h2>
+    ${silent > 0 && html`<p class="error">${say("silentNodes", { n: silent })}</p>`}
     ${problem ? html`<p class="error">${explain(problem)}</p>` : !lines ? html`<${Waiting} />`
-      : lines.length === 1 ? html`<p class="hint">${say("noErrors")}</p>`
-        : html`<ul class="lines">${bySort(lines.slice(0, -1)).slice(0, 8).map(([line, n]) => html`<li key=${line.ts}><${Lines} line=${line} n=${n} /></li>`)}</ul>`}</section>`
+      : lines.length === 1 ? html`<p class="hint">${say(silent > 0 ? "noOtherErrors" : "noErrors")}</p>`
+        : html`<ul class="lines">${bySort(lines.slice(0, -1)).slice(0, ERRORS_SHOWN).map(([line, n]) => html`<li key=${line.ts}><${Lines} line=${line} n=${n} /></li>`)}</ul>`}</section>`
 }
 
 /** They count as late by the rule of the alert BelfryBackupIncrementsOld. */
@@ -135,11 +136,15 @@ function Unfinished({ cluster: { nodes, upgrade_held } }) {
 }
 
 export function Cluster() {
-  const [cluster, problem, again] = useFresh("/cluster", LOOK_MS)
-  if (!cluster) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
-  return html`<${Banner} cluster=${cluster} /><${Unfinished} cluster=${cluster} /><${Nodes} nodes=${cluster.nodes} again=${again} isLaidOut=${hasLayout(cluster)} />
-    <${Layout} cluster=${cluster} /><${Weights} cluster=${cluster} /><${Traffic} nodes=${cluster.nodes} />
-    <div class="cards"><div><section class="card"><h2><a href=${to("operate", "queues")}>${say("longestWaits")}</a></h2><${Backlogs} limit=${5} /></section>
-      <${Availability} /></div><div><${Failures} nodes=${cluster.nodes} /><${Mails} />
-      ${cluster.makes_backups ? html`<${Backup} />` : html`<section class="card"><h2>${say("backup")}</h2><p>${say("noBackups")}</p></section>`}</div></div>`
+  const [found, problem, again] = useFresh("/cluster", LOOK_MS), backlogs = useBacklogs()
+  if (!found) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
+  const nodes = nodesOf(found), cluster = { ...found, nodes }
+  return html`${problem ? html`<${Outdated} problem=${problem} />` : html`<${Banner} cluster=${cluster} />`}
+    <${Unfinished} cluster=${cluster} /><${Totals} ...${backlogs} />
+    <section class="totals"><h2>${say("nodes")}</h2><${Nodes} nodes=${nodes} again=${again} isLaidOut=${hasLayout(cluster)} /></section>
+    <div class="cards"><${Backlogs} ...${backlogs} /><${Failures} nodes=${nodes} /><${Mails} /></div>
+    <${Layout} cluster=${cluster} /><${Traffic} nodes=${nodes} />
+    <div class="cards"><${Availability} />
+      ${cluster.makes_backups ? html`<${Backup} />` : html`<section class="card"><h2>${say("backup")}</h2><p>${say("noBackups")}</p></section>`}</div>
+    <${Weights} cluster=${cluster} />`
 }

@@ -2,7 +2,7 @@
  * page writes on. What is drawn are the page's own writes, and where it had to wait. */
 import { html, useEffect, useRef, useState } from "../preact.js"
 import { call, renew } from "../net/api.js"
-import { Dot, count, nameOf, span } from "./operate_parts.js"
+import { Dot, count, nameOf, nodesOf, span } from "./operate_parts.js"
 import { complain } from "../ui/parts.js"
 import { explain, say } from "../words.js"
 
@@ -78,7 +78,7 @@ async function restart(run, id) {
   const before = await send(id), away = { id, from: now() }
   run.away.push(away)
   const back = await until(nodes => nodes.find(node => node.id === id && node.state === "up" && node.since !== before.since), BACK_MS)
-  if (!back) throw new Error(say("notBack", { name: nameOf(before) }))
+  if (!back) throw new Error(say("notBack", { name: nameOf(run.nodes.find(node => node.id === id)) }))
   away.to = now()
 }
 
@@ -118,7 +118,7 @@ export function Drill() {
   const [run, setRun] = useState(null), [, drawn] = useState(0), current = useRef(null)
   const goes = run && !run.ended
   const begin = async () => {
-    const { nodes } = await call("GET", "/cluster")
+    const nodes = nodesOf(await call("GET", "/cluster"))
     const next = current.current = { nodes, from: now(), writes: [], away: [], lost: 0 }
     setRun(next)
     await drill(next).catch(problem => { next.problem = problem })
@@ -131,9 +131,9 @@ export function Drill() {
     return () => clearInterval(timer)
   }, [goes])
   useEffect(() => () => { if (current.current) current.current.stopped = current.current.over = true }, []) // who leaves the view ends the drill behind the node at hand
-  return html`<p class="lead">${say("drillLead")}</p>
+  return html`<section class="card drill-start"><h2>${say("drillTitle")}</h2><p class="lead">${say("drillLead")}</p>
     <p class="buttons">${goes ? html`<button type="button" class="second" disabled=${run.stopped} onClick=${() => { run.stopped = true }}>${say("stopDrill")}</button>`
-      : html`<button type="button" onClick=${() => begin().catch(complain)}>${say(run ? "drillAgain" : "startDrill")}</button>`}</p>
+      : html`<button type="button" onClick=${() => begin().catch(complain)}>${say(run ? "drillAgain" : "startDrill")}</button>`}</p></section>
     <div role="status">${run?.ended && (run.problem && !run.lost ? html`<p class="error">${run.problem.code ? explain(run.problem) : run.problem.message}</p>`
       : html`<p class=${run.lost ? "banner bad" : "banner good"}>${say(run.lost ? "drillBad" : "drillGood", { lost: count(run.lost), n: run.away.length, count: count(run.writes.length), span: span(longest(run)) })}</p>`)}</div>
     ${run && html`<${Drawing} run=${run} to=${run.ended ?? now()} />`}`

@@ -41,6 +41,6 @@ function Form() {
 
 export function EventRoute() {
   const [isOpen, setOpen] = useState(false)
-  return html`<details class="event-route" onToggle=${event => setOpen(event.currentTarget.open)}>
+  return html`<details class="card event-route" onToggle=${event => setOpen(event.currentTarget.open)}>
     <summary>${say("eventRoute")}</summary>${isOpen && html`<${Form} />`}</details>`
 }

@@ -5,8 +5,9 @@ import { past } from "../ui/dates.js"
 import { GroupCharts } from "./operate_group_charts.js"
 import { DeadLetters, Messages } from "./operate_job_lists.js"
 import { Consumers, FindJob, GroupSettings, LOOK_MS, PauseButton } from "./operate_jobs.js"
-import { Figure, count, span, useFresh } from "./operate_parts.js"
-import { LATE_MS, Reasons } from "./operate_reasons.js"
+import { Figure, Outdated, count, useFresh } from "./operate_parts.js"
+import { Reasons } from "./operate_reasons.js"
+import { STATES, Tiles, titleOf } from "./operate_states.js"
 import { Tabs } from "./operate_tabs.js"
 import { TakeJob } from "./operate_take.js"
 import { Tenant } from "./operate_tenant.js"
@@ -16,20 +17,19 @@ import { Empty, Waiting, complain, tell } from "../ui/parts.js"
 import { explain, say } from "../words.js"
 
 function jobTabs(topic, group, delayed, again) {
-  const { group: name, depth, in_flight, waiting, dead_letters, delivered, acked, oldest_id } = group
+  const { group: name, waiting, dead_letters, delivered, acked, oldest_id } = group
   const ofTopic = (list, version) => html`<${Messages} topic=${topic} list=${list} version=${version} again=${again} />`
-  const ofState = (state, title, total, more) => ({ name: state, title: say(title), total,
+  const ofState = (state, more) => ({ name: state, title: titleOf(state), total: group[STATES[state]],
     show: () => html`<${Messages} topic=${topic} group=${name} list=${"/jobs?state=" + state}
-      version=${`${total} ${delivered}`} again=${again} ...${more} />` })
+      version=${`${group[STATES[state]]} ${delivered}`} again=${again} ...${more} />` })
   return [
-    ofState("ready", "depth", depth, { fallback: oldest_id && ofTopic("/messages?from=" + oldest_id, 0) }),
-    ofState("in_flight", "inFlight", in_flight),
-    ofState("waiting", "retryingJobs", waiting,
-      { fallback: ofTopic("/delayed-messages?group=" + encodeURIComponent(name), waiting) }),
+    ofState("ready", { fallback: oldest_id && ofTopic("/messages?from=" + oldest_id, 0) }),
+    ofState("in_flight"),
+    ofState("waiting", { fallback: ofTopic("/delayed-messages?group=" + encodeURIComponent(name), waiting) }),
     { name: "delayed", title: say("delayedJobs"), total: delayed, show: () => ofTopic("/delayed-messages", delayed) },
-    { name: "dead", title: say("deadLetters"), total: dead_letters, isLate: dead_letters > 0,
+    { name: "dead", title: titleOf("dead"), total: dead_letters, isLate: dead_letters > 0,
       show: () => html`<${DeadLetters} path=${pathOf(topic, name)} total=${dead_letters} again=${again} />` },
-    ofState("done", "doneJobs", undefined, { version: acked, empty: "noDoneJobs" }),
+    ofState("done", { version: acked, empty: "noDoneJobs" }),
   ].map(tab => ({ ...tab, name: "jobs-" + tab.name }))
 }
 
@@ -54,16 +54,16 @@ export function Group({ topic, name, gone }) {
     return html`<${Tenant} topic=${topic} group=${name} tenant=${chosen.tenant} changed=${again}
       close=${() => setChosen(null)} />`
   }
-  const isUpgrading = refusal?.code === "upgrading", delayed = counts?.delayed ?? 0, shared = { path, group, again }
+  const isUpgrading = refusal?.code === "upgrading", delayed = counts?.delayed, shared = { path, group, again }
   const tabs = [...jobTabs(topic, group, delayed, again), {
     name: "setup", title: say("settings"), form: !isUpgrading && html`<${GroupSettings} ...${shared} />`,
     show: () => html`${!isUpgrading && html`<${TenantSettingsList} path=${path} choose=${choose} />`}
       <${GroupWebhook} topic=${topic} group=${name} /><${Removal} ...${shared} gone=${gone} />`,
   }]
-  return html`<${Reasons} group=${group} delayed=${delayed} />
+  return html`${problem ? html`<${Outdated} problem=${problem} />`
+      : html`<${Reasons} group=${group} delayed=${delayed} />`}
+    <${Tiles} of=${group} />
     <div class="group-head"><dl class="figures">
-        <${Figure} name=${say("oldest")} late=${group.oldest_age_ms > LATE_MS}>
-          ${group.oldest_age_ms ? span(group.oldest_age_ms) : "–"}<//>
         <${Figure} name=${say("doneEver")}>${count(group.acked)}<//>
         <${Figure} name=${say("lastActive")}>${past(new Date(group.active_at))}<//></dl>
       ${!isUpgrading && html`<${PauseButton} ...${shared} />`}</div>
@@ -71,8 +71,8 @@ export function Group({ topic, name, gone }) {
     <div class="beside"><${Tabs} label=${say("jobsByState")} tabs=${tabs} first=${tabs.find(tab => tab.total)?.name} />
       <div class="aside">
         ${group.tenants > 0 && html`<${Tenants} path=${path} total=${group.tenants} choose=${choose} />`}
+        ${consumers && html`<${Consumers} page=${consumers} />${moreConsumers}`}
         ${isUpgrading ? html`<p class="hint upgrading">${say("jobsUpgrading")}</p>`
         : html`<${FindJob} path=${path} />`}
-        ${consumers && html`<${TakeJob} path=${path} changed=${again} />
-          <${Consumers} page=${consumers} />${moreConsumers}`}</div></div>`
+        ${consumers && html`<${TakeJob} path=${path} changed=${again} />`}</div></div>`
 }

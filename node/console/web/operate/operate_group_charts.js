@@ -46,8 +46,8 @@ export function GroupCharts({ path, group }) {
     const points = samples.filter(one => one[name] !== undefined).map(one => [one.at, one[name]])
     return html`<${Chart} title=${say(title)} lines=${[points]} from=${Math.min(samples[0].at, to - SHORTEST_MS)}
       to=${to} stepMs=${MINUTE_MS} sum=${values => Math.max(...values)}
-      now=${points.length > 0 ? count(points.at(-1)[1]) : "…"} />`
+      now=${points.length > (name === "depth" ? 0 : 1) ? count(points.at(-1)[1]) : "…"} />`
   }
   return html`<div class="charts of-group">
-    ${chart("depth", "depth")}${chart("isDone", "acked")}${chart("failsRate", "failed")}</div>`
+    ${chart("jobs_ready", "depth")}${chart("isDone", "acked")}${chart("failsRate", "failed")}</div>`
 }

@@ -3,8 +3,10 @@ import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
 import { DeadChildren } from "./operate_children.js"
+import { FormButtons } from "./operate_create.js"
 import { ForkSummary, Format, asText, getExact } from "./operate_message.js"
 import { Table, count } from "./operate_parts.js"
+import { headsOf } from "./operate_states.js"
 import { Name, Refusal } from "./operate_topic.js"
 import { Field, complain, tell, useSubmit } from "../ui/parts.js"
 import { explainField, say } from "../words.js"
@@ -12,7 +14,7 @@ import { explainField, say } from "../words.js"
 export const LOOK_MS = 5000
 
 export function Consumers({ page }) {
-  const heads = [[say("consumer")], [say("inFlight"), "number"], [say("lastActive")]]
+  const heads = [[say("consumer")], ...headsOf(["in_flight"]), [say("lastActive")]]
   const row = ({ type, name, in_flight, seen_at }) => html`<tr>
     <th scope="row">${name ? html`<bdi>${name}</bdi>` : html`<span class="hint">${say("consumer_" + type)}</span>`}</th>
     <td class="number">${count(in_flight)}</td><td>${seen_at && past(new Date(seen_at))}</td></tr>`
@@ -74,17 +76,17 @@ export function GroupSettings({ path, group, again }) {
     <button disabled=${busy}>${say("save")}</button></form></section>`
 }
 
-export function NewGroup({ pathOf, again }) {
-  const [busy, problem, submit] = useSubmit(async ({ name, start }, form) => {
+export function NewGroup({ pathOf, again, close }) {
+  const [busy, problem, submit] = useSubmit(async ({ name, start }) => {
     await call("PUT", pathOf(name.trim()), { start })
-    form.reset()
+    close()
     again()
   })
-  return html`<section class="new-group"><h2>${say("newGroup")}</h2><form onSubmit=${submit}>
-    <div class="row"><${Name} name="name" label=${say("name")} required pattern=".*[^\\s.].*" />
+  return html`<form class="new-group" onSubmit=${submit}>
+    <${Name} name="name" label=${say("name")} required pattern=".*[^\\s.].*" />
       <${Field} as="select" name="start" label=${say("groupStart")}><option value="start">${say("atOldest")}</option>
-        <option value="end">${say("atEnd")}</option><//></div>
-    <${Refusal} problem=${problem} /><button disabled=${busy}>${say("create")}</button></form></section>`
+        <option value="end">${say("atEnd")}</option><//>
+    <${Refusal} problem=${problem} /><${FormButtons} busy=${busy} close=${close} /></form>`
 }
 
 const Detail = ({ name, value }) =>
@@ -114,6 +116,6 @@ export function FindJob({ path }) {
   })
   return html`<section class="find-job"><h2>${say("findJob")}</h2><form onSubmit=${submit}>
     <${Name} name="job" label=${say("messageId")} required pattern=" *[0-9]+-[0-9]+ *" />
-    <${Refusal} problem=${problem} /><button disabled=${busy}>${say("showJob")}</button></form>
+    <${Refusal} problem=${problem} /><button class="second" disabled=${busy}>${say("showJob")}</button></form>
     ${job && html`<${JobState} job=${job} />`}</section>`
 }

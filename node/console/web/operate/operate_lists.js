@@ -2,6 +2,7 @@
 import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
+import { Create, FormButtons } from "./operate_create.js"
 import { Table, count, usePages } from "./operate_parts.js"
 import { Empty, Field, Share, complain, tell, useSubmit } from "../ui/parts.js"
 import { explain, explainField, say } from "../words.js"
@@ -9,10 +10,9 @@ import { explain, explainField, say } from "../words.js"
 const DAY_MS = 86400000
 const When = ({ at }) => html`<time title=${inFull(new Date(at))}>${past(new Date(at))}</time>`
 
-export function Invitations() {
-  const { items, footer, change } = usePages("/auth/invitations"),
-    [link, setLink] = useState(null)
-  const [busy, problem, submit] = useSubmit(async ({ note, uses, days }, form) => {
+function NewInvitation({ change, close }) {
+  const [link, setLink] = useState(null)
+  const [busy, problem, submit] = useSubmit(async ({ note, uses, days }) => {
     const made = await call("POST", "/auth/invitations", {
       note,
       max_uses: Number(uses),
@@ -20,24 +20,29 @@ export function Invitations() {
     })
     setLink(made.url ?? `${location.origin}/#/signup/${made.code}`)
     change(all => [made, ...all.filter(one => one.id !== made.id)])
-    form.reset()
   })
+  if (link) return html`<${Share} address=${link} text=${say("signupLinkOnce")} close=${close} />`
+  return html`<form onSubmit=${submit}>
+    <${Field} name="note" label=${say("note")} autocomplete="off" error=${explainField(problem, "note")} />
+    <div class="row"><${Field} name="uses" type="number" min="1" required defaultValue="1" label=${say("signupUses")} />
+      <${Field} name="days" type="number" min="1" required defaultValue="7" label=${say("signupDays")} /></div>
+    ${problem && html`<p class="error" role="alert">${problem.errors?.[0]?.detail ?? explain(problem)}</p>`}
+    <${FormButtons} busy=${busy} text=${say("makeSignupLink")} close=${close} /></form>`
+}
+
+export function Invitations() {
+  const { items, footer, change } = usePages("/auth/invitations")
   const revoke = ({ id }) =>
     call("DELETE", "/auth/invitations/" + id).then(() => change(all => all.filter(one => one.id !== id)), complain)
-  return html`<p class="hint">${say("signupInvitationsHint")}</p>
-    <form onSubmit=${submit}><div class="row"><${Field} name="note" label=${say("note")} autocomplete="off"
-      error=${explainField(problem, "note")} />
-        <${Field} name="uses" type="number" min="1" required defaultValue="1" label=${say("signupUses")} />
-        <${Field} name="days" type="number" min="1" required defaultValue="7" label=${say("signupDays")} /></div>
-      ${problem && html`<p class="error" role="alert">${problem.errors?.[0]?.detail ?? explain(problem)}</p>`}
-        <button disabled=${busy}>${say("makeSignupLink")}</button></form>
-    ${link && html`<${Share} key=${link} address=${link} text=${say("signupLinkOnce")} close=${() => setLink(null)} />`}
+  return html`<div class="section-head"><p class="hint">${say("signupInvitationsHint")}</p>
+      <${Create} isMain name="new-invitation" title=${say("newSignupLink")}
+        Form=${NewInvitation} change=${change} /></div>
     ${
       items?.length === 0
-        ? html`<${Empty} title=${say("noSignupInvitations")} />`
+        ? html`<${Empty} title=${say("noSignupInvitations")}><p>${say("noSignupInvitationsWhy")}</p><//>`
         : items &&
           html`
-      <${Table} label=${say("signupInvitations")}
+      <${Table} label=${say("signupInvitations")} look="named"
         heads=${[[say("note")], [say("signupUsed"), "number"], [say("signupExpires"), "extra"], null]}>
         ${items.map(
           one => html`<tr key=${one.id}><td><bdi>${one.note || "–"}</bdi></td><td class="number">
@@ -58,11 +63,11 @@ export function Communities() {
     }, complain)
   return html`${
     items?.length === 0
-      ? html`<${Empty} title=${say("noCommunities")} />`
+      ? html`<${Empty} title=${say("noCommunities")}><p>${say("noCommunitiesWhy")}</p><//>`
       : items &&
         html`
-    <${Table} label=${say("spaces")} heads=${[[say("name")], [say("members"), "number"], [say("communityAccess")],
-      [say("createdWhen"), "extra"], null]}>
+    <${Table} label=${say("spaces")} look="named" heads=${[[say("name")], [say("members"), "number"],
+      [say("communityAccess")], [say("createdWhen"), "extra"], null]}>
       ${items.map(
         one => html`<tr key=${one.id}><th scope="row"><bdi title=${one.description}>${one.name}</bdi></th>
           <td class="number">${count(one.members)}</td>

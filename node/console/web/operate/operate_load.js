@@ -46,7 +46,7 @@ function NodeLoad() {
   if (!metrics) return html`<${Waiting} />`
   return html`<div class=${metrics.overloaded ? "banner bad" : "banner good"} role="status">
       ${metrics.overloaded ? say("nodeOverloaded") : say("nodeKeepsUp")}</div>
-    <div class="cards"><div><${Memory} metrics=${metrics} /></div><div><${Admission} metrics=${metrics} /></div></div>`
+    <div class="cards"><${Memory} metrics=${metrics} /><${Admission} metrics=${metrics} /></div>`
 }
 
 function Usage({ page: { items, measured_at: measuredAt, quota_bytes: quota } }) {
@@ -55,7 +55,8 @@ function Usage({ page: { items, measured_at: measuredAt, quota_bytes: quota } })
     ["message_bytes", say("usageMessages")], ["file_bytes", say("usageFiles")],
     ["community_bytes", say("usageCommunities")]]
   const heads = [[say("username")], [say("usageTotal"), "number"], ...parts.map(([, text]) => [text, "number extra"])]
-  return html`<p>${say("usageMeasured", { when: past(new Date(measuredAt)) })}
+  return html`${items.length === 0 && html`<p>${say("usageNone")}</p>`}
+    <p class="hint">${say("usageMeasured", { when: past(new Date(measuredAt)) })}
       ${quota > 0 && " " + say("usageQuota", { size: bytes(quota) })}</p>
     ${items.length > 0 && html`<${Table} label=${say("largestAccounts")} heads=${heads}>${items.map(item => html`
       <tr key=${item.id}><th scope="row"><bdi>${item.username ?? item.id ?? say("usageNoOwner")}</bdi>

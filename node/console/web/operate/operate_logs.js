@@ -10,7 +10,7 @@ import { explain, locale, say } from "../words.js"
 const PAGE = 100, FOLLOW_MS = 2000, LONG = 200
 const SINCE = ["15m", "1h", "1d", "7d", ""]
 // What a console requests without naming its user.
-const WITHOUT_CONSOLE = "route!=/ route!=/console/* route!=/favicon.ico route!=/v1/auth/cookie route!=/v1/auth/options route!=/v1/auth/providers status!=101"
+const WITHOUT_CONSOLE = "route!=/ route!=/console/* route!=/favicon.ico route!=/sw.js route!=/v1/auth/cookie route!=/v1/auth/options route!=/v1/auth/providers status!=101"
 const EXAMPLES = ["level>=warn", "status>=500", "duration_ms>=1000", "msg=audit"]
 
 // ---- searches (docs/operations/logs.md) ----
@@ -30,7 +30,7 @@ const path = (query, since, more = "") => `/logs?limit=${PAGE}&q=${encodeURIComp
 
 /** What matters most of a line, in the order in which people read it. */
 function summary({ msg, method, path, route, status, error, action, about, duration_ms, detail }) {
-  const what = msg === "request" ? [method, path ?? route, status, error] : msg === "audit" ? [action, about] : [msg, detail]
+  const what = msg === "request" ? [method, path ?? route, status, error] : msg === "audit" ? [action, about] : [detail ? msg + ":" : msg, detail]
   return [...what, msg === "request" && duration_ms >= 100 ? count(duration_ms) + " ms" : ""].filter(part => part !== undefined && part !== "").map(part => String(part).slice(0, 2 * LONG))
 }
 

@@ -17,10 +17,10 @@ function Own() {
   const { items, footer } = usePages("/topics"),
     { id, role } = user.get()
   const mayOpen = topic => role === "admin" || topic.owner === id // the list also has topics that name the user
-  return html`<${NewTopic} open=${name => go("me", "topics", name)} />
+  return html`<div class="search"><${NewTopic} open=${name => go("me", "topics", name)} /></div>
     ${
       items?.length === 0
-        ? html`<${Empty} title=${say("noTopics")} />`
+        ? html`<${Empty} title=${say("noTopics")}><p>${say("noTopicsNext")}</p><//>`
         : items &&
           html`<${Table} label=${say("ownTopics")} heads=${[[say("topic")], [say("ownedBy")], [say("kept"), "number"]]}>
       ${items.map(

@@ -2,7 +2,7 @@
 import { html, useEffect, useMemo, useRef, useState } from "../preact.js"
 import { Waiting } from "../ui/parts.js"
 import { moreButton, readPages, useList } from "../ui/paged_list.js"
-import { explain, locale } from "../words.js"
+import { explain, locale, say } from "../words.js"
 
 /** What a path gives, asked for again while somebody looks: [content, problem, again, the button for a further page]. */
 export function useFresh(path, everyMs, get = readPages) {
@@ -40,7 +40,7 @@ const number = new Intl.NumberFormat(locale, { maximumFractionDigits: 0 }), smal
 /** 12,345 · 9.6 · 0.31 */
 export const count = value => (value < 10 ? small : number).format(value)
 
-const units = steps => steps.map(([unit, size]) => [size, new Intl.NumberFormat(locale, { style: "unit", unit, unitDisplay: "short", maximumSignificantDigits: size >= 60000 ? 2 : 3 })])
+const units = steps => steps.map(([unit, size]) => [size, new Intl.NumberFormat(locale, { style: "unit", unit, unitDisplay: unit === "byte" ? "long" : "short", maximumSignificantDigits: size >= 60000 ? 2 : 3 })])
 const inUnits = units => value => {
   const [size, format] = units.findLast(([size]) => value >= size) ?? units[0]
   return format.format(value / size)
@@ -50,15 +50,24 @@ export const span = inUnits(units([["millisecond", 1], ["second", 1000], ["minut
 /** "1.5 GB" */
 export const bytes = inUnits(units([["byte", 1], ["kilobyte", 1e3], ["megabyte", 1e6], ["gigabyte", 1e9], ["terabyte", 1e12]]))
 
-/** How a node is called: by its address, or else by the beginning of its id. */
-export const nameOf = node => node.address ?? node.id.slice(0, 8)
+/** A node's address, or else the end of its id: an id begins with its time of creation, which nodes may share. */
+export const nameOf = node => node.address || "…" + node.id.slice(-8)
+
+/** The cluster's nodes by address, so that 9 comes before 10. A single node may have no address for peers, and is
+ * then called by this page's. */
+export const nodesOf = ({ nodes }) => nodes.length === 1 ? [{ ...nodes[0], address: nodes[0].address || location.host }]
+  : [...nodes].sort((a, b) => nameOf(a).localeCompare(nameOf(b), "en", { numeric: true }))
+
+/** Stands above what useFresh() could not renew. */
+export const Outdated = ({ problem }) =>
+  problem && html`<div class="caution" role="status">${say("outdatedPage")} ${explain(problem)}</div>`
 
 /** Nodes are told apart by a colour of their own, everywhere. */
 export const Dot = ({ n }) => html`<i class=${"dot line-" + n % 6} aria-hidden="true"></i>`
 
 /** heads: a text for each column; with a class: [text, class]; null: what is below says enough. */
-export const Table = ({ label, heads, children }) => html`<div class="table" role="region" aria-label=${label} tabindex="0"><table>
+export const Table = ({ label, heads, look = "", children }) => html`<div class=${"table " + look} role="region" aria-label=${label} tabindex="0"><table>
   <thead><tr>${heads.map(head => head === null ? html`<td></td>` : html`<th scope="col" class=${head[1]}>${head[0]}</th>`)}</tr></thead>
   <tbody>${children}</tbody></table></div>`
 
-export const Figure = ({ name, children, late }) => html`<div class=${late ? "late" : ""}><dt>${name}</dt><dd>${children}</dd></div>`
+export const Figure = ({ name, children }) => html`<div><dt>${name}</dt><dd>${children}</dd></div>`

@@ -3,9 +3,8 @@ import { html } from "../preact.js"
 import { past } from "../ui/dates.js"
 import { isPaused } from "./operate_jobs.js"
 import { count, span } from "./operate_parts.js"
+import { LATE_MS, isLate } from "./operate_states.js"
 import { say } from "../words.js"
-
-export const LATE_MS = 60000 // a backlog of this age is worth a look
 
 /** [whether it needs attention, a sentence] */
 function verdictOf(group, delayed) {
@@ -15,8 +14,8 @@ function verdictOf(group, delayed) {
     return [true, say("workersSilent", { when: past(new Date(group.active_at)) })]
   }
   if (group.held_tenants > 0) return [true, say("tenantsHeld", { n: group.held_tenants })]
-  if (group.depth > 0) return [group.oldest_age_ms > LATE_MS, say("awaitsWorkers")]
-  return [false, say(group.waiting + delayed > 0 ? "awaitsTime" : "nothingWaits")]
+  if (group.depth > 0) return [isLate(group), say("awaitsWorkers")]
+  return [false, say(group.waiting > 0 ? "awaitsRetry" : delayed > 0 ? "awaitsTime" : "nothingWaits")]
 }
 
 /** [reason, count]. Earlier releases stored no reasons. */
@@ -34,12 +33,15 @@ function limitsOf(group, prefix) {
 }
 
 export function Reasons({ group, delayed }) {
-  const [isBad, verdict] = verdictOf(group, delayed), drops = dropsOf(group)
+  const [isBad, verdict] = verdictOf(group, delayed), drops = dropsOf(group), dead = group.dead_letters
   const [limits, tenantLimits] = ["", "tenant_"].map(prefix => limitsOf(group, prefix))
-  return html`<div class=${"banner reasons " + (isBad ? "bad" : "good")}><p role="status"><b>${verdict}</b></p>
+  return html`<div class=${"banner reasons " + (isBad || dead > 0 ? "bad" : "good")}>
+    <p role="status"><b>${verdict}</b></p>
+    ${dead > 0 && html`<p>${say("haveDied", { n: dead, count: count(dead) })}</p>`}
     ${limits && html`<p class="limits">${limits}</p>`}
     ${tenantLimits && html`<p class="limits">${say("eachTenant", { limits: tenantLimits })}</p>`}
-    ${group.busy_key !== undefined && html`<p>${say("busyKey", { n: group.parked })} <bdi>${group.busy_key}</bdi></p>`}
+    ${group.busy_key !== undefined && html`<p>
+      ${say("busyKey", { n: group.parked, count: count(group.parked) })} <bdi>${group.busy_key}</bdi></p>`}
     ${drops.length > 0 && html`<p class="drops">${say("droppedJobs")}${" "}
       ${drops.map(([reason, n]) => `${say("drop_" + reason)} (${count(n)})`).join(" · ")}</p>`}</div>`
 }

@@ -3,6 +3,7 @@ import { html, useEffect, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { dueInWords, inFull, zone } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
+import { Create, FormButtons } from "./operate_create.js"
 import { LOOK_MS } from "./operate_jobs.js"
 import { FORMATS, asText, checkDigits, contentOf, formatOf, getExact, invalid } from "./operate_message.js"
 import { count, span, useFresh } from "./operate_parts.js"
@@ -78,8 +79,7 @@ function ScheduleForm({ schedule: current, save, cancel }) {
     <${Name} as="textarea" name="body" rows="3" label=${say("messageBody")} error=${error("message/body")}
       defaultValue=${asText(schedule.message.body)} />
     <${Refusal} problem=${problem} fields=${[kind, ...OPTIONS, "name", "message/body", "message/key"]} />
-    <p class="buttons"><button disabled=${busy}>${say(schedule.name ? "save" : "create")}</button>
-      ${cancel && html`<button type="button" class="second" onClick=${cancel}>${say("cancel")}</button>`}</p></form>`
+    <${FormButtons} busy=${busy} text=${say(schedule.name ? "save" : "create")} close=${cancel} /></form>`
 }
 
 const Run = ({ label, at }) =>
@@ -141,30 +141,32 @@ function useList({ topic, cursor, version, changed }) {
     ? html`<${More} topic=${topic} cursor=${page?.next_cursor} version=${version} changed=${changed} />`
     : html`<li><button type="button" class="quiet" onClick=${() => setShowsMore(true)}>${say("showMore")}</button></li>`
   const item = one => html`<${Schedule} key=${one.name} schedule=${one} changed=${changed} />`
-  return [page && html`${page.items.map(item)}${page.next_cursor && rest}`, problem]
+  const none = !cursor && page?.items.length === 0 && html`<li class="hint">${say("noSchedules")}</li>`
+  return [page && html`${none}${page.items.map(item)}${page.next_cursor && rest}`, problem]
 }
 
 const More = props => useList(props)[0]
 
-export function Schedules({ topic }) {
-  const [version, setVersion] = useState(0),
-    [created, setCreated] = useState(0)
-  const changed = () => setVersion(now => now + 1),
-    [items, problem] = useList({ topic, version, changed })
+function NewSchedule({ topic, changed, close }) {
   const create = async fields => {
     const path = pathTo(topic, fields.name.trim()),
       schedule = withFields(NEW, fields)
     const existing = await call("GET", path).catch(refusal => refusal.status !== 404 && Promise.reject(refusal))
     if (existing) throw invalid("name", "scheduleExists")
     await put(path, schedule)
-    setCreated(created + 1)
+    close()
     changed()
   }
-  return html`<section class="schedules"><h2>${say("schedules")}</h2>
+  return html`<div class="new-schedule"><${ScheduleForm} schedule=${NEW} save=${create} cancel=${close} /></div>`
+}
+
+export function Schedules({ topic }) {
+  const [version, setVersion] = useState(0)
+  const changed = () => setVersion(now => now + 1),
+    [items, problem] = useList({ topic, version, changed })
+  return html`<section class="schedules"><div class="section-head"><h2>${say("schedules")}</h2>
+      ${items && html`<${Create} name="new-schedule" title=${say("newSchedule")} Form=${NewSchedule} topic=${topic}
+        changed=${changed} />`}</div>
     ${problem && html`<p class="hint">${explain(problem)}</p>`}
-    ${
-      items &&
-      html`<ul class="bodies">${items}</ul><details key=${created} class="new-schedule">
-        <summary>${say("newSchedule")}</summary><${ScheduleForm} schedule=${NEW} save=${create} /></details>`
-    }</section>`
+    ${items && html`<ul class="bodies">${items}</ul>`}</section>`
 }

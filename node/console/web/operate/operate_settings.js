@@ -1,9 +1,9 @@
 /* The settings that are in force on the node that serves this page, and a test of its email. */
 import { html, useState } from "../preact.js"
 import { Problem, call } from "../net/api.js"
-import { Table, useFresh } from "./operate_parts.js"
+import { Table, nameOf, nodesOf, useFresh } from "./operate_parts.js"
 import { Name, Refusal } from "./operate_topic.js"
-import { Waiting, useEmailDelivery, useSubmit } from "../ui/parts.js"
+import { Empty, Waiting, useEmailDelivery, useSubmit } from "../ui/parts.js"
 import { explain, explainField, say } from "../words.js"
 
 const LOOK_MS = 15000
@@ -28,23 +28,28 @@ function TestMail() {
 
 export function NodeSettings() {
   const [page, problem] = useFresh("/cluster/settings", LOOK_MS)
+  const [cluster, clusterProblem] = useFresh("/cluster", LOOK_MS)
   const [part, setPart] = useState(""), [showsAll, setShowsAll] = useState(false)
   if (!page) return problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : html`<${Waiting} />`
+  if (!cluster && !clusterProblem) return html`<${Waiting} />`
+  const node = cluster && nodesOf(cluster).find(one => one.id === page.node) || { id: page.node }
   const isShown = one =>
     part ? `${one.name} ${one.description}`.toLowerCase().includes(part) : showsAll || !one.is_default
+  const shown = page.settings.filter(isShown)
   const row = ({ name, value, description, is_default, reloadable }) => html`<tr key=${name + value}>
     <th scope="row" class="code">${name}</th>
     <td class="setting"><bdi class="code">${value}</bdi>
       ${is_default && html` <span class="badge">${say("settingDefault")}</span>`}
       ${reloadable && html` <span class="badge">${say("settingReloads")}</span>`}
       <br /><small lang="en">${description}</small></td></tr>`
-  return html`<p class="hint">${say("settingsHint", { name: page.node.slice(0, 8) })}</p>
+  return html`<p class="hint">${say("settingsHint", { name: nameOf(node) })}</p>
     <div class="search"><input type="search" aria-label=${say("findSetting")} placeholder=${say("findSetting")}
         spellcheck=${false} autocapitalize="none"
         onInput=${event => setPart(event.target.value.trim().toLowerCase())} />
       <label class="choice"><input type="checkbox" onChange=${event => setShowsAll(event.target.checked)} />
         ${say("showDefaults")}</label></div>
-    <${Table} label=${say("settings")} heads=${[[say("name")], [say("settingValue")]]}>
-      ${page.settings.filter(isShown).map(row)}<//>
+    ${shown.length === 0 ? html`<${Empty} title=${say(part ? "noMatchingSettings" : "onlyDefaults")} />`
+      : html`<${Table} label=${say("settings")} look="setting-table" heads=${[[say("name")], [say("settingValue")]]}>
+        ${shown.map(row)}<//>`}
     <${TestMail} />`
 }

@@ -5,6 +5,7 @@ import { confirmFirst } from "../ui/dialog.js"
 import { DeadLetters, Messages } from "./operate_job_lists.js"
 import { LOOK_MS, PauseButton, isPaused } from "./operate_jobs.js"
 import { useFresh } from "./operate_parts.js"
+import { STATES, titleOf } from "./operate_states.js"
 import { Tabs } from "./operate_tabs.js"
 import { Refusal, pathOf } from "./operate_topic.js"
 import { Field, tell, useSubmit } from "../ui/parts.js"
@@ -35,19 +36,18 @@ function Limits({ path, settings, again }) {
     <button disabled=${busy}>${say("save")}</button></form></section>`
 }
 
-function jobTabs({ topic, group, filter, again }, { depth = 0, in_flight = 0, waiting = 0 }) {
-  const shared = { topic, again, version: `${depth} ${in_flight} ${waiting}` }
-  const ofState = (name, title, total) => ({ name, title: say(title), total,
+/** counts: undefined while they are unknown. */
+function jobTabs({ topic, group, filter, again }, counts) {
+  const shared = { topic, again, version: `${counts?.depth} ${counts?.in_flight} ${counts?.waiting}` }
+  const ofState = name => ({ name, title: titleOf(name), total: counts?.[STATES[name]],
     show: () => html`<${Messages} ...${shared} group=${group} list=${`/jobs?state=${name}&${filter}`} />` })
   return [
-    ofState("ready", "depth", depth),
-    ofState("in_flight", "inFlight", in_flight),
-    ofState("waiting", "retryingJobs", waiting),
+    ...["ready", "in_flight", "waiting"].map(ofState),
     { name: "delayed", title: say("delayedJobs"),
       show: () => html`<${Messages} ...${shared} list=${"/delayed-messages?" + filter} />` },
-    { name: "dead", title: say("deadLetters"),
+    { name: "dead", title: titleOf("dead"),
       show: () => html`<${DeadLetters} path=${pathOf(topic, group)} filter=${filter} again=${again} />` },
-    ofState("done", "doneJobs"),
+    ofState("done"),
   ].map(tab => ({ ...tab, name: "jobs-" + tab.name }))
 }
 
@@ -57,8 +57,8 @@ export function Tenant({ topic, group, tenant, changed, close }) {
   const [own, problem, readSettings] = useFresh(settingsPath, LOOK_MS)
   const [listed, , readCounts] = useFresh(`${path}/tenants?${filter}`, LOOK_MS)
   useEffect(() => { heading.current.focus() }, [tenant])
-  const settings = own?.items[0] ?? {}, counts = listed?.items[0] ?? {}
-  const hold = isPaused(settings) ? "tenant_paused" : counts.held_by
+  const settings = own?.items[0] ?? {}, counts = listed && { depth: 0, in_flight: 0, waiting: 0, ...listed.items[0] }
+  const hold = isPaused(settings) ? "tenant_paused" : counts?.held_by
   const again = () => Promise.all([readSettings(), readCounts(), changed()])
   const purge = () => confirmFirst({ title: say("purgeTenant"), text: say("purgeTenantText", { tenant }),
     act: () => call("POST", pathOf(topic) + "/purge-tenant", { tenant })

@@ -2,30 +2,31 @@
 import { html, useState } from "../preact.js"
 import { LOOK_MS, isPaused } from "./operate_jobs.js"
 import { Table, count, useFresh, usePages } from "./operate_parts.js"
+import { Cells, headsOf } from "./operate_states.js"
 import { Name } from "./operate_topic.js"
 import { useSubmit } from "../ui/parts.js"
 import { explain, say } from "../words.js"
 
-const SHOWN = 8
+const SHOWN = 8, COUNTED = ["ready", "in_flight", "waiting"]
 
 const Opener = ({ tenant, choose }) =>
   html`<button type="button" class="quiet" onClick=${() => choose(tenant)}><bdi>${tenant}</bdi></button>`
 
-const row = ({ tenant, depth, waiting, in_flight, held_by }, choose) => html`<tr key=${tenant}>
+const row = ({ tenant, held_by, ...counts }, choose) => html`<tr key=${tenant}>
   <th scope="row"><${Opener} tenant=${tenant} choose=${choose} />
     ${held_by && html`<small class="late">${say("at_" + held_by)}</small>`}</th>
-  <td class="number">${count(depth + waiting)}</td><td class="number">${count(in_flight)}</td></tr>`
+  <${Cells} of=${counts} states=${COUNTED} /></tr>`
 
 export function Tenants({ path, total, choose }) {
   const [name, setName] = useState(""), filter = name && "&tenant=" + encodeURIComponent(name)
   const [page, problem] = useFresh(`${path}/tenants?limit=${SHOWN}${filter}`, LOOK_MS)
-  const heads = [[say("tenant")], [say("depth"), "number"], [say("inFlight"), "number"]]
+  const heads = [[say("tenant")], ...headsOf(COUNTED)]
   return html`<section class="tenants"><h2>${say("largestTenants")}</h2>
     ${(total > SHOWN || name) && html`<input type="search" aria-label=${say("findTenant", { count: count(total) })}
       placeholder=${say("findTenant", { count: count(total) })} maxlength="128" spellcheck=${false}
       autocapitalize="none" value=${name} onInput=${event => setName(event.target.value)} />`}
     ${problem && html`<p class="error">${explain(problem)}</p>`}
-    ${page?.items.length === 0 && html`<p class="hint">${say("nothingWaits")}</p>`}
+    ${page?.items.length === 0 && html`<p class="hint">${say("noTenantJobs")}</p>`}
     ${page?.items.length > 0 && html`<${Table} label=${say("largestTenants")} heads=${heads}>
       ${page.items.map(one => row(one, choose))}<//>`}</section>`
 }

@@ -2,6 +2,7 @@
 import { html, useEffect, useRef, useState } from "../preact.js"
 import { Problem, call, random } from "../net/api.js"
 import { past } from "../ui/dates.js"
+import { Create, FormButtons } from "./operate_create.js"
 import { FORMATS, checkDigits, contentOf } from "./operate_message.js"
 import { Field, Share, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
 import { explain, explainField, say } from "../words.js"
@@ -33,7 +34,7 @@ export const Refusal = ({ problem, fields = [] }) =>
 
 export const Name = props => html`<${Field} autocomplete="off" autocapitalize="none" spellcheck=${false} ...${props} />`
 
-export function NewTopic({ open }) {
+function TopicForm({ open, close }) {
   const [busy, problem, submit] = useSubmit(async ({ topic, partitions }) => {
     await call("PUT", pathOf(topic.trim()), { partitions: Number(partitions) }, { "If-None-Match": "*" }).catch(
       refusal => {
@@ -42,12 +43,15 @@ export function NewTopic({ open }) {
     )
     open(topic.trim())
   })
-  return html`<details class="new-topic"><summary>${say("newTopic")}</summary><form onSubmit=${submit}>
+  return html`<form class="new-topic" onSubmit=${submit}>
     <div class="row"><${Name} name="topic" label=${say("name")} required pattern=".*[^\\s.].*" />
       <${Field} name="partitions" type="number" min="1" required defaultValue="1" label=${say("partitionCount")}
         hint=${say("cannotChange")} /></div>
-    <${Refusal} problem=${problem} /><button disabled=${busy}>${say("create")}</button></form></details>`
+    <${Refusal} problem=${problem} /><${FormButtons} busy=${busy} close=${close} /></form>`
 }
+
+export const NewTopic = ({ open }) =>
+  html`<${Create} isMain name="new-topic" title=${say("newTopic")} Form=${TopicForm} open=${open} />`
 
 /** What the user has changed: a setting that someone else has changed meanwhile stays. */
 function changes(topic, fields) {
@@ -100,37 +104,36 @@ export function Settings({ topic: current, again, gone }) {
         ${say(sure ? "reallyDeleteTopic" : "deleteTopic")}</button></p></form></section>`
 }
 
-export function Publish({ topic, published }) {
+export function Publish({ topic, published, close }) {
   const isChosen = useRef(false)
   const guess = ({ target: { form, value } }) => {
     if (!isChosen.current) form.elements.format.value = /^\s*[[{]/.test(value) ? "json" : "text"
   }
-  const [busy, problem, submit] = useSubmit(async ({ key, unique_id, ...fields }, form) => {
+  const [busy, problem, submit] = useSubmit(async ({ key, unique_id, ...fields }) => {
     const content = contentOf(fields)
     if (fields.format === "json") checkDigits(content.body)
     const { ids } = await call("POST", pathOf(topic) + "/messages", {
       messages: [{ ...content, ...(unique_id ? { unique_id } : { dedup_id: random() }), ...(key && { key }) }],
     })
-    form.reset()
-    isChosen.current = false
+    close()
     tell(say("publishedAs", { id: ids[0] }))
     published()
   })
-  return html`<section class="publish"><h2>${say("testMessage")}</h2><form onSubmit=${submit}>
+  return html`<form class="publish" onSubmit=${submit}>
     <${Field} as="textarea" name="body" rows="3" required label=${say("messageBody")} hint=${say("testMessageHint")}
       spellcheck=${false} onInput=${guess} error=${explainField(problem, "message/body")} />
-    <div class="row"><${Field} as="select" name="format" label=${say("bodyFormat")}
+    <${Field} as="select" name="format" label=${say("bodyFormat")}
         onChange=${() => (isChosen.current = true)}>${FORMATS.map(
           name => html`<option value=${name}>${say("format_" + name)}</option>`,
         )}<//>
-      <${Name} name="key" label=${say("keyIfWanted")} />
+    <div class="row"><${Name} name="key" label=${say("keyIfWanted")} />
       <${Name} name="unique_id" label=${say("uniqueIdIfWanted")} /></div>
     <${Refusal} problem=${problem} fields=${["message/body"]} />
-    <button disabled=${busy}>${say("publish")}</button></form></section>`
+    <${FormButtons} busy=${busy} text=${say("publish")} close=${close} /></form>`
 }
 
 /** The webhook of a group. Without `group`: makes one, and with it the group. */
-function WebhookForm({ topic, group, hook, saved }) {
+function WebhookForm({ topic, group, hook, saved, close }) {
   const [secret, setSecret] = useState(null)
   const [busy, problem, submit] = useSubmit(async ({ url, name = group }) => {
     const made = await call("PUT", pathOf(topic, name.trim()) + "/webhook", {
@@ -139,18 +142,23 @@ function WebhookForm({ topic, group, hook, saved }) {
     })
     made.secret ? setSecret(made.secret) : tell(say("saved"))
     saved(made)
+    if (!made.secret) close?.()
   })
+  const share = secret && html`<${Share} address=${secret} text=${say("webhookSecret")}
+    close=${close ?? (() => setSecret(null))} />`
+  if (share && close) return share
   return html`<form onSubmit=${submit}><div class="row">${!group && html`<${Name} name="name"
     label=${say("group")} required pattern=".*[^\\s.].*" />`}
       <${Name} name="url" type="url" label=${say("webhookUrl")} required defaultValue=${hook?.url}
         error=${explainField(problem, "url")} /></div>
-    <${Refusal} problem=${problem} fields=${["url"]} /><button disabled=${busy}>
-      ${say(hook?.disabled_at ? "resumeWebhook" : "save")}</button></form>
-    ${secret && html`<${Share} address=${secret} text=${say("webhookSecret")} close=${() => setSecret(null)} />`}`
+    <${Refusal} problem=${problem} fields=${["url"]} />
+    <${FormButtons} busy=${busy} text=${say(!group ? "create" : hook?.disabled_at ? "resumeWebhook" : "save")}
+      close=${close} /></form>${share}`
 }
 
-export const NewWebhook = ({ topic, again }) => html`<section class="webhook"><h2>${say("newWebhook")}</h2>
-  <p class="hint">${say("webhookHint")}</p><${WebhookForm} topic=${topic} saved=${again} /></section>`
+export const NewWebhook = ({ topic, again, close }) => html`<div class="webhook">
+  <p class="hint">${say("webhookHint")}</p>
+  <${WebhookForm} topic=${topic} saved=${again} close=${close} /></div>`
 
 function Webhook({ topic, group }) {
   const path = pathOf(topic, group) + "/webhook",

@@ -52,20 +52,24 @@ function Charts({ nodes, range }) {
   const coveredMs = at => Math.max(LOOK_MS, Math.min(stepMs, end - at)) // the newest long sample is not complete
   const rates = lines((sample, at) => sample.requests * 1000 / coveredMs(at))
   const slowest = lines(sample => sample.p99_us / 1000), failed = lines(sample => sample.failed)
+  const current = (lines, show) => last(lines).length > 0 ? show(last(lines)) : "?"
   const chart = { from, to: end, stepMs }
   return html`<div class="charts">
-    <${Chart} ...${chart} title=${say("rate")} lines=${rates} sum=${total} now=${count(total(last(rates)))} />
+    <${Chart} ...${chart} title=${say("rate")} lines=${rates} sum=${total} none=${say("chartNoRequests")}
+      now=${current(rates, values => count(total(values)))} />
     <${Chart} ...${chart} title=${say("latency")} href=${to("operate", "logs", "duration_ms>=1000")} lines=${slowest}
-      sum=${max} format=${span} now=${span(max(last(slowest)))} />
+      sum=${max} format=${span} none=${say("chartNoRequests")}
+      now=${current(slowest, values => max(values) > 0 ? span(max(values)) : "–")} />
     <${Chart} ...${chart} title=${say("failures")} href=${to("operate", "logs", "status>=500")} lines=${failed}
-      sum=${total} now=${count(total(failed.flat().map(([, value]) => value)))} />
+      sum=${total} now=${failed.flat().length > 0 ? count(total(failed.flat().map(([, value]) => value))) : "?"} />
   </div><${Records} known=${known} chart=${chart} />`
 }
 
 export function Traffic({ nodes }) {
   const [range, setRange] = useState("hour")
   const option = ([name, [, text]]) => html`<option value=${name}>${say("since_" + text)}</option>`
-  return html`<div class="search"><select name="range" aria-label=${say("sinceWhen")} value=${range}
+  return html`<div class="section-head"><h2>${say("overTime")}</h2>
+    <select name="range" aria-label=${say("sinceWhen")} value=${range}
       onChange=${event => setRange(event.target.value)}>${Object.entries(RANGES).map(option)}</select></div>
     <${Charts} key=${range} nodes=${nodes} range=${range} />`
 }

@@ -241,7 +241,7 @@ ApiKeyPage = TypedDict('ApiKeyPage', {
 FirstAdministrator = TypedDict('FirstAdministrator', {
     'token': 'str',
     'username': 'str',
-    'email': 'str',
+    'email': NotRequired['str'],
     'password': 'str',
 })
 Session = TypedDict('Session', {
