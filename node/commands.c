@@ -540,8 +540,9 @@ static const struct command commands[] = {
     {"backups prune", "DIR KEEP", "delete all but the newest KEEP backups, with their increments",
      "backups prune /mnt/backups 2 --key-file key",
      "DIR may be s3://BUCKET/PREFIX. Manual backups stay, and so does one with writes that the newest lacks.\n"
-     "  To delete all chains of an earlier cluster, keep 0, with --cluster and --accept-loss.",
-     WITH(KEY_FILE) | WITH(CLUSTER) | WITH(ACCEPT_LOSS) | STORED, operator_backups_prune},
+     "  To delete all chains of an earlier cluster, keep 0, with --cluster and --accept-loss.\n"
+     "  To delete the history of a cloned or rolled-back machine, name it with --chain in place of --cluster.",
+     WITH(KEY_FILE) | WITH(CLUSTER) | WITH(CHAIN) | WITH(ACCEPT_LOSS) | STORED, operator_backups_prune},
 
     {"backup", "FILE", "back up --data DIR; its node may be running", "backup today.backup --key-file key",
      "The backup is encrypted with the key. FILE may be a directory, s3://BUCKET/PREFIX, or - for standard output.",

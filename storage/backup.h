@@ -32,7 +32,8 @@ struct backup_link {
     uint64_t version;                   /* the base's command version */
     int64_t interval_ms;                /* between its writer's cuts */
     int64_t idle_from_ms;               /* the cut of an earlier increment, perhaps of another chain; 0: unknown */
-    int64_t idle_until_ms;              /* the last time at which that one still had every write */
+    int64_t idle_until_ms;              /* the last time at which that one still had every write; without
+                                           one, when this increment's timeline began, or 0 */
     char release[BACKUP_RELEASE_BYTES]; /* that began the chain */
     char doubt[BACKUP_DOUBT_BYTES];     /* why this may be no consistent cut; empty: it is one */
 };

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cluster/raft_group.h"
 #include "node/backup/backup_list.h"
 #include "node/backup/backup_retention.h"
 #include "node/backup/chain_record.h"
@@ -18,6 +19,7 @@ static char dir[32], why[BACKUP_WHY_BYTES], last_path[PATH_MAX];
 static struct id cluster;
 static struct backup_place *place;
 static struct backup_link last_link;
+static uint32_t timeline;
 
 static int make_place(void **state)
 {
@@ -27,6 +29,7 @@ static int make_place(void **state)
     disk_path(dir, INCREMENTS_FOLDER, last_path);
     assert_int_equal(disk_create_dir(last_path), OK);
     cluster = id_make(1000, 0, 1);
+    timeline = 0;
     return backup_place_new(&(struct backup_where){.path = dir}, 1, NULL, &place, why) == OK ? 0 : -1;
 }
 
@@ -37,12 +40,6 @@ static int remove_place(void **state)
     (void)disk_remove_dir(dir, INCREMENTS_FOLDER);
     (void)disk_remove_dir("/tmp", dir + sizeof "/tmp");
     return 0;
-}
-
-static enum err no_rows(void *ctx, unsigned partition, const struct backup_sink *sink)
-{
-    (void)ctx, (void)partition, (void)sink;
-    return OK;
 }
 
 static enum err no_files(void *ctx, const struct backup_sink *sink, uint64_t *out_lacking)
@@ -57,11 +54,21 @@ struct file_sketch {
     uint64_t applied[2], term;
     int64_t true_ms; /* if its name is later */
     bool lags, is_manual, is_partial;
+    uint64_t entry_term; /* an increment has the entry `entry_index` of partition 1, with this term; 0: no entry */
+    uint64_t entry_index;
 };
+
+static enum err no_rows(void *ctx, unsigned partition, const struct backup_sink *sink)
+{
+    const struct file_sketch *sketch = ctx;
+    const struct backup_log_entry entry = {
+        .index = sketch->entry_index, .term = sketch->entry_term, .kind = ENTRY_BARRIER, .payload = BYTES_LIT("")};
+    return partition == 1 && entry.term != 0 ? sink->entry(sink->ctx, partition, &entry) : OK;
+}
 
 static void write_file(const char *name, struct file_sketch sketch, struct backup_link link)
 {
-    static const struct backup_feed feed = {.rows = no_rows, .files = no_files};
+    const struct backup_feed feed = {.rows = no_rows, .files = no_files, .ctx = &sketch};
     struct state_partition books[] = {{sketch.applied[0], sketch.term}, {sketch.applied[1], sketch.term}};
     int64_t true_ms = sketch.true_ms != 0 ? sketch.true_ms : sketch.ms;
     struct backup_manifest manifest = {.cluster = cluster,
@@ -89,7 +96,8 @@ static void add_base(struct file_sketch sketch)
 static void add_increment(struct file_sketch sketch)
 {
     char name[INCREMENT_NAME_BYTES];
-    last_link.parent_id = last_link.id++;
+    last_link.parent_id = last_link.id;
+    last_link.id = increment_draw_id(timeline);
     increment_name_format(&(struct increment){cluster, last_link.base_ms, sketch.ms, last_link.id, last_link.parent_id},
                           name);
     write_file(name, sketch, last_link);
@@ -374,6 +382,92 @@ static void test_the_list_ends_the_period_before_an_empty_increment(void **state
     buf_free(&out);
 }
 
+/* ---- cloned and rolled-back machines ---- */
+
+static int64_t branch_ms(int64_t chain_ms, uint64_t increment)
+{
+    char base[BACKUP_NAME_BYTES];
+    struct restore_plan plan;
+    backup_name_format(&(struct backup_label){chain_ms, cluster}, base);
+    const struct branch_name name = branch_name_of(base, increment);
+    assert_int_equal(restore_plan_make(&plan, &(struct backup_where){.path = dir, .chain = name.text}, &keys, why), OK);
+    int64_t ms = plan.target->cut_ms;
+    restore_plan_close(&plan);
+    return ms;
+}
+
+/* Two writers extend one increment in turns. The second one's end is ahead in every partition, and its log has entry 7
+ * of partition 1 with this term. Returns an increment of each. */
+static void add_fork(uint64_t term, uint64_t out_ids[2])
+{
+    BASE(2000, {1, 1}, 1);
+    INCREMENT(3000, {2, 2}, 1);
+    const struct backup_link shared = last_link;
+    INCREMENT(5000, {3, 7}, 1);
+    out_ids[0] = last_link.id;
+    last_link = shared;
+    INCREMENT(4000, {3, 3}, term);
+    out_ids[1] = last_link.id;
+    INCREMENT(6000, {4, 9}, term, .entry_term = term, .entry_index = 7);
+}
+
+static void test_the_fork_of_a_failover_is_one_history(void **state)
+{
+    (void)state;
+    uint64_t ids[2];
+    add_fork(1, ids);
+    assert_int_equal(restored_ms(0, 0), 6000);
+    BASE(7000, {9, 10}, 2);
+    assert_kept(keep_one, 7000, "7");
+}
+
+static void test_the_fork_of_a_clone_competes_although_one_end_is_ahead(void **state)
+{
+    (void)state;
+    uint64_t ids[2];
+    add_fork(2, ids);
+    assert_refused(0, "competing histories");
+    assert_refused(4500, "competing histories");
+    assert_int_equal(restored_ms(3000, 0), 3000);
+    assert_int_equal(branch_ms(2000, ids[0]), 5000);
+    assert_int_equal(branch_ms(2000, ids[1]), 6000);
+    BASE(7000, {90, 90}, 2);
+    assert_kept(keep_one, 7000, "2 7");
+}
+
+static void test_a_branch_that_ended_before_the_other_began_is_replaced(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1}, 1);
+    INCREMENT(3000, {2, 2}, 1);
+    const struct backup_link shared = last_link;
+    INCREMENT(4000, {3, 70}, 1);
+    last_link = shared;
+    INCREMENT(5000, {4, 3}, 1);
+    assert_int_equal(restored_ms(0, 0), 5000);
+}
+
+static void test_timelines_compete_while_both_live_and_never_displace_each_other(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {2, 2});
+    const struct backup_link original = last_link;
+    timeline = 7;
+    BASE(4000, {5, 5});
+    assert_kept((struct backup_retention){.keep = 1, .awaits_increment = true}, 4000, "2 4");
+    INCREMENT(5000, {6, 6});
+    assert_int_equal(restored_ms(0, 0), 5000);
+    assert_int_equal(restored_ms(3000, 0), 3000);
+    BASE(6000, {7, 7});
+    INCREMENT(7000, {8, 8});
+    last_link = original;
+    add_record(8000);
+    assert_refused(0, "competing histories");
+    assert_kept(keep_one, 6000, "2 6");
+    assert_int_equal(restored_ms(0, 2000), 3000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_place, remove_place)
 
 int main(void)
@@ -394,6 +488,10 @@ int main(void)
         TEST(test_an_origin_that_lives_on_competes_with_its_successor),
         TEST(test_after_the_date_was_set_back_the_order_of_chains_decides),
         TEST(test_a_period_is_kept_whatever_the_number_of_bases),
+        TEST(test_the_fork_of_a_failover_is_one_history),
+        TEST(test_the_fork_of_a_clone_competes_although_one_end_is_ahead),
+        TEST(test_a_branch_that_ended_before_the_other_began_is_replaced),
+        TEST(test_timelines_compete_while_both_live_and_never_displace_each_other),
         TEST(test_the_list_ends_the_period_before_an_empty_increment),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);

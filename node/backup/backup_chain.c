@@ -2,12 +2,14 @@
 #include "node/backup/backup_chain.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdlib.h>
 
 #include "node/outbound/s3.h"
 
 #define SUFFIX ".increment"
 
+enum { TIMELINE_SHIFT = 32 };
 enum { FIRST_KEYS = 4 }; /* chain records may come before the first increment of a range */
 
 /* Offsets in a name. */
@@ -37,6 +39,13 @@ struct increment increment_of(const struct backup_manifest *manifest)
                               .cut_ms = manifest->created_ms,
                               .id = manifest->link.id,
                               .parent_id = manifest->link.parent_id};
+}
+
+uint64_t increment_draw_id(uint32_t timeline)
+{
+    uint64_t id;
+    randombytes_buf(&id, sizeof id);
+    return timeline == 0 ? id | 1 : (uint64_t)timeline << TIMELINE_SHIFT | (uint32_t)(id << 1);
 }
 
 void increment_name_format(const struct increment *increment, char out[INCREMENT_NAME_BYTES])
@@ -103,14 +112,67 @@ static void link_to_parent(struct increment *items, size_t at)
 {
     struct increment *child = &items[at];
     bool has_content = child->bytes >= BACKUP_FILE_BYTES_MIN;
+    bool names_timeline = child->id % 2 == 0;
     child->is_linked = has_content && child->parent_id == 0;
+    child->timeline = names_timeline ? (uint32_t)(child->id >> TIMELINE_SHIFT) : 0;
+    child->parent = NULL;
+    child->children = 0;
     for (; at > 0 && by_chain(&items[at - 1], child) == 0; at--) {
         if (items[at - 1].id == child->parent_id) {
             child->parent = &items[at - 1];
             child->is_linked = has_content && child->parent->is_linked;
+            child->timeline = names_timeline ? child->timeline : child->parent->timeline;
+            items[at - 1].children++;
             return;
         }
     }
+}
+
+const struct increment *increment_common_ancestor(const struct increment *a, const struct increment *b)
+{
+    while (a != b && a != NULL && b != NULL) {
+        if (a > b) { /* a parent comes before its children */
+            a = a->parent;
+        } else {
+            b = b->parent;
+        }
+    }
+    return a == b ? a : NULL;
+}
+
+const struct increment *increment_list_find(const struct increment_list *list, uint64_t id)
+{
+    for (size_t i = list->len; i > 0; i--) {
+        if (list->items[i - 1].id == id) {
+            return &list->items[i - 1];
+        }
+    }
+    return NULL;
+}
+
+void increment_list_filter(struct increment_list *list, const bool *is_kept)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < list->len; i++) {
+        if (is_kept[i]) {
+            list->items[kept] = list->items[i];
+            link_to_parent(list->items, kept++);
+        }
+    }
+    list->len = kept;
+}
+
+struct increment_list increment_path(const struct increment *last)
+{
+    struct increment_list path = {0};
+    for (const struct increment *at = last; at != NULL; at = at->parent) {
+        path.len++;
+    }
+    path.items = mem_alloc(path.len * sizeof *path.items);
+    for (size_t i = path.len; last != NULL; last = last->parent) {
+        path.items[--i] = *last;
+    }
+    return path;
 }
 
 static void format_prefix(struct id cluster, int64_t base_ms, char out[INCREMENT_NAME_BYTES])
@@ -167,13 +229,22 @@ enum err increment_list_read_range(struct backup_place *place, struct increment_
     return read_range(place, range, 0, out, out_why);
 }
 
-enum err increment_find_first(struct backup_place *place, struct increment_range range, int64_t *out_cut_ms,
+enum err increment_read_first(struct backup_place *place, struct increment_range range, struct increment *out,
                               char *out_why)
 {
     struct increment_list list;
     enum err err = read_range(place, range, FIRST_KEYS, &list, out_why);
-    *out_cut_ms = list.len > 0 ? list.items[0].cut_ms : 0;
+    *out = list.len > 0 ? list.items[0] : (struct increment){0};
     free(list.items);
+    return err;
+}
+
+enum err increment_find_first(struct backup_place *place, struct increment_range range, int64_t *out_cut_ms,
+                              char *out_why)
+{
+    struct increment first;
+    enum err err = increment_read_first(place, range, &first, out_why);
+    *out_cut_ms = first.cut_ms;
     return err;
 }
 

@@ -3,7 +3,10 @@
  *     increments/CLUSTER-BASETIME-CUTTIME-ID-PARENT.increment
  *
  * The names repeat the manifests, so a listing shows what can be restored. Only ids link increments: after a failover,
- * two may have the same parent. Releases without increments do not look into the folder. Calls block. */
+ * two may have the same parent. Releases without increments do not look into the folder.
+ *
+ * An id also names the increment's timeline (backup_branches.h). An odd id has its parent's, or at a base timeline 0;
+ * an even one has it in its upper half. Releases before 0.8.0 draw odd ids, and read both kinds. Calls block. */
 #ifndef BELFRY_BACKUP_CHAIN_H
 #define BELFRY_BACKUP_CHAIN_H
 
@@ -24,7 +27,13 @@ struct increment {
     uint64_t bytes;
     const struct increment *parent; /* NULL: it follows the base, or its parent is missing */
     bool is_linked;                 /* no increment from the base to this one is missing or empty */
+    uint32_t timeline;
+    unsigned children;
 };
+
+uint64_t increment_draw_id(uint32_t timeline);
+/* The last increment of one list that leads to both; NULL: the base. */
+const struct increment *increment_common_ancestor(const struct increment *a, const struct increment *b);
 
 struct increment increment_of(const struct backup_manifest *manifest);
 /* The name includes the folder. */
@@ -36,6 +45,13 @@ struct increment_list {
     struct increment *items; /* sorted by cluster, base and cut; malloc'd */
     size_t len;
 };
+
+/* NULL: the list lacks it. */
+const struct increment *increment_list_find(const struct increment_list *list, uint64_t id);
+/* Leaves the increments whose flag is set, and links them again. */
+void increment_list_filter(struct increment_list *list, const bool *is_kept);
+/* Returns copies of the increments from the base to `last`. */
+struct increment_list increment_path(const struct increment *last);
 
 /* Lists the increments of all clusters (none), of one, or of one of its bases (base_ms not 0). */
 enum err increment_list_read(struct backup_place *place, struct id cluster, int64_t base_ms, struct increment_list *out,
@@ -49,7 +65,10 @@ struct increment_range {
 };
 enum err increment_list_read_range(struct backup_place *place, struct increment_range range, struct increment_list *out,
                                    char *out_why) MUST_USE;
-/* Finds the cut of the first increment in the range, or 0, with one small request. */
+/* Finds the first increment in the range, with one small request. Its id is 0 if there is none. */
+enum err increment_read_first(struct backup_place *place, struct increment_range range, struct increment *out,
+                              char *out_why) MUST_USE;
+/* The same for its cut, or 0. */
 enum err increment_find_first(struct backup_place *place, struct increment_range range, int64_t *out_cut_ms,
                               char *out_why) MUST_USE;
 

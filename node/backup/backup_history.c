@@ -60,6 +60,20 @@ void backup_history_close(struct backup_history *history)
     free(history->all.items);
 }
 
+void backup_history_filter(struct backup_history *history, const bool *is_kept)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < history->len; i++) {
+        if (is_kept[i]) {
+            history->chains[kept++] = history->chains[i];
+        } else if (history->chains[i].owns_list) {
+            free(history->chains[i].list.items);
+        }
+    }
+    history->has_other_branches = history->has_other_branches || kept < history->len;
+    history->len = kept;
+}
+
 /* Credentials from before there were increments may not cover their folder. */
 static enum err note_denial(struct backup_history *history, enum err err, const char *why)
 {
@@ -231,7 +245,10 @@ bool backup_point_covers(const struct backup_point *point, const struct backup_p
     }
     for (unsigned p = 0; p < ours->partitions; p++) {
         const struct state_partition *a = &ours->books[p], *b = &theirs->books[p];
-        bool has_diverged = a->applied_term < b->applied_term || a->now_ms + STAMP_SKEW_MS < b->now_ms;
+        bool is_other_entry =
+            a->applied_index == b->applied_index && (a->applied_term != b->applied_term || a->now_ms != b->now_ms);
+        bool has_diverged =
+            a->applied_term < b->applied_term || a->now_ms + STAMP_SKEW_MS < b->now_ms || is_other_entry;
         if (a->applied_index < b->applied_index || (has_diverged && !theirs->is_first_layout)) {
             return false;
         }

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "node/backup/backup_history.h"
+#include "node/backup/backup_branches.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
 
@@ -13,6 +13,7 @@ struct listed_backup {
     int64_t from_ms, until_ms; /* the restorable period; 0: there is none */
     const char *damage;        /* NULL: none is known */
     bool is_described, is_best;
+    struct buf branches; /* of struct branch_name: those that end here, if the cluster has several */
 };
 
 static void add_json(struct buf *out, const struct backup_entry *entry, const struct listed_backup *listed)
@@ -34,6 +35,13 @@ static void add_json(struct buf *out, const struct backup_entry *entry, const st
     json_out_bool(out, "partial", entry->label.is_partial);
     if (listed->is_best) {
         json_out_bool(out, "best", true);
+    }
+    if (listed->branches.len > 0) {
+        json_out_open(out, "histories", '[');
+        for (size_t at = 0; at < listed->branches.len; at += sizeof(struct branch_name)) {
+            json_out_str(out, NULL, (const char *)listed->branches.ptr + at);
+        }
+        buf_add_char(out, ']');
     }
     if (listed->count > 0 || listed->damage != NULL) {
         json_out_open(out, "increments", '{');
@@ -64,6 +72,9 @@ static void add_line(struct buf *out, const struct backup_entry *entry, const st
     if (listed->damage != NULL) {
         buf_printf(out, " BROKEN: %s", listed->damage);
     }
+    for (size_t at = 0; at < listed->branches.len; at += sizeof(struct branch_name)) {
+        buf_printf(out, " HISTORY: --chain %s", (const char *)listed->branches.ptr + at);
+    }
     buf_add_char(out, '\n');
 }
 
@@ -86,6 +97,23 @@ static struct listed_backup describe_chain(const struct backup_history *history,
     return listed;
 }
 
+/* Names the last chain of each timeline if there are several, and the ends of each fork that diverge. */
+static enum err describe_branches(struct backup_history *history, const struct backup_entry *entries,
+                                  struct listed_backup *listed, char *why)
+{
+    struct backup_branches branches, ends;
+    TRY(backup_branches_find(history, 0, &branches, why));
+    for (struct history_chain *chain = history->chains; chain < history->chains + history->len; chain++) {
+        TRY(backup_branches_of_chain(history, chain, &ends, why));
+        const struct backup_branches *named = ends.len > 1 ? &ends : &branches;
+        for (size_t i = 0; i < named->len && named->len > 1; i++) {
+            const struct branch_name name = backup_branch_name(&named->list[i]);
+            buf_add(&listed[chain->base - entries].branches, &name, named->list[i].chain == chain ? sizeof name : 0);
+        }
+    }
+    return OK;
+}
+
 /* `listed` runs parallel to `entries`. */
 static enum err describe_cluster(struct backup_history *history, const struct backup_entry *entries,
                                  struct listed_backup *listed, char *why)
@@ -96,6 +124,7 @@ static enum err describe_cluster(struct backup_history *history, const struct ba
     for (size_t i = 0; i < history->len; i++) {
         listed[history->chains[i].base - entries] = describe_chain(history, &history->chains[i]);
     }
+    TRY(describe_branches(history, entries, listed, why));
     enum err err = backup_history_choose(history, &choice, why);
     for (size_t i = 0; i < choice.len && err == OK; i++) {
         const struct backup_point *point = &choice.points[i];
@@ -132,6 +161,9 @@ enum err backup_list_format(const struct backup_where *where, const struct secre
     buf_add_str(out, as_json ? "]}\n" : "");
     if (err != OK) {
         out->len = start;
+    }
+    for (size_t i = 0; i < catalog.len; i++) {
+        buf_free(&listed[i].branches);
     }
     free(listed);
     backup_catalog_close(&catalog);

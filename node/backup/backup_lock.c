@@ -32,6 +32,9 @@ bool backup_lock_try(struct backup_lock *lock, const char *dir, struct id cluste
     }
     struct stat st;
     lock->renewed_ms = fstat(lock->fd, &st) == 0 ? (int64_t)st.st_mtime * 1000 : stale_ms;
+    if (pread(lock->fd, &lock->note, sizeof lock->note, 0) != (ssize_t)sizeof lock->note) {
+        lock->note = (struct backup_lock_note){0};
+    }
     if (lock->renewed_ms < stale_ms && is_current(lock)) {
         (void)unlink(lock->path);
     }
@@ -44,9 +47,10 @@ bool backup_lock_is_held(const struct backup_lock *lock)
     return lock->is_held && is_current(lock);
 }
 
-void backup_lock_renew(const struct backup_lock *lock)
+void backup_lock_renew(const struct backup_lock *lock, struct backup_lock_note note)
 {
     if (lock->is_held) {
+        (void)(pwrite(lock->fd, &note, sizeof note, 0) == (ssize_t)sizeof note);
         (void)futimens(lock->fd, NULL);
     }
 }

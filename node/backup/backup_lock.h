@@ -7,11 +7,18 @@
 
 #include "node/base/id.h"
 
+/* What a holder has written into the file. Zeros: nothing, as releases before 0.8.0 do. */
+struct backup_lock_note {
+    uint64_t run;     /* of its node */
+    uint64_t renewal; /* differs each time */
+};
+
 /* Starts as zeros. */
 struct backup_lock {
     bool is_held;
     int fd;
-    int64_t renewed_ms; /* the mtime that the last failed try has found */
+    int64_t renewed_ms;           /* the mtime that the last failed try has found */
+    struct backup_lock_note note; /* and the content */
     char path[PATH_MAX];
 };
 
@@ -21,7 +28,7 @@ bool backup_lock_try(struct backup_lock *lock, const char *dir, struct id cluste
 /* Returns false if the lock was not taken, or was broken. */
 bool backup_lock_is_held(const struct backup_lock *lock) MUST_USE;
 /* Keeps a lock from going stale. */
-void backup_lock_renew(const struct backup_lock *lock);
+void backup_lock_renew(const struct backup_lock *lock, struct backup_lock_note note);
 /* Does nothing if the lock is not held. */
 void backup_lock_release(struct backup_lock *lock);
 

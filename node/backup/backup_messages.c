@@ -33,6 +33,8 @@ const struct field backup_ask_fields[] = {
     COUNT(17, backup_ask, until_ms, INT64_MAX),
     COUNT(18, backup_ask, current_ms, INT64_MAX),
     COUNT(19, backup_ask, stop_ms, INT64_MAX),
+    COUNT(20, backup_ask, timeline, INT64_MAX),
+    COUNT(21, backup_ask, foreign, INT64_MAX),
     FIELDS_END};
 
 const struct field backup_entry_item_fields[] = {

@@ -62,6 +62,9 @@ struct backup_ask {
     /* Since protocol 5. BACKUP_STANDBY: the sender stops, and has waited for a cut since this cluster time.
      * BACKUP_PERIOD: the latest such request that was known before the last cut. */
     int64_t stop_ms;
+    /* Since protocol 8, in BACKUP_PERIOD (backup_branches.h). */
+    int64_t timeline; /* the writer's, plus 1; 0: unknown */
+    int64_t foreign;  /* chains and branches of other histories */
 };
 
 struct backup_entry_item {

@@ -2,9 +2,11 @@
 #include "node/backup/backup_retention.h"
 
 #include <sodium.h>
+#include <stdlib.h>
 
 #include "node/backup/archive_inner.h"
-#include "node/backup/backup_history.h"
+#include "node/backup/backup_branch_prune.h"
+#include "node/backup/backup_branches.h"
 
 struct retention_pass {
     struct backup_retention *retention;
@@ -37,6 +39,9 @@ static enum err check_covered(struct retention_pass *pass, struct history_chain 
         *out = backup_point_covers(&pass->confirmed, &end) && (end.is_exact || *out);
     }
     backup_manifest_close(&end.manifest);
+    struct backup_branches ends = {0};
+    TRY(*out ? backup_branches_of_chain(&pass->history, chain, &ends, why) : OK);
+    *out = *out && ends.len <= 1;
     return OK;
 }
 
@@ -44,6 +49,10 @@ static enum err check_covered(struct retention_pass *pass, struct history_chain 
 static enum err expire(struct retention_pass *pass, struct history_chain *chain, char *why)
 {
     bool is_covered = true;
+    if (chain->first.id != 0 && !pass->retention->has_timeline) {
+        pass->retention->deferred++;
+        return OK;
+    }
     TRY(pass->retention->keep > 0 ? check_covered(pass, chain, &is_covered, why) : OK);
     if (!is_covered) {
         pass->retention->spared++;
@@ -78,6 +87,32 @@ static bool period_needs(struct retention_pass *pass, const struct history_chain
     return next == NULL ||
            backup_entry_date_ms(next->base, pass->history.place, pass->history.keys, now_ms) > start_ms ||
            has_cut_in_period(pass, next, 0) || has_cut_in_period(pass, chain, start_ms + 1);
+}
+
+/* Takes the other timelines out of the history. */
+static enum err keep_timeline(struct retention_pass *pass, char *why)
+{
+    struct backup_retention *retention = pass->retention;
+    struct backup_history *history = &pass->history;
+    TRY(backup_branches_identify(history, why));
+    for (const struct history_chain *chain = history->chains; chain < history->chains + history->len; chain++) {
+        bool is_confirmed = strcmp(chain->base->name, retention->confirmed) == 0;
+        if (chain->first.id != 0 && (is_confirmed || !retention->awaits_increment)) {
+            retention->has_timeline = true;
+            retention->timeline = chain->first.timeline;
+        }
+        if (is_confirmed) {
+            break;
+        }
+    }
+    bool *is_kept = mem_zalloc((history->len + 1) * sizeof *is_kept);
+    for (size_t i = 0; i < history->len; i++) {
+        const struct increment *first = &history->chains[i].first;
+        is_kept[i] = first->id == 0 || !retention->has_timeline || first->timeline == retention->timeline;
+    }
+    backup_history_filter(history, is_kept);
+    free(is_kept);
+    return OK;
 }
 
 static enum err expire_bases(struct retention_pass *pass, char *out_why)
@@ -127,7 +162,8 @@ enum err backup_retention_apply(struct backup_retention *retention, struct backu
     char unused[BACKUP_WHY_BYTES];
     bool is_full = catalog->len >= retention->keep;
     backup_history_init(&pass.history, catalog, place, keys, retention->cluster, NULL);
-    enum err err = expire_bases(&pass, out_why);
+    enum err err = retention->keep > 0 && is_full ? keep_timeline(&pass, out_why) : OK;
+    err = err == OK ? expire_bases(&pass, out_why) : err;
     backup_manifest_close(&pass.confirmed.manifest);
     backup_history_close(&pass.history);
     drop_deleted(catalog);
@@ -165,6 +201,13 @@ static enum err prune(const struct backup_where *where, struct backup_place *pla
     char confirmed[BACKUP_NAME_BYTES] = "";
     struct backup_retention retention = {.cluster = where->cluster, .keep = keep, .confirmed = confirmed};
     TRY(backup_catalog_read(catalog, place, keys, why));
+    if (where->chain != NULL && keep > 0) {
+        (void)snprintf(why, BACKUP_WHY_BYTES, "--chain deletes a whole history, so it needs 0 for KEEP");
+        return ERR_BAD_REQUEST;
+    }
+    if (where->chain != NULL) {
+        return backup_branch_prune(catalog, place, where->chain, why);
+    }
     if (keep > 0) {
         TRY(backup_catalog_choose_cluster(catalog, place, keys, where, &retention.cluster, why));
         TRY(confirm_newest(catalog, place, keys, retention.cluster, confirmed, why));
@@ -183,7 +226,7 @@ int backup_retention_prune(const struct backup_where *where, const char *key_fil
     struct backup_place *place;
     struct secrets keys;
     char why[BACKUP_WHY_BYTES] = "";
-    CHECK(keep > 0 || !id_is_none(where->cluster));
+    CHECK(keep > 0 || !id_is_none(where->cluster) || where->chain != NULL);
     if (!archive_read_key(key_file, &keys)) {
         return 1;
     }

@@ -79,7 +79,8 @@ struct backups {
     int64_t drilled_ms; /* the end of the last good drill */
     uint64_t bytes;     /* of the last backup */
     size_t foreign;     /* backups in the catalog that are not known to be this cluster's */
-    struct buf listed;  /* of struct stored_out, for field_objects_next */
+    struct increments_branch branch;
+    struct buf listed; /* of struct stored_out, for field_objects_next */
 };
 
 static struct backup_where where(const struct backups *backups)
@@ -248,7 +249,28 @@ static int64_t recovery_point_ms(struct backup_entry *entry, const struct place_
 struct newest_backup {
     int64_t named_ms, date_ms; /* of the last one */
     int64_t complete_ms;       /* the best recovery point */
+    int64_t last_named_ms;     /* also of other histories */
 };
+
+static struct increments_branch branch_of(struct backups *backups)
+{
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    struct increments_branch branch = backups->branch;
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    return branch;
+}
+
+/* A clone's backups do not count for the schedule. */
+static bool is_of_other_timeline(struct backups *backups, const struct place_access *access,
+                                 const struct backup_label *base)
+{
+    const struct increments_branch branch = branch_of(backups);
+    const struct increment_range chain = {base->cluster, base->made_ms, 0, base->made_ms + 1};
+    struct increment first;
+    char why[BACKUP_WHY_BYTES];
+    return branch.foreign > 0 && increment_read_first(access->place, chain, &first, why) == OK && first.id != 0 &&
+           first.timeline != branch.timeline;
+}
 
 static struct newest_backup find_newest(struct backups *backups, const struct place_access *access)
 {
@@ -257,6 +279,10 @@ static struct newest_backup find_newest(struct backups *backups, const struct pl
     for (size_t i = backups->catalog.len, seen = 0; i > 0 && seen < INSPECTED_MAX; i--) {
         struct backup_entry *entry = &backups->catalog.entries[i - 1];
         if (!backup_is_managed_by(entry, backups->cluster) || entry->label.made_ms <= newest.complete_ms) {
+            continue;
+        }
+        newest.last_named_ms = MAX(newest.last_named_ms, entry->label.made_ms);
+        if (is_of_other_timeline(backups, access, &entry->label)) {
             continue;
         }
         if (seen++ == 0) {
@@ -299,7 +325,11 @@ static struct newest_backup look(struct backups *backups)
 /* The previous chain grows while a base is made, so it may be ahead until the new chain has its first increment. */
 static enum err retain(struct backups *backups, const struct place_access *access, size_t keep, char *out_why)
 {
+    const struct increments_branch branch = branch_of(backups);
     struct backup_retention retention = {.cluster = backups->cluster,
+                                         .awaits_increment = backups->has_increments,
+                                         .has_timeline = branch.has_timeline,
+                                         .timeline = branch.timeline,
                                          .keep = keep,
                                          .now_ms = standing_of(backups).date_ms,
                                          .confirmed = backups->confirmed,
@@ -314,7 +344,8 @@ static enum err retain(struct backups *backups, const struct place_access *acces
         job_log(backups, retention.is_current ? LOG_INFO : LOG_WARN, "kept backups beyond --backup-keep",
                 "%zu in %s may have writes that %s lacks", retention.spared, backups->dir, backups->confirmed);
     }
-    if (retention.spared > 0 && backups->has_increments && backups->retention_retries < RETENTION_RETRIES) {
+    if (retention.spared + retention.deferred > 0 && backups->has_increments &&
+        backups->retention_retries < RETENTION_RETRIES) {
         backups->retention_due_ms =
             clock_boot_ms(clock_system()) + ((int64_t)RETENTION_MS << backups->retention_retries++);
     }
@@ -467,9 +498,9 @@ static void make_one(struct backups *backups)
     char name[BACKUP_NAME_BYTES], file[PATH_MAX], said[BACKUP_SAID_BYTES];
     struct node_standing standing = standing_of(backups);
     /* It may be ahead of the date, and the listing may fail; the new name must still sort last. */
-    int64_t newest_ms = look(backups).named_ms;
-    const struct backup_label label = {.made_ms = MAX(standing.date_ms, MAX(newest_ms, backups->named_ms) + 1),
-                                       .cluster = backups->cluster};
+    const struct newest_backup newest = look(backups);
+    int64_t newest_ms = newest.named_ms, last_ms = MAX(newest.last_named_ms, backups->named_ms);
+    const struct backup_label label = {.made_ms = MAX(standing.date_ms, last_ms + 1), .cluster = backups->cluster};
     backup_name_format(&label, name);
     disk_path(backups->dir, name, file);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
@@ -671,6 +702,10 @@ static void tick(struct node_worker *worker)
     if (backups == NULL) {
         return;
     }
+    const struct increments_branch branch = increments_branch(worker->node);
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    backups->branch = branch;
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     watch_check(backups);
     if (!job_queue_is_idle(backups->process.queue) || is_barred(backups, worker->node)) {
         return;
@@ -846,8 +881,8 @@ void backups_pack(struct backups *backups, struct buf *out)
         answer.drill.set.has |= drill->said[0] != 0 ? field_bit(4) : 0;
         answer.set.has |= field_bit(3);
     }
-    if (backups->foreign > 0) {
-        answer.foreign_backups = (int64_t)backups->foreign;
+    if (backups->foreign + backups->branch.foreign > 0) {
+        answer.foreign_backups = (int64_t)(backups->foreign + backups->branch.foreign);
         answer.set.has |= field_bit(4);
     }
     if (backups->listed.len > 0) {
@@ -868,7 +903,7 @@ void backups_figures(struct backups *backups, struct backups_figures *out)
                                     .behind_ms = backups->last.any ? backups->behind_ms : 0,
                                     .drilled_ms = backups->drilled_ms,
                                     .every_ms = backups->every_s * 1000,
-                                    .foreign = backups->foreign,
+                                    .foreign = backups->foreign + backups->branch.foreign,
                                     .failed = backups->last.any && !backups->last.good &&
                                               backups->newest_ms <= backups->last.started_ms,
                                     .drill_failed = backups->drill.any && !backups->drill.good,
@@ -939,8 +974,10 @@ static void write_backups(struct node *node, struct buf *out)
     metrics_single(out, "belfry_backup_failed", "gauge",
                    "1 when this node's last backup failed and there is no newer one, or it cannot use --backup-dir.",
                    figures.failed || figures.is_directory_unusable);
-    metrics_single(out, "belfry_backup_foreign", "gauge", "Backups in --backup-dir from another or an unknown cluster.",
-                   (double)figures.foreign);
+    metrics_single(
+        out, "belfry_backup_foreign", "gauge",
+        "Backups in --backup-dir from another or an unknown cluster, or from a cloned or rolled-back machine.",
+        (double)figures.foreign);
     metrics_single(out, "belfry_backup_drill_last_success_seconds", "gauge",
                    "When a restore drill last succeeded, seconds since 1970; 0: not since the start.",
                    (double)figures.drilled_ms / 1000);

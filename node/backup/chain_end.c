@@ -44,11 +44,14 @@ void chain_end_advance(struct chain_end *end, const struct backup_manifest *stor
     chain_end_forget(end);
     end->head = *stored;
     end->bytes += bytes;
+    end->written_from_ms = end->written_from_ms != 0 ? end->written_from_ms : stored->created_ms;
+    end->is_forking = end->owner.is_new = false;
 }
 
 void chain_end_close(struct chain_end *end)
 {
     chain_end_forget(end);
+    chain_owner_close(&end->owner);
     backup_catalog_close(&end->catalog);
     sodium_memzero(&end->keys, sizeof end->keys);
 }
@@ -67,15 +70,42 @@ static int64_t list_interval_ms(const struct chain_end *end)
                                                : 0;
 }
 
-static enum err list_bases(struct chain_end *end)
+static bool is_own(const struct chain_end *end, const struct backup_entry *entry)
+{
+    return backup_is_managed_by(entry, end->cluster) && chain_owner_owns(&end->owner, entry->label.made_ms);
+}
+
+static bool has_recovered(const struct chain_end *end)
+{
+    return disk_exists(end->data, REPAIR_NEEDS_BACKUP);
+}
+
+static bool is_listed(const struct chain_end *end, int64_t base_ms)
+{
+    for (size_t i = 0; i < end->catalog.len; i++) {
+        if (backup_is_managed_by(&end->catalog.entries[i], end->cluster) &&
+            end->catalog.entries[i].label.made_ms == base_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum err list_bases(struct chain_end *end, bool expects_base)
 {
     int64_t oldest_ms = 0, known_ms = end->newest_base_ms;
     TRY(backup_catalog_read(&end->catalog, end->place, NULL, end->why));
+    end->owner.is_trusting = has_recovered(end);
+    TRY(chain_owner_update(&end->owner, &end->catalog, end->head.link.base_ms, expects_base));
+    if (end->timeline != end->owner.timeline) {
+        end->timeline = end->owner.timeline;
+        end->current_ms = end->current_cut_ms = 0;
+    }
     end->listed_ms = now_ms();
     end->newest_base_ms = 0;
     for (size_t i = 0; i < end->catalog.len; i++) {
         const struct backup_entry *entry = &end->catalog.entries[i];
-        if (!backup_is_managed_by(entry, end->cluster)) {
+        if (!is_own(end, entry)) {
             continue;
         }
         if (oldest_ms == 0) {
@@ -91,7 +121,8 @@ static enum err list_bases(struct chain_end *end)
     if (end->head.link.base_ms != end->newest_base_ms) {
         chain_end_forget(end);
     }
-    return end->newest_base_ms < known_ms ? damaged(end, "its full backup is missing") : OK;
+    bool is_lost = end->newest_base_ms < known_ms && !is_listed(end, known_ms);
+    return is_lost ? damaged(end, "its full backup is missing") : OK;
 }
 
 /* `belfry recover` changes rows outside the log, so no earlier chain leads to them. */
@@ -99,7 +130,7 @@ static void note_recovery(struct chain_end *end)
 {
     char mark[PATH_MAX];
     disk_path(end->data, REPAIR_NEEDS_BACKUP, mark);
-    if (access(mark, F_OK) != 0) {
+    if (!has_recovered(end)) {
         return;
     }
     if (!end->has_seen_recovery) {
@@ -115,7 +146,7 @@ enum err chain_end_period_start(struct chain_end *end, int64_t *out_ms)
     for (size_t i = 0; i < end->catalog.len && end->from_ms == 0; i++) {
         const struct backup_entry *base = &end->catalog.entries[i];
         struct increment_list list;
-        if (backup_is_managed_by(base, end->cluster)) {
+        if (is_own(end, base)) {
             TRY(increment_list_read(end->place, base->label.cluster, base->label.made_ms, &list, end->why));
             const struct increment *first = backup_chain_of(&list, &base->label).first;
             end->from_ms = first != NULL ? first->cut_ms : 0;
@@ -175,6 +206,28 @@ static void record_lost_head(struct chain_end *end)
 {
     const struct chain_record record = {.increment_id = (int64_t)end->head.link.id, .bytes = (int64_t)end->bytes};
     (void)(chain_record_write(end->place, &end->keys, end->cluster, end->head.link.base_ms, record, end->why) == OK);
+}
+
+/* Both writers of a fork leave its chain, and one must leave the timeline too. The one that has written their last
+ * common increment was there first, and keeps it. */
+static enum err check_fork(struct chain_end *end, const struct backup_chain *chain)
+{
+    const struct increment *head = find_increment(chain, end->head.link.id), *foreign = NULL;
+    if (end->forked_base_ms != end->head.link.base_ms) {
+        TRY(chain_owner_find_fork(&end->owner, chain, head, &foreign));
+    }
+    if (foreign == NULL) {
+        return OK;
+    }
+    const struct increment *shared = increment_common_ancestor(head, foreign);
+    if (shared != NULL && end->written_from_ms != 0 && shared->cut_ms >= end->written_from_ms) {
+        end->forked_base_ms = end->head.link.base_ms;
+        end->is_forking = true;
+    } else {
+        chain_owner_draw_timeline(&end->owner);
+        chain_end_forget(end);
+    }
+    return list_bases(end, false);
 }
 
 static enum err audit(struct chain_end *end, const struct backup_chain *chain)
@@ -274,6 +327,9 @@ static enum err load_or_audit(struct chain_end *end)
     if (err == OK) {
         err = end->head.books != NULL ? audit(end, &chain) : load_head(end, &base, &chain, &record);
     }
+    if (err == OK) {
+        err = check_fork(end, &chain);
+    }
     free(list.items);
     end->audited_ms = now_ms();
     return err;
@@ -302,7 +358,7 @@ static enum err refresh(struct chain_end *end, bool expects_base)
     TRY(end->head.link.id != 0 ? probe_head(end, &is_present) : OK);
     bool audits = !is_present || is_audit_due(end);
     if (audits || expects_base || now_ms() - end->listed_ms >= list_interval_ms(end)) {
-        TRY(list_bases(end));
+        TRY(list_bases(end, expects_base));
     }
     note_recovery(end);
     bool is_usable = end->newest_base_ms > end->unusable_base_ms;

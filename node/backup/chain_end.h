@@ -1,4 +1,4 @@
-/* The end of the cluster's newest chain, as the writer of increments knows it.
+/* The end of the cluster's newest own chain (chain_owner.h), as the writer of increments knows it.
  *
  * An increment is worth nothing if the store has lost a file before it. So the parent is probed before each cut, and
  * the sizes of all files are compared now and then, and with the chain's record (chain_record.h) when the end is
@@ -9,6 +9,7 @@
 #define BELFRY_BACKUP_CHAIN_END_H
 
 #include "node/backup/backup_catalog.h"
+#include "node/backup/chain_owner.h"
 #include "node/backup/chain_record.h"
 
 struct chain_end {
@@ -20,6 +21,7 @@ struct chain_end {
     int64_t interval_ms;
     char *why; /* of BACKUP_WHY_BYTES; explains errors */
 
+    struct chain_owner owner; /* the caller sets its first members too */
     struct secrets keys;
     struct backup_manifest head;  /* the parent of the next increment; without `books`: not loaded */
     struct state_partition *idle; /* the last cut, if the cluster was idle since the head; else NULL */
@@ -27,10 +29,14 @@ struct chain_end {
     int64_t current_ms;           /* as in struct backup_ask */
     int64_t current_cut_ms;       /* of the increment that was the head then */
     const char *damage;           /* why a chain was given up; the caller reports and clears it */
+    int64_t written_from_ms;      /* the first cut that this writer has stored since it was elected; 0: none */
+    int64_t forked_base_ms;       /* a chain that another history extends too, so that a new base is needed; or 0 */
+    bool is_forking;              /* the next increment is required, to set this writer's branch apart */
 
     /* For chain_end.c only. */
     struct backup_catalog catalog;
-    int64_t oldest_base_ms, newest_base_ms; /* of this cluster; 0: it has none */
+    uint32_t timeline;                      /* of the next two */
+    int64_t oldest_base_ms, newest_base_ms; /* 0: it has none */
     int64_t unusable_base_ms;               /* no base up to this time may be extended */
     uint64_t base_bytes;                    /* of the newest */
     int64_t from_ms;

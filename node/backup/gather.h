@@ -25,6 +25,17 @@ enum err gather_begin(struct gather *gather, struct backup_manifest *manifest, s
 int64_t gather_cut_ms(const struct gather *gather);
 /* After gather_begin: whether only ticks and Raft's own entries lie between that cut and this one. */
 bool gather_is_idle(struct gather *gather, const struct state_partition *earlier);
+
+/* Whether the cluster's present state descends from a point. */
+enum ancestry {
+    ANCESTRY_UNKNOWN, /* the system partition's log no longer reaches back to it */
+    ANCESTRY_OWN,
+    ANCESTRY_FOREIGN /* it has an entry that the cluster's log lacks */
+};
+/* Compares a point, by partition, with the logs. It pauses no writes. Errors are explained in out_why. */
+enum err gather_compare(const struct gather_options *options, const struct state_partition *point, enum ancestry *out,
+                        char *out_why) MUST_USE;
+
 /* About how many bytes the backup will have. */
 uint64_t gather_expected_bytes(struct gather *gather);
 /* Why gather_begin or the feed failed. Empty if they did not, or only because the output did. */

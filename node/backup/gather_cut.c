@@ -170,6 +170,12 @@ static unsigned open_snapshots(struct gather *gather)
     return fresh;
 }
 
+void gather_open_snapshots(struct gather *gather)
+{
+    (void)survey(gather, gather->options.wants_leaders);
+    (void)open_snapshots(gather);
+}
+
 static enum cut_result test_snapshots(struct gather *gather)
 {
     struct backup_answer answer;

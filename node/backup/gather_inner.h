@@ -75,6 +75,9 @@ bool gather_may_retry(const struct gather *gather, int64_t began_ms);
 /* Chooses the sources, and opens their snapshots. *out_doubt: as in struct backup_cut. */
 enum err gather_cut(struct gather *gather, const char **out_doubt) MUST_USE;
 
+/* Opens snapshots that need not be a cut, on the nodes that respond. */
+void gather_open_snapshots(struct gather *gather);
+
 /* Notes a row of TABLE_FILE. */
 enum err gather_note_file(struct gather *gather, unsigned partition, struct bytes row) MUST_USE;
 /* Passes the noted files to the sink. *out_lost: how many no holder has any more. Errors: ERR_FILE_UNAVAILABLE. */

@@ -26,6 +26,7 @@ enum {
     RECORD_IDLE_MS = 3000,
     RECORD_BUSY_MS = 60000,
     CHAIN_LENGTH_MAX = 100000,
+    YOUNG_MS = 120000, /* a node that begins a timeline so soon after its start is taken to have diverged by then */
     S3_TRIES = 2
 };
 
@@ -38,7 +39,11 @@ struct increment_writer {
     struct writer_orders orders;
     int64_t seen_bases, served_stop_ms; /* of the orders */
     int64_t cut_ms;                     /* the true date of the last cut */
+    int64_t cut_boot_ms;                /* by the boot clock, just after that */
     int64_t due_ms, recorded_ms;        /* by the boot clock */
+    int64_t started_ms;                 /* of the node, by the boot clock */
+    size_t reported_foreign;
+    uint32_t reported_timeline;
     bool is_head_outdated, has_record_failed;
     char why[BACKUP_WHY_BYTES];
 };
@@ -69,12 +74,21 @@ static enum err read_orders(struct increment_writer *writer)
                                                  : ERR_IO;
 }
 
+/* It has no period yet, and so withdraws the last one. */
+static struct backup_ask period_report(const struct increment_writer *writer)
+{
+    const struct chain_owner *owner = &writer->end.owner;
+    return (struct backup_ask){.op = BACKUP_PERIOD,
+                               .timeline = owner->has_timeline ? (int64_t)owner->timeline + 1 : 0,
+                               .foreign = (int64_t)owner->foreign};
+}
+
 static enum err announce(struct increment_writer *writer)
 {
-    struct backup_ask ask = {.op = BACKUP_PERIOD,
-                             .stop_ms = writer->served_stop_ms,
-                             .until_ms = writer->end.head.created_ms,
-                             .current_ms = writer->end.current_ms};
+    struct backup_ask ask = period_report(writer);
+    ask.stop_ms = writer->served_stop_ms;
+    ask.until_ms = writer->end.head.created_ms;
+    ask.current_ms = writer->end.current_ms;
     TRY(chain_end_period_start(&writer->end, &ask.from_ms));
     (void)backup_client_ask(&writer->client, ask);
     return OK;
@@ -89,10 +103,37 @@ static void report_damage(struct increment_writer *writer)
                    writer->end.damage);
     writer->end.damage = NULL;
     (void)ask_own_node(writer, BACKUP_WARN, writer->why);
-    (void)backup_client_ask(&writer->client, (struct backup_ask){.op = BACKUP_PERIOD});
+    (void)backup_client_ask(&writer->client, period_report(writer));
+}
+
+/* Warns when it finds the first foreign chain, and when it changes its timeline. */
+static void report_foreign(struct increment_writer *writer)
+{
+    const struct chain_owner *owner = &writer->end.owner;
+    bool is_news =
+        owner->foreign > 0 && (writer->reported_foreign == 0 || owner->timeline != writer->reported_timeline);
+    writer->reported_foreign = owner->foreign;
+    writer->reported_timeline = owner->timeline;
+    if (!is_news) {
+        return;
+    }
+    (void)snprintf(writer->why, sizeof writer->why,
+                   "%s is of another history of this cluster: a machine was cloned or rolled back. No node deletes it: "
+                   "see docs/operations/backups.md#cloned-and-rolled-back-machines",
+                   owner->last_foreign.text);
+    (void)ask_own_node(writer, BACKUP_WARN, writer->why);
+    if (writer->end.head.books == NULL) {
+        (void)backup_client_ask(&writer->client, period_report(writer));
+    }
 }
 
 /* ---- an increment ---- */
+
+/* Just after a cut: the date at which the node started. */
+static int64_t start_date_ms(const struct increment_writer *writer)
+{
+    return writer->cut_ms - (writer->cut_boot_ms - writer->started_ms);
+}
 
 static enum err store(struct increment_writer *writer, struct gather *gather, struct backup_manifest *next,
                       const char *doubt)
@@ -106,8 +147,11 @@ static enum err store(struct increment_writer *writer, struct gather *gather, st
     link->interval_ms = end->interval_ms;
     link->idle_from_ms = end->current_cut_ms;
     link->idle_until_ms = MIN(end->current_ms, writer->cut_ms);
-    randombytes_buf(&link->id, sizeof link->id);
-    link->id |= 1;
+    if (end->owner.is_new) {
+        link->idle_from_ms = 0;
+        link->idle_until_ms = now_ms() - writer->started_ms < YOUNG_MS ? start_date_ms(writer) : 0;
+    }
+    link->id = increment_draw_id(end->owner.timeline);
     (void)snprintf(link->doubt, sizeof link->doubt, "%s", doubt != NULL ? doubt : "");
     next->created_ms = MAX(writer->cut_ms, link->parent_id != 0 ? end->head.created_ms + 1 : 0);
     next->complete_ms = doubt == NULL ? writer->cut_ms : 0;
@@ -117,9 +161,14 @@ static enum err store(struct increment_writer *writer, struct gather *gather, st
 }
 
 /* Whether an increment is written even if it is empty. A base does not record the time of its cut, a doubt must end,
- * and a restore must not bring a retired secret back. */
-static bool is_required(const struct backup_manifest *head, const struct backup_manifest *next, const char *doubt)
+ * and a restore must not bring a retired secret back. A node that has just started may be a clone, and a restore must
+ * know when its branch began. */
+static bool is_required(const struct increment_writer *writer, const struct backup_manifest *next, const char *doubt)
 {
+    const struct backup_manifest *head = &writer->end.head;
+    if (writer->end.is_forking || (writer->end.written_from_ms == 0 && head->created_ms < start_date_ms(writer))) {
+        return true;
+    }
     bool has_new_secrets = sodium_memcmp(&head->secrets, &next->secrets, sizeof next->secrets) != 0;
     return head->link.id == 0 || (doubt == NULL && (head->link.doubt[0] != 0 || has_new_secrets));
 }
@@ -134,11 +183,12 @@ static enum err cut_and_store(struct increment_writer *writer, struct gather *ga
     TRY(archive_read_secrets(writer->options.data, &next->secrets));
     TRY(gather_begin(gather, next, &cut, &behind_ms));
     writer->cut_ms = gather_cut_ms(gather);
+    writer->cut_boot_ms = now_ms();
     if (writer->cut_ms == 0) {
         (void)snprintf(writer->why, sizeof writer->why, "no increment was made: some nodes run an older release");
         return ERR_NOT_IMPLEMENTED;
     }
-    if (!is_required(&end->head, next, cut.doubt) &&
+    if (!is_required(writer, next, cut.doubt) &&
         gather_is_idle(gather, end->idle != NULL ? end->idle : end->head.books)) {
         free(end->idle);
         end->idle = next->books;
@@ -157,7 +207,6 @@ static enum err extend(struct increment_writer *writer)
     struct backup_manifest next = {
         .cluster = writer->identity.cluster, .node = writer->identity.node, .partitions = writer->options.partitions};
     writer->options.parent = writer->end.head.books;
-    writer->options.wants_leaders = writer->orders.is_sick;
     writer->options.is_hurried = writer->orders.stop_ms != writer->served_stop_ms;
     struct gather *gather = gather_new(&writer->options);
     enum err err = cut_and_store(writer, gather, &next);
@@ -202,9 +251,9 @@ static void write_record(struct increment_writer *writer, bool is_for_stop)
 static bool needs_base(const struct increment_writer *writer)
 {
     const struct backup_manifest *head = &writer->end.head;
-    return head->books == NULL || head->link.number >= CHAIN_LENGTH_MAX ||
-           head->link.version != head->books[0].version || strcmp(head->link.release, version_release()) != 0 ||
-           head->created_ms - writer->cut_ms > SET_BACK_MS;
+    return head->books == NULL || head->link.base_ms == writer->end.forked_base_ms ||
+           head->link.number >= CHAIN_LENGTH_MAX || head->link.version != head->books[0].version ||
+           strcmp(head->link.release, version_release()) != 0 || head->created_ms - writer->cut_ms > SET_BACK_MS;
 }
 
 static enum err write_if_due(struct increment_writer *writer)
@@ -218,12 +267,17 @@ static enum err write_if_due(struct increment_writer *writer)
     if (writer->is_head_outdated) {
         writer->is_head_outdated = false;
         chain_end_forget(&writer->end);
+        chain_owner_forget(&writer->end.owner);
+        writer->end.written_from_ms = 0;
     }
+    writer->end.owner.has_rival = writer_election_has_rival(&writer->election);
+    writer->options.wants_leaders = writer->orders.is_sick;
     writer->seen_bases = writer->orders.bases;
     TRY(chain_end_find(&writer->end, has_new_base));
     if (writer->end.damage != NULL) {
         report_damage(writer);
     }
+    report_foreign(writer);
     if (writer->end.head.books == NULL) {
         writer->due_ms = 0;
         return OK;
@@ -260,6 +314,7 @@ static enum err prepare_directory(struct increment_writer *writer, const char *d
 static enum err take_turn(struct increment_writer *writer, const struct backup_where *where)
 {
     TRY(read_orders(writer));
+    writer->started_ms = now_ms() - writer->orders.uptime_ms;
     TRY(prepare_directory(writer, where->path));
     enum writer_role role = writer_election_poll(&writer->election, &writer->orders);
     if (role == WRITER_STANDBY) {
@@ -303,6 +358,11 @@ static enum err run(struct increment_writer *writer, const struct backup_where *
     writer->options.partitions = end->partitions = writer->identity.partitions + 1;
     end->cluster = writer->identity.cluster;
     TRY(backup_place_new(where, S3_TRIES, NULL, &end->place, writer->why));
+    end->owner = (struct chain_owner){.place = end->place,
+                                      .keys = &end->keys,
+                                      .options = &writer->options,
+                                      .cluster = end->cluster,
+                                      .why = writer->why};
     writer->election =
         (struct writer_election){.place = end->place, .client = &writer->client, .cluster = end->cluster};
     for (;;) {

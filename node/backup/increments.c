@@ -15,6 +15,8 @@
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
 #include "node/peers/bodies.h"
+#include "node/peers/peer_net.h"
+#include "node/peers/runs.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
 
@@ -41,6 +43,7 @@ struct increments {
     atomic_int_fast64_t served_stop_ms; /* the last cut began after this writer_orders.stop_ms */
     pthread_mutex_t mutex;              /* protects the members below */
     int64_t from_ms, until_ms, current_ms;
+    struct increments_branch branch;
     bool is_active;
     int64_t bases, stop_ms;                           /* as in struct writer_orders */
     int64_t confirmed_ms, standby_until_ms, heard_ms; /* by the boot clock */
@@ -72,6 +75,9 @@ const struct field writer_orders_fields[] = {FIELD_BOOL(1, writer_orders, may_wr
                                              FIELD_INT(6, writer_orders, silence_ms, 0, INT64_MAX, 0),
                                              FIELD_INT(7, writer_orders, bases, 0, INT64_MAX, 0),
                                              FIELD_INT(8, writer_orders, stop_ms, 0, INT64_MAX, 0),
+                                             FIELD_INT(9, writer_orders, uptime_ms, 0, INT64_MAX, 0),
+                                             FIELD_INT(10, writer_orders, run, INT64_MIN, INT64_MAX, 0),
+                                             FIELD_BLOB(11, writer_orders, runs, LIMIT_PEERS * 32),
                                              FIELDS_END};
 
 /* A fenced node has a history that nobody wants back. A stopping one may be the last that has the newest writes. */
@@ -99,13 +105,21 @@ static void pack_orders(struct node *node, struct increments *increments, bool h
         CHECK(pthread_mutex_unlock(&increments->mutex) == 0);
     }
     orders.may_write = may_write(node, orders.is_stopping);
+    struct buf runs = {0};
+    runs_list(node->runs, &runs);
+    orders.runs = buf_bytes(&runs);
+    orders.run = (int64_t)node->workers[0].peers->hello.run;
+    orders.uptime_ms = clock_boot_ms(node->clock) - node->boot_ms;
     body_pack(out, writer_orders_fields, &orders);
+    buf_free(&runs);
 }
 
 /* The caller holds the mutex. A period without an end withdraws the last one. */
 static void take_period(const struct node *node, struct increments *increments, const struct backup_ask *ask)
 {
     increments->error[0] = 0;
+    increments->branch =
+        (struct increments_branch){ask->timeline != 0, (uint32_t)(ask->timeline - 1), (size_t)ask->foreign};
     increments->from_ms = ask->from_ms;
     increments->until_ms = ask->until_ms;
     if (ask->until_ms == 0) {
@@ -163,6 +177,18 @@ void increments_serve(struct node *node, uint64_t origin, const struct backup_as
 }
 
 /* ---- the status ---- */
+
+struct increments_branch increments_branch(const struct node *node)
+{
+    struct increments *increments = increments_of(node);
+    struct increments_branch branch = {0};
+    if (increments != NULL) {
+        CHECK(pthread_mutex_lock(&increments->mutex) == 0);
+        branch = increments->branch;
+        CHECK(pthread_mutex_unlock(&increments->mutex) == 0);
+    }
+    return branch;
+}
 
 const struct field increments_status_fields[] = {
     FIELD_INT(1, increments_status, interval_s, 1, INT64_MAX, FIELD_REQUIRED),

@@ -16,6 +16,14 @@ void increments_finish(struct node *node);
 /* The date that a cut gets now. */
 int64_t increments_date_ms(struct node *node);
 
+/* As the active writer has reported it (backup_branches.h). */
+struct increments_branch {
+    bool has_timeline;
+    uint32_t timeline;
+    size_t foreign; /* chains and branches of other histories */
+};
+struct increments_branch increments_branch(const struct node *node);
+
 struct increments_status {
     struct fieldset set;
     int64_t interval_s, age_ms, restorable_from, restorable_until, complete_at;

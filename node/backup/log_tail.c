@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "actors/versions.h"
+#include "node/backup/backup_branches.h"
 #include "node/backup/backup_coverage.h"
 #include "node/core/identity.h"
 #include "node/data/data_lock.h"
@@ -34,6 +35,24 @@ static bool lacks_partitions(const char *data, const struct identity *identity)
     return lacks;
 }
 
+/* One leader writes a term. So another entry with the same index and term is that of a cloned or rolled-back machine.
+ */
+static bool is_other_history(const struct raft_group_start *start, const struct state_partition *backed_up)
+{
+    struct pending_skips skips = {0};
+    struct backup_log_entry last = {0};
+    for (size_t i = 0; i < start->entries_len; i++) {
+        const struct raft_group_entry *entry = &start->entries[i];
+        pending_skips_note(&skips, entry);
+        if (entry->index == backed_up->applied_index) {
+            last = (struct backup_log_entry){entry->index, entry->term, entry->kind, false, entry->payload};
+        }
+    }
+    last.is_skipped = pending_skips_find(&skips, last.index) != 0;
+    pending_skips_close(&skips);
+    return last.index != 0 && last.term == backed_up->applied_term && !branch_entry_leads_to(&last, backed_up);
+}
+
 static enum err read_log(struct recovery *recovery, const struct identity *identity,
                          const struct backup_manifest *manifest, char *why, size_t cap)
 {
@@ -48,6 +67,11 @@ static enum err read_log(struct recovery *recovery, const struct identity *ident
         return ERR_CORRUPT;
     }
     for (unsigned p = 0; p < manifest->partitions; p++) {
+        if (is_other_history(&recovery->starts[p], &manifest->books[p])) {
+            (void)snprintf(why, cap, "%.200s has another history than the backup: one of the two is of a copy",
+                           recovery->data);
+            return ERR_CONFLICT;
+        }
         bool is_ahead = recovery->starts[p].applied_index > manifest->books[p].applied_index;
         if (is_ahead && lacks_partitions(recovery->data, identity)) {
             (void)fprintf(stderr, "belfry: partition %u has had writes since the backup; they may not be restored\n",

@@ -67,20 +67,6 @@ static void note_point(struct restore_chain *chain, const struct backup_manifest
     }
 }
 
-/* Returns copies of the increments from the base to `last`. */
-static struct increment_list path_to(const struct increment *last)
-{
-    struct increment_list path = {0};
-    for (const struct increment *at = last; at != NULL; at = at->parent) {
-        path.len++;
-    }
-    path.items = mem_alloc(path.len * sizeof *path.items);
-    for (size_t i = path.len; last != NULL; last = last->parent) {
-        path.items[--i] = *last;
-    }
-    return path;
-}
-
 static enum err walk(struct restore_chain *chain, const struct increment_list *path,
                      const struct increment_replay *replay, char *why)
 {
@@ -118,7 +104,7 @@ enum err restore_chain_apply(struct restore_chain *chain, struct state *state, c
     if (plan->target == NULL) {
         return OK;
     }
-    const struct increment_list path = path_to(plan->target);
+    const struct increment_list path = increment_path(plan->target);
     struct increment_reader *reader = increment_reader_new(plan->place, plan->keys, path.items, path.len);
     enum err err = walk(chain, &path, &(struct increment_replay){reader, manifest, state, files, chain->only}, why);
     increment_reader_free(reader);

@@ -433,7 +433,7 @@ static enum err look_for_losses(struct restore_plan *plan, const struct backup_c
         return OK;
     }
     print_lost_ends(plan, choice);
-    return best->increment == NULL ? compare_orphans(plan, best, why) : OK;
+    return best->increment == NULL && !plan->history.has_other_branches ? compare_orphans(plan, best, why) : OK;
 }
 
 static enum err choose_best(struct restore_plan *plan, char *why)
@@ -478,7 +478,14 @@ enum err restore_plan_make(struct restore_plan *plan, const struct backup_where 
         }
         return where->at_ms != 0 ? choose_by_time(plan, why) : OK;
     }
+    uint64_t branch = 0;
+    if (where->chain != NULL) {
+        plan->named = branch_name_of(where->chain, 0);
+        branch = branch_name_split(&plan->named);
+        plan->where.chain = plan->named.text;
+    }
     TRY(open_history(plan, why));
+    TRY(backup_branches_choose(&plan->history, where->at_ms, branch, why));
     TRY(where->at_ms != 0 ? choose_by_time(plan, why) : choose_best(plan, why));
     backup_where_path(where, plan->chain->base->name, plan->base);
     return OK;

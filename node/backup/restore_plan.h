@@ -3,12 +3,13 @@
 #ifndef BELFRY_RESTORE_PLAN_H
 #define BELFRY_RESTORE_PLAN_H
 
-#include "node/backup/backup_history.h"
+#include "node/backup/backup_branches.h"
 
 enum { RESTORE_LATE_CUT_MS = 10000 }; /* a cut may be this late, as after a failover, and leave no gap */
 
 struct restore_plan {
     struct backup_where where;
+    struct branch_name named; /* the base that where.chain names */
     const struct secrets *keys;
     char base[PATH_MAX];        /* the backup to read first */
     struct backup_place *place; /* NULL: the command names one backup, and the members below are unused */

@@ -14,7 +14,8 @@ enum {
     JITTER_MS = 4000,
     STOP_PATIENCE_MS = 2000, /* a stopping node waits so long for the leader's writer */
     YIELD_MS = 2500,         /* longer than the others' polls are apart */
-    YIELD_AGAIN_MS = 60000
+    YIELD_AGAIN_MS = 60000,
+    RIVAL_BEATS = 2 /* by then a node knows the run of a member that has restarted */
 };
 
 static int64_t now_ms(void)
@@ -28,16 +29,45 @@ static bool take_lock(struct writer_election *election)
     char dir[PATH_MAX];
     struct backup_lock *lock = &election->lock;
     int64_t renewed_ms = lock->renewed_ms;
-    bool is_silent = now_ms() - election->watched_ms >= TAKE_OVER_MS;
+    bool is_silent = now_ms() - MAX(election->watched_ms, election->renewed_ms) >= TAKE_OVER_MS;
     backup_lock_release(lock);
     backup_place_path(election->place, INCREMENTS_FOLDER, dir);
     (void)disk_create_dir(dir);
     bool is_taken = backup_lock_try(lock, dir, election->cluster, is_silent ? renewed_ms + 1 : 0);
     if (lock->renewed_ms != renewed_ms) {
-        election->watched_ms = now_ms();
+        election->renewed_ms = now_ms();
     }
     return is_taken;
 }
+
+static bool is_member(const struct writer_orders *orders, uint64_t run)
+{
+    for (size_t at = 0; at + sizeof run <= orders->runs.len; at += sizeof run) {
+        if (memcmp(orders->runs.ptr + at, &run, sizeof run) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only a note that changes counts: a holder of an earlier release leaves its predecessor's in the file. */
+static void watch_holder(struct writer_election *election, const struct writer_orders *orders)
+{
+    const struct backup_lock_note *note = &election->lock.note;
+    if (note->run != 0 && is_member(orders, note->run)) {
+        election->foreign_beats = 0;
+    } else if (note->run != 0 && election->note.run != 0 && note->renewal != election->note.renewal) {
+        election->foreign_beats += election->foreign_beats < RIVAL_BEATS;
+    }
+    election->note = *note;
+}
+
+bool writer_election_has_rival(const struct writer_election *election)
+{
+    return election->foreign_beats == RIVAL_BEATS;
+}
+
+static enum writer_role role_in_s3(struct writer_election *election, const struct writer_orders *orders);
 
 static enum writer_role role_in_directory(struct writer_election *election, const struct writer_orders *orders)
 {
@@ -54,7 +84,12 @@ static enum writer_role role_in_directory(struct writer_election *election, cons
     if (backup_lock_is_held(&election->lock)) {
         return WRITER_ACTIVE;
     }
-    return take_lock(election) ? WRITER_ELECTED : WRITER_STANDBY;
+    if (take_lock(election)) {
+        election->foreign_beats = 0;
+        return WRITER_ELECTED;
+    }
+    watch_holder(election, orders);
+    return writer_election_has_rival(election) ? role_in_s3(election, orders) : WRITER_STANDBY;
 }
 
 static enum writer_role role_in_s3(struct writer_election *election, const struct writer_orders *orders)
@@ -78,6 +113,7 @@ static enum writer_role role_in_s3(struct writer_election *election, const struc
 enum writer_role writer_election_poll(struct writer_election *election, const struct writer_orders *orders)
 {
     enum writer_role role = WRITER_STANDBY;
+    election->run = (uint64_t)orders->run;
     if (election->watched_ms == 0 || !orders->may_write) {
         election->watched_ms = now_ms();
         election->jitter_ms = randombytes_uniform(JITTER_MS);
@@ -101,10 +137,10 @@ void writer_election_beat(struct writer_election *election)
         return;
     }
     election->beat_ms = now_ms();
-    if (backup_place_s3(election->place) != NULL) {
+    if (backup_place_s3(election->place) != NULL || writer_election_has_rival(election)) {
         (void)backup_client_ask(election->client, (struct backup_ask){.op = BACKUP_HEARTBEAT});
     } else {
-        backup_lock_renew(&election->lock);
+        backup_lock_renew(&election->lock, (struct backup_lock_note){election->run, (uint64_t)election->beat_ms});
     }
 }
 

@@ -7,6 +7,9 @@
  *     directory   the holder of a lock                the lock's mtime    another writer breaks the lock
  *     S3          the system partition's leader       a peer message      another writes until it hears a heartbeat
  *
+ * The lock's holder writes its node's run into the file. If that is no member's, the holder is a clone, which must not
+ * keep this cluster from its backups: the writers then elect as in S3.
+ *
  * A sick node lets the others go first, but still writes if none does: the place may be its alone. */
 #ifndef BELFRY_BACKUP_WRITER_ELECTION_H
 #define BELFRY_BACKUP_WRITER_ELECTION_H
@@ -23,14 +26,20 @@ struct writer_election {
     struct id cluster;
     bool is_active;
     struct backup_lock lock;
-    int64_t watched_ms; /* since then this writer could have written, and has seen no change of the lock; 0: not yet */
-    int64_t jitter_ms;  /* so that not all take over at the same time */
+    uint64_t run;                 /* of the node */
+    struct backup_lock_note note; /* as the lock's holder last wrote it */
+    unsigned foreign_beats;       /* how often in a row a process outside the cluster has renewed the lock */
+    int64_t watched_ms;           /* since then this writer could have written; 0: not yet */
+    int64_t renewed_ms;           /* when it last saw a change of the lock */
+    int64_t jitter_ms;            /* so that not all take over at the same time */
     int64_t beat_ms, yielded_ms, stopping_ms;
 };
 
 enum writer_role { WRITER_STANDBY, WRITER_ELECTED, WRITER_ACTIVE };
 /* WRITER_ELECTED: it is active now, and another writer may have extended the chain since the last call. */
 enum writer_role writer_election_poll(struct writer_election *election, const struct writer_orders *orders);
+/* Whether a process outside the cluster holds the lock. */
+bool writer_election_has_rival(const struct writer_election *election);
 /* Notes progress, and sends a heartbeat if one is due. */
 void writer_election_beat(struct writer_election *election);
 void writer_election_close(struct writer_election *election);

@@ -20,6 +20,9 @@ struct writer_orders {
     int64_t silence_ms; /* since another node's writer last showed progress */
     int64_t bases;      /* how many were announced since the node's start */
     int64_t stop_ms;    /* the cluster's time at which a node last began to wait for its last increment */
+    int64_t uptime_ms;  /* of the node */
+    int64_t run;        /* of the node, with the same bits (node/peers/runs.h) */
+    struct bytes runs;  /* of the members, 8 bytes each; valid until the next request */
 };
 extern const struct field writer_orders_fields[];
 

@@ -302,8 +302,8 @@ int operator_backups_prune(struct line *line)
         !command_quantity(BYTES_LIT("KEEP"), line->words[1], QUANTITY_COUNT, 0, INT32_MAX, &keep)) {
         return END_USAGE;
     }
-    if (keep == 0 && (id_is_none(where.cluster) || line->options[OPTION_ACCEPT_LOSS] == NULL)) {
-        (void)fputs("belfry: keeping 0 deletes all chains of a cluster, so it needs --cluster ID and --accept-loss\n",
+    if (keep == 0 && ((id_is_none(where.cluster) && !where.chain) || line->options[OPTION_ACCEPT_LOSS] == NULL)) {
+        (void)fputs("belfry: keeping 0 deletes all chains, so it needs --accept-loss, and --cluster ID or --chain\n",
                     stderr);
         return END_USAGE;
     }

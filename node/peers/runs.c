@@ -303,6 +303,17 @@ bool runs_is_recorded(struct runs *runs, uint64_t run)
     return is_recorded;
 }
 
+void runs_list(struct runs *runs, struct buf *out)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    buf_add(out, &runs->own.run, sizeof runs->own.run);
+    for (size_t i = 0; i < runs->len; i++) {
+        const uint64_t known[] = {runs->list[i].run, runs->list[i].claim.hello.run};
+        buf_add(out, known, sizeof known);
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+}
+
 bool runs_distrust(struct runs *runs, uint64_t run)
 {
     bool was_claim = false;

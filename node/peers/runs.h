@@ -43,6 +43,8 @@ void runs_learn(struct runs *runs, uint64_t replica, uint64_t run, uint64_t numb
 enum err runs_meet(struct runs *runs, const struct link_hello *peer, int64_t now_ms, char *why) MUST_USE;
 /* Whether the system partition, as this node has it, names that run for some node. Any thread. */
 bool runs_is_recorded(struct runs *runs, uint64_t run);
+/* Appends the runs that this node knows as the newest of any node, 8 bytes each. Any thread. */
+void runs_list(struct runs *runs, struct buf *out);
 /* That run takes this node for a copy, and so has another history. If it is only a claim, it is refused from now on,
  * and this returns true. */
 bool runs_distrust(struct runs *runs, uint64_t run);

@@ -125,16 +125,17 @@ def test_an_operator_who_slips_loses_nothing(simulate):
     assert done.returncode == 0
 
 
-@pytest.mark.parametrize("story", ["single", "cluster"])
+@pytest.mark.parametrize("story", ["single", "cluster", "backups"])
 def test_clones_stop_no_original_and_lose_no_write(simulate, story):
     assert simulate(f"--search forming --seed 1 --runs 2 --nodes 3 --only clone-{story}").returncode == 0
 
 
 @pytest.mark.soak
 @pytest.mark.needs("history")
-@pytest.mark.parametrize("story, finding", [("single", "of twins that link"), ("cluster", "a clone has stopped")])
+@pytest.mark.parametrize("story, finding", [("single", "of twins that link"), ("cluster", "a clone has stopped"),
+                                            ("backups", "no restore that belfry names has the writes of node1")])
 def test_the_forming_search_finds_the_clones_of_release_0_7_0(simulate, story, finding):
-    done = simulate(f"--search forming --seed 1 --runs 6 --nodes 3 --only clone-{story}", release_binary("0.7.0"))
+    done = simulate(f"--search forming --seed 1 --runs 8 --nodes 3 --only clone-{story}", release_binary("0.7.0"))
     assert finding in done.stdout
 
 

@@ -250,8 +250,8 @@ groups:
         for: 5m
         labels: {severity: warn}
         annotations:
-          summary: "The backup directory or bucket has {{ $value }} backups of another cluster."
-          description: "Stop any restored copy that writes there, and check that no node has lost its volume. Then move or delete them."
+          summary: "The backup directory or bucket has {{ $value }} backups of another cluster, or of a cloned or rolled-back machine."
+          description: "Stop any restored copy or clone that writes there, and check that no node has lost its volume. Then move or delete them."
       - alert: BelfryRestoreOutgrown
         expr: "max by (namespace, cluster) (belfry_restore_fill_ratio) >= 0.8"
         for: 30m

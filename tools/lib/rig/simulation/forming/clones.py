@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from rig.lab import require
 from rig.machine import Machine
 from rig.simulation.forming import signals
-from rig.simulation.forming.histories import PLACE, History, Ledger
+from rig.simulation.forming.histories import PLACE, SAVE_S, History, Ledger
 from rig.simulation.forming.site import Site
 
 DECIDE_S = 8  # by then processes that link have decided
@@ -221,3 +221,47 @@ def clone_cluster(site: Site) -> None:
     start(site, [absent] if not absent.is_running() else [], site.join)
     site.lab.wait_ready(*original.machines)
     ledger.check_serves(original)
+
+
+def clone_backups(site: Site) -> None:
+    """A staging copy of a node or a cluster has its own --join, and the original's backup location."""
+    ledger, original = begin(site, site.chance.choice((1, 1, len(site.machines))), True)
+    copy, = clone(ledger, original, original.machines)
+    maybe_write(ledger, [original])
+    is_down = site.chance.random() < 0.4  # so the copy finds the lock free
+    end(site, original.machines if is_down else [])
+    start_apart(site, copy, original)
+    if is_down:
+        site.lab.separate(copy.machines, original.machines)
+        start(site, original.machines, site.join)
+        site.lab.wait_ready(*original.machines)
+    for _ in range(site.chance.randint(1, 3)):
+        for history in site.chance.sample([original, copy], 2):
+            ledger.write(history, site.chance.choice((1, 5, 20)))
+            time.sleep(site.chance.choice((0, 2, 6)))
+        history = site.chance.choice((original, copy))
+        machine, event = site.chance.choice(history.machines), site.chance.choice(("reboot", "base", "nothing"))
+        if event == "reboot":
+            reboot(site, [machine], history.machines)
+        elif event == "base":
+            machine.command("backups", "make")
+    time.sleep(SAVE_S)
+    ledger.check_restores([original, copy], have_overlapped=True)
+    require(any(machine.metric("belfry_backup_foreign") > 0 for machine in original.machines),
+            "no alert fires for the original's backups")
+
+
+def clone_rollback(site: Site) -> None:
+    """A single node's machine is rolled back to a snapshot, and may get another address. No further step is needed."""
+    ledger, original = begin(site, 1, True)
+    snapshot, = clone(ledger, original, original.machines)
+    ledger.write(original, site.chance.choice((1, 20)))
+    time.sleep(3)
+    end(site, original.machines)
+    time.sleep(site.chance.choice((1, 10)))
+    start(site, snapshot.machines, snapshot.machines)
+    site.lab.members = snapshot.machines
+    ledger.write(snapshot, site.chance.choice((1, 40)))
+    time.sleep(SAVE_S)
+    require(ledger.check_restores([snapshot], have_overlapped=False) == set(snapshot.writes),
+            "a restore without options lacks the new history")

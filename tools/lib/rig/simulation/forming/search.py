@@ -17,7 +17,7 @@ from rig.simulation.shape import Shape
 STORIES: dict[str, Callable[[Site], None]] = {story.__name__.replace("_", "-"): story for story in (
     stories.restore, stories.restore_plan, stories.lost_disk, stories.lost_majority, stories.grow,
     slips.slip_replace, slips.slip_volumes, slips.slip_plan, slips.slip_quorum_loss, slips.slip_lost_set,
-    clones.clone_single, clones.clone_member, clones.clone_cluster)}
+    clones.clone_single, clones.clone_member, clones.clone_cluster, clones.clone_backups, clones.clone_rollback)}
 KINDS = [*STORIES, *BALLAST_MIB]
 NEED_NO_SPACE = ("lost-", "slip-", "clone-")
 
