@@ -20,6 +20,7 @@ pytestmark = [pytest.mark.release, pytest.mark.soak, pytest.mark.needs("root", "
 MACHINE = r"""
 mount -t tmpfs -o "size=$shm" tmpfs root/dev/shm
 cp /etc/resolv.conf /etc/hosts root/etc/
+echo force-unsafe-io >root/etc/dpkg/dpkg.cfg.d/no-sync
 "${AS_ROOT[@]}" sh -ec 'apt-get update; apt-get install -y sudo; useradd -m -u 1000 ada' >&2
 echo 'ada ALL=(ALL) NOPASSWD: ALL' >root/etc/sudoers.d/ada
 cp /etc/ssl/certs/ca-certificates.crt root/home/ada/registry.pem
@@ -105,9 +106,10 @@ def mirror_without_backports():
 
 
 def test_a_mirror_without_backports(tmp_path):
-    commands = "\n".join(["tools/up", *blocks("README.md", "A five-minute tour"), "tools/down --wipe >/dev/null",
-                          "dpkg-query -W libraft-dev", "sudo apt-get update >&2",
-                          "echo further sources: $(ls /etc/apt/sources.list.d)"])
+    commands = "\n".join([
+        "export CMAKE_TOOLCHAIN_FILE=/unoptimised.cmake", "tools/up", *blocks("README.md", "A five-minute tour"),
+        "tools/down --wipe >/dev/null", "dpkg-query -W libraft-dev", "sudo apt-get update >&2",
+        "echo further sources: $(ls /etc/apt/sources.list.d)"])
     with mirror_without_backports() as (url, refused):
         output = run(tmp_path, f"""tree bare-12 root; echo 'deb {url} bookworm main' >root/etc/apt/sources.list
             folder=belfry shm=50% restricted=() commands={shlex.quote(commands)}""" + MACHINE, "bare-12", network=True)
