@@ -178,6 +178,7 @@ enum {
 
     /* Release 0.8.0 */
     BACKUP_RECORD_SINCE = 8, /* a node of this version records its backup directory */
+    ACCOUNT_USE_SINCE = 8,   /* actors/auth/account_use.h */
 };
 
 #endif

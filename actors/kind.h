@@ -41,7 +41,9 @@ enum op_flags {
     OP_BEFORE_VERIFICATION = 1 << 16,
     /* The routes of sign-up and of sign-in. If some are disabled, the log names the others. */
     OP_CREATES_ACCOUNT = 1 << 17,
-    OP_STARTS_SESSION = 1 << 18
+    OP_STARTS_SESSION = 1 << 18,
+    /* With ROLE_NONE: a valid session makes its user the caller. Any other credential is ignored. */
+    OP_OPTIONAL_SESSION = 1 << 19
 };
 
 /* How a procedure that sends commands to several partitions is finished if its node dies between two of them

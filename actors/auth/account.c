@@ -1,5 +1,6 @@
 /* The account row and what happens to it. */
 #include "actors/auth/access.h"
+#include "actors/auth/account_use.h"
 #include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
 #include "actors/auth/first_admin.h"
@@ -53,6 +54,7 @@ const struct field account_fields[] = {
     {FIELD_AT(TYPE_STRING, 41, account, external_id, 0), .since = USER_IMPORT_SINCE},
     {FIELD_AT(TYPE_BYTES, 42, account, import_base, FIELD_HIDDEN), .since = USER_IMPORT_SINCE},
     {FIELD_AT(TYPE_BOOL, 43, account, email_verified, FIELD_HIDDEN), .since = TOKEN_CLAIMS_SINCE},
+    {FIELD_AT(TYPE_INT, 44, account, use, FIELD_HIDDEN), .max = ACCOUNT_KEPT_OUT, .since = ACCOUNT_USE_SINCE},
     FIELDS_NAMED("Account")};
 
 const struct field profile_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
@@ -84,24 +86,26 @@ const struct field account_patch_fields[] = {
     {FIELD_AT(TYPE_STRING, 5, account_patch, biography, FIELD_NULLABLE | FIELD_TEXT), .max = BIOGRAPHY_CHARS_MAX,
      .since = 3},
     FIELDS_NAMED("AccountPatch")};
-const struct field auth_create_fields[] = {FIELD_STRING(1, auth_create, username, 0, 0, 0),
-                                           FIELD_STRING(2, auth_create, email, 0, 0, 0),
-                                           FIELD_STRING(3, auth_create, first_name, 0, 0, 0),
-                                           FIELD_STRING(4, auth_create, last_name, 0, 0, 0),
-                                           FIELD_STRING(5, auth_create, password, 0, 0, 0),
-                                           FIELD_OBJECT(6, auth_create, session, new_session_fields, 0),
-                                           FIELD_BLOB(7, auth_create, name, 0),
-                                           FIELD_STRING(8, auth_create, alias_name, 0, 0, 0),
-                                           FIELD_STRING(9, auth_create, alias_username, 0, 0, 0),
-                                           FIELD_STRING(10, auth_create, alias_email, 0, 0, 0),
-                                           FIELD_BLOB(11, auth_create, username_key, 0),
-                                           FIELD_BLOB(12, auth_create, email_key, 0),
-                                           FIELD_BOOL(13, auth_create, minitwit, 0),
-                                           FIELD_BOOL(14, auth_create, first_admin, 0),
-                                           FIELD_BOOL(20, auth_create, verifies, 0),
-                                           FIELD_BLOB(21, auth_create, identity, 0),
-                                           {FIELD_AT(TYPE_BOOL, 22, auth_create, bot, 0), .since = 2},
-                                           FIELDS_END};
+const struct field auth_create_fields[] = {
+    FIELD_STRING(1, auth_create, username, 0, 0, 0),
+    FIELD_STRING(2, auth_create, email, 0, 0, 0),
+    FIELD_STRING(3, auth_create, first_name, 0, 0, 0),
+    FIELD_STRING(4, auth_create, last_name, 0, 0, 0),
+    FIELD_STRING(5, auth_create, password, 0, 0, 0),
+    FIELD_OBJECT(6, auth_create, session, new_session_fields, 0),
+    FIELD_BLOB(7, auth_create, name, 0),
+    FIELD_STRING(8, auth_create, alias_name, 0, 0, 0),
+    FIELD_STRING(9, auth_create, alias_username, 0, 0, 0),
+    FIELD_STRING(10, auth_create, alias_email, 0, 0, 0),
+    FIELD_BLOB(11, auth_create, username_key, 0),
+    FIELD_BLOB(12, auth_create, email_key, 0),
+    FIELD_BOOL(13, auth_create, minitwit, 0),
+    FIELD_BOOL(14, auth_create, first_admin, 0),
+    FIELD_BOOL(20, auth_create, verifies, 0),
+    FIELD_BLOB(21, auth_create, identity, 0),
+    {FIELD_AT(TYPE_BOOL, 22, auth_create, bot, 0), .since = 2},
+    {FIELD_AT(TYPE_INT, 23, auth_create, use, 0), .max = ACCOUNT_KEPT_OUT, .since = ACCOUNT_USE_SINCE},
+    FIELDS_END};
 const struct field auth_created_fields[] = {
     FIELD_ID(1, auth_created, session, 0),
     FIELD_BLOB(2, auth_created, account, 0),
@@ -193,6 +197,7 @@ static void copy_given(struct account *account, const struct auth_create *in)
     COPY_GIVEN(account, in, alias_email);
     COPY_GIVEN(account, in, minitwit);
     COPY_GIVEN(account, in, bot);
+    COPY_GIVEN(account, in, use);
 }
 
 /* The names that live in the account's own partition. */
@@ -229,6 +234,9 @@ enum err account_create(struct command_context *ctx, const void *raw, struct rep
     /* The date of the id: lists are in the order of ids. */
     FIELD_SET(account_fields, &account, struct account, created_at, ctx->wall_ms - (ctx->now_ms - id_ms(id)));
     copy_given(&account, in);
+    if (ctx->known >= ACCOUNT_USE_SINCE && in->password.len == 0 && in->identity.len == 0 && !in->bot) { /* an import */
+        account_set_use(&account, ACCOUNT_NEVER_SIGNED_IN);
+    }
     struct buf packed = {0};
     err = put_names(ctx, in, id);
     if (err == OK && in->first_admin) {
@@ -370,6 +378,9 @@ enum err account_change(struct command_context *ctx, const void *raw, struct rep
     if (FIELD_HAS(account_change_fields, in, struct account_change, role)) {
         FIELD_SET(account_fields, &account, struct account, role, in->role);
         TRY(admins_note(ctx->rows, &account));
+    }
+    if (account.role != before.role) { /* an administrator's account is worth taking, even if it is empty */
+        account_set_use(&account, ACCOUNT_USED);
     }
     if (FIELD_HAS(account_change_fields, in, struct account_change, disabled)) {
         FIELD_SET(account_fields, &account, struct account, disabled, in->disabled);

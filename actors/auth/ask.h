@@ -107,7 +107,8 @@ struct new_session {
     struct id approval; /* the id of the token by which it did */
     struct bytes email_code; /* its digest, in place of a password (sign_in_code.h) */
     struct session_limits limits;
-    bool has_used_code; /* this sign-in has used up the second factor's code to link its identity */
+    bool has_used_code;         /* this sign-in has used up the second factor's code to link its identity */
+    bool requires_verification; /* account_use.h */
 };
 extern const struct field new_session_fields[];
 struct auth_create {
@@ -121,6 +122,7 @@ struct auth_create {
     bool first_admin;      /* an administrator, if the partition has none */
     bool verifies;         /* a mail is to show that the email is the account's */
     struct bytes identity; /* packed, of whoever signs in by one (identity.h) */
+    int64_t use;           /* enum account_use */
 };
 extern const struct field auth_create_fields[];
 /* Answer of both: the account and the session's id. */
@@ -167,6 +169,7 @@ struct auth_rotate {
     bool ends;        /* a token that was exchanged long ago ends the session; else the answer only says so */
     int64_t grace_ms; /* how long the previous token works, if that is longer than LIMIT_EXCHANGE_MS */
     struct session_limits limits;
+    bool requires_verification; /* account_use.h */
 };
 extern const struct field auth_rotate_fields[];
 struct end_session {

@@ -1,11 +1,12 @@
 /* The kind's table, and its queries. */
+#include "actors/auth/account_use.h"
 #include "actors/auth/administer.h"
 #include "actors/auth/api_key_routes.h"
 #include "actors/auth/app_password.h"
 #include "actors/auth/credential_routes.h"
 #include "actors/auth/cross_checks.h"
 #include "actors/auth/details.h"
-#include "actors/auth/email.h"
+#include "actors/auth/email_proof.h"
 #include "actors/auth/export.h"
 #include "actors/auth/first_admin.h"
 #include "actors/auth/identity.h"
@@ -357,9 +358,13 @@ static const struct op ops[] = {
     {AUTH_ASK_VERIFICATION, OP_PROCEDURE, OP_BEFORE_VERIFICATION, ROLE_USER, 204, "ask_verification", METHOD_POST,
      "/v1/users/me/email/verification", "Resend the verification email", EMAIL_STATE, .steps = ask_verification_steps,
      .scope = NEEDS_SESSION},
-    {AUTH_VERIFY_EMAIL, OP_PROCEDURE, 0, ROLE_NONE, 204, "verify_email", METHOD_POST, "/v1/auth/email",
-     "Verify an email address with the emailed token", IN(email_token_fields, email_token_in), EMAIL_STATE,
-     .steps = verify_email_steps, .scope = OPEN_WITH_SECRET},
+    {AUTH_VERIFY_EMAIL, OP_PROCEDURE, OP_HASHES | OP_OPTIONAL_SESSION | OP_BEFORE_VERIFICATION, ROLE_NONE, 204,
+     "verify_email", METHOD_POST, "/v1/auth/email", "Verify an email address with the emailed token",
+     IN(email_proof_fields, email_proof_in), EMAIL_STATE, .steps = verify_email_steps, .scope = OPEN_WITH_SECRET},
+    {AUTH_RECOVER_BY_EMAIL, OP_COMMAND, .name = "recover_by_email", IN(email_ask_fields, email_ask),
+     .reduce = email_recover_reduce, REVOKES, .since = ACCOUNT_USE_SINCE},
+    {AUTH_NOTE_SIGN_IN, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "note_sign_in",
+     IN(sign_in_note_fields, sign_in_note), .reduce = account_note_sign_in_reduce, .since = ACCOUNT_USE_SINCE},
     {AUTH_FORGOT, OP_PROCEDURE, 0, ROLE_NONE, 204, "forget_password", METHOD_POST, "/v1/auth/forgot",
      "Request a password reset email", IN(forgot_fields, email_in), EMAIL_STATE, .steps = forgot_steps,
      .scope = OPEN_NO_USER_DATA},

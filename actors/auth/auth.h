@@ -52,6 +52,7 @@ struct account {
     struct bytes claims;      /* the application's own, as a FIELD_ANY (token_claims.h) */
     struct bytes external_id; /* the application's id of an imported user */
     struct bytes import_base; /* digests of the values that were last imported (actors/imports/user_merge.h) */
+    int64_t use;              /* enum account_use */
     bool email_verified;      /* not in the row: only in the copy from which a token is made */
 };
 extern const struct field account_fields[]; /* as stored and as the owner sees it */

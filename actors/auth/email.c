@@ -1,5 +1,6 @@
 #include "actors/auth/email.h"
 
+#include "actors/auth/account_use.h"
 #include "actors/auth/credentials.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/imported_access.h"
@@ -7,6 +8,7 @@
 #include "actors/auth/limits.h"
 #include "actors/auth/links.h"
 #include "actors/auth/notices.h"
+#include "actors/auth/revoke_delegations.h"
 #include "actors/auth/session_lifetime.h"
 #include "actors/features.h"
 #include "actors/services/leaders.h"
@@ -42,8 +44,6 @@ const struct field email_of_fields[] = {
     FIELD_STRING(2, email_of_in, email, 3, LIMIT_EMAIL_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES), FIELDS_END};
 const struct field forgot_fields[] = {
     FIELD_STRING(1, email_in, email, 3, LIMIT_EMAIL_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES), FIELDS_END};
-const struct field email_token_fields[] = {
-    FIELD_STRING(1, email_token_in, token, 1, 200, FIELD_REQUIRED | FIELD_SECRET), FIELDS_END};
 const struct field email_out_fields[] = {FIELD_STRING(1, email_out, email, 0, 0, 0),
                                          FIELD_BOOL(2, email_out, verified, FIELD_REQUIRED),
                                          FIELD_STRING(3, email_out, wanted, 0, 0, 0),
@@ -59,6 +59,8 @@ const struct field email_ask_fields[] = {
     {FIELD_AT(TYPE_BYTES, 6, email_ask, password, FIELD_HIDDEN), .since = LINKS_END_SINCE},
     {FIELD_AT(TYPE_INT, 7, email_ask, epoch, 0), .max = INT64_MAX, .since = CLAIM_CHECKS_SINCE},
     {FIELD_AT(TYPE_BOOL, 8, email_ask, by_provider, 0), .since = CLAIM_CHECKS_SINCE},
+    {FIELD_AT(TYPE_BYTES, 9, email_ask, new_password, FIELD_HIDDEN), .since = ACCOUNT_USE_SINCE},
+    {FIELD_AT(TYPE_BOOL, 10, email_ask, requires_verification, 0), .since = ACCOUNT_USE_SINCE},
     FIELDS_END};
 
 /* ---- rows ---- */
@@ -142,8 +144,7 @@ enum err email_wants_reminders(struct rows *rows, struct id account, bool *out)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-/* The address that a link verifies: the wanted one, or the account's. */
-static struct bytes to_verify(const struct account *account, const struct email *email)
+struct bytes email_to_verify(const struct account *account, const struct email *email)
 {
     return email->wanted.len > 0 ? email->wanted : email->verified ? BYTES_NONE : account->email;
 }
@@ -178,7 +179,7 @@ static enum err want(struct command_context *ctx, const struct email_ask *in, co
 {
     struct id id = account->id;
     if (in->email.len > 0) {
-        if (ctx->known >= LINKS_END_SINCE && !bytes_eq(to_verify(account, email), in->email)) {
+        if (ctx->known >= LINKS_END_SINCE && !bytes_eq(email_to_verify(account, email), in->email)) {
             FIELD_CLEAR(email_fields, email, struct email, link); /* it went to another address */
         }
         SET(wanted, in->email);
@@ -200,7 +201,7 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
 {
     bool by_link = in->link.len > 0;
     if (by_link && (!bytes_eq(email->link, in->link) || email->link_until_ms < ctx->now_ms ||
-                    !bytes_eq(to_verify(account, email), in->email))) {
+                    !bytes_eq(email_to_verify(account, email), in->email))) {
         return ERR_INVALID_LINK;
     }
     if (in->by_provider && !email_may_adopt(account, email, in->email)) {
@@ -234,6 +235,9 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
     if (email->bars_links) {
         EMAIL_SET_FLAG(&fresh, bars_links, true);
     }
+    if (fresh.verified && account->use == ACCOUNT_KEPT_OUT) { /* its tokens work from now on */
+        account_set_use(account, ACCOUNT_USED);
+    }
     FIELD_SET(account_fields, account, struct account, email, in->email);
     FIELD_SET(account_fields, account, struct account, updated_at, ctx->wall_ms);
     TRY(store(ctx->rows, TABLE_EMAIL, account->id, email_fields, &fresh));
@@ -262,7 +266,7 @@ enum err email_change(struct command_context *ctx, const void *raw, struct reply
     case EMAIL_SET: return set(ctx, in, &account, email, reply);
     case EMAIL_REMINDERS: SET(reminders, in->reminders); break;
     case EMAIL_LINK:
-        TRY(links_check_recipient(ctx, in->email, to_verify(&account, email)));
+        TRY(links_check_recipient(ctx, in->email, email_to_verify(&account, email)));
         SET(link, in->link);
         SET(link_until_ms, ctx->now_ms + LIMIT_LINK_MS);
         break;
@@ -282,9 +286,9 @@ static void send_ask(struct procedure *p, enum email_verb verb, bool main)
 /* ---- what mails need ---- */
 
 /* An account that only a provider can open gets no password by email: its user would get back in after the provider
- * has removed them. Errors: ERR_NOT_FOUND. */
-static enum err check_may_reset(struct rows *rows, const struct account *account, const struct email *email,
-                                struct arena *arena)
+ * has removed them. */
+enum err email_check_may_reset(struct rows *rows, const struct account *account, const struct email *email,
+                               struct arena *arena)
 {
     struct identity identity;
     if (email->needs_administrator) {
@@ -300,15 +304,15 @@ enum err email_find(struct rows *rows, struct id id, enum mail_type type, struct
     struct email email;
     TRY(load_account(rows, id, arena, &account));
     TRY(load(rows, id, arena, &email));
-    TRY(type == MAIL_PASSWORD || type == MAIL_UNVERIFIED ? check_may_reset(rows, &account, &email, arena) : OK);
+    TRY(type == MAIL_PASSWORD || type == MAIL_UNVERIFIED ? email_check_may_reset(rows, &account, &email, arena) : OK);
     if (type == MAIL_SIGN_IN_CODE) {
-        TRY(account.bot ? ERR_NOT_FOUND : check_may_reset(rows, &account, &email, arena));
+        TRY(account.bot ? ERR_NOT_FOUND : email_check_may_reset(rows, &account, &email, arena));
     }
     out->username = account.username;
     bool wanted =
         type == MAIL_UNVERIFIED ? !email.verified : email.verified && (type != MAIL_REMINDER || email.reminders);
     wanted = wanted || (type == MAIL_PASSWORD && email.allows_reset);
-    out->address = type == MAIL_ADDRESS ? to_verify(&account, &email) : wanted ? account.email : BYTES_NONE;
+    out->address = type == MAIL_ADDRESS ? email_to_verify(&account, &email) : wanted ? account.email : BYTES_NONE;
     return out->address.len > 0 && !account.disabled ? OK : ERR_NOT_FOUND;
 }
 
@@ -349,13 +353,18 @@ void email_send_set(struct procedure *p, const struct claim *claim, struct email
     if (p->known >= CLAIM_CHECKS_SINCE) {
         FIELD_SET(email_ask_fields, ask, struct email_ask, epoch, claim->epoch);
     }
-    procedure_command(p, KIND_AUTH, AUTH_CHANGE_EMAIL, address_of_account(&claim->account), ask, main);
+    uint8_t op = ask->new_password.len > 0 ? AUTH_RECOVER_BY_EMAIL : AUTH_CHANGE_EMAIL;
+    procedure_command(p, KIND_AUTH, op, address_of_account(&claim->account), ask, main);
 }
 
 static void take_decide(struct procedure *p, struct claim *claim)
 {
     struct email_state *st = container_of(claim, struct email_state, claim);
     procedure_audit_command(p, claim->verified ? "email_verified" : "email_changed", st->shared.username, BYTES_NONE);
+    if (st->ask.new_password.len > 0) {
+        procedure_audit_command(p, "password_changed", st->shared.username, BYTES_LIT("by a verification link"));
+        procedure_audit_command(p, "credentials_revoked", st->shared.username, BYTES_NONE);
+    }
     email_send_set(p, claim, &st->ask, true);
 }
 
@@ -380,7 +389,17 @@ static enum err take_legacy_free(struct procedure *p)
     return OK;
 }
 
-static const struct step take_steps[] = {{"claim", take_claim, false}, {"free", take_legacy_free, false}, {0}};
+static enum err take_finish(struct procedure *p)
+{
+    const struct email_state *st = p->state;
+    if (st->ask.new_password.len > 0) {
+        procedure_chain(p, sweep_delegations_steps);
+    }
+    return OK;
+}
+
+const struct step email_take_steps[] = {
+    {"claim", take_claim, false}, {"free", take_legacy_free, false}, {"finish", take_finish, false}, {0}};
 
 /* ---- PUT /v1/users/me/email ---- */
 
@@ -428,7 +447,7 @@ static enum err put_change(struct procedure *p)
     struct email_state *st = p->state;
     TRY(st->shared.job.matches ? OK : ERR_INVALID_CREDENTIALS);
     if (procedure_mail_sender(p) == NULL) {
-        procedure_chain(p, take_steps);
+        procedure_chain(p, email_take_steps);
     } else {
         procedure_audit_command(p, "email_asked", st->shared.username, BYTES_NONE);
         send_ask(p, EMAIL_WANT, true);
@@ -463,7 +482,7 @@ static enum err of_change(struct procedure *p)
     }
     st->old = account.email;
     ASK(verifies, procedure_mail_sender(p) != NULL);
-    procedure_chain(p, take_steps);
+    procedure_chain(p, email_take_steps);
     return OK;
 }
 
@@ -495,47 +514,6 @@ static enum err ask_again(struct procedure *p)
 }
 
 const struct step ask_verification_steps[] = {{"ask", ask_again, false}, {0}};
-
-/* ---- POST /v1/auth/email: the link of a mail ---- */
-
-static enum err verify_read(struct procedure *p)
-{
-    const struct email_token_in *in = p->in;
-    struct email_state *st = p->state;
-    size_t len;
-    if (!text_base64url_decode(in->token, (uint8_t *)&st->link, sizeof st->link, &len) || len != sizeof st->link ||
-        !id_is_placed(st->link.account, p->partitions)) {
-        return ERR_INVALID_LINK;
-    }
-    procedure_read(p, id_partition(st->link.account));
-    return OK;
-}
-
-static enum err verify_check(struct procedure *p)
-{
-    struct email_state *st = p->state;
-    struct rows *rows = procedure_rows(p, id_partition(st->link.account));
-    struct digest digest = link_digest(&st->link);
-    struct account account;
-    struct email email;
-    enum err err = load_account(rows, st->link.account, p->arena, &account);
-    TRY(err == ERR_NOT_FOUND ? ERR_INVALID_LINK : err);
-    TRY(load(rows, st->link.account, p->arena, &email));
-    struct bytes address = to_verify(&account, &email);
-    if (!digest_same(email.link, digest_bytes(&digest)) || email.link_until_ms < p->now_ms || address.len == 0) {
-        return ERR_INVALID_LINK;
-    }
-    st->shared.account = st->link.account;
-    st->shared.username = account.username;
-    st->shared.key = name_key(NAME_EMAIL, address, p->arena);
-    st->old = account.email;
-    ASK(email, address);
-    ASK(link, arena_copy(p->arena, digest_bytes(&digest)));
-    procedure_chain(p, take_steps);
-    return OK;
-}
-
-const struct step verify_email_steps[] = {{"read", verify_read, false}, {"check", verify_check, false}, {0}};
 
 /* ---- POST /v1/auth/forgot: whoever asks learns nothing, neither from the answer nor from the time it takes. Both are
  * made before anybody looks for an account. ---- */

@@ -20,7 +20,8 @@ enum email_op {
     AUTH_DROP_ASK,
     AUTH_ANSWER_ASK,
     AUTH_PATCH_EMAIL,
-    AUTH_PUT_EMAIL_OF /* administrators */
+    AUTH_PUT_EMAIL_OF, /* administrators */
+    AUTH_RECOVER_BY_EMAIL
 };
 
 /* TABLE_EMAIL, key = account id. There is none before the first mail. */
@@ -45,6 +46,12 @@ enum err email_cancel_verification(struct command_context *ctx, struct id accoun
 /* Another product has seen that the address is the account's. Does nothing if the account has another one here. */
 enum err email_note_verified(struct command_context *ctx, struct id account, struct bytes address) MUST_USE;
 enum err email_wants_reminders(struct rows *rows, struct id account, bool *out) MUST_USE;
+
+/* The address that a link verifies: the wanted one, or the account's. Empty if there is none. */
+struct bytes email_to_verify(const struct account *account, const struct email *email);
+/* Whether an email may give the account a password or a session. Errors: ERR_NOT_FOUND. */
+enum err email_check_may_reset(struct rows *rows, const struct account *account, const struct email *email,
+                               struct arena *arena) MUST_USE;
 
 /* ---- for mails (actors/mail/send.c) ---- */
 
@@ -84,10 +91,6 @@ struct patch_email_in {
     struct fieldset set;
     bool reminders;
 };
-struct email_token_in {
-    struct fieldset set;
-    struct bytes token;
-};
 struct email_out {
     struct fieldset set;
     struct bytes email, wanted;
@@ -108,6 +111,9 @@ struct email_ask {
     struct bytes password; /* the hash against which the caller was checked; it must still be the account's */
     int64_t epoch;         /* of EMAIL_SET: that of its claim */
     bool by_provider;      /* of EMAIL_SET: an identity provider has verified the address */
+    /* Of AUTH_RECOVER_BY_EMAIL: a hash, and the entry node's setting (account_use.h). */
+    struct bytes new_password;
+    bool requires_verification;
 };
 /* Whether the account takes an address that its provider has verified. One that the user has chosen stays. */
 bool email_may_adopt(const struct account *account, const struct email *email, struct bytes address);
@@ -122,13 +128,15 @@ struct email_state {
     struct claim claim;
 };
 extern const struct field put_email_fields[], email_of_fields[], patch_email_fields[], forgot_fields[],
-    email_token_fields[], email_out_fields[], email_ask_fields[];
+    email_out_fields[], email_ask_fields[];
 enum err email_query(struct query_context *ctx, const void *in, struct reply *reply);
 enum err email_change(struct command_context *ctx, const void *in, struct reply *reply);
 enum err email_ask_link(struct command_context *ctx, const void *in, struct reply *reply);
 enum err email_drop_ask(struct command_context *ctx, const void *in, struct reply *reply);
 int64_t email_asks_due(struct rows *rows);
 extern const struct step put_email_steps[], email_of_steps[], patch_email_steps[], ask_verification_steps[],
-    verify_email_steps[], forgot_steps[], answer_ask_steps[];
+    forgot_steps[], answer_ask_steps[];
+/* Claims the address of a struct email_state, and makes it the account's. */
+extern const struct step email_take_steps[];
 
 #endif

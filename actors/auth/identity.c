@@ -299,9 +299,11 @@ const struct step providers_steps[] = {{"answer", providers_answer, false}, {0}}
 
 /* ---- joining one: whoever has only found an open session does not get in for good ---- */
 
+/* It follows the password, so that a typing mistake does not use up the authorization code. */
 static enum err join_ask(struct procedure *p)
 {
     struct join_state *st = p->state;
+    TRY(st->shared.job.matches ? OK : ERR_INVALID_CREDENTIALS);
     procedure_identify(p, &st->ask);
     return OK;
 }
@@ -329,7 +331,6 @@ enum { JOIN_LOOK_UP = 3 }; /* in join_steps */
 static enum err join_look_up(struct procedure *p)
 {
     struct join_state *st = p->state;
-    TRY(st->shared.job.matches ? OK : ERR_INVALID_CREDENTIALS);
     st->shared.key = identity_key_at(&st->ask, st->key_index, p->arena);
     procedure_read(p, partition_of_name(st->shared.key, p->partitions));
     return OK;
@@ -383,9 +384,9 @@ static enum err join_answer(struct procedure *p)
     return OK;
 }
 
-static const struct step join_steps[] = {{"ask", join_ask, false},
-                                         {"read", join_read, false},
+static const struct step join_steps[] = {{"read", join_read, false},
                                          {"verify", join_verify, false},
+                                         {"ask", join_ask, false},
                                          {"look_up", join_look_up, false},
                                          {"choose_key", join_choose_key, false},
                                          {"claim", join_claim, false},
@@ -398,9 +399,7 @@ static enum err oidc_join(struct procedure *p)
     struct join_state *st = p->state;
     TRY(procedure_identities(p) == NULL || procedure_identities(p)->oidc.len == 0 ? ERR_NOT_FOUND : OK);
     st->provider = PROVIDER_OIDC;
-    st->ask = (struct identity_ask){
-        .question = IDENTITY_CODE, .code = in->code, .nonce = in->nonce, .verifier = in->verifier};
-    TRY(identity_set_redirect(p, &st->ask, in->redirect_uri));
+    TRY(identity_set_code(p, &st->ask, in));
     st->own_password = in->password;
     procedure_chain(p, join_steps);
     return OK;

@@ -93,6 +93,7 @@ struct oidc_login_in {
     struct bytes code, nonce, verifier;
     struct bytes second_factor_code, invitation, redirect_uri;
     struct bytes password; /* to join: the account's own */
+    bool new_account;
 };
 struct ldap_login_in {
     struct fieldset set;
@@ -109,6 +110,7 @@ struct identity_state {
     struct signup_in signup;
     unsigned tries;
     bool made, moved, adopts_email;
+    bool wants_new_account;       /* even if another account has the address */
     bool has_tried_email;         /* to link the identity by its address */
     struct bytes linked_username; /* of the account that has that address */
     struct account_change change;
@@ -139,6 +141,8 @@ enum err identity_email_is_due(struct procedure *p, const struct account *accoun
 extern const struct step identity_email_steps[];
 /* identity_redirect.c. Empty: the root of --public-url. Errors: ERR_INVALID_FIELDS. */
 enum err identity_set_redirect(struct procedure *p, struct identity_ask *ask, struct bytes uri) MUST_USE;
+/* The whole question about an authorization code. Errors: ERR_INVALID_FIELDS. */
+enum err identity_set_code(struct procedure *p, struct identity_ask *ask, const struct oidc_login_in *in) MUST_USE;
 enum err identities_query(struct query_context *ctx, const void *in, struct reply *reply);
 
 #endif

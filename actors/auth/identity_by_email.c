@@ -5,8 +5,20 @@
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
 #include "actors/features.h"
+#include "actors/services/defaults.h"
+#include "actors/shared/mail_text.h"
 #include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
+
+bool identity_trusts_email(struct procedure *p)
+{
+    const struct identity_state *st = p->state;
+    if (st->ask.email_may_be_stale && procedure_defaults(p).set >= DEFAULTS_0_8) {
+        return false;
+    }
+    return st->provider == PROVIDER_OIDC && procedure_identities(p)->oidc_links_by_email && st->ask.email_verified &&
+           mail_can_reach(st->ask.email) && email_is_good(name_key(NAME_EMAIL, st->ask.email, p->arena));
+}
 
 /* The index folds addresses with NFKC, so two mailboxes can share a key. */
 static bool is_same_mailbox(struct bytes a, struct bytes b)

@@ -1,6 +1,7 @@
 /* --oidc-link-by-email: the first sign-in of an identity links it to the account that has its address.
  *
- * Without that, a user with a password who presses the provider's button gets a second, empty account.
+ * Without that, a user with a password who presses the provider's button gets a second, empty account. With
+ * --defaults 0.8 that also does not happen if the address cannot link: the user must then ask for a new account.
  *
  * Invariant: an address that the issuer vouches for opens no account that a sign-in code to that address would not
  * open, and skips no second factor. The command that links checks both again, and uses up the factor's code. So if the
@@ -10,6 +11,8 @@
 
 #include "actors/auth/identity.h"
 
+/* In a sign-in: whether the issuer's word on the address counts for accounts that it has not created. */
+bool identity_trusts_email(struct procedure *p);
 /* Whether this address opens the account for a new identity. Errors: ERR_ACCOUNT_DISABLED; ERR_EMAIL_TAKEN, the account
  * has the address, but its user must sign in another way; ERR_NOT_FOUND, it has no claim to the address. */
 enum err identity_check_email(struct rows *rows, struct id account, struct bytes address, struct arena *arena) MUST_USE;

@@ -1,8 +1,10 @@
 /* Gives an account that a provider has created the email address that the provider has verified.
  *
- * It is an ordinary claim, which never takes the address from another account. A refusal does not stop the sign-in. */
+ * It is an ordinary claim, and a refusal does not stop the sign-in. It takes the address from an account that has not
+ * verified it only if the user has asked for a new account: the holder can then no longer sign in with the address. */
 #include "actors/auth/identity.h"
 
+#include "actors/auth/identity_by_email.h"
 #include "actors/features.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/mail_text.h"
@@ -48,7 +50,10 @@ static enum err claim_if_free(struct procedure *p)
     if (p->known >= CLAIM_CHECKS_SINCE) {
         FIELD_SET(email_ask_fields, &st->email, struct email_ask, by_provider, true);
     }
-    st->claim = (struct claim){.account = st->login.token.account, .key = address_key(p), .decide = set_address};
+    st->claim = (struct claim){.account = st->login.token.account,
+                               .key = address_key(p),
+                               .verified = st->email.by_provider && st->wants_new_account && identity_trusts_email(p),
+                               .decide = set_address};
     return claim_run(p, &st->claim);
 }
 

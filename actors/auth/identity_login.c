@@ -6,6 +6,7 @@
 #include "actors/auth/identity_by_email.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
+#include "actors/services/defaults.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/mail_text.h"
 #include "node/base/text.h"
@@ -30,8 +31,11 @@ enum {
 
 const struct field oidc_begin_fields[] = {REDIRECT_FIELD, FIELDS_NAMED("OidcBegin")};
 const struct field oidc_login_fields[] = {
-    OIDC_FIELDS, FIELD_STRING(5, oidc_login_in, second_factor_code, 0, LIMIT_CODE_CHARS, FIELD_SECRET),
-    FIELD_STRING(6, oidc_login_in, invitation, 0, LIMIT_INVITE_CODE_CHARS, FIELD_SECRET), REDIRECT_FIELD,
+    OIDC_FIELDS,
+    FIELD_STRING(5, oidc_login_in, second_factor_code, 0, LIMIT_CODE_CHARS, FIELD_SECRET),
+    FIELD_STRING(6, oidc_login_in, invitation, 0, LIMIT_INVITE_CODE_CHARS, FIELD_SECRET),
+    REDIRECT_FIELD,
+    FIELD_BOOL(8, oidc_login_in, new_account, 0),
     FIELDS_NAMED("OidcLogin")};
 const struct field oidc_join_fields[] = {
     OIDC_FIELDS, FIELD_STRING(4, oidc_login_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_IN_BYTES | FIELD_SECRET),
@@ -113,9 +117,16 @@ static enum err enter_name(struct procedure *p)
 static bool may_link_by_email(struct procedure *p)
 {
     const struct identity_state *st = p->state;
-    return st->provider == PROVIDER_OIDC && procedure_identities(p)->oidc_links_by_email && st->ask.email_verified &&
-           !st->has_tried_email && mail_can_reach(st->ask.email) &&
-           email_is_good(name_key(NAME_EMAIL, st->ask.email, p->arena));
+    return identity_trusts_email(p) && !st->has_tried_email;
+}
+
+/* With --defaults 0.8, an address that cannot link still keeps the sign-in from making a second account unasked. */
+static bool looks_up_email(struct procedure *p)
+{
+    const struct identity_state *st = p->state;
+    return may_link_by_email(p) ||
+           (st->provider == PROVIDER_OIDC && procedure_identities(p)->oidc_links_by_email &&
+            procedure_defaults(p).set >= DEFAULTS_0_8 && email_is_good(name_key(NAME_EMAIL, st->ask.email, p->arena)));
 }
 
 static enum err enter_account(struct procedure *p)
@@ -135,7 +146,7 @@ static enum err enter_account(struct procedure *p)
                                "The provider's UserInfo endpoint failed, so your email address is unknown: try again");
         }
         st->key = identity_key_at(&st->ask, 0, p->arena);
-        procedure_chain(p, may_link_by_email(p) ? link_steps : make_steps);
+        procedure_chain(p, looks_up_email(p) ? link_steps : make_steps);
         return OK;
     }
     TRY(err);
@@ -379,11 +390,32 @@ static enum err link_read_account(struct procedure *p)
 
 static enum err link_refuse(struct procedure *p, enum err err)
 {
+    const struct identity_state *st = p->state;
     if (err == ERR_EMAIL_TAKEN) {
+        p->services->audit(p, "login_failed", st->ask.email, bytes_str(err_code(err)));
         return reply_limit(p->reply, p->arena, err,
-                           "An account already has this email address: sign in to it the usual way");
+                           "An account already has this email address: sign in to it the usual way, and link this "
+                           "identity there. For a separate account, repeat the sign-in with new_account");
     }
     return err == ERR_NOT_FOUND || err == ERR_USERNAME_TAKEN ? ERR_CONFLICT : err;
+}
+
+/* What the address does for this sign-in. OK: it links. Errors: those of identity_check_email, where ERR_NOT_FOUND
+ * means a new account. Asking for one does not get around a disabled account. */
+static enum err link_judge(struct procedure *p, struct rows *rows, struct id account)
+{
+    const struct identity_state *st = p->state;
+    enum err err =
+        identity_trusts_email(p) ? identity_check_email(rows, account, st->ask.email, p->arena) : ERR_NOT_FOUND;
+    if (st->wants_new_account) {
+        return err == OK || err == ERR_EMAIL_TAKEN ? ERR_NOT_FOUND : err;
+    }
+    if (err != ERR_NOT_FOUND || procedure_defaults(p).set < DEFAULTS_0_8 || !id_is_none(st->login.token.account)) {
+        return err;
+    }
+    bool is_held;
+    TRY(claim_is_held(rows, account, email_name(p).key, p->arena, &is_held));
+    return is_held ? ERR_EMAIL_TAKEN : ERR_NOT_FOUND;
 }
 
 static void link_decide(struct procedure *p, struct claim *claim)
@@ -404,7 +436,7 @@ static enum err link_claim(struct procedure *p)
     if (err != ERR_NOT_FOUND) { /* a concurrent sign-in was faster */
         return err == OK ? enter_again(p) : err;
     }
-    err = identity_check_email(rows, id, st->ask.email, p->arena);
+    err = link_judge(p, rows, id);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? link_to_new_account(p) : link_refuse(p, err);
     }
@@ -547,9 +579,8 @@ static enum err oidc_ask(struct procedure *p)
     st->provider = PROVIDER_OIDC;
     st->code = in->second_factor_code;
     st->signup.invitation = in->invitation;
-    st->ask = (struct identity_ask){
-        .question = IDENTITY_CODE, .code = in->code, .nonce = in->nonce, .verifier = in->verifier};
-    TRY(identity_set_redirect(p, &st->ask, in->redirect_uri));
+    st->wants_new_account = in->new_account;
+    TRY(identity_set_code(p, &st->ask, in));
     procedure_identify(p, &st->ask);
     procedure_chain(p, enter_steps);
     return OK;

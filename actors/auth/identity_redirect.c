@@ -1,5 +1,5 @@
-/* Checks the page to which a client wants the issuer to send the browser back. That page gets the authorization code,
- * so it must be on an origin that the operator has named. */
+/* Checks what a client sends for the issuer. The page to which the issuer sends the browser back gets the authorization
+ * code, so it must be on an origin that the operator has named. */
 #include "actors/auth/identity.h"
 
 #include "node/base/text.h"
@@ -32,4 +32,23 @@ enum err identity_set_redirect(struct procedure *p, struct identity_ask *ask, st
     }
     ask->redirect_uri = uri;
     return OK;
+}
+
+/* These go to the provider as C strings, so a zero byte would cut them short. An empty nonce turns its check off. */
+static enum err check_text(struct procedure *p, const char *pointer, struct bytes text)
+{
+    if (text_has_controls(text)) {
+        return reply_invalid(p->reply, pointer, "control_characters", "Control characters are not allowed");
+    }
+    return OK;
+}
+
+enum err identity_set_code(struct procedure *p, struct identity_ask *ask, const struct oidc_login_in *in)
+{
+    TRY(check_text(p, "/code", in->code));
+    TRY(check_text(p, "/nonce", in->nonce));
+    TRY(check_text(p, "/verifier", in->verifier));
+    *ask = (struct identity_ask){
+        .question = IDENTITY_CODE, .code = in->code, .nonce = in->nonce, .verifier = in->verifier};
+    return identity_set_redirect(p, ask, in->redirect_uri);
 }

@@ -4,6 +4,7 @@
 #include "actors/auth/login.h"
 
 #include "actors/auth/access.h"
+#include "actors/auth/account_use.h"
 #include "actors/auth/app_password.h"
 #include "actors/auth/first_admin.h"
 #include "actors/auth/identity.h"
@@ -69,6 +70,9 @@ static void fill_new_session(struct procedure *p, const struct refresh_token *to
     struct session_limits limits;
     if (session_limits_get(p, &limits)) {
         FIELD_SET(new_session_fields, out, struct new_session, limits, limits);
+    }
+    if (account_use_requires_verification(p)) {
+        FIELD_SET(new_session_fields, out, struct new_session, requires_verification, true);
     }
     struct bytes agent = printable_prefix(p->user_agent, USER_AGENT_BYTES_MAX);
     if (agent.len > 0 && p->known >= USER_AGENT_SINCE) {
@@ -220,6 +224,18 @@ static void audit_signup(struct procedure *p, const struct login_state *st)
                                              : BYTES_NONE);
 }
 
+/* A provider's account gets no password by email, and MiniTwit's clients act for an account without a sign-in. */
+static enum account_use use_at_signup(struct procedure *p, const struct login_state *st)
+{
+    if (p->known < ACCOUNT_USE_SINCE || st->identity != NULL || st->is_bot || st->first_admin || st->minitwit) {
+        return ACCOUNT_USED;
+    }
+    if (st->no_token) {
+        return ACCOUNT_NEVER_SIGNED_IN;
+    }
+    return account_use_requires_verification(p) ? ACCOUNT_KEPT_OUT : ACCOUNT_USED;
+}
+
 static enum err signup_create(struct procedure *p)
 {
     struct login_state *st = p->state;
@@ -255,6 +271,10 @@ static enum err signup_create(struct procedure *p)
     }
     if (st->first_admin) {
         FIELD_SET(auth_create_fields, create, struct auth_create, first_admin, true);
+    }
+    enum account_use use = use_at_signup(p, st);
+    if (use != ACCOUNT_USED) {
+        FIELD_SET(auth_create_fields, create, struct auth_create, use, (int64_t)use);
     }
     if (!st->no_session) {
         fill_new_session(p, &st->token, &create->session);
@@ -383,7 +403,7 @@ static enum err make_user_begin(struct procedure *p)
 {
     struct login_state *st = p->state;
     st->signup = p->in;
-    st->no_session = true;
+    st->no_session = st->no_token = true;
     st->then = make_user_rest;
     procedure_chain(p, signup_saga_steps);
     return OK;
@@ -457,6 +477,7 @@ enum err login_verify(struct procedure *p)
         return err;
     }
     st->verified = err == OK;
+    st->is_unused = account.use != ACCOUNT_USED;
     st->job.known = st->job.rehash = false;
     st->job.barred = OK;
     if (st->verified) {
@@ -622,6 +643,9 @@ static enum err refresh_rotate(struct procedure *p)
     struct session_limits limits;
     if (session_limits_get(p, &limits)) {
         FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, limits, limits);
+    }
+    if (account_use_requires_verification(p)) {
+        FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, requires_verification, true);
     }
     if (p->known >= REFRESH_GRACE_SINCE) {
         FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, grace_ms, procedure_refresh_grace_ms(p));

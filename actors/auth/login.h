@@ -26,6 +26,7 @@ struct login_state {
     const struct login_in *login;
     const struct step *then;   /* the rest of the procedure */
     bool no_session;           /* signup: only the account is made */
+    bool no_token;             /* signup: nor does a facade sign a token for it (account_use.h) */
     bool is_bot;               /* signup: without a password */
     bool first_admin;          /* signup: with the link for the first administrator (first_admin.h) */
     bool by_app;               /* login: by a client that cannot ask for a code; it may have a password of its own */
@@ -47,6 +48,7 @@ struct login_state {
     struct auth_create create;
     struct new_session session;
     struct set_password renewal;
+    bool is_unused;          /* login: the account is not marked as used */
     bool has_verified_again; /* after another sign-in has replaced the hash */
     struct name_in name_in;
     struct auth_rotate rotate;

@@ -1,5 +1,7 @@
 #include "actors/auth/old_password.h"
 
+#include "actors/auth/account_use.h"
+
 enum err account_replace_hash(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct set_password *in = raw;
@@ -20,6 +22,15 @@ enum err account_replace_hash(struct command_context *ctx, const void *raw, stru
 static enum err renew_end(struct procedure *p)
 {
     procedure_chain(p, ((struct login_state *)p->state)->then);
+    return OK;
+}
+
+static enum err note_sign_in(struct procedure *p)
+{
+    const struct login_state *st = p->state;
+    if (st->job.matches && st->is_unused) {
+        account_send_sign_in_note(p, &st->token.account);
+    }
     return OK;
 }
 
@@ -55,6 +66,10 @@ static enum err renew_stored(struct procedure *p)
     return OK;
 }
 
-const struct step login_renew_steps[] = {{"hash", renew_hash, false},    {"store", renew_store, false},
-                                         {"stored", renew_stored, true}, {"verify", login_verify, false},
-                                         {"end", renew_end, false},      {0}};
+const struct step login_renew_steps[] = {{"note", note_sign_in, false},
+                                         {"hash", renew_hash, false},
+                                         {"store", renew_store, false},
+                                         {"stored", renew_stored, true},
+                                         {"verify", login_verify, false},
+                                         {"end", renew_end, false},
+                                         {0}};

@@ -1,6 +1,7 @@
 /* Sessions: one row for each device that signed in. */
 #include "actors/auth/session.h"
 #include "actors/auth/access.h"
+#include "actors/auth/account_use.h"
 #include "actors/auth/credentials.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
@@ -52,6 +53,7 @@ const struct field new_session_fields[] = {
     {FIELD_AT(TYPE_BYTES, 13, new_session, email_code, FIELD_HIDDEN), .since = EMAIL_SIGN_IN_SINCE},
     {FIELD_AT(TYPE_OBJECT, 14, new_session, limits, 0), .sub = session_limits_fields, .since = SESSION_LIFETIMES_SINCE},
     {FIELD_AT(TYPE_BOOL, 15, new_session, has_used_code, 0), .since = LINK_BY_EMAIL_SINCE},
+    {FIELD_AT(TYPE_BOOL, 16, new_session, requires_verification, 0), .since = ACCOUNT_USE_SINCE},
     FIELDS_END};
 
 const struct field auth_rotate_fields[] = {
@@ -63,6 +65,7 @@ const struct field auth_rotate_fields[] = {
     FIELD_BOOL(6, auth_rotate, ends, 0),
     {FIELD_AT(TYPE_INT, 7, auth_rotate, grace_ms, 0), .max = LIMIT_SESSION_MS, .since = REFRESH_GRACE_SINCE},
     {FIELD_AT(TYPE_OBJECT, 8, auth_rotate, limits, 0), .sub = session_limits_fields, .since = SESSION_LIFETIMES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 9, auth_rotate, requires_verification, 0), .since = ACCOUNT_USE_SINCE},
     FIELDS_END};
 const struct field auth_rotated_fields[] = {
     FIELD_BOOL(1, auth_rotated, reused, 0),
@@ -378,6 +381,7 @@ enum err session_new(struct command_context *ctx, const void *raw, struct reply 
     }
     TRY(account.deleted ? ERR_INVALID_CREDENTIALS : check_proof(ctx, &account, in));
     TRY(session_put_new(ctx, id, in, &out));
+    TRY(account_note_sign_in(ctx, &account, in->requires_verification));
     if (FIELD_HAS(new_session_fields, in, struct new_session, rehashed)) {
         struct buf packed = {0};
         FIELD_SET(account_fields, &account, struct account, password, in->rehashed);
@@ -454,6 +458,7 @@ enum err session_rotate(struct command_context *ctx, const void *raw, struct rep
         return ERR_INVALID_REFRESH_TOKEN;
     }
     TRY(rotate_row(ctx, in, id, &session, &out));
+    TRY(account_note_sign_in(ctx, &account, in->requires_verification));
     TRY(token_claims_complete(ctx, id, &account_row));
     if (session.expires_ms > 0 || FIELD_HAS(auth_rotate_fields, in, struct auth_rotate, limits)) {
         FIELD_SET(auth_rotated_fields, &out, struct auth_rotated, expires_ms,

@@ -1,6 +1,7 @@
 /* The reducers that reserve the names of imported users, store their accounts, and close the reservations. */
 #include "actors/imports/user_commands.h"
 
+#include "actors/auth/account_use.h"
 #include "actors/auth/credentials.h"
 #include "actors/auth/imported_access.h"
 #include "actors/auth/username.h"
@@ -175,6 +176,9 @@ static enum err create_account(struct command_context *ctx, const struct user_wr
     TRY(user_merge_new(write, ctx->arena, &merge));
     FIELD_SET(account_fields, account, struct account, role, 0);
     FIELD_SET(account_fields, account, struct account, created_at, ctx->wall_ms - (ctx->now_ms - id_ms(account->id)));
+    if (ctx->known >= ACCOUNT_USE_SINCE && account->password.len == 0) {
+        account_set_use(account, ACCOUNT_NEVER_SIGNED_IN);
+    }
     TRY(store_account(ctx, account));
     TRY(rows_put(ctx->rows, TABLE_IMPORTED_USER, digest_bytes(&key), ctx->key));
     TRY(access_merge_store(ctx, &merge.access));

@@ -15,6 +15,7 @@ struct mail_run {
     struct mail_settle settle;
     struct mail_post post;
     struct id read_for; /* the email whose reminder's partition has been read */
+    bool has_password;  /* of a notice: the account has one */
     bool begun;
 };
 extern const struct step mail_send_steps[];

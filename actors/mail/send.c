@@ -58,6 +58,7 @@ static enum err find_recipient(struct procedure *p, struct rows *rows, struct em
     TRY(run->mail.type == MAIL_ACCOUNT_DELETED ? OK : account_find(rows, run->mail.account, &account));
     *out = (struct email_to){run->mail.recipient, arena_copy(p->arena, account.username)};
     run->new_address = arena_copy(p->arena, account.email);
+    run->has_password = account.password.len > 0;
     return procedure_mail_sender(p) != NULL ? OK : ERR_NOT_FOUND;
 }
 
@@ -166,6 +167,7 @@ static struct mail_render compose(struct procedure *p)
     } else {
         enum credential_event event = render.type == MAIL_PASSWORD_CHANGED ? ON_NEW_PASSWORD : ON_REVOKE_ALL;
         render.values[MAIL_VAR_REMAINING] = credentials_remaining(event, p->arena);
+        render.values[MAIL_VAR_PASSWORD_NOTE] = bytes_str(run->has_password ? MAIL_PASSWORD_NOTE : "");
         procedure_mail_render(p, &render);
     }
     return render;

@@ -34,9 +34,10 @@ struct identity_ask {
     struct bytes issuer, subject; /* who it is, for ever */
     struct bytes username, name;  /* what he is called there at present */
     struct bytes given_name, family_name;
-    struct bytes email;  /* may be empty */
-    bool email_verified; /* the provider vouches for the address; otherwise it only suggests a username */
-    bool email_unknown;  /* the provider failed to say whether it does */
+    struct bytes email;      /* may be empty */
+    bool email_verified;     /* the provider vouches for the address; otherwise it only suggests a username */
+    bool email_unknown;      /* the provider failed to say whether it does */
+    bool email_may_be_stale; /* it verified the address once, and the mailbox may have changed hands since */
     enum identity_admin admin;
     const struct identity_subject *legacy; /* under which the same user may already have an account, likeliest first */
     size_t legacy_len;

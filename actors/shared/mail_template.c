@@ -5,15 +5,17 @@
 #include "node/base/unicode.h"
 
 static const char *const variables[MAIL_VARIABLES] = {
-    [MAIL_VAR_USERNAME] = "username",  [MAIL_VAR_EMAIL] = "email", [MAIL_VAR_NEW_EMAIL] = "new_email",
-    [MAIL_VAR_LINK] = "link",          [MAIL_VAR_TOKEN] = "token", [MAIL_VAR_CODE] = "code",
-    [MAIL_VAR_REMAINING] = "remaining"};
+    [MAIL_VAR_USERNAME] = "username",   [MAIL_VAR_EMAIL] = "email",
+    [MAIL_VAR_NEW_EMAIL] = "new_email", [MAIL_VAR_LINK] = "link",
+    [MAIL_VAR_TOKEN] = "token",         [MAIL_VAR_CODE] = "code",
+    [MAIL_VAR_REMAINING] = "remaining", [MAIL_VAR_PASSWORD_NOTE] = "password_note"};
 
 /* Sets of variables. */
 enum {
     COMMON = 1 << MAIL_VAR_USERNAME | 1 << MAIL_VAR_EMAIL,
     LINK = 1 << MAIL_VAR_LINK | 1 << MAIL_VAR_TOKEN,
     REMAINING = 1 << MAIL_VAR_REMAINING,
+    PASSWORD_NOTE = 1 << MAIL_VAR_PASSWORD_NOTE,
     CODE = 1 << MAIL_VAR_CODE,
     NEW_EMAIL = 1 << MAIL_VAR_NEW_EMAIL
 };
@@ -45,6 +47,8 @@ static const struct {
                          TEMPLATE("Your password cannot be reset yet",
                                   "A password reset was requested, but this address is not verified.\n\n"
                                   "Open the link in your verification email, then request the reset again.\n"
+                                  "If the link asks for the password, open it on a device that is signed in.\n"
+                                  "If you have never used the account, it also lets you choose a new one.\n"
                                   "If somebody else created the account, let the reset revoke all other access.\n"
                                   "If that link has expired, send a new one from a device that is signed in,\n"
                                   "or ask an administrator for a reset link.\n\n"
@@ -68,9 +72,9 @@ static const struct {
                                      "Your account has a new API key. It works without your password.")},
     [MAIL_APP_PASSWORD_CREATED] = {"app-password-created.txt", 0,
                                    NOTICE("An app password was created", "Your account has a new app password.")},
-    [MAIL_IDENTITY_LINKED] = {"identity-linked.txt", 0,
+    [MAIL_IDENTITY_LINKED] = {"identity-linked.txt", PASSWORD_NOTE,
                               NOTICE("A sign-in method was added",
-                                     "An identity for single sign-on was linked to your account.")},
+                                     "An identity for single sign-on was linked to your account.\n{{password_note}}")},
     [MAIL_FEED_CREATED] = {"calendar-feed-created.txt", 0,
                            NOTICE("A calendar feed was created", "Whoever has its address can read your reminders.")},
     [MAIL_WEBHOOK_SET] = {"webhook-set.txt", 0,

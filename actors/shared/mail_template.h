@@ -14,6 +14,7 @@ enum mail_variable {
     MAIL_VAR_TOKEN,
     MAIL_VAR_CODE,
     MAIL_VAR_REMAINING,
+    MAIL_VAR_PASSWORD_NOTE,
     MAIL_VARIABLES
 };
 
@@ -23,6 +24,12 @@ struct mail_render {
     struct buf subject, body;            /* out; the caller frees them */
     bool is_off;                         /* out: the operator has turned this notice off, so it has no text */
 };
+
+/* The value of {{password_note}} for an account that has a password. Somebody else may have signed up with the address.
+ * A reset is the advice, because the other ways to revoke access need that password. */
+#define MAIL_PASSWORD_NOTE                                                                   \
+    "The account also has a password. If you did not choose it, somebody else has access:\n" \
+    "request a password reset for this address, and let it revoke all other access."
 
 /* The name of the type's file; NULL if it has no template. */
 const char *mail_template_file(enum mail_type type);

@@ -169,6 +169,10 @@ const struct flag config_flags[] = {
            .is_cluster_wide = true, .recommended = "true"),
     CHECKED("oidc-issuer", OIDC, oidc_issuer, "", "URL of an OpenID Connect issuer for single sign-on; default: none",
             setting_issuer, .is_cluster_wide = true),
+    CHECKED("oidc-previous-issuer", OIDC, oidc_previous_issuer, "",
+            "URL that the same issuer had before, so that its users keep their accounts; never another provider's, "
+            "where the same `sub` is another person",
+            setting_issuer, .is_cluster_wide = true),
     TEXT("oidc-client-id", OIDC, oidc_client_id, "", "ID of this cluster as the issuer's OAuth client",
          .is_cluster_wide = true),
     TEXT("oidc-client-secret-file", OIDC, oidc_client_secret_file, "", "FILE with the OAuth client secret"),

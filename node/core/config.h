@@ -43,6 +43,7 @@ struct config {
     char oidc_issuer[CONFIG_TEXT], oidc_client_id[CONFIG_TEXT], oidc_client_secret_file[CONFIG_PATH];
     char oidc_name[CONFIG_TEXT], oidc_admin_group[CONFIG_TEXT], oidc_scopes[CONFIG_TEXT];
     char oidc_signup[CONFIG_TEXT]; /* as-signup or open */
+    char oidc_previous_issuer[CONFIG_TEXT];
     bool oidc_link_by_email;
     char ldap_url[CONFIG_TEXT], ldap_base[CONFIG_TEXT], ldap_attribute[CONFIG_TEXT], ldap_user[CONFIG_TEXT];
     char ldap_password_file[CONFIG_PATH], ldap_name[CONFIG_TEXT], ldap_admin_group[CONFIG_TEXT];

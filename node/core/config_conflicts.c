@@ -35,6 +35,9 @@ static void check_identities(const struct config *config, struct buf *refused)
     if (config->oidc_issuer[0] != 0 && (config->oidc_client_id[0] == 0 || config->public_url[0] == 0)) {
         config_refuse(config, refused, "oidc-issuer", "needs --oidc-client-id, and --public-url for the redirect URI");
     }
+    if (config->oidc_previous_issuer[0] != 0 && config->oidc_issuer[0] == 0) {
+        config_refuse(config, refused, "oidc-previous-issuer", "needs --oidc-issuer, the issuer's present URL");
+    }
     if (config->ldap_url[0] != 0 && (config->ldap_base[0] == 0 || config->ldap_attribute[0] == 0)) {
         config_refuse(config, refused, "ldap-url", "needs --ldap-base, the base DN of users");
     }

@@ -272,6 +272,21 @@ static json_t *fetch_userinfo(struct oidc *oidc, const char *url, struct bytes a
     return NULL;
 }
 
+/* An identity's key has the name as the issuer published it. A final slash changes nothing in --oidc-issuer, so the
+ * operator may not know whether it had one. */
+static void add_previous_subjects(const struct oidc *oidc, struct person *out)
+{
+    struct buf name = {0};
+    if (oidc->settings.previous_issuer[0] == 0) {
+        return;
+    }
+    buf_add_bytes(&name, oidc_issuer_of_setting(oidc->settings.previous_issuer));
+    person_add_legacy(out, buf_bytes(&name), buf_bytes(&out->subject));
+    buf_add_char(&name, '/');
+    person_add_legacy(out, buf_bytes(&name), buf_bytes(&out->subject));
+    buf_free(&name);
+}
+
 /* The ID token is enough to sign in, so a failure of the UserInfo endpoint only leaves the claims incomplete. */
 static void read_person(struct oidc *oidc, const json_t *tokens, const json_t *token_claims, struct person *out)
 {
@@ -290,6 +305,7 @@ static void read_person(struct oidc *oidc, const json_t *tokens, const json_t *t
     }
     buf_add_bytes(&out->issuer, oidc_issuer_name(oidc));
     oidc_read_person(&claims, oidc->settings.admin_group, out);
+    add_previous_subjects(oidc, out);
     json_decref(userinfo);
 }
 

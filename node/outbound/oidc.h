@@ -13,6 +13,7 @@ struct oidc;
 /* What the operator says of the issuer. The texts must live as long as all who use them. */
 struct oidc_settings {
     const char *issuer;          /* URL; "": there is none */
+    const char *previous_issuer; /* its earlier URL, under which it had the same subjects; "": there is none */
     const char *client, *secret; /* how the issuer knows this cluster */
     const char *scopes;          /* "": chosen from what the issuer supports */
     const char *admin_group;     /* "": groups say nothing */

@@ -18,12 +18,25 @@ static bool has_verified_email(const json_t *source)
                                                     bytes_is(member_text(source, "email_verified"), "true"));
 }
 
+/* Google is authoritative only for its own mailboxes: Gmail's, and those of a Workspace, whose ID tokens have `hd`. */
+static bool may_be_stale(const struct oidc_claims *claims, const struct person *person)
+{
+    struct bytes domain = buf_bytes(&person->email);
+    if (!person->email_verified || !bytes_is(buf_bytes(&person->issuer), "https://accounts.google.com")) {
+        return false;
+    }
+    (void)bytes_cut(&domain, '@');
+    return !bytes_is_nocase(domain, "gmail.com") && !bytes_is_nocase(domain, "googlemail.com") &&
+           member_text(claims->token, "hd").len == 0;
+}
+
 /* The flag counts only for the address that stands beside it. */
 static void read_email(const struct oidc_claims *claims, struct person *out)
 {
     const json_t *source = has_verified_email(claims->token) ? claims->token : claims->userinfo;
     out->email_verified = has_verified_email(source);
     buf_add_bytes(&out->email, out->email_verified ? member_text(source, "email") : claim_text(claims, "email"));
+    out->email_may_be_stale = may_be_stale(claims, out);
 }
 
 /* Section 5.6.2. Microsoft Entra ID sends such a reference, or `hasgroups`, for a user who is in too many groups. */

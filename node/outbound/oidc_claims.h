@@ -12,7 +12,7 @@ struct oidc_claims {
     const char *incomplete; /* why claims may be missing that the user has; NULL: the issuer has told everything */
 };
 
-/* Fills all of `out` but the issuer. The ID token's claims take precedence. */
+/* Fills all of `out` but the issuer, which it must have already. The ID token's claims take precedence. */
 void oidc_read_person(const struct oidc_claims *claims, const char *admin_group, struct person *out);
 
 #endif

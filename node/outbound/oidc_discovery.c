@@ -50,7 +50,7 @@ static void update(struct oidc_document *document, const struct oidc_response *r
 /* ---- metadata ---- */
 
 /* Operators also paste the URL of the metadata itself. */
-static struct bytes issuer_of_setting(const char *setting)
+struct bytes oidc_issuer_of_setting(const char *setting)
 {
     struct bytes issuer = bytes_str(setting);
     size_t suffix = strlen(WELL_KNOWN);
@@ -91,7 +91,7 @@ bool oidc_load_metadata(struct oidc_discovery *discovery, char why[PROVIDER_WHY_
     if (is_fresh(&discovery->metadata)) {
         return true;
     }
-    buf_add_bytes(&issuer, issuer_of_setting(discovery->issuer));
+    buf_add_bytes(&issuer, oidc_issuer_of_setting(discovery->issuer));
     buf_add_bytes(&url, buf_bytes(&issuer));
     buf_add_char(&issuer, 0);
     buf_add(&url, WELL_KNOWN, sizeof WELL_KNOWN);

@@ -19,6 +19,9 @@ struct oidc_discovery {
 
 void oidc_discovery_close(struct oidc_discovery *discovery);
 
+/* The issuer's URL in a setting, without a final slash. It points into the setting. */
+struct bytes oidc_issuer_of_setting(const char *setting);
+
 /* After true, metadata.json has the strings issuer, authorization_endpoint, token_endpoint and jwks_uri. */
 bool oidc_load_metadata(struct oidc_discovery *discovery, char why[PROVIDER_WHY_BYTES]) MUST_USE;
 

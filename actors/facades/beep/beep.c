@@ -6,6 +6,7 @@
 #include "actors/files/files.h"
 #include "actors/messages/messages.h"
 #include "actors/people/people.h"
+#include "actors/services/defaults.h"
 #include "actors/spaces/ask.h"
 #include "node/base/limits.h"
 
@@ -116,6 +117,14 @@ static void add_members(struct ask *ask, const char *members, const struct form 
     }
 }
 
+/* Without --defaults 0.8 the route ignores other members than the token, as the original does. */
+static void add_proof(struct procedure *p, struct ask *ask)
+{
+    if (procedure_defaults(p).set >= DEFAULTS_0_8) {
+        add_members(ask, "password,new=newPassword", &((const struct facade_in *)p->in)->form);
+    }
+}
+
 static enum err call_ask(struct procedure *p)
 {
     const struct facade_in *in = p->in;
@@ -212,19 +221,6 @@ static enum err nothing(struct procedure *p)
     return beep_say(p, 200, NULL);
 }
 
-/* Links in mails lead to /link, with what they are for behind a #, which browsers send to nobody. */
-static enum err link_page(struct procedure *p)
-{
-    facade_text(p->reply, 200, "text/html; charset=utf-8",
-                "<!doctype html><html lang=\"en\"><title>Beep</title><script>\n"
-                "const [what, token] = location.hash.slice(1).split(\"=\")\n"
-                "location.replace((what === \"password\" ? \"/authentication/reset-password/\" : "
-                "\"/authentication/verify/\") + encodeURIComponent(token))\n"
-                "</script></html>\n");
-    return OK;
-}
-
-static const struct step link_steps[] = {{"page", link_page, false}, {0}};
 static const struct step nobody_steps[] = {{"answer", nobody, false}, {0}};
 static const struct step nothing_steps[] = {{"answer", nothing, false}, {0}};
 
@@ -268,8 +264,17 @@ static const struct facade_route routes[] = {
             .state_size = sizeof(struct beep_state)},
      .optional = true},
     EITHER(METHOD_POST, "/authentication/logout", "logout", beep_logout_steps, OPEN_NO_USER_DATA),
-    BEEP_OPEN_CALL("/authentication/verify", "verify", &auth_kind, AUTH_VERIFY_EMAIL, .members = "token",
-                   .said = "Your account has been verified."),
+    {.op = {.type = OP_PROCEDURE,
+            .flags = OP_SECRET | OP_HASHES | OP_BEFORE_VERIFICATION,
+            .method = METHOD_POST,
+            .path = "/authentication/verify",
+            .name = "verify",
+            .steps = beep_call_steps,
+            .scope = OPEN_WITH_SECRET,
+            .state_size = sizeof(struct beep_state)},
+     .own = &(const struct beep_call){&auth_kind, AUTH_VERIFY_EMAIL, .members = "token", .prepare = add_proof,
+                                      .said = "Your account has been verified."},
+     .optional = true},
     BEEP_OPEN_CALL("/authentication/reset-password", "forgot", &auth_kind, AUTH_FORGOT, .members = "email",
                    .said = "mail send"),
     BEEP_OPEN_CALL("/authentication/verify-reset-password", "reset", &auth_kind, AUTH_USE_LINK,
@@ -404,7 +409,7 @@ static const struct facade_route routes[] = {
             .method = METHOD_GET,
             .path = "/link",
             .name = "link",
-            .steps = link_steps,
+            .steps = beep_link_steps,
             .scope = OPEN_NO_USER_DATA},
      .page = true},
     {.op = {.path = NULL}}};

@@ -34,7 +34,7 @@ struct beep_state {
     struct ask *ask;
     bool has_renewed_session;
 };
-extern const struct step beep_call_steps[];
+extern const struct step beep_call_steps[], beep_link_steps[];
 /* The items of the list, for facade_next. */
 struct bytes beep_records(struct procedure *p);
 

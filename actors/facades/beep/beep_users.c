@@ -150,7 +150,7 @@ static enum err signup_begin(struct procedure *p)
     }
     TRY(ask_take(ask));
     st->signup = ask->in;
-    st->no_session = true;
+    st->no_session = st->no_token = true;
     return OK;
 }
 

@@ -101,6 +101,13 @@ static enum flow_next allow_anyone(struct request *request)
         if (entry != NULL && !entry->claims.is_narrowed) {
             request_set_caller(request, entry);
         }
+    } else if (route->op != NULL && (route->op->flags & OP_OPTIONAL_SESSION) != 0) {
+        struct bytes token;
+        bool is_own_site = browser_token(request->worker, request->http, &token) == OK;
+        const struct token_entry *entry = is_own_site ? token_owner(request->worker, token) : NULL;
+        if (entry != NULL && !entry->claims.is_key) {
+            request_set_caller(request, entry);
+        }
     }
     return FLOW_NEXT;
 }

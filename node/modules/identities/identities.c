@@ -71,6 +71,7 @@ static enum err identities_open(struct node *node, char *why, size_t why_cap)
                                   .ldap_has_admins = config->ldap_admin_group[0] != 0};
     identities->providers = providers_new(node->jobs,
                                           &(struct oidc_settings){.issuer = config->oidc_issuer,
+                                                                  .previous_issuer = config->oidc_previous_issuer,
                                                                   .client = config->oidc_client_id,
                                                                   .secret = identities->oidc_secret,
                                                                   .scopes = config->oidc_scopes,
@@ -150,6 +151,7 @@ static void copy_answer(struct identifying *identifying)
     to->email = keep(identifying->arena, &ask->person.email);
     to->email_verified = ask->person.email_verified;
     to->email_unknown = ask->person.email_unknown;
+    to->email_may_be_stale = ask->person.email_may_be_stale;
     to->admin = admin[ask->person.admin];
 }
 

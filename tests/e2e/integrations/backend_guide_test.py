@@ -39,7 +39,8 @@ def status(port, token, method="GET", path="/", **headers):
 
 
 @pytest.mark.needs("browser", "node", "npm")
-def test_the_shops_user_has_one_account_for_password_and_button(tmp_path):
+@pytest.mark.parametrize("defaults", [(), ("--defaults", "0.8")], ids=["plain", "0.8"])
+def test_the_shops_user_has_one_account_for_password_and_button(tmp_path, defaults):
     ports = free_ports(2)
     shop, issuer = (f"http://127.0.0.1:{port}" for port in ports)
     (tmp_path / "shop.py").write_text(parse(GUIDE).files["shop.py"].replace("3000", str(ports[0])))
@@ -50,7 +51,7 @@ def test_the_shops_user_has_one_account_for_password_and_button(tmp_path):
     with contextlib.ExitStack() as stack:
         smtp = stack.enter_context(contextlib.closing(MailServer()))
         node = stack.enter_context(contextlib.closing(Node(
-            *SMALL, *smtp.flags, *flags, "--oidc-issuer", issuer, "--oidc-client-id", "belfry",
+            *SMALL, *smtp.flags, *flags, *defaults, "--oidc-issuer", issuer, "--oidc-client-id", "belfry",
             "--oidc-client-secret-file", str(tmp_path / "secret")))).start()
         stack.enter_context(running(
             tmp_path / "issuer.log", "node", Path(__file__).with_name("identity_provider.mjs"), ports[1],
@@ -70,7 +71,11 @@ def test_the_shops_user_has_one_account_for_password_and_button(tmp_path):
         submit(username="grace", email="grace@example.org", password="correct horse")
         token, = re.findall(r"#email=([\w-]+)", smtp.wait("grace@example.org").get_content())
         page.open(f"{shop}/email?token={token}")
-        submit()
+        if defaults:
+            submit()
+            page.sees("Enter the account's password")
+            page.open(f"{shop}/email?token={token}")
+        submit(**{"password": "correct horse"} if defaults else {})
         page.sees("Done")
         page.open(shop + "/signup")
         page.follow("#provider")

@@ -38,6 +38,16 @@ export interface components {
     VerifyEmailBody: {
       /** Format: password */
       token: string;
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      password?: string;
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      new?: string;
     };
     ForgetPasswordBody: {
       /** @description At most 254 bytes in UTF-8 */
@@ -486,6 +496,7 @@ export interface components {
       /** Format: password */
       invitation?: string;
       redirect_uri?: string;
+      new_account?: boolean;
     };
     AuthOptions: {
       email_delivery: boolean;

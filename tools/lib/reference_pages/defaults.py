@@ -29,6 +29,12 @@ ROWS_0_7: list[list[str]] = [
 ROWS_0_8: list[list[str]] = [
     ["a start after a graceful stop, with a state file between 128 MiB and the memory budget",
      "verifies all of it first", "[verifies it while serving](../operations/corruption.md#the-deferred-check)"],
+    ["the token of a verification link", "verifies the address",
+     "[also needs a session or the password](accounts.md#verifying-an-address)"],
+    ["with `--oidc-link-by-email`, a first sign-in that cannot link to the account with its address",
+     "may create a second account", "[gets 409](../operations/sign-in.md#one-account-for-password-and-provider)"],
+    ["with `--oidc-link-by-email`, an address at Google that is neither Gmail's nor a Workspace's", "links",
+     "links nothing"],
 ]
 
 

@@ -25,6 +25,8 @@ KeepSessionBody = TypedDict('KeepSessionBody', {
 })
 VerifyEmailBody = TypedDict('VerifyEmailBody', {
     'token': 'str',
+    'password': NotRequired['str'],
+    'new': NotRequired['str'],
 })
 ForgetPasswordBody = TypedDict('ForgetPasswordBody', {
     'email': 'str',
@@ -344,6 +346,7 @@ OidcLogin = TypedDict('OidcLogin', {
     'second_factor_code': NotRequired['str'],
     'invitation': NotRequired['str'],
     'redirect_uri': NotRequired['str'],
+    'new_account': NotRequired['bool'],
 })
 AuthOptions = TypedDict('AuthOptions', {
     'email_delivery': 'bool',
