@@ -15,7 +15,8 @@ import { PictureField } from "../ui/picture_field.js"
 import { SharedListsWarning } from "../reminders/reminder_settings.js"
 import { to } from "../ui/route.js"
 import { AppPasswords, Proof, SecondFactor } from "./second_factor.js"
-import { Identities, RevokeAccess } from "./revoke_access.js"
+import { Identities } from "./identities.js"
+import { RevokeAccess } from "./revoke_access.js"
 import { SessionName } from "./session_name.js"
 import { explain, explainField, language, say, speak } from "../words.js"
 import "./me_words.js"
@@ -151,7 +152,7 @@ const SECTIONS = new Map([
   ["profile", [Profile, Email, Language]],
   ["notifications", [Notifications, AutoReply]],
   ["privacy", [Privacy, Blocked, Data]],
-  ["security", [Password, SecondFactor, Identities, Sessions, RevokeAccess]],
+  ["security", [Identities, Password, SecondFactor, Sessions, RevokeAccess]],
   ["apps", [Automation, ApiKeys, AppPasswords, Calendar]],
 ])
 

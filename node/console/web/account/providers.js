@@ -2,6 +2,8 @@
 import { html, useEffect, useState } from "../preact.js"
 import { call, enter } from "../net/api.js"
 import { Field, complain, tell } from "../ui/parts.js"
+import { go } from "../ui/route.js"
+import { store } from "../ui/store.js"
 import { explain, say } from "../words.js"
 
 const KEPT = "belfry.provider" // in sessionStorage, while the user is at the provider's page
@@ -15,32 +17,51 @@ export function useProviders() {
 }
 
 /** An authorization code works once, so the code of a second factor or of an invitation takes another trip to the provider. */
-async function leaveFor(codes) {
+export async function leaveFor(codes, hash = location.hash) {
   const { url, ...secrets } = await call("POST", "/auth/oidc")
-  sessionStorage.setItem(KEPT, JSON.stringify({ ...secrets, ...codes, hash: location.hash }))
+  sessionStorage.setItem(KEPT, JSON.stringify({ ...secrets, ...codes, hash }))
   location.assign(url)
 }
 
-/** The provider has sent the browser back. */
-async function comeBack() {
-  const query = new URLSearchParams(location.search), kept = JSON.parse(sessionStorage.getItem(KEPT))
+/** After a trip to link an identity: {account, proof}, until the user has confirmed it. */
+export const linking = store(null)
+
+/** If the provider has sent the browser back for a sign-in: {proof, choices}. A trip to link never signs in. */
+function comeBack() {
+  const query = new URLSearchParams(location.search)
   if (!query.has("state")) return
+  const { state, nonce, verifier, hash, linksTo, ...choices } = JSON.parse(sessionStorage.getItem(KEPT)) ?? {}
   sessionStorage.removeItem(KEPT)
   history.replaceState(null, "", "/")
-  if (kept?.hash) location.hash = kept.hash // where he wanted to go
-  if (kept?.state !== query.get("state") || !query.has("code")) return tell(say("notSignedIn"))
-  await enter("oidc/session", { code: query.get("code"), nonce: kept.nonce, verifier: kept.verifier, second_factor_code: kept.second_factor_code, invitation: kept.invitation })
+  if (hash) location.hash = hash // where he wanted to go
+  const proof = { code: query.get("code"), nonce, verifier }
+  if (state !== query.get("state") || !proof.code) tell(say("notSignedIn"))
+  else if (linksTo) linking.set({ account: linksTo, proof })
+  else return { proof, choices }
 }
+let returned = comeBack()
 
-export function Providers({ all, invitation }) {
-  const [refusal, setRefusal] = useState(null)
-  useEffect(() => { comeBack().catch(problem => [...NEEDS_CODE, ...NEEDS_INVITATION].includes(problem.code) ? setRefusal(problem) : complain(problem)) }, [])
+/** onTaken: the user must sign in another way first. */
+export function Providers({ all, invitation, onTaken }) {
+  const [refusal, setRefusal] = useState(null), [taken, setTaken] = useState(null), [choices] = useState(returned?.choices)
+  const refused = async problem => {
+    if ([...NEEDS_CODE, ...NEEDS_INVITATION].includes(problem.code)) return setRefusal(problem)
+    if (problem.code !== "email_taken") throw problem
+    setTaken({ ...await import("./address_taken.js"), hash: location.hash })
+    onTaken()
+    go("me", "security")
+  }
+  const separate = () => leaveFor({ ...choices, new_account: true }, taken.hash).catch(complain)
+  useEffect(() => {
+    if (returned) enter("oidc/session", { ...returned.proof, ...choices }).catch(refused).catch(complain)
+    returned = null
+  }, [])
   useEffect(() => { document.querySelector("[name=second_factor_code]")?.focus() }, [refusal, all])
   const withCode = event => {
     event.preventDefault()
-    leaveFor(Object.fromEntries(new FormData(event.currentTarget))).catch(complain)
+    leaveFor({ ...choices, ...Object.fromEntries(new FormData(event.currentTarget)) }).catch(complain)
   }
-  return all.filter(({ provider }) => provider === "oidc").map(({ name }) => refusal ? html`<form onSubmit=${withCode}>
+  return all.filter(({ provider }) => provider === "oidc").map(({ name }) => taken ? html`<${taken.View} name=${name} separate=${separate} />` : refusal ? html`<form onSubmit=${withCode}>
     ${NEEDS_INVITATION.includes(refusal.code) ? html`<${Field} name="invitation" label=${say("signupCode")} error=${explain(refusal)}
       autocomplete="off" autocapitalize="none" spellcheck=${false} required />` : html`
     <${Field} name="second_factor_code" label=${say("code")} hint=${say("codeHint")} error=${refusal.code === "invalid_code" ? explain(refusal) : null}

@@ -105,7 +105,7 @@ export function Door() {
       ${isNew ? html`<${SignUp} key=${invitation ?? linked} invitation=${invitation ?? linked} mails=${mails} needsEmail=${needsEmail} />` : html`<${SignIn} directory=${directory} />
         ${hasCodes && html`<p><button type="button" class="quiet wide" onClick=${() => import("./code_sign_in.js").then(setByCode, complain)}>${say("signInByCode")}</button></p>`}
         <p><button type="button" class="quiet wide" onClick=${() => setForgot(true)}>${say("forgot")}</button></p>`}
-      <${Providers} all=${providers} invitation=${invitation ?? linked} />
+      <${Providers} all=${providers} invitation=${invitation ?? linked} onTaken=${() => setNew(false)} />
       <p>${isClosed ? explain({ code: "signup_closed" })
         : html`${say(isNew ? "haveAccount" : "noAccount")} <a href="#" onClick=${other}>${say(isNew ? "signIn" : "signUp")}</a>`}</p>`}
     <footer><a href="/start">${say("forPrograms")}</a> <a href="/readyz?verbose">${say("status")}</a></footer>

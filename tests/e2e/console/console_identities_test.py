@@ -1,0 +1,189 @@
+"""The provider's button, linking an identity, and the pages of a verification link, in Chromium."""
+import contextlib
+import re
+from urllib.parse import parse_qs, urlencode, urlsplit
+
+import pytest
+
+from accounts import PASSWORD, administrator, login
+from claim_site import IDENTITIES, claim_site
+from console_users import Tab
+from credential_site import directory_with_flags
+from harness import free_ports
+from harness.browser import Browser, Page
+from harness.client import ok
+
+pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser"),
+              pytest.mark.real_time("it preloads a library that interrupts requests")]
+
+
+@pytest.fixture(scope="module")
+def browser():
+    with contextlib.closing(Browser()) as browser:
+        yield browser
+
+
+@contextlib.contextmanager
+def site_with(*flags):
+    port, beep = free_ports(2)
+    with claim_site(flags=("--oidc-link-by-email", "--oidc-name", "Acme", *flags)) as site:
+        node, site.origin, site.beep = site.node, f"http://127.0.0.1:{port}", f"http://127.0.0.1:{beep}"
+        node.stop()
+        node.listen = f"127.0.0.1:{port}"
+        node.flags[node.flags.index("--public-url") + 1] = site.issuer.redirect = site.origin + "/"
+        node.start("--listen", f"127.0.0.1:{beep},facade=beep")
+        site.root = administrator(node)
+        yield site
+
+
+@pytest.fixture(scope="module")
+def site():
+    with directory_with_flags() as (directory, ldap), site_with("--defaults", "0.8", *ldap) as site:
+        site.directory = directory
+        yield site
+
+
+class Visitor(Tab):
+    """A tab in which nobody is signed in."""
+
+    def __init__(self, browser, site):
+        Page.__init__(self, browser)
+        self.site = site
+        self.open_as_stranger(site.origin + "/")
+
+    def visit_provider(self, button, name):
+        self.arrive(lambda: self.push(button), "the provider's page")
+        url = self.js("location.href")
+        code = self.site.issuer.authorize(url, name, {"email": name + "@example.org", "email_verified": True})
+        state, = parse_qs(urlsplit(url).query)["state"]
+        self.open(self.site.origin + "/?" + urlencode({"code": code, "state": state}))
+
+    def sign_in(self, name):
+        self.fill(login=name, password=PASSWORD, ldap=False)
+        self.push("Sign in", "form button")
+        self.has("nav")
+
+    def sign_out(self):
+        self.push("Sign out")
+        self.has(".door form")
+
+    def account(self):
+        self.has("nav")
+        return self.js("fetch('/v1/users/me').then(response => response.json())")["id"]
+
+    def link(self, name):
+        self.visit_provider("Link Acme", name)
+        self.has(".identities [name=password]")
+        self.check(".identities")
+        for password, result in ("a typing mistake", "The password is wrong"), (PASSWORD, "Acme now signs in"):
+            self.fill(password=password)
+            self.push("Link Acme", ".identities form button")
+            self.sees(result)
+        assert PASSWORD not in self.js("JSON.stringify([sessionStorage, localStorage])")
+
+    def open_link(self, origin, name):
+        token, = re.findall(r"#email=([\w-]+)", self.site.smtp.wait(name + "@example.org").get_content())
+        self.open("about:blank")
+        self.open(f"{origin}/link#email={token}")
+        return token
+
+
+def is_verified(site, account):
+    return ok(site.root.get("/v1/accounts/" + account))["email_verified"]
+
+
+def test_a_password_user_follows_the_page_to_one_account(browser, site):
+    name, user = site.user()
+    before = site.root.items("/v1/users")
+    with contextlib.closing(Visitor(browser, site)) as page:
+        for _ in range(2):  # the second time after a revocation, which bars links by address
+            page.visit_provider("Sign in with Acme", name)
+            page.has("[role=alert]", "link Acme under Security")
+            page.check(".door")
+            page.sign_in(name)
+            page.link(name)
+            page.sign_out()
+            page.visit_provider("Sign in with Acme", name)
+            assert page.account() == user.user["id"]
+            page.go("me")
+            page.sign_out()
+            ok(site.node.login(name).post("/v1/users/me/credentials/revoke", {"password": PASSWORD}))
+    assert [one["id"] for one in site.root.items("/v1/users")] == [one["id"] for one in before]
+
+
+def test_a_strangers_sign_up_blocks_nobody(browser, site):
+    name, stranger = site.user()
+    with contextlib.closing(Visitor(browser, site)) as page:
+        page.visit_provider("Sign in with Acme", name)
+        page.visit_provider("Create a separate account", name)
+        assert page.account() != stranger.user["id"] and is_verified(site, page.account())
+
+
+def test_linking_the_directory(browser, site):
+    name, user = site.user()
+    site.directory.add_user(name)
+    with contextlib.closing(Visitor(browser, site)) as page:
+        page.go("me/security")
+        page.js("[...document.links].find(link => link.textContent === 'Sign in')?.click()")
+        page.sign_in(name)
+        page.push("Link Company directory")
+        page.fill(login=name, directory_password="secret", password=PASSWORD)
+        page.push("Link Company directory", ".identities form button")
+        page.sees("now signs in")
+    assert [one["provider"] for one in user.items(IDENTITIES)] == ["ldap"]
+
+
+def test_the_links_page_uses_the_cookie_and_else_asks_for_the_password(browser, site):
+    (first, signed_in), (second, other) = site.user(), site.user()
+    with contextlib.closing(Visitor(browser, site)) as page:
+        page.js("[...document.links].find(link => link.textContent === 'Sign in')?.click()")
+        page.sign_in(first)
+        page.open_link(site.origin, first)
+        page.call("Network.deleteCookies", name="belfry_session", url=site.origin + "/v1/")  # as after 15 minutes
+        page.click("button")
+        page.sees("the address is yours")
+
+        page.open_link(site.origin, second)
+        page.click("button")
+        page.sees("Enter the account's password")
+        page.fill(new="a typing mistake")
+        page.click("button")
+        page.sees("The password is incorrect")
+        page.fill(new=PASSWORD, unused=True)
+        page.click("button")
+        page.sees("ask an administrator")
+        assert not is_verified(site, other.user["id"])
+        page.fill(unused=False)
+        page.click("button")
+        page.sees("the address is yours")
+    assert is_verified(site, signed_in.user["id"]) and is_verified(site, other.user["id"])
+
+
+@pytest.mark.parametrize("at_beep, fields", [(False, {"new": "battery staple", "unused": True}),
+                                             (True, {"password": "battery staple", "forgot": True}),
+                                             (True, {"password": PASSWORD})])
+def test_an_account_that_has_never_signed_in(browser, site, at_beep, fields):
+    name = next(site.names)
+    made = ok(site.root.post("/v1/users", {"username": name, "email": name + "@example.org", "password": PASSWORD}))
+    with contextlib.closing(Visitor(browser, site)) as page:
+        page.open_link(site.beep if at_beep else site.origin, name)
+        page.click("button")
+        page.sees("Enter the account's password")
+        page.fill(**fields)
+        page.click("button")
+        page.sees("has been verified" if at_beep else "the address is yours")
+    assert is_verified(site, made["id"])
+    ok(login(site.node, name, next(iter(fields.values()))))
+
+
+def test_without_the_defaults_no_page_asks(browser):
+    with site_with() as site, contextlib.closing(Visitor(browser, site)) as page:
+        (first, ada), (second, bea) = site.user(), site.user()
+        page.open_link(site.origin, first)
+        page.click("button")
+        page.sees("the address is yours")
+        token = page.open_link(site.beep, second)
+        page.wait(f"location.pathname === '/authentication/verify/{token}'")  # where Beep's client sends this:
+        assert page.js("""token => fetch('/authentication/verify', {method: 'POST', body: JSON.stringify({token}),
+            headers: {'Content-Type': 'application/json'}}).then(response => response.status)""", token) == 200
+        assert is_verified(site, ada.user["id"]) and is_verified(site, bea.user["id"])
