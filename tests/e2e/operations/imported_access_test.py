@@ -491,8 +491,9 @@ def test_an_import_of_0_5_0_or_of_a_held_upgrade_is_completed_by_repeating_it():
         return [keycloak_record(user) | {"oidc_subject": user.subject if user.provider else None} for user in users]
     old, held, release = users(0), users(3), release_binary("0.5.0")
     with claim_site(release, FLAGS) as site:
-        administrator(site.node)
+        root = administrator(site.node)
         wait("the cluster has its version", lambda: site.node.metric("belfry_upgrade_pending") == 0)
+        wait("the first email is sent", lambda: not root.items("/v1/mails"))  # a stop would leave it as abandoned
         run(site, records(old) + [line("dora")], binary=release)
         operate(site.node, "upgrade", "hold")
         site.node.stop()
