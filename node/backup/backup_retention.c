@@ -49,13 +49,13 @@ static enum err check_covered(struct retention_pass *pass, struct history_chain 
 static enum err expire(struct retention_pass *pass, struct history_chain *chain, char *why)
 {
     bool is_covered = true;
-    if (chain->first.id != 0 && !pass->retention->has_timeline) {
-        pass->retention->deferred++;
-        return OK;
-    }
     TRY(pass->retention->keep > 0 ? check_covered(pass, chain, &is_covered, why) : OK);
     if (!is_covered) {
         pass->retention->spared++;
+        return OK;
+    }
+    if (pass->retention->keep > 0 && chain->first.id != 0 && !pass->retention->has_timeline) {
+        pass->retention->deferred++;
         return OK;
     }
     TRY(backup_place_remove(pass->history.place, chain->base->name, why));
