@@ -113,9 +113,15 @@ static const struct column listed_jobs[] = {{"ID", "id"},   {"TENANT", "tenant"}
                                             {"KEY", "key"}, {"BODY", "body"},     {0}};
 static const struct column consumers[] = {
     {"TYPE", "type"}, {"NAME", "name"}, {"IN-FLIGHT", "in_flight"}, {"LAST-SEEN", "seen_at"}, {0}};
-static const struct column dead_letters[] = {
-    {"ID", "id"},   {"DIED", "died_at"}, {"REASON", "reason"},         {"ATTEMPTS", "attempts"},
-    {"KEY", "key"}, {"BODY", "body"},    {"LAST-ERROR", "last_error"}, {0}};
+static const struct column dead_letters[] = {{"ID", "id"},
+                                             {"DIED", "died_at"},
+                                             {"REASON", "reason"},
+                                             {"ATTEMPTS", "attempts"},
+                                             {"KEY", "key"},
+                                             {"BODY", "body"},
+                                             {"LAST-ERROR", "last_error"},
+                                             {"PARENT", "parent.id"},
+                                             {0}};
 
 static const struct command commands[] = {
     {"local", "[SETTING]...", "run a cluster on this machine, until Ctrl-C", "local --nodes 3 -- --log-level debug",
@@ -448,8 +454,9 @@ static const struct command commands[] = {
      operator_redrive, .path = "/v1/topics/{}/groups/{}/dead-letters/redrive", .missing = no_group},
     {"topics redrive-children", "TOPIC GROUP ID", "redeliver the dead children of one job",
      "topics redrive-children albums workers 3-42",
-     "Once `topics job` shows no failed children, continue with `topics redrive TOPIC GROUP ID`.", SHOWN,
-     operator_redrive_children, .path = "/v1/topics/{}/groups/{}/jobs/{}", .missing = no_message},
+     "It descends into a tree, and exits with 1 while it must be repeated for a higher level. Once `topics job` shows "
+     "no failed children, continue with `topics redrive TOPIC GROUP ID`.",
+     SHOWN, operator_redrive_children, .path = "/v1/topics/{}/groups/{}/jobs/{}", .missing = no_message},
     {"topics remove", "TOPIC ID", "erase one message, in any state and for all groups", "topics remove orders 3-42",
      NULL, ASKED, operator_call, .method = "DELETE", .path = "/v1/topics/{}/messages/{}?force=true",
      .question = "{}: this erases message {}.", .done = "{}: message {} is erased", .missing = no_message},

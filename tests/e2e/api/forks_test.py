@@ -512,6 +512,38 @@ def test_the_guides_repair_completes_one_batch_and_leaves_the_other(node, ada, p
     assert "2 of the failed children cannot be redriven" in refused.stderr
 
 
+def test_commands_at_its_root_repair_a_tree(node, ada):
+    digests, pages, parts = (ForkTopic(ada, result_retention_ms=HOUR_MS) for _ in range(3))
+    digests.fork(digests.begin(), pages.children())
+    pages.fork(pages.take(), parts.children())
+    for topic in parts, pages, digests:
+        topic.settle("fail", root := topic.take())
+    head, row = map(str.split, operate(node, "topics", "dead", pages.name, "g").splitlines())
+    assert (head[-1], row[-1]) == ("PARENT", root["id"])
+    command = "topics", "redrive-children", digests.name, "g", root["id"], "-o", "json"
+    for count in 1, 0:
+        unfinished = belfry(*command, "--data", node.data, status=1)
+        assert json.loads(unfinished.stdout) == {"count": count} and "repeat this command" in unfinished.stderr
+    assert pages.get("/groups/g")["dead_letters"] == 1
+    parts.finish(1)
+    settle(node)
+    assert json.loads(operate(node, *command)) == {"count": 1}
+    assert states(page := pages.take()) == ["done"]
+    pages.settle("ack", page)
+    settle(node)
+    assert digests.state(root)["children"] == {"total": 1, "done": 1, "failed": 0}
+
+
+def test_the_repair_of_a_very_deep_tree_names_the_job_to_begin_with(node, ada):
+    topic = ForkTopic(ada, result_retention_ms=HOUR_MS)
+    topic.add("root")
+    chain = [topic.fork(topic.take(), topic.children()) for _ in range(33)]
+    for _ in range(34):
+        topic.settle("fail", topic.take())
+    refused = belfry("topics", "redrive-children", topic.name, "g", chain[0]["id"], "--data", node.data, status=1)
+    assert f"first repair the job {topic.name} g {chain[32]['id']}" in refused.stderr
+
+
 # ---- refusals ----
 
 @pytest.mark.parametrize("children, fields, status, text", [

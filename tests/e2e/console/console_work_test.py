@@ -275,6 +275,26 @@ class OneNode(Work):
         self.shows(page, ".fork .late", ["Failed: 1"])
         self.assertEqual([job["id"] for job in photos.get("/groups/g/dead-letters")["items"]], [dead[1]["id"]])
 
+    def test_the_button_at_its_root_repairs_a_tree(self):
+        self.expect_errors("status of 404 .*/webhook")
+        page, api = self.enter(self.node, "forester")
+        digests, pages, parts = (ForkTopic(api(), name) for name in ("digests", "pages", "parts"))
+        digests.fork(digests.begin(), pages.children())
+        pages.fork(pages.take(), parts.children())
+        for topic in parts, pages, digests:
+            topic.settle("fail", root := topic.take())
+        self.go(page, "me/topics/digests/g", ".charts")
+        self.tab(page, "jobs-dead")
+        page.click(".job-details")
+        page.click(".dead-children button")
+        page.sees("1 job must wait for its own children")
+        self.look(page, "dead-grandchildren")
+        parts.finish(1)
+        dead, = digests.state(root)["dead_children"]
+        wait_until("the page knows", lambda: pages.state(dead)["children"]["failed"] == 0)
+        page.click(".dead-children button")
+        self.assertEqual([child["state"] for child in pages.take()["children"]], ["done"])
+
     def test_a_group_says_why_its_jobs_wait_and_opens_with_its_last_hour(self):
         self.expect_errors("status of 404 .*/webhook")
         page, api = self.enter(self.node, "puzzled")

@@ -254,6 +254,12 @@ const WORDS = {
   redriveChildren: ["Redrive these children", "Relivrer ces sous-tâches"],
   repairHint: ["When they have succeeded, redrive this job.",
     "Quand elles auront réussi, relivrez cette tâche."],
+  repairAgain: ["{n} job must wait for its own children. When they have succeeded, choose this button again.|" +
+    "{n} jobs must wait for their own children. When they have succeeded, choose this button again.",
+  "{n} tâche doit attendre ses sous-tâches. Quand elles auront réussi, utilisez de nouveau ce bouton.|" +
+    "{n} tâches doivent attendre leurs sous-tâches. Quand elles auront réussi, utilisez de nouveau ce bouton."],
+  repairDeeper: ["This tree is too deep. First repair job {id} in {topic}, group {group}.",
+    "Cet arbre est trop profond. Réparez d’abord la tâche {id} dans {topic}, groupe {group}."],
   resultLost: ["The result was not stored: {cause}", "Le résultat n’a pas été enregistré : {cause}"],
   jobProgress: ["Progress", "Avancement"],
   jobResult: ["Result", "Résultat"],
