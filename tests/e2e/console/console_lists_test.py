@@ -168,6 +168,17 @@ def test_ticks_belong_to_one_occurrence_and_a_member_can_undo(owner, member, sha
     assert contents(member, "list=" + shared) == [("Bake", ["flour", "eggs", "sugar"])]
 
 
+def test_a_member_sees_a_change_that_has_an_earlier_date(owner, member, shared):
+    """As after the cluster's clock was set back."""
+    path = create(owner, "Bake", list=shared)
+    member.has("main", "Bake")
+    known = owner.user.call("GET", path) | {"title": "Ahead", "updated_at": "2099-01-01T00:00:00.000Z"}
+    member.module("lists", f"module.lastChange.set({json.dumps({'id': known['id'], 'reminder': known})})")
+    member.has("main", "Ahead")
+    owner.user.call("PATCH", path, {"title": "Boil"})
+    member.has("main", "Boil")
+
+
 def test_an_interrupted_move_to_another_owner_leaves_one_whole_reminder(owner, member, shared):
     path = create(member, "Pie", steps=STEPS, due_at="2099-01-05", recurrence="FREQ=WEEKLY", public=True)
     member.user.call("PATCH", path, {"due_at": "2099-01-06"})

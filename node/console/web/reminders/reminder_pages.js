@@ -10,7 +10,8 @@ import { contains } from "./reminder_text.js"
 const RELOAD_MS = 50, CHANGES_MAX = 1000, OPEN_MAX = 2500
 const MANY = 50, REDRAW_MS = 250 // with so many reminders, a burst of changes is drawn in batches
 
-const isOlder = (a, b) => a.updated_at < b.updated_at || (a.fired_at ?? "") < (b.fired_at ?? "")
+/** Dates are no versions: after the clock was set back, a newer reminder looks older. */
+const looksOlder = (a, b) => a.updated_at < b.updated_at || (a.fired_at ?? "") < (b.fired_at ?? "")
 
 function readPage(source, { completed, words }, cursor) {
   const limit = cursor && !completed ? 200 : 100
@@ -73,16 +74,23 @@ export function followReminders(filter, changed = () => {}, failed = () => {}) {
     page ? keep(source, page) : show()
     if (run.isStale) load(source)
   }
+  const record = (id, reminder, at) => {
+    const isFound = reminder && (contains(reminder, filter.words ?? "") || get().get(id)?.title === reminder.title)
+    changes.set(id, { at, items: [isFound ? reminder : { id, isGone: true }] })
+    get().size > MANY ? showSoon() : show()
+  }
+  /** A read is at least as new as all that was known when it began. If it fails, an event or a reload follows. */
+  const reread = async id => {
+    const at = ++clock, reminder = await call("GET", "/reminders/" + id).catch(() => null)
+    if (reminder && reached.get() && !(changes.get(id)?.at > at)) record(id, reminder, at)
+  }
   const stop = lastChange.hear(() => {
     const { id, reminder, mayBeOld } = lastChange.get(), known = get().get(id)
     if (!id || changes.size > CHANGES_MAX) {
       clearTimeout(timer) // both streams may report a gap
       timer = setTimeout(() => sources.forEach(source => load(source)), RELOAD_MS)
     }
-    if (!id || mayBeOld && known && isOlder(reminder, known)) return
-    const isFound = reminder && (contains(reminder, filter.words ?? "") || known?.title === reminder.title)
-    changes.set(id, { at: ++clock, items: [isFound ? reminder : { id, isGone: true }] })
-    get().size > MANY ? showSoon() : show()
+    if (id) mayBeOld && known && looksOlder(reminder, known) ? reread(id) : record(id, reminder, ++clock)
   })
   const stopRetrying = reached.hear(() => reached.get() &&
     sources.forEach(one => pages.has(one) && !interrupted.has(one) || load(one)))
