@@ -4,8 +4,9 @@
 // While the cluster cannot take a fork, the job keeps its lease, and the fork is repeated. If the job leaves the worker
 // without an `ok`, its fork is kept, and is sent when the job returns at the same step.
 //
-// Room in the worker's own topic may come only from jobs that this worker has yet to receive. So a fork that waits for
-// it frees its slot. Where that is not enough, the job is released for a while.
+// Room in any topic may come only from jobs that this worker has yet to receive. So a fork that waits for room frees
+// its slot. Where that is not enough, the job is released for a while. Its step then runs again if another worker gets
+// it, or if its fork is forgotten. So the job keeps its slot, as back-pressure, until waiting has proved useless.
 import { BelfryError, isForeign } from "./errors.js";
 import { jitteredMs, sleep } from "./timing.js";
 
@@ -14,6 +15,7 @@ const PAUSE_MS = 100, PAUSE_MS_MAX = 1_000;
 const QUIET_TRIES = 10; // a failover or a short rate limit is not reported
 const RELEASE_MS = 5_000, RELEASE_MS_MAX = 80_000;
 const FREED_SLOTS_MAX = 100;
+const STALL_MS = 2_000, LONG_STALL_MS = 30_000; // without room for any waiting fork; the second if no more can be kept
 
 export class ForkSender {
   #group;
@@ -21,6 +23,7 @@ export class ForkSender {
   #kept = new Map(); // by the job's id, oldest first
   #keptBytes = 0;
   #slotless = new Set();
+  #stalledSince; // the first refusal since a waiting fork has found room
 
   /** `worker` has report(error, job), wake(), mayWait(ms), hasDeadline() and sizeOf(value). */
   constructor(group, worker) {
@@ -44,13 +47,15 @@ export class ForkSender {
   /** Settles the job, or rejects with the error that should fail its attempt. */
   async send(held, fork, waitMs) {
     const { id, publishedAt, step, attempt } = held, releaseMs = this.#kept.get(id)?.releaseMs ?? RELEASE_MS;
-    const kept = { fork, publishedAt, step, nextAttempt: attempt + 1, releaseMs, bytes: 0 };
+    const hasWaited = releaseMs > RELEASE_MS;
+    const kept = { fork, publishedAt, step, nextAttempt: attempt + 1, releaseMs, hasWaited, bytes: 0 };
     let isOver = false;
     this.#forget(id);
     this.#kept.set(id, kept);
     try {
-      const result = await this.#repeat(held, fork, performance.now() + waitMs);
+      const result = await this.#repeat(held, kept, performance.now() + waitMs);
       isOver = result === "ok";
+      if (isOver && kept.hasWaited) this.#stalledSince = undefined;
       if (!result) await this.#release(held, kept);
     } catch (error) {
       isOver = !(error instanceof BelfryError && (error.transient || isForeign(error)));
@@ -66,13 +71,12 @@ export class ForkSender {
 
   /** Resolves to the result, or to nothing if the job should be released. The transport's retries notice no stop and
    * free no slot, so only a stop's last try has them. */
-  async #repeat(held, fork, until) {
-    const mayBlockRoom = fork.children.some(child => (child?.topic ?? this.#group.topicName) === this.#group.topicName);
+  async #repeat(held, kept, until) {
     let isLast = false, reported;
     for (let tries = 0; ; tries++) {
       const mayBeLate = held.cancellation?.code === "lease_lost" || performance.now() >= held.leaseEndsAt;
       try {
-        const result = await this.#group.fork(held.receipt, fork, isLast ? undefined : { retryForMs: 0 });
+        const result = await this.#group.fork(held.receipt, kept.fork, isLast ? undefined : { retryForMs: 0 });
         if (result === "gone" && mayBeLate) { // otherwise it is the response to a repeated request
           this.#worker.report(new Error("the lease was lost before the fork, so this step may run again"), held.job);
         }
@@ -87,7 +91,12 @@ export class ForkSender {
           this.#worker.report(error, held.job);
           reported = error.code;
         }
-        if (givesUp || (lacksRoom && (mayBlockRoom || !isFull) && !await this.#freeSlot(held))) return;
+        if (isFull) {
+          kept.hasWaited = true;
+          this.#stalledSince ??= performance.now();
+        }
+        if (givesUp) return;
+        if (lacksRoom && !await this.#freeSlot(held) && (!isFull || await this.#shouldRelease(kept))) return;
         if (await this.#pause(error, tries)) continue;
         if (lacksRoom || (error.status === 429 && this.#worker.hasDeadline())) return;
         isLast = true;
@@ -113,6 +122,22 @@ export class ForkSender {
     return true;
   }
 
+  /** For a job that waits for room, and cannot free its slot. A step that may run again is the price of progress only
+   * where parents take the room, since their children may be behind this job. */
+  async #shouldRelease(kept) {
+    const stalledMs = performance.now() - (this.#stalledSince ?? Infinity);
+    if (kept.releaseMs > RELEASE_MS) return true; // it has been released before
+    if (stalledMs < STALL_MS) return false;
+    if (this.#kept.size <= KEPT_MAX && this.#keptBytes + this.#sizeOf(kept) <= KEPT_BYTES_MAX) return true;
+    if (stalledMs < LONG_STALL_MS || !await this.#group.mayHaveParentsAt(kept.fork).catch(() => false)) return false;
+    kept.releaseMs = RELEASE_MS_MAX;
+    return true;
+  }
+
+  #sizeOf({ fork: { children, data } }) {
+    return this.#worker.sizeOf({ children, data });
+  }
+
   /** The delay grows, because released jobs return ahead of the children that they wait for. */
   async #release(held, kept) {
     const delayMs = kept.releaseMs;
@@ -122,7 +147,7 @@ export class ForkSender {
   }
 
   #charge(kept) {
-    kept.bytes = this.#worker.sizeOf({ children: kept.fork.children, data: kept.fork.data });
+    kept.bytes = this.#sizeOf(kept);
     this.#keptBytes += kept.bytes;
     while (this.#kept.size > KEPT_MAX || this.#keptBytes > KEPT_BYTES_MAX) this.#forget(this.#kept.keys().next().value);
   }

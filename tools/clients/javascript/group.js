@@ -69,8 +69,14 @@ export class Group {
     return group.max_in_flight > 0 || group.tenant_max_in_flight > 0 || group.held_by === "tenant_max_in_flight";
   }
 
-  get topicName() {
-    return this.#place.topic;
+  /** Whether a group of the fork's children has waiting jobs, as parents are. */
+  async mayHaveParentsAt({ children }) {
+    const places = children.map(({ topic, group }) => ({ topic: topic ?? this.#place.topic,
+      group: group ?? this.#place.group }));
+    for (const place of new Map(places.map(place => [`${place.topic} ${place.group}`, place])).values()) {
+      if ((await this.#call("getGroup", place, { retryForMs: POLL_MS })).waiting > 0) return true;
+    }
+    return false;
   }
 
   /** Whether a failed receive may have taken jobs. The next one is then its retry, and gets them. */

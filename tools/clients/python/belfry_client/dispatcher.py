@@ -116,7 +116,7 @@ class Dispatcher:
         if {settings.topic, settings.group} & {None, "", ".", ".."}:
             raise ValueError('a worker needs a topic and a group, which cannot be "", "." or ".."')
         self._executor, self._group = executor, Group(executor.send, settings.topic, settings.group, settings.name)
-        self._forks = ForkSender(self._group, settings.topic, self._report, self._wake, self._may_wait,
+        self._forks = ForkSender(self._group, self._report, self._wake, self._may_wait,
                                  lambda: self._cancel_at < math.inf)
         self._context = contextvars.copy_context()
         self._context.run(ENDS_AT.set, math.inf)

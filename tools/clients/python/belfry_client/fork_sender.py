@@ -3,14 +3,17 @@
 While the cluster cannot take a fork, the job keeps its lease, and the fork is repeated. If the job leaves the worker
 without an `ok`, its fork is kept, and is sent when the job returns at the same step.
 
-Room in the worker's own topic may come only from jobs that this worker has yet to receive. So a fork that waits for it
-frees its slot. Where that is not enough, the job is released for a while. javascript/fork_sender.js has the same rules.
+Room in any topic may come only from jobs that this worker has yet to receive. So a fork that waits for room frees its
+slot. Where that is not enough, the job is released for a while. Its step then runs again if another worker gets it, or
+if its fork is forgotten. So the job keeps its slot, as back-pressure, until waiting has proved useless.
+
+javascript/fork_sender.js has the same rules.
 """
 import asyncio
 import contextlib
 import dataclasses
 import time
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable
 
 from belfry_client.api import Delivery
 from belfry_client.errors import BelfryError, is_foreign
@@ -24,6 +27,7 @@ PAUSE_S, PAUSE_S_MAX = 0.1, 1
 QUIET_TRIES = 10  # a failover or a short rate limit is not reported
 RELEASE_S, RELEASE_S_MAX = 5, 80
 FREED_SLOTS_MAX = 100
+STALL_S, LONG_STALL_S = 2, 30  # without room for any waiting fork; the second if no more can be kept
 
 
 @dataclasses.dataclass
@@ -33,17 +37,22 @@ class KeptFork:
     step: int | None
     next_attempt: int
     release_delay: int
+    has_waited: bool
     size: int = 0
+
+    def measure(self) -> int:
+        return len(repr((self.fork.children, self.fork.data)))
 
 
 class ForkSender:
-    def __init__(self, group: Group, topic: str, report: Callable[[BaseException, Delivery], Awaitable[None]],
+    def __init__(self, group: Group, report: Callable[[BaseException, Delivery], Awaitable[None]],
                  wake: Callable[[], None], may_wait: Callable[[float], bool], has_deadline: Callable[[], bool]) -> None:
-        self._group, self._topic, self._report, self._wake, self._may_wait = group, topic, report, wake, may_wait
+        self._group, self._report, self._wake, self._may_wait = group, report, wake, may_wait
         self._has_deadline = has_deadline
         self._kept: dict[str, KeptFork] = {}  # by the job's id, oldest first
         self._kept_bytes = 0
         self._slotless: set[HeldJob] = set()
+        self._stalled_since: float | None = None  # the first refusal since a waiting fork has found room
 
     @property
     def freed_slots(self) -> int:
@@ -61,15 +70,18 @@ class ForkSender:
         """Call it as soon as the handler has returned: the job's next delivery may be on its way."""
         delay = self._kept[held.id].release_delay if held.id in self._kept else RELEASE_S
         self._forget(held.id)
-        kept = self._kept[held.id] = KeptFork(fork, held.published_at, held.step, held.attempt + 1, delay)
+        kept = self._kept[held.id] = KeptFork(fork, held.published_at, held.step, held.attempt + 1, delay,
+                                              has_waited=delay > RELEASE_S)
         return kept
 
     async def send(self, held: HeldJob, kept: KeptFork, wait: float) -> None:
         """Settles the job, or raises the error that should fail its attempt."""
         is_over = True
         try:
-            result = await self._repeat(held, kept.fork, time.monotonic() + wait)
+            result = await self._repeat(held, kept, time.monotonic() + wait)
             is_over = result == "ok"
+            if is_over and kept.has_waited:
+                self._stalled_since = None
             if result is None:
                 await self._release(held, kept)
         except BelfryError as error:
@@ -92,14 +104,12 @@ class ForkSender:
             await self._report(RuntimeError("the lease was lost before the fork, so this step may run again"), held.job)
         return result
 
-    async def _repeat(self, held: HeldJob, fork: Fork, until: float) -> str | None:
+    async def _repeat(self, held: HeldJob, kept: KeptFork, until: float) -> str | None:
         """Returns the result, or None if the job should be released."""
-        may_block_room = any(isinstance(child, Mapping) and child.get("topic") in (None, self._topic)
-                             for child in fork.children)
         tries, is_last, reported = 0, False, None
         while True:
             try:
-                return await self._send_once(held, fork, is_last)
+                return await self._send_once(held, kept.fork, is_last)
             except BelfryError as error:
                 if not (error.transient or error.code == "upgrading" or error.status == 404):
                     raise
@@ -112,7 +122,12 @@ class ForkSender:
                 if reported != error.code and (gives_up or lacks_room or tries >= QUIET_TRIES):
                     await self._report(error, held.job)
                     reported = error.code
-                if gives_up or (lacks_room and (may_block_room or not is_full) and not await self._free_slot(held)):
+                if is_full:
+                    kept.has_waited = True
+                    self._stalled_since = self._stalled_since or time.monotonic()
+                if gives_up:
+                    return None
+                if lacks_room and not await self._free_slot(held) and (not is_full or await self._should_release(kept)):
                     return None
                 is_last = not await self._pause(error, tries)
                 if is_last and (lacks_room or (error.status == 429 and self._has_deadline())):
@@ -137,6 +152,22 @@ class ForkSender:
             self._wake()
         return held in self._slotless
 
+    async def _should_release(self, kept: KeptFork) -> bool:
+        """For a job that waits for room, and cannot free its slot. A step that may run again is the price of progress
+        only where parents take the room, since their children may be behind this job."""
+        stalled = 0 if self._stalled_since is None else time.monotonic() - self._stalled_since
+        if kept.release_delay > RELEASE_S:  # it has been released before
+            return True
+        if stalled < STALL_S:
+            return False
+        if len(self._kept) <= KEPT_MAX and self._kept_bytes + kept.measure() <= KEPT_BYTES_MAX:
+            return True
+        with contextlib.suppress(BelfryError):
+            if stalled >= LONG_STALL_S and await self._group.may_have_parents_at(kept.fork):
+                kept.release_delay = RELEASE_S_MAX
+                return True
+        return False
+
     async def _release(self, held: HeldJob, kept: KeptFork) -> None:
         """The delay grows, because released jobs return ahead of the children that they wait for."""
         delay = kept.release_delay
@@ -147,7 +178,7 @@ class ForkSender:
             await self._report(error, held.job)
 
     def _charge(self, kept: KeptFork) -> None:
-        kept.size = len(repr((kept.fork.children, kept.fork.data)))
+        kept.size = kept.measure()
         self._kept_bytes += kept.size
         while len(self._kept) > KEPT_MAX or self._kept_bytes > KEPT_BYTES_MAX:
             self._forget(next(iter(self._kept)))

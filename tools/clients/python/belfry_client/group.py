@@ -61,6 +61,14 @@ class Group:
         holds_tenants = group.get("held_by") == "tenant_max_in_flight"
         return bool(group.get("max_in_flight") or group.get("tenant_max_in_flight") or holds_tenants)
 
+    async def may_have_parents_at(self, fork: Fork) -> bool:
+        """Whether a group of the fork's children has waiting jobs, as parents are."""
+        for topic, group in {(child.get("topic") or self._topic, child.get("group") or self._group)
+                             for child in fork.children}:
+            if (await self._call("get_group", "group", {"topic": topic, "group": group}, retry_for=POLL_S))["waiting"]:
+                return True
+        return False
+
     @property
     def owes_retry(self) -> bool:
         """Whether a failed receive may have taken jobs. The next one is then its retry, and gets them."""
