@@ -179,6 +179,9 @@ enum {
     /* Release 0.8.0 */
     BACKUP_RECORD_SINCE = 8, /* a node of this version records its backup directory */
     ACCOUNT_USE_SINCE = 8,   /* actors/auth/account_use.h */
+    CONTACT_FOLLOW_UPS_SINCE = 8, /* actors/people/contact_updates.c */
+    FORK_PROGRESS_SINCE = 8,      /* actors/queue/forks/overdraft.h */
+    PUBLISH_SETTINGS_SINCE = 8,   /* actors/queue/reducers/publish_settings.h */
 };
 
 #endif

@@ -79,9 +79,11 @@
 #define LIMIT_MOVE_RATE 500     /* the largest rate_limit of a move: 422 */
 #define LIMIT_REDRIVE 100000    /* in one request */
 
-#define LIMIT_FORK_CHILDREN 1000    /* of one fork: 422 */
-#define LIMIT_FORK_TARGETS 16       /* pairs of topic and group among them: 422 */
-#define LIMIT_FORK_DATA_BYTES 16384 /* 422 */
+#define LIMIT_FORK_CHILDREN 1000        /* of one fork: 422 */
+#define LIMIT_FORK_TARGETS 16           /* pairs of topic and group among them: 422 */
+#define LIMIT_FORK_DATA_BYTES 16384     /* 422 */
+#define LIMIT_FORK_RESERVATIONS 256     /* forks whose children are on their way to a partition near a limit: 409 */
+#define LIMIT_FORK_RESERVATION_MS 10000 /* then their room is free again */
 
 #define LIMIT_REQUEST_RECORDS 100 /* purges, and seeks, that a topic remembers: the oldest is forgotten */
 

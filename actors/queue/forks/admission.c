@@ -1,11 +1,15 @@
 /* DO_ADMIT_FORK: decides whether a fork's children fit now, later or never. */
 #include "actors/queue/forks/admission.h"
 
+#include "actors/features.h"
+#include "actors/queue/forks/note_search.h"
+#include "actors/queue/forks/overdraft.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job_view.h"
+#include "actors/queue/rows/fork_reservation.h"
 #include "actors/queue/tenants/tenant_backlog.h"
 
-enum { NOTE_UNITS = 4, VIEW_UNITS = 8 };
+enum { VIEW_UNITS = 8 };
 
 const struct field tenant_demand_fields[] = {FIELD_BLOB(1, tenant_demand, name, LIMIT_TENANT_BYTES),
                                              FIELD_INT(2, tenant_demand, count, 1, LIMIT_FORK_CHILDREN, 0), FIELDS_END};
@@ -15,6 +19,10 @@ const struct field fork_demand_fields[] = {
     FIELD_OBJECTS(3, fork_demand, tenants, tenant_demand_fields, struct tenant_demand, 0, LIMIT_FORK_CHILDREN, 0),
     FIELD_INT(4, fork_demand, relation, 0, FORK_INTO_PARENTS_TOPIC, 0),
     FIELD_INT(5, fork_demand, child_since, 0, INT64_MAX, 0),
+    {FIELD_AT(TYPE_INT, 6, fork_demand, reservation, 0), .max = INT64_MAX, .since = FORK_PROGRESS_SINCE},
+    {FIELD_AT(TYPE_INT, 7, fork_demand, number, 0), .max = INT64_MAX, .since = FORK_PROGRESS_SINCE},
+    {FIELD_AT(TYPE_INT, 8, fork_demand, overdraft, 0), .max = INT64_MAX, .since = FORK_PROGRESS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 9, fork_demand, is_withdrawn, 0), .since = FORK_PROGRESS_SINCE},
     FIELDS_END};
 
 /* A limit that leaves too little room. */
@@ -29,42 +37,66 @@ static bool may_bound_tenants(const struct topic *topic, const struct topic_stat
     return topic->tenant_max_backlog > 0 || state->has_tenant_bounds != 0;
 }
 
-/* Whether the demand exceeds a limit of the topic, together with all messages that `state` counts. */
-static bool find_shortage(const struct fork_demand *demand, const struct topic *topic, const struct topic_state *state,
+/* What a demand is compared with. */
+struct room {
+    uint64_t count, bytes; /* that are taken */
+    uint64_t factor;       /* of the limits */
+};
+
+static struct room room_of(const struct topic_state *state)
+{
+    return (struct room){state->retained + state->delayed, state->bytes + state->delayed_bytes, 1};
+}
+
+/* Whether the demand exceeds a limit of the topic. */
+static bool find_shortage(const struct fork_demand *demand, const struct topic *topic, struct room room,
                           struct shortage *out)
 {
-    if (state->retained + state->delayed + (uint64_t)demand->count > (uint64_t)topic->max_messages) {
+    if (room.count + (uint64_t)demand->count > room.factor * (uint64_t)topic->max_messages) {
         *out = (struct shortage){"max_messages", "messages", demand->count, topic->max_messages, BYTES_NONE};
         return true;
     }
     *out = (struct shortage){"max_bytes", "bytes", demand->bytes, topic->max_bytes, BYTES_NONE};
-    return topic->max_bytes > 0 &&
-           state->bytes + state->delayed_bytes + (uint64_t)demand->bytes > (uint64_t)topic->max_bytes;
+    return topic->max_bytes > 0 && room.bytes + (uint64_t)demand->bytes > room.factor * (uint64_t)topic->max_bytes;
+}
+
+/* A fork does without its reservation only where as many forks of its size fit as could have one. */
+static bool is_far_from_limits(const struct fork_demand *demand, const struct topic *topic,
+                               const struct topic_state *state)
+{
+    struct room room = room_of(state);
+    struct shortage shortage;
+    if (demand->reservation != 0) {
+        room.count += LIMIT_FORK_RESERVATIONS * (uint64_t)demand->count;
+        room.bytes += LIMIT_FORK_RESERVATIONS * (uint64_t)demand->bytes;
+    }
+    return !find_shortage(demand, topic, room, &shortage);
 }
 
 bool fork_demand_surely_fits(const struct fork_demand *demand, const struct topic *topic,
                              const struct topic_state *state)
 {
-    struct shortage shortage;
-    return !find_shortage(demand, topic, state, &shortage) &&
-           (demand->tenants.len == 0 || !may_bound_tenants(topic, state));
+    return is_far_from_limits(demand, topic, state) && (demand->tenants.len == 0 || !may_bound_tenants(topic, state));
 }
 
-/* ---- whether to wait ---- */
+/* ---- whether to wait, without a reservation ---- */
 
 struct child_search {
     int64_t published_after;
     uint64_t tenant_hash; /* 0: any */
-    uint64_t budget_start;
     bool has_found;
 };
 
 /* A parked child does not count, because the job that forks may hold its key. */
 static enum err inspect_child(struct queue *queue, struct queue_group *group, uint64_t number,
-                              struct child_search *search)
+                              const struct job_note *note, void *data, bool *out_stop)
 {
+    struct child_search *search = data;
     struct queue_message message;
     struct job_view view;
+    if (note->parent.len == 0) {
+        return OK;
+    }
     TRY(queue_message_load(queue, number, &message));
     budget_spend_bytes(queue->ctx, message.body.len);
     if (message.published_at <= search->published_after ||
@@ -73,70 +105,70 @@ static enum err inspect_child(struct queue *queue, struct queue_group *group, ui
     }
     budget_spend(queue->ctx, VIEW_UNITS);
     TRY(job_view_find(queue, group, message.id, NULL, &view));
-    search->has_found = !job_status_is_final(view.status) && view.status != STATUS_PARKED;
+    *out_stop = search->has_found = !job_status_is_final(view.status) && view.status != STATUS_PARKED;
     return OK;
 }
 
-/* Searches the group's notes for an unfinished child, from the newest back, within one budget. */
-static enum err search_group(struct queue *queue, struct queue_group *group, struct child_search *search)
+static enum err may_wait(struct queue *queue, const struct fork_demand *demand, uint64_t tenant, bool *out)
 {
-    const struct queue_key prefix = queue_group_key(queue->tid, group->gid, ROW_NOTE);
-    uint64_t number = UINT64_MAX;
-    while (!search->has_found && !budget_is_spent_since(queue->ctx, search->budget_start)) {
-        struct queue_key before = prefix;
-        struct job_note note = {0};
-        struct bytes key, row;
-        key_u64_add(&before, number);
-        enum err err = rows_seek_lt(queue->rows, TABLE_QUEUE_GROUP, key_of(&before), &key, &row);
-        if (err != OK || !bytes_start_with(key, key_of(&prefix))) {
-            return err == ERR_NOT_FOUND ? OK : err;
-        }
-        number = key_read_u64(key.ptr + prefix.len);
-        budget_spend(queue->ctx, NOTE_UNITS + row.len / BUDGET_UNIT_BYTES);
-        TRY(field_unpack(job_note_fields, row, &note));
-        TRY(note.parent.len > 0 ? inspect_child(queue, group, number, search) : OK);
-    }
-    return OK;
-}
-
-static enum err may_wait(struct queue *queue, const struct fork_demand *demand, struct bytes tenant, bool *out)
-{
-    struct child_search search = {.published_after = demand->child_since,
-                                  .tenant_hash = tenant.len > 0 ? queue_message_key_hash(tenant) : 0,
-                                  .budget_start = queue->ctx->spent};
+    struct child_search search = {.published_after = demand->child_since, .tenant_hash = tenant};
     TRY(queue_all_groups(queue));
-    *out = demand->relation == FORK_INTO_OTHER_TOPIC || (tenant.len == 0 && queue_may_reclaim(queue));
+    *out = demand->relation == FORK_INTO_OTHER_TOPIC || (tenant == 0 && queue_may_reclaim(queue));
     if (*out || demand->relation == FORK_INTO_PARENTS_TOPIC) {
         return OK;
     }
-    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
-        TRY(group->state.has_forks != 0 ? search_group(queue, group, &search) : OK);
-    }
+    TRY(fork_notes_search(queue, inspect_child, &search));
     *out = search.has_found;
     return OK;
 }
 
-static enum err refuse(struct queue *queue, const struct fork_demand *demand, struct shortage shortage)
+/* ---- at a limit ---- */
+
+static enum err refuse(struct queue *queue, struct shortage shortage, enum err err, const char *advice)
 {
-    const char *advice = "Fork fewer at a time, or raise the limit";
     struct buf text = {0};
-    bool waits = false;
-    if (shortage.needed <= shortage.max) {
-        TRY(may_wait(queue, demand, shortage.tenant, &waits));
-        advice = waits ? "Unfinished jobs and dead letters leave too little room: retry later, or raise the limit"
-                       : "The jobs that fill it may all be parents: use another topic for children, or raise the limit";
-    }
     buf_printf(&text, "%s allows %lld %s", shortage.setting, (long long)shortage.max, shortage.unit);
     buf_add_bytes(&text, shortage.tenant);
     buf_printf(&text, ", and the children need %lld. %s", (long long)shortage.needed, advice);
     queue->refusal = arena_copy(queue->ctx->arena, buf_bytes(&text));
     buf_free(&text);
-    return waits ? ERR_TOPIC_FULL : ERR_LIMIT_REACHED;
+    return err;
+}
+
+/* Returns OK if the fork may exceed the limit. `fits`: it stays within OVERDRAFT_FACTOR times that. */
+static enum err decide(struct queue *queue, const struct fork_demand *demand, struct shortage shortage, bool fits)
+{
+    const uint64_t tenant = shortage.tenant.len > 0 ? queue_message_key_hash(shortage.tenant) : 0;
+    const char *advice = "The jobs that fill it may all be parents: use another topic for children, or raise the limit";
+    bool waits;
+    if (shortage.needed > shortage.max) {
+        return refuse(queue, shortage, ERR_LIMIT_REACHED, "Fork fewer at a time, or raise the limit");
+    }
+    if (demand->reservation == 0) {
+        TRY(may_wait(queue, demand, tenant, &waits));
+    } else {
+        enum overdraft_verdict verdict;
+        TRY(overdraft_decide(queue, demand, tenant, fits, &verdict));
+        if (verdict == OVERDRAFT_GRANTED) {
+            return OK;
+        }
+        waits = verdict == OVERDRAFT_WAIT;
+        advice = "Forks can fill twice that, and parents have: let flows fork less deeply, or raise the limit";
+    }
+    return waits ? refuse(queue, shortage, ERR_TOPIC_FULL,
+                          "Unfinished jobs and dead letters leave too little room: retry later, or raise the limit")
+                 : refuse(queue, shortage, ERR_LIMIT_REACHED, advice);
 }
 
 /* ---- the command ---- */
 
-static enum err admit_tenants(struct queue *queue, const struct fork_demand *demand)
+/* What the checks of one demand have found. */
+struct admitted {
+    struct fork_reservation reservation;
+    bool is_near_limit, overdraws;
+};
+
+static enum err admit_tenants(struct queue *queue, const struct fork_demand *demand, struct admitted *admitted)
 {
     struct tenant_allowances allowances;
     struct bytes rest = demand->tenants, packed;
@@ -148,12 +180,17 @@ static enum err admit_tenants(struct queue *queue, const struct fork_demand *dem
             return ERR_BAD_REQUEST;
         }
         TRY(tenant_allowance_find(queue, &allowances, queue_message_key_hash(tenant.name), &allowance));
+        admitted->reservation.tenant = (int64_t)allowance->tenant; /* a demand with a reservation has only one */
+        admitted->reservation.tenant_count = tenant.count;
+        admitted->is_near_limit |= allowance->left / LIMIT_FORK_RESERVATIONS < tenant.count;
         if (tenant.count > allowance->left) {
             const char *setting =
                 allowance->max == queue->topic.tenant_max_backlog ? "tenant_max_backlog" : "max_backlog";
-            return refuse(
-                queue, demand,
-                (struct shortage){setting, "messages of the tenant ", tenant.count, allowance->max, tenant.name});
+            const bool fits = tenant.count <= allowance->left + (OVERDRAFT_FACTOR - 1) * allowance->max;
+            TRY(decide(queue, demand,
+                       (struct shortage){setting, "messages of the tenant ", tenant.count, allowance->max, tenant.name},
+                       fits));
+            admitted->overdraws = true;
         }
     }
     return OK;
@@ -175,9 +212,48 @@ static enum err make_room(struct queue *queue, const struct fork_demand *demand,
     return err;
 }
 
+static enum err admit_to_topic(struct queue *queue, const struct fork_demand *demand, struct admitted *admitted,
+                               struct buf *continuation)
+{
+    struct reserved_room reserved;
+    struct shortage shortage, beyond;
+    admitted->is_near_limit |= !is_far_from_limits(demand, &queue->topic, &queue->state);
+    enum err err = make_room(queue, demand, continuation);
+    if (err != ERR_TOPIC_FULL) {
+        return err;
+    }
+    TRY(fork_reservations_sum(queue, 0, &reserved));
+    struct room room = room_of(&queue->state);
+    room.count += (uint64_t)reserved.count;
+    room.bytes += (uint64_t)reserved.bytes;
+    if (!find_shortage(demand, &queue->topic, room, &shortage)) {
+        return err;
+    }
+    room.factor = OVERDRAFT_FACTOR;
+    const bool fits = !find_shortage(demand, &queue->topic, room, &beyond);
+    admitted->overdraws = true;
+    return decide(queue, demand, fits || demand->reservation == 0 ? shortage : beyond, fits);
+}
+
+static enum err reserve(struct queue *queue, const struct fork_demand *demand, const struct admitted *admitted,
+                        struct buf *out)
+{
+    struct reserved_room reserved;
+    if (!admitted->is_near_limit) {
+        buf_add_char(out, ADMITTED);
+        return OK;
+    }
+    TRY(fork_reservations_sum(queue, 0, &reserved));
+    if (reserved.forks >= LIMIT_FORK_RESERVATIONS) {
+        queue->refusal = BYTES_LIT("it is near a limit, and too many forks are on their way to it. Retry later");
+        return ERR_TOPIC_FULL;
+    }
+    buf_add_char(out, admitted->overdraws ? ADMITTED_WITH_OVERDRAFT : ADMITTED_WITH_RESERVATION);
+    return fork_reservation_put(queue, demand->reservation, admitted->reservation);
+}
+
 static enum err admit_item(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
 {
-    static const struct topic_state empty;
     struct fork_demand demand = {0};
     struct shortage shortage;
     if (queue == NULL) {
@@ -189,16 +265,18 @@ static enum err admit_item(struct queue *queue, const struct caller *caller, str
     if (field_unpack(fork_demand_fields, item, &demand) != OK) {
         return ERR_BAD_REQUEST;
     }
-    if (find_shortage(&demand, &queue->topic, &empty, &shortage)) {
-        return refuse(queue, &demand, shortage);
+    TRY(fork_reservation_release(queue, demand.reservation, LIMIT_FORK_CHILDREN)); /* that of an earlier try */
+    if (demand.is_withdrawn) {
+        return OK;
     }
-    TRY(may_bound_tenants(&queue->topic, &queue->state) ? admit_tenants(queue, &demand) : OK);
+    if (find_shortage(&demand, &queue->topic, (struct room){.factor = 1}, &shortage)) {
+        return decide(queue, &demand, shortage, false);
+    }
+    struct admitted admitted = {.reservation = {.count = demand.count, .bytes = demand.bytes}};
+    TRY(may_bound_tenants(&queue->topic, &queue->state) ? admit_tenants(queue, &demand, &admitted) : OK);
     /* drop_oldest erases unfinished messages, so it waits for the arrival. */
-    enum err err = queue->topic.overflow == OVERFLOW_DROP_OLDEST ? OK : make_room(queue, &demand, out);
-    if (err == ERR_TOPIC_FULL && find_shortage(&demand, &queue->topic, &queue->state, &shortage)) {
-        return refuse(queue, &demand, shortage);
-    }
-    return err;
+    TRY(queue->topic.overflow == OVERFLOW_DROP_OLDEST ? OK : admit_to_topic(queue, &demand, &admitted, out));
+    return demand.reservation != 0 ? reserve(queue, &demand, &admitted, out) : OK;
 }
 
 enum err fork_admit_reduce(struct command_context *ctx, const void *in, struct reply *reply)

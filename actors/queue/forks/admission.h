@@ -1,12 +1,13 @@
 /* Children arrive after their fork's response, when nobody can be refused any more. So a strict fork first asks each
- * partition that is near a limit to admit them. That erases finished messages, as a publish does, but reserves nothing.
+ * partition that is near a limit to admit them. That erases finished messages, as a publish does. A refused fork waits
+ * (ERR_TOPIC_FULL), unless that could last for ever (ERR_LIMIT_REACHED).
  *
- * Invariant: a topic exceeds its limits only by children that were between their admission and their arrival while
- * other messages took their room. It admits no further fork until that one fits.
+ * With --defaults 0.8 the demand names a reservation (rows/fork_reservation.h), and overdraft.h decides what happens at
+ * a limit. Invariant: such forks take a topic or a tenant to at most twice its limit.
  *
- * A refused fork waits (ERR_TOPIC_FULL), unless that could last for ever (ERR_LIMIT_REACHED). In a job's own topic, the
- * room may be taken by jobs that all wait to fork. There a job waits only while a child is unfinished, and a child only
- * for a younger one. So the youngest never waits, and no cycle forms. */
+ * With --defaults 0.7 nothing is reserved, so children that are on their way together can exceed a limit. In a job's
+ * own topic, the room may be taken by jobs that all wait to fork. There a job waits only while a child is unfinished,
+ * and a child only for a younger one. Full topics that fork into each other can still wait for each other. */
 #ifndef BELFRY_ACTORS_QUEUE_FORK_ADMISSION_H
 #define BELFRY_ACTORS_QUEUE_FORK_ADMISSION_H
 
@@ -20,14 +21,20 @@ struct tenant_demand {
     struct bytes name;
     int64_t count;
 };
-/* An item of DO_ADMIT_FORK: what a fork adds to one partition of one topic. The response to a refusal is its reason. */
+/* An item of DO_ADMIT_FORK: what a fork adds to one partition of one topic. The response is an enum
+ * admission in one byte if the demand names a reservation, and to a refusal it is the reason. */
 struct fork_demand {
     struct fieldset set;
     int64_t count, bytes;
     struct bytes tenants; /* each once */
     int64_t relation;
     int64_t child_since; /* when the job that forks was published, if it is a child; else 0 */
+    /* Since FORK_PROGRESS_SINCE. */
+    int64_t reservation;       /* fork_reservation_id; 0: the rules of --defaults 0.7 */
+    int64_t number, overdraft; /* of the job that forks */
+    bool is_withdrawn;         /* another partition has refused the fork, so this only releases the reservation */
 };
+enum admission { ADMITTED, ADMITTED_WITH_RESERVATION, ADMITTED_WITH_OVERDRAFT };
 extern const struct field tenant_demand_fields[], fork_demand_fields[];
 
 /* Whether the demand is so far from all limits that it needs no command. */

@@ -1,6 +1,7 @@
 /* Stores the children of a fork in their topic, or reports them as undeliverable. */
 #include "actors/features.h"
 #include "actors/queue/forks/fork.h"
+#include "actors/queue/rows/fork_reservation.h"
 #include "node/base/endian.h"
 
 struct arrival {
@@ -83,6 +84,16 @@ static enum err store_each(struct arrival *arrival)
     return fork_report_undeliverable(arrival->queue.ctx, batch->link, bytes_of(refused, refused_len));
 }
 
+static enum err release_reservation(struct arrival *arrival, const struct fork_link *link)
+{
+    if (arrival->queue.state.reserved_until == 0) {
+        return OK;
+    }
+    const int64_t id =
+        fork_reservation_id(link->topic, (unsigned)link->partition, (uint32_t)link->gid, (uint64_t)link->number);
+    return fork_reservation_release(&arrival->queue, id, (int64_t)(arrival->batch.indexes.len / FORK_INDEX_BYTES));
+}
+
 enum err fork_children_take(struct command_context *ctx, struct id account, struct bytes data)
 {
     struct arrival arrival = {0};
@@ -100,7 +111,9 @@ enum err fork_children_take(struct command_context *ctx, struct id account, stru
     }
     struct fork_link link = {0};
     TRY(field_unpack(fork_link_fields, batch->link, &link));
-    arrival.queue.ignores_limits = link.is_strict;
+    TRY(release_reservation(&arrival, &link));
+    arrival.queue.ignores_size_limits = link.is_strict;
+    arrival.queue.ignores_tenant_limits = link.is_strict && !batch->checks_tenants;
     err = store(&arrival, batch->messages, batch->indexes);
     if (queue_is_refusal(err)) {
         err = store_each(&arrival);

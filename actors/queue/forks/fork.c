@@ -10,18 +10,20 @@
 enum { BATCH_UNITS = 4, CHILD_JSON_BYTES = 72 /* a child in a delivery, without its two names */ };
 _Static_assert(BUDGET_UNITS / BATCH_UNITS + LIMIT_FORK_CHILDREN <= RELAY_SENDS, "all forks of one command can send");
 
-const struct field fork_batch_fields[] = {FIELD_BLOB(1, fork_batch, topic, LIMIT_TOPIC_BYTES),
-                                          FIELD_BLOB(2, fork_batch, group, LIMIT_TOPIC_BYTES),
-                                          FIELD_INT(3, fork_batch, partition, 1, ID_PARTITION_MAX, 0),
-                                          FIELD_INT(4, fork_batch, shards, 1, ID_PARTITION_MAX, 0),
-                                          FIELD_INT(5, fork_batch, units, 1, BUDGET_UNITS, 0),
-                                          FIELD_BLOB(6, fork_batch, indexes, 0),
-                                          FIELD_BLOB(7, fork_batch, messages, 0),
-                                          FIELD_BLOB(8, fork_batch, link, 0),
-                                          FIELD_ID(9, fork_batch, owner, 0),
-                                          FIELD_ID(10, fork_batch, account, 0),
-                                          FIELD_INT(11, fork_batch, role, 0, ROLE_ADMIN, 0),
-                                          FIELDS_END};
+const struct field fork_batch_fields[] = {
+    FIELD_BLOB(1, fork_batch, topic, LIMIT_TOPIC_BYTES),
+    FIELD_BLOB(2, fork_batch, group, LIMIT_TOPIC_BYTES),
+    FIELD_INT(3, fork_batch, partition, 1, ID_PARTITION_MAX, 0),
+    FIELD_INT(4, fork_batch, shards, 1, ID_PARTITION_MAX, 0),
+    FIELD_INT(5, fork_batch, units, 1, BUDGET_UNITS, 0),
+    FIELD_BLOB(6, fork_batch, indexes, 0),
+    FIELD_BLOB(7, fork_batch, messages, 0),
+    FIELD_BLOB(8, fork_batch, link, 0),
+    FIELD_ID(9, fork_batch, owner, 0),
+    FIELD_ID(10, fork_batch, account, 0),
+    FIELD_INT(11, fork_batch, role, 0, ROLE_ADMIN, 0),
+    {FIELD_AT(TYPE_BOOL, 12, fork_batch, checks_tenants, 0), .since = FORK_PROGRESS_SINCE},
+    FIELDS_END};
 const struct field fork_command_fields[] = {
     FIELD_BLOB(1, fork_command, group, LIMIT_TOPIC_BYTES),
     FIELD_BLOB(2, fork_command, receipt, 0),
@@ -30,6 +32,7 @@ const struct field fork_command_fields[] = {
     FIELD_OBJECT(5, fork_command, fork, fork_state_fields, 0),
     {FIELD_AT(TYPE_BOOL, 6, fork_command, is_late, 0), .since = FORK_STEPS_SINCE},
     {FIELD_AT(TYPE_BOOL, 7, fork_command, is_strict, 0), .since = STRICT_FORK_SINCE},
+    {FIELD_AT(TYPE_INT, 8, fork_command, overdraft, 0), .max = INT64_MAX, .since = FORK_PROGRESS_SINCE},
     FIELDS_END};
 
 /* The arrival relies on this: each message gets the topic's next number. */
@@ -145,20 +148,26 @@ static enum err end_step(struct queue *queue, struct queue_group *group, uint64_
     return queue_group_pend(queue, group, number, &pending);
 }
 
+/* Replaces *overdraft with the job's own, if it has one. */
 static enum err store_fork(struct queue *queue, struct queue_group *group, const struct receipt *receipt,
-                           struct fork_state fork)
+                           struct fork_state fork, int64_t *overdraft)
 {
     struct fork_state previous;
+    struct fork_link own = {0};
     struct job_note note;
     TRY(job_note_find(queue->rows, queue->tid, group->gid, receipt->number, &note));
     TRY(fork_state_read(&note, &previous));
+    TRY(note.parent.len > 0 ? field_unpack(fork_link_fields, note.parent, &own) : OK);
+    if (own.overdraft != 0) {
+        *overdraft = own.overdraft;
+    }
     FORK_SET(&fork, step, previous.step + 1);
     FORK_SET(&fork, delivery, (int64_t)receipt->id);
     return fork_state_store(queue, group, receipt->number, note, &fork);
 }
 
 static enum err make_link(struct queue *queue, const struct queue_group *group, const struct receipt *receipt,
-                          bool is_strict, struct bytes *out)
+                          const struct fork_command *in, struct bytes *out)
 {
     struct queue_message parent;
     struct buf packed = {0};
@@ -172,7 +181,10 @@ static enum err make_link(struct queue *queue, const struct queue_group *group, 
                              .id = (int64_t)parent.id,
                              .topic = queue->name,
                              .group = group->name};
-    if (is_strict) {
+    if (in->overdraft != 0) {
+        FIELD_SET(fork_link_fields, &link, struct fork_link, overdraft, in->overdraft);
+    }
+    if (in->is_strict) {
         FIELD_SET(fork_link_fields, &link, struct fork_link, is_strict, true);
     }
     field_pack(&packed, fork_link_fields, &link);
@@ -230,12 +242,12 @@ static enum err fork_item(struct queue *queue, const struct caller *caller, stru
         return OK;
     }
     TRY(err);
-    TRY(store_fork(queue, group, &receipt, in.fork));
+    TRY(store_fork(queue, group, &receipt, in.fork, &in.overdraft));
     TRY(end_step(queue, group, receipt.number, &pending, &in));
     if (fork_child_count(&in.fork) == 0) {
         return queue_group_wake(queue, group, receipt.number);
     }
-    TRY(make_link(queue, group, &receipt, in.is_strict, &link));
+    TRY(make_link(queue, group, &receipt, &in, &link));
     return send_children(queue, caller, link, in.batches);
 }
 

@@ -15,7 +15,10 @@
  *
  *   - The fork is refused unless its children fit (admission.h), and the arrival then ignores the topic's limits.
  *   - A child also reports its redrive, and the sweep that erases its link.
- *   - The parent's next step begins with all its attempts. */
+ *   - The parent's next step begins with all its attempts.
+ *
+ * With --defaults 0.8 a strict fork also reserves its room, and may exceed a limit (overdraft.h). If its children have
+ * several tenants, the arrival checks their backlogs instead of the admission. */
 #ifndef BELFRY_ACTORS_QUEUE_FORK_H
 #define BELFRY_ACTORS_QUEUE_FORK_H
 
@@ -29,6 +32,7 @@ struct fork_batch {
     int64_t partition, shards;      /* shards: of the topic, which have decided the partition */
     int64_t units;                  /* of the budget, which the arrival may take */
     struct bytes indexes, messages; /* as in struct fork_report, and in publish_item.h */
+    bool checks_tenants;
     /* Set by the fork's reducer. */
     struct bytes link;
     struct id owner, account;
@@ -41,6 +45,7 @@ struct fork_command {
     int64_t timeout_ms;     /* 0: the topic's retention */
     struct fork_state fork; /* without step and delivery */
     bool is_late, is_strict;
+    int64_t overdraft; /* for the children, unless their parent has one; 0: they exceed no limit */
 };
 extern const struct field fork_batch_fields[], fork_command_fields[];
 #define FORK_BATCH_SET(batch, member, value) FIELD_SET(fork_batch_fields, batch, struct fork_batch, member, value)

@@ -49,6 +49,20 @@ enum err shard_demands_add(struct shard_demand **list, struct arena *arena, cons
     return OK;
 }
 
+bool shard_demands_have_several_tenants(const struct shard_demand *list)
+{
+    uint64_t first = 0;
+    for (; list != NULL; list = list->next) {
+        for (const struct counted_tenant *tenant = list->tenants; tenant != NULL; tenant = tenant->next) {
+            if (first != 0 && tenant->hash != first) {
+                return true;
+            }
+            first = tenant->hash;
+        }
+    }
+    return false;
+}
+
 void shard_demand_pack_tenants(struct shard_demand *shard, struct arena *arena)
 {
     struct buf packed = {0};

@@ -17,6 +17,8 @@ struct shard_demand {
 
 enum err shard_demands_add(struct shard_demand **list, struct arena *arena, const struct open_target *target,
                            const struct encoded_message *child) MUST_USE;
+/* Whether the children have more than one tenant, in all their topics together. */
+bool shard_demands_have_several_tenants(const struct shard_demand *list);
 /* Sets demand.tenants, after the last child. */
 void shard_demand_pack_tenants(struct shard_demand *shard, struct arena *arena);
 

@@ -5,6 +5,7 @@
 #include "actors/hint.h"
 #include "actors/queue/interface/message_encode.h"
 #include "actors/queue/procedures/fork_demands.h"
+#include "actors/queue/rows/fork_reservation.h"
 #include "actors/services/defaults.h"
 #include "actors/services/storage_usage.h"
 #include "actors/system/api_key_scopes.h"
@@ -21,6 +22,7 @@ enum {
     STEP_READ_SHARD,
     STEP_ADMIT,
     STEP_ADMITTED,
+    STEP_WITHDRAW,
     STEP_SEND,
     STEP_RESPOND
 };
@@ -148,7 +150,9 @@ static enum err fork_parse(struct procedure *p)
     struct fork_request *st = p->state;
     struct bytes packed;
     size_t count = 0;
-    st->is_strict = p->known >= STRICT_FORK_SINCE && procedure_defaults(p).set >= DEFAULTS_0_7;
+    const enum defaults_set defaults = procedure_defaults(p).set;
+    st->is_strict = p->known >= STRICT_FORK_SINCE && defaults >= DEFAULTS_0_7;
+    st->ensures_progress = p->known >= FORK_PROGRESS_SINCE && defaults >= DEFAULTS_0_8;
     if (!receipt_parse(in->receipt, &st->receipt)) {
         return reply_invalid(p->reply, "/receipt", "not_a_receipt", "The receipt is not valid");
     }
@@ -306,6 +310,9 @@ static void add_batch(struct procedure *p, struct encoded_message *encoded, size
     FORK_BATCH_SET(&batch, shards, target->handle.shards);
     FORK_BATCH_SET(&batch, indexes, buf_bytes(&indexes));
     FORK_BATCH_SET(&batch, messages, buf_bytes(&messages));
+    if (st->checks_tenants) {
+        FORK_BATCH_SET(&batch, checks_tenants, true);
+    }
     field_objects_add(batches, fork_batch_fields, &batch);
     buf_free(&indexes);
     buf_free(&messages);
@@ -351,14 +358,27 @@ static enum err list_demands(struct procedure *p, const struct encoded_message *
     for (size_t i = 0; i < st->children_len; i++) {
         TRY(shard_demands_add(&st->demands, p->arena, &st->targets[st->children[i].target], &encoded[i]));
     }
+    st->checks_tenants = st->ensures_progress && shard_demands_have_several_tenants(st->demands);
     for (struct shard_demand *at = st->demands; at != NULL; at = at->next) {
-        if (bytes_eq(at->target->handle.name, st->handle.name)) {
-            FORK_DEMAND_SET(&at->demand, relation, FORK_INTO_OWN_TOPIC);
+        const bool is_own_topic = bytes_eq(at->target->handle.name, st->handle.name);
+        if (is_own_topic || st->ensures_progress) {
             FORK_DEMAND_SET(&at->demand, child_since, note->parent.len > 0 ? parent->published_at : 0);
+        }
+        if (st->ensures_progress) {
+            const struct receipt *receipt = &st->receipt;
+            FORK_DEMAND_SET(&at->demand, reservation,
+                            fork_reservation_id(st->handle.name, receipt->partition, receipt->gid, receipt->number));
+            FORK_DEMAND_SET(&at->demand, number, (int64_t)receipt->number);
+            FORK_DEMAND_SET(&at->demand, overdraft, link.overdraft);
+        }
+        if (is_own_topic) {
+            FORK_DEMAND_SET(&at->demand, relation, FORK_INTO_OWN_TOPIC);
         } else if (bytes_eq(at->target->handle.name, link.topic)) {
             FORK_DEMAND_SET(&at->demand, relation, FORK_INTO_PARENTS_TOPIC);
         }
-        shard_demand_pack_tenants(at, p->arena);
+        if (!st->checks_tenants) {
+            shard_demand_pack_tenants(at, p->arena);
+        }
     }
     return OK;
 }
@@ -368,8 +388,8 @@ static enum err fork_encode(struct procedure *p)
     const struct fork_in *in = p->in;
     struct fork_request *st = p->state;
     struct encoded_message *encoded = arena_zalloc(p->arena, st->children_len * sizeof *encoded);
-    struct fork_command command = {0};
-    struct buf batches = {0}, item = {0};
+    struct fork_command *command = &st->command;
+    struct buf batches = {0};
     struct message_metadata metadata;
     struct queue_message parent;
     struct job_note note = {0};
@@ -381,24 +401,21 @@ static enum err fork_encode(struct procedure *p)
     spread(p, encoded);
     if (st->is_strict) {
         TRY(list_demands(p, encoded, &parent, &note));
-        COMMAND_SET(&command, is_strict, true);
+        COMMAND_SET(command, is_strict, true);
     }
     if (in->late) {
-        COMMAND_SET(&command, is_late, true);
+        COMMAND_SET(command, is_late, true);
     }
     for (size_t i = 0; i < st->children_len; i++) {
         if (encoded[i].item.len > 0) {
             add_batch(p, encoded, i, &batches);
         }
     }
-    COMMAND_SET(&command, group, in->group);
-    COMMAND_SET(&command, receipt, in->receipt);
-    COMMAND_SET(&command, batches, buf_bytes(&batches));
-    COMMAND_SET(&command, timeout_ms, in->timeout_ms);
-    COMMAND_SET(&command, fork, new_fork(p));
-    field_pack(&item, fork_command_fields, &command);
-    buf_free(&batches);
-    st->item = move_to_arena(p, &item);
+    COMMAND_SET(command, group, in->group);
+    COMMAND_SET(command, receipt, in->receipt);
+    COMMAND_SET(command, batches, move_to_arena(p, &batches));
+    COMMAND_SET(command, timeout_ms, in->timeout_ms);
+    COMMAND_SET(command, fork, new_fork(p));
     return OK;
 }
 
@@ -423,13 +440,20 @@ static enum err next_demand(struct procedure *p)
     return OK;
 }
 
+static void send_demand(struct procedure *p, const struct shard_demand *at, const struct fork_demand *demand)
+{
+    struct buf item = {0};
+    field_pack(&item, fork_demand_fields, demand);
+    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_ADMIT_FORK, topic_address(p, &at->target->handle, at->shard),
+                       move_to_arena(p, &item));
+}
+
 static enum err fork_admit(struct procedure *p)
 {
     const struct shard_demand *at = ((const struct fork_request *)p->state)->demands;
     const struct topic_handle *handle = &at->target->handle;
     const struct address address = topic_address(p, handle, at->shard);
     struct topic_state state = *at->target->home_state;
-    struct buf item = {0};
     if (at->shard != 0) {
         struct rows *rows = procedure_rows(p, address.partition);
         struct topic copy;
@@ -441,19 +465,56 @@ static enum err fork_admit(struct procedure *p)
     if (fork_demand_surely_fits(&at->demand, &handle->topic, &state)) {
         return next_demand(p);
     }
-    field_pack(&item, fork_demand_fields, &at->demand);
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_ADMIT_FORK, address, move_to_arena(p, &item));
+    send_demand(p, at, &at->demand);
     return OK;
+}
+
+/* Overdrafts are ordered by their ids, so these begin with the time. */
+static int64_t new_overdraft(struct procedure *p)
+{
+    uint16_t chance;
+    p->services->random(p, &chance, sizeof chance);
+    return p->now_ms * (UINT16_MAX + 1) + chance;
 }
 
 static enum err fork_admitted(struct procedure *p)
 {
-    const struct fork_request *st = p->state;
+    struct fork_request *st = p->state;
+    st->refusal = p->err;
     if ((p->err == ERR_TOPIC_FULL || p->err == ERR_LIMIT_REACHED) && p->answer.body.len > 0) {
         buf_add_char(&p->answer.body, 0);
-        return refuse_topic(p, p->err, st->demands->target->handle.name, (const char *)p->answer.body.ptr);
+        st->refusal = refuse_topic(p, p->err, st->demands->target->handle.name, (const char *)p->answer.body.ptr);
     }
-    return p->err == OK ? next_demand(p) : p->err;
+    if (st->refusal != OK) {
+        return OK;
+    }
+    const int admission = p->answer.body.len == 1 ? p->answer.body.ptr[0] : ADMITTED;
+    if (admission == ADMITTED_WITH_OVERDRAFT) {
+        COMMAND_SET(&st->command, overdraft, new_overdraft(p));
+    }
+    if (admission != ADMITTED) {
+        struct shard_demand *reserved = arena_alloc(p->arena, sizeof *reserved);
+        *reserved = *st->demands;
+        reserved->next = st->reserved;
+        st->reserved = reserved;
+    }
+    return next_demand(p);
+}
+
+/* A refused fork keeps no room, or two forks could each wait for that of the other. A failure here is harmless: the
+ * reservation expires. */
+static enum err fork_withdraw(struct procedure *p)
+{
+    struct fork_request *st = p->state;
+    if (st->reserved == NULL) {
+        return st->refusal;
+    }
+    struct fork_demand demand = st->reserved->demand;
+    FORK_DEMAND_SET(&demand, is_withdrawn, true);
+    send_demand(p, st->reserved, &demand);
+    st->reserved = st->reserved->next;
+    procedure_goto(p, STEP_WITHDRAW);
+    return OK;
 }
 
 /* ---- sending ---- */
@@ -461,7 +522,10 @@ static enum err fork_admitted(struct procedure *p)
 static enum err fork_send(struct procedure *p)
 {
     const struct fork_in *in = p->in;
-    const struct fork_request *st = p->state;
+    struct fork_request *st = p->state;
+    struct buf item = {0};
+    field_pack(&item, fork_command_fields, &st->command);
+    st->item = move_to_arena(p, &item);
     p->payer = topic_storage_payer(&st->handle.topic);
     p->extra_growth = (int64_t)(st->children_len * (CHILD_OVERHEAD_BYTES + in->topic.len + in->group.len));
     procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_FORK, (struct address){st->receipt.partition, st->handle.name},
@@ -493,6 +557,7 @@ const struct step fork_steps[] = {[STEP_OPEN] = {"open", fork_open, false},
                                   [STEP_READ_SHARD] = {"read_shard", fork_read_shard, false},
                                   [STEP_ADMIT] = {"admit", fork_admit, false},
                                   [STEP_ADMITTED] = {"admitted", fork_admitted, true},
+                                  [STEP_WITHDRAW] = {"withdraw", fork_withdraw, true},
                                   [STEP_SEND] = {"send", fork_send, false},
                                   [STEP_RESPOND] = {"respond", fork_respond, true},
                                   {0}};

@@ -25,9 +25,14 @@ struct fork_request {
         uint32_t groups; /* of its topic */
         const struct topic_state *home_state;
     } targets[LIMIT_FORK_TARGETS];
-    struct shard_demand *demands; /* that are not admitted yet */
-    struct bytes item;            /* of DO_FORK */
-    bool is_strict, has_refreshed_usage;
+    struct shard_demand *demands;  /* that are not admitted yet */
+    struct shard_demand *reserved; /* that have a reservation */
+    enum err refusal;              /* of the admission, while those are withdrawn */
+    struct fork_command command;
+    struct bytes item;                /* that command, packed */
+    bool is_strict, ensures_progress; /* the rules of --defaults 0.7, and of 0.8 */
+    bool checks_tenants;              /* as in struct fork_batch */
+    bool has_refreshed_usage;
 };
 extern const struct step fork_steps[];
 

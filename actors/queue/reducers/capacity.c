@@ -6,6 +6,7 @@
 #include "actors/queue/activity/survey.h"
 #include "actors/queue/reducers/message_store.h"
 #include "actors/queue/reducers/retention.h"
+#include "actors/queue/rows/fork_reservation.h"
 
 static uint64_t above(uint64_t value, uint64_t max)
 {
@@ -183,9 +184,23 @@ static enum err make_room_now(struct queue *queue, struct room_need need)
     return erase_for(queue, need.count, need.bytes, goal);
 }
 
+/* With drop_oldest, children make their room when they arrive. */
+static enum err add_reserved(struct queue *queue, struct room_need *need)
+{
+    struct reserved_room reserved;
+    if (queue->topic.overflow == OVERFLOW_DROP_OLDEST || (need->count == 0 && need->bytes == 0)) {
+        return OK;
+    }
+    TRY(fork_reservations_sum(queue, 0, &reserved));
+    need->count += (uint64_t)reserved.count;
+    need->bytes += (uint64_t)reserved.bytes;
+    return OK;
+}
+
 enum err queue_make_room(struct queue *queue, struct room_need need, struct buf *continuation)
 {
     struct room_progress progress = {0};
+    TRY(UNLIKELY(fork_reservations_may_exist(queue)) ? add_reserved(queue, &need) : OK);
     if (!queue->may_defer) {
         return make_room_now(queue, need);
     }

@@ -167,7 +167,8 @@ static enum err count_need(struct queue *queue, struct bytes rest, struct need *
         if (duplicate == 0) { /* what was published already needs no room */
             struct replaceable old = {0};
             TRY(is_latest(queue, &head, &message) ? successor_find(queue, &need->successors, head.dedup, &old) : OK);
-            if (UNLIKELY(tenant_backlog_may_be_bounded(queue, &message)) && old.id == 0 && !queue->ignores_limits) {
+            if (UNLIKELY(tenant_backlog_may_be_bounded(queue, &message)) && old.id == 0 &&
+                !queue->ignores_tenant_limits) {
                 TRY(tenant_backlog_admit(queue, &need->tenants, &message));
             }
             need->room.count += old.id == 0;
@@ -326,7 +327,7 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
         return SURVEY_NEEDED;
     }
     const enum err room = queue_make_room(queue, need.room, out);
-    TRY(room == ERR_TOPIC_FULL && queue->ignores_limits ? OK : room);
+    TRY(room == ERR_TOPIC_FULL && queue->ignores_size_limits ? OK : room);
     while (publish_next(&rest, &head, &message)) {
         struct id_run one = {.count = 1};
         TRY(is_latest(queue, &head, &message) ? publish_latest(queue, &need.successors, caller, &head, &message, &one)

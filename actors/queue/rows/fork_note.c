@@ -17,16 +17,18 @@ const struct field fork_state_fields[] = {
     FIELD_OBJECTS(4, fork_state, targets, fork_target_fields, struct fork_target, 0, LIMIT_FORK_TARGETS, 0),
     FIELD_BLOB(5, fork_state, slots, 0),
     FIELDS_END};
-const struct field fork_link_fields[] = {FIELD_INT(1, fork_link, partition, 1, ID_PARTITION_MAX, 0),
-                                         FIELD_INT(2, fork_link, tid, 0, INT64_MAX, 0),
-                                         FIELD_INT(3, fork_link, gid, 0, UINT32_MAX, 0),
-                                         FIELD_INT(4, fork_link, number, 0, INT64_MAX, 0),
-                                         FIELD_INT(5, fork_link, delivery, 0, INT64_MAX, 0),
-                                         FIELD_INT(6, fork_link, id, 0, INT64_MAX, 0),
-                                         FIELD_BLOB(7, fork_link, topic, LIMIT_TOPIC_BYTES),
-                                         FIELD_BLOB(8, fork_link, group, LIMIT_TOPIC_BYTES),
-                                         {FIELD_AT(TYPE_BOOL, 9, fork_link, is_strict, 0), .since = STRICT_FORK_SINCE},
-                                         FIELDS_END};
+const struct field fork_link_fields[] = {
+    FIELD_INT(1, fork_link, partition, 1, ID_PARTITION_MAX, 0),
+    FIELD_INT(2, fork_link, tid, 0, INT64_MAX, 0),
+    FIELD_INT(3, fork_link, gid, 0, UINT32_MAX, 0),
+    FIELD_INT(4, fork_link, number, 0, INT64_MAX, 0),
+    FIELD_INT(5, fork_link, delivery, 0, INT64_MAX, 0),
+    FIELD_INT(6, fork_link, id, 0, INT64_MAX, 0),
+    FIELD_BLOB(7, fork_link, topic, LIMIT_TOPIC_BYTES),
+    FIELD_BLOB(8, fork_link, group, LIMIT_TOPIC_BYTES),
+    {FIELD_AT(TYPE_BOOL, 9, fork_link, is_strict, 0), .since = STRICT_FORK_SINCE},
+    {FIELD_AT(TYPE_INT, 10, fork_link, overdraft, 0), .max = INT64_MAX, .since = FORK_PROGRESS_SINCE},
+    FIELDS_END};
 
 enum { AT_TARGET = 0, AT_STATE = 1, AT_PARTITION = 2, AT_ID = 4 };
 

@@ -77,7 +77,8 @@ struct fork_link {
     int64_t partition, tid, gid, number, delivery;
     int64_t id;
     struct bytes topic, group;
-    bool is_strict; /* forks/fork.h */
+    bool is_strict;    /* forks/fork.h */
+    int64_t overdraft; /* forks/overdraft.h; 0: none */
 };
 enum { FORK_LINK_REQUIRED_FIELDS = 8 };
 extern const struct field fork_link_fields[];

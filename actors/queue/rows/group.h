@@ -142,7 +142,8 @@ struct dead { /* ROW_DEAD */
 
 /* What a command knows of the groups' work in the topic's other partitions (activity/survey.h). */
 enum survey_status { SURVEY_NONE, SURVEY_COMPLETE, SURVEY_FAILED };
-#define SURVEY_NEEDED ERR_EXPECTATION_FAILED /* between a reducer and its procedure; no client sees it */
+#define SURVEY_NEEDED ERR_EXPECTATION_FAILED     /* between a reducer and its procedure; no client sees it */
+#define SETTINGS_CHANGED ERR_PRECONDITION_FAILED /* likewise (reducers/publish_settings.h) */
 
 /* An open topic. */
 struct queue {
@@ -155,8 +156,8 @@ struct queue {
     struct queue_group *groups; /* those that were looked at */
     bool all;                   /* that is all of them */
     bool changed, touched;
-    bool ignores_limits; /* of its size and its tenants: the messages were admitted earlier (forks/admission.h) */
-    bool needs_survey;   /* a message or a unique id was kept only for lack of a survey */
+    bool ignores_size_limits, ignores_tenant_limits; /* the messages were admitted earlier (forks/admission.h) */
+    bool needs_survey;                               /* a message or a unique id was kept only for lack of a survey */
     enum survey_status survey;
     struct job_changes job_changes;
     size_t sent;                    /* bytes of messages that go on to other topics */

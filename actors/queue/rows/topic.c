@@ -296,8 +296,11 @@ enum err topic_state_find(struct rows *rows, uint64_t tid, struct topic_state *o
 
 static size_t stored_size(const struct topic_state *state)
 {
-    if (state->ordered_keys != 0) {
+    if (state->reserved_until != 0) {
         return sizeof *state;
+    }
+    if (state->ordered_keys != 0) {
+        return offsetof(struct topic_state, reserved_until);
     }
     if (memcmp(&state->ends, &(struct topic_ends){0}, sizeof state->ends) != 0) {
         return offsetof(struct topic_state, ordered_keys);

@@ -144,6 +144,8 @@ struct topic_state {
     /* Since command version 7. */
     uint64_t ordered_keys;   /* ROW_ORDERED_KEY rows, which count in `dedups` too */
     int64_t ordered_keys_at; /* none of them has a later dedup_row.at */
+    /* Since command version 8. */
+    int64_t reserved_until; /* no ROW_FORK_RESERVATION lasts longer; 0: there is none */
 };
 
 /* ---- keys ---- */
@@ -171,6 +173,8 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_SEEK = 'S',       /* the same */
                  /* publish_key.h */
                  ROW_DIGESTS_END = 'H',
+                 /* fork_reservation.h */
+                 ROW_FORK_RESERVATION = 'R',
                  /* dedup_rows.h. It is a topic's last type, where an overlay appends fastest. */
                  ROW_ORDERED_KEY = 'y',
                  /* tenants/subqueue.h */

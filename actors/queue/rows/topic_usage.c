@@ -53,6 +53,7 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
     case ROW_MOVES: return BOUND("LIMIT_MOVES_KEPT of a topic");
     case ROW_PURGE:
     case ROW_SEEK: return BOUND("LIMIT_REQUEST_RECORDS of a topic");
+    case ROW_FORK_RESERVATION: return BOUND("LIMIT_FORK_RESERVATIONS of a topic");
     case ROW_FENCE: return BOUND("256 rows");
     case ROW_STATE:
     case ROW_DIGESTS_END:

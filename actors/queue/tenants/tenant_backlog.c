@@ -1,6 +1,7 @@
 /* Measures a tenant's backlog, and refuses messages above its bound. */
 #include "actors/queue/tenants/tenant_backlog.h"
 
+#include "actors/queue/rows/fork_reservation.h"
 #include "actors/queue/rows/metadata.h"
 #include "actors/queue/rows/row.h"
 #include "actors/queue/tenants/subqueue.h"
@@ -118,9 +119,12 @@ static enum err apply_bound(struct queue *queue, struct queue_group *group, int6
 
 static enum err find_allowance(struct queue *queue, uint64_t tenant, struct tenant_allowance *out)
 {
+    struct reserved_room reserved;
     int64_t delayed;
     *out = (struct tenant_allowance){.tenant = tenant, .left = INT64_MAX};
     TRY(count_delayed(queue, tenant, &delayed));
+    TRY(fork_reservations_sum(queue, tenant, &reserved));
+    delayed += reserved.count; /* these are in no group yet either */
     TRY(queue_all_groups(queue));
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         TRY(apply_bound(queue, group, delayed, out));

@@ -57,6 +57,7 @@ ROWS = {
     "a job's progress": "JOB_PROGRESS_BYTES",
     "a job's result": "JOB_RESULT_BYTES",
     "a fork": "FORK_CHILDREN FORK_TARGETS PUBLISH_BYTES",
+    "forks on their way to a partition that is near a limit": "FORK_RESERVATIONS",
     "a fork's `data`": "FORK_DATA_BYTES",
     "receive": "RECEIVE RECEIVE_BYTES WAIT_MS",
     "reason of a nack": "NACK_REASON_BYTES",

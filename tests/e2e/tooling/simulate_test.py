@@ -157,7 +157,18 @@ def test_a_listener_must_hear_exactly_the_history():
 def test_the_queue_model_accounts_for_every_message(simulate, seed, nodes):
     done = simulate(f"--search queue --seed {seed} --nodes {nodes}")
     assert (done.returncode, "120 steps" in done.stdout, "5 workloads" in done.stdout) == (0, True, True)
-    assert "5 trees" in done.stdout
+    assert "5 trees" in done.stdout and " flows" in done.stdout
+
+
+def test_every_flow_of_a_random_graph_ends(simulate):
+    done = simulate("--search queue --only graphs --seed 1 --runs 5 --nodes 1")
+    assert done.returncode == 0 and "rounds above a limit" in done.stdout
+
+
+@pytest.mark.needs("history")
+def test_the_queue_model_finds_a_refused_flow_in_release_0_7_0(simulate):
+    done = simulate("--search queue --only graphs --seed 1 --runs 5 --fail-fast --nodes 1", release_binary("0.7.0"))
+    assert "fits alone, but" in done.stdout
 
 
 @pytest.mark.needs("history")

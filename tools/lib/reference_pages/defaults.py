@@ -35,6 +35,10 @@ ROWS_0_8: list[list[str]] = [
      "may create a second account", "[gets 409](../operations/sign-in.md#one-account-for-password-and-provider)"],
     ["with `--oidc-link-by-email`, an address at Google that is neither Gmail's nor a Workspace's", "links",
      "links nothing"],
+    ["a fork into a [full topic](../guides/flows.md#a-full-topic) whose jobs may wait to fork too",
+     "gets 422, or waits until `retention_ms`", "one branch at a time may fill twice the limit"],
+    ["a fork with several tenants, of which one is full", "waits for that tenant",
+     "that tenant's children are `undeliverable`"],
 ]
 
 

@@ -13,6 +13,7 @@ from rig.simulation.queue_model import group_limits
 from rig.simulation.queue_model.actions import ACTIONS, draw_settings
 from rig.simulation.queue_model.audit import audit
 from rig.simulation.queue_model.consumers import Receiver
+from rig.simulation.queue_model.graphs import workload as graphs
 from rig.simulation.queue_model.jobs.workers import WORKERS
 from rig.simulation.queue_model.jobs.workload import run_workload
 from rig.simulation.queue_model.ledger import Violation, require
@@ -23,7 +24,7 @@ from rig.simulation.queue_model.webhook_server import serve_webhooks
 PARTITIONS = 8
 STEPS = 60
 ADMIN = "model-admin"
-KINDS = [*WORKERS, *ACTIONS, group_limits.KIND, "trees"]
+KINDS = [*WORKERS, *ACTIONS, group_limits.KIND, "trees", graphs.KIND]
 FLAGS = ("--limits", "off", "--partitions", str(PARTITIONS), "--workers", "1", "--log-segment-mib", "4",
          "--election-timeout-ms", "1000", "--heartbeat-ms", "250", "--webhook-allow", DRILL_ADDRESS)
 
@@ -102,4 +103,8 @@ def run(job: Job) -> Verdict:
         chance = random.Random(f"{job.seed} trees")
         with checked_topic("trees", chance.choice((1, PARTITIONS))) as topic:
             run_trees(topic, chance)
+    if graphs.KIND in kinds:
+        chance = random.Random(f"{job.seed} graphs")
+        with checked_topic(graphs.KIND, chance.choice((1, 1, PARTITIONS))) as topic:
+            graphs.run_graph(topic, chance)
     return Verdict(world.digest(), "\n".join(failures) or None, dict(figures))

@@ -295,24 +295,27 @@ class Trees:
                 require(not {"step", "parent"} & set(message), "step", f"a replayed or moved job comes as {message}")
 
 
-def restart_with_defaults(topic: Topic) -> None:
+def restart_with_defaults(topic: Topic, release: str) -> None:
     lab = topic.lab
     for node in lab.members:
         node.kill()
     topic.disconnect()
-    lab.flags += ["--defaults", "0.7"]
+    if "--defaults" in lab.flags:
+        lab.flags[lab.flags.index("--defaults") + 1] = release
+    else:
+        lab.flags += ["--defaults", release]
     lab.start(*lab.members)
     if len(lab.members) > 1:
         lab.wait_healthy()
 
 
 def run_trees(topic: Topic, chance: random.Random) -> None:
-    """It may change the nodes' defaults, so it is the last part of a run."""
+    """It may change the nodes' defaults, so only graphs come after it."""
     if '"result_lost"' not in topic.any_client().get("/openapi.json").text:
         return
     if chance.random() < 0.5 and "--defaults" not in topic.lab.flags:
-        restart_with_defaults(topic)
-    is_strict = "0.7" in topic.lab.flags
+        restart_with_defaults(topic, "0.7")
+    is_strict = bool({"0.7", "0.8"} & set(topic.lab.flags))
     Trees(topic, chance, is_strict).run()
     topic.figures["trees"] += ROOTS
     topic.figures["strict trees"] += ROOTS * is_strict

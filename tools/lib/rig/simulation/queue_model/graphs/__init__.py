@@ -1,0 +1,1 @@
+"""Flows through random graphs of topics with small limits."""
