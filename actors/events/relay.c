@@ -130,6 +130,26 @@ enum err relay_send_record(struct command_context *ctx, struct id account, uint8
     return err;
 }
 
+enum err relay_may_hold(struct rows *rows, unsigned target, bool (*is_sought)(int64_t type), unsigned max, bool *out)
+{
+    uint64_t number = 0;
+    *out = true;
+    for (unsigned n = 0; n <= max; n++, number++) {
+        struct parcel parcel = {0};
+        struct bytes value;
+        enum err err = outbox_seek(rows, target, &number, &value);
+        if (err != OK) {
+            *out = false;
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        TRY(field_unpack(parcel_fields, value, &parcel));
+        if (is_sought(parcel.type)) {
+            break;
+        }
+    }
+    return OK;
+}
+
 int64_t relay_due(struct rows *rows)
 {
     struct walk walk = walk_of(rows, TABLE_OUTBOX, BYTES_NONE);

@@ -34,6 +34,10 @@ enum err relay_send_metered(struct command_context *ctx, unsigned partition, uin
 enum err relay_report(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items, unsigned units,
                       int64_t linger_ms) MUST_USE;
 
+/* Whether the outbox holds a parcel of such a type for the target, or has more than `max` for it. */
+enum err relay_may_hold(struct rows *rows, unsigned target, bool (*is_sought)(int64_t type), unsigned max,
+                        bool *out) MUST_USE;
+
 /* The alarm: at once when the outbox holds a parcel that may not linger, or a whole batch. */
 int64_t relay_due(struct rows *rows);
 

@@ -7,6 +7,8 @@
 #include "actors/parcels/push_send.h"
 #include "actors/parcels/unassign.h"
 #include "actors/people/inner.h"
+#include "actors/services/leaders.h"
+#include "actors/shared/follow_up.h"
 #include "actors/shared/page.h"
 #include "actors/shared/steps.h"
 #include "node/base/walk.h"
@@ -178,7 +180,8 @@ enum err contacts_query(struct query_context *ctx, const void *raw, struct reply
 
 /* ---- changing ---- */
 
-static enum err find_account(struct procedure *p, struct bytes username, struct account *out)
+/* A user can get rid of another one while that one's partition is down. A new pair then has the name as it was sent. */
+static enum err find_account(struct procedure *p, struct bytes username, enum pair_action action, struct account *out)
 {
     struct id id;
     struct bytes name = name_key(NAME_USERNAME, username, p->arena);
@@ -186,6 +189,10 @@ static enum err find_account(struct procedure *p, struct bytes username, struct 
         return ERR_NOT_FOUND;
     }
     TRY(name_find(procedure_rows(p, partition_of_name(name, p->partitions)), name, &id));
+    if (action != PAIR_ASK && action != PAIR_TALK && procedure_is_down(p, id_partition(id))) {
+        *out = (struct account){.id = id, .username = username};
+        return OK;
+    }
     return account_find(procedure_rows(p, id_partition(id)), id, out);
 }
 
@@ -198,7 +205,7 @@ enum err pair_send(struct procedure *p, struct pair_state *st, struct bytes user
     }
     enum err err = account_find(procedure_rows(p, id_partition(caller)), caller, &me);
     TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
-    TRY(find_account(p, username, &other));
+    TRY(find_account(p, username, action, &other));
     FIELD_SET(pair_in_fields, &st->pair, struct pair_in, other, other.id);
     FIELD_SET(pair_in_fields, &st->pair, struct pair_in, username, arena_copy(p->arena, me.username));
     FIELD_SET(pair_in_fields, &st->pair, struct pair_in, other_username, arena_copy(p->arena, other.username));
@@ -238,9 +245,33 @@ static enum err unblock(struct procedure *p)
     return send(p, PAIR_UNBLOCK);
 }
 
-#define STEPS(name, run)         \
-    const struct step name[] = { \
-        {"read", step_read_all, false}, {#run, run, false}, {"answer", procedure_answer, false}, {0}}
+/* If the change is stored but has not reached both contacts, the caller's is enough. The other one follows. */
+static enum err answer(struct procedure *p)
+{
+    struct pair_state *st = p->state;
+    const bool is_undelivered = p->err == ERR_NO_QUORUM || p->err == ERR_PARTITION_HALTED || p->err == ERR_TIMEOUT;
+    if (!is_undelivered || p->answer.index == 0) {
+        TRY(p->err);
+        TRY(procedure_answer(p));
+        return procedure_done(p);
+    }
+    const struct address pair = pair_address(p->caller.account, st->pair.other, p->partitions, &st->key);
+    procedure_deliver_follow_ups(p, pair.partition, id_partition(p->caller.account));
+    return OK;
+}
+
+static enum err answer_alone(struct procedure *p)
+{
+    p->reply->code = p->reply->detail = NULL;
+    return procedure_done(p);
+}
+
+#define STEPS(name, run)                                               \
+    const struct step name[] = {{"read", step_read_all, false},        \
+                                {#run, run, false},                    \
+                                {"answer", answer, true},              \
+                                {"answer_alone", answer_alone, false}, \
+                                {0}}
 STEPS(put_friend_steps, ask);
 STEPS(delete_friend_steps, unfriend);
 STEPS(part_steps, part);

@@ -38,6 +38,20 @@ enum err renaming_take(struct command_context *ctx, struct id account, struct by
 enum err renamed_take(struct command_context *ctx, struct id account, struct bytes data);
 enum err pair_renamed_take(struct command_context *ctx, struct id account, struct bytes data);
 
+/* ---- contact_updates.c: from a pair to the contacts ---- */
+
+struct contact_update {
+    struct fieldset set;
+    int64_t type; /* PARCEL_CONTACT or PARCEL_RENAMED */
+    struct id account;
+    struct bytes data; /* as in that parcel */
+};
+extern const struct field contact_update_fields[];
+/* In a reducer of the pair's partition. */
+enum err contact_update_send(struct command_context *ctx, struct id account, uint8_t type, const struct field *fields,
+                             const void *record) MUST_USE;
+enum err contact_update_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+
 /* ---- contact.c: what an account is shown of its pairs ---- */
 
 enum err contacts_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased);

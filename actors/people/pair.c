@@ -1,8 +1,7 @@
 /* Two accounts as a pair: friendship, blocks and their conversation. A pair has one actor, in the partition of the
- * digest of both ids, so that what both do at the same moment has an order. Both accounts hear of each change by
- * parcel, each what it may know: who is blocked is told nothing. */
+ * digest of both ids, so that what both do at the same moment has an order. Both accounts hear of each change
+ * (contact_updates.c), each what it may know: who is blocked is told nothing. */
 #include "actors/auth/limits.h"
-#include "actors/events/relay.h"
 #include "actors/people/inner.h"
 #include "node/base/walk.h"
 
@@ -115,7 +114,7 @@ static enum err tell(struct command_context *ctx, const struct side *to, const s
     if (state == CONTACT_FRIEND) {
         FIELD_SET(contact_fields, &contact, struct contact, conversation, to->row.conversation);
     }
-    return relay_send_record(ctx, to->id, PARCEL_CONTACT, contact_fields, &contact);
+    return contact_update_send(ctx, to->id, PARCEL_CONTACT, contact_fields, &contact);
 }
 
 /* ---- what they do ---- */

@@ -1,5 +1,6 @@
 #include "actors/people/people.h"
 
+#include "actors/features.h"
 #include "actors/messages/messages.h"
 #include "actors/people/inner.h"
 #include "actors/shared/coalesced.h"
@@ -76,7 +77,9 @@ static const struct op ops[] = {
     {PEOPLE_UNFOLLOW, OP_COMMAND, OP_WHEN_FULL, .name = "do_unfollow", IN(follow_in_fields, follow_in),
      .reduce = unfollow_reduce},
     {PEOPLE_PAIR, OP_COMMAND, .name = "pair", IN(pair_in_fields, pair_in), .out = conversation_fields,
-     .reduce = pair_reduce},
+     .reduce = pair_reduce, .has_follow_ups = true},
+    {PEOPLE_UPDATE_CONTACT, OP_COMMAND, .name = "update_contact", IN(contact_update_fields, contact_update),
+     .reduce = contact_update_reduce, .since = CONTACT_FOLLOW_UPS_SINCE},
     {PEOPLE_GROUP, OP_COMMAND, .name = "group", IN(group_in_fields, group_in), .out = conversation_fields,
      .reduce = group_open_reduce},
     {PEOPLE_LATEST, OP_COMMAND, .name = "latest", IN(coalesced_fields, coalesced), .reduce = latest_reduce},

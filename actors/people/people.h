@@ -123,7 +123,8 @@ enum people_op {
     PEOPLE_SUGGEST,
     PEOPLE_PAIR = 40, /* commands */
     PEOPLE_GROUP,
-    PEOPLE_SET_PRIVACY
+    PEOPLE_SET_PRIVACY,
+    PEOPLE_UPDATE_CONTACT
 };
 
 enum err follow_reduce(struct command_context *ctx, const void *in, struct reply *reply);

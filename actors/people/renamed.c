@@ -115,7 +115,7 @@ enum err pair_renamed_take(struct command_context *ctx, struct id nobody, struct
         memcpy(other.b, rest.ptr, sizeof other.b);
         err = pair_rename(ctx, in.account, other, in.username, in.at_ms);
         TRY(err == ERR_CONFLICT ? OK : err);
-        TRY(err == OK ? send(ctx, other, PARCEL_RENAMED, &told) : OK);
+        TRY(err == OK ? contact_update_send(ctx, other, PARCEL_RENAMED, renamed_fields, &told) : OK);
         RENAMED_SET(&in, after, other);
     }
     return send(ctx, id_make(0, ctx->partition, 0), PARCEL_PAIR_RENAMED, &in);

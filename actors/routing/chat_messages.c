@@ -104,7 +104,8 @@ static enum err publish_along(struct procedure *p, const struct bytes *route, si
 {
     const struct chat_submission *submission = p->in;
     struct chat_submit_state *st = p->state;
-    const struct publish_request request = {.handle = &st->handle, .source = SOURCE_PUBLISH, .count = 1};
+    const struct publish_request request = {
+        .handle = &st->handle, .open_step = SUBMIT_PUBLISH, .source = SOURCE_PUBLISH, .count = 1};
     struct buf body = {0};
     char key[KEY_BYTES];
     TRY(topic_locate(p, &st->handle, route[0]));
@@ -117,11 +118,12 @@ static enum err publish_along(struct procedure *p, const struct bytes *route, si
                                              .form = BODY_JSON,
                                              .key = bytes_of(key, sizeof key),
                                              .destinations = pack_names(p, route + 1, len - 1)};
+    st->sender = p->caller;
     p->caller = the_cluster;
     queue_publish_init(p, &st->publish, &request);
     enum err err = queue_publish_add(p, &st->publish, &message);
     buf_free(&body);
-    return err == OK ? queue_publish(p, &st->publish) : err;
+    return err == OK ? queue_publish(p, &st->publish) : queue_publish_abandon(p, &st->publish, err);
 }
 
 static enum err publish(struct procedure *p)
@@ -129,6 +131,9 @@ static enum err publish(struct procedure *p)
     const struct chat_submission *message = p->in;
     struct chat_submit_state *st = p->state;
     const struct chat_route *route = &st->route;
+    if (st->handle.is_fresh) { /* the topic's settings were old */
+        p->caller = st->sender;
+    }
     TRY(check_text(p, message->text));
     TRY(plan_route(p, message->pipeline.stages, &st->route));
     if (route->problem != NULL && !st->is_fresh) { /* this node may not know a new topic yet */

@@ -21,7 +21,8 @@ struct chat_pass_in {
 };
 struct chat_submit_state {
     struct chat_route route;
-    bool is_fresh; /* all partitions were read behind a barrier */
+    bool is_fresh;        /* all partitions were read behind a barrier */
+    struct caller sender; /* while the cluster publishes for them */
     struct topic_handle handle;
     struct queue_publish publish;
 };

@@ -28,6 +28,7 @@ static enum err find(struct procedure *p)
     struct schedule_trigger *trigger = p->state;
     TRY(topic_locate(p, &trigger->handle, in->topic));
     procedure_read(p, trigger->handle.home);
+    trigger->handle.is_fresh = true;
     return OK;
 }
 

@@ -14,9 +14,10 @@
 enum { KIND_EVENTS = 4 };
 enum { TABLE_OUTBOX = 53, TABLE_INBOX = 54 };
 enum outbox_range {
-    OUTBOX_PARCELS = 0,         /* actors/events/relay.h */
-    OUTBOX_FOLLOW_UPS = 0x4000, /* follow_up.h */
-    OUTBOX_AUDIT = 0x8000       /* audit_lines.h; it has no target, and its numbers are log indexes */
+    OUTBOX_PARCELS = 0,             /* actors/events/relay.h */
+    OUTBOX_FOLLOW_UPS = 0x4000,     /* follow_up.h */
+    OUTBOX_AUDIT = 0x8000,          /* audit_lines.h; it has no target, and its numbers are log indexes */
+    OUTBOX_CONTACT_PARCELS = 0xC000 /* only in TABLE_INBOX, and by target (actors/people/contact_updates.c) */
 };
 
 /* What one command may send. Whoever may have more receivers pages them over several commands:

@@ -147,11 +147,12 @@ static enum err put_encode(struct procedure *p)
 {
     struct tube_state *st = p->state;
     const struct tube_command *command = &tube_input(p)->command;
-    enum err err = st->tries == 0 ? topic_found(p, &st->handle) : topic_load(p, &st->handle);
+    enum err err = st->tries == 0 && !st->handle.is_fresh ? topic_found(p, &st->handle) : topic_load(p, &st->handle);
     if (err != OK) {
         return err == ERR_NOT_FOUND && st->tries++ < PUT_TRIES ? tube_create(p) : err;
     }
-    const struct publish_request request = {.handle = &st->handle, .source = SOURCE_BEANSTALKD, .count = 1};
+    const struct publish_request request = {
+        .handle = &st->handle, .open_step = PUT_ENCODE, .source = SOURCE_BEANSTALKD, .count = 1};
     struct queue_message_in message = {
         .body = command->body, .form = BODY_BYTES, .lease_s = command->ttr_s > 0 ? command->ttr_s : 1};
     NEW_MESSAGE_SET(&message, priority, command->priority);
@@ -159,6 +160,9 @@ static enum err put_encode(struct procedure *p)
     queue_publish_init(p, &st->publish, &request);
     err = queue_publish_add(p, &st->publish, &message);
     if (err == ERR_INVALID_FIELDS) { /* only its size can be wrong */
+        if (topic_refresh(p, &st->handle, PUT_ENCODE)) {
+            return OK;
+        }
         TRY(topic_authorize(p, &st->handle, USE_PUBLISH));
         return tube_say(p, "JOB_TOO_BIG\r\n");
     }

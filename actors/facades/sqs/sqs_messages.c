@@ -473,13 +473,16 @@ static enum err send_publish(struct procedure *p)
     struct sqs_state *st = p->state;
     struct queue_message_in messages[SQS_BATCH_MAX];
     size_t count = 0, total = 0;
-    TRY(is_exact(st) && is_batch(st) && sqs_is_fifo(st->queue.topic) ? check_fifo_batch(p) : OK);
     for (size_t i = 0; i < st->len; i++) {
         size_t size;
         st->results[i].fault = take_message(p, i, &messages[count], &size);
         count += st->results[i].fault.error == SQS_OK;
         total += size;
     }
+    if (count < st->len && topic_refresh(p, &st->handle, STEP_OPEN)) {
+        return OK;
+    }
+    TRY(is_exact(st) && is_batch(st) && sqs_is_fifo(st->queue.topic) ? check_fifo_batch(p) : OK);
     if (is_batch(st) && total > LIMIT_QUEUE_MESSAGE_BYTES) {
         return sqs_refuse(p, SQS_BATCH_TOO_LONG,
                           "Batch requests cannot be longer than %d bytes. You have sent %zu bytes.",
@@ -487,7 +490,7 @@ static enum err send_publish(struct procedure *p)
     }
     take_invocation_id(p);
     const struct publish_request request = {
-        .handle = &st->handle, .source = SOURCE_PUBLISH, .count = count, .key = &st->key};
+        .handle = &st->handle, .open_step = STEP_OPEN, .source = SOURCE_PUBLISH, .count = count, .key = &st->key};
     queue_publish_init(p, &st->publish, &request);
     for (size_t i = 0; i < count; i++) {
         TRY(queue_publish_add(p, &st->publish, &messages[i]));

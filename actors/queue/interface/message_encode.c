@@ -1,4 +1,5 @@
-/* Builds every new message, and applies the topic's settings as its source declares. */
+/* Builds every new message, and applies the topic's settings as its source declares. Each setting that it reads
+ * must be in publish_settings_hash. */
 #include "actors/queue/interface/message_encode.h"
 
 #include <sodium.h>

@@ -8,9 +8,10 @@
 #include "actors/queue/procedures/publish_digest.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/publish_key.h"
+#include "actors/queue/reducers/publish_settings.h"
 #include "actors/services/storage_usage.h"
 
-enum { PUBLISH_SURVEY, PUBLISH_SEND, PUBLISH_SENT };
+enum { PUBLISH_SURVEY, PUBLISH_SEND, PUBLISH_SENT, PUBLISH_END };
 
 static unsigned keyed_form(struct procedure *p, const struct publish_request *request)
 {
@@ -32,7 +33,8 @@ void queue_publish_init(struct procedure *p, struct queue_publish *publish, cons
     const struct publish_key *key = request->key;
     *publish = (struct queue_publish){.messages = arena_alloc(p->arena, request->count * sizeof *publish->messages),
                                       .request = *request,
-                                      .form = QUEUE_DO_PUBLISH};
+                                      .form = QUEUE_DO_PUBLISH,
+                                      .needs_stamp = p->known >= PUBLISH_SETTINGS_SINCE && !request->handle->is_fresh};
     if (key == NULL || key->use == PUBLISH_KEY_NONE) {
         publish->default_shard = topic_some_shard(p, request->handle);
         return;
@@ -70,13 +72,20 @@ enum err queue_publish_add(struct procedure *p, struct queue_publish *publish, c
     return OK;
 }
 
-/* The key's head and the messages for the present shard, in one piece. A single part is not copied. */
+enum err queue_publish_abandon(struct procedure *p, struct queue_publish *publish, enum err err)
+{
+    const struct publish_request *request = &publish->request;
+    const bool may_be_allowed = err == ERR_INVALID_FIELDS && request->handle->topic.max_message_bytes > 0;
+    return may_be_allowed && topic_refresh(p, request->handle, request->open_step) ? OK : err;
+}
+
+/* The key's head, the stamp and the messages for the present shard, in one piece. A single part is not copied. */
 static struct bytes join_items(struct procedure *p)
 {
     const struct queue_publish *st = p->state;
     const unsigned partition = topic_partition(p, st->request.handle, st->shard);
     struct bytes last = BYTES_NONE;
-    size_t at = st->key_head.len, size = at;
+    size_t at = st->key_head.len + (st->needs_stamp ? PUBLISH_STAMP_BYTES : 0), size = at;
     for (size_t i = 0; i < st->len; i++) {
         if (st->messages[i].partition == partition) {
             last = st->messages[i].item;
@@ -87,8 +96,11 @@ static struct bytes join_items(struct procedure *p)
         return last;
     }
     uint8_t *all = arena_alloc(p->arena, size);
-    if (at > 0) {
-        memcpy(all, st->key_head.ptr, at);
+    if (st->key_head.len > 0) {
+        memcpy(all, st->key_head.ptr, st->key_head.len);
+    }
+    if (st->needs_stamp) {
+        publish_stamp_write(all + st->key_head.len, &st->request.handle->topic);
     }
     for (size_t i = 0; i < st->len; i++) {
         if (st->messages[i].partition == partition) {
@@ -259,7 +271,13 @@ static enum err publish_sent(struct procedure *p)
         procedure_goto(p, PUBLISH_SEND);
         return OK;
     }
+    if ((p->err == SETTINGS_CHANGED || p->err == ERR_NOT_FOUND) && st->needs_stamp &&
+        topic_refresh(p, st->request.handle, PUBLISH_END)) {
+        p->frame->next = st->request.open_step;
+        return OK;
+    }
     TRY(p->err == OK ? OK : publish_refuse(p));
+    st->needs_stamp = false;
     if (st->form != QUEUE_DO_PUBLISH) {
         TRY(runs.len > 0 ? OK : ERR_INTERNAL);
         st->is_replay = st->is_replay && runs.ptr[0] != 0;
@@ -291,7 +309,7 @@ static enum err publish_sent(struct procedure *p)
 static const struct step steps[] = {[PUBLISH_SURVEY] = {"survey", publish_survey, false},
                                     [PUBLISH_SEND] = {"send", publish_send, false},
                                     [PUBLISH_SENT] = {"sent", publish_sent, true},
-                                    {0}};
+                                    [PUBLISH_END] = {0}};
 
 enum err queue_publish(struct procedure *p, struct queue_publish *publish)
 {

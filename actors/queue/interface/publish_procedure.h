@@ -6,7 +6,8 @@
 #include "actors/queue/interface/topic_handle.h"
 
 struct publish_request {
-    const struct topic_handle *handle; /* with its settings */
+    struct topic_handle *handle; /* with its settings */
+    unsigned open_step;          /* of the caller, which begins again there if those were old (topic_refresh) */
     enum message_source source;
     size_t count;
     const struct publish_key *key; /* optional; it must outlive the procedure */
@@ -35,6 +36,7 @@ struct queue_publish {
     struct digest hash;    /* of the messages, with COMPARE_MESSAGES */
     struct bytes key_head; /* what precedes the messages in that form; empty: not made yet */
     struct bytes survey;   /* empty until a shard has asked for one (activity/survey.h) */
+    bool needs_stamp;      /* reducers/publish_settings.h */
     bool has_refreshed_usage;
 };
 
@@ -42,6 +44,9 @@ void queue_publish_init(struct procedure *p, struct queue_publish *publish, cons
 /* Copies the message. Errors: those of message_encode, and ERR_NO_QUORUM if its shard is down. */
 enum err queue_publish_add(struct procedure *p, struct queue_publish *publish,
                            const struct queue_message_in *message) MUST_USE;
+/* Ends a step in which queue_publish_add has failed, and must be its result. The caller begins again if other settings
+ * might allow the message. */
+enum err queue_publish_abandon(struct procedure *p, struct queue_publish *publish, enum err err) MUST_USE;
 /* Ends a step (procedure_call). Each shard stores all of its messages or none. */
 enum err queue_publish(struct procedure *p, struct queue_publish *publish) MUST_USE;
 

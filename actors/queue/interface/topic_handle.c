@@ -56,6 +56,18 @@ static void accept_topic(struct procedure *p, struct topic_handle *handle)
     procedure_operate(p, &queue_kind, kind_op(&queue_kind, QUEUE_PATCH), patch);
 }
 
+bool topic_refresh(struct procedure *p, struct topic_handle *handle, unsigned open_step)
+{
+    if (handle->is_fresh) {
+        return false;
+    }
+    handle->is_fresh = true;
+    p->reply->pointer = p->reply->code = p->reply->detail = NULL;
+    procedure_read(p, handle->home);
+    procedure_goto(p, open_step);
+    return true;
+}
+
 enum err topic_open(struct procedure *p, struct topic_handle *handle, enum topic_use use,
                     enum topic_acceptance acceptance)
 {
@@ -65,11 +77,8 @@ enum err topic_open(struct procedure *p, struct topic_handle *handle, enum topic
     }
     bool accepts = err == OK && handle->topic.is_given && acceptance == TOPIC_ACCEPT && !handle->has_accepted &&
                    id_eq(handle->topic.owner, p->caller.account);
-    if (!handle->is_fresh && (accepts || err == ERR_NOT_FOUND || err == ERR_FORBIDDEN)) {
-        handle->is_fresh = true;
-        procedure_read(p, handle->home);
-        procedure_goto(p, p->next - 1); /* this step again */
-        return OK;
+    if ((accepts || err == ERR_NOT_FOUND || err == ERR_FORBIDDEN) && topic_refresh(p, handle, p->next - 1)) {
+        return OK; /* this step runs again */
     }
     if (accepts) {
         accept_topic(p, handle);

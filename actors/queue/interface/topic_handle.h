@@ -13,8 +13,8 @@ struct topic_handle {
     struct topic topic;
     /* Optional: whether the request means the topic that was loaded. If not, the topic counts as missing. */
     bool (*is_meant)(const struct procedure *p, const struct topic_handle *handle);
+    bool is_fresh; /* the home partition was read behind a barrier */
     /* Private to the queue. */
-    bool is_fresh;     /* the home partition was read behind a barrier */
     bool is_watched;   /* topic_open_to_receive has watched it before that */
     bool has_accepted; /* the request has accepted the topic, which this replica may not show yet */
 };
@@ -34,6 +34,9 @@ enum topic_acceptance { TOPIC_AS_IT_IS, TOPIC_ACCEPT };
  * a barrier. Errors: ERR_NOT_FOUND, ERR_FORBIDDEN. */
 enum err topic_open(struct procedure *p, struct topic_handle *handle, enum topic_use use,
                     enum topic_acceptance acceptance) MUST_USE;
+/* For a step that is about to refuse a request by settings that may be old. Unless they were read behind a barrier, it
+ * discards the refusal, and returns true: the step must then return OK, and `open_step` loads them again. */
+bool topic_refresh(struct procedure *p, struct topic_handle *handle, unsigned open_step) MUST_USE;
 /* Returns ERR_FORBIDDEN, with a detail that names the missing permission. */
 enum err topic_refuse(struct procedure *p, enum topic_use use) MUST_USE;
 /* The same unless the caller has the permission. */

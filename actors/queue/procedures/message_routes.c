@@ -56,6 +56,7 @@ static enum err publish_call(struct procedure *p)
     const struct publish_in *in = p->in;
     struct publish_state *st = p->state;
     const struct publish_request request = {.handle = &st->handle,
+                                            .open_step = STEP_OPEN,
                                             .source = SOURCE_PUBLISH,
                                             .count = count_objects(in->messages),
                                             .key = &in->idempotency,
@@ -66,7 +67,10 @@ static enum err publish_call(struct procedure *p)
     while (field_objects_next(&rest, &item)) {
         struct queue_message_in message = {0};
         TRY(field_unpack(queue_message_in_fields, item, &message));
-        TRY(queue_publish_add(p, &st->publish, &message));
+        enum err err = queue_publish_add(p, &st->publish, &message);
+        if (err != OK) {
+            return queue_publish_abandon(p, &st->publish, err);
+        }
     }
     return queue_publish(p, &st->publish);
 }
@@ -107,6 +111,7 @@ static enum err publish_raw_call(struct procedure *p)
     const struct raw_in *in = p->in;
     struct publish_state *st = p->state;
     const struct publish_request request = {.handle = &st->handle,
+                                            .open_step = STEP_OPEN,
                                             .source = SOURCE_PUBLISH,
                                             .count = 1,
                                             .key = &in->idempotency,
@@ -115,8 +120,8 @@ static enum err publish_raw_call(struct procedure *p)
     const struct queue_message_in message = raw_message(in);
     st->shows_outcomes = in->outcomes;
     queue_publish_init(p, &st->publish, &request);
-    TRY(queue_publish_add(p, &st->publish, &message));
-    return queue_publish(p, &st->publish);
+    enum err err = queue_publish_add(p, &st->publish, &message);
+    return err == OK ? queue_publish(p, &st->publish) : queue_publish_abandon(p, &st->publish, err);
 }
 
 static const char *const outcomes[] = {

@@ -9,6 +9,7 @@
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/debounce.h"
 #include "actors/queue/reducers/dedup_rows.h"
+#include "actors/queue/reducers/publish_settings.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/reducers/successor.h"
 #include "actors/queue/reducers/unique.h"
@@ -308,7 +309,6 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
     struct need need;
     struct publish_head head;
     struct queue_message message;
-    struct bytes rest = all;
     struct id_run run = {0};
     TRY(queue != NULL ? OK : ERR_NOT_FOUND);
     if (!topic_allows(&queue->topic, caller, USE_PUBLISH)) {
@@ -317,6 +317,11 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
     TRY(withdrawal_check_unsealed(queue));
     if (publish_is_room_step(queue, all)) {
         return queue_resume_room(queue, out);
+    }
+    uint64_t settings;
+    if (queue->ctx->known >= PUBLISH_SETTINGS_SINCE && publish_stamp_take(&all, &settings) &&
+        settings != publish_settings_hash(&queue->topic)) {
+        return SETTINGS_CHANGED;
     }
     if (!publish_check(all, queue->ctx->known)) {
         return ERR_BAD_REQUEST;
@@ -328,7 +333,7 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
     }
     const enum err room = queue_make_room(queue, need.room, out);
     TRY(room == ERR_TOPIC_FULL && queue->ignores_size_limits ? OK : room);
-    while (publish_next(&rest, &head, &message)) {
+    while (publish_next(&all, &head, &message)) {
         struct id_run one = {.count = 1};
         TRY(is_latest(queue, &head, &message) ? publish_latest(queue, &need.successors, caller, &head, &message, &one)
                                               : publish_one(queue, &need.uniques, caller, &head, &message, &one));

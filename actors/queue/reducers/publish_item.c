@@ -2,6 +2,7 @@
 #include "actors/queue/reducers/publish_item.h"
 
 #include "actors/features.h"
+#include "actors/queue/reducers/publish_settings.h"
 #include "node/base/endian.h"
 
 /* The numbers of the short form, in their order. The priority is stored XOR the default. */
@@ -171,6 +172,7 @@ size_t publish_long_bytes(struct bytes all)
     struct publish_head head;
     struct queue_message message;
     size_t bytes = 0;
+    (void)publish_stamp_take(&all, &(uint64_t){0});
     while (publish_next(&all, &head, &message)) {
         bytes += sizeof head + head.len;
     }

@@ -3,7 +3,9 @@
  *   long    struct publish_head, then the message as in a row (message.h): 128 bytes and the parts
  *   short   since command version 3. Four bytes with the top bit set, which no length of the long form has, and a bit
  *           for each number that is not zero; then these numbers, little-endian; then the parts. A message with only
- *           a body takes 8 bytes and the body. */
+ *           a body takes 8 bytes and the body.
+ *
+ * A stamp may precede the first message (publish_settings.h). */
 #ifndef BELFRY_ACTORS_QUEUE_PUBLISH_ITEM_H
 #define BELFRY_ACTORS_QUEUE_PUBLISH_ITEM_H
 

@@ -240,7 +240,7 @@ enum err queue_resume_at(struct queue *queue, struct queue_group *group, int64_t
 bool queue_is_refusal(enum err err)
 {
     return err == ERR_FORBIDDEN || err == ERR_LIMIT_REACHED || err == ERR_TOPIC_FULL || err == ERR_BAD_REQUEST ||
-           err == ERR_IDEMPOTENCY_KEY_REUSE || err == ERR_OVERLOADED || err == SURVEY_NEEDED;
+           err == ERR_IDEMPOTENCY_KEY_REUSE || err == ERR_OVERLOADED || err == SURVEY_NEEDED || err == SETTINGS_CHANGED;
 }
 
 enum err queue_reduce_joined(struct command_context *ctx, const struct coalesced *in,
