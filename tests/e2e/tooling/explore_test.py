@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from belfry import BINARY
+from explorer.freshness.lagging import LAGS
 from harness.settings import ROOT
 from releases import COMMITS, release_binary
 
@@ -100,6 +101,15 @@ def test_disturbed_requests_end_whole(explore, search, only, requests, operation
     output = explore("--binary", Path(BINARY).with_name("belfry_hooks"), "--seed=1", f"--search={search}",
                      f"--only={only}", f"--requests={requests}", status=0)
     assert f" trials of {operations} operations" in output
+
+
+@pytest.mark.release
+def test_the_next_reads_see_a_write_except_for_what_the_manual_lists(explore):
+    output = explore("--binary", Path(BINARY).with_name("belfry_hooks"), "--seed=1", "--search=freshness",
+                     r"--only=^\S+ /v1/.*(friends/.*|block|follow)$", status=0)
+    assert "6 of 6 operations" in output and "follows its response: a follow, or its end" in output
+    table = (ROOT / "docs/guarantees.md").read_text().partition("### What follows a response")[2]
+    assert [row for row in LAGS if f"\n| {row} |" not in table] == []
 
 
 @pytest.mark.release

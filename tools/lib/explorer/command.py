@@ -14,7 +14,7 @@ from harness.settings import ROOT
 from releases import COMMITS
 from rig.simulation.launcher import LIBRARY, Launcher, current_core, pin_to_core
 
-REQUESTS, INTERRUPTS_REQUESTS_MAX = 10_000, 500_000
+REQUESTS, WHOLE_PASS_REQUESTS_MAX = 10_000, 500_000
 
 
 def find_binary(release: str) -> str | None:
@@ -35,13 +35,14 @@ def parse() -> argparse.Namespace:
     add("--against", metavar="RELEASE", help="send each request to this build too, and compare the responses: a "
         "version such as 0.4.0, a commit, or a binary")
     add("--all-differences", action="store_true", help="with --against, report the expected differences too")
-    add("--search", choices=("interrupts", "races", "scale"), help="interrupt each operation after each of its "
-        "commands, race pairs of operations, or compare each one's cost beside few and many strangers; "
-        "default: send unusual requests, without faults")
+    add("--search", choices=("interrupts", "races", "scale", "freshness"), help="interrupt each operation after each "
+        "of its commands, race pairs of operations, compare each one's cost beside few and many strangers, or compare "
+        "the reads just after each write with later ones; default: send unusual requests, without faults")
     add("--nodes", type=int, choices=(1, 3, 6, 12), default=1,
         help="6 needs --search, and 12 --search scale, which on several nodes measures waiting consumers")
     add("--requests", type=int,
-        help=f"for each seed; default: {REQUESTS}, or without --minutes all that --search interrupts needs")
+        help=f"for each seed; default: {REQUESTS}, or without --minutes a whole pass of --search interrupts "
+        "or freshness")
     add("--minutes", type=float, default=0, help="start the following seeds too, until this time has passed")
     add("--only", metavar="REGEX", help="explore only these operations, such as 'POST /v1/topics' or '^beep'")
     add("--keep-going", action="store_true", help="continue after a finding, and restart crashed nodes")
@@ -56,8 +57,9 @@ def parse() -> argparse.Namespace:
     if options.nodes == 12 and options.search != "scale":
         parser.error("--nodes 12 needs --search scale")
     if options.requests is None:
-        is_whole_pass = options.search == "interrupts" and not options.minutes  # which ends a run only between seeds
-        options.requests = INTERRUPTS_REQUESTS_MAX if is_whole_pass else REQUESTS
+        # --minutes ends a run only between seeds.
+        is_whole_pass = options.search in ("interrupts", "freshness") and not options.minutes
+        options.requests = WHOLE_PASS_REQUESTS_MAX if is_whole_pass else REQUESTS
     shims, beside = [LIBRARY, CUT_LIBRARY] if options.search else [LIBRARY], Path(options.binary).parent
     usual = beside if all((beside / name).exists() for name in shims) else ROOT / "build"
     options.shims = os.path.abspath(options.shims or usual)

@@ -15,6 +15,7 @@ from explorer import dependencies, facades, mocks, tactics
 from explorer.atomicity import search
 from explorer.comparison.monitor import ComparingMonitor
 from explorer.comparison.pair import Pair
+from explorer.freshness import search as freshness_search
 from explorer.generator import Style
 from explorer.job import Job, Outcome
 from explorer.lab import Lab
@@ -108,7 +109,7 @@ def explore(job: Job, outcome: Outcome) -> None:
         cluster_sizes.run(job, outcome)
         return
     if job.search:
-        (scale_search if job.search == "scale" else search).run(job, outcome)
+        {"scale": scale_search.run, "freshness": freshness_search.run}.get(job.search, search.run)(job, outcome)
         return
     monitor, lab = start_nodes(job, outcome, partitions=rng.choice([1, 2, 4]))
     if not monitor.lab.checks_invariants:

@@ -22,7 +22,7 @@ class Job:
     fail_on_costly: bool
     against: str | None = None  # the path of a binary
     all_differences: bool = False
-    search: str | None = None  # interrupts, races or scale
+    search: str | None = None  # interrupts, races, scale or freshness
     shims: str | None = None  # the folder of the preloaded libraries
 
     def replay_command(self) -> str:

@@ -7,6 +7,7 @@ import collections
 import contextlib
 import os
 import re
+from collections.abc import Iterator
 from typing import Any
 
 from explorer.atomicity import identities, views
@@ -30,6 +31,15 @@ def _json(response: Response) -> Any:
     with contextlib.suppress(ValueError):
         return response.json if response.status < 300 else {}
     return {}
+
+
+def readable_requests(scene: Scene) -> Iterator[Request]:
+    """Each GET whose path the scene can fill."""
+    facts = {"username": [scene.owner.name], "account": [scene.owner.id], **scene.context.facts}
+    for operation in scene.session.operations.values():
+        if (operation.name.startswith("GET /v1/") and not operation.is_stream and not UNREAD.search(operation.path)
+                and not operation.query.get("required") and facts.keys() >= set(operation.types.values())):
+            yield Request(operation, {name: facts[meaning][0] for name, meaning in operation.types.items()})
 
 
 class Observer:
@@ -122,14 +132,9 @@ class Observer:
         return {"": scene.owner, "the guest's ": scene.guest}
 
     def _read(self) -> None:
-        """Calls each GET whose path the scene can fill."""
         scene = self.scene
-        facts = {"username": [scene.owner.name], "account": [scene.owner.id], **scene.context.facts}
-        for operation in scene.session.operations.values():
-            if (not operation.name.startswith("GET /v1/") or operation.is_stream or UNREAD.search(operation.path)
-                    or operation.query.get("required") or not facts.keys() >= set(operation.types.values())):
-                continue
-            request = Request(operation, {name: facts[meaning][0] for name, meaning in operation.types.items()})
+        for request in readable_requests(scene):
+            operation = request.operation
             for label, user in self._readers(operation).items():
                 response = (scene.session.call(request, scene.context, user)[0] if user is scene.admin
                             else scene.session.monitor.send(request, user.credentials[NATIVE], user.name))

@@ -10,7 +10,7 @@ from explorer.atomicity.scene import RESETS
 from explorer.atomicity.trials import Trials
 from explorer.job import Job, Outcome
 from explorer.monitor import Monitor
-from explorer.operations import NATIVE, from_openapi
+from explorer.operations import NATIVE, Operation, from_openapi
 from explorer.session import Session
 
 # What belongs to the whole cluster has no twin, unless a scene can reset it.
@@ -30,6 +30,17 @@ class SearchMonitor(Monitor):
                     if oracle is not oracles.ResponseSchema]
 
 
+def choose_writes(job: Job, operations: list[Operation]) -> tuple[list[Operation], list[Operation]]:
+    """All that a scene can have, and those of them that the job names."""
+    writes = [operation for operation in operations
+              if (operation.path in RESETS or not CLUSTER_WIDE.search(operation.name))
+              and (operation.method != "GET" or operation.api != NATIVE)]  # a facade's GET may write
+    chosen = [operation for operation in writes if re.search(job.only or "", operation.name)]
+    if not chosen:
+        raise ValueError(f"--only {job.only} matches no operation that writes")
+    return writes, chosen
+
+
 def run(job: Job, outcome: Outcome) -> None:
     lab, rng = GatedLab(job), random.Random(job.seed)
     lab.start()
@@ -37,12 +48,7 @@ def run(job: Job, outcome: Outcome) -> None:
     gateway = lab.add_gateway() if job.search == "races" else None
     lab.settle()
     operations = from_openapi(lab.document) + [other for other in facades.OPERATIONS if other.api in lab.ports]
-    writes = [operation for operation in operations
-              if (operation.path in RESETS or not CLUSTER_WIDE.search(operation.name))
-              and (operation.method != "GET" or operation.api != NATIVE)]  # a facade's GET may write
-    chosen = [operation for operation in writes if re.search(job.only or "", operation.name)]
-    if not chosen:
-        raise ValueError(f"--only {job.only} matches no operation that writes")
+    writes, chosen = choose_writes(job, operations)
     monitor = SearchMonitor(job, lab, lab.document, outcome)
     trials = Trials(Session(monitor, operations, rng), lab, rng)
     if gateway:

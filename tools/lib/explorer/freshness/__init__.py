@@ -1,0 +1,1 @@
+"""Asks of each write whether the next reads see all of it."""
