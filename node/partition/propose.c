@@ -1,5 +1,6 @@
 #include "node/partition/propose.h"
 
+#include "actors/versions.h"
 #include "cluster/raft_group_held.h"
 #include "node/core/damage.h"
 #include "node/core/upgrade.h"
@@ -184,7 +185,9 @@ static void propose(struct partition *partition)
     struct submission *list[LIMIT_APPLY_BATCH];
     struct bytes payloads[LIMIT_APPLY_BATCH];
     uint64_t first;
-    bool refuses = partition->stopped || halt_index(partition) != 0;
+    /* The node may have learnt that it is too old while these commands waited. It could not apply its own entries. */
+    unsigned version = upgrade_version(node);
+    bool refuses = partition->stopped || halt_index(partition) != 0 || version > version_own();
     size_t room = refuses ? LIMIT_APPLY_BATCH : raft_group_room(partition->group);
     size_t count = gather(partition, list, room < LIMIT_APPLY_BATCH ? room : LIMIT_APPLY_BATCH);
     for (size_t i = 0; i < count && refuses; i++) {
@@ -199,7 +202,7 @@ static void propose(struct partition *partition)
     stamp.now_ms = next_now(partition, stamp.now_ms);
     for (size_t i = 0; i < count; i++) {
         command_stamp(list[i]->payload, stamp, next_order(partition, stamp.now_ms));
-        command_raise(list[i]->payload, upgrade_version(node));
+        command_raise(list[i]->payload, version);
         /* A copy, because if this node stops leading before the command is applied, the command goes to the next
          * leader. */
         payloads[i] = bytes_of(mem_copy(list[i]->payload.ptr, list[i]->payload.len), list[i]->payload.len);
@@ -220,14 +223,15 @@ static void propose(struct partition *partition)
 enum err partition_propose_forced(struct partition *partition, struct bytes command)
 {
     struct node *node = partition->node;
-    if (!partition_is_led_here(partition) || !clocks_are_agreed(node)) {
+    unsigned version = upgrade_version(node);
+    if (!partition_is_led_here(partition) || !clocks_are_agreed(node) || version > version_own()) {
         return ERR_NOT_LEADER;
     }
     struct bytes payload = bytes_of(mem_copy(command.ptr, command.len), command.len);
     struct stamp stamp = stamp_now(node);
     stamp.now_ms = next_now(partition, stamp.now_ms);
     command_stamp(payload, stamp, next_order(partition, stamp.now_ms));
-    command_raise(payload, upgrade_version(node));
+    command_raise(payload, version);
     enum err err = raft_group_submit_forced(partition->group, payload, clock_boot_ns(node->clock));
     partition_publish(partition);
     return err;

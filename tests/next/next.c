@@ -1,5 +1,7 @@
 #include "tests/next/next.h"
 
+#include <stdlib.h>
+
 #include "actors/kind.h"
 #include "actors/shared/coalesced.h"
 
@@ -134,14 +136,20 @@ static const struct step sweep_steps[] = {{"sweep", sweep}, {0}};
 
 /* ---- what nodes do by themselves ---- */
 
+/* With NEXT_WITHOUT_ALARMS, an idle cluster writes no entry after its upgrade, as with real releases. */
+static int64_t mark_due(struct rows *rows, bool swept)
+{
+    return has_mark(rows, swept) || getenv("NEXT_WITHOUT_ALARMS") != NULL ? INT64_MAX : 0;
+}
+
 static int64_t due(struct rows *rows)
 {
-    return has_mark(rows, false) ? INT64_MAX : 0;
+    return mark_due(rows, false);
 }
 
 static int64_t sweep_due(struct rows *rows)
 {
-    return has_mark(rows, true) ? INT64_MAX : 0;
+    return mark_due(rows, true);
 }
 
 static enum err forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)

@@ -11,6 +11,7 @@ import pytest
 import openapi
 from belfry import BINARY, SLOW, Node
 from cluster import ClusterTest
+from harness import wait
 from harness.cli import belfry, succeeds
 
 OLD = BINARY
@@ -245,6 +246,22 @@ class Upgrade(ClusterTest):
         node.start()
         answer = node.client(client.token).post("/v1/next")
         self.assertEqual((answer.status, answer.json["count"]), (200, 2), answer.text)
+
+    def test_one_node_that_is_set_back_before_any_new_entry(self):
+        """Its first commands wait in mailboxes while it learns that it is too old. They must not reach the log."""
+        node = Node("--partitions", "2")
+        self.addCleanup(node.close)
+        node.start().stop()
+        node.binary, node.prefix = NEW, ["env", "NEXT_WITHOUT_ALARMS=1"]
+        node.start()
+        wait("the upgrade is finished", lambda: node.metric("belfry_upgrade_pending") == 0)
+        node.stop()
+        node.binary = OLD
+        node.start()
+        self.outdated(node)
+        node.stop()
+        node.binary = NEW
+        node.start().signup("ada")
 
     def newer_format(self, node):
         """A directory whose files are laid out anew: nothing is changed there."""
