@@ -96,6 +96,7 @@ struct command_context {
     uint64_t seed;     /* drawn by the proposer */
     uint64_t sequence; /* commands of this partition with the same order_ms before this one */
     unsigned ids, sends;
+    unsigned max_items; /* of a background command (actors/services/page_budget.h); 0: the node has set no bound */
     uint64_t spent;     /* of the budget (actors/shared/budget.h) */
     struct buf touched; /* ids; freed with the command */
     struct notice notices[NOTICES_MAX];

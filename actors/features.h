@@ -177,8 +177,9 @@ enum {
     STRICT_FORK_SINCE = 7,   /* actors/queue/forks/fork.h */
 
     /* Release 0.8.0 */
-    BACKUP_RECORD_SINCE = 8, /* a node of this version records its backup directory */
-    ACCOUNT_USE_SINCE = 8,   /* actors/auth/account_use.h */
+    BACKUP_RECORD_SINCE = 8,      /* a node of this version records its backup directory */
+    PAGE_BUDGET_SINCE = 8,        /* a background command names its size, and others erase fewer expired rows */
+    ACCOUNT_USE_SINCE = 8,        /* actors/auth/account_use.h */
     CONTACT_FOLLOW_UPS_SINCE = 8, /* actors/people/contact_updates.c */
     FORK_PROGRESS_SINCE = 8,      /* actors/queue/forks/overdraft.h */
     PUBLISH_SETTINGS_SINCE = 8,   /* actors/queue/reducers/publish_settings.h */

@@ -79,6 +79,17 @@ int64_t growth_of_edit(const void *in, size_t size);
 /* For a procedure that has read what it replaces: the difference, unless the result is small. */
 int64_t growth_between(size_t before, size_t after);
 
+/* A command that works through a backlog, item by item. While a replica is partly on disk, the node sizes it and lets
+ * it wait for its turn (node/exec/background/page_budget.h). Every such command of an alarm needs this. */
+struct op_background {
+    uint8_t pages_each;     /* that an item reads if none is in memory; 0: it is no such command */
+    bool includes_requests; /* it is background work also when a request sends it */
+    /* How many items the procedure has chosen, by procedure_batch_size. NULL, or a result of 0: the reducer chooses
+     * them, by context_batch_size (actors/services/page_budget.h). */
+    unsigned (*items)(const void *in);
+    bool (*has_more)(struct bytes response); /* NULL: the response does not say */
+};
+
 struct op {
     uint8_t tag; /* never reused; 0 ends the table */
     uint8_t type;
@@ -119,6 +130,7 @@ struct op {
     /* OP_COMMAND: it will probably touch this id, which follows from the actor's key (procedure_stand_in_line). */
     struct id (*brings)(struct bytes key);
     struct op_growth growth; /* OP_COMMAND that adds to a table with a payer */
+    struct op_background background;
     enum err (*query)(struct query_context *ctx, const void *in, struct reply *reply);
     const struct step *steps;
     /* OP_STREAM: it is asked again whenever a commit touches one of these ids (context_touch). False: there is no n-th
@@ -248,7 +260,8 @@ struct alarm {
 struct alarm_in {
     unsigned partition;
     /* Nobody else had anything applied here for a second, or it is very late: 0, and whatever is to be done may be done
-     * at once. Else how many alarms are at work on this node, who are to leave time to others between them. */
+     * at once. Else how many alarms are at work on this node, who are to leave time to others between them. This shares
+     * the CPU; the disk is shared by struct op_background, whatever this says. */
     unsigned others;
     /* The procedure sets it when it knows that more is due already: it is run again at the next tick, and the time is
      * not asked, which waits for what was done to be readable. Else untouched. */

@@ -11,6 +11,7 @@
 #include "node/core/upgrade.h"
 #include "node/data/rejoin.h"
 #include "node/exec/background/alarms.h"
+#include "node/exec/background/cold_replicas.h"
 #include "node/exec/reads/wait.h"
 #include "node/exec/reads/watch.h"
 #include "node/exec/writes/command_costs.h"
@@ -95,7 +96,12 @@ enum err listener_apply(void *ctx, struct state *state, uint16_t group, struct a
     struct node *node = container_of(ctx, struct node, data_partitions);
     node->unshown[group / 64] |= 1ULL << group % 64;
     rehearsals_note_entry(node, entry);
+    const bool is_measured = entry->kind == ENTRY_COMMAND && cold_replicas_measures(node, entry->payload);
+    const uint64_t pages = is_measured ? cold_replicas_thread_pages() : 0;
     TRY(halt_guard_apply(ctx, state, group, entry));
+    if (UNLIKELY(is_measured)) {
+        cold_replicas_note_applied(node, group, entry->payload, cold_replicas_thread_pages() - pages);
+    }
     replica_check_applied(node, state, group, entry->index);
     return OK;
 }
@@ -128,6 +134,7 @@ void listener_shown(void *ctx, struct state *state, bool committed)
     }
     shown(node);
     rehearsals_count_faults(node);
+    cold_replicas_note_shown(node);
     atomic_thread_fence(memory_order_seq_cst); /* a read that waits does these steps in the other order */
     for (unsigned w = 0; w < node->workers_len; w++) {
         if (atomic_load(&node->workers[w].reads_wait)) {

@@ -13,6 +13,7 @@
 #include "actors/auth/session_lifetime.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
+#include "actors/services/page_budget.h"
 #include "actors/shared/routed_event.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/limits.h"
@@ -461,12 +462,18 @@ enum err account_mark_deleted(struct command_context *ctx, const void *in, struc
     return credentials_end_remote(ctx, ON_DELETE, account.id, (struct id){{0}});
 }
 
+bool auth_forgot_has_more(struct bytes response)
+{
+    struct auth_forgot forgot = {0};
+    return field_unpack(auth_forgot_fields, response, &forgot) == OK && forgot.more;
+}
+
 /* One bounded step of erasing, in any partition: every kind gives up what it holds there. */
 enum err account_forget(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct auth_forget *in = raw;
     struct auth_forgot out = {0};
-    unsigned left = LIMIT_ERASE_STEP;
+    unsigned left = context_batch_size(ctx, LIMIT_ERASE_STEP);
     for (size_t i = 0; kinds[i] != NULL && left > 0; i++) {
         unsigned erased = 0, disowned = 0;
         if (in->keep_messages && kinds[i]->disown != NULL) {

@@ -34,6 +34,7 @@ enum err account_administer(struct command_context *ctx, const void *in, struct 
 enum err account_mark_deleted(struct command_context *ctx, const void *in, struct reply *reply);
 /* The same without a routed event, for a restore: it repeats a deletion, and cannot use the outbox. */
 enum err account_mark_deleted_silently(struct command_context *ctx, const void *in, struct reply *reply);
+bool auth_forgot_has_more(struct bytes response);
 enum err account_forget(struct command_context *ctx, const void *in, struct reply *reply);
 enum err account_remove(struct command_context *ctx, const void *in, struct reply *reply);
 enum err session_new(struct command_context *ctx, const void *in, struct reply *reply);

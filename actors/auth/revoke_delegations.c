@@ -5,13 +5,14 @@
 #include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
+#include "actors/services/page_budget.h"
 #include "actors/services/parallel_commands.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/follow_up.h"
 #include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
 
-enum { SWEEP_ROWS = 500, REVOCATION_SPREAD_MS = 1000 };
+enum { SWEEP_ROWS = 500, ROWS_PER_ITEM = 4 /* they are adjacent */, REVOCATION_SPREAD_MS = 1000 };
 
 /* TABLE_DELEGATION_SWEEP, key = account id. */
 struct delegation_sweep {
@@ -92,7 +93,8 @@ static enum err sweep_tables(struct command_context *ctx, struct delegation_swee
 {
     struct buf audit_lines = {0};
     enum err err = OK;
-    for (unsigned rows_left = SWEEP_ROWS; err == OK && rows_left > 0 && sweep->type < DELEGATION_UNLISTED;) {
+    unsigned rows_left = context_batch_size(ctx, SWEEP_ROWS / ROWS_PER_ITEM) * ROWS_PER_ITEM;
+    while (err == OK && rows_left > 0 && sweep->type < DELEGATION_UNLISTED) {
         err = sweep_table(ctx, sweep, &rows_left, &audit_lines);
     }
     if (err == OK && audit_lines.len > 0) {

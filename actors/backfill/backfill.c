@@ -2,6 +2,7 @@
 #include "actors/backfill/backfill.h"
 
 #include "actors/reminders/order.h"
+#include "actors/services/page_budget.h"
 #include "actors/shared/packed_row.h"
 #include "actors/shared/steps.h"
 #include "actors/spaces/direct_index.h"
@@ -62,6 +63,11 @@ static enum err step_reduce(struct command_context *ctx, const void *raw, struct
     return ERR_BAD_REQUEST;
 }
 
+static unsigned step_items(const void *in)
+{
+    return (unsigned)((const struct backfill_step *)in)->rows;
+}
+
 /* ---- the alarm ---- */
 
 static const struct late_index *find_incomplete(struct rows *rows)
@@ -87,7 +93,8 @@ static enum err send_step(struct procedure *p)
     const struct late_index *index = find_incomplete(procedure_rows(p, in->partition));
     if (index != NULL) {
         FIELD_SET(backfill_step_fields, step, struct backfill_step, table, index->table);
-        FIELD_SET(backfill_step_fields, step, struct backfill_step, rows, STEP_ROWS);
+        const struct batch_size_request request = {KIND_BACKFILL, BACKFILL_STEP, in->partition, STEP_ROWS};
+        FIELD_SET(backfill_step_fields, step, struct backfill_step, rows, procedure_batch_size(p, request));
         procedure_command(p, KIND_BACKFILL, BACKFILL_STEP, (struct address){in->partition, BYTES_LIT("backfill")}, step,
                           false);
     }
@@ -107,6 +114,7 @@ static const struct op ops[] = {{.tag = BACKFILL_RUN,
                                  .in = backfill_step_fields,
                                  .in_size = sizeof(struct backfill_step),
                                  .reduce = step_reduce,
+                                 .background = {.pages_each = 2, .items = step_items},
                                  .since = 3},
                                 {0}};
 static const struct table tables[] = {{TABLE_INDEX_STATE, "index_states", false, .bound = "one for each late index"},

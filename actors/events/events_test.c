@@ -8,6 +8,7 @@
 #include "actors/reminders/record.h"
 #include "actors/services/leaders.h"
 #include "actors/services/outbox_sender.h"
+#include "actors/services/page_budget.h"
 #include "node/base/event_list.h"
 #include "node/base/limits.h"
 #include "tests/support/model_rows.h"
@@ -313,7 +314,7 @@ static void relay_ask(struct procedure *p, uint32_t service, void *raw)
         for (size_t i = 0; i < batches->commands.len; i++) {
             relay.sent |= 1U << batches->commands.list[i].partition;
         }
-    } else {
+    } else if (service != SERVICE_BATCH_SIZE) {
         const struct parallel_commands *commands = raw;
         assert_true(service == SERVICE_PARALLEL_COMMANDS && commands->op == RELAY_DELIVERED);
         for (size_t i = 0; i < commands->len; i++) {

@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "actors/services/page_budget.h"
 #include "actors/shared/audit_lines.h"
 
 enum {
@@ -19,6 +20,11 @@ const struct field follow_up_batch_fields[] = {FIELD_INT(1, follow_up_batch, sou
                                                {FIELD_AT(TYPE_OBJECTS, 2, follow_up_batch, follow_ups, 0),
                                                 .sub = follow_up_fields, .sub_size = sizeof(struct follow_up)},
                                                FIELDS_END};
+
+unsigned follow_up_batch_items(const void *in)
+{
+    return batch_count_objects(((const struct follow_up_batch *)in)->follow_ups);
+}
 
 /* ---- reducers ---- */
 
@@ -84,6 +90,7 @@ static enum err find_last_of_entry(struct rows *rows, unsigned target, uint64_t 
 struct follow_up_span {
     unsigned source, target;
     uint64_t last;
+    unsigned batch_rows;
 };
 
 /* Gathers the oldest of them. Sets *has_more if some do not fit. */
@@ -97,7 +104,7 @@ static enum err gather_batch(struct procedure *p, struct follow_up_span span, st
     enum err err;
     while ((err = outbox_seek(rows, OUTBOX_FOLLOW_UPS + span.target, &number, &value)) == OK && number <= span.last) {
         struct follow_up row = {0};
-        if (count++ == BATCH_ROWS || objects.len >= BATCH_BYTES) {
+        if (count++ == span.batch_rows || objects.len >= BATCH_BYTES) {
             *has_more = true;
             break;
         }
@@ -124,7 +131,7 @@ static enum err add_batch(struct procedure *p, unsigned target, uint64_t last)
 {
     struct follow_up_delivery *st = p->state;
     struct outbox_batch batch = {0};
-    TRY(gather_batch(p, (struct follow_up_span){st->request.source, target, last}, &batch, &st->has_more));
+    TRY(gather_batch(p, (struct follow_up_span){st->request.source, target, last, BATCH_ROWS}, &batch, &st->has_more));
     if (batch.in != NULL) {
         st->batches[st->len] = (struct parallel_command){.partition = target, .in = batch.in};
         st->last_keys[st->len++] = outbox_key(OUTBOX_FOLLOW_UPS + target, batch.last_number);
@@ -302,7 +309,9 @@ static enum err gather_overdue(struct procedure *p, struct rows *rows, unsigned 
     if (p->now_ms < oldest.stored_ms + RESUME_AFTER_MS) {
         return OK;
     }
-    return gather_batch(p, (struct follow_up_span){in->partition, target, UINT64_MAX}, out, &has_more);
+    const unsigned size =
+        procedure_batch_size(p, (struct batch_size_request){KIND_EVENTS, FOLLOW_UPS_APPLY, target, BATCH_ROWS});
+    return gather_batch(p, (struct follow_up_span){in->partition, target, UINT64_MAX, size}, out, &has_more);
 }
 
 static enum err begin_round(struct procedure *p)

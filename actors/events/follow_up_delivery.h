@@ -19,6 +19,7 @@ struct follow_up_batch {
 };
 extern const struct field follow_up_batch_fields[];
 enum err follow_ups_apply_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+unsigned follow_up_batch_items(const void *in);
 
 struct follow_up_delivery {
     struct follow_up_request request;

@@ -157,7 +157,9 @@ enum err event_log_add(struct command_context *ctx, struct id account, int64_t t
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    TRY(expiring_erase(&expiring_events, ctx->rows, ctx->now_ms, EXPIRE_STEP, SIZE_MAX));
+    if (ctx->max_items == 0) { /* a command that was sized for cold pages leaves this to the alarm */
+        TRY(expiring_erase(&expiring_events, ctx->rows, ctx->now_ms, EXPIRE_STEP, SIZE_MAX));
+    }
     TRY(event_head_load(ctx->rows, account, &head));
     FIELD_SET(event_fields, &event, struct event, type, type);
     FIELD_SET(event_fields, &event, struct event, data, data);

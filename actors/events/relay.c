@@ -5,6 +5,7 @@
 #include "actors/events/limits.h"
 #include "actors/events/log.h"
 #include "actors/features.h"
+#include "actors/services/page_budget.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/budget.h"
 #include "actors/shared/follow_up_row.h"
@@ -179,7 +180,8 @@ static enum err gather(struct procedure *p, struct rows *rows, unsigned target, 
     int64_t units = 0;
     bool is_of_reports = false;
     enum err err = OK;
-    for (unsigned n = 0; n < LIMIT_RELAY_BATCH && parcels.len < RELAY_BYTES && units < BUDGET_UNITS; n++, number++) {
+    unsigned size = LIMIT_RELAY_BATCH;
+    for (unsigned n = 0; n < size && parcels.len < RELAY_BYTES && units < BUDGET_UNITS; n++, number++) {
         struct parcel parcel = {0};
         err = outbox_seek(rows, target, &number, &value);
         if (err == OK) {
@@ -189,6 +191,10 @@ static enum err gather(struct procedure *p, struct rows *rows, unsigned target, 
             break;
         }
         is_of_reports |= n == 0 && is_report(number, &parcel);
+        if (n == 0) {
+            const uint8_t op = is_of_reports ? RELAY_DELIVER_REPORTS : RELAY_DELIVER;
+            size = procedure_batch_size(p, (struct batch_size_request){KIND_EVENTS, op, target, size});
+        }
         units += parcel.units;
         uint32_t len = (uint32_t)value.len;
         buf_add(&parcels, &number, sizeof number);
@@ -227,6 +233,18 @@ static bool is_whole(struct bytes rows)
         rows = bytes_of(rows.ptr + head + len, rows.len - head - len);
     }
     return true;
+}
+
+unsigned relay_deliver_items(const void *in)
+{
+    const struct bytes rows = ((const struct relay_deliver *)in)->rows;
+    unsigned count = 0;
+    for (size_t at = 0; at < rows.len; count++) {
+        uint32_t len;
+        memcpy(&len, rows.ptr + at + sizeof(uint64_t), sizeof len);
+        at += sizeof(uint64_t) + sizeof len + len;
+    }
+    return count;
 }
 
 /* One that is refused would hold up all that comes behind it, for ever: it is dropped. */

@@ -50,6 +50,7 @@ struct relay_deliver {
 };
 extern const struct field relay_deliver_fields[];
 enum err relay_deliver_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+unsigned relay_deliver_items(const void *in);
 
 extern const struct step relay_steps[];
 

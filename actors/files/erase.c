@@ -1,5 +1,6 @@
 /* Files that go by themselves: their owner deletes them, no message showed them in time, or his account goes. */
 #include "actors/files/inner.h"
+#include "actors/services/page_budget.h"
 #include "actors/shared/erasure_time.h"
 #include "actors/shared/quota.h"
 #include "node/base/walk.h"
@@ -44,7 +45,7 @@ enum err files_expire_reduce(struct command_context *ctx, const void *in, struct
 {
     (void)in;
     (void)reply;
-    for (int i = 0; i < LIMIT_FILE_ERASE_STEP; i++) {
+    for (unsigned i = 0; i < context_batch_size(ctx, LIMIT_FILE_ERASE_STEP); i++) {
         struct file file;
         struct id id;
         enum err err = walk_first_id(ctx->rows, TABLE_FILE_LOOSE, &id);

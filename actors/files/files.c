@@ -41,7 +41,7 @@ static const struct op ops[] = {
     {FILES_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", IN(file_in_fields, file_in),
      .reduce = file_delete_reduce},
     {FILES_DO_EXPIRE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_expire", IN(file_expire_fields, file_in),
-     .reduce = files_expire_reduce},
+     .reduce = files_expire_reduce, .background = {.pages_each = 3}},
     {FILES_SET_THUMBNAIL, OP_COMMAND, .name = "set_thumbnail", IN(file_thumbnail_fields, upload_in),
      .reduce = file_thumbnail_reduce, .since = 3},
     {0}};

@@ -3,6 +3,7 @@
 #include "actors/files/files.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
+#include "actors/services/page_budget.h"
 #include "node/base/walk.h"
 
 const struct field message_erase_in_fields[] = {FIELDS_END};
@@ -77,7 +78,7 @@ enum err messages_erase_reduce(struct command_context *ctx, const void *in, stru
     enum err err = OK;
     (void)in;
     (void)reply;
-    for (int i = 0; i < LIMIT_MESSAGE_ERASE_STEP && err == OK; i++) {
+    for (unsigned i = 0; i < context_batch_size(ctx, LIMIT_MESSAGE_ERASE_STEP) && err == OK; i++) {
         err = erase_one(ctx);
     }
     return err == ERR_NOT_FOUND ? OK : err;

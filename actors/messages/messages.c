@@ -141,7 +141,7 @@ static const struct op ops[] = {
     {MESSAGES_DO_MARK_UNREAD, OP_COMMAND, .name = "do_mark_unread", IN(message_read_in_fields, read_in),
      .reduce = message_mark_unread_reduce, .since = 2},
     {MESSAGES_DO_ERASE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_erase", IN(message_erase_in_fields, erase_in),
-     .reduce = messages_erase_reduce},
+     .reduce = messages_erase_reduce, .background = {.pages_each = 3}},
     {MESSAGES_DO_CLEAR_REACTIONS, OP_COMMAND, OP_WHEN_FULL, .name = "do_clear_reactions",
      IN(clear_reactions_fields, clear_reactions_in), .out = moderation_progress_fields,
      .reduce = clear_reactions_reduce, .since = 2},

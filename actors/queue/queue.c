@@ -303,6 +303,17 @@ const struct field list_topics_fields[] = {
 #define SHARD_QUERY                                                                                                 \
     IN(shard_query_fields, shard_query), .out = shard_page_fields, .address = shard_query_address, .travels = true, \
                                          .since = GROUP_VIEWS_SINCE
+static unsigned run_due_items(const void *in)
+{
+    return (unsigned)((const struct run_due_ask *)in)->max;
+}
+
+static bool run_due_has_more(struct bytes response)
+{
+    struct run_due_done done = {0};
+    return field_unpack(run_due_done_fields, response, &done) == OK && done.more;
+}
+
 static const struct op ops[] = {
     {QUEUE_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_topic", METHOD_PUT, TOPIC,
      "Create a topic, or change its settings", IN(put_in_fields, put_in), STATE, .out = topic_out_fields, .also = 201,
@@ -585,7 +596,8 @@ static const struct op ops[] = {
     {QUEUE_DO_WEBHOOK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_webhook", IN(webhook_ask_fields, webhook_ask),
      .out = webhook_fields, .etag = webhook_tag, .reduce = webhook_reduce},
     {QUEUE_DO_RUN_DUE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_ring", IN(run_due_ask_fields, run_due_ask),
-     .reduce = run_due_reduce, .is_sweep = true},
+     .reduce = run_due_reduce, .is_sweep = true,
+     .background = {.pages_each = 2, .items = run_due_items, .has_more = run_due_has_more}},
     {0}};
 
 static const struct parcel_type parcels[] = {{SLIP, "slip", routing_slip_arrive},

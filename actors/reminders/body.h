@@ -120,6 +120,7 @@ enum err reminder_tell(struct command_context *ctx, const struct reminder *befor
 /* fire.c */
 int64_t reminders_due(struct rows *rows);
 enum err reminder_fire(struct command_context *ctx, const void *in, struct reply *reply);
+unsigned reminder_fire_items(const void *in);
 enum err reminder_dismiss(struct command_context *ctx, const void *in, struct reply *reply);
 struct fire_state {
     struct reminder_fire fire;

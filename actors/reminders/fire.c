@@ -10,6 +10,7 @@
 #include "actors/reminders/notices.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
+#include "actors/services/page_budget.h"
 #include "actors/shared/steps.h"
 
 _Static_assert((6 + LIMIT_LIST_MEMBERS) * LIMIT_FIRE_BATCH <= RELAY_SENDS,
@@ -34,12 +35,12 @@ static void add_item(struct bytes key, const struct reminder *r, int64_t wall_ms
     buf_add(out, &item, sizeof item);
 }
 
-static enum err gather(struct rows *rows, int64_t wall_ms, struct buf *out, bool *out_is_full)
+static enum err gather(struct rows *rows, int64_t wall_ms, unsigned size, struct buf *out, bool *out_is_full)
 {
     struct due_walk walk = {.rows = rows, .until_ms = wall_ms};
     unsigned days = 0;
     *out_is_full = false;
-    for (unsigned n = 0; n < LIMIT_FIRE_BATCH && days < LIMIT_FIRE_DAYS; n++) {
+    for (unsigned n = 0; n < size && days < LIMIT_FIRE_DAYS; n++) {
         struct due_key key;
         struct reminder r;
         enum err err = due_walk_next(&walk, &key, &r);
@@ -57,7 +58,9 @@ static enum err command(struct procedure *p)
     const struct alarm_in *in = p->in;
     struct fire_state *st = p->state;
     struct buf items = {0};
-    enum err err = gather(procedure_rows(p, in->partition), p->wall_ms, &items, &st->is_batch_full);
+    const unsigned size = procedure_batch_size(
+        p, (struct batch_size_request){KIND_REMINDERS, REMINDER_DO_FIRE, in->partition, LIMIT_FIRE_BATCH});
+    enum err err = gather(procedure_rows(p, in->partition), p->wall_ms, size, &items, &st->is_batch_full);
     FIELD_SET(reminder_fire_in, &st->fire, struct reminder_fire, items, arena_copy(p->arena, buf_bytes(&items)));
     buf_free(&items);
     TRY(err);
@@ -144,6 +147,11 @@ static enum err ring(struct command_context *ctx, const struct due_item *item)
     TRY(notice_send(ctx, &r, EVENT_REMINDER_FIRED, with_assignee));
     TRY(ringing_start(ctx, &r, with_assignee));
     return put(ctx, &r);
+}
+
+unsigned reminder_fire_items(const void *in)
+{
+    return (unsigned)(((const struct reminder_fire *)in)->items.len / sizeof(struct due_item));
 }
 
 enum err reminder_fire(struct command_context *ctx, const void *raw, struct reply *reply)

@@ -5,6 +5,7 @@
  * continues until that prefix is empty. */
 #include "actors/reminders/list_ops.h"
 #include "actors/reminders/listed.h"
+#include "actors/services/page_budget.h"
 #include "actors/shared/intersect.h"
 #include "actors/shared/packed_row.h"
 #include "actors/shared/steps.h"
@@ -37,7 +38,8 @@ enum err list_cleanup_step(struct command_context *ctx, struct id list, struct i
     if (!list_is_left_by(ctx->rows, list, account)) {
         return OK;
     }
-    for (int done = 0; (err = find_next(ctx->rows, &key, &id)) == OK && done < CLEANUP_STEP; done++) {
+    const unsigned size = context_batch_size(ctx, CLEANUP_STEP);
+    for (unsigned done = 0; (err = find_next(ctx->rows, &key, &id)) == OK && done < size; done++) {
         struct reminder r = {0};
         TRY(record_load(ctx->rows, ctx->arena, TABLE_REMINDER, id_bytes(&id), reminder_fields, &r));
         TRY(listed_store(ctx, &r, r));

@@ -367,7 +367,7 @@ static const struct op ops[] = {
     {REMINDER_DO_UNDO, OP_COMMAND, .name = "do_undo", IN(reminder_id_in, reminder_id), .etag = reminder_tag,
      .reduce = reminder_undo, .since = UNDO_SINCE},
     {REMINDER_DO_FIRE, OP_COMMAND, .name = "do_fire", .in = reminder_fire_in, .in_size = sizeof(struct reminder_fire),
-     .reduce = reminder_fire},
+     .reduce = reminder_fire, .background = {.pages_each = 4, .items = reminder_fire_items}},
     {FEED_MAKE, OP_PROCEDURE, OP_SECRET | OP_TAGGED, ROLE_USER, 201, "make_feed", METHOD_POST, "/v1/reminders/feed",
      "Create a secret calendar feed URL, revoking the previous one", .out = feed_made_fields,
      .state_size = FEED_STATE_BYTES, .steps = feed_make_steps, .scope = NEEDS_REMINDERS_BOTH},
@@ -445,7 +445,7 @@ static const struct op ops[] = {
      LIST_IN(list_member_in), .etag = list_tag, .reduce = list_delete_member, .ends_access = true,
      .since = REMINDER_LISTS_SINCE},
     {LISTS_DO_CLEAN, OP_COMMAND, .name = "do_clean_list", .flags = OP_WHEN_FULL, LIST_IN(list_cleanup_in),
-     .reduce = list_cleanup_reduce, .since = REMINDER_LISTS_SINCE},
+     .reduce = list_cleanup_reduce, .background = {.pages_each = 4}, .since = REMINDER_LISTS_SINCE},
     {0}};
 static const struct event_type events[] = {{EVENT_REMINDER_FIRED, "reminder.fired", reminder_fields},
                                            {EVENT_REMINDER_CHANGED, "reminder.changed", reminder_fields},

@@ -9,6 +9,7 @@
 #include "actors/reminders/body.h"
 #include "actors/reminders/reminders.h"
 #include "actors/reminders/role.h"
+#include "actors/services/page_budget.h"
 #include "tests/support/model_rows.h"
 #include "tests/support/test.h"
 
@@ -76,8 +77,15 @@ static void service_command(struct procedure *p, uint8_t kind, uint8_t tag, stru
     assert_int_equal(reminders_kind.check(&world.rows.rows, &world.arena), OK);
 }
 
+static void service_ask(struct procedure *p, uint32_t service, void *request)
+{
+    (void)p;
+    (void)request;
+    assert_int_equal(service, SERVICE_BATCH_SIZE);
+}
+
 static const struct procedure_services services = {
-    .rows = service_rows, .read = service_read, .command = service_command};
+    .rows = service_rows, .read = service_read, .command = service_command, .ask = service_ask};
 
 /* Runs an operation as its caller; the answer's reminder, if there is one. */
 static enum err run(uint8_t tag, const void *in, struct reminder *out)

@@ -5,6 +5,7 @@
 #include "actors/reminders/record.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
+#include "actors/services/page_budget.h"
 #include "actors/shared/steps.h"
 #include "node/base/json_out.h"
 #include "node/base/walk.h"
@@ -107,7 +108,8 @@ static enum err send_drain(struct procedure *p)
     }
     if (target.status == ROUTE_OK) { /* one message finds out whether a full topic has room again */
         FIELD_SET(route_drain_fields, drain, struct route_drain, tag, (int64_t)target.tag);
-        TRY(gather(p, rows, route.topic, backlog.is_full ? 1 : LIMIT_ROUTED_BATCH, drain));
+        const struct batch_size_request request = {KIND_ROUTING, ROUTING_DO_DRAIN, in->partition, LIMIT_ROUTED_BATCH};
+        TRY(gather(p, rows, route.topic, backlog.is_full ? 1 : procedure_batch_size(p, request), drain));
     }
     struct address address = {in->partition, route.topic.len > 0 ? route.topic : BYTES_LIT("*")};
     procedure_command(p, KIND_ROUTING, ROUTING_DO_DRAIN, address, drain, false);
@@ -116,13 +118,18 @@ static enum err send_drain(struct procedure *p)
 
 const struct step route_drain_steps[] = {{"read", step_read_alarm_partition, false}, {"send", send_drain, false}, {0}};
 
+unsigned route_drain_items(const void *in)
+{
+    return batch_count_objects(((const struct route_drain *)in)->messages);
+}
+
 /* ---- the reducer; its actor is the topic ---- */
 
 /* The route has moved to a topic elsewhere, or was deleted. */
 static enum err pass_on(struct command_context *ctx, const struct event_route *route, struct route_backlog *backlog)
 {
-    for (size_t n = 0, bytes = 0; backlog->count > 0 && n < LIMIT_ROUTED_BATCH && bytes < LIMIT_ROUTED_BATCH_BYTES;
-         n++) {
+    const unsigned size = context_batch_size(ctx, LIMIT_ROUTED_BATCH);
+    for (size_t n = 0, bytes = 0; backlog->count > 0 && n < size && bytes < LIMIT_ROUTED_BATCH_BYTES; n++) {
         struct bytes event;
         int64_t number;
         TRY(route_backlog_oldest(ctx->rows, &number, &event));
@@ -140,7 +147,8 @@ static enum err pass_on(struct command_context *ctx, const struct event_route *r
 static enum err drop_expired(struct command_context *ctx, struct route_backlog *backlog, bool *out_more)
 {
     *out_more = false;
-    for (unsigned n = 0; backlog->count > 0 && !*out_more; *out_more = ++n == LIMIT_ROUTED_BATCH) {
+    for (unsigned n = 0; backlog->count > 0 && !*out_more;
+         *out_more = ++n == context_batch_size(ctx, LIMIT_ROUTED_BATCH)) {
         struct routed_event event = {0};
         struct bytes packed;
         int64_t number;

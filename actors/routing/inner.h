@@ -98,6 +98,7 @@ struct route_drain {
 extern const struct field route_drain_fields[];
 extern const struct step route_drain_steps[];
 enum err route_drain_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+unsigned route_drain_items(const void *in);
 
 /* ---- chat_stages.c ---- */
 

@@ -6,6 +6,7 @@
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/services/leaders.h"
+#include "actors/services/page_budget.h"
 #include "actors/services/storage_charge.h"
 #include "actors/shared/quota.h"
 #include "actors/shared/steps.h"
@@ -117,6 +118,8 @@ static enum err gather(struct procedure *p)
     if (len == 0) {
         return procedure_done(p);
     }
+    len = procedure_batch_size(
+        p, (struct batch_size_request){KIND_SCHEDULES, SCHEDULE_DO_RUN_BATCH, partition_of(p), (unsigned)len});
     alarm->due = arena_alloc(p->arena, len * sizeof *alarm->due);
     const size_t held = arena_held(p->arena);
     for (size_t i = 0; i < len && arena_held(p->arena) - held < LIMIT_SCHEDULE_BATCH_BYTES; i++) {

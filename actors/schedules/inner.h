@@ -69,6 +69,7 @@ void schedule_batch_send(struct procedure *p, enum schedule_op op, unsigned part
 enum err schedule_publish(struct command_context *ctx, struct topic_schedule *schedule, const struct schedule_run *run,
                           int64_t *next_at, struct schedule_result *result) MUST_USE;
 enum err schedule_batch_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
+unsigned schedule_batch_items(const void *in);
 enum err schedule_run_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 
 /* message.c: encodes the message of one occurrence, in the arena. Errors: ERR_INVALID_FIELDS. */

@@ -8,6 +8,7 @@
 #include "actors/schedules/inner.h"
 #include "actors/schedules/remote_run.h"
 #include "actors/schedules/timing.h"
+#include "actors/services/page_budget.h"
 #include "actors/shared/budget.h"
 
 enum { RUN_UNITS = 8, OCCURRENCE_UNITS = 16 }; /* of the budget */
@@ -56,6 +57,11 @@ void schedule_batch_send(struct procedure *p, enum schedule_op op, unsigned part
     struct schedule_batch *batch = arena_zalloc(p->arena, sizeof *batch);
     FIELD_SET(schedule_batch_fields, batch, struct schedule_batch, runs, arena_copy(p->arena, runs));
     procedure_command(p, KIND_SCHEDULES, (uint8_t)op, (struct address){partition, BYTES_LIT("*")}, batch, false);
+}
+
+unsigned schedule_batch_items(const void *in)
+{
+    return batch_count_objects(((const struct schedule_batch *)in)->runs);
 }
 
 /* ---- reducers ---- */

@@ -73,9 +73,11 @@ static const struct op ops[] = {
      .in_size = sizeof(struct remote_run), .reduce = remote_result_reduce, .since = TENANT_CONTROL_SINCE},
     /* The alarm charges each of its runs as a DO_RUN. */
     {SCHEDULE_DO_RUN_BATCH, OP_COMMAND, .name = "do_run_batch", CONTROL_IN(schedule_batch_fields, schedule_batch),
-     .reduce = schedule_batch_reduce, .is_idempotent = true},
+     .reduce = schedule_batch_reduce, .background = {.pages_each = 4, .items = schedule_batch_items},
+     .is_idempotent = true},
     {SCHEDULE_DO_POSTPONE_BATCH, OP_COMMAND, OP_WHEN_FULL, .name = "do_postpone_batch",
-     CONTROL_IN(schedule_batch_fields, schedule_batch), .reduce = schedule_batch_reduce, .is_idempotent = true},
+     CONTROL_IN(schedule_batch_fields, schedule_batch), .reduce = schedule_batch_reduce,
+     .background = {.pages_each = 4, .items = schedule_batch_items}, .is_idempotent = true},
     {0}};
 
 static const struct alarm alarms[] = {{"schedules", SCHEDULE_ALARM, schedules_next_due, .by_date = true}, {0}};

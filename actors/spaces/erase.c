@@ -1,4 +1,5 @@
 /* What was deleted is seen by nobody any more, but may have very many rows: an alarm erases them in steps. */
+#include "actors/services/page_budget.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -178,7 +179,7 @@ enum err spaces_erase(struct command_context *ctx, const void *in, struct reply 
     memcpy(pair.b, key.ptr, sizeof pair.b);
     memcpy(space.b, pair.b, sizeof space.b);
     memcpy(what.b, pair.b + sizeof space.b, sizeof what.b);
-    for (unsigned left = LIMIT_SPACE_ERASE_STEP; left > 0 && err == OK; left--) {
+    for (unsigned left = context_batch_size(ctx, LIMIT_SPACE_ERASE_STEP); left > 0 && err == OK; left--) {
         err = erase_some(ctx, space, what, type);
     }
     if (err == ERR_NOT_FOUND && type == ERASE_SPACE) { /* its pictures go as what is in its channels */

@@ -232,7 +232,7 @@ static const struct op ops[] = {
     {SPACES_DO + SPACE_TRANSFER, OP_COMMAND, .name = "do_transfer_space", TRANSFER, .out = space_fields,
      .reduce = space_transfer},
     {SPACES_DO_ERASE, OP_COMMAND, OP_WHEN_FULL, .name = "do_erase", .in = spaces_erase_fields,
-     .in_size = sizeof(struct fieldset), .reduce = spaces_erase},
+     .in_size = sizeof(struct fieldset), .reduce = spaces_erase, .background = {.pages_each = 3}},
     {0}};
 static const struct event_type events[] = {
     {EVENT_INVITATION_RECEIVED, "invitation.received", received_invitation_fields},

@@ -16,6 +16,7 @@
 #include "node/core/sealed.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
+#include "node/exec/background/page_budget.h"
 #include "node/exec/balancing/handover.h"
 #include "node/exec/call_bulkhead.h"
 #include "node/exec/call_memory.h"
@@ -32,7 +33,6 @@
 #include "node/membership/write_marks.h"
 #include "node/partition/forward.h"
 #include "node/partition/halt.h"
-#include "node/partition/homes.h"
 #include "node/remote/fetch.h"
 #include "node/time/stamp.h"
 
@@ -583,7 +583,7 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
     if (UNLIKELY(definition->has_follow_ups || audit_lines.len > 0) && as != AS_CHECK) {
         call->sequel = completion_prepare(call, definition, address.partition, audit_lines, &command);
     }
-    struct submission *submission = submission_make(call->worker, address.partition, &command, in);
+    struct submission *submission = page_budget_make(call, address.partition, &command, in);
     if (storage_is_limited(call->worker->node) &&
         !storage_admit(call, address.partition, kind, op, in, submission->payload.len)) {
         submission_free(submission);
@@ -998,7 +998,7 @@ static void await_command(struct call *call)
     call_outermost(call)->has_written = true;
     if (is_own) {
         wait->command.is_sent = true;
-        homes_submit(wait->command.submission);
+        page_budget_submit(wait->command.submission);
     }
 }
 

@@ -83,6 +83,9 @@ static void recall(struct rows *rows, const struct response_row *answer, const s
 /* Looking for expired rows takes three searches, which mostly find none. So one command in EXPIRY_EVERY does it for
  * all. No result depends on that: lookups compare the time, and an account at its limit of keys looks immediately. */
 enum { EXPIRY_EVERY = 16, EXPIRY_ROWS = EXPIRY_EVERY * LIMIT_EXPIRE_STEP }; /* stored rows depend on these */
+/* Each expired row may be on another cold page. This many outpace the one that a command adds, and a backlog is left to
+ * the alarm, which has a budget. So a command that was sized for that budget erases none. */
+enum { EXPIRY_FEW_ROWS = EXPIRY_EVERY * 3 / 2 };
 
 static enum err erase_expired_keys(struct rows *rows, int64_t now_ms, unsigned rows_max, size_t bytes_max)
 {
@@ -98,8 +101,12 @@ static enum err erase_expired(struct rows *rows, const struct command *command, 
     if (index % EXPIRY_EVERY != 0) {
         return OK;
     }
-    TRY(expiring_erase(&expiring_requests, rows, command->stamp.now_ms, EXPIRY_ROWS, EXPIRY_STEP_BYTES));
-    return erase_expired_keys(rows, command->stamp.now_ms, EXPIRY_ROWS, EXPIRY_STEP_BYTES);
+    if (command->max_items > 0) {
+        return OK;
+    }
+    const unsigned rows_max = command->version >= PAGE_BUDGET_SINCE ? EXPIRY_FEW_ROWS : EXPIRY_ROWS;
+    TRY(expiring_erase(&expiring_requests, rows, command->stamp.now_ms, rows_max, EXPIRY_STEP_BYTES));
+    return erase_expired_keys(rows, command->stamp.now_ms, rows_max, EXPIRY_STEP_BYTES);
 }
 
 /* ---- Idempotency-Key ---- */
@@ -267,7 +274,8 @@ static enum err run_reducer(struct rows *rows, unsigned partitions, uint16_t gro
                                   .version = entry->index,
                                   .known = command->version,
                                   .seed = command->seed,
-                                  .sequence = sequence};
+                                  .sequence = sequence,
+                                  .max_items = (unsigned)command->max_items};
     bool holds;
     TRY(conditions_hold(&ctx, op, in, command, &holds));
     enum err err =

@@ -165,6 +165,40 @@ static void expire(struct world *world, int64_t now_ms, uint64_t requests_left, 
     assert_int_equal(state_partition(world->state, 1)->counts[TABLE_IDEM], keys_left);
 }
 
+/* The log entry with this index is an expiry of that size; 0: another command. */
+static void expect_keys_erased(struct world *world, uint64_t index, int64_t max_items, uint64_t erased)
+{
+    const int64_t now_ms = NOW + LIMIT_IDEMPOTENCY_MS;
+    const uint64_t before = state_partition(world->state, 1)->counts[TABLE_IDEM];
+    const struct command expiry = {.key = BYTES_LIT("expiry"),
+                                   .kind = KIND_EXPIRY,
+                                   .op = EXPIRY_ERASE,
+                                   .max_items = max_items,
+                                   .request_id = id_make(now_ms, 1, index)};
+    struct bytes payload =
+        max_items > 0 ? command_encode(&expiry) : reserve(account_of(1), expiry.request_id, now_ms, "", "");
+    command_raise(payload, PAGE_BUDGET_SINCE);
+    command_stamp(payload, (struct stamp){now_ms, test_wall(now_ms)}, now_ms);
+    world->index = index - 1;
+    outcome_free(apply(world, payload));
+    assert_int_equal(before - state_partition(world->state, 1)->counts[TABLE_IDEM], erased);
+}
+
+/* Stored rows depend on these numbers. */
+static void test_commands_of_version_8_erase_few_keys(void **state)
+{
+    struct world *world = *state;
+    for (uint64_t i = 1; i <= 200; i++) {
+        outcome_free(apply(world, reserve(account_of(i), id_make(NOW, 1, i), NOW, "key", "body")));
+    }
+    expect_keys_erased(world, 205, 12, 6); /* the other half are responses to requests */
+    expect_keys_erased(world, 207, 0, 0);
+    expect_keys_erased(world, 208, 0, 24);
+    expect_keys_erased(world, 224, 12, 6);
+    expect_keys_erased(world, 226, 1, 1);
+    expect_keys_erased(world, 227, 4096, 163);
+}
+
 static void test_expiry_is_bounded_never_early_and_leaves_no_response(void **state)
 {
     enum { COUNT = EXPIRY_STEP_ROWS + LIMIT_EXPIRE_STEP + 5 };
@@ -695,6 +729,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_request_id_is_applied_once, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_no_reducer_hides_a_storage_failure, open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_commands_of_version_8_erase_few_keys, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_one_command_in_sixteen_erases_expired_keys, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_expired_key_does_not_count_toward_the_limit, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_answer_names_its_entry, open_world, close_world),

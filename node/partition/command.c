@@ -27,6 +27,7 @@ static const struct field command_fields[] = {
     FIELD_BLOB(9, command, if_none_match, 0),
     FIELD_BOOL(10, command, check, 0),
     {FIELD_AT(TYPE_BYTES, 11, command, audit, FIELD_HIDDEN), .since = FOLLOW_UPS_SINCE},
+    {FIELD_AT(TYPE_INT, 12, command, max_items, 0), .max = UINT16_MAX, .since = PAGE_BUDGET_SINCE},
     FIELDS_END};
 FIELDS_FOR_PEERS(log_entry, command_fields);
 
@@ -50,6 +51,7 @@ struct bytes command_encode_with(const struct command *command, const struct par
     copy.set.has |= copy.if_none_match.ptr != NULL ? field_bit(8) : 0;
     copy.set.has |= copy.check ? field_bit(9) : 0;
     copy.set.has |= copy.audit.len > 0 ? field_bit(10) : 0;
+    copy.set.has |= copy.max_items > 0 ? field_bit(11) : 0;
     field_pack_parts(&out, command_fields, &copy, params == NULL ? NULL : &copy.params, params);
     return parts_take(&out);
 }

@@ -30,6 +30,7 @@ struct command {
     struct bytes idem_key;                /* the client's Idempotency-Key, as in struct idempotency_key */
     struct bytes idem_body;               /* digest of account and body */
     struct bytes audit;                   /* a packed struct audit_record, stored if the command succeeds */
+    int64_t max_items;                    /* as in struct command_context */
     /* From the head; the table does not have these. */
     uint8_t version; /* command_encode makes 1 of 0 */
     uint8_t kind, op;
@@ -64,6 +65,10 @@ struct stamp command_stamped(struct bytes payload, int64_t *out_order_ms);
 enum err command_check(struct bytes payload) MUST_USE;
 /* The operation of a command that was checked, or made on this node. */
 const struct op *command_op(struct bytes payload);
+static inline uint8_t command_kind(struct bytes payload)
+{
+    return payload.len >= COMMAND_HEAD_BYTES ? payload.ptr[1] : 0;
+}
 static inline bool command_is(struct bytes payload, uint8_t kind, uint8_t op)
 {
     return payload.len >= COMMAND_HEAD_BYTES && payload.ptr[1] == kind && payload.ptr[2] == op;

@@ -122,6 +122,7 @@ struct submission {
     uint8_t kind;
     bool when_full; /* also admitted when the disk or the state is full (OP_WHEN_FULL) */
     uint16_t key_len;
+    uint16_t budget_pages; /* its weight (node/exec/background/page_budget.h); 0: it needs no budget */
     /* While it is away from the worker that made it: that worker, and its `done` (node/partition/homes.h). */
     struct node_worker *caller;
     void (*caller_done)(struct submission *submission);

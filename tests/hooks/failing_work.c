@@ -11,6 +11,7 @@ HOOK(call_start);
 void hooked_call_start(struct call *call)
 {
     const char *path = call->errand != NULL || call->op->steps == relay_steps ? getenv("FAILING_WORK") : NULL;
+    cold_pages_note_call(call);
     if (path == NULL || access(path, F_OK) != 0) {
         late_work_start(call);
         return;

@@ -42,6 +42,11 @@ foreach(symbol stat access cpu_limit mincore posix_fadvise madvise)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 
+target_sources(test_hooks PRIVATE hooks/cold_pages.c)
+foreach(symbol cold_replicas_exist cold_replicas_note_shown cold_replicas_thread_pages mdb_cursor_get)
+  target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
+endforeach()
+
 target_sources(test_hooks PRIVATE hooks/undeclared.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=completion_check)
 

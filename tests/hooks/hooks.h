@@ -47,6 +47,13 @@ extern _Thread_local bool reads_are_ignored;
 /* Aborts if a worker reads a row that it has not declared (unguarded.c). */
 void unguarded_check_read(unsigned partition, uint8_t table);
 
+/* Counts the pages that entries reach (cold_pages.c). */
+bool cold_pages_are_simulated(void);
+void cold_pages_begin_entry(uint64_t index);
+void cold_pages_end_entry(struct bytes payload);
+void cold_pages_note_call(const struct call *call);
+void cold_pages_respond(struct http_conn *conn);
+
 /* This thread is about to apply an entry with this payload (fault.c). */
 void fault_arm(struct bytes payload);
 

@@ -36,7 +36,7 @@ enum err hooked_apply_command(struct rows *rows, struct state_partition *metadat
 
 bool hooked_cold_reads_are_possible(const struct node *node)
 {
-    return getenv("REHEARSE") != NULL || real_cold_reads_are_possible(node);
+    return getenv("REHEARSE") != NULL || cold_pages_are_simulated() || real_cold_reads_are_possible(node);
 }
 
 int hooked_getrusage(__rusage_who_t who, struct rusage *out)

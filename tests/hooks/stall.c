@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/raft_group.h"
 #include "node/partition/apply.h"
 #include "storage/space.h"
 #include "tests/hooks/hooks.h"
@@ -26,7 +27,10 @@ enum err hooked_apply_entry(void *ctx, struct state *state, uint16_t group, stru
 {
     stall("STALL_STATE");
     fault_arm(bytes_is(bytes_str(getenv("REHEARSE")), "faulty") ? BYTES_NONE : entry->payload);
-    return real_apply_entry(ctx, state, group, entry);
+    cold_pages_begin_entry(entry->index);
+    const enum err err = real_apply_entry(ctx, state, group, entry);
+    cold_pages_end_entry(entry->kind == ENTRY_COMMAND ? entry->payload : BYTES_NONE);
+    return err;
 }
 
 struct rows *hooked_state_stage_rows(struct state *state, unsigned partition)

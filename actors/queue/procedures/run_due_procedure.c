@@ -1,6 +1,7 @@
 /* The procedures of the queue's two alarms, which send DO_RUN_DUE. */
 #include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/procedures/client.h"
+#include "actors/services/page_budget.h"
 
 static enum err run_due_table(struct procedure *p, bool dates)
 {
@@ -10,6 +11,8 @@ static enum err run_due_table(struct procedure *p, bool dates)
     if (in->others > 0) {
         ask.max = in->others < LIMIT_QUEUE_DUE_BESIDE ? LIMIT_QUEUE_DUE_BESIDE / in->others : 1;
     }
+    ask.max = procedure_batch_size(
+        p, (struct batch_size_request){KIND_QUEUE, QUEUE_DO_RUN_DUE, in->partition, (unsigned)ask.max});
     FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, dates, dates);
     procedure_command(p, KIND_QUEUE, QUEUE_DO_RUN_DUE, (struct address){in->partition, BYTES_LIT("times")}, &ask,
                       false);

@@ -163,6 +163,7 @@ static void run(struct partition *partition, struct alarm_entry *entry, int64_t 
                               .arena = &run->arena,
                               .in = &run->in,
                               .remote = BYTES_LIT("node"),
+                              .is_alarm = true,
                               .done = run_done};
     entry->run = run;
     call_start(&run->call);

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 
 #include "node/core/module.h"
+#include "node/exec/background/page_budget.h"
 #include "node/exec/call_remote.h"
 #include "node/exec/writes/completion.h"
 #include "node/partition/forward.h"
-#include "node/partition/homes.h"
 #include "node/remote/fetch.h"
 #include "node/remote/views.h"
 
@@ -103,13 +103,13 @@ struct command_group *command_group_new(struct call *call, const struct parallel
 
 size_t command_group_send(struct command_group *group, size_t number, struct command_options options)
 {
-    const struct call *call = group->call;
+    struct call *call = group->call;
     struct parallel_command *request = &group->commands.list[number];
     struct command command = {.kind = group->commands.kind,
                               .op = request->op != 0 ? request->op : group->commands.op,
                               .key = group->commands.key,
                               .role = ROLE_ADMIN};
-    struct submission *submission = submission_make(call->worker, request->partition, &command, request->in);
+    struct submission *submission = page_budget_make(call, request->partition, &command, request->in);
     size_t bytes = submission->payload.len;
     request->err = ERR_TIMEOUT;
     group->sent[number] = (struct group_command){group, options};
@@ -119,7 +119,7 @@ size_t command_group_send(struct command_group *group, size_t number, struct com
     if (call->trace != NULL) {
         submission->trace = *call->trace;
     }
-    homes_submit(submission);
+    page_budget_submit(submission);
     return bytes;
 }
 

@@ -13,6 +13,7 @@
 #include "node/core/crash_file.h"
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
+#include "node/exec/background/cold_replicas.h"
 #include "node/exec/reads/cold_reads.h"
 #include "node/loop/job_pool.h"
 #include "node/modules/rehearsals/scratch_rows.h"
@@ -109,6 +110,12 @@ static bool can_rehearse(const struct apply_entry *entry)
     return op != NULL && !op->is_sweep && entry->payload.len <= SCRATCH_BYTES_MAX;
 }
 
+/* These come in bursts on cold pages, so they need no credits, and earn none for other commands. */
+static bool is_background(const struct node *node, const struct apply_entry *entry)
+{
+    return entry->kind == ENTRY_COMMAND && cold_replicas_measures(node, entry->payload);
+}
+
 static void set_counting(struct node *node, bool is_counting)
 {
     struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
@@ -122,7 +129,7 @@ static void set_counting(struct node *node, bool is_counting)
 
 void rehearsals_note_entry(struct node *node, const struct apply_entry *entry)
 {
-    set_counting(node, cold_reads_are_possible(node) && can_rehearse(entry));
+    set_counting(node, cold_reads_are_possible(node) && can_rehearse(entry) && !is_background(node, entry));
 }
 
 void rehearsals_count_faults(struct node *node)
@@ -148,13 +155,19 @@ static void rehearse(const struct rehearsal *rehearsal, struct state_reader *rea
         attempt.metadata.applied_index >= rehearsal->entry.index || state_is_tombstone(&attempt.metadata)) {
         return;
     }
-    long faults = thread_faults();
+    const struct node *node = rehearsal->owner->node;
+    const bool is_measured = is_background(node, &rehearsal->entry);
+    const uint64_t before = is_measured ? cold_replicas_thread_pages() : (uint64_t)thread_faults();
     attempt.outcome = mem_zalloc(sizeof *attempt.outcome);
     scratch_rows_init(&attempt.scratch, state_reader_rows(reader, rehearsal->partition));
     (void)check_trap_run_with(report_failed_check, run_command, &attempt);
     scratch_rows_close(&attempt.scratch);
     outcome_free(attempt.outcome);
-    add_credits(rehearsal->owner, thread_faults() - faults); /* the state writer is spared these */
+    if (is_measured) {
+        cold_replicas_note_rehearsal(node, rehearsal->partition, cold_replicas_thread_pages() - before);
+    } else {
+        add_credits(rehearsal->owner, thread_faults() - (long)before); /* the state writer is spared these */
+    }
     atomic_fetch_add(&rehearsal->owner->completed, 1);
 }
 
@@ -190,24 +203,29 @@ static void submit_entry(struct rehearsals *rehearsals, uint16_t partition, cons
     *rehearsal = (struct rehearsal){.job.work = work, .owner = rehearsals, .partition = partition, .entry = *entry};
     rehearsal->entry.payload.ptr = memcpy(rehearsal->payload, entry->payload.ptr, len);
     atomic_fetch_add(&rehearsals->waiting_bytes, len);
-    atomic_fetch_sub(&rehearsals->credits, 1);
+    atomic_fetch_sub(&rehearsals->credits, is_background(rehearsals->node, entry) ? 0 : 1);
     if (!job_submit(rehearsals->queue, &rehearsal->job)) {
         rehearsal_free(rehearsal);
     }
 }
 
-static bool is_wanted(const struct rehearsals *rehearsals)
+static bool has_credits(const struct rehearsals *rehearsals)
 {
-    return atomic_load(&rehearsals->credits) > 0 && atomic_load(&rehearsals->is_enabled);
+    return atomic_load(&rehearsals->credits) > 0;
 }
 
 void rehearsals_submit(struct node *node, const struct list *batches)
 {
     struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
-    for (struct list *link = batches->next; link != batches && is_wanted(rehearsals); link = link->next) {
+    if (!(has_credits(rehearsals) || cold_reads_are_possible(node)) || !atomic_load(&rehearsals->is_enabled)) {
+        return;
+    }
+    for (struct list *link = batches->next; link != batches; link = link->next) {
         const struct apply_batch *batch = container_of(link, struct apply_batch, link);
-        for (size_t i = 0; i < batch->len && is_wanted(rehearsals); i++) {
-            submit_entry(rehearsals, batch->group, &batch->entries[i]);
+        for (size_t i = 0; i < batch->len; i++) {
+            if (has_credits(rehearsals) || is_background(node, &batch->entries[i])) {
+                submit_entry(rehearsals, batch->group, &batch->entries[i]);
+            }
         }
     }
 }

@@ -4,6 +4,8 @@
  * the job pool also runs each waiting command against a snapshot, and discards its writes and its outcome. Such a
  * rehearsal reads nearly the pages that the command will need, and several run concurrently.
  *
+ * Background commands (struct op_background) are rehearsed whenever the state is partly on disk.
+ *
  * A rehearsal only fills the page cache: nothing waits for it or reads its result, and any may be left out. Its
  * snapshot lacks the entries that wait before it, so a crash in it proves nothing about the entry. It ends rehearsals
  * instead. */

@@ -55,10 +55,13 @@ def test_the_expiry_of_cold_rows_causes_no_rehearsal(node, monkeypatch):
     client = node.start().signup("ada")
     ok(client.put("/v1/topics/t", {}))
     ok(client.post("/v1/topics/t/messages", {"messages": [{"body": "m", "dedup_id": "d"}]}))
+    ok(client.post("/v1/reminders", reminder("first")))
+    settle(node)
+    before = node.metric(REHEARSALS)  # a new partition's backfills
     advance(node, seconds=122)
     wait("the sweep", lambda: "dedup_bytes" not in ok(client.get("/v1/topics/t")))
     post_all(client, "/v1/reminders", [reminder("hot")] * 200)
-    assert node.metric(REHEARSALS) == 0
+    assert node.metric(REHEARSALS) == before
 
 
 @pytest.mark.tsan

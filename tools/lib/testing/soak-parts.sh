@@ -38,6 +38,7 @@ part restores release:belfry,simulation_shim restores "restores return what was 
 part hung-store "$NODE" hung_store "a backup store that hangs for ten minutes"
 part healing release:belfry,simulation_shim healing "clusters in virtual time must repair themselves"
 part cold-pages release:belfry_hooks,simulation_shim cold_pages "moves, power cuts and upgrades with cold pages"
+part ageing release:belfry,belfry_hooks,simulation_shim ageing "a month passes over an installation with cold pages"
 part forming release:belfry,simulation_shim forming "nodes are restored, replaced and added in any order"
 part delivery release:belfry,simulation_shim delivery "listeners get every event, and waiting consumers every job"
 part repairs "$NODE,simulation_shim" repairs "removals, placement, and full and slow disks, in virtual time"
@@ -217,6 +218,11 @@ healing() {
 cold_pages() {
     step cold-pages tools/simulate --binary build/belfry_hooks --search healing --seed "$SEED" --minutes "$(scaled 4)" \
         --only cold-pages,upgrade,lost-disk,transient,add,compact
+}
+
+ageing() {
+    step ageing env AGEING_SIZE="$(scaled 4)" tools/simulate --pytest -p pytest_timeout tests/e2e/storage/ageing_test.py \
+        -k no_alarm_escapes
 }
 
 repairs() {

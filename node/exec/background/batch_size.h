@@ -1,0 +1,32 @@
+/* How many items a background command gets while a replica is partly on disk (page_budget.h). There is one of these for
+ * each operation in each partition.
+ *
+ * A burst of work begins at the `base` size, at which a command stays within COMMAND_PAGES even if all its pages are
+ * cold. While commands are full and no replica reads much for them, the size doubles four times a second, so work on
+ * pages in memory catches up. A command that reads too much takes all of that back. */
+#ifndef BELFRY_BACKGROUND_BATCH_SIZE_H
+#define BELFRY_BACKGROUND_BATCH_SIZE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { COMMAND_PAGES = 24, BATCH_ITEMS_MAX = 4096 };
+
+/* All zero at first, except for `base`. Times are on the boot clock. */
+struct batch_size {
+    unsigned base, items;
+    int64_t burst_until_ms;  /* a later command begins a new burst */
+    int64_t steady_until_ms; /* until then the size does not double or halve */
+    int64_t shrunk_until_ms; /* until then other replicas may report the command that has shrunk it */
+    int64_t cold_until_ms;
+};
+
+unsigned batch_size_next(struct batch_size *size, int64_t now_ms);
+/* A replica has read so many pages from its disk for one command. */
+void batch_size_note_pages(struct batch_size *size, uint64_t pages, int64_t now_ms);
+/* A command has ended. is_full: it would have taken more items. */
+void batch_size_note_end(struct batch_size *size, bool is_full, int64_t now_ms);
+/* Whether a replica has read any page for these commands within the last second. */
+bool batch_size_is_cold(const struct batch_size *size, int64_t now_ms);
+
+#endif

@@ -1,0 +1,353 @@
+/* Sends and receives the reports of nodes whose state is partly on disk. */
+#include "node/exec/background/cold_replicas.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+
+#include "cluster/layout_types.h"
+#include "node/core/identity.h"
+#include "node/core/metrics.h"
+#include "node/exec/background/batch_sizes.h"
+#include "node/exec/reads/cold_reads.h"
+#include "node/partition/command.h"
+#include "node/partition/commit_notices.h"
+#include "node/partition/partition.h"
+#include "node/peers/bodies.h"
+#include "node/peers/peers.h"
+#include "node/peers/renewals.h"
+
+enum { PEER_COLD_REPORT = 195 };
+enum { FRESH_MS = 1500, COSTS_BYTES_MAX = 4096, BLOCKS_PER_PAGE = 8 };
+
+struct applied_item {
+    struct fieldset set;
+    int64_t partition, index;
+};
+struct cost_item {
+    struct fieldset set;
+    int64_t partition, kind, op, pages;
+};
+struct cold_report {
+    struct fieldset set;
+    struct bytes applied; /* of struct applied_item, for each partition that the node holds */
+    struct bytes costs;   /* of struct cost_item, for each command that has read pages since the last report */
+};
+static const struct field applied_fields[] = {
+    FIELD_INT(1, applied_item, partition, 1, LAYOUT_PARTITIONS_MAX, FIELD_REQUIRED),
+    FIELD_INT(2, applied_item, index, 0, INT64_MAX, FIELD_REQUIRED), FIELDS_END};
+static const struct field cost_fields[] = {FIELD_INT(1, cost_item, partition, 0, LAYOUT_PARTITIONS_MAX, FIELD_REQUIRED),
+                                           FIELD_INT(2, cost_item, kind, 0, UINT8_MAX, FIELD_REQUIRED),
+                                           FIELD_INT(3, cost_item, op, 0, UINT8_MAX, FIELD_REQUIRED),
+                                           FIELD_INT(4, cost_item, pages, 0, INT64_MAX, FIELD_REQUIRED), FIELDS_END};
+static const struct field cold_report_fields[] = {
+    FIELD_OBJECTS(1, cold_report, applied, applied_fields, struct applied_item, 0, 0, 0),
+    FIELD_OBJECTS(2, cold_report, costs, cost_fields, struct cost_item, 0, 0, 0), FIELDS_END};
+
+static const uint64_t NOT_HELD = UINT64_MAX; /* as an applied index: nothing waits for it */
+
+struct cold_node {
+    uint64_t replica;
+    int64_t fresh_until_ms;
+    struct log_position missed; /* the node is given up until it has applied this */
+    uint64_t applied[LAYOUT_PARTITIONS_MAX + 1];
+};
+
+struct cold_replicas {
+    atomic_bool has_scanned;            /* until then, any of this node's pages may be on the disk */
+    atomic_int_fast64_t fresh_until_ms; /* the latest of the peers' */
+    atomic_uint generation;
+    atomic_bool is_report_due;
+    atomic_uint_fast64_t pages_total, rehearsed_pages[LAYOUT_PARTITIONS_MAX + 1];
+    bool has_applied; /* the state writer's alone */
+    pthread_mutex_t mutex;
+    struct log_position own_missed;
+    struct buf costs; /* for the next report */
+    size_t len;
+    struct cold_node *peers[LIMIT_PEERS];
+};
+
+static struct cold_replicas *replicas_of(const struct node *node)
+{
+    return module_state(node, &cold_replicas_module);
+}
+
+static void lock(struct cold_replicas *replicas)
+{
+    CHECK(pthread_mutex_lock(&replicas->mutex) == 0);
+}
+
+static void unlock(struct cold_replicas *replicas)
+{
+    CHECK(pthread_mutex_unlock(&replicas->mutex) == 0);
+}
+
+/* ---- what is known ---- */
+
+static uint64_t own_index(const struct node *node, unsigned partition)
+{
+    const bool is_cold = !atomic_load(&replicas_of(node)->has_scanned) || cold_reads_are_possible(node);
+    const struct partition *own = &node->partitions[partition];
+    return is_cold && !partition_is_remote(own) ? partition_carried_out(own) : NOT_HELD;
+}
+
+static uint64_t peer_index(const struct cold_node *peer, unsigned partition, int64_t now_ms)
+{
+    return now_ms < peer->fresh_until_ms ? peer->applied[partition] : NOT_HELD;
+}
+
+bool cold_replicas_exist(const struct node *node, unsigned partition)
+{
+    struct cold_replicas *replicas = replicas_of(node);
+    if (partition == 0) {
+        return false;
+    }
+    const int64_t now_ms = clock_boot_ms(node->clock);
+    bool exists = own_index(node, partition) != NOT_HELD;
+    if (!exists && now_ms < atomic_load(&replicas->fresh_until_ms)) {
+        lock(replicas);
+        for (size_t i = 0; i < replicas->len && !exists; i++) {
+            exists = peer_index(replicas->peers[i], partition, now_ms) != NOT_HELD;
+        }
+        unlock(replicas);
+    }
+    return exists;
+}
+
+/* Returns whether any node is still awaited. */
+static bool find_awaited(const struct node *node, struct log_position entry, bool gives_up)
+{
+    struct cold_replicas *replicas = replicas_of(node);
+    const int64_t now_ms = clock_boot_ms(node->clock);
+    lock(replicas);
+    struct log_position *missed = &replicas->own_missed;
+    bool is_awaited =
+        own_index(node, entry.partition) < entry.index && own_index(node, missed->partition) >= missed->index;
+    if (is_awaited && gives_up) {
+        *missed = entry;
+    }
+    for (size_t i = 0; i < replicas->len; i++) {
+        struct cold_node *peer = replicas->peers[i];
+        if (peer_index(peer, entry.partition, now_ms) < entry.index &&
+            peer->applied[peer->missed.partition] >= peer->missed.index) {
+            is_awaited = true;
+            if (gives_up) {
+                peer->missed = entry;
+            }
+        }
+    }
+    unlock(replicas);
+    return is_awaited;
+}
+
+bool cold_replicas_have_applied(const struct node *node, struct log_position entry)
+{
+    return !find_awaited(node, entry, false);
+}
+
+void cold_replicas_give_up(const struct node *node, struct log_position entry)
+{
+    (void)find_awaited(node, entry, true);
+}
+
+unsigned cold_replicas_generation(const struct node *node)
+{
+    return atomic_load(&replicas_of(node)->generation);
+}
+
+/* ---- measuring ---- */
+
+/* Faults leave out what was read ahead, and not every file system counts blocks. */
+uint64_t cold_replicas_thread_pages(void)
+{
+    struct rusage usage;
+    if (getrusage(RUSAGE_THREAD, &usage) != 0) {
+        return 0;
+    }
+    return (uint64_t)MAX(usage.ru_majflt, usage.ru_inblock / BLOCKS_PER_PAGE);
+}
+
+bool cold_replicas_measures(const struct node *node, struct bytes payload)
+{
+    const struct op *op = cold_reads_are_possible(node) ? command_op(payload) : NULL;
+    return op != NULL && op->background.pages_each > 0;
+}
+
+void cold_replicas_note_rehearsal(const struct node *node, unsigned partition, uint64_t pages)
+{
+    atomic_fetch_add(&replicas_of(node)->rehearsed_pages[partition], pages);
+}
+
+void cold_replicas_note_applied(const struct node *node, unsigned partition, struct bytes payload, uint64_t pages)
+{
+    struct cold_replicas *replicas = replicas_of(node);
+    const struct batch_key key = {partition, command_kind(payload), command_op(payload)->tag};
+    replicas->has_applied = true;
+    pages += atomic_exchange(&replicas->rehearsed_pages[partition], 0);
+    if (pages == 0) {
+        return;
+    }
+    atomic_fetch_add(&replicas->pages_total, pages);
+    batch_sizes_note_pages(node, key, pages);
+    const struct cost_item cost = {body_all(cost_fields), partition, key.kind, key.op, (int64_t)pages};
+    lock(replicas);
+    if (replicas->costs.len < COSTS_BYTES_MAX) {
+        field_objects_add(&replicas->costs, cost_fields, &cost);
+    }
+    unlock(replicas);
+}
+
+void cold_replicas_note_shown(const struct node *node)
+{
+    struct cold_replicas *replicas = replicas_of(node);
+    if (UNLIKELY(replicas->has_applied)) {
+        replicas->has_applied = false;
+        atomic_fetch_add(&replicas->generation, 1);
+        atomic_store(&replicas->is_report_due, true);
+        worker_wake(&node->workers[0].worker);
+    }
+}
+
+/* ---- reports ---- */
+
+static void send_report(struct node_worker *worker)
+{
+    const struct node *node = worker->node;
+    struct cold_replicas *replicas = replicas_of(node);
+    struct buf applied = {0}, body = {0};
+    lock(replicas);
+    struct buf costs = replicas->costs;
+    replicas->costs = (struct buf){0};
+    unlock(replicas);
+    for (unsigned p = 1; p < node->partitions_len; p++) {
+        const uint64_t index = own_index(node, p);
+        if (index != NOT_HELD) {
+            field_objects_add(&applied, applied_fields,
+                              &(struct applied_item){body_all(applied_fields), p, (int64_t)index});
+        }
+    }
+    body_pack(&body, cold_report_fields,
+              &(struct cold_report){.applied = buf_bytes(&applied), .costs = buf_bytes(&costs)});
+    peers_broadcast(worker, PEER_COLD_REPORT, buf_bytes(&body));
+    if (costs.len > 0) {
+        commit_notices_want(worker); /* leaders wait for this node, so it must not wait for their heartbeats */
+    }
+    buf_free(&applied);
+    buf_free(&costs);
+    buf_free(&body);
+}
+
+/* A full table gives the place of the node that has been silent longest. */
+static struct cold_node *find_peer(struct cold_replicas *replicas, uint64_t replica)
+{
+    struct cold_node *place = NULL;
+    for (size_t i = 0; i < replicas->len; i++) {
+        struct cold_node *peer = replicas->peers[i];
+        if (peer->replica == replica) {
+            return peer;
+        }
+        if (place == NULL || peer->fresh_until_ms < place->fresh_until_ms) {
+            place = peer;
+        }
+    }
+    if (place == NULL || replicas->len < LIMIT_PEERS) {
+        place = replicas->peers[replicas->len++] = mem_alloc(sizeof *place);
+    }
+    *place = (struct cold_node){.replica = replica};
+    return place;
+}
+
+static void store_applied(struct cold_node *peer, struct bytes items)
+{
+    for (size_t p = 0; p < ARRAY_LEN(peer->applied); p++) {
+        peer->applied[p] = NOT_HELD;
+    }
+    for (struct bytes packed; field_objects_next(&items, &packed);) {
+        struct applied_item item = {0};
+        if (body_unpack(applied_fields, packed, &item) == OK) {
+            peer->applied[item.partition] = (uint64_t)item.index;
+        }
+    }
+}
+
+static void on_report(struct node_worker *worker, const struct link_hello *from, struct bytes body)
+{
+    const struct node *node = worker->node;
+    struct cold_replicas *replicas = replicas_of(node);
+    struct cold_report report = {0};
+    if (body_unpack(cold_report_fields, body, &report) != OK) {
+        return;
+    }
+    for (struct bytes packed; field_objects_next(&report.costs, &packed);) {
+        struct cost_item cost = {0};
+        if (body_unpack(cost_fields, packed, &cost) == OK) {
+            const struct batch_key key = {(unsigned)cost.partition, (uint8_t)cost.kind, (uint8_t)cost.op};
+            batch_sizes_note_pages(node, key, (uint64_t)cost.pages);
+        }
+    }
+    lock(replicas);
+    struct cold_node *peer = find_peer(replicas, replica_of(from->node));
+    peer->fresh_until_ms = clock_boot_ms(node->clock) + FRESH_MS;
+    atomic_store(&replicas->fresh_until_ms, peer->fresh_until_ms);
+    store_applied(peer, report.applied);
+    unlock(replicas);
+    atomic_fetch_add(&replicas->generation, 1);
+}
+
+/* ---- the module ---- */
+
+/* It follows the tick of cold_reads.c. */
+static void tick(struct node_worker *worker)
+{
+    atomic_store(&replicas_of(worker->node)->has_scanned, true);
+    if (cold_reads_are_possible(worker->node) && (renewals_are_due(worker) || tick_links_are_unsettled(worker))) {
+        send_report(worker);
+    }
+}
+
+static void turn_end(struct node_worker *worker)
+{
+    atomic_bool *is_due = &replicas_of(worker->node)->is_report_due;
+    if (UNLIKELY(atomic_load_explicit(is_due, memory_order_relaxed)) && worker->worker.index == 0 &&
+        worker->is_ticking) {
+        atomic_store(is_due, false);
+        send_report(worker);
+    }
+}
+
+static void write_metrics(struct node *node, struct buf *out)
+{
+    metrics_single(out, "belfry_background_pages_read_total", "counter",
+                   "Pages that this node has read from the disk to apply background commands.",
+                   (double)atomic_load(&replicas_of(node)->pages_total));
+}
+
+static void *create(struct node *node)
+{
+    struct cold_replicas *replicas = mem_zalloc(sizeof *replicas);
+    (void)node;
+    CHECK(pthread_mutex_init(&replicas->mutex, NULL) == 0);
+    return replicas;
+}
+
+static void destroy(void *state)
+{
+    struct cold_replicas *replicas = state;
+    for (size_t i = 0; i < replicas->len; i++) {
+        free(replicas->peers[i]);
+    }
+    buf_free(&replicas->costs);
+    (void)pthread_mutex_destroy(&replicas->mutex);
+    free(replicas);
+}
+
+static const struct module_message messages[] = {{PEER_COLD_REPORT, on_report, cold_report_fields}, {0}};
+
+struct module cold_replicas_module = {.create = create,
+                                      .destroy = destroy,
+                                      .tick = tick,
+                                      .needs_storage = true,
+                                      .turn_end = {[TURN_BEFORE_FLUSH] = turn_end},
+                                      .metrics = write_metrics,
+                                      .messages = messages};

@@ -1,0 +1,204 @@
+"""The budget of cold pages allows for colder followers and a held upgrade, and starves no background work."""
+import contextlib
+import random
+import threading
+from pathlib import Path
+
+import pytest
+
+from cold_pages import COLD, TEXT, TURN_PAGES_MAX, Pages, add_reminders, date_in, records
+from harness import Cluster, Node, wait
+from harness.bulk import post_all
+from harness.client import ok
+from harness.hooks import advance, settle
+from harness.records import partition_of
+from two_sets import FLAGS as TWO_SETS, TwoSets, served
+
+pytestmark = pytest.mark.needs("simulation")
+
+FLAGS = ("--partitions", "6", "--workers", "2", "--limits", "off")
+ACCOUNTS, EACH = 18, 64
+
+
+@pytest.fixture
+def node():
+    with contextlib.closing(Node(*FLAGS)) as node:
+        node.prefix = COLD
+        yield node
+
+
+@pytest.fixture
+def cluster():
+    """Only the last node is partly on disk."""
+    with Cluster(3, *FLAGS, start=False) as cluster:
+        cold = cluster.nodes[2]
+        cold.prefix = [*COLD, f"STALL_STATE={cold.dir}/stall"]
+        cluster.start()
+        yield cluster
+
+
+def add_burst(target, node, keys=None):
+    """They are due in an hour."""
+    for number in range(ACCOUNTS):
+        add_reminders(node.signup(f"user{number}"), EACH, keys, due_at=date_in(target, hours=1))
+
+
+def chill(node):
+    settle(node, 120)
+    node.stop()
+    node.start()
+
+
+def chill_last(cluster):
+    settle(cluster, 120)
+    cluster.stop(2)
+    cluster.start()
+    cluster.wait("the cold node leads some partitions again", lambda: min(cluster.wait_led(7)) >= 2, 120)
+
+
+def commands(node, kind, op):
+    return node.metrics().total("belfry_commands_total", kind=kind, op=op)
+
+
+def test_warm_leaders_wait_for_a_cold_follower(cluster):
+    add_burst(cluster, cluster.nodes[0])
+    for span, events in ({"hours": 2}, ACCOUNTS * EACH), ({"days": 8}, 0):
+        chill_last(cluster)
+        advance(cluster, **span)
+        settle(cluster, 120)
+        pages = Pages().add(cluster.nodes[2])
+        assert [records(node, "events") for node in cluster.nodes] == [events] * 3
+        assert pages.costly_entries() == {} and 0 < pages.turn <= TURN_PAGES_MAX
+        assert cluster.nodes[2].metric("belfry_background_pages_read_total") > TURN_PAGES_MAX
+
+
+def test_a_follower_whose_disk_hangs_stops_no_reminder(cluster):
+    warm = cluster.nodes[0]
+    users = [warm.signup(f"user{number}") for number in range(ACCOUNTS)]
+    chill_last(cluster)
+    users = [user for user in users if partition_of(user.user["id"]) not in cluster.leads(2)]
+    for user in users:
+        add_reminders(user, EACH, due_at=date_in(cluster, minutes=1))
+    settle(cluster)
+    stall = Path(cluster.nodes[2].dir, "stall")
+    stall.touch()
+    try:
+        advance(cluster, seconds=70)
+        wait("all have fired", lambda: records(warm, "events") == len(users) * EACH > 0, 10)
+    finally:
+        stall.unlink()
+
+
+def test_a_held_upgrade_sizes_firing_and_expires_one_partition_at_a_time(node):
+    node.prefix = [*COLD, "HELD_VERSION=7"]
+    add_burst(node, node.start())
+    chill(node)
+    advance(node, hours=2)
+    settle(node, 120)
+    firing = Pages().add(node)
+    assert firing.costly_entries() == {} and firing.turn <= TURN_PAGES_MAX
+    assert records(node, "events") == ACCOUNTS * EACH
+    chill(node)
+    advance(node, days=8)
+    settle(node, 120)
+    expiry = Pages().add(node)
+    assert expiry.turn < expiry.entries["expiry erase"] + 20 and expiry.entries["expiry erase"] > 50
+    assert records(node, "events") == 0
+
+
+def test_a_request_erases_few_expired_keys(node):
+    client = node.start().signup("ada")
+    add_reminders(client, 600, random.Random(1))
+    chill(node)
+    advance(node, days=1, seconds=5)  # the alarm waits for a minute
+    client = node.login("ada")
+    post_all(client, "/v1/reminders", [{"title": "hot"}] * 32)
+    assert 10 < Pages().add(node).entries["reminders do_create"] <= 64
+
+
+def test_a_backlog_in_memory_gets_large_commands(node):
+    client = node.start().signup("ada")
+    ok(client.put("/v1/topics/t", {"retention_ms": 60_000}))
+    post_all(client, "/v1/topics/t/messages", [{"messages": [{"body": "m"}] * 1000}] * 30)
+    advance(node, minutes=5)
+    settle(node, 120)
+    assert ok(client.get("/v1/topics/t"))["messages"] == 0
+    assert 30 < commands(node, "queue", "do_ring") < 400  # at the size of a cold one they would be 5,000
+
+
+@contextlib.contextmanager
+def writing(client):
+    """Sends one write after the other."""
+    ended = threading.Event()
+
+    def write():
+        while not ended.is_set():
+            client.post("/v1/reminders", {"title": "t", "content": TEXT})
+            ended.wait(0.02)
+    thread = threading.Thread(target=write)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
+
+
+def test_all_kinds_of_work_go_on_beside_a_mass_deletion(node):
+    node.prefix = ["env", "COLD_PAGES=5000"]
+    add_burst(node, node.start(), random.Random(1))
+    advance(node, hours=2)
+    ada, bob = node.signup("ada"), node.signup("bob")
+    add_reminders(ada, 4 * EACH, due_at=date_in(node, days=7))
+    space = "/v1/spaces/" + ok(ada.post("/v1/spaces", {"name": "Doomed"}))["id"]
+    channel = ok(ada.post(space + "/channels", {"name": "c"}))["id"]
+    post_all(ada, f"/v1/channels/{channel}/messages", [{"text": TEXT}] * 2000)
+    ok(ada.put("/v1/friends/bob"))
+    ok(bob.put("/v1/friends/ada"))
+    chill(node)
+    assert records(node, "events") >= ACCOUNTS * EACH
+    advance(node, days=8)
+    ada, bob = node.login("ada"), node.login("bob")
+    ok(ada.put("/v1/topics/jobs", {}))
+    ok(ada.put("/v1/topics/jobs/groups/g", {}))
+    ok(ada.post("/v1/topics/jobs/messages", {"messages": [{"body": "job"}]}))
+    ok(ada.delete(space))
+    with writing(node.login("user0")):
+        receive = {"max": 1, "visibility_ms": 1000, "wait_ms": 5000}
+        attempts = [ok(ada.post("/v1/topics/jobs/groups/g/receive", receive))["messages"][0]["attempt"] for _ in "12"]
+        assert attempts == [1, 2]
+        path = "/v1/reminders/" + ok(ada.post("/v1/reminders", {"title": "t", "assignee": "bob"}))["id"]
+        wait("the relay has told the assignee", lambda: bob.get(path).status == 200, 5)
+        ok(bob.delete("/v1/users/me"))
+        wait("all have fired", lambda: len(ada.items("/v1/reminders?scope=ringing&limit=200")) == 4 * EACH, 60, 2)
+        assert records(node, "channel_messages") > 0, "all of this has happened beside the deletion"
+        wait("the old events have expired", lambda: records(node, "events") < 5 * EACH, 60, 0.5)
+        wait("the messages are erased", lambda: records(node, "channel_messages") == 0, 60, 0.5)
+    assert Pages().add(node).turn <= TURN_PAGES_MAX
+
+
+@pytest.mark.failover
+def test_a_partition_that_is_down_holds_no_budget():
+    with Cluster(6, *TWO_SETS, start=False) as cluster:
+        for node in cluster.nodes:
+            node.prefix = COLD
+        cluster.start()
+        sets = TwoSets(cluster)
+        ada, leaver = sets.signup("ada", sets.kept), sets.signup("leaver", sets.kept)
+        away = sets.signup("away", sets.lost)
+        ok(ada.put("/v1/friends/away"))
+        ok(away.put("/v1/friends/ada"))
+        due_at = date_in(cluster, minutes=5)
+        add_reminders(ada, EACH, due_at=due_at, assignee="away")
+        add_reminders(ada, 4 * EACH, due_at=due_at)
+        settle(cluster, 120)
+        sets.lose()
+        served(sets.node, ada.token, "GET", "/v1/reminders?limit=1&consistency=local")
+        leaver.delete("/v1/users/me")  # it needs every partition, so its alarm tries again and again
+        advance(cluster, minutes=6)
+        holder = next(node for node in sets.survivors if records(node, "reminders") >= 5 * EACH)
+        wait("all have fired", lambda: records(holder, "events") >= 5 * EACH, 15, 0.5)
+        cluster.start()
+        settle(cluster, 120)
+        assert len(sets.node.login("away").items("/v1/reminders?scope=ringing")) == EACH
+        assert sets.node.client().post("/v1/auth/login", {"login": "leaver", "password": "correct horse"}).status == 401
