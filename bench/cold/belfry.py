@@ -1,16 +1,16 @@
 """belfry nodes with the seeded state."""
 import concurrent.futures
 import contextlib
+import dataclasses
 import random
-import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from cold import seed
 from cold.hot_user import Connection
 from cold.systems import CONSUMERS, POLL_S, WRITERS, ColdSystem
-from core import programs
-from core.requests import random_text, send_to
+from core import loads, programs
+from core.requests import DATE, KEY, VALUE, post
 from core.trial import Trial
 from harness import Client, wait
 from harness.client import ok
@@ -35,6 +35,7 @@ class ColdBelfry(ColdSystem):
                 node.flags[node.flags.index("--join") + 1] = ",".join(peer.peer_listen for peer in self.nodes[:3])
             if i < 3:
                 seed.copy(source / str(i), node.data)
+                Path(node.data, "clock").unlink()  # it is of another device, and may be longer than the new one
                 if not in_memory:
                     own.evict()  # a cached page counts for the cgroup that read it first
         for node in self.nodes[:3]:
@@ -128,16 +129,12 @@ class ColdBelfry(ColdSystem):
     def back_up(self) -> None:
         self.command(0, "backup", "-", "--key-file", self.key_file)
 
-    def prepare_writes(self, count: int) -> Callable[[], float]:
-        chance, port = random.Random(2), self.nodes[0].port
-        names = [f"user{n}" for n in chance.choices(range(self.size.accounts), k=count)]
-        writes = [(port, seed.reminder(token, chance, random_text(seed.CONTENT_BYTES)))
-                  for token in seed.tokens([port], names)]
+    def prepare_writes(self) -> Callable[[int], int]:
+        port, body = self.nodes[0].port, {"title": "Call the dentist", "content": VALUE, "due_at": DATE}
+        tokens = seed.tokens([port], [f"user{n}" for n in range(self.size.accounts)])
+        writes = [dataclasses.replace(post("/v1/reminders", token, body), idempotency_key=KEY)
+                  for token in random.Random(2).sample(tokens, len(tokens))]
         self.stop()  # or the sign-ins' rows would still be in the node's own memory
         self.start()
-
-        def write() -> float:
-            began = time.monotonic()
-            send_to(writes, WRITERS)
-            return count / (time.monotonic() - began)
-        return write
+        return lambda seconds: loads.generate(self.trial.options.binary, "http", {port: writes}, seconds,
+                                              WRITERS).succeeded

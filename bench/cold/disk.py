@@ -53,6 +53,9 @@ class Disk:
         reads.seconds = time.monotonic() - began
         reads.in_flight = read_ns / 1e9 / reads.seconds
 
+    def read_count(self) -> int:
+        return int(CONTROL.unpack_from(self.control)[1])
+
     def watch(self, path: Path) -> None:
         """Counts the reads of the blocks that this file has now separately."""
         extents = programs.run("filefrag", "-sv", f"-b{BLOCK_BYTES}", str(path))

@@ -100,16 +100,17 @@ def busy_backup(trial: Trial) -> Figures:
 
 
 def writes(trial: Trial) -> Figures:
-    """A fixed number of writes, since the indexes warm up: in a fixed time, a faster system would get warmer."""
+    """Minutes of them, so that flushes and checkpoints are part of it. A burst only loads the indexes once."""
     with opened(trial) as system:
-        count = system.size.accounts // 3
-        write = system.prepare_writes(count)
+        write = system.prepare_writes()
         system.make_cold()
-        hot = HotUser(system.connect_hot_user)
+        size, hot = system.state_bytes(), HotUser(system.connect_hot_user)
         with hot.sending(), system.disks[0].metered() as reads:
-            rate = write()
-    yield "cold writes/s", rate
+            count = write(trial.seconds)
+        growth = system.state_bytes() - size
+    yield "cold writes/s", count / trial.seconds
     yield "cold writes: disk reads for each", reads.count / count
+    yield "cold writes: growth of the state for each, bytes", growth / count
     yield "cold writes: reads in flight (read time over elapsed)", reads.in_flight
     yield from hot.figures("cold writes")
 

@@ -10,7 +10,7 @@ from cold import seed
 from cold.hot_user import Connection
 from cold.systems import CONSUMERS, WRITERS, ColdSystem
 from core import programs
-from core.requests import random_text
+from core.requests import VALUE_BYTES, random_text
 from core.trial import Trial
 from peers.postgresql import Postgresql
 
@@ -87,14 +87,14 @@ class ColdPostgresql(ColdSystem):
         request(True)  # waits for the connection
         return request
 
-    def pgbench(self, script: str, clients: int, each: int) -> float:
-        """Returns the transactions a second, without the time to connect."""
+    def pgbench(self, script: str, clients: int, length: str) -> int:
+        """`length` is the option for a time, or for a number for each client. Returns the number of transactions."""
         output = programs.run(self.server.path("pgbench"), *self.server.address(), "-n", "-M", "prepared", "-f", "-",
-                              f"-c{clients}", f"-t{each}", "postgres", stdin=script)
-        return float(re.findall(r"^tps = ([\d.]+)", output, re.M)[0])
+                              f"-c{clients}", length, "postgres", stdin=script)
+        return int(re.findall(r"^number of transactions actually processed: (\d+)", output, re.M)[0])
 
     def drain(self, batches: int) -> None:
-        self.pgbench(CONSUME, CONSUMERS, batches)
+        self.pgbench(CONSUME, CONSUMERS, f"-t{batches}")
 
     def delete_topic(self) -> None:
         self.server.sql("DELETE FROM jobs WHERE topic = 0")
@@ -102,9 +102,11 @@ class ColdPostgresql(ColdSystem):
     def back_up(self) -> None:
         self.run_limited([self.server.path("pg_basebackup"), *self.server.address(), "-D-", "-Ft", "-Xfetch", "-cfast"])
 
-    def prepare_writes(self, count: int) -> Callable[[], float]:
+    def prepare_writes(self) -> Callable[[int], int]:
         """Each connection is a process, so it gets only as many as its memory allows, as behind a pooler."""
         clients = min(WRITERS, self.memory_mib // 8)
-        script = f"""INSERT INTO reminders (owner, title, content, due)
-            VALUES (random(1, {self.size.accounts}), 'Call the dentist', '{random_text(seed.CONTENT_BYTES)}', {DUE});"""
-        return lambda: self.pgbench(script, clients, max(1, count // clients))
+        self.server.sql("ALTER TABLE reminders ADD key uuid; "
+                        "CREATE UNIQUE INDEX ON reminders (key) WHERE key IS NOT NULL")
+        script = f"""INSERT INTO reminders (owner, title, content, due, key) VALUES (random(1, {self.size.accounts}),
+            'Call the dentist', '{random_text(VALUE_BYTES)}', {DUE}, uuidv7());"""
+        return lambda seconds: self.pgbench(script, clients, f"-T{seconds}")

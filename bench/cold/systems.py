@@ -94,5 +94,6 @@ class ColdSystem(abc.ABC):
         """Makes a full backup, and discards it."""
 
     @abc.abstractmethod
-    def prepare_writes(self, count: int) -> Callable[[], float]:
-        """Returns a function that creates so many reminders for random accounts, and returns their rate."""
+    def prepare_writes(self) -> Callable[[int], int]:
+        """Returns a function that creates dated reminders with a key, for random accounts and for so many seconds. It
+        returns their number."""

@@ -122,7 +122,12 @@ TARGETS = [
     *(Target(f"{work}: hot write p50 over alone", floor=5, goal=2)
       for work in ("delete a topic", "replace a node", "backup beside requests")),
     Target("backup of an idle node: MB/s", BASELINE, floor=3, goal=10, gain_over="0.6.0"),
-    Target("cold writes/s", BASELINE, 2.5, gain_over="0.6.0"),
+    *(Target(f"{work}: {figure}", floor=floor, goal=goal) for work in ("firing", "expiry") for figure, floor, goal in (
+        ("failed requests", 0, None), ("unready nodes", 0, None), ("new terms", None, 0),
+        ("most faults of a state writer during a hot write", 250, 100))),
+    Target("firing: time, s", BASELINE, 1.1),
+    Target("cold writes/s", BASELINE, 1 - NOISE, goal=1.4),
+    Target("cold writes: growth of the state for each, bytes", BASELINE, 1.5),
     Target("cold writes/s", "PostgreSQL", goal=1),
     Target("cold writes: reads in flight *", floor=3, more_is_better=True),
     Target("cold GET: bytes read", BASELINE, floor=1.05, goal=1),

@@ -12,7 +12,7 @@ import re
 import time
 from pathlib import Path
 
-from cold import disk, one_node, procedures, seed, systems
+from cold import disk, one_node, procedures, seed, systems, timers
 from core import MIB, Failed, loads
 from core.belfry import Belfry
 from core.flags import AddFlag, positive
@@ -21,7 +21,7 @@ from core.servers import data_device
 from core.trial import Figures, Row, Trial
 from peers.postgresql import Postgresql
 
-PROGRAMS = [disk.PROGRAM]
+PROGRAMS = [disk.PROGRAM, timers.PROGRAM, "bench_store_load"]
 PAGE, STATE_PER_MEMORY = 4096, 4
 CONTENT, PAGES_PER_REMINDER = "<random:7000>", 2
 RATE, CONNECTIONS, WARM_UP_S, OVERLAP_S = 1000, 32, 2, 0.5
@@ -77,10 +77,11 @@ def cold(trial: Trial) -> Figures:
     yield "cold GET: p99, ms", from_disk.p99_ms
 
 
-BESIDE_POSTGRESQL = [one_node.graceful_start, one_node.drain, one_node.delete, one_node.backup, one_node.busy_backup,
-                     one_node.writes]
+BESIDE_POSTGRESQL = [one_node.graceful_start, one_node.drain, one_node.delete, one_node.backup, one_node.busy_backup]
 ALONE = [one_node.start, one_node.point_reads, procedures.replace, procedures.moves, procedures.repair,
-         procedures.upgrade, procedures.compaction, procedures.restore, procedures.export]
+         procedures.upgrade, procedures.compaction, procedures.restore, procedures.export, timers.firing,
+         timers.expiry]
 ROWS = [Row("cold", cold, rounds=3, seconds=3),
         *(Row("cold_" + row.__name__, row, [Postgresql], rounds=1, seconds=0) for row in BESIDE_POSTGRESQL),
+        Row("cold_writes", one_node.writes, [Postgresql], rounds=1, seconds=180),
         *(Row("cold_" + row.__name__, row, rounds=1, seconds=0) for row in ALONE)]
