@@ -117,6 +117,8 @@ def assert_schedule(found, due, rule, remark):
 # ---- Todoist ----
 
 DATES = [
+    ("May 4 1730", "", "", "Not understood"), ("4 May 0930", "", "", "Not understood"),
+    ("4 May at 1730", "2059-05-04T17:30", "", "no year"),
     ("4 Jan", "2059-01-04", "", "no year"), ("Dec 31", "2059-12-31", "", "no year"),
     ("1 Jan 00:00", "2059-01-01T00:00", "", "no year"), ("Mar 4 5pm", "2059-03-04T17:00", "", "no year"),
     ("4-Mar", "2059-03-04", "", "no year"), ("4 févr. à 9h", "2059-02-04T09:00", "", "no year"),
@@ -238,6 +240,7 @@ TODOIST_ALARMS = [
     (AT_TEN, [reminder(-5)], AT_TEN, 0, "Alarm: relative, -5", "Not understood"),
     (AT_TEN, [{"TYPE": "reminder", "REMINDER_TYPE": "location"}], AT_TEN, 0, "", "at a place"),
     ("2059-07-04", [reminder("3 Juli 2059 18:00", REMINDER_DATE_LANG="de")], "2059-07-04", 900, "", ""),
+    ("2059-07-04", [reminder("4 Jul 2059 17:00")], "2059-07-04", 0, "Alarm: 2059-07-04 19:00", "one alert"),
     ("", [reminder("4 Jul 2059 10:00")], AT_TEN, 0, "", ""),
     ("", [reminder("5 Jul 2059 10:00"), reminder(AT_TEN)], AT_TEN, 0, "Alarm: 2059-07-05 12:00", "one alert"),
     ("", [reminder(30)], "", 0, "Alarm: 30 minutes before", "Kept in the note"),
@@ -267,17 +270,18 @@ MARKDOWN = [
     {"TYPE": "note", "CONTENT": "Begun", "DATE": "2026-11-25 23:10:31+0000"},
     {"TYPE": "note", "CONTENT": ' [[file {"file_name":"a.pdf","file_url":"https://example.org/a.pdf"}]]'},
     task("[Part 2](https://example.org/2)", INDENT=2), task("2**3**4 a[0](1) **now**"),
-    task("Long [link](https://example.org/" + "x" * 200 + ")"),
+    task("Long [link](https://example.org/" + "x" * 200 + ")"), task("[[Bug] It fails](https://example.org/3)"),
 ]
 
 
 def test_texts_read_as_if_they_were_typed(console):
-    about, guide, formula, long = console.reminders(todoist(*MARKDOWN))
+    about, guide, formula, long, bug = console.reminders(todoist(*MARKDOWN))
     assert about["title"] == "About · 2026-11-25"
     assert guide == {"title": "Read the guide", "steps": [{"text": "Part 2"}], "remarks": "", "content": (
         "Soon, see this (https://example.org/b_(c))\nBegun · 2026-11-26\na.pdf https://example.org/a.pdf\n"
         "https://example.org/a\nhttps://example.org/2")}
     assert (formula["title"], long["title"], long["remarks"]) == ("2**3**4 a[0](1) now", "Long link", "")
+    assert (bug["title"], bug["content"]) == ("[Bug] It fails", "https://example.org/3")
 
 
 def test_dates_without_a_year_get_one_remark_for_the_file(console):
@@ -389,6 +393,7 @@ ALARMS = [
     (DAY + WHEN_DUE, "2059-07-04", 0, "", ""), (DAY + alarm(";RELATED=END:-P1D"), "2059-07-04", 1440, "", ""),
     (DAY + alarm(":-PT15H"), "2059-07-04", 1440, "", ""), (DAY + alarm(":-PT6H"), "2059-07-04", 900, "", ""),
     (DAY + alarm(":PT9H"), "2059-07-04", 0, "", ""), (DAY + alarm(":-P1W"), "2059-07-04", 7 * 1440, "", ""),
+    (DAY + alarm(":PT17H"), "2059-07-04", 0, "Alarm: 2059-07-04 17:00", "one alert"),
     ("DUE;VALUE=DATE:20590330" + alarm(":-P1D"), "2059-03-30", 1440, "", ""),  # the clocks change in that night
     (DAY + "|DTSTART;VALUE=DATE:20590702" + alarm(":PT0S"), "2059-07-04", 2880, "Start: 2059-07-02", "Start"),
     (DAY + "|DTSTART;TZID=America/Bogota:20590704T000000" + alarm(":PT0S"), "2059-07-04", 0, "", ""),

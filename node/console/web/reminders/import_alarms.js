@@ -20,11 +20,18 @@ export const ringsAt = ({ due_at, time_zone }) =>
 export const keepAlarm = (task, beforeMs, reason = "importAlarm") =>
   task.keepInNote(`Alarm: ${durationInWords(beforeMs, "en")} before`, reason)
 
-/** times: when the alarms of a task with a date ring. One at the due time needs no alert. */
+const keepAlarmAt = (task, at) => task.keepInNote("Alarm: " + clockText(at), "importAlarm")
+
+const isOnDueDay = ({ due_at, time_zone }, at) =>
+  !due_at.includes("T") && at < instantIn(time_zone, Date.parse(due_at) + DAY_MS)
+
+/** times: when the alarms of a task with a date ring. One at the due time needs no alert. One later on the day of an
+ * all-day task is the user's choice, not a program's notice that it is overdue, so it stays in the note. */
 export function setAlert(task, times) {
   const rings = minuteOf(ringsAt(task.fields))
   for (const beforeMs of new Set(times.map(at => rings - minuteOf(at)).sort((a, b) => a - b))) {
-    if (beforeMs < 0) task.remarkOnFile("importLateAlarms")
+    if (beforeMs < 0 && isOnDueDay(task.fields, rings - beforeMs)) keepAlarmAt(task, rings - beforeMs)
+    else if (beforeMs < 0) task.remarkOnFile("importLateAlarms")
     else if (beforeMs > ALERT_MS_MAX || task.fields.alert_before_ms) keepAlarm(task, beforeMs)
     else if (beforeMs > 0) task.fields.alert_before_ms = beforeMs
   }
@@ -34,7 +41,7 @@ export function setAlert(task, times) {
 export function keepLaterAlarms(task, times) {
   const rings = minuteOf(ringsAt(task.fields))
   for (const at of new Set(times.map(minuteOf))) {
-    if (at > rings) task.keepInNote("Alarm: " + clockText(at), "importAlarm")
+    if (at > rings) keepAlarmAt(task, at)
   }
 }
 

@@ -9,6 +9,7 @@ import { ZONE, clockIn, ianaZone, instantIn, wallTimeIn } from "./quick_zones.js
 import { locale } from "../words.js"
 
 const PHRASE_MAX = 200, HOUR_MS = 3600000, TITLE = "Task"
+const YEAR_MIN = 1960 // a smaller number may be a time, as in "May 4 1730"
 const FROM_SAVING = "importRelativeDates" // Todoist writes most dates so, and they would hide the other remarks
 const pattern = (source, flags = "i") => new RegExp(source, flags)
 const YEAR_FIRST = /\b(\d{4})[-/.](\d\d?)[-/.](\d\d?)(?:T|\b)/gi
@@ -81,6 +82,7 @@ function parse(phrase, saved) {
     return spelled(day.getFullYear(), day.getMonth() + 1, day.getDate()).trim()
   })
   const start = pattern(`(${isSeries ? STARTING + " " : ""}${NAMED_DAY})(?:,? (\\d{4}))?`)
+  if (start.exec(past)?.[2] < YEAR_MIN) return null
   const dated = past.replace(start, (_, day, year) => {
     if (past === phrase) remark = !year && FROM_SAVING
     now = new Date(year ?? saved.getFullYear(), 0, 0, 12)

@@ -1,7 +1,9 @@
 /* Todoist's texts are Markdown, and a reminder's are plain. */
 import { clockText } from "./import_alarms.js"
 
-const LINK = /\[([^[\]\n]{1,500})\]\(([a-z][a-z\d+.-]{1,30}:(?:[^\s()]|\([^\s()]{0,200}\)){1,4000})\)/gi
+const LABEL = /(?:[^[\]\n]|\[[^[\]\n]{0,200}\]){1,500}/
+const ADDRESS = /[a-z][a-z\d+.-]{1,30}:(?:[^\s()]|\([^\s()]{0,200}\)){1,4000}/
+const LINK = new RegExp(`\\[(${LABEL.source})\\]\\((${ADDRESS.source})\\)`, "gi")
 const BOLD = /(?<!\S)\*\*([^\s*](?:[^*\n]{0,500}[^\s*])?)\*\*(?![\p{L}\d*])/gu
 const ATTACHMENT = /\[\[file (\{.{1,4000}?\})\]\]/g
 const TIMESTAMP = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.]*(?:Z|[+-]\d\d:?\d\d)$/i
