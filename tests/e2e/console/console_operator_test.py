@@ -73,9 +73,9 @@ class Operator(BrowserTest):
             page.click("a[href='#/operate/queues/slow/billing']")
             page.sees("the customer waits")
             page.click(".operators .tabs a")  # back to the cluster
-            page.sees("backup failed")
-            page.click("a[href*='backup%20failed']")
-            page.wait("document.querySelector('.entries .level.error')")
+            page.sees("the backup directory cannot be used")
+            page.click("a[href*='backup%20directory']")
+            page.wait("document.querySelector('.entries .level.warn')")
         os.remove(self.backups)
         os.mkdir(self.backups)
 
