@@ -13,10 +13,12 @@
 #include "node/peers/peer_net.h"
 #include "storage/disk.h"
 
-/* The file: for each of LINK_RUNS marks its run and its count, or zeros; then a CRC-32C. All are little endian. */
+/* The file: its version; for each of LINK_RUNS marks its run and its count, or zeros; then a CRC-32C. All are little
+ * endian. */
 #define MARKS_FOLDER "history"
 #define MARKS_FILE MARKS_FOLDER "/writes"
-enum { NUMBER_BYTES = 8, MARK_BYTES = 2 * NUMBER_BYTES, MARKS_BYTES = LINK_RUNS * MARK_BYTES, CRC_BYTES = 4 };
+enum { VERSION = 1, VERSION_BYTES = 4, NUMBER_BYTES = 8, MARK_BYTES = 2 * NUMBER_BYTES, CRC_BYTES = 4 };
+enum { CRC_AT = VERSION_BYTES + LINK_RUNS * MARK_BYTES, FILE_BYTES = CRC_AT + CRC_BYTES };
 
 struct write_marks {
     struct node *node;
@@ -51,7 +53,32 @@ void write_marks_tell(struct node *node, struct link_hello *own)
     CHECK(pthread_mutex_unlock(&marks->mutex) == 0);
 }
 
-/* A file that is missing or corrupt has no marks. */
+unsigned write_marks_unpack(struct bytes file, struct link_writes out[LINK_RUNS])
+{
+    unsigned len = 0;
+    if (file.len != FILE_BYTES || get_le(file.ptr, VERSION_BYTES) != VERSION ||
+        get_le(file.ptr + CRC_AT, CRC_BYTES) != crc32c(0, file.ptr, CRC_AT)) {
+        return 0;
+    }
+    for (size_t at = VERSION_BYTES; at < CRC_AT && get_le(file.ptr + at, NUMBER_BYTES) != 0; at += MARK_BYTES) {
+        out[len++] = (struct link_writes){get_le(file.ptr + at, NUMBER_BYTES),
+                                          get_le(file.ptr + at + NUMBER_BYTES, NUMBER_BYTES)};
+    }
+    return len;
+}
+
+void write_marks_pack(const struct link_writes *list, unsigned len, struct buf *out)
+{
+    uint8_t file[FILE_BYTES] = {0};
+    put_le(file, VERSION_BYTES, VERSION);
+    for (size_t i = 0; i < len; i++) {
+        put_le(file + VERSION_BYTES + i * MARK_BYTES, NUMBER_BYTES, list[i].run);
+        put_le(file + VERSION_BYTES + i * MARK_BYTES + NUMBER_BYTES, NUMBER_BYTES, list[i].count);
+    }
+    put_le(file + CRC_AT, CRC_BYTES, crc32c(0, file, CRC_AT));
+    buf_add(out, file, sizeof file);
+}
+
 static enum err load(struct node *node, char *why, size_t why_cap) /* NOLINT(readability-non-const-parameter): a hook */
 {
     struct write_marks *marks = marks_of(node);
@@ -59,12 +86,8 @@ static enum err load(struct node *node, char *why, size_t why_cap) /* NOLINT(rea
     char path[PATH_MAX];
     (void)why, (void)why_cap;
     disk_path(node->config.data, MARKS_FILE, path);
-    bool is_intact = disk_load(disk_posix(), path, MARKS_BYTES + CRC_BYTES, &file) == OK &&
-                     file.len == MARKS_BYTES + CRC_BYTES &&
-                     get_le(file.ptr + MARKS_BYTES, CRC_BYTES) == crc32c(0, file.ptr, MARKS_BYTES);
-    for (size_t at = 0; is_intact && at < MARKS_BYTES && get_le(file.ptr + at, NUMBER_BYTES) != 0; at += MARK_BYTES) {
-        marks->list[marks->len++] = (struct link_writes){get_le(file.ptr + at, NUMBER_BYTES),
-                                                         get_le(file.ptr + at + NUMBER_BYTES, NUMBER_BYTES)};
+    if (disk_load(disk_posix(), path, FILE_BYTES, &file) == OK) {
+        marks->len = write_marks_unpack(buf_bytes(&file), marks->list);
     }
     buf_free(&file);
     return OK;
@@ -74,23 +97,20 @@ static enum err load(struct node *node, char *why, size_t why_cap) /* NOLINT(rea
 static void save(struct job *job)
 {
     struct write_marks *marks = container_of(job, struct write_marks, job);
-    uint8_t file[MARKS_BYTES + CRC_BYTES] = {0};
+    struct buf file = {0};
     char path[PATH_MAX];
     CHECK(pthread_mutex_lock(&marks->mutex) == 0);
-    for (size_t i = 0; i < marks->len; i++) {
-        put_le(file + i * MARK_BYTES, NUMBER_BYTES, marks->list[i].run);
-        put_le(file + i * MARK_BYTES + NUMBER_BYTES, NUMBER_BYTES, marks->list[i].count);
-    }
+    write_marks_pack(marks->list, marks->len, &file);
     CHECK(pthread_mutex_unlock(&marks->mutex) == 0);
-    put_le(file + MARKS_BYTES, CRC_BYTES, crc32c(0, file, MARKS_BYTES));
     disk_path(marks->node->config.data, MARKS_FOLDER, path);
     (void)disk_posix()->make_dir(disk_posix(), path);
     disk_path(marks->node->config.data, MARKS_FILE, path);
     int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd >= 0) {
-        (void)(pwrite(fd, file, sizeof file, 0) == (ssize_t)sizeof file);
+        (void)(pwrite(fd, file.ptr, file.len, 0) == (ssize_t)file.len);
         (void)close(fd);
     }
+    buf_free(&file);
 }
 
 static void count_writes(struct write_marks *marks, uint64_t run)

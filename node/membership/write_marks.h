@@ -7,12 +7,18 @@
 #ifndef BELFRY_WRITE_MARKS_H
 #define BELFRY_WRITE_MARKS_H
 
+#include "cluster/link.h"
 #include "node/core/module.h"
 
 /* A client's write has succeeded. Any thread. */
 void write_marks_note(struct node *node);
 /* Fills in the `writes` of this node's hello. Any thread. */
 void write_marks_tell(struct node *node, struct link_hello *own);
+
+/* Appends the file's bytes. */
+void write_marks_pack(const struct link_writes *list, unsigned len, struct buf *out);
+/* Returns the number of marks. A file that is corrupt, or of a later version, has none. */
+unsigned write_marks_unpack(struct bytes file, struct link_writes out[LINK_RUNS]);
 
 extern struct module write_marks_module;
 

@@ -1,16 +1,18 @@
 """A cloned or rolled-back machine writes to its original's backup location, a directory or a bucket."""
 import contextlib
+import json
 import re
 import shutil
 
 import pytest
 
-from chains import SMALL, Place, remind, saved, status
+from chains import SMALL, Place, remind, saved, status, titles
+from cloned_chains import check_restore_names_both_histories, clone_of, named, write
 from fake_s3 import FakeS3
 from harness import Cluster, Node, wait
 from harness import client as harness_client
 from harness.cli import belfry, fails, succeeds
-from releases import release_binary
+from releases import fixture_folders, release_binary
 
 pytestmark = pytest.mark.needs("time")
 
@@ -24,41 +26,9 @@ def place(request, tmp_path):
             yield Place.in_s3(tmp_path, s3.server_port)
 
 
-@contextlib.contextmanager
-def clone_of(original, place):
-    """Of a stopped node, which then starts again."""
-    original.stop()
-    with contextlib.closing(Node(*SMALL, *place.flags)) as clone:
-        shutil.copytree(original.data, clone.data)
-        saved(original.start())
-        yield clone
-
-
-def write(node, user, prefix, count):
-    client, made = node.client(user.token), {f"{prefix}{number}" for number in range(count)}
-    for title in made:
-        remind(client, title)
-    saved(node)
-    return made
-
-
-def named(text):
-    return re.findall(r"--chain (belfry-\S*\w)", text)
-
-
 @pytest.mark.parametrize("clones_writes", [1, 100])
 def test_a_restore_names_both_histories(place, clones_writes):
-    with place.node() as original:
-        user = original.signup("ada")
-        with clone_of(original, place) as clone:
-            saved(clone.start())
-            ours = write(original, user, "original", 72)
-            theirs = write(clone, user, "clone", clones_writes)
-            original.kill()
-            refusal = place.refusal()
-            assert "competing histories" in refusal and named(refusal) == named(fails("verify", *place.source))
-            assert sorted((place.titles(user, "--chain", name) for name in named(refusal)), key=ours.__ne__) \
-                == [ours, theirs]
+    check_restore_names_both_histories(place, clones_writes)
 
 
 def test_the_original_warns_keeps_saving_and_deletes_nothing_of_the_clone(place):
@@ -123,6 +93,16 @@ def test_a_rolled_back_machine_restores_its_new_history(place):
             done = belfry("verify", *place.source)
             assert done.returncode == 0 and "skipped another history" in done.stderr
             assert place.titles(user, "--chain", *named(done.stderr)) == undone
+
+
+@pytest.mark.parametrize("folder", fixture_folders("timelines"), ids=lambda folder: folder.name)
+def test_the_timelines_of_a_release_are_told_apart(folder, tmp_path):
+    shutil.unpack_archive(folder / "files.tar.xz", tmp_path)
+    recorded, place = json.loads((folder / "recorded.json").read_text()), Place(tmp_path)
+    undone, = named(belfry("verify", *place.source).stderr)
+    for flags, expected in ((), recorded["kept"]), (("--chain", undone), recorded["undone"]):
+        with place.restored(*flags) as node:
+            assert sorted(titles(node, node.login("ada"))) == expected
 
 
 def test_the_log_of_a_clone_does_not_continue_the_originals_backup(tmp_path):

@@ -22,6 +22,7 @@ from accounts import administrator
 from backups import hashes, make_backup
 from belfry import BINARY, Node, NodeTest, SLOW, wait_until
 from chains import SMALL, Place, remind, saved, titles
+from cloned_chains import check_restore_names_both_histories
 from cluster import Cluster
 from harness import free_ports
 from harness.cli import belfry, operate, succeeds
@@ -357,6 +358,9 @@ class Increments(StorageTest):
             self.assertEqual(titles(node.start(), user), {"a", "b"})
         succeeds("backups", "prune", self.where, 0, *place.source[1:], "--cluster", cluster, "--accept-loss")
         self.assertEqual({cluster in name for name in storage.names(self.bucket)}, {False})
+
+    def test_a_restore_names_the_histories_of_a_node_and_its_clone(self):
+        check_restore_names_both_histories(Place(Path(self.dir), self.where, self.s3), 1)
 
     def test_a_lagging_survivor_neither_hides_nor_deletes_the_chain(self):
         place = Place(Path(self.dir), self.where, self.s3)
