@@ -6,6 +6,7 @@
 #include "actors/auth/credential_routes.h"
 #include "actors/auth/cross_checks.h"
 #include "actors/auth/details.h"
+#include "actors/auth/email.h"
 #include "actors/auth/email_proof.h"
 #include "actors/auth/export.h"
 #include "actors/auth/first_admin.h"

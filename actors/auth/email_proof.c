@@ -5,6 +5,7 @@
 
 #include "actors/auth/account_use.h"
 #include "actors/auth/credentials.h"
+#include "actors/auth/email.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"

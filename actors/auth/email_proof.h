@@ -11,13 +11,17 @@
 #ifndef BELFRY_ACTORS_AUTH_EMAIL_PROOF_H
 #define BELFRY_ACTORS_AUTH_EMAIL_PROOF_H
 
-#include "actors/auth/email.h"
+#include "actors/procedure.h"
 
 struct email_proof_in {
     struct fieldset set;
     struct bytes token, password, new_;
 };
 extern const struct field email_proof_fields[];
+static inline bool email_proof_has_password(const struct email_proof_in *in)
+{
+    return in->password.len > 0 || in->new_.len > 0;
+}
 /* POST /v1/auth/email. Its state is a struct email_state. */
 extern const struct step verify_email_steps[];
 /* AUTH_RECOVER_BY_EMAIL: EMAIL_SET, and a reset that revokes all other access. Input: struct email_ask. */

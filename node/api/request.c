@@ -88,6 +88,9 @@ static enum flow_next request_decode(struct flow *flow)
         return flow_fail(flow, ERR_UNSUPPORTED_CODING);
     }
     enum err err = request->api->decode(request);
+    if (err == OK && !request_input_is_within_limits(request)) {
+        err = ERR_RATE_LIMITED;
+    }
     return err == OK ? FLOW_NEXT : flow_fail(flow, err);
 }
 

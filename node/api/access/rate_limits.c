@@ -1,5 +1,6 @@
 #include "node/api/access/rate_limits.h"
 
+#include "actors/auth/email_proof.h"
 #include "actors/services/rate_limit.h"
 #include "node/base/map.h"
 #include "node/exec/call.h"
@@ -11,8 +12,11 @@ static struct buckets *buckets_of(const struct node *node)
     return module_state(node, &rate_limits_module);
 }
 
-enum rate_class rate_class_of(const struct op *op)
+enum rate_class rate_class_of(const struct op *op, const void *in)
 {
+    if (op->in == email_proof_fields) {
+        return in != NULL && email_proof_has_password(in) ? RATE_SIGN_IN : RATE_WRITE;
+    }
     return (op->flags & OP_HASHES) != 0 ? RATE_SIGN_IN : op->method == METHOD_GET ? RATE_READ : RATE_WRITE;
 }
 

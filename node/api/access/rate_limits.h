@@ -8,7 +8,9 @@
 #include "node/base/net_address.h"
 #include "node/core/module.h"
 
-enum rate_class rate_class_of(const struct op *op);
+/* `in` is the request's input, or NULL before it is decoded. A verification link hashes nothing unless it comes with a
+ * password. So it counts as a write first, and a password then makes it count as a sign-in too. */
+enum rate_class rate_class_of(const struct op *op, const void *in);
 
 /* The client of a request. Without an account, the address counts. */
 struct rate_caller {

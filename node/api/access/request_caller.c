@@ -43,8 +43,14 @@ bool request_is_within_limits(struct request *request)
         caller.account = request->api->rate_account(request);
     }
     return op == NULL || conn_is_local(request->base) ||
-           rate_limits_take(request->worker, request->listener, rate_class_of(op), &caller, request->started_ns,
-                            &request->headers, &request->retry_after_s);
+           rate_limits_take(request->worker, request->listener, rate_class_of(op, request->in), &caller,
+                            request->started_ns, &request->headers, &request->retry_after_s);
+}
+
+bool request_input_is_within_limits(struct request *request)
+{
+    const struct op *op = request->match.route->op;
+    return op == NULL || rate_class_of(op, request->in) == rate_class_of(op, NULL) || request_is_within_limits(request);
 }
 
 enum err request_token_error(const struct request *request, struct bytes token)

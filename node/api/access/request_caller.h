@@ -10,7 +10,9 @@ void request_set_caller(struct request *request, const struct token_entry *entry
 enum flow_next request_refuse_role(struct request *request);
 /* Counts the request. Returns false if the client has sent too many. */
 bool request_is_within_limits(struct request *request);
-/* The same for a request whose credentials are refused. One that has waited for its key was counted before. */
+/* Counts a decoded request again, if its input puts it into another class. */
+bool request_input_is_within_limits(struct request *request);
+/* Counts a request whose credentials are refused. One that has waited for its key was counted before. */
 static inline bool request_count_refusal(struct request *request)
 {
     return request->has_awaited_key || request_is_within_limits(request);

@@ -53,7 +53,7 @@ static bool has_bad_idempotency_key(const struct request *request)
 
 static const char *rate_detail(struct request *request, const struct op *op)
 {
-    const struct bucket_rate *rate = &request->listener->policies.list[rate_class_of(op)].rate;
+    const struct bucket_rate *rate = &request->listener->policies.list[rate_class_of(op, request->in)].rate;
     return format_detail(request,
                          "Too many requests: at most %lld of this kind in %lld s. Retry after the delay in Retry-After",
                          (long long)rate->quota, (long long)(rate->window_ns / NS_PER_S));

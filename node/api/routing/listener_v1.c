@@ -86,6 +86,14 @@ static enum flow_next authorize_key(struct request *request, const struct token_
     return FLOW_NEXT;
 }
 
+/* Before --defaults 0.8 the session proves nothing, so it must not change the request's rate limit or audit lines. */
+static bool takes_optional_session(const struct request *request)
+{
+    const struct op *op = request->match.route->op;
+    return op != NULL && (op->flags & OP_OPTIONAL_SESSION) != 0 &&
+           config_defaults(&node_of(request)->config) >= DEFAULTS_0_8;
+}
+
 /* A read still takes a valid token: public lists leave out the users whom the caller blocks. */
 static enum flow_next allow_anyone(struct request *request)
 {
@@ -101,7 +109,7 @@ static enum flow_next allow_anyone(struct request *request)
         if (entry != NULL && !entry->claims.is_narrowed) {
             request_set_caller(request, entry);
         }
-    } else if (route->op != NULL && (route->op->flags & OP_OPTIONAL_SESSION) != 0) {
+    } else if (takes_optional_session(request)) {
         struct bytes token;
         bool is_own_site = browser_token(request->worker, request->http, &token) == OK;
         const struct token_entry *entry = is_own_site ? token_owner(request->worker, token) : NULL;

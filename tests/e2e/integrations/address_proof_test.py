@@ -9,7 +9,7 @@ from accounts import PASSWORD, administrator, login
 from beep import ORIGIN, Beep
 from claim_site import IDENTITIES, claim_site
 from facade import Product
-from harness import free_ports
+from harness import Cluster, free_ports
 from harness.cli import operate
 from harness.client import expect, ok
 from harness.hooks import settle
@@ -173,6 +173,20 @@ def test_wrong_passwords_count_as_guesses():
         assert login(site.node, name).status == 429
 
 
+@pytest.mark.parametrize("flags", [FLAGS, STRICT], ids=["earlier", "strict"])
+def test_only_a_password_counts_as_a_sign_in(flags):
+    with site_with(*flags) as site:
+        name, user = site.user()
+        token = link_to(site, name)
+        site.node.flags[site.node.flags.index("off")] = "sign-in=2/86400"
+        restart(site)  # the administrator's sign-in is the first
+        assert confirm(site, token, password=NEW).code == "invalid_credentials"
+        for proof in {"password": PASSWORD}, {"new": NEW}:
+            assert "at most 2 of this kind" in expect(confirm(site, token, **proof), 429)["detail"]
+        response = confirm(site, token, site.node.client(user.token if flags == STRICT else None))
+        assert response.status == 204 and response.headers["RateLimit-Policy"].startswith('"write";')
+
+
 @pytest.mark.parametrize("make", [made_by_administrator, imported])
 def test_a_new_password_for_an_account_that_has_never_signed_in(site, make):
     name, account = make(site)
@@ -249,6 +263,35 @@ def test_a_recovery_that_is_killed_after_each_command(site):
         if not was_cut:
             break
     assert after > 2
+
+
+def test_each_step_at_another_of_three_nodes(site):
+    def link(name):
+        return re.findall(r"#email=([\w-]+)", site.smtp.wait(name + "@example.org").get_content())[0]
+
+    def press(node, name, **more):
+        proof = site.code(name, email=name + "@example.org", email_verified=True)
+        return node.client().post("/v1/auth/oidc/session", proof | more)
+
+    flags = [flag for before, flag in zip(["", *site.node.flags], site.node.flags) if "--listen" not in (before, flag)]
+    with Cluster(3, *flags) as cluster:
+        cluster.wait_upgraded()
+        first, second, third = cluster.nodes
+        root = administrator(first)
+        for name in "typist", "forgetful", "returning":
+            ok(root.post("/v1/users", {"username": name, "email": name + "@example.org", "password": PASSWORD}))
+        ok(confirm(site, link("typist"), second.client(), password=PASSWORD))
+        ok(confirm(site, link("forgetful"), second.client(), new=NEW))
+        ok(login(third, "forgetful@example.org", NEW))
+        session = second.login("returning")
+        assert confirm(site, link("returning"), third.client(), new=NEW).code == "forbidden"
+        assert press(first, "returning").code == "email_taken"
+        ok(confirm(site, link("returning"), third.client(session.token)))
+        assert ok(press(first, "returning"))["user"]["username"] == "returning"
+        squatter = first.signup("squatted")
+        made = ok(press(second, "squatted", new_account=True))["user"]
+        assert made["id"] != squatter.user["id"] and made["email"] == "squatted@example.org"
+        assert login(third, "squatted@example.org").status == 401
 
 
 def test_a_held_upgrade():
