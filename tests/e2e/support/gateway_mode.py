@@ -24,7 +24,7 @@ SUITES = """
     console_keys console_notifications openapi_texts push push_attention schedules group_views
     group_scripts incoming_webhooks link_previews lists out_of_bounds paused_webhooks
     queue_tenants tenant_control reminder_notices reminder_slips
-    credentials session_lifetimes sign_in_code
+    address_proof credentials first_sign_in session_lifetimes sign_in_code
     tasks tenants text_files user_content verified_email views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.
