@@ -62,6 +62,8 @@ part corrupt-requests "$NODE" "seeded_corruption test_requests_crash_the_node_on
     "corruption that requests meet before the deferred check causes no loop of crashes"
 part queue-model fuzz:actors_queue_queue_test queue_model "the queue against its model"
 part queue-search release:belfry,simulation_shim queue_search "every message of every group, through the API"
+part addresses "$NODE" "address_search open" "nobody shares or loses an account in 1,000 random sequences"
+part addresses-required "$NODE" "address_search required" "the same with --require-verified-email"
 part failover "$NODE" failover "accounts, event streams and chat through leader changes"
 part queue-failover "$NODE,simulation_shim" queue_failover "the queue while nodes are killed, paused and cut off"
 part mishaps "$NODE,belfry_next" "chaos --scenario mishaps" "operators' mistakes in random order, in real time"
@@ -299,6 +301,10 @@ queue_search() {
     step "queue search" tools/simulate --search queue --seed "$SEED" --minutes "$(scaled 4)"
 }
 
+address_search() {
+    NAME_PATTERN=$1 step "address search $1" e2e release 1 soak address_search
+}
+
 failover() {
     suite events CUTS="$(scaled 100)"
     suite cluster ROUNDS="$(scaled 5)" PAIRS="$(scaled 15000)"
@@ -366,7 +372,7 @@ http2() {
 # The tests that are too long for the gate, of the suites that have no part of their own.
 long_tests() {
     local files suites
-    mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py | grep -v /recipes/ |
+    mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py | grep -vE '/recipes/|/address_search_test' |
         grep -vE '/(chaos|simulate|loads|systemd|debian13|sqs_clients|doc_commands|turn|installation_life)_test' |
         grep -vE '/(tarball|source_builds|containerfile|fresh_machine|arm64|full_node|removals|slow_nodes)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")
