@@ -105,7 +105,8 @@ struct stamp stamp_now(const struct node *node)
 
 /* ---- over a restart ---- */
 
-/* One line, always of the same length, so one write replaces it. It is good only until the machine starts again. */
+/* One line, which one write replaces. It is good only until the machine starts again. Its length changes only with the
+ * device's number, and then the end of a longer line may remain behind it. */
 static int note_format(const struct clocks *clocks, char out[NOTE_BYTES + 1])
 {
     return snprintf(out, NOTE_BYTES + 1, "%s %+020lld %+020lld .\n", clocks->run, (long long)clocks->saved_base,
@@ -124,7 +125,7 @@ static bool note_read(struct clocks *clocks, const char *path)
     }
     clocks->saved_base = base;
     clocks->saved_lost = lost;
-    return note_format(clocks, again) > 0 && strcmp(text, again) == 0; /* the line is whole */
+    return note_format(clocks, again) > 0 && strncmp(text, again, strlen(again)) == 0; /* the line is whole */
 }
 
 void clocks_note(struct node *node)
