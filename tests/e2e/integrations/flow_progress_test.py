@@ -120,7 +120,8 @@ def job(topic, name, *children, **fields):
 
 @EACH_CLIENT
 def test_thirty_random_graphs(flows):
-    """The margin is for branches that meet (forks/overdraft.h): in real time, chance would decide whether they do."""
+    """The margin is for branches that meet (forks/overdraft.h): in real time, chance would decide whether they do.
+    With half as many flows, the workers of 0.7.0 pass too."""
     chance = random.Random(os.environ["SEED"])
     graphs = [draw_graph(chance, f"graph{number}", 12, margin=2) for number in range(30)]
     flows.run(Graph([*itertools.chain(*(one.stations for one in graphs))],
@@ -141,14 +142,18 @@ def test_a_burst_passes_through_a_bounded_topic(flows, limit):
     flows.run(Graph([Station("jobs", 8, {limit: 20})], chains))
 
 
-@EACH_CLIENT
+@pytest.mark.parametrize("client", ["js", pytest.param("python", marks=pytest.mark.soak),
+                                    pytest.param("asyncio", marks=pytest.mark.soak)])
 def test_a_handler_that_forks_without_end_fills_twice_the_limit(flows):
+    """The node refuses the fork only after ten seconds (RUNNING_CHILD_MS)."""
     flows.create([Station("jobs", 8, {"max_messages": 10})])
     topic = flows.topics["jobs"]
     topic.publish(*[{"endless": True}] * 3)
     flows.start_workers()
     dead = wait("a job fails", lambda: topic.get("/groups/g/dead-letters")["items"], 60)
-    assert "max_messages allows 10" in dead[0]["last_error"] and 18 < topic.get()["messages"] <= 20
+    assert "max_messages allows 10" in dead[0]["last_error"]
+    counts = topic.get()  # `messages` falls to 18 whenever parents have ended, until the next fork
+    assert counts["published"] > 18 and counts["messages"] <= 20
 
 
 @pytest.mark.parametrize("client", ["js", "python"])  # asyncio has the same ForkSender
