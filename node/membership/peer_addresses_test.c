@@ -5,6 +5,7 @@
 #include "node/codec/field.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
+#include "node/membership/twins.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
 #include "tests/support/test.h"
@@ -33,7 +34,7 @@ static struct node *node_new(void)
     node->peers = peers_new(node);
     node->members = members_new(1);
     node->partitions = mem_zalloc(sizeof *node->partitions);
-    modules_create(node, (struct module *[]){&links_module, &precedence_module, NULL});
+    modules_create(node, (struct module *[]){&links_module, &precedence_module, &twins_module, NULL});
     precedence_open(node);
     return node;
 }
