@@ -136,12 +136,23 @@ static bool is_unmounted(const char *dir, const char *recorded)
     return !has_backup && !is_mount_point(recorded) && !is_mount_point(dir);
 }
 
-/* A presumption yields to a parent that is mounted: the setting may have come with the upgrade. */
+static void note_entry(void *has_entry, const char *name)
+{
+    *(bool *)has_entry |= strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
+}
+
+/* The setting may have come with the upgrade. So a presumption holds only if the parent looks like a bare mount point:
+ * it is empty, and nothing is mounted there. */
 static bool may_create(const char *dir, const char *recorded)
 {
     char parent[PATH_MAX];
+    bool has_entry = false;
+    if (recorded[0] != 0) {
+        return false;
+    }
     writable_path_parent(dir, parent);
-    return recorded[0] == 0 && is_mount_point(parent);
+    (void)disk_posix()->list(disk_posix(), parent, note_entry, &has_entry);
+    return has_entry || is_mount_point(parent);
 }
 
 bool backup_directory_check(const char *data, const char *dir, char *out_why, size_t why_cap)

@@ -129,6 +129,8 @@ def test_an_earlier_release_is_presumed_to_have_stored_backups(share, is_restore
         assert "an earlier release may have stored backups there" in failure(node.start())
         assert not make_backup(node)["last"]["ok"] and not os.listdir(share.path)
         node.stop()
+    (share.path / "another-program").mkdir()  # so this is no bare mount point
+    assert make_backup(node.start())["last"]["ok"]
 
 
 def test_a_share_that_hangs_holds_up_neither_start_nor_writes(share):
