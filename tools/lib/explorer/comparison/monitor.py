@@ -33,6 +33,9 @@ RESYNCHRONIZATIONS_MAX = 300
 BACKGROUND_S = 2  # a node looks for emails to send once a second, and each node at another moment
 TOTP_SECRET, TOTP_PERIOD_S = re.compile("[A-Z2-7]{32}"), 30
 SHOWS_BACKGROUND_WORK = re.compile("GET /v1/mails|(GET|POST) /v1/cluster/scrub")
+# Up to 0.7.0 these take effect after their response, so the next request must wait for the release.
+CHANGES_CONTACTS = re.compile(r"(\S+ )?(POST|PUT|PATCH|DELETE) .*/(friends|block|invitations)\b.*")
+RELAY_S = 0.1
 SHOWS_ROW_SIZES = "GET /v1/cluster/storage"  # each build writes its own rows, so both report on the release's
 JOB_STREAM = "GET /v1/topics/{topic}/groups/{group}/stream"
 FAILING_URL = re.compile(re.escape(mocks.ORIGIN) + r"/[45]\d\d")
@@ -128,6 +131,8 @@ class ComparingMonitor(Monitor):
         has_diverged = not are_up or self.judge.check(evidence, old, new)
         if is_success(operation, old):
             self.successes.append(exchange)
+            if CHANGES_CONTACTS.fullmatch(operation.name):
+                time.sleep(RELAY_S)
         if len(self.outcome.findings) > findings:  # the histories have only excerpts
             Path(f"response-{self.outcome.requests}-release.log").write_bytes(old.body)
             Path(f"response-{self.outcome.requests}-candidate.log").write_bytes(new.body)
