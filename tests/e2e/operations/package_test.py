@@ -235,7 +235,7 @@ class Release(unittest.TestCase):
         answer = self.release()
         self.assertEqual(answer.returncode, 0, answer)
         self.assertIn('set(BELFRY_PRERELEASE "")', self.git("show", "v%s:CMakeLists.txt" % self.version))
-        self.assertIn("stored-data fixtures", answer.stdout)
+        self.assertIn("tools/generate --freeze", answer.stdout)
         self.assertRegex(self.read("CHANGELOG.md"), r"(?m)^## %s \(\d{4}-\d\d-\d\d\)$" % re.escape(self.version))
         self.assertEqual(self.git("rev-parse", "v%s^{commit}" % self.version), self.git("rev-parse", "HEAD"))
         self.assertEqual(self.git("tag", "-l", "--format=%(contents)").strip(), "belfry %s\n\n- Something new" % self.version)
