@@ -53,7 +53,7 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add = parser.add_argument_group("what to measure").add_argument
     add("--binary", action="append", type=executable, default=[], metavar="FILE",
         help="default: $BELFRY, or a new release build; of two, the first is the baseline")
-    add("--against", metavar="FILE|COMMIT", help="a baseline: another belfry, measured in alternating rounds")
+    add("--against", metavar="FILE|RELEASE|COMMIT", help="a baseline: another belfry, in alternating rounds")
     add("--systems", type=lambda text: text.lower().replace("redis", "valkey").split(","), default=variable("KINDS"),
         metavar="NAME,...", help="only these, such as belfry,etcd; default: all that are installed")
     add("--rows", type=some_of(rows), metavar="NAME,...", help="only these rows of the workloads")

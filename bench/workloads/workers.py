@@ -44,6 +44,8 @@ def node_modules() -> str:
 def clients_of(commit: str | None) -> Path:
     if not commit:
         return ROOT / "tools/clients"
+    releases = dict(line.split() for line in (ROOT / "tools/lib/testing/releases.txt").read_text().splitlines())
+    commit = releases.get(commit, commit)
     folder = ROOT / "build/clients" / commit
     folder.mkdir(parents=True, exist_ok=True)
     programs.run("git", "-C", str(ROOT), "archive", "-o", f"{folder}.tar", f"{commit}:tools/clients")
