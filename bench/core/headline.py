@@ -3,7 +3,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from core import report
-from core.results import BELFRY, Measured, short
+from core.results import BELFRY, Measured, two_digits
 from core.targets import is_rate
 
 UNSYNCED = "NATS", "nginx"
@@ -36,10 +36,6 @@ SUMMARY = [Line("plain writes a second", "durable writes/s"),
            Line("GETs a second, one node", "GETs/s"),
            Line("jobs run a second, one at a time, one node", "JavaScript, concurrency 1: jobs/s"),
            Line("jobs run a second, 100 at a time, one node", "JavaScript, concurrency 100: jobs/s")]
-
-
-def two_digits(value: float) -> str:
-    return short(float(f"{value:.2g}"))
 
 
 def fastest(row: Measured, figure: str, systems: Sequence[str]) -> str:

@@ -12,10 +12,13 @@ from core import Failed, headline, report, tails
 from core.results import BASELINE, BELFRY, Measured
 
 PAGES = "README.md", "docs/performance.md", "bench/results.md"
-SIZES_PAGE, SIZES_ROWS = "docs/operations/scaling.md", ("users", "idle_sockets")
+SIZES_PAGE, SIZES_ROWS = "docs/operations/sizing.md", ("users", "idle_sockets")
 BLOCK = re.compile(r"^(<!-- bench/run (\w+) -->\n).*?^(<!-- end -->)$", re.M | re.S)
 COLUMNS = 120
 CAPACITY = ": capacity over that of three nodes"
+# What the table of capacities calls the loads of `scale`.
+LOADS = {"bytes": "stored bytes", "messages": "chat messages", "even": "realistic mix, all accounts equally active",
+         "skewed": "realistic mix, a few accounts do most"}
 TAIL_S_MIN = tails.SLICES * tails.SLICE_S
 
 
@@ -77,7 +80,7 @@ def capacity_block(rows: Sequence[Measured]) -> list[str]:
     for row in rows:
         for figure in (figure for figure in row.figures if CAPACITY in figure):
             load, nodes = figure.split(CAPACITY + report.COLUMN)
-            lines.setdefault(load, {})[nodes] = f"{row.median(figure, BELFRY):.1f}"
+            lines.setdefault(LOADS.get(load, load), {})[nodes] = f"{row.median(figure, BELFRY):.1f}"
     sizes = report.unique(nodes for line in lines.values() for nodes in line)
     return [report.table(["capacity, with three nodes as 1", *sizes],
                          [[load, *(line.get(nodes, "") for nodes in sizes)] for load, line in lines.items()])]

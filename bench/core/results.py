@@ -13,6 +13,10 @@ def short(value: float) -> str:
     return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
 
 
+def two_digits(value: float) -> str:
+    return short(float(f"{value:.2g}"))
+
+
 @dataclasses.dataclass
 class Measured:
     """One row. Dictionaries of systems are by name."""

@@ -1,7 +1,7 @@
 """Calculates what a number of users needs, from the rows `users` and `idle_sockets` of `bench/run scale`."""
 from collections.abc import Sequence
 
-from core.results import BELFRY, Measured, short
+from core.results import BELFRY, Measured, two_digits
 
 USERS = (10_000, 100_000, 1_000_000)
 ONLINE_SHARE, ACTION_EVERY_S, UTILISATION = 0.2, 60, 0.5
@@ -35,12 +35,13 @@ class Sizes:
             lines[f"{nodes} nodes: cores of each"] = [max(round(self.cores(count, nodes), 1), 0.1) for count in online]
             lines[f"{nodes} nodes: memory of each for its sockets, MiB"] = [
                 count / nodes * self.medians[SOCKET_MEMORY] / 1024 for count in online]
-        return [[name, *map(short, values)] for name, values in lines.items()]
+        return [[name, *map(two_digits, values)] for name, values in lines.items()]
 
     def explanation(self) -> str:
-        costs = " ".join(f"With {nodes} nodes, an action takes {short(self._of(ACTION, nodes))} µs at the busiest one, "
-                         f"and an idle node {short(self._of(IDLE, nodes))} % of a core." for nodes in self.clusters)
+        costs = " ".join(f"With {nodes} nodes, an action takes {two_digits(self._of(ACTION, nodes))} µs at the busiest "
+                         f"one, and an idle node {two_digits(self._of(IDLE, nodes))} % of a core."
+                         for nodes in self.clusters)
         return (f"**This table is calculated.** It assumes that {100 * ONLINE_SHARE:g} % of the users are online, that "
                 f"each of these acts every {ACTION_EVERY_S} s, and that the cores are {100 * UTILISATION:g} % busy. "
-                f"Its inputs are measured. {costs} An idle socket takes {short(self.medians[SOCKET_CPU])} µs a second "
-                f"and {short(self.medians[SOCKET_MEMORY])} KiB.")
+                f"Its inputs are measured. {costs} An idle socket takes {two_digits(self.medians[SOCKET_CPU])} µs a "
+                f"second and {two_digits(self.medians[SOCKET_MEMORY])} KiB.")

@@ -29,7 +29,7 @@ RUNBOOKS = {
     "operations/halted-partitions.md#failed-queries": "QueryCheckFailed",
     "operations/networking.md#slow-networks-and-disks": "ManyElections SlowCommits",
     "operations/overload.md": "SlowReads HashesWait Overloaded",
-    "operations/overload.md#memory": "MemoryShort",
+    "operations/sizing.md#memory": "MemoryShort",
     "operations/disk-space.md": "DiskFull",
     "operations/disk-space.md#storage-by-account": "LargestAccountsRefused",
     "operations/backups.md#monitor-backups": "BackupOld BackupIncrementsOld BackupDrill BackupForeign",
