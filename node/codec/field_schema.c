@@ -39,24 +39,11 @@ static void open_type(struct buf *out, const char *type, bool null)
     }
 }
 
-/* It has no `type`, because generators of clients fail on a list of all six. */
-static void add_any(struct buf *out, const struct field *field)
-{
-    json_out_open(out, NULL, '{');
-    if (field->max > 0) {
-        json_out_format(out, "description", "Any JSON value, of at most %lld bytes in UTF-8", (long long)field->max);
-    } else {
-        json_out_str(out, "description", "Any JSON value");
-    }
-    buf_add_char(out, '}');
-}
-
 /* Schemas count characters. A text whose bytes are limited has at most that many characters. */
 static void add_string(struct buf *out, const struct field *field, enum schema_side side)
 {
-    bool in_bytes = (field->flags & FIELD_IN_BYTES) != 0 && field->max > 0;
-    if (field->sub == field_any) {
-        add_any(out, field);
+    if (field->sub == field_any) { /* without `type`, because generators of clients fail on a list of all six */
+        json_out_raw(out, NULL, BYTES_LIT("{}"));
         return;
     }
     open_type(out, "string", may_be_null(field, side));
@@ -65,9 +52,6 @@ static void add_string(struct buf *out, const struct field *field, enum schema_s
     }
     if (field->max > 0) {
         json_out_int(out, "maxLength", field->max);
-    }
-    if (in_bytes) {
-        json_out_format(out, "description", "At most %lld bytes in UTF-8", (long long)field->max);
     }
     if ((field->flags & FIELD_SECRET) != 0 && side == SCHEMA_REQUEST) {
         json_out_str(out, "format", "password");
@@ -152,7 +136,7 @@ static void add_object(struct buf *out, const struct field *field, enum schema_s
     buf_add_lit(out, "]}");
 }
 
-static void add_value(struct buf *out, const struct field *field, enum schema_side side)
+static void add_type(struct buf *out, const struct field *field, enum schema_side side)
 {
     bool null = may_be_null(field, side);
     switch ((enum field_type)field->type) {
@@ -186,14 +170,53 @@ static void add_value(struct buf *out, const struct field *field, enum schema_si
     }
 }
 
-void field_schema_value(struct buf *out, const struct field *field, enum schema_side side)
+/* Appends what no keyword can say about the field's type, if anything. */
+static void add_type_note(struct buf *text, const struct field *field)
 {
-    add_value(out, field, side);
+    if (field->type != TYPE_STRING) {
+        return;
+    }
+    const char *space = text->len > 0 ? " " : "";
+    if (field->sub == field_any) {
+        buf_printf(text, "%sAny JSON value", space);
+        if (field->max > 0) {
+            buf_printf(text, ", of at most %lld bytes in UTF-8", (long long)field->max);
+        }
+    } else if ((field->flags & FIELD_IN_BYTES) != 0 && field->max > 0) {
+        buf_printf(text, "%sAt most %lld bytes in UTF-8", space, (long long)field->max);
+    }
+}
+
+/* `meaning` begins the description, unless it is NULL. */
+static void add_value(struct buf *out, const struct field *field, enum schema_side side, const char *meaning)
+{
+    struct buf text = {0};
+    if (meaning != NULL) {
+        buf_add_str(&text, meaning);
+    }
+    add_type_note(&text, field);
+    add_type(out, field, side);
+    if (text.len > 0) {
+        out->len--; /* reopen the schema object */
+        json_out_text(out, "description", buf_bytes(&text));
+        buf_add_char(out, '}');
+    }
+    buf_free(&text);
+}
+
+static void add_member(struct buf *out, const struct field *field, enum schema_side side, const char *meaning)
+{
+    add_value(out, field, side, meaning);
     if (field->deprecated || field->alias != NULL) {
         out->len--; /* reopen the schema object */
         json_out_bool(out, "deprecated", true);
         buf_add_char(out, '}');
     }
+}
+
+void field_schema_value(struct buf *out, const struct field *field, enum schema_side side)
+{
+    add_member(out, field, side, NULL);
 }
 
 static bool is_member(const struct field *fields, const char *name)
@@ -250,12 +273,13 @@ void field_schema_ruled(struct buf *out, const struct field *fields, const struc
     json_out_open(out, "properties", '{');
     for (const struct field *field = fields; field->name != NULL; field++) {
         if (field_schema_shows(field, side)) {
+            const char *meaning = rules == NULL ? NULL : rules->describe(rules->owner, field->name);
             if (field->alias != NULL) {
                 json_out_key(out, field->alias);
-                add_value(out, field, side);
+                add_value(out, field, side, meaning);
             }
             json_out_key(out, field->name);
-            field_schema_value(out, field, side);
+            add_member(out, field, side, meaning);
             add_rule(out, rules, field->name);
         }
     }

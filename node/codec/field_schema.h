@@ -15,10 +15,12 @@ void field_schema(struct buf *out, const struct field *fields, enum schema_side 
  * have and that nobody reads (field_decode_json), or NULL. */
 void field_schema_whole(struct buf *out, const struct field *fields, const struct field *passed_over,
                         enum schema_side side);
-/* Keywords for limits that a procedure checks, and that a table cannot state. */
+/* What a table cannot state: keywords for limits that a procedure checks, and the members' meanings. */
 struct schema_rules {
     /* Returns a JSON object of keywords for a member, or for the whole if `member` is NULL; NULL if there are none. */
     const char *(*find)(const char *owner, const char *member);
+    /* Returns the description of a member, or NULL. */
+    const char *(*describe)(const char *owner, const char *member);
     const char *owner;
 };
 /* As field_schema_whole, with these rules unless they are NULL. */

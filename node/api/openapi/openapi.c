@@ -60,6 +60,11 @@ static const char *find_rule(const char *owner, const char *member)
     return openapi_text(owner, "rule", member);
 }
 
+static const char *find_meaning(const char *owner, const char *member)
+{
+    return openapi_text(owner, "member", member);
+}
+
 static const char *parameter_text(const struct op *op, const char *key, const struct field *field)
 {
     const char *own = openapi_text(op->name, key, field->name);
@@ -513,7 +518,7 @@ static void add_unnamed_body(struct buf *out, const struct op *op)
         struct buf name = body_name(op);
         json_out_key(out, (const char *)name.ptr);
         field_schema_ruled(out, op->in, op_passes_over(op), SCHEMA_REQUEST,
-                           &(struct schema_rules){find_rule, op->name});
+                           &(struct schema_rules){find_rule, find_meaning, op->name});
         buf_free(&name);
     }
 }
@@ -531,7 +536,7 @@ static void add_schemas(struct buf *out, const struct route *routes, size_t len)
         const char *name = field_schema_name(named.list[i].fields);
         json_out_key(out, name);
         field_schema_ruled(out, named.list[i].fields, named.list[i].passed_over, named.list[i].side,
-                           &(struct schema_rules){find_rule, name});
+                           &(struct schema_rules){find_rule, find_meaning, name});
         if (named.list[i].page) {
             add_page(out, name);
         }

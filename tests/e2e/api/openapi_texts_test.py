@@ -12,9 +12,11 @@ import openapi
 from events import Stream
 from harness.client import ok
 from harness.settings import ROOT
+from reference_pages.members import members
 from shared_fixtures import node_fixture
 
 SOME_ID = "01900000-0000-8001-8000-000000000001"
+DESCRIBED = ("TopicSettings", "GroupSettings", "ScheduleSettings", "NewMessage")
 GROUP = "/v1/topics/{topic}/groups/{group}"
 
 server = node_fixture("--partitions", "2", "--workers", "1")
@@ -48,6 +50,19 @@ def test_each_operation_has_a_section_and_each_section_a_subject(api):
     assert missing == [], "describe these in node/api/descriptions/"
     known = {operation["operationId"] for *_, operation in operations(api)} | set(api.document["components"]["schemas"])
     assert written - known == set()
+
+
+@pytest.mark.generated
+@pytest.mark.parametrize("schema, section", [("TopicPatch", "TopicSettings"), *zip(DESCRIBED, DESCRIBED)])
+def test_each_member_that_applications_set_is_described(api, schema, section):
+    settable = {name: one for name, one in api.at(f"#/components/schemas/{schema}/properties").items()
+                if not one.get("readOnly")}
+    written = members(section)
+    assert set(written) == set(settable), "describe these in node/api/descriptions/queue_members.ini"
+    for name, one in settable.items():
+        assert one["description"].startswith(re.sub(r"\[|\]\(.*?\)", "", written[name].meaning)), name
+        assert ("Default: " in one["description"]) == bool(written[name].default), name
+        assert "default" not in one, "a generated client would send it, and so override --defaults"
 
 
 @pytest.mark.generated

@@ -110,6 +110,13 @@ class Views(Looks):
             for schema in description.operation(path, method)["body"].values() if body is not None else ():
                 self.assertIsNone(schema.error(body), (method, path, body))
 
+    def test_a_setting_shows_its_meaning_and_its_limit_in_bytes(self):
+        page = self.page(self.village.address("/docs#/publishMessages"))
+        page.wait("document.querySelector('form.call')")
+        shown = dict(page.js("""[...document.querySelectorAll(".fields li")]
+            .map(item => [item.firstChild.textContent, [...item.querySelectorAll(":scope > :is(span, p)")].map(one => one.textContent)])"""))
+        self.assertEqual(shown["unique_id"], ["a string from 1 to 256 bytes", "Nothing is stored while a message with this id is unfinished."])
+
     def test_one_finds_a_call_and_sends_it_in_ones_own_name(self):
         page = self.enter("bob")
         self.village.show(page, "/docs")

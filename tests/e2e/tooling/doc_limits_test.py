@@ -8,6 +8,7 @@ import pytest
 from belfry import BINARY
 from harness.client import ok
 from harness.settings import ROOT
+from reference_pages.members import members
 
 pytestmark = pytest.mark.release
 
@@ -149,10 +150,8 @@ def test_a_number_in_parentheses_after_a_setting_is_its_default():
 
 @pytest.mark.generated
 def test_the_defaults_of_a_topic(node):
-    table = (DOCS / "reference/queue.md").read_text().partition("| setting | default |")[2].partition("\n\n")[0]
-    stated = {name: cell == "true" if cell in ("true", "false") else quantities(cell)[0]
-              for names, cell in table_rows(table) if re.match(r"\d|true|false", cell)
-              for name in re.findall(r"\w+", names)}
+    stated = {name: quantities(cell)[0] if cell[0].isdigit() else cell.startswith("true")
+              for name, (_, cell) in members("TopicSettings").items() if re.match(r"\d|true|false", cell)}
     # A response omits settings that are off, and the longest back-off until a back-off is set.
     ada = node.signup("ada")
     topic = ok(ada.put("/v1/topics/plain", {}))

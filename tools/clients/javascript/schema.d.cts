@@ -2937,43 +2937,85 @@ export interface components {
       position?: string;
     };
     TopicSettings: {
+      /** @description How long a lease lasts: a message that is not settled in this time is delivered again. Default: 30 s. */
       visibility_ms?: number;
+      /** @description How many deliveries a message gets before it becomes a dead letter; 0 is unlimited. Default: 16. */
       max_attempts?: number;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description Older messages are erased, acknowledged or not, unless they are running or postponed. Default: 7 days.
+       */
       retention_ms?: number;
+      /** @description With so many messages the topic is full, and makes room by erasing those that all groups have finished. Default: 10 million. */
       max_messages?: number;
-      /** @enum {string} */
+      /**
+       * @description What a full topic does if it has no finished messages to erase: `reject` refuses a publish with 409 `topic_full`, and `drop_oldest` erases the oldest unfinished messages. Default: `reject`.
+       * @enum {string}
+       */
       overflow?: "reject" | "drop_oldest";
+      /** @description Within this time, messages with the same `dedup_id` are stored once, and get the same id. Default: 2 minutes. */
       dedup_window_ms?: number;
+      /** @description With `false`, an acknowledgement erases the message, and the topic can have only one group and one partition. Default: true. */
       retain_acked?: boolean;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description A group that ignores its backlog for this long is idle, and loses messages when the topic is full. Default: 1 day.
+       */
       idle_group_ms?: number;
+      /** @description Spreads the topic over so many partitions, so that several nodes share its work; it cannot change. Default: 1. */
       partitions?: number;
+      /** @description The usernames that may publish, besides the owner and administrators; `"*"` is everyone. */
       publish?: string[];
+      /** @description The usernames that may consume, besides the owner and administrators; `"*"` is everyone. */
       consume?: string[];
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description The topic is also full when its messages, delayed ones too, have this size (body, key, headers and 88 bytes each); a larger request gets 413. Default: 0 (off).
+       */
       max_bytes?: number;
+      /** @description Shortens each back-off randomly by up to this share, so that jobs which failed together return at different times. Default: 0. */
       backoff_jitter_percent?: number;
+      /** @description The delay after a `nack` without `delay_ms`, which doubles with each attempt. Default: 0 (off), or 1 s with the recommended defaults. */
       backoff_ms?: number;
+      /** @description The longest delay to which `backoff_ms` grows; responses show both only once one is set. Default: 10 minutes, or `backoff_ms` if that is longer. */
       backoff_max_ms?: number;
+      /** @description A username: creates the topic for that user, or transfers it to them. Default: the creator. */
       owner?: string | null;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description The delay of each published message that names none of its own. Default: 0.
+       */
       delay_ms?: number;
+      /** @description How long a receive waits for a message, unless it has a `wait_ms` of its own. Default: 0. */
       wait_ms?: number;
+      /** @description A message whose body and attributes are larger gets 422. Default: 0 (off). */
       max_message_bytes?: number;
+      /** @description A message without a `dedup_id` or `unique_id` gets the SHA-256 of its body as its `dedup_id`. Default: false. */
       dedup_by_body?: boolean;
+      /** @description Messages with the same `dedup_id` are duplicates only if they also have the same `key`. Default: false. */
       dedup_per_key?: boolean;
+      /** @description With `true`, even a message that is suspected of crashing its consumers comes in a batch with others. Default: false. */
       batch_retries?: boolean;
+      /** @description Messages show their `sender` and `dedup_id`, and deliveries show `first_delivered_at`. Default: false. */
       keep_metadata?: boolean;
+      /** @description Up to 50 strings by name, for your own use; a change replaces all of them. */
       tags?: {
         [key: string]: string;
       };
+      /** @description The most unfinished messages that one tenant may have; a further publish gets 409 `topic_full`. Default: 0 (off). */
       tenant_max_backlog?: number;
+      /** @description Each tenant has its own values of `key`, `dedup_id` and `unique_id`, so that one tenant's job cannot block or replace another's. Default: false, or true with the recommended defaults. */
       scope_by_tenant?: boolean;
+      /** @description How many schedules the topic may have, up to 10,000; 0 means 1,000. Default: 0. */
       max_schedules?: number;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description A job's state and result outlast its message for this time. Default: 0 (off).
+       */
       result_retention_ms?: number;
+      /** @description After so many attempts, a message that returns goes behind the waiting ones. Default: 0 (off), or 3 with the recommended defaults. */
       retry_last_after?: number;
+      /** @description With `true`, a stream keeps delivering beside a job that hangs. Default: false. */
       tolerate_hanging_jobs?: boolean;
       readonly name?: unknown;
       readonly created_at?: unknown;
@@ -2990,43 +3032,85 @@ export interface components {
       readonly result_bytes?: unknown;
     };
     TopicPatch: {
+      /** @description How long a lease lasts: a message that is not settled in this time is delivered again. Default: 30 s. */
       visibility_ms?: number;
+      /** @description How many deliveries a message gets before it becomes a dead letter; 0 is unlimited. Default: 16. */
       max_attempts?: number;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description Older messages are erased, acknowledged or not, unless they are running or postponed. Default: 7 days.
+       */
       retention_ms?: number;
+      /** @description With so many messages the topic is full, and makes room by erasing those that all groups have finished. Default: 10 million. */
       max_messages?: number;
-      /** @enum {string} */
+      /**
+       * @description What a full topic does if it has no finished messages to erase: `reject` refuses a publish with 409 `topic_full`, and `drop_oldest` erases the oldest unfinished messages. Default: `reject`.
+       * @enum {string}
+       */
       overflow?: "reject" | "drop_oldest";
+      /** @description Within this time, messages with the same `dedup_id` are stored once, and get the same id. Default: 2 minutes. */
       dedup_window_ms?: number;
+      /** @description With `false`, an acknowledgement erases the message, and the topic can have only one group and one partition. Default: true. */
       retain_acked?: boolean;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description A group that ignores its backlog for this long is idle, and loses messages when the topic is full. Default: 1 day.
+       */
       idle_group_ms?: number;
+      /** @description Spreads the topic over so many partitions, so that several nodes share its work; it cannot change. Default: 1. */
       partitions?: number;
+      /** @description The usernames that may publish, besides the owner and administrators; `"*"` is everyone. */
       publish?: string[];
+      /** @description The usernames that may consume, besides the owner and administrators; `"*"` is everyone. */
       consume?: string[];
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description The topic is also full when its messages, delayed ones too, have this size (body, key, headers and 88 bytes each); a larger request gets 413. Default: 0 (off).
+       */
       max_bytes?: number;
+      /** @description Shortens each back-off randomly by up to this share, so that jobs which failed together return at different times. Default: 0. */
       backoff_jitter_percent?: number;
+      /** @description The delay after a `nack` without `delay_ms`, which doubles with each attempt. Default: 0 (off), or 1 s with the recommended defaults. */
       backoff_ms?: number;
+      /** @description The longest delay to which `backoff_ms` grows; responses show both only once one is set. Default: 10 minutes, or `backoff_ms` if that is longer. */
       backoff_max_ms?: number;
+      /** @description A username: creates the topic for that user, or transfers it to them. Default: the creator. */
       owner?: string;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description The delay of each published message that names none of its own. Default: 0.
+       */
       delay_ms?: number;
+      /** @description How long a receive waits for a message, unless it has a `wait_ms` of its own. Default: 0. */
       wait_ms?: number;
+      /** @description A message whose body and attributes are larger gets 422. Default: 0 (off). */
       max_message_bytes?: number;
+      /** @description A message without a `dedup_id` or `unique_id` gets the SHA-256 of its body as its `dedup_id`. Default: false. */
       dedup_by_body?: boolean;
+      /** @description Messages with the same `dedup_id` are duplicates only if they also have the same `key`. Default: false. */
       dedup_per_key?: boolean;
+      /** @description With `true`, even a message that is suspected of crashing its consumers comes in a batch with others. Default: false. */
       batch_retries?: boolean;
+      /** @description Messages show their `sender` and `dedup_id`, and deliveries show `first_delivered_at`. Default: false. */
       keep_metadata?: boolean;
+      /** @description Up to 50 strings by name, for your own use; a change replaces all of them. */
       tags?: {
         [key: string]: string;
       };
+      /** @description The most unfinished messages that one tenant may have; a further publish gets 409 `topic_full`. Default: 0 (off). */
       tenant_max_backlog?: number;
+      /** @description Each tenant has its own values of `key`, `dedup_id` and `unique_id`, so that one tenant's job cannot block or replace another's. Default: false, or true with the recommended defaults. */
       scope_by_tenant?: boolean;
+      /** @description How many schedules the topic may have, up to 10,000; 0 means 1,000. Default: 0. */
       max_schedules?: number;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description A job's state and result outlast its message for this time. Default: 0 (off).
+       */
       result_retention_ms?: number;
+      /** @description After so many attempts, a message that returns goes behind the waiting ones. Default: 0 (off), or 3 with the recommended defaults. */
       retry_last_after?: number;
+      /** @description With `true`, a stream keeps delivering beside a job that hangs. Default: false. */
       tolerate_hanging_jobs?: boolean;
     };
     DelayedMessage: {
@@ -3156,28 +3240,46 @@ export interface components {
       undeliverable_child?: number;
     };
     NewMessage: {
-      /** @description Any JSON value, of at most 1398104 bytes in UTF-8 */
+      /** @description What the consumer gets, kept exactly as you send it: JSON, or bytes with `"encoding": "base64"`. Any JSON value, of at most 1398104 bytes in UTF-8 */
       body: string | Record<string, unknown> | unknown[] | number | boolean | null;
-      /** @enum {string} */
+      /**
+       * @description With `base64`, `body` is a string that stands for bytes. Default: `utf8`.
+       * @enum {string}
+       */
       encoding?: "utf8" | "base64";
-      /** @description At most 256 bytes in UTF-8 */
+      /** @description Only one message of a key is in flight: the next waits until that is acknowledged or dead, whatever its priority, while other keys pass it. At most 256 bytes in UTF-8 */
       key?: string;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description The message becomes available after this delay, and then joins the end of the queue. Default: the topic's.
+       */
       delay_ms?: number;
-      /** Format: date-time */
+      /**
+       * Format: date-time
+       * @description The message becomes available at this time, and then joins the end of the queue; unlike a delay or a lease, this is affected if an operator sets the cluster's date.
+       */
       deliver_at?: string;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description So long after the message has become available, in each topic of a routing slip, it is erased and counted as `expired`, though one in flight can still be acknowledged.
+       */
       ttl_ms?: number;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description Messages with a smaller priority come first, and equal ones in publish order: 0 to 4294967295. Default: 1024.
+       */
       priority?: number;
-      /** @description At most 256 bytes in UTF-8 */
+      /** @description Nothing is stored if a message with this id was published within the topic's `dedup_window_ms`. At most 256 bytes in UTF-8 */
       dedup_id?: string;
+      /** @description Strings by name, which the consumer gets beside the body; a trace adds `traceparent` and `tracestate`. */
       headers?: {
         [key: string]: string;
       };
+      /** @description A routing slip: the topics to which the message goes on, one after each acknowledgement. */
       destinations?: string[];
-      /** @description At most 256 bytes in UTF-8 */
+      /** @description Nothing is stored while a message with this id is unfinished. At most 256 bytes in UTF-8 */
       unique_id?: string;
+      /** @description Up to 10 `{name, type, value}` as in SQS, which count toward the size of the body; the type is `String`, `Number` or `Binary` (base64), and may end with `.label`. */
       attributes?: {
         /** @description At most 256 bytes in UTF-8 */
         name: string;
@@ -3185,12 +3287,19 @@ export interface components {
         type: string;
         value: string;
       }[];
-      /** @enum {string} */
+      /**
+       * @description With `latest`, the message replaces the last one with its `unique_id`, or runs after it if that has started. Default: `first`.
+       * @enum {string}
+       */
       unique_mode?: "first" | "latest";
-      /** @description At most 128 bytes in UTF-8 */
+      /** @description The customer to whom the job belongs: a group serves its tenants in turn. At most 128 bytes in UTF-8 */
       tenant?: string;
+      /** @description How many deliveries this message gets before it becomes a dead letter. Default: the topic's. */
       max_attempts?: number;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description Limits how long replacements can postpone a unique job.
+       */
       max_delay_ms?: number;
     };
     Published: {
@@ -3504,18 +3613,31 @@ export interface components {
       history?: boolean;
     };
     GroupSettings: {
-      /** @enum {string} */
+      /**
+       * @description A new group begins at the oldest message, or with `end` after the newest, though it still gets delayed messages; an existing group ignores this. Default: `start`.
+       * @enum {string}
+       */
       start?: "start" | "end";
+      /** @description A paused group gets no messages, but can settle those in flight. Default: false. */
       paused?: boolean;
+      /** @description The most messages that all consumers of the group hold together. Default: 0 (off). */
       max_in_flight?: number;
+      /** @description The most deliveries in any period of `rate_window_ms`, redeliveries included. Default: 0 (off). */
       rate_limit?: number;
+      /** @description The period of `rate_limit`, from 100 ms to a day. Default: 1 s. */
       rate_window_ms?: number;
-      /** @description At most 200 bytes in UTF-8 */
+      /** @description The topic to which the group's dead letters move; `""` removes the setting. At most 200 bytes in UTF-8 */
       dead_letter_topic?: string;
+      /** @description The most messages of one tenant that are in flight together. Default: 0 (off). */
       tenant_max_in_flight?: number;
+      /** @description The most deliveries of one tenant's messages in any period of `tenant_rate_window_ms`, redeliveries included. Default: 0 (off). */
       tenant_rate_limit?: number;
+      /** @description The period of `tenant_rate_limit`, from 100 ms to a day. Default: 1 s. */
       tenant_rate_window_ms?: number;
-      /** @enum {string} */
+      /**
+       * @description Which tenant gets the next delivery: each in turn (`round_robin`), or the one with the fewest jobs running (`fewest_in_flight`). Default: `round_robin`.
+       * @enum {string}
+       */
       tenant_order?: "round_robin" | "fewest_in_flight";
       readonly group?: unknown;
       readonly depth?: unknown;
@@ -3820,16 +3942,28 @@ export interface components {
       promoted: boolean;
     };
     ScheduleSettings: {
-      /** @description At most 256 bytes in UTF-8 */
+      /** @description Publishes at the times of this cron expression. At most 256 bytes in UTF-8 */
       cron?: string;
-      /** Format: int64 */
+      /**
+       * Format: int64
+       * @description Publishes at this interval of at least one second, which counts from `starts_at` or else from the `PUT`, and does not drift.
+       */
       every_ms?: number;
+      /** @description Publishes at the times of this RRULE, written as in reminders with optional `EXDATE` lines, whose first occurrence is `starts_at`. */
       recurrence?: string;
+      /** @description The IANA name of the zone in which `cron` and `recurrence` count, such as `Europe/Berlin`. Default: UTC. */
       time_zone?: string;
-      /** Format: date-time */
+      /**
+       * Format: date-time
+       * @description No occurrence is earlier than this time.
+       */
       starts_at?: string;
-      /** Format: date-time */
+      /**
+       * Format: date-time
+       * @description No occurrence is later than this time.
+       */
       ends_at?: string;
+      /** @description What to publish: `body`, `encoding`, `key`, `tenant`, `headers`, `priority`, `ttl_ms` and `max_attempts`, as in a publish. */
       message: {
         /** @description Any JSON value, of at most 16384 bytes in UTF-8 */
         body: string | Record<string, unknown> | unknown[] | number | boolean | null;
@@ -3848,10 +3982,17 @@ export interface components {
         tenant?: string;
         max_attempts?: number;
       };
-      /** @enum {string} */
+      /**
+       * @description With `skip`, an occurrence is dropped while the previous message is not finished. Default: `allow`.
+       * @enum {string}
+       */
       overlap?: "allow" | "skip";
-      /** @enum {string} */
+      /**
+       * @description What happens to occurrences that are over a minute late: `all` publishes those of the last seven days, `once` publishes the first in place of all, and `skip` none. Default: `all`.
+       * @enum {string}
+       */
       missed?: "all" | "once" | "skip";
+      /** @description With `true`, the schedule publishes nothing until the next `PUT`. Default: false. */
       paused?: boolean;
       readonly topic?: unknown;
       readonly name?: unknown;

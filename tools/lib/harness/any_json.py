@@ -4,7 +4,7 @@ import re
 from typing import Any
 
 TYPES = ["string", "object", "array", "number", "boolean", "null"]
-DESCRIPTION = re.compile(r"Any JSON value(?:, of at most (\d+) bytes in UTF-8)?")
+DESCRIPTION = re.compile(r"(?:.*\. )?Any JSON value(?:, of at most (\d+) bytes in UTF-8)?")
 
 
 def with_explicit_types(part: Any) -> Any:

@@ -7,11 +7,11 @@ from pathlib import Path
 from harness import Node
 from harness.client import expect
 from interface.commands import output
+from reference_pages.members import members
 from reference_pages.prose import page, quoted, table
 
 RELEASE = "0.6"
 RECOMMENDED = re.compile(rf"^# (.*); (\S+) with --defaults {RELEASE}(?: and (--[a-z-]+))?.*\n#(\S+) = (.*)", re.M)
-QUEUE_PAGE = Path(__file__).resolve().parents[3] / "docs/reference/queue.md"
 NOT_CHOSEN = {"created_at", "updated_at", "owner", "backoff_max_ms"}  # the last is shown whenever backoff_ms is
 MOVE_ROW = ["new move", "(none)", "drops them", "restores them",
             "the `destinations` of a dead letter that [returns to its topic](jobs.md#destinations-of-moved-messages)"]
@@ -54,10 +54,10 @@ def new_topic(binary: Path, *flags: str) -> dict[str, object]:
 
 
 def topic_rows(binary: Path) -> list[list[str]]:
-    described = {name: (usual, text.replace("](#", "](queue.md#")) for name, usual, text in
-                 re.findall(r"^\| `(\w+)` \| ([^|]+) \| ([^|]+) \|$", QUEUE_PAGE.read_text("utf-8"), re.M)}
+    described = members("TopicSettings")
     plain = new_topic(binary)
-    return [["new topic", f"`{name}`", described[name][0], json.dumps(value), described[name][1]]
+    return [["new topic", f"`{name}`", described[name].default.partition(", or ")[0], json.dumps(value),
+             described[name].meaning]
             for name, value in new_topic(binary, "--defaults", RELEASE).items()
             if value != plain.get(name) and name not in NOT_CHOSEN]
 

@@ -1,7 +1,7 @@
 /* One call: what it takes and answers, and a form that sends it. */
 import { html, useRef, useState } from "../preact.js"
 import { call as ask, user } from "../net/api.js"
-import { example, inBytes, inWords } from "./docs_shape.js"
+import { example, inWords, meaningOf } from "./docs_shape.js"
 import { asScript, asShell, requestOf, sendIt } from "./docs_request.js"
 import { to } from "../ui/route.js"
 import { store } from "../ui/store.js"
@@ -27,7 +27,7 @@ function Fields({ schema, add, has }) {
     const inner = field.properties ? field : field.items?.properties && field.items
     return html`<li key=${name}><code>${name}</code> ${schema.required?.includes(name) && add && html`<strong>required</strong>`} <span>${inWords(field)}</span>
       ${add && !has(name) && html`<button type="button" class="quiet" aria-label=${"Add " + name} onClick=${() => add(name, field)}>Add</button>`}
-      ${field.description && !inBytes(field) && html`<p>${field.description}</p>`}
+      ${meaningOf(field) && html`<p><${Prose} text=${meaningOf(field)} /></p>`}
       ${inner && html`<${Fields} schema=${inner} />`}</li>`
   })}</ul>`
 }

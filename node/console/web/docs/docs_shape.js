@@ -65,8 +65,12 @@ function between(min, max, unit = "") {
   return min !== undefined ? `, at least ${min}${unit}` : max !== undefined ? `, at most ${max}${unit}` : ""
 }
 
-/** Schemas count characters; what is limited in bytes says so in its description. */
-export const inBytes = schema => /^At most \d+ bytes/.test(schema.description)
+/** Schemas count characters; what is limited in bytes says so at the end of its description. */
+const BYTE_LIMIT = / ?At most \d+ bytes in UTF-8$/
+const inBytes = schema => BYTE_LIMIT.test(schema.description)
+
+/** The description, without the limit that inWords() has. */
+export const meaningOf = schema => schema.description?.replace(BYTE_LIMIT, "") || undefined
 
 function ofType(type, schema) {
   if (type === "integer") return "an integer" + between(schema.minimum, schema.maximum)
