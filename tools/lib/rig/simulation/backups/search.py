@@ -1,4 +1,35 @@
-"""One run: random settings, and random events with restores after each."""
+"""One run: random settings, and random events with restores after each.
+
+`--search backups` checks that a restore returns what was saved, or refuses with the cause. The seed picks one or three
+nodes that share a directory, the intervals, the retention and four events. With `--only`, each named event happens
+once, in a random order.
+
+The names for `--only`, and what happens:
+- `trial`: A restored copy runs with the production's settings, with or without `--join`.
+- `survivor`: Only a node that has missed writes runs, and makes backups.
+- `manual`, `bases`: `belfry backup` into the directory; up to three `belfry backups make`.
+- `date`: The date is set ahead by ten minutes or a day, and corrected.
+- `new-key`, `new-secret`: The backup key or the cluster secret gets another line.
+- `idle`, `stop`: Nothing is written for a while; all nodes stop directly after a write.
+- `outage`, `lost-file`: The store is unreachable; it loses or truncates a file.
+- `crash`, `frozen-writer`, `sick-writer`: The writing node is killed, is paused, or gets syncs of 300 ms.
+- `distance`: Round trips take 70 to 300 ms, under 25 writes a second.
+- `lost-set`: All holders of a partition are down. It needs `--only` or `--nodes 6`.
+
+The oracle takes no time from a file's name. It notes which writes were acknowledged when a node reported `complete_at`,
+and which files the store had then. It restores after each event, and reads the copy through the API.
+
+What must hold:
+- A write: A node reports it as saved within 20 s.
+- The newest point: It has every saved write, and none of a trial. After an unfenced trial the command may ask for
+  `--cluster`.
+- `--at` a reported time: It has exactly the writes up to then, unless the store has lost a base or several files. It
+  may be refused only if a file of that time is gone or truncated, or if the next increment is gone, is truncated or has
+  a wrong date. Every third seed has `--backup-keep-s`, and retention is then no excuse.
+- `belfry backups list`: The end of a listed period restores.
+
+A new event gets a line in this file. `tools/soak restores` searches from a new seed.
+"""
 import random
 import time
 from collections.abc import Callable

@@ -1,4 +1,18 @@
-"""One run: listeners and waiting consumers under overlapping faults. Some runs do that in the middle of an upgrade."""
+"""One run: listeners and waiting consumers under overlapping faults. Some runs do that in the middle of an upgrade.
+
+`--search delivery` checks the clients that wait. A run has three nodes and a gateway, or six nodes, so some clients are
+at a node without their data. Faults of processes, links and disks overlap for 4 s, and the cluster may grow. In 30 % of
+the runs this happens in the middle of an upgrade from the last release, and the checks also run on the mixed cluster.
+
+The clients, and what must hold for them after the faults:
+- Nine event streams follow three of seven channels each. Some hang up, and resume at any node. Their messages, direct
+  messages and mentions equal the channels' histories: each once, in order, and no others. A new message arrives within
+  2 s.
+- Three groups of five long polls and streams wait on a topic with all partitions. One group has `max_in_flight`. Every
+  group gets every job. A burst arrives within 0.9 s, also while each consumer keeps its job and one hangs up.
+
+WebSockets, SQS and beanstalkd are not among its clients. `tools/soak delivery` searches from a new seed.
+"""
 import functools
 import random
 from collections.abc import Callable, Sequence

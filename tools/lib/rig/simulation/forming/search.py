@@ -1,4 +1,68 @@
-"""One run: a story, on a random number of machines with disks of one kind."""
+"""One run: a story, on a random number of machines with disks of one kind.
+
+`--search forming` plays an operator who follows the manual. The seed picks 3 to 7 nodes, those that `--join` names, the
+order of the starts, pauses of up to 10 s between them, one story and one kind of disk. A client keeps publishing at
+random nodes, and tries to sign up with a name that is taken.
+
+The names for `--only`, and what happens:
+- `restore`: All disks are lost. Any one node restores the backup, and the others start empty.
+- `restore-plan`: Each node restores its share from a plan. One of `--join` may lose it again before its first start.
+- `lost-disk`: As many nodes of `--join` as the cluster can spare start again with empty disks.
+- `lost-majority`: The nodes of `--join` and most voters do so. The operator then restores on a survivor.
+- `grow`: Three to five nodes get more. With `small-disks`, other files first fill some or all of their disks.
+- `large-disks`: Space is no concern. The `lost-`, `slip-` and `clone-` stories always have these.
+- `small-disks`, `quota`: A new node's disk or `--state-quota-mib` has room for 63 to 100 % of the data, after the
+  client has added 10 or 40 %.
+- `tiny-disks`: A new node has room for 10 to 40 %.
+
+What must hold, and when:
+- A node with data runs before the last node of `--join` starts: No other cluster forms. Without a leader, the waiting
+  nodes name a survivor.
+- An empty cluster has formed first: No message advises erasing the data, and the manual's way back works.
+- The data fits: Within 120 s all nodes are ready, and every partition has all its voters.
+- It may not fit: The same, or `belfry nodes` names the shortage at every node. Then the disks are enlarged.
+- At the end: Every acknowledged message of the client's ledger topic is received.
+
+Partitions are equally large here; `cluster/layout_balance_test.c` has unequal ones. A new story gets a line in this
+file. `tools/soak forming` searches from a new seed.
+
+An operator who slips
+---------------------
+
+In the `slip-` stories the operator skips, repeats or swaps one step of a procedure. They then wait for `/readyz`, do
+literally what the advice says (`forming/operator.py`), and begin again if a command fails. The client writes between
+the steps, but not during a rebuild, for which the manual says to stop the clients.
+
+The names for `--only`, and the procedure:
+- `slip-replace`: A node that is down returns, and two of its peers get new disks in turn.
+- `slip-volumes`: Up to three nodes of a set get their volumes, and start.
+- `slip-plan`: The last set restores its shares, and starts.
+- `slip-quorum-loss`, `slip-lost-set`: The cluster is rebuilt from its survivors, perhaps beside empty nodes that wait.
+
+A new node must be ready only if it votes in its machine's partitions, or other machines have all their copies. No
+advice may erase a vote that a majority needs, or go in circles. The cluster must end healthy, with the whole ledger.
+
+An operator who clones
+----------------------
+
+In the `clone-` stories the operator copies data directories, of stopped or of running nodes, runs the copies beside the
+originals, and does what the advice says. Each copy has a ledger of its own (`forming/histories.py`).
+
+The names for `--only`, and what happens:
+- `clone-single`: A single node gets one or two twins with one `--join`. They may first be cut off, take writes, and
+  reboot.
+- `clone-member`: The copy of one member starts beside it.
+- `clone-cluster`: Copies of all members run as a second cluster. One of them then gets the originals' `--join`, usually
+  while its original is down.
+- `clone-backups`: The copy of a node or a cluster has its own `--join`, and the original's backup directory. Both
+  write, reboot and make bases.
+- `clone-rollback`: A single node goes back to a snapshot, at another address.
+
+Of twins that link, exactly one stays ready: one with writes since the copy, and then the longer run. Members with a
+majority stay ready, and no copy gets an absent node's place. Both sides report the copy, and no advice erases the last
+copy of a write. A restore that exits with 0 has all writes of one history up to the time that it prints, and no
+other's. It refuses if two have overlapped, and each can be restored with a `--chain` that it names.
+"""
 import os
 import random
 from collections.abc import Callable, Iterable

@@ -1,4 +1,47 @@
-"""One run of the search: a cluster, its load, and episodes of random events with a check after each."""
+"""One run of the search: a cluster, its load, and episodes of random events with a check after each.
+
+`--search healing` adds faults that last, and checks this rule:
+
+    While each partition has a live majority and the data fits, the cluster returns to full replication by itself.
+    Otherwise it makes nothing worse, and `belfry nodes` says what it waits for.
+
+A run has 3 to 7 nodes and two episodes. In each, up to three random events begin 0.1 to 6 s apart. These faults hit up
+to two nodes, and leave every partition a majority. The operator takes no such care: the cluster must refuse a dangerous
+command.
+
+The names for `--only`, and what happens:
+- `lost-disk`, `dead-node`: Killed nodes start with empty directories, or stay down.
+- `corruption`: One bit flips in a killed node's state, log or `durable`, where `belfry verify` notices it.
+- `failing-file`: The state, the log, `durable` or the uploads get `EIO` from their Nth write on: everywhere, or in a
+  file's first 8 KiB.
+- `slow-disk`: Syncs take 30 to 400 ms, and stay so.
+- `transient`: The default faults (docs/internals/simulation.md), at any number of nodes.
+- `add`, `remove`, `replace`, `compact`: The operator's commands. A removed node is erased as soon as its `/readyz`
+  advises that, or it is no longer listed.
+- `rotate`: The three rounds of rotating the cluster secret (docs/operations/cluster-secret.md).
+- `small-disks`: In 35 % of the runs the cluster stores 24 MiB, and each disk has 5 to 72 MiB above a reserve of 12 MiB.
+- `upgrade`: 15 % of the runs begin on the last release, which `tools/release-binary` builds, or on `--old-binary`. The
+  first episode upgrades them, amid events that this release survives.
+
+`cold-pages` needs `--only`. The cluster then stores 24 MiB, 30 % of the pages count as cold, and each request for pages
+takes 1 ms. Each episode but the upgrade also has power cuts and a `replace`. `tools/soak cold-pages` searches so.
+
+If `--only` names `small-disks` or `upgrade`, every run has it. The load has keyed batches, bodies of up to 60 KB,
+priorities, delays, expiry, dead letters and seeks, and five of the drill's workloads.
+
+What must hold, and when:
+- Within 60 s, while the faults last: All other nodes are ready, and every partition takes writes. If the data fits,
+  each has as many live voters as it can. `belfry nodes` has advice for a dead node, a missing copy and a removal that
+  waits. A single node with syncs of 100 ms or more leads nothing.
+- After the repairs: Removals end, and safety and liveness hold as in the default search. The operator starts, erases or
+  removes each dead node, restarts a failed one if it asks for that, and enlarges the disks unless the data fits.
+- At the end: The replicas are equal, and `belfry verify --invariants` passes on every node.
+
+The oracle counts the data as fitting only if every disk could hold all of it, or if it can stay where it was. Otherwise
+a node may wait for room, but no copy may take its reserve.
+
+A new event gets a line in `simulation/healing/events.py`.
+"""
 import contextlib
 import dataclasses
 import functools
