@@ -10,6 +10,7 @@ import pytest
 
 from belfry import BINARY
 from interface.commands import help_text
+from linting.markdown import Page
 from reference_pages import alerts, commands, errors, pages
 
 pytestmark = pytest.mark.release
@@ -49,11 +50,23 @@ def test_the_page_of_commands_keeps_every_explanation_and_option():
             assert " ".join(line.split()) in shown
 
 
-def test_the_pages_that_alerts_and_sources_name_exist():
-    root = FOLDER.parents[1]
-    # Operators keep the alert rules of earlier releases.
-    named = {f"docs/operations/{name}.md" for name in ("corruption", "replacing-nodes", "scrub")}
+# Operators keep the alert rules and the logs of earlier releases, which name these.
+NAMED_BY_RELEASES = ("cluster-secret.md#a-wrong-or-lost-secret configuration.md#nodes-that-disagree corruption.md "
+                     "halted-partitions.md production.md recovery.md#quorum-loss recovery.md#split-brain "
+                     "replacing-nodes.md#missing-and-lost-files scrub.md upgrading.md#upgrade").split()
+
+
+def exists(target):
+    path, _, anchor = target.partition("#")
+    page = FOLDER.parents[1] / path
+    return page.exists() and (not anchor or anchor in Page(str(page)).anchors())
+
+
+def test_the_pages_and_anchors_that_alerts_and_sources_name_exist():
+    named = {"docs/operations/" + target for target in NAMED_BY_RELEASES}
     for folder in "actors", "cluster", "node", "storage", "tools/packaging":
-        for path in filter(Path.is_file, (root / folder).rglob("*")):
-            named.update(re.findall(r"\bdocs/[\w/-]+\.md", path.read_text(errors="replace")))
-    assert not [page for page in named if not (root / page).exists()]
+        for path in filter(Path.is_file, (FOLDER.parents[1] / folder).rglob("*")):
+            named.update(re.findall(r"\bdocs/[\w/-]+\.md(?:#[\w-]+)?", path.read_text(errors="replace")))
+    assert "docs/operations/recovery.md#copied-directories" in named
+    assert [target for target in named if not exists(target)] == []
+    assert not exists("docs/operations/recovery.md#no-such-heading")
