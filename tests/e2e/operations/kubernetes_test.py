@@ -14,7 +14,7 @@ import pytest
 
 import format1
 from belfry import BINARY
-from documented_steps import restore_steps
+from documented_steps import steps
 from harness import Client
 from hosts import Hosts
 from kubelet import Kubelet, environment_of, manifest
@@ -56,7 +56,8 @@ class Pods(Kubelet):
 
 
 def exec_line(*words):
-    line, = (line for line in restore_steps(*words).splitlines() if all(word in line for word in words))
+    lines = steps("kubernetes.md", "today.backup", *words).splitlines()
+    line, = (line for line in lines if all(word in line for word in words))
     return line.partition(" #")[0].strip()
 
 

@@ -4,7 +4,7 @@ import json
 import pytest
 
 from belfry import wait_until
-from documented_steps import restore_steps
+from documented_steps import steps as documented
 from harness.settings import ROOT
 from nspawn import Machine, booted, make_package
 from recipes import run
@@ -88,7 +88,8 @@ def test_the_package_works_under_its_unit(machine):
     assert machine.unit("NRestarts") == "1"
 
     machine.sh(f"cp {backup} /root/today.backup; systemctl stop belfry; rm -r /var/lib/belfry/*")
-    steps = restore_steps("# on each machine", "systemctl stop") + restore_steps("# on one machine", "belfry restore")
+    steps = (documented("restore.md", "# on each machine", "systemctl stop")
+             + documented("restore.md", "# on one machine", "belfry restore"))
     machine.sh("cd /root\n" + steps.replace("KEY", "/etc/belfry/backup.key"))
     machine.wait_ready(len(restarts) + 2)
     assert texts() == ["away", "hello"]

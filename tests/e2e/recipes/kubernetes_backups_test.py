@@ -32,6 +32,6 @@ def test_the_documented_secret_gives_backups_that_the_documented_command_restore
         remind(ada := node.signup("ada"), "in an increment")
         saved(node)
         node.kill()
-        command = block("belfry restore").partition("-- belfry")[2].replace("/var/lib/belfry", restored.data)
+        command = block("belfry restore s3://").partition("-- belfry")[2].replace("/var/lib/belfry", restored.data)
         succeeds(*command.split(), prefix=node.prefix)
         assert titles(restored.start(), ada) == {"in an increment"}

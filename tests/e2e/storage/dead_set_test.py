@@ -1,5 +1,6 @@
 """One of two sets is lost for good: the other serves on, is backed up, and is restored beside the lost set's older
-partitions by the steps of docs/operations/restore.md. The tests share one history, in which time only goes forward."""
+partitions by the steps of docs/operations/restore-sharded.md. The tests share one history, in which time only goes
+forward."""
 import contextlib
 import json
 import os
@@ -14,7 +15,7 @@ import pytest
 from accounts import PASSWORD, login
 from backups import DOUBT
 from beanstalk_connection import Beanstalk
-from documented_steps import restore_steps
+from documented_steps import steps as documented
 from events import Stream
 from fake_s3 import FakeS3
 from harness import Cluster, Node, settings, wait
@@ -179,7 +180,8 @@ def outage(tmp_path_factory):
 
 def run_steps(w, data, *words):
     """Runs a block of the manual in the tests' folder. No service manager and no user `belfry` are there."""
-    steps = restore_steps(*words).replace("/var/lib/belfry", data).replace("-o belfry -g belfry ", "")
+    steps = documented("restore-sharded.md", *words).replace("/var/lib/belfry", data)
+    steps = steps.replace("-o belfry -g belfry ", "")
     script = "systemctl() { :; }\n" + steps.replace("KEY", str(w.key)).replace("OLDER", str(w.place))
     path = f"{Path(settings.BINARY).resolve().parent}:{os.environ['PATH']}"
     done = subprocess.run(["sh", "-ec", script], cwd=w.folder, env=os.environ | {"PATH": path}, capture_output=True,

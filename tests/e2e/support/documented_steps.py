@@ -12,7 +12,3 @@ def steps(page: str, *words: str) -> str:
     found = [block for block in blocks if all(word in block for word in words)]
     assert len(found) == 1, f"{page} has {len(found)} shell blocks with {words}"
     return found[0]
-
-
-def restore_steps(*words: str) -> str:
-    return steps("restore.md", *words)

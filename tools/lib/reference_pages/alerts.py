@@ -33,7 +33,7 @@ RUNBOOKS = {
     "operations/disk-space.md": "DiskFull",
     "operations/disk-space.md#storage-by-account": "LargestAccountsRefused",
     "operations/backups.md#monitor-backups": "BackupOld BackupIncrementsOld BackupDrill BackupForeign",
-    "operations/restore.md#sharded-clusters": "RestoreOutgrown",
+    "operations/restore-sharded.md#what-still-needs-one-node": "RestoreOutgrown",
     "operations/tls.md#renew-a-certificate": "CertificateEnds",
     "reference/errors.md#server-errors-5xx": "Errors",
     "reference/limits.md#nodes-and-clusters": "Files",

@@ -8,6 +8,38 @@ from pathlib import Path
 from interface.commands import LISTED, help_text
 from reference_pages.prose import code_block, page
 
+INTRODUCTION = """\
+## Reach a node
+
+On a node's machine, commands use the socket `DIR/belfry.sock` (`--data DIR` or
+`BELFRY_DATA`). Whoever can open it is an administrator.
+
+Without these, DIR is `./belfry-data` if that exists, and otherwise `data` of `/etc/belfry/belfry.conf`. So
+`sudo belfry nodes` and `belfry backup` find the packaged service. `serve`, `restore`, `recover`, `migrate` and `verify`
+never look there.
+
+From another machine, sign in:
+
+```sh
+export BELFRY_URL=https://belfry.example.org     # add --ca-file for a private certificate authority
+belfry login ada
+belfry nodes
+belfry api GET '/v1/topics?limit=3'              # any API call
+```
+
+The session is sent only to the URL that issued it.
+
+## Options and output
+
+- `--help-all` also shows the rare commands and settings.
+- Durations and sizes take [units](../operations/configuration.md#units).
+- `-o json` prints JSON, and lists as `{"items": [...]}`; `topics receive` prints a plain array. Tables are cut to a
+  terminal's width, but not in a pipe.
+- A message's JSON body is printed as it was published. Tables show a string without its quotation marks, and with
+  blanks for control characters; `-o json` escapes them. `topics receive` cuts nothing off, and acknowledges only what
+  it could print.
+- `belfry groups`, `peek` and `redrive` keep a fixed output for scripts, with errors as JSON on standard error."""
+
 
 @dataclasses.dataclass
 class Command:
@@ -78,5 +110,5 @@ def commands_page(binary: Path) -> str:
     if entries:
         raise RuntimeError(f"`belfry help` has no heading for {', '.join(entries)}")
     return page("Commands",
-                "The subcommands of `belfry`: see [command line](../operations/command-line.md). The flags of "
-                "`belfry serve` are in [settings](settings.md).", *blocks)
+                "This page lists the subcommands of `belfry`. The flags of `belfry serve` are in "
+                "[settings](settings.md).", INTRODUCTION, *blocks)

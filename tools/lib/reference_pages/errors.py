@@ -49,7 +49,7 @@ ADVICE = {
     "recent_sign_in_required": "Sign in again, and repeat the request within ten minutes.",
     "second_factor_required": "Repeat the sign-in with `code`.",
     "signup_closed": "See [sign-up](../operations/sign-in.md).",
-    "space_full": "Delete something, or ask for a higher [quota](../operations/communities.md).",
+    "space_full": "Delete something, or ask for a higher [quota](limits.md#quotas-of-communities).",
     "stale_request": "Check whether it took effect before you send it again.",
     "timeout": "A repeat with the same `Idempotency-Key` is safe where the call accepts one.",
     "too_large": "Most calls accept 1 MiB.",
