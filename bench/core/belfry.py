@@ -49,6 +49,7 @@ class Belfry(Store):
         self.binary, self.cluster = binary, harness.Cluster(count, start=False)
         self.nodes = self.cluster.nodes
         self.ports = [node.port for node in self.nodes]
+        self.clients = contextlib.ExitStack()  # what a workload keeps between rounds; it is closed before the nodes
         self._tokens: dict[int, list[str]] = {}  # by the number of accounts
         self._signed_in_at: dict[int, float] = {}
         for node, limits in zip(self.nodes, self.limits):
@@ -73,7 +74,8 @@ class Belfry(Store):
         self.settle()
 
     def close(self) -> None:
-        self.cluster.close()
+        with contextlib.closing(self.cluster):
+            self.clients.close()
         super().close()
 
     def launch(self, i: int) -> None:

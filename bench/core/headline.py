@@ -26,7 +26,7 @@ README = [Line("linearizable reads a second", "linearizable reads/s"),
           Line("ms from publish to delivery, median", "delivery latency at 100/s: p50, ms"),
           Line("ms from publish to delivery, p99", "delivery latency at 100/s: p99, ms"),
           Line("ms of pause when a node freezes", "failover pause with a frozen node, ms"),
-          Line("capacity of twelve nodes, with three as 1", "even: capacity over that of three nodes @ 12 nodes",
+          Line("capacity of twelve nodes, with three as 1", "mix: capacity over that of three nodes @ 12 nodes",
                is_comparison=False)]
 SUMMARY = [Line("plain writes a second", "durable writes/s"),
            Line("ms to create a reminder, p99", "dated write latency at 500/s: p99, ms"),

@@ -87,12 +87,15 @@ def systems_table(rows: Sequence[Measured]) -> str:
 
 
 def columns_table(row: Measured) -> str:
-    """The figures that name their column, with a line for each system."""
+    """The figures that name their column, with a line for each system, and one for the ratio to a baseline."""
+    def cells(figure: str) -> list[str]:
+        return [*(cell(row.figures.get(figure, {}).get(system)) for system in row.versions),
+                cell(row.ratios(figure, BASELINE)) if row.rounds(BELFRY) > 1 else ""]
+    titles = [*(title(system, [row]) if len(row.versions) > 1 else "" for system in row.versions), "ratio of pairs"]
     names = [figure.split(COLUMN) for figure in row.figures if COLUMN in figure]
     columns = unique(column for _, column in names)
-    lines = [[line, title(system, [row]) if len(row.versions) > 1 else "",
-              *(cell(row.figures.get(line + COLUMN + column, {}).get(system)) for column in columns)]
-             for line in unique(line for line, _ in names) for system in row.versions]
+    lines = [[line, *own] for line in unique(line for line, _ in names)
+             for own in zip(titles, *(cells(line + COLUMN + column) for column in columns))]
     return table([f"rounds: {rounds(row)}", "", *columns], [line for line in lines if any(line[2:])])
 
 

@@ -41,6 +41,11 @@ class Measured:
         values = self.figures.get(figure, {}).get(system)
         return statistics.median(values) if values else None
 
+    def ratios(self, figure: str, system: str) -> list[float]:
+        """belfry's figure over that system's, for each pair of rounds. Empty unless every round has its partner."""
+        own, other = (self.figures.get(figure, {}).get(name, []) for name in (BELFRY, system))
+        return [a / b for a, b in zip(own, other)] if len(own) == len(other) and all(other) else []
+
     def rounds(self, system: str) -> int:
         """Those that gave figures."""
         return max((len(systems.get(system, [])) for systems in self.figures.values()), default=0)

@@ -78,10 +78,11 @@ class Session:
             return min(rounds, self.options.peer_rounds or rounds), min(seconds, self.options.peer_seconds or seconds)
         return rounds, seconds
 
-    def run_round(self, row: Row, system: System, measured: Measured, partners: Partners) -> bool:
+    def run_round(self, row: Row, system: System, measured: Measured, partners: Partners,
+                  is_warm_up: bool = False) -> bool:
         if free_gib() < FREE_GIB_MIN and any(servers.is_wrapped for servers in self.pool.servers.values()):
             raise Failed(f"less than {FREE_GIB_MIN} GiB are free in {tempfile.gettempdir()}: set TMPDIR")
-        trial = Trial(self.options, system, measured.seconds[system.name], self.pool, partners)
+        trial = Trial(self.options, system, measured.seconds[system.name], self.pool, partners, is_warm_up)
         try:
             for figure, value in row.measure(trial):
                 if not math.isnan(value):
@@ -117,7 +118,7 @@ class Session:
         for system in systems if row.warm_up_seconds else ():
             progress(f"{row.name}, warm-up")
             discarded = dataclasses.replace(measured, figures={}, seconds={system.name: row.warm_up_seconds})
-            self.run_round(row, system, discarded, Partners())  # its failures still count
+            self.run_round(row, system, discarded, Partners(), is_warm_up=True)  # its failures still count
         self.samples.clear()
         failures = dict.fromkeys(systems, 0)
         for number in range(self.options.rounds or row.rounds):

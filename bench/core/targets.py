@@ -1,5 +1,6 @@
 """The list of targets. A floor must hold; a goal is what the work on speed aims at."""
 import fnmatch
+import statistics
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -18,6 +19,7 @@ class Target(NamedTuple):
     goal: float | None = None
     more_is_better: bool = False  # for a figure that is no rate
     gain_over: str = ""  # the floor is a gain over this release; any other baseline only must not be better
+    is_paired: bool = False  # it bounds the median of the ratios of each pair of rounds instead
 
 
 def no_worse(*figures: str) -> list[Target]:
@@ -54,8 +56,11 @@ TARGETS = [
     Target("A parent with 1,000 children: children/s", "BullMQ", goal=3),
     Target("Server's CPU per job, a child over a plain job", floor=2),
 
-    Target("even: capacity over that of three nodes @ 12 nodes", goal=3.6, more_is_better=True),
-    Target("skewed: capacity over that of three nodes @ 12 nodes", goal=3, more_is_better=True),
+    Target("mix: capacity over that of three nodes @ 12 nodes", goal=2.6, more_is_better=True),
+    Target("mix: actions/s @ 12 nodes", BASELINE, 0.95, goal=1.2, more_is_better=True, is_paired=True),
+    Target("mix: actions/s @ *", BASELINE, 0.95, more_is_better=True, is_paired=True),
+    Target("mix at 800 a second: bytes for an action @ 12 nodes", BASELINE, 0.75, goal=0.5, gain_over="0.7.0"),
+    Target("mix at 800 a second: messages for an action @ 12 nodes", BASELINE, 0.8, goal=0.6, gain_over="0.7.0"),
     Target("chat message beside *: CPU over that without", floor=1.5),
 
     Target("4 KiB, object * @ CPU, µs", BASELINE, 0.85, gain_over="0.5.0"),
@@ -175,6 +180,8 @@ def judge(rows: Sequence[Measured]) -> Iterator[Judged]:
                 seen.add((figure, target.over))
                 if not is_comparable(row, figure, target.over or BELFRY):
                     continue
+                if target.is_paired and target.over and (ratios := row.ratios(figure, target.over)):
+                    own, other = statistics.median(ratios), 1
                 if target.gain_over and not row.versions[BASELINE].startswith(target.gain_over):
                     yield Judged(figure, no_worse(figure)[0], row, own / other)
                 else:

@@ -75,6 +75,7 @@ class Trial:
     seconds: int
     pool: Pool
     partners: Partners
+    is_warm_up: bool = False
     # A workload may set these.
     plot: str = ""  # an SVG image
     shortfalls: Sequence[str] = ()  # sentences on requirements that a valid measurement has missed

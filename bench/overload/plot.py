@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import scale.plot
 
-COLORS = (*scale.plot.COLORS, "#56b4e9")
+COLORS = scale.plot.COLORS
 PANEL_WIDTH, PANEL_HEIGHT, LEGEND_WIDTH = 400, 290, 140
 LEFT, RIGHT, TOP, BOTTOM = 56, 380, 44, 240
 

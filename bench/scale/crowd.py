@@ -1,10 +1,11 @@
-"""What online users do: their actions, at a fixed rate, and the requests that their consoles and workers add."""
+"""What online users do: their actions, and the requests that their consoles and workers add."""
 import asyncio
+import contextlib
 import itertools
 import json
 import random
 import time
-from collections.abc import Coroutine
+from collections.abc import AsyncIterator, Coroutine
 from typing import Any
 
 from core import Failed
@@ -14,7 +15,8 @@ from scale.population import GROUP, TOPIC, Account, Community, Population
 from scale.works import TEXT
 
 WORKERS = 48  # long polls on the topic
-DRAIN_S = 60
+SATURATING_WORKERS = 16  # for each node; fewer would not keep up with a closed loop, whose responses are slow
+DRAIN_S, POLL_S = 60, 0.02
 LISTS = ("/v1/unread?limit=200", "/v1/direct?sort=last_message&limit=200")
 
 
@@ -28,7 +30,7 @@ class Crowd:
         self.recount_query = "?baseline=true" if has_baselines else ""
         self.population = population
         self.nodes = {port: Connections(port) for port in population.ports}
-        self.requests = self.events_due = self.jobs_due = 0
+        self.workers = self.actions = self.requests = self.events_due = self.jobs_due = 0
         self.errors: list[BaseException] = []
         self.pending: set[asyncio.Task[None]] = set()
         self.lasting: set[asyncio.Task[None]] = set()
@@ -114,8 +116,12 @@ class Crowd:
         for account in self.population.online:
             socket = await Socket.follow(account.port, account.token, [*account.channels, account.conversation])
             self._start(self._console(account, socket), self.lasting)
-        for port in itertools.islice(itertools.cycle(self.nodes), WORKERS):
+        self._start_workers(WORKERS)
+
+    def _start_workers(self, total: int) -> None:
+        for port in itertools.islice(itertools.cycle(self.nodes), self.workers, total):
             self._start(self._worker(port), self.lasting)
+            self.workers += 1
 
     async def close(self) -> None:
         for task in (tasks := self.lasting | self.pending):
@@ -139,11 +145,44 @@ class Crowd:
             self._start(action(account, chance.choice(account.channels)) if action else
                         self.post_message(community, chance.choice(community.online),
                                           chance.choice(community.channels)), self.pending)
+        await self._drain()
+
+    @contextlib.asynccontextmanager
+    async def saturating(self, in_flight: int, only_posts: bool) -> AsyncIterator[None]:
+        """A closed loop during the block, with so many actions at each node. `actions` counts those that have ended.
+        The block ends when all events and jobs have arrived."""
+        chance, is_running = random.Random(self.actions), True
+        actions, weights = list(self.mix), list(itertools.accumulate(self.mix.values()))
+        communities = {channel: own for own in self.population.communities for channel in own.channels}
+
+        async def repeat(accounts: list[Account]) -> None:
+            while is_running:
+                if self.jobs_due > self.workers:  # a growing backlog would be work that the rate leaves out
+                    await asyncio.sleep(POLL_S)
+                    continue
+                action = None if only_posts else chance.choices(actions, cum_weights=weights)[0]
+                account = chance.choice(accounts)
+                channel = chance.choice(account.channels)
+                await (action(account, channel) if action else
+                       self.post_message(communities[channel], account, channel))
+                self.actions += 1
+        self._start_workers(SATURATING_WORKERS * len(self.nodes))
+        for port in self.nodes:
+            accounts = [account for account in self.population.online if account.port == port]
+            for _ in range(in_flight if accounts else 0):
+                self._start(repeat(accounts), self.pending)
+        try:
+            yield
+        finally:
+            is_running = False
+        await self._drain()
+
+    async def _drain(self) -> None:
         deadline = time.monotonic() + DRAIN_S
         while (self.pending or self.events_due or self.jobs_due) and not self.errors:
             if time.monotonic() > deadline:
                 raise Failed(f"{len(self.pending)} actions, {self.events_due} events and {self.jobs_due} jobs are "
                              f"outstanding after {DRAIN_S} s")
-            await asyncio.sleep(0.02)
+            await asyncio.sleep(POLL_S)
         if self.errors:
             raise Failed(repr(self.errors[0]))

@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 BASE_NODES = 3
 WIDTH, HEIGHT = 680, 420
 LEFT, RIGHT, TOP, BOTTOM = 56, 520, 44, 350
-COLORS = ("#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00")  # Okabe and Ito's, for color-blind readers
+# Okabe and Ito's, for color-blind readers.
+COLORS = ("#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#000000")
 DASHED = 'stroke="#888" stroke-dasharray="5 4"'
 
 

@@ -56,7 +56,7 @@ class Works:
         return send(self.ports, requests)
 
     def sign_up(self, numbers: range) -> Iterator[tuple[int, str]]:
-        for session in self.send([sign_up(f"user{n}") for n in numbers]):
+        for session in self.send([sign_up(f"writer{n}") for n in numbers]):
             yield partition_of(session["user"]["id"]), session["access_token"]
 
     def create_topics(self, numbers: range) -> Iterator[tuple[int, tuple[str, str]]]:

@@ -226,6 +226,13 @@ def test_sizes_are_calculated_from_the_medians():
         publish.sizes_page(page, {"users": users})
 
 
+def test_a_paired_target_takes_the_median_of_the_pairs_ratios():
+    """The ratio of the medians would be 0.9."""
+    row = measured("mix: actions/s @ 12 nodes", belfry=[60, 90, 240], baseline=[50, 100, 200])
+    text = report.markdown([row])
+    assert "| mix: actions/s | ratio of pairs | 1.2 (0.9–1.2) |" in text and "| 1.2 | ≥ 0.95: met |" in text
+
+
 def test_a_write_that_is_not_stored_fails_its_round(monkeypatch):
     monkeypatch.setattr(servers, "COUNT_WAIT_S", 0)
     with pytest.raises(Failed, match="10 writes were acknowledged, but only 9"):

@@ -1,6 +1,6 @@
 """The workloads of bench/run, at small sizes. They fail if a request fails or a message is lost.
 
-Only the drills judge speed, so `bench/run checks` runs their test."""
+Only the drills and `scale` depend on speed, so `bench/run checks` runs their tests."""
 import json
 import os
 import subprocess
@@ -75,12 +75,17 @@ def test_beep(bench):
 
 
 @pytest.mark.soak
+@pytest.mark.speed
+@pytest.mark.needs("root")
 def test_scale(bench, tmp_path):
+    """A round fails unless the nodes use up their quota, so this needs an idle machine."""
     plot = tmp_path / "scale.svg"
-    _, report = bench("scale", "--plot", plot, "--nodes=1,3", "--seconds=1", "--connections=4", "--data-set=0.15",
-                      "--flags=--partitions 2", "--works=messages,bytes", "--rows=scale")
+    _, report = bench("scale", "--plot", plot, "--nodes=1,3", "--seconds=1", "--connections=16", "--data-set=0.15",
+                      "--flags=--partitions 2", "--works=mix,messages,bytes", "--rows=traffic,scale", "--rounds=1",
+                      "--accounts=100", "--actions=100", "--quota=0.05")
+    assert "| mix at 100 a second: frames for an action |" in report and "| mix: actions/s |" in report
     assert "| messages: capacity over that of three nodes |" in report
-    assert plot.read_text().count("<polyline") == 2
+    assert plot.read_text().count("<polyline") == 3
 
 
 @pytest.mark.soak
