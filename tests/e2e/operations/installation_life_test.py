@@ -69,8 +69,7 @@ class Life:
         for machine in site.members:
             machine.receive(self.old, self.old.name)
         site.follow(blocks(page("cluster.md", release), "1. Install", until="4. Upgrade"))
-        key, directory = blocks(page("production.md"), "Give the service its backup directory")
-        site.follow([key, ("one machine", f"for other in h2 h3; do scp {KEY} $other:{KEY}; done"), directory])
+        site.follow(blocks(page("backups.md"), "Give the service its backup directory"))
         for machine in site.members:
             machine.copy_settings(page("production.md", release))
             machine.receive(self.old, "belfry_old.deb")
@@ -121,7 +120,7 @@ class Life:
         with self.ledger.writing(self.clients()):
             site.follow([install])
             fourth.copy_settings(page("production.md"))
-            site.follow([blocks(page("production.md"), "Give the service its backup directory")[1],
+            site.follow([blocks(page("backups.md"), "Give the service its backup directory")[1],
                          *blocks(page("production.md"), "Apply the settings")], each=[fourth])
             site.follow(removal)
         site.members[2] = fourth
