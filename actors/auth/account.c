@@ -1,5 +1,6 @@
 /* The account row and what happens to it. */
 #include "actors/auth/access.h"
+#include "actors/auth/account_etag.h"
 #include "actors/auth/account_use.h"
 #include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
@@ -135,7 +136,7 @@ enum err account_find(struct rows *rows, struct id id, struct account *out)
 enum err account_reply_own(struct reply *reply, const struct caller *caller, struct bytes packed)
 {
     struct account account = {0};
-    reply_record(reply, account_fields, packed, TABLE_ACCOUNT, id_bytes(&caller->account));
+    account_reply(reply, account_fields, packed, &caller->account);
     if (caller_has_key(caller)) {
         TRY(field_unpack(account_fields, packed, &account));
         FIELD_CLEAR(account_fields, &account, struct account, email);
@@ -303,12 +304,6 @@ enum err account_settle(struct command_context *ctx, const void *raw, struct rep
     return rows_put(ctx->rows, TABLE_ABORTED, ctx->key, BYTES_NONE);
 }
 
-enum err account_tag(const struct command_context *ctx, const void *in, uint64_t *out)
-{
-    (void)in;
-    return context_tag(ctx, TABLE_ACCOUNT, ctx->key, out);
-}
-
 #define PATCH_TEXT(member)                                                                  \
     do {                                                                                    \
         if (FIELD_HAS(account_patch_fields, in, struct account_patch, member)) {            \
@@ -333,7 +328,7 @@ enum err account_update(struct command_context *ctx, const void *raw, struct rep
     }
     enum err err = store(ctx, &account, &packed);
     if (err == OK) {
-        reply_record(reply, account_fields, buf_bytes(&packed), TABLE_ACCOUNT, ctx->key);
+        account_reply(reply, account_fields, buf_bytes(&packed), &account.id);
         err = route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, account.id);
     }
     buf_free(&packed);
@@ -390,7 +385,7 @@ enum err account_change(struct command_context *ctx, const void *raw, struct rep
     }
     enum err err = store(ctx, &account, &packed);
     if (err == OK) {
-        reply_record(reply, account_fields, buf_bytes(&packed), TABLE_ACCOUNT, ctx->key);
+        account_reply(reply, account_fields, buf_bytes(&packed), &account.id);
     }
     buf_free(&packed);
     TRY(err);

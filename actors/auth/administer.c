@@ -1,6 +1,7 @@
 #include "actors/auth/administer.h"
 
 #include "actors/auth/access.h"
+#include "actors/auth/account_etag.h"
 #include "actors/auth/credential_routes.h"
 #include "actors/auth/imported_access.h"
 #include "actors/auth/inner.h"
@@ -97,7 +98,7 @@ static enum err administer_change(struct procedure *p)
 static enum err administer_revoke_again(struct procedure *p)
 {
     struct change_state *st = p->state;
-    reply_record(p->reply, account_fields, buf_bytes(&p->answer.body), TABLE_ACCOUNT, id_bytes(&st->account));
+    account_reply(p->reply, account_fields, buf_bytes(&p->answer.body), &st->account);
     if (st->change.disabled) {
         legacy_revoke_all(p, st->account);
     } else {

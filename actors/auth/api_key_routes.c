@@ -2,6 +2,7 @@
 #include "actors/auth/api_key_routes.h"
 
 #include "actors/auth/access.h"
+#include "actors/auth/account_etag.h"
 #include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
 #include "actors/auth/limits.h"
@@ -306,7 +307,7 @@ const struct step revoke_api_key_steps[] = {
 static enum err show_bot(struct procedure *p)
 {
     struct login_state *st = p->state;
-    reply_record(p->reply, account_fields, st->account, TABLE_ACCOUNT, id_bytes(&st->token.account));
+    account_reply(p->reply, account_fields, st->account, &st->token.account);
     return OK;
 }
 

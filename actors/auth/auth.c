@@ -1,4 +1,5 @@
 /* The kind's table, and its queries. */
+#include "actors/auth/account_etag.h"
 #include "actors/auth/account_use.h"
 #include "actors/auth/administer.h"
 #include "actors/auth/api_key_routes.h"

@@ -26,8 +26,6 @@ enum err session_end_unlinked(struct command_context *ctx, struct id account) MU
 
 /* Reducers, queries and steps by file: account.c, session.c. */
 enum err account_settle(struct command_context *ctx, const void *in, struct reply *reply);
-/* struct op.etag: of the actor's account. */
-enum err account_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 enum err account_set_password(struct command_context *ctx, const void *in, struct reply *reply);
 /* account_change, and the revocation that follows it. */
 enum err account_administer(struct command_context *ctx, const void *in, struct reply *reply);

@@ -4,6 +4,7 @@
 #include "actors/auth/login.h"
 
 #include "actors/auth/access.h"
+#include "actors/auth/account_etag.h"
 #include "actors/auth/account_use.h"
 #include "actors/auth/app_password.h"
 #include "actors/auth/first_admin.h"
@@ -393,7 +394,7 @@ const struct step signup_steps[] = {{"begin", signup_begin, false}, {0}};
 static enum err make_user_answer(struct procedure *p)
 {
     struct login_state *st = p->state;
-    reply_record(p->reply, account_fields, st->account, TABLE_ACCOUNT, id_bytes(&st->token.account));
+    account_reply(p->reply, account_fields, st->account, &st->token.account);
     return OK;
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "actors/auth/access.h"
+#include "actors/auth/account_etag.h"
 #include "actors/auth/credential_routes.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
@@ -238,7 +239,7 @@ static enum err profile_answer(struct procedure *p)
     struct buf packed = {0};
     TRY(account_find(procedure_rows(p, id_partition(st->account)), st->account, &account));
     field_pack(&packed, account_fields, &account);
-    reply_record(p->reply, profile_fields, buf_bytes(&packed), TABLE_ACCOUNT, id_bytes(&st->account));
+    account_reply(p->reply, profile_fields, buf_bytes(&packed), &st->account);
     buf_free(&packed);
     return OK;
 }

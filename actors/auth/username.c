@@ -1,5 +1,6 @@
 #include "actors/auth/username.h"
 
+#include "actors/auth/account_etag.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
@@ -254,7 +255,7 @@ static enum err put_confirm(struct procedure *p)
 static enum err put_answer(struct procedure *p)
 {
     const struct username_state *st = p->state;
-    reply_record(p->reply, account_fields, st->shared.username, TABLE_ACCOUNT, id_bytes(&st->shared.account));
+    account_reply(p->reply, account_fields, st->shared.username, &st->shared.account);
     return OK;
 }
 
@@ -288,7 +289,7 @@ static enum err put_claim(struct procedure *p)
 static enum err put_renamed(struct procedure *p)
 {
     const struct username_state *st = p->state;
-    reply_record(p->reply, account_fields, buf_bytes(&p->answer.body), TABLE_ACCOUNT, id_bytes(&st->shared.account));
+    account_reply(p->reply, account_fields, buf_bytes(&p->answer.body), &st->shared.account);
     return OK;
 }
 

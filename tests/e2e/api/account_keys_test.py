@@ -125,3 +125,21 @@ def test_the_admin_listener_and_closed_sign_up_apply_to_keys():
         expect(inside.post("/v1/users", body), 201)
     finally:
         node.close()
+
+
+def test_a_first_sign_in_keeps_the_accounts_etag(node, root):
+    made = root.client.post("/v1/users", {"username": "newcomer", "password": PASSWORD})
+    path, tag = "/v1/users/newcomer", made.headers["ETag"]
+    profile_tag = root.client.get(path).headers["ETag"]
+    user = node.login("newcomer", PASSWORD)
+    assert user.get("/v1/users/me").headers["ETag"] == tag
+    expect(root.client.get(path, headers={"If-None-Match": profile_tag}), 304)
+    expect(root.client.patch(path, {"role": "admin"}, headers={"If-Match": tag}), 200)
+    expect(root.client.patch(path, {"role": "user"}, headers={"If-Match": tag}), 412)
+
+
+def test_the_etag_of_an_unused_account_is_a_precondition(root):
+    tag = root.client.post("/v1/users", {"username": "unused", "password": PASSWORD}).headers["ETag"]
+    changed = root.client.patch("/v1/users/unused", {"role": "admin"}, headers={"If-Match": tag})
+    assert changed.status == 200 and changed.headers["ETag"] != tag
+    expect(root.client.patch("/v1/users/unused", {"role": "user"}, headers={"If-Match": changed.headers["ETag"]}), 200)
