@@ -16,6 +16,7 @@
 #include "storage/state.h"
 
 #define RECORD_FILE "backup-dir"
+#define RECORD_VERSION "1"
 
 static struct bytes without_last_slashes(const char *path)
 {
@@ -32,9 +33,10 @@ static bool read_record(const char *data, const char *dir, char out_mount[PATH_M
     char path[PATH_MAX];
     struct buf text = {0};
     disk_path(data, RECORD_FILE, path);
-    bool is_recorded = disk_load(disk_posix(), path, (size_t)2 * PATH_MAX, &text) == OK && text.len > 0;
+    bool is_recorded = disk_load(disk_posix(), path, sizeof RECORD_VERSION + (size_t)2 * PATH_MAX, &text) == OK && text.len > 0;
     struct bytes rest = buf_bytes(&text);
-    is_recorded = is_recorded && bytes_eq(bytes_cut(&rest, '\n'), without_last_slashes(dir));
+    is_recorded = is_recorded && bytes_eq(bytes_cut(&rest, '\n'), BYTES_LIT(RECORD_VERSION)) && rest.len > 0 &&
+                  bytes_eq(bytes_cut(&rest, '\n'), without_last_slashes(dir));
     struct bytes mount = is_recorded && rest.len > 0 ? bytes_cut(&rest, '\n') : BYTES_LIT("");
     (void)snprintf(out_mount, PATH_MAX, "%.*s", (int)mount.len, (const char *)mount.ptr);
     buf_free(&text);
@@ -46,7 +48,7 @@ static void write_record(const char *data, const char *dir, const char *mount)
 {
     struct buf text = {0};
     struct bytes name = without_last_slashes(dir);
-    buf_printf(&text, "%.*s\n%s\n", (int)name.len, (const char *)name.ptr, mount);
+    buf_printf(&text, RECORD_VERSION "\n%.*s\n%s\n", (int)name.len, (const char *)name.ptr, mount);
     (void)(disk_replace(disk_posix(), data, RECORD_FILE, buf_bytes(&text)) == OK);
     buf_free(&text);
 }

@@ -4,9 +4,9 @@
  * reported as good, and vanish when the share returns. Invariant: once a directory has held backups of this node's
  * cluster, the node never creates it again, and does not begin anew in a bare mount point.
  *
- * The file DIR/backup-dir remembers that. It has two lines: the path, and the mount point of its file system, which is
- * empty if the file stands for an earlier release's backups. It is only a hint, which earlier releases ignore. Without
- * it, or with another path in it, a missing directory is created. */
+ * The file DIR/backup-dir remembers that. It has three lines: its version, the path, and the mount point of its file
+ * system, which is empty if the file stands for an earlier release's backups. It is only a hint, which earlier releases
+ * ignore. Without it, or with another version or path in it, a missing directory is created. */
 #ifndef BELFRY_BACKUP_DIRECTORY_H
 #define BELFRY_BACKUP_DIRECTORY_H
 

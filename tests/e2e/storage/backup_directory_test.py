@@ -10,7 +10,7 @@ from chains import SMALL, Place, remind, saved, status
 from harness import Node, wait
 from harness.cli import fails, succeeds
 from harness.hooks import settle
-from releases import all_fixtures
+from releases import ROOT, all_fixtures
 
 WARNING = "the backup directory cannot be used"
 
@@ -131,6 +131,24 @@ def test_an_earlier_release_is_presumed_to_have_stored_backups(share, is_restore
         node.stop()
     (share.path / "another-program").mkdir()  # so this is no bare mount point
     assert make_backup(node.start())["last"]["ok"]
+
+
+def record_of_version_1(share):
+    mount_point = next(folder for folder in share.path.resolve().parents if folder.is_mount())
+    text = (ROOT / "tests/fixtures/backup-dir/version1").read_text()
+    return text.replace("/mnt/share/backups", str(share.dir)).replace("/mnt/share\n", f"{mount_point}\n")
+
+
+def test_version_1_of_the_record_is_written_and_read(share):
+    node, record = share.node, Path(share.node.data, "backup-dir")
+    assert make_backup(node.start())["last"]["ok"]
+    wait("the directory is recorded", record.exists)
+    node.stop()
+    assert record.read_text() == record_of_version_1(share)
+    share.unmount()
+    assert "this node's cluster has stored backups there" in fails(*share.check_config())
+    record.write_text(record.read_text().replace("1", "2", 1))  # a later version is not misread
+    succeeds(*share.check_config())
 
 
 def test_a_share_that_hangs_holds_up_neither_start_nor_writes(share):
