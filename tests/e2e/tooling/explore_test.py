@@ -10,7 +10,7 @@ import pytest
 from belfry import BINARY
 from explorer.freshness.lagging import LAGS
 from harness.settings import ROOT
-from releases import COMMITS, release_binary
+from releases import LAST_RELEASE, release_binary
 
 pytestmark = [pytest.mark.needs("simulation"), pytest.mark.real_time("it starts simulations of its own")]
 
@@ -69,7 +69,7 @@ def test_a_crash_of_a_release_is_found_and_replayed(explore):
 @pytest.mark.timeout(1800)
 def test_the_last_release_responds_alike(explore):
     """In virtual time, so two builds have one result. docs/internals/explorer.md says what to do about a finding."""
-    output = explore("--binary", BINARY, "--against", list(COMMITS)[-1], "--seed=1", "--requests=2000", status=0)
+    output = explore("--binary", BINARY, "--against", LAST_RELEASE, "--seed=1", "--requests=2000", status=0)
     described, facades = map(int, re.findall(r"operations succeeded \((\d+) %\)", output))
     assert described >= 90 and facades >= 85
     assert not re.search(r"no success: POST /v1/(auth/email|users/me/second-factor/confirm)$", output, re.M)

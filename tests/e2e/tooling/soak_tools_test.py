@@ -11,7 +11,7 @@ import freeze
 from belfry import BINARY
 from harness import Node
 from harness.client import expect
-from releases import COMMITS, ROOT, release_binary
+from releases import COMMITS, LAST_RELEASE, ROOT, release_binary
 
 pytestmark = [pytest.mark.release, pytest.mark.disk,  # the runner's own namespaces would hide this worker's tmpfs
               pytest.mark.needs("root", "history")]
@@ -31,7 +31,7 @@ def test_each_release_has_a_part():
 
 def test_a_release_is_compared_with_the_last_one():
     summaries = dict(line.split(maxsplit=1) for line in run("tools/soak", "--release", "--list")[1].splitlines())
-    assert all(list(COMMITS)[-1] in summaries[part] for part in ("release-held", "explore-against"))
+    assert all(LAST_RELEASE in summaries[part] for part in ("release-held", "explore-against"))
 
 
 def test_an_unknown_part_is_named():
