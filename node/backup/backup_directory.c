@@ -33,7 +33,8 @@ static bool read_record(const char *data, const char *dir, char out_mount[PATH_M
     char path[PATH_MAX];
     struct buf text = {0};
     disk_path(data, RECORD_FILE, path);
-    bool is_recorded = disk_load(disk_posix(), path, sizeof RECORD_VERSION + (size_t)2 * PATH_MAX, &text) == OK && text.len > 0;
+    bool is_recorded =
+        disk_load(disk_posix(), path, sizeof RECORD_VERSION + (size_t)2 * PATH_MAX, &text) == OK && text.len > 0;
     struct bytes rest = buf_bytes(&text);
     is_recorded = is_recorded && bytes_eq(bytes_cut(&rest, '\n'), BYTES_LIT(RECORD_VERSION)) && rest.len > 0 &&
                   bytes_eq(bytes_cut(&rest, '\n'), without_last_slashes(dir));
