@@ -188,9 +188,13 @@ class Release(unittest.TestCase):
         self.git("config", "user.name", "Ada")
         self.git("config", "user.email", "ada@example.org")
         self.version = re.search(r"^project\(belfry VERSION (\S+)", self.read("CMakeLists.txt"), re.M)[1]
+        self.git("update-ref", "-d", "refs/tags/v" + self.version)  # in a commit that is released
         self.interface = "%s/tests/fixtures/interface/%s.txt" % (self.clone, self.version)
         if os.path.exists(self.interface):  # in a commit that is about to be released
             os.remove(self.interface)
+        cmake = re.sub(r'(?m)^set\(BELFRY_PRERELEASE ""', 'set(BELFRY_PRERELEASE "-dev"', self.read("CMakeLists.txt"))
+        with open(self.clone + "/CMakeLists.txt", "w") as f:
+            f.write(cmake)
         self.begin("- Something new")
 
     def record_interface(self):
