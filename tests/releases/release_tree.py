@@ -1,5 +1,6 @@
 """A checkout of a release, and pytest sessions on edited copies of it."""
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -9,7 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from xml.etree import ElementTree
 
-from differences import Difference, suite_files
+from differences import Difference, ListError, suite_files
 from releases import COMMITS, ROOT, Fixture, release_binary
 
 HERE = Path(__file__).resolve().parent
@@ -109,16 +110,27 @@ class ReleaseTree:
             replace(tree / path, ROOT / path)
         return tree
 
+    def pytest(self, selectors: list[str], *options: str) -> list[str]:
+        return [str(ROOT / "tools/lib/testing/isolate"), "-m", "pytest", "--tb=short", "--rootdir=tests/e2e", *options,
+                *(word for plugin in self.plugins for word in ("-p", plugin)), "-m", "not soak and not speed",
+                *(f"--deselect={self.pytest_id(selector)}" for selector in LEFT_OUT if "::" in selector),
+                *(f"tests/e2e/{self.pytest_id(selector)}" for selector in selectors)]
+
+    def collect(self, tree: Path) -> set[str]:
+        """The tests that a whole run of this copy has, with their parameters."""
+        done = subprocess.run(self.pytest(self.suites(), "--collect-only", "--verbosity=-1"), cwd=tree,
+                              env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        tests = {f"{suite}::{rest}" for suite, rest in re.findall(r"^(?:\w+/)*(\w+)_test\.py::(.+)", done.stdout, re.M)}
+        if done.returncode != 0 or not tests:
+            raise ListError(f"pytest cannot collect the tests of {tree}:\n{(done.stdout + done.stderr)[-2000:]}")
+        return tests
+
     def run(self, name: str, selectors: list[str], differences: list[Difference], todays: list[str],
             patient: bool = True) -> Result:
         """Without `patient`, timeouts are not stretched: for tests that are expected to wait in vain."""
         tree, report, began = self.copy(name, differences, todays), self.work / f"{name}.xml", time.monotonic()
-        command = [str(ROOT / "tools/lib/testing/isolate"), "-m", "pytest", "--tb=short", "--rootdir=tests/e2e",
-                   *(word for plugin in self.plugins for word in ("-p", plugin)),
-                   f"--timeout={TEST_TIMEOUT_S if patient else IMPATIENT_TIMEOUT_S}",
-                   f"--junitxml={report}", "-m", "not soak and not speed",
-                   *(f"--deselect={self.pytest_id(selector)}" for selector in LEFT_OUT if "::" in selector),
-                   *(f"tests/e2e/{self.pytest_id(selector)}" for selector in selectors)]
+        command = self.pytest(selectors, f"--timeout={TEST_TIMEOUT_S if patient else IMPATIENT_TIMEOUT_S}",
+                              f"--junitxml={report}")
         with open(self.work / f"{name}.txt", "wb") as output:
             status = subprocess.run(command, cwd=tree, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
                                     env=self.environment | ({} if patient else {"BELFRY_SLOW": "1"})).returncode

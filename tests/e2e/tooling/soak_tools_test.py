@@ -1,5 +1,6 @@
 """tools/soak names its parts, and tests/releases/run fails for a difference that is not listed and for a stale one."""
 import contextlib
+import importlib
 import os
 import subprocess
 import tempfile
@@ -32,6 +33,46 @@ def test_each_release_has_a_part():
 def test_a_release_is_compared_with_the_last_one():
     summaries = dict(line.split(maxsplit=1) for line in run("tools/soak", "--release", "--list")[1].splitlines())
     assert all(LAST_RELEASE in summaries[part] for part in ("release-held", "explore-against"))
+
+
+def test_a_release_runs_the_last_one_whole_and_the_changed_tests_of_the_others():
+    parts = {line.split()[0] for line in run("tools/soak", "--release", "--list")[1].splitlines()}
+    assert {part for part in parts if part.startswith(("release-", "changed-"))} == {
+        "release-held", f"release-{LAST_RELEASE}", *(f"changed-{release}" for release in list(COMMITS)[:-1])}
+
+
+SUITE = """
+from harness import Node
+LIMIT = 3
+
+class Lists:
+    def add(self): return 1
+    def test_add(self): assert self.add() == 1
+
+def test_get(size): assert size < LIMIT
+"""
+TESTS = {"s::Lists::test_add", "s::test_get[1]", "s::test_get[2]"}
+
+
+@pytest.mark.parametrize("old, new, dropped, expected", [
+    ("import Node", 'import Node, wait  # a comment\n"A docstring."\ndef test_new(): pass', "", {}),
+    ("== 1", "> 0", "", {"s": ["s::Lists::test_add"]}),
+    ("def test_get", "@slow\ndef test_get", "", {"s": ["s::test_get"]}),
+    ("", "", "s::test_get[2]", {"s": ["s::test_get"]}),
+    ("return 1", "return 2", "", {"s": ["s"]}),
+    ("LIMIT = 3", "LIMIT = 4", "", {"s": ["s"]}),
+    ("from harness", "from other", "", {"s": ["s"]}),
+    ("class Lists", "class Lists(Cluster)", "", {"s": ["s"]})],
+    ids=["additions", "assertion", "decorator", "parameter", "method", "constant", "import", "base"])
+def test_only_a_repeated_test_is_omitted(tmp_path, monkeypatch, old, new, dropped, expected):
+    monkeypatch.syspath_prepend(ROOT / "tests/releases")
+    changed_tests = importlib.import_module("changed_tests").changed_tests
+    for release, text in ("this", SUITE), ("next", SUITE.replace(old, new)), ("own", SUITE + "import clients_support"):
+        (tmp_path / release / "tests/e2e").mkdir(parents=True)
+        (tmp_path / release / "tests/e2e/s_test.py").write_text(text)
+    assert changed_tests(tmp_path / "this", TESTS, tmp_path / "next", TESTS - {dropped}) == expected
+    assert changed_tests(tmp_path / "own", TESTS, tmp_path / "own", TESTS) == {"s": ["s"]}
+    assert changed_tests(tmp_path / "this", TESTS, tmp_path / "absent", set()) == {"s": ["s"]}
 
 
 def test_an_unknown_part_is_named():

@@ -15,13 +15,17 @@ declare -A NEEDS COMMAND SUMMARY
 #   qemu, glibc        the system emulator; the oldest glibc that the tarball supports
 #   generators         NSwag with .NET, orval and Spectral
 #   alone              in a run of all parts, no other runs at the same time
+#   subset             a run of all parts omits it, because another part includes it
 part() {
     PARTS+=("$1")
     NEEDS[$1]=$2 COMMAND[$1]=$3 SUMMARY[$1]=$4
 }
 NODE=release:belfry,belfry_hooks,power_shim,wall_shim,cut_shim
 
+LAST_RELEASE=
 while read -r release _; do
+    [ -z "$LAST_RELEASE" ] || part "changed-$LAST_RELEASE" "$NODE alone subset" "release_tests $LAST_RELEASE --changed" \
+        "the tests of release $LAST_RELEASE that $release does not repeat"
     part "release-$release" "$NODE alone" "release_tests $release" "the tests of release $release against this build"
     LAST_RELEASE=$release
 done <tools/lib/testing/releases.txt
@@ -123,7 +127,8 @@ part planted-sharded "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bu
     "the same in sharded clusters"
 
 mapfile -t RELEASE_PARTS < <(printf '%s\n' "${PARTS[@]}" |
-    grep -xE '(release|fresh|tsan)-.*|real-sockets.*|simulate-scripts|explore.*|sqs|celery|tarball|debian13|life')
+    grep -xE -e "release-($LAST_RELEASE|held)" \
+        -e '(changed|fresh|tsan)-.*|real-sockets.*|simulate-scripts|explore.*|sqs|celery|tarball|debian13|life')
 
 # ---- helpers ----
 
