@@ -15,14 +15,15 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
+from doc_blocks import WALKTHROUGHS, split_sections
 from harness import settings
 from harness.settings import ROOT
 from releases import COMMITS
 
 WORKER_GUIDE = (ROOT / "docs/guides/workers.md").read_text()
 JOB_QUEUE = json.loads(WORKER_GUIDE.partition("PUT /v1/topics/emails")[2].partition("```")[0])
-GUIDES = ((ROOT / "docs/guides/clients.md").read_text()
-          + WORKER_GUIDE.partition("## A worker")[2].partition("## Without a library")[0])
+_, GUIDES = split_sections((ROOT / "docs/guides/clients.md").read_text() + WORKER_GUIDE,
+                           (*WALKTHROUGHS, "A topic for jobs"))
 BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```\n", GUIDES, re.M | re.S)
 PROGRAMS = {code.split()[1]: code for language, code in BLOCKS if language != "sh"}  # by the name in the first line
 INSTALL_CLONE, INSTALL_PACKAGES = (code for language, code in BLOCKS if language == "sh")

@@ -13,6 +13,8 @@ import re
 import subprocess
 
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```\n", re.M | re.S)
+# The sections of the client's and the worker's guides that doc_commands_test.py runs; clients_test.py runs the others.
+WALKTHROUGHS = ("Start the nodes", "A first program", "Run a worker with retries", "Without a library")
 END_OF_BLOCK = "--- end of block ---\n"
 
 
@@ -50,6 +52,13 @@ def parse(text: str, has_js_test: bool = False) -> Page:
         uses = name, "import " + name.removesuffix(".py")
         assert any(use in block.commands for use in uses for block in page.blocks), f"no test runs this block: {name}"
     return page
+
+
+def split_sections(text: str, titles: tuple[str, ...]) -> tuple[str, str]:
+    """Returns the sections that have these headings, and the rest of the text."""
+    sections = re.split(r"^(?=## )", text, flags=re.M)
+    chosen = [section for section in sections if section.partition("\n")[0].removeprefix("## ") in titles]
+    return "".join(chosen), "".join(section for section in sections if section not in chosen)
 
 
 def script_of(blocks: list[Block]) -> str:

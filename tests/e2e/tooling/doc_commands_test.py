@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from belfry import BINARY, SLOW
-from doc_blocks import Block, check_output, parse, script_of
+from doc_blocks import WALKTHROUGHS, Block, check_output, parse, script_of, split_sections
 from harness.settings import ROOT
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("root", "npm")]
@@ -48,10 +48,7 @@ CHEAP_NODES = {"BELFRY_PARTITIONS": "2", "BELFRY_LOG_SEGMENT_MIB": "4",
 
 
 def read(path):
-    text = path.read_text()
-    if path == GUIDES / "workers.md":  # clients_test.py runs the programs before this section
-        text = text[text.index("## Without a library"):]
-    return parse(text, has_js_test=path == GUIDES / "chat.md")
+    return parse(path.read_text(), has_js_test=path == GUIDES / "chat.md")
 
 
 @pytest.fixture
@@ -90,8 +87,9 @@ def run(clone, blocks, files={}, seconds=120):
 
 
 def guides():
-    others = {GUIDES / name for name in ("clients.md", "flows.md", "sqs.md")}  # they have tests of their own
+    others = {GUIDES / name for name in ("clients.md", "flows.md", "sqs.md", "workers.md")}  # tested by themselves
     examples = [ROOT / "docs/reference/reminders.md"]  # doc_examples_test.py runs only those before a heading
+    examples += sorted((ROOT / "docs/concepts").glob("*.md"))
     for path in sorted(set(GUIDES.glob("*.md")) - others) + examples:
         kills = "kill -9" in path.read_text()
         yield pytest.param(path, id=path.stem, marks=[pytest.mark.failover] if kills else [])
@@ -106,9 +104,24 @@ def test_guide(clone, path):
         run(clone, [Block("tools/up" if page.uses_cluster() else "tools/up 1"), *page.blocks], page.files)
 
 
+@pytest.mark.parametrize("worker", ["python3 welcome.py", "node welcome.mjs"])
+def test_a_developer_gets_from_no_node_to_a_worker_with_retries(clone, worker):
+    text, _ = split_sections((GUIDES / "clients.md").read_text() + (GUIDES / "workers.md").read_text(), WALKTHROUGHS)
+    page = parse(text)
+    blocks = [Block(block.commands.replace("python3 welcome.py", worker), block.output) for block in page.blocks]
+    installed = Block("""mkdir node_modules; ln -s ../tools/clients/javascript node_modules/belfry-client
+        export PYTHONPATH=tools/clients/python PYTHONDONTWRITEBYTECODE=1""")
+    run(clone, [installed, *blocks], page.files)
+
+
+def test_the_receiver_of_webhooks(clone):
+    page = read(ROOT / "docs/reference/webhooks.md")
+    run(clone, [Block("tools/up 1 -- --webhook-allow 127.0.0.1"), *page.blocks], page.files)
+
+
 @pytest.mark.soak
 def test_sqs_guide(clone):
-    """It needs Celery, and starts a cluster of its own."""
+    """It starts a cluster of its own."""
     page = read(GUIDES / "sqs.md")
     start, *blocks = page.blocks
     isolated = Block(NO_AWS + " PATH=$PWD/build:$PATH")

@@ -35,11 +35,17 @@ def checkout():
         yield folder, ports | {"8080": node.port}
 
 
+def opening(path):
+    introduction, *sections = path.read_text().split("\n## ")
+    if path.stem == "facade-applications":  # each product's section has an example of its own
+        return "\n".join(section.partition("\n### ")[0] for section in sections)
+    return introduction
+
+
 @pytest.mark.parametrize("path", PAGES, ids=lambda path: path.stem)
 def test_the_first_example(checkout, path):
     folder, ports = checkout
-    introduction = path.read_text().partition("\n## ")[0]
-    page = parse(re.sub(r"localhost([:/])(\d+)", lambda shown: f"127.0.0.1{shown[1]}{ports[shown[2]]}", introduction))
+    page = parse(re.sub(r"localhost([:/])(\d+)", lambda shown: f"127.0.0.1{shown[1]}{ports[shown[2]]}", opening(path)))
     assert any(block.output for block in page.blocks), "show a request and its response before the first heading"
     for name, code in page.files.items():
         (folder / name).write_text(code)

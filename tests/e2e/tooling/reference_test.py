@@ -1,8 +1,9 @@
 """The generated pages of docs/reference/ match the binary and the alert rules.
 
-Generating http-exceptions.md tries the rules of http-api.md on every operation.
+http_exceptions.md, beside this file, is the result of trying the rules of http-api.md on every operation.
 """
 import difflib
+import json
 import re
 from pathlib import Path
 
@@ -11,20 +12,43 @@ import pytest
 from belfry import BINARY
 from interface.commands import help_text
 from linting.markdown import Page
-from reference_pages import alerts, commands, errors, pages
+from reference_pages import alerts, commands, errors, http_exceptions, pages
 
 pytestmark = pytest.mark.release
 
 FOLDER = Path(__file__).resolve().parents[3] / "docs/reference"
 
 
+def differences(path, text):
+    return list(difflib.unified_diff(path.read_text("utf-8").splitlines(), text.splitlines(), path.name, "the binary",
+                                     n=0, lineterm=""))
+
+
 @pytest.mark.needs("gdb")
 @pytest.mark.generated
 def test_the_generated_pages_are_current():
     stale = [line for name, text in pages.generate(Path(BINARY).resolve()).items()
-             for line in difflib.unified_diff((FOLDER / name).read_text("utf-8").splitlines(), text.splitlines(),
-                                              name, "the binary", n=0, lineterm="")]
+             for line in differences(FOLDER / name, text)]
     assert not stale, "docs/reference is stale: run tools/generate and commit the result\n" + "\n".join(stale)
+
+
+@pytest.mark.needs("time")
+@pytest.mark.generated
+def test_only_the_known_operations_break_a_convention():
+    changed = differences(http_exceptions.REPORT, http_exceptions.exceptions_report(Path(BINARY).resolve()))
+    assert not changed, "if this is intended, run tools/generate, and update http-api.md\n" + "\n".join(changed)
+
+
+@pytest.mark.generated
+def test_the_guide_lists_the_posts_that_the_clients_send_once():
+    operations = (FOLDER.parents[1] / "tools/clients/javascript/operations.js").read_text()
+    once = [one["path"] for one in map(json.loads, re.findall(r"^  \w+: ({.*}),$", operations, re.M))
+            if one["retry"] == "once"]
+    section = (FOLDER.parent / "guides/retries.md").read_text().partition("## POSTs without a key")[2]
+    table = "".join(re.findall(r"^\|.*", section.partition("\n## ")[0], re.M))
+    listed = [path.replace("T/", "/topics/{topic}/").replace("G/", "/topics/{topic}/groups/{group}/")
+              for path in re.findall(r"`([TG]?/[^`]+)`", table)]
+    assert sorted("/v1" + path for path in listed) == sorted(once)
 
 
 def test_an_error_without_advice_is_refused():

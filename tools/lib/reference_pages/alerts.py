@@ -40,7 +40,7 @@ RUNBOOKS = {
     "reference/queue.md#held-and-dropped-messages": "QueueOld",
     "reference/jobs.md#dead-letters": "DeadLetters",
     "reference/schedules.md": "ScheduleBlocked ScheduleFailing SchedulesLate",
-    "reference/facade-chat.md#the-pipeline": "ChatPipelineBroken",
+    "reference/facade-applications.md#the-chat-pipeline": "ChatPipelineBroken",
     "reference/push.md#for-operators": "PushRefused",
 }
 # A description's reference to a page, which the table shows as a link instead.

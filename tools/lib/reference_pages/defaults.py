@@ -27,7 +27,7 @@ EFFECTS = {
 EARLIER_SET = "keep the earlier set"
 DEFERRED = "[verifies it while serving](../operations/corruption.md#the-deferred-check)"
 CHECK_FIRST = "delete `DIR/state/verified` before each start"
-FULL_TOPIC = "[full topic](../guides/flows.md#a-full-topic)"
+FULL_TOPIC = "[full topic](forks.md#a-full-topic)"
 # The changes that have no setting of their own, in the columns of the table.
 BEHAVIOURS = [
     ["0.6", "the `destinations` of a dead letter that a move [returns to its topic]"

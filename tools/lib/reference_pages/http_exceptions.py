@@ -1,10 +1,8 @@
-"""Tries each rule of the HTTP API on each operation, and builds the page of the exceptions.
+"""Tries each rule of the HTTP API on each operation, and builds the report of the exceptions.
 
-A test compares that page with the committed one, so an operation that begins to break a rule fails it.
+A test compares that report with the committed one, so an operation that begins to break a rule fails it.
 """
 import contextlib
-import json
-import re
 from pathlib import Path
 
 from harness import Node
@@ -12,7 +10,7 @@ from reference_pages.http_rules import HOLDS, RULES, UNDECIDED, Rule
 from reference_pages.http_scene import HEADERS, Operation, Scene, Server
 from reference_pages.prose import item, page, table, wrap
 
-CLIENT_OPERATIONS = Path(__file__).resolve().parents[2] / "clients/javascript/operations.js"
+REPORT = Path(__file__).resolve().parents[3] / "tests/e2e/tooling/http_exceptions.md"
 RESTARTS = ("POST", "/v1/cluster/compaction")
 FLAGS = ("--partitions", "2", "--workers", "1", "--cors-origins", HEADERS["Origin"], "--webhook-allow", "127.0.0.1",
          "--limits", "sign-in=100000/60", "--queue-target-ms", "10000")
@@ -37,17 +35,9 @@ def listed(operations: list[Operation]) -> str:
     return "\n".join(item(f"`{one.method} {one.path.removeprefix('/v1')}`") for one in operations)
 
 
-def unrepeatable(server: Server) -> list[Operation]:
-    """Those that the client libraries never send twice."""
-    entries = dict(re.findall(r"^  (\w+): ({.*}),$", CLIENT_OPERATIONS.read_text(encoding="utf-8"), re.M))
-    names = {name for name, entry in entries.items() if json.loads(entry)["retry"] == "once"}
-    return [operation for operation in server.operations() if operation.source["operationId"] in names]
-
-
-def exceptions_page(binary: Path) -> str:
+def exceptions_report(binary: Path) -> str:
     with contextlib.closing(Node(*FLAGS, binary=str(binary))) as node:
-        server = Server(node.start())
-        found, once = survey(server), unrepeatable(server)
+        found = survey(Server(node.start()))
     rows, sections = [], []
     for rule, verdicts in found.items():
         holds, undecided = verdicts.pop(HOLDS, []), verdicts.pop(UNDECIDED, [])
@@ -58,15 +48,10 @@ def exceptions_page(binary: Path) -> str:
         for verdict, operations in sorted(verdicts.items()):
             sections += [f"**{verdict}:**", listed(operations)]
     return page("Exceptions to the HTTP conventions",
-                "The [conventions](http-api.md) below are tried on a running node, with each operation under `/v1` "
-                f"except `{' '.join(RESTARTS)}`, which restarts it. This page records what the operations do today, "
-                "which is not always what they should do.",
+                "The [conventions](../../../docs/reference/http-api.md) below are tried on a running node, with each "
+                f"operation under `/v1` except `{' '.join(RESTARTS)}`, which restarts it. This is the expected output "
+                "of `reference_test.py`. It records what the operations do today, which is not always what they should "
+                "do. If it changes, update the section \"Exceptions\" of the conventions.",
                 wrap("The table counts operations. One is undecided if its request fails for another reason, such as "
                      "a resource that the trial does not create. Paths below are under `/v1`."),
-                table(["rule", "holds", "exceptions", "undecided"], rows),
-                "## Requests that are not safe to repeat",
-                wrap("These take neither an `Idempotency-Key` nor a `nonce`, so a repeat may act again. The client "
-                     "libraries send them once. If a response is lost, check whether the request took effect. The "
-                     "exceptions are [a purge and a seek](jobs.md#repeating-a-purge-or-a-seek), which you can repeat "
-                     "with a key."),
-                listed(once), *sections)
+                table(["rule", "holds", "exceptions", "undecided"], rows), *sections)

@@ -10,7 +10,6 @@ from reference_pages.alerts import alerts_page
 from reference_pages.commands import commands_page
 from reference_pages.defaults import defaults_page
 from reference_pages.errors import errors_page
-from reference_pages.http_exceptions import exceptions_page
 from reference_pages.members import pages_with_tables
 from reference_pages.prose import item, page, quoted, sentence
 
@@ -88,5 +87,4 @@ def generate(binary: Path) -> dict[str, str]:
     """Returns the text of each page by its file name."""
     return {"settings.md": settings_page(binary), "commands.md": commands_page(binary),
             "metrics.md": metrics_page(scrape(binary)), "errors.md": errors_page(binary),
-            "alerts.md": alerts_page(), "http-exceptions.md": exceptions_page(binary),
-            "defaults.md": defaults_page(binary)} | pages_with_tables()
+            "alerts.md": alerts_page(), "defaults.md": defaults_page(binary)} | pages_with_tables()
