@@ -3,6 +3,7 @@
 Each page gets its own network and pid namespaces, so it runs with the ports that it shows and leaves nothing behind.
 """
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -101,7 +102,10 @@ def test_guide(clone, path):
     if any(name.endswith(".mjs") for name in page.files):
         (clone / "node_modules").symlink_to(subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip())
     if page.blocks:
-        run(clone, [Block("tools/up" if page.uses_cluster() else "tools/up 1"), *page.blocks], page.files)
+        start = "tools/up" if page.uses_cluster() else "tools/up 1"
+        if "clients.md#start-the-nodes" in path.read_text():
+            start += " -- " + re.search(r"--defaults \S+", (GUIDES / "clients.md").read_text())[0]
+        run(clone, [Block(start), *page.blocks], page.files)
 
 
 @pytest.mark.parametrize("worker", ["python3 welcome.py", "node welcome.mjs"])

@@ -2964,9 +2964,9 @@ export interface components {
       idle_group_ms?: number;
       /** @description Spreads the topic over so many partitions, so that several nodes share its work; it cannot change. Default: 1. */
       partitions?: number;
-      /** @description The usernames that may publish, besides the owner and administrators; `"*"` is everyone. */
+      /** @description The usernames that may publish, besides the owner and administrators; `"*"` is everyone. Default: none. */
       publish?: string[];
-      /** @description The usernames that may consume, besides the owner and administrators; `"*"` is everyone. */
+      /** @description The usernames that may consume, besides the owner and administrators; `"*"` is everyone. Default: none. */
       consume?: string[];
       /**
        * Format: int64
@@ -2998,7 +2998,7 @@ export interface components {
       batch_retries?: boolean;
       /** @description Messages show their `sender` and `dedup_id`, and deliveries show `first_delivered_at`. Default: false. */
       keep_metadata?: boolean;
-      /** @description Up to 50 strings by name, for your own use; a change replaces all of them. */
+      /** @description Up to 50 strings by name, for your own use; a change replaces all of them. Default: none. */
       tags?: {
         [key: string]: string;
       };
@@ -3059,9 +3059,9 @@ export interface components {
       idle_group_ms?: number;
       /** @description Spreads the topic over so many partitions, so that several nodes share its work; it cannot change. Default: 1. */
       partitions?: number;
-      /** @description The usernames that may publish, besides the owner and administrators; `"*"` is everyone. */
+      /** @description The usernames that may publish, besides the owner and administrators; `"*"` is everyone. Default: none. */
       publish?: string[];
-      /** @description The usernames that may consume, besides the owner and administrators; `"*"` is everyone. */
+      /** @description The usernames that may consume, besides the owner and administrators; `"*"` is everyone. Default: none. */
       consume?: string[];
       /**
        * Format: int64
@@ -3093,7 +3093,7 @@ export interface components {
       batch_retries?: boolean;
       /** @description Messages show their `sender` and `dedup_id`, and deliveries show `first_delivered_at`. Default: false. */
       keep_metadata?: boolean;
-      /** @description Up to 50 strings by name, for your own use; a change replaces all of them. */
+      /** @description Up to 50 strings by name, for your own use; a change replaces all of them. Default: none. */
       tags?: {
         [key: string]: string;
       };
@@ -3626,7 +3626,7 @@ export interface components {
       rate_limit?: number;
       /** @description The period of `rate_limit`, from 100 ms to a day. Default: 1 s. */
       rate_window_ms?: number;
-      /** @description The topic to which the group's dead letters move; `""` removes the setting. At most 200 bytes in UTF-8 */
+      /** @description The topic to which the group's dead letters move; `""` removes the setting. Default: none. At most 200 bytes in UTF-8 */
       dead_letter_topic?: string;
       /** @description The most messages of one tenant that are in flight together. Default: 0 (off). */
       tenant_max_in_flight?: number;
