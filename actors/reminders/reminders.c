@@ -258,10 +258,14 @@ static enum err list_address(const struct caller *caller, const void *raw, struc
                              struct address *out)
 {
     const struct list_in *in = raw;
-    (void)caller;
-    (void)arena;
+    if (LIST_HAS(list)) {
+        return address_of_id(&in->list, partitions, out);
+    }
+    if (in->scope == SCOPE_MINE && !id_is_none(caller->account)) { /* as in add_scope */
+        return caller_address(caller, raw, arena, partitions, out);
+    }
     *out = (struct address){.partition = PROCEDURE_ALL_PARTITIONS};
-    return LIST_HAS(list) ? address_of_id(&in->list, partitions, out) : OK;
+    return OK;
 }
 
 static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
