@@ -9,6 +9,9 @@
 #include "node/base/endian.h"
 
 enum {
+    SERVICE_LINE_ENTER = SERVICE_ID('l', 'n', 'e', 'n'),
+    SERVICE_LINE_CANDIDATES = SERVICE_ID('l', 'n', 'c', 'a'),
+    SERVICE_LINE_NARROW = SERVICE_ID('l', 'n', 'n', 'a'),
     SERVICE_LINE_TURN = SERVICE_ID('l', 'n', 't', 'u'),
     SERVICE_LINE_DEMAND = SERVICE_ID('l', 'n', 'd', 'e'),
     SERVICE_LINE_FORETOLD = SERVICE_ID('l', 'n', 'f', 'o'),
@@ -35,6 +38,41 @@ static inline struct line_turn line_get_turn(struct procedure *p)
     struct line_turn turn = {LINE_NO_TURN, UINT64_MAX};
     procedure_ask(p, SERVICE_LINE_TURN, &turn);
     return turn;
+}
+
+struct line_entry {
+    uint64_t checked;    /* partitions that the consumer has found empty since its watch began */
+    uint8_t private_len; /* as in struct line_report */
+};
+struct line_enter_request {
+    struct line_entry entry;
+    bool has_existed;
+};
+
+/* Joins the line of procedure_stand_in_line now, instead of at the first wait. For a consumer that watches only that
+ * id. The step must read nothing after this. Returns false if the line is new: then the consumer checks all partitions.
+ * Otherwise it need only check line_get_candidates, without a barrier. Since a touch may be late, it still checks all
+ * partitions behind a barrier before it tells its client that there is nothing. */
+static inline bool line_enter(struct procedure *p, struct line_entry entry)
+{
+    struct line_enter_request request = {.entry = entry};
+    procedure_ask(p, SERVICE_LINE_ENTER, &request);
+    return request.has_existed;
+}
+
+/* All partitions that may have messages, as far as the consumer's only line has heard: its own turn, the turns of
+ * others, and those that are not given out yet. */
+static inline uint64_t line_get_candidates(struct procedure *p)
+{
+    uint64_t partitions = UINT64_MAX;
+    procedure_ask(p, SERVICE_LINE_CANDIDATES, &partitions);
+    return partitions;
+}
+
+/* The consumer has found nothing in the other partitions of its turn, so the next one need not check those. */
+static inline void line_narrow_turn(struct procedure *p, uint64_t remaining)
+{
+    procedure_ask(p, SERVICE_LINE_NARROW, &remaining);
 }
 
 struct line_demand {

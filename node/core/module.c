@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { SERVICES_MAX = 64 };
+enum { SERVICES_MAX = 96 };
 
 /* Filled in before any other thread runs. */
 static struct module *list[NODE_MODULES_MAX];

@@ -258,6 +258,11 @@ static enum err reserve_begin(struct procedure *p)
         procedure_watch(p, topic_watch_id(tube_text(&in->session->watched[i])));
         procedure_stand_in_line(p, bytes_str(tube_group));
     }
+    st->candidates = UINT64_MAX;
+    if (waits && in->session->watched_len == 1) { /* a choice among tubes needs a barrier anyway */
+        st->fresh = st->trusts_line = line_enter(p, (struct line_entry){0});
+        st->candidates = line_get_candidates(p);
+    }
     return OK;
 }
 
@@ -302,17 +307,22 @@ static enum err compare(struct procedure *p, size_t at, unsigned which, struct t
     return OK;
 }
 
+static unsigned watched_partition(const struct procedure *p, size_t at, unsigned shard)
+{
+    struct bytes name = tube_text(&tube_input(p)->session->watched[at]);
+    return (partition_of_name(name, p->partitions) - 1 + shard) % p->partitions + 1;
+}
+
 /* A connection does without a partition that is down, unless that is the home of its only tube. */
 static enum err open_watched(struct procedure *p, size_t at, unsigned shard, struct tube_shard *out)
 {
     const struct tube_session *session = tube_input(p)->session;
-    struct bytes name = tube_text(&session->watched[at]);
-    unsigned partition = (partition_of_name(name, p->partitions) - 1 + shard) % p->partitions + 1;
+    unsigned partition = watched_partition(p, at, shard);
     if ((shard > 0 || session->watched_len > 1) && procedure_is_down(p, partition)) {
         ((struct tube_state *)p->state)->skipped |= stream_partition_bit(partition);
         return ERR_NOT_FOUND;
     }
-    return tube_shard_open(p, name, shard, out);
+    return tube_shard_open(p, tube_text(&session->watched[at]), shard, out);
 }
 
 static enum err look_at_tube(struct procedure *p, size_t at, struct best *best)
@@ -320,19 +330,24 @@ static enum err look_at_tube(struct procedure *p, size_t at, struct best *best)
     struct tube_shard shard;
     const struct tube_state *st = p->state;
     unsigned shards = 1;
-    uint64_t ready = 0;
+    uint64_t ready = 0, remaining = 0;
     st->widths[at] = 0;
     for (unsigned i = 0; i < shards; i++) {
-        enum err err = open_watched(p, at, i, &shard);
+        const uint64_t bit = stream_partition_bit(watched_partition(p, at, i));
+        enum err err = i == 0 || (st->candidates & bit) != 0 ? open_watched(p, at, i, &shard) : ERR_NOT_FOUND;
         if (err == ERR_NOT_FOUND) {
             continue;
         }
         TRY(err);
         shards = st->widths[at] = (unsigned)shard.topic.partitions;
+        remaining |= has_ready(p, &shard) ? bit : 0;
         if (!was_tried(p, at, i) && has_ready(p, &shard)) {
             ready += queue_group_deliverable(&shard.state, &shard.group.state);
             TRY(compare(p, at, i, &shard, best));
         }
+    }
+    if (st->fresh && tube_input(p)->session->watched_len == 1 && st->widths[at] > 0) {
+        line_narrow_turn(p, remaining | st->skipped);
     }
     if (st->woken && ready > 1) {
         line_demand(p, topic_watch_id(tube_text(&tube_input(p)->session->watched[at])), ready);
@@ -355,6 +370,7 @@ static enum err look_fresh(struct procedure *p)
     if (!all && topic_find(procedure_rows(p, home), name, &topic) == OK) {
         st->wide = topic.partitions > 1;
     }
+    st->trusts_line = false;
     st->reads++;
     st->fresh = all || st->wide || st->reads == session->watched_len;
     procedure_read(p, all || st->wide ? PROCEDURE_ALL_PARTITIONS : home);
@@ -468,9 +484,13 @@ static enum err is_any_due(struct procedure *p, bool *out)
 static enum err reserve_wait(struct procedure *p)
 {
     const struct tube_in *in = tube_input(p);
-    const struct tube_state *st = p->state;
+    struct tube_state *st = p->state;
     bool due = false;
     int64_t soon = deadline_soon(in->session, p->now_ms), until = st->until_ms;
+    if (st->trusts_line && (soon <= p->now_ms || until <= p->now_ms) && !p->draining) { /* a touch may be late */
+        st->candidates = UINT64_MAX;
+        return look_fresh(p);
+    }
     if (soon <= p->now_ms) {
         return tube_say(p, "DEADLINE_SOON\r\n");
     }
@@ -499,6 +519,7 @@ static enum err reserve_waited(struct procedure *p)
     const bool is_foretold = p->foretold != 0 && !p->woken; /* after a touch, another job may be more urgent */
     st->fresh = st->woken = p->woken || is_foretold;        /* what rang is here already */
     st->reads = 0;
+    st->candidates = st->woken && in->session->watched_len == 1 ? line_get_candidates(p) : UINT64_MAX;
     procedure_goto(p, p->draining ? RESERVE_WAIT : is_foretold ? RESERVE_FORETOLD : RESERVE_CHECK);
     return OK;
 }

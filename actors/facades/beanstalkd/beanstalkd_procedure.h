@@ -43,9 +43,11 @@ struct tube_state {
     uint8_t *tried;           /* reserve: a bit for each shard of each tube that had nothing in this round */
     unsigned *widths;         /* reserve: the shards of each tube, when it was last read; 0: it did not exist */
     uint64_t skipped;         /* reserve: partitions that were down in this round */
+    uint64_t candidates;      /* reserve: partitions that this round reads, besides each tube's home */
     size_t best;              /* the bit in `tried` of the shard that is asked */
     size_t reads;             /* of them, whose partitions were read anew */
     bool fresh, woken, wide;
+    bool trusts_line; /* reserve: it has read only what its line names, and nothing behind a barrier */
     struct job_name name;
     struct job_ask ask;
     uint64_t kicked;

@@ -686,7 +686,7 @@ static enum err receive_begin(struct procedure *p)
 static enum err receive_open(struct procedure *p)
 {
     struct sqs_state *st = p->state;
-    const struct receive_plan plan = {.group = st->queue.group, .waits = st->request->wait_s.value > 0};
+    const struct receive_plan plan = {.group = st->queue.group, .wait_ms = st->request->wait_s.value * 1000};
     return topic_open_to_receive(p, &st->handle, &plan);
 }
 

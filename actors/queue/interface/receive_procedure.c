@@ -23,15 +23,18 @@ enum {
     RECEIVE_WAITED,
     RECEIVE_SCAN,
     RECEIVE_ACK,
-    RECEIVE_ACKED
+    RECEIVE_ACKED,
+    RECEIVE_ENTERED
 };
 enum { TRIES_MAX = 1000 };
+enum { ENTERING_WAIT_MS_MIN = 1000 }; /* a shorter wait could end before a late touch, or before a turn is passed on */
 
 /* Reads remote settings. The shards that the topic had last time are fetched in the same round trip, unless the receive
- * acknowledges, which goes straight to one of them. */
+ * acknowledges, which goes straight to one of them, or learns from its line which to read. */
 static enum err load_with_shards(struct procedure *p, struct topic_handle *handle, const struct receive_plan *plan)
 {
-    unsigned shards = plan->acknowledges ? 0 : procedure_known_shards(p, handle->name);
+    unsigned shards =
+        plan->acknowledges || plan->wait_ms >= ENTERING_WAIT_MS_MIN ? 0 : procedure_known_shards(p, handle->name);
     for (unsigned shard = 1; shard < shards; shard++) {
         unsigned partition = topic_partition(p, handle, shard);
         if (!procedure_is_unreachable(p, partition)) {
@@ -51,7 +54,7 @@ enum err topic_open_to_receive(struct procedure *p, struct topic_handle *handle,
     if (!rows_are_remote(rows)) {
         return topic_open(p, handle, USE_CONSUME, TOPIC_ACCEPT);
     }
-    if (plan->waits && !handle->is_watched) {
+    if (plan->wait_ms > 0 && !handle->is_watched) {
         handle->is_watched = handle->is_fresh = true;
         procedure_watch(p, topic_watch_id(handle->name));
         procedure_read(p, handle->home);
@@ -102,21 +105,6 @@ static struct bytes make_item(struct procedure *p, bool with_acks)
     return copy;
 }
 
-static enum err receive_begin(struct procedure *p)
-{
-    struct queue_receive *st = p->state;
-    const struct receive_request *request = &st->request;
-    st->until_ms = p->now_ms + request->wait_ms;
-    if (request->wait_ms > 0 && !request->handle->is_watched) {
-        procedure_watch(p, topic_watch_id(request->handle->name));
-    }
-    if (request->wait_ms > 0) {
-        st->skipped = queue_skipped_partitions(p, request->handle);
-    }
-    procedure_goto(p, request->acks != NULL ? RECEIVE_ACK : RECEIVE_CHECK);
-    return OK;
-}
-
 /* The group, as this replica knows it. ERR_NOT_FOUND. */
 static enum err look_at_group(struct procedure *p, const struct topic_handle *handle, unsigned shard,
                               struct bytes group, uint64_t subscriber, uint64_t *out_tid, uint32_t *out_gid,
@@ -131,6 +119,41 @@ static enum err look_at_group(struct procedure *p, const struct topic_handle *ha
     TRY(topic_state_find(rows, *out_tid, out_topic, &name));
     TRY(queue_group_find_gid(rows, *out_tid, group, out_gid));
     return queue_group_find(rows, *out_tid, *out_gid, out, &name);
+}
+
+/* Whether a receive asks the first shard even if that has no messages. It creates a missing group. And a named consumer
+ * asks now and then, which keeps it listed. Neither follows from a touch. */
+static enum err needs_home(struct procedure *p, bool *out)
+{
+    const struct receive_request *request = &((const struct queue_receive *)p->state)->request;
+    struct topic_state state;
+    struct queue_group_state found;
+    uint64_t tid;
+    uint32_t gid;
+    enum err err = look_at_group(p, request->handle, 0, request->group, 0, &tid, &gid, &state, &found);
+    *out = err != OK;
+    if (err != OK || request->consumer_name.len == 0) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    return consumer_is_stale(procedure_rows(p, request->handle->home), tid, gid, consumer_label(request->consumer_name),
+                             p->now_ms, out);
+}
+
+static enum err receive_begin(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    const struct receive_request *request = &st->request;
+    st->until_ms = p->now_ms + request->wait_ms;
+    if (request->wait_ms > 0 && !request->handle->is_watched) {
+        procedure_watch(p, topic_watch_id(request->handle->name));
+    }
+    if (request->wait_ms > 0) {
+        st->skipped = queue_skipped_partitions(p, request->handle);
+    }
+    st->will_enter = request->wait_ms >= ENTERING_WAIT_MS_MIN && !is_repeatable(request);
+    TRY(st->will_enter ? needs_home(p, &st->needs_home) : OK);
+    procedure_goto(p, request->acks != NULL ? RECEIVE_ACK : RECEIVE_CHECK);
+    return OK;
 }
 
 static enum err sync_group(struct procedure *p)
@@ -208,20 +231,32 @@ static uint64_t shard_bit(const struct procedure *p, const struct topic_handle *
     return stream_partition_bit(topic_partition(p, handle, shard));
 }
 
-enum err queue_check_turn(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint32_t max,
-                          bool *out_has_any)
+/* Reduces the partitions, which include the consumer's turn, to those that may have messages. */
+static enum err keep_ready(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint32_t max,
+                           uint64_t *partitions)
 {
-    const uint64_t partitions = line_get_turn(p).partitions;
-    uint64_t batches = 0;
+    const uint64_t skipped = queue_skipped_partitions(p, handle); /* one may go down or return meanwhile */
+    uint64_t batches = 0, remaining = 0;
     for (unsigned shard = 0; shard < handle->shards; shard++) {
         uint64_t ready = 0;
-        TRY((partitions & shard_bit(p, handle, shard)) == 0 ? OK : count_ready(p, handle, shard, group, &ready));
+        TRY((*partitions & shard_bit(p, handle, shard)) == 0 ? OK : count_ready(p, handle, shard, group, &ready));
         batches += (ready + max - 1) / max;
+        remaining |= ready > 0 ? shard_bit(p, handle, shard) : 0;
     }
+    line_narrow_turn(p, remaining | skipped | queue_skipped_partitions(p, handle));
     if (batches > 1) {
         line_demand(p, topic_watch_id(handle->name), batches);
     }
-    *out_has_any = batches > 0;
+    *partitions = remaining;
+    return OK;
+}
+
+enum err queue_check_turn(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint32_t max,
+                          bool *out_has_any)
+{
+    uint64_t partitions = line_get_turn(p).partitions;
+    TRY(keep_ready(p, handle, group, max, &partitions));
+    *out_has_any = partitions != 0;
     return OK;
 }
 
@@ -254,14 +289,9 @@ enum err queue_in_flight(struct procedure *p, const struct topic_handle *handle,
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-/* A named consumer that finds nothing still asks the first shard now and then, which keeps it listed. */
 static enum err should_ask(struct procedure *p, unsigned shard, bool *out)
 {
     const struct queue_receive *st = p->state;
-    struct topic_state state;
-    struct queue_group_state found;
-    uint64_t tid;
-    uint32_t gid;
     uint64_t ready;
     if ((st->partitions & shard_bit(p, st->request.handle, shard)) == 0) {
         *out = false;
@@ -274,12 +304,7 @@ static enum err should_ask(struct procedure *p, unsigned shard, bool *out)
         TRY(queue_in_flight(p, st->request.handle, shard, st->request.group, consumer_of(&st->request), &held));
         *out = held > 0;
     }
-    if (*out || shard != 0 || st->item.len > 0 || st->request.consumer_name.len == 0) {
-        return OK;
-    }
-    TRY(look_at_group(p, st->request.handle, shard, st->request.group, 0, &tid, &gid, &state, &found));
-    return consumer_is_stale(procedure_rows(p, st->request.handle->home), tid, gid,
-                             consumer_label(st->request.consumer_name), p->now_ms, out);
+    return *out || shard != 0 || st->item.len > 0 || st->request.consumer_name.len == 0 ? OK : needs_home(p, out);
 }
 
 static enum err may_have(struct procedure *p, bool *out)
@@ -349,7 +374,7 @@ static enum err check_spread(struct procedure *p)
     if (found) {
         st->first = st->shard;
         procedure_goto(p, RECEIVE_ASK);
-    } else if (st->woken || st->read_all) {
+    } else if (st->woken || st->trusts_line || st->read_all) {
         procedure_goto(p, RECEIVE_NEXT); /* from the last shard */
     } else {
         st->shard = st->first;
@@ -361,11 +386,48 @@ static enum err check_spread(struct procedure *p)
     return OK;
 }
 
+enum { LINE_PRIVATE_LEN = sizeof(uint64_t) }; /* the consumer, at the end of the line's name (struct line_report) */
+
+/* The line's name has all that decides which messages a receive can get. */
+static void stand_in_line(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    const struct receive_request *request = &st->request;
+    const uint64_t traits[] = {(uint64_t)request->handle->topic.tid, request->handle->shards,
+                               request->options & ~(unsigned)RECEIVE_NAMED, request->retry_wait_ms};
+    const uint64_t consumer = consumer_of(request);
+    struct buf name = {0};
+    buf_add(&name, traits, sizeof traits);
+    buf_add_bytes(&name, request->group);
+    buf_add(&name, &consumer, LINE_PRIVATE_LEN);
+    procedure_stand_in_line(p, buf_bytes(&name));
+    buf_free(&name);
+    st->has_line = true;
+}
+
+/* Ends a step that has read nothing. If the line is new, the round over all shards goes on with `step`. */
+static enum err enter_line(struct procedure *p, unsigned step)
+{
+    struct queue_receive *st = p->state;
+    const bool is_checked = step == RECEIVE_NEXT && p->partitions < 64; /* else a bit may stand for two shards */
+    const struct line_entry entry = {.checked = is_checked ? shard_bit(p, st->request.handle, st->shard) : 0,
+                                     .private_len = LINE_PRIVATE_LEN};
+    stand_in_line(p);
+    st->will_enter = false;
+    st->trusts_line = line_enter(p, entry);
+    st->partitions = line_get_candidates(p);
+    procedure_goto(p, st->trusts_line ? RECEIVE_ENTERED : step);
+    return OK;
+}
+
 /* Commands that would find nothing are not made; but who says so must know. */
 static enum err receive_check(struct procedure *p)
 {
     const struct queue_receive *st = p->state;
     bool may;
+    if (st->will_enter) {
+        return enter_line(p, RECEIVE_CHECK);
+    }
     if (is_retry(&st->request)) { /* even an empty shard gets its fence */
         procedure_goto(p, topic_skips(p, st->request.handle, st->shard) ? RECEIVE_NEXT : RECEIVE_ASK);
         return OK;
@@ -389,9 +451,8 @@ static enum err receive_check(struct procedure *p)
         procedure_goto(p, RECEIVE_NEXT);
         return OK;
     }
-    if (st->woken || (st->request.handle->is_watched && st->shard == 0)) {
-        procedure_goto(p,
-                       RECEIVE_NEXT); /* it was woken, or has read behind a barrier: what this replica knows will do */
+    if (st->woken || st->trusts_line || (st->request.handle->is_watched && st->shard == 0 && !st->is_last_round)) {
+        procedure_goto(p, RECEIVE_NEXT); /* a touch or a barrier has shown that this replica knows enough */
         return OK;
     }
     procedure_read(p, topic_partition(p, st->request.handle, st->shard));
@@ -477,33 +538,34 @@ static enum err receive_got(struct procedure *p)
     return take_lease(p);
 }
 
-/* The line's name has all that decides which messages a receive can get. */
-static void stand_in_line(struct procedure *p, const struct receive_request *request)
+/* The wait is over. A touch may be late, or held up by a partition without a quorum, so a receive that has only trusted
+ * its line now checks all shards as one without a wait does. */
+static enum err end_empty(struct procedure *p)
 {
-    const uint64_t traits[] = {(uint64_t)request->handle->topic.tid, request->handle->shards,
-                               request->options & ~(unsigned)RECEIVE_NAMED, request->retry_wait_ms};
-    const uint64_t consumer = consumer_of(request);
-    struct buf name = {0};
-    buf_add(&name, traits, sizeof traits);
-    buf_add_bytes(&name, request->group);
-    buf_add(&name, &consumer, sizeof consumer); /* the private part (struct line_report) */
-    procedure_stand_in_line(p, buf_bytes(&name));
-    buf_free(&name);
+    struct queue_receive *st = p->state;
+    if (!st->trusts_line || p->draining) {
+        return procedure_done(p);
+    }
+    st->trusts_line = st->woken = false;
+    st->is_last_round = true;
+    st->partitions = UINT64_MAX;
+    st->shard = st->first;
+    procedure_goto(p, RECEIVE_CHECK);
+    return OK;
 }
 
 static enum err await_messages(struct procedure *p)
 {
     struct queue_receive *st = p->state;
-    if (st->request.wait_ms == 0 || st->until_ms <= p->now_ms || p->draining) {
-        return procedure_done(p);
+    if (st->request.wait_ms == 0 || st->until_ms <= p->now_ms || st->is_last_round || p->draining) {
+        return end_empty(p);
     }
     if (!st->has_line) {
-        st->has_line = true;
-        stand_in_line(p, &st->request);
+        stand_in_line(p);
     }
     st->skipped |= queue_skipped_partitions(p, st->request.handle);
     line_report_empty(p, (struct line_report){
-                             .unchecked = st->skipped, .accepts_foretelling = true, .private_len = sizeof(uint64_t)});
+                             .unchecked = st->skipped, .accepts_foretelling = true, .private_len = LINE_PRIVATE_LEN});
     procedure_wait(p, st->until_ms - p->now_ms);
     procedure_goto(p, RECEIVE_WAITED);
     return OK;
@@ -515,6 +577,9 @@ static enum err receive_next(struct procedure *p)
     struct queue_receive *st = p->state;
     if (st->request.search == SEARCH_SHARD) {
         return procedure_done(p);
+    }
+    if (st->will_enter) { /* the command with its acknowledgements has found nothing */
+        return enter_line(p, RECEIVE_NEXT);
     }
     st->shard = (st->shard + 1) % st->request.handle->shards;
     if (st->shard != st->first) {
@@ -529,7 +594,7 @@ static enum err receive_waited(struct procedure *p)
     struct queue_receive *st = p->state;
     st->woken = true;
     if (p->draining || (!p->woken && p->foretold == 0)) {
-        return procedure_done(p);
+        return end_empty(p);
     }
     const struct topic_handle *handle = st->request.handle;
     const struct line_turn turn = line_get_turn(p);
@@ -548,12 +613,22 @@ static enum err receive_waited(struct procedure *p)
     if (p->woken && handle->is_watched && handle->shards == 1 && turn.cause != LINE_PASSED) {
         return OK; /* to look at remote rows first would cost a round trip more */
     }
-    bool has_any = true;
     if (turn.cause != LINE_NO_TURN && !is_repeatable(&st->request)) {
-        TRY(queue_check_turn(p, handle, st->request.group, st->request.max, &has_any));
+        TRY(keep_ready(p, handle, st->request.group, st->request.max, &st->partitions));
     }
     procedure_goto(p, RECEIVE_CHECK);
-    return has_any ? OK : await_messages(p);
+    return st->partitions != 0 ? OK : await_messages(p);
+}
+
+/* The consumer has joined a line that knows where messages may be. */
+static enum err receive_entered(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    const struct topic_handle *handle = st->request.handle;
+    TRY(keep_ready(p, handle, st->request.group, st->request.max, &st->partitions));
+    st->partitions |= st->needs_home ? shard_bit(p, handle, 0) : 0;
+    procedure_goto(p, RECEIVE_CHECK);
+    return st->partitions != 0 ? OK : await_messages(p);
 }
 
 /* ---- acknowledging the previous batch ---- */
@@ -633,6 +708,7 @@ static const struct step steps[] = {[RECEIVE_BEGIN] = {"begin", receive_begin, f
                                     [RECEIVE_SCAN] = {"scan", receive_scan, false},
                                     [RECEIVE_ACK] = {"ack", receive_ack, false},
                                     [RECEIVE_ACKED] = {"acked", receive_acked, true},
+                                    [RECEIVE_ENTERED] = {"entered", receive_entered, false},
                                     {0}};
 
 enum err queue_receive(struct procedure *p, struct queue_receive *receive, const struct receive_request *request)

@@ -54,14 +54,19 @@ struct queue_receive {
     uint64_t partitions; /* that this round checks (struct line_turn) */
     uint64_t skipped;    /* those that were down when it began */
     bool has_line;
-    bool woken;    /* it has waited */
-    bool read_all; /* all partitions were read behind one barrier, because some shards are remote */
+    bool will_enter;    /* it joins its line before it checks the shards */
+    bool trusts_line;   /* it has checked only what its line names, and nothing behind a barrier */
+    bool is_last_round; /* it has trusted its line until the wait was over */
+    bool needs_home;    /* it asks the first shard, whatever its line says */
+    bool woken;         /* it has waited */
+    bool read_all;      /* all partitions were read behind one barrier, because some shards are remote */
 };
 
 /* What the receive will do, as far as that is known without the settings. */
 struct receive_plan {
     struct bytes group;
-    bool waits, acknowledges;
+    int64_t wait_ms;
+    bool acknowledges;
 };
 /* topic_open for SEARCH_FRESH, which saves round trips if the rows are remote. */
 enum err topic_open_to_receive(struct procedure *p, struct topic_handle *handle,
@@ -73,8 +78,8 @@ enum err queue_receive(struct procedure *p, struct queue_receive *receive,
 /* How many unsettled messages a subscriber has in a shard, as far as this replica knows; 0 if the shard is skipped. */
 enum err queue_in_flight(struct procedure *p, const struct topic_handle *handle, unsigned shard, struct bytes group,
                          uint64_t subscriber, uint64_t *out) MUST_USE;
-/* For a consumer with a turn in its line: whether the turn's shards may have messages. If they have more than one batch
- * of `max`, further consumers are woken. */
+/* For a consumer with a turn in its line: whether the turn's shards may have messages. The empty ones leave the turn.
+ * If the others have more than one batch of `max`, further consumers are woken. */
 enum err queue_check_turn(struct procedure *p, const struct topic_handle *handle, struct bytes group, uint32_t max,
                           bool *out_has_any) MUST_USE;
 /* The partitions of the shards that consumers do without (topic_skips), for struct line_report. */

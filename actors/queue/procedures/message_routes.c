@@ -367,7 +367,7 @@ static enum err receive_open(struct procedure *p)
 {
     const struct receive_in *in = p->in;
     struct receive_state *st = p->state;
-    const struct receive_plan plan = {.group = in->group, .waits = in->wait_ms > 0, .acknowledges = in->ack.len > 0};
+    const struct receive_plan plan = {.group = in->group, .wait_ms = in->wait_ms, .acknowledges = in->ack.len > 0};
     TRY(topic_locate(p, &st->acks.handle, in->topic));
     return topic_open_to_receive(p, &st->acks.handle, &plan);
 }

@@ -14,7 +14,7 @@
 
 enum { LINE_WINDOW_MS_MIN = 2, LINE_WINDOW_MS_MAX = 64 };
 
-/* It outlasts its line, which ends whenever its last long poll does. */
+/* It outlasts its line, which ends soon after its last long poll. */
 struct line_backoff {
     uint32_t owner; /* a hash of the line's id and name */
     uint16_t wins;  /* wraps around */

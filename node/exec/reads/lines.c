@@ -24,9 +24,17 @@ struct consumer_line {
     struct timer timer, delay_timer;
     uint64_t delayed; /* partitions that wait for delay_timer */
     int64_t touched_ms, delay_limit_ms;
+    bool lingers;             /* its members join without checking */
+    struct list linger_link;  /* in struct lingering_lines, while it has no member */
+    struct timer close_timer; /* the same */
     uint32_t backoff_hash;
     size_t name_len;
     uint8_t name[];
+};
+
+struct lingering_lines {
+    struct list lines; /* the oldest first */
+    size_t len;
 };
 
 static struct line_member *member_at(struct list *link)
@@ -98,7 +106,7 @@ static void recheck_later(struct consumer_line *line)
 /* Makes the member active, and passes on its turn if it has one. */
 static void pass_turn(struct line_member *member, int64_t turn_ms)
 {
-    bool has_turn = member->state == MEMBER_HAS_TURN;
+    bool has_turn = member->state == MEMBER_HAS_TURN && member->turn.partitions != 0;
     make_active(member);
     if (has_turn && offer_turn(member->line, (struct line_turn){LINE_PASSED, member->turn.partitions}, turn_ms)) {
         worker_wake(&member->line->worker->worker);
@@ -221,6 +229,16 @@ void line_foretell(struct line_member *member)
 
 /* ---- a member's check ---- */
 
+static void begin_check(struct line_member *member)
+{
+    struct consumer_line *line = member->line;
+    line->pending = 0;
+    member->touches = line->touches;
+    member->wins = backoff_of(line)->wins;
+    member->resumed_ms = line->worker->worker.now_ms;
+    member->report = (struct line_report){.outcome = LINE_UNKNOWN};
+}
+
 void line_resume(struct line_member *member)
 {
     struct consumer_line *line = member->line;
@@ -232,11 +250,42 @@ void line_resume(struct line_member *member)
         make_active(member);
         member->turn = (struct line_turn){LINE_NO_TURN, UINT64_MAX};
     }
-    line->pending = 0;
-    member->touches = line->touches;
-    member->wins = backoff_of(line)->wins;
-    member->resumed_ms = line->worker->worker.now_ms;
-    member->report = (struct line_report){.outcome = LINE_UNKNOWN};
+    begin_check(member);
+}
+
+/* A new line has missed what the member has heard, and the member may have read those partitions before the touch. So
+ * they stay pending, like any touch during a check. */
+void line_begin_first_check(struct line_member *member, uint64_t checked, uint64_t heard)
+{
+    struct consumer_line *line = member->line;
+    const bool is_new = line->members == 1 && !line->lingers;
+    const uint64_t partitions = is_new ? UINT64_MAX : line->pending & ~(checked & ~heard);
+    line->lingers = true;
+    member->turn = (struct line_turn){LINE_NO_TURN, UINT64_MAX};
+    if (partitions != 0) {
+        take_turn(member, (struct line_turn){LINE_PASSED, partitions}, LINE_TURN_MS);
+    }
+    begin_check(member);
+    if (is_new) {
+        line->pending = heard;
+    }
+}
+
+void line_narrow(struct line_member *member, uint64_t remaining)
+{
+    if (member->state == MEMBER_HAS_TURN) {
+        member->turn.partitions &= remaining;
+    }
+}
+
+uint64_t line_candidates(const struct consumer_line *line)
+{
+    uint64_t partitions = line->pending | line->delayed;
+    list_each(link, &line->with_turn)
+    {
+        partitions |= member_at(link)->turn.partitions;
+    }
+    return partitions;
 }
 
 /* A member that has found nothing keeps its place, so the one that has waited for longest gets the next message. */
@@ -310,7 +359,54 @@ struct consumer_line *line_of_watch(struct watch *watch, struct id id)
     return line != NULL && id_eq(line->id, id) ? line : NULL;
 }
 
-static struct consumer_line *open_line(struct node_worker *worker, const struct line_member *member, struct id id,
+static struct lingering_lines *lingering_of(const struct consumer_line *line)
+{
+    return module_worker_state(line->worker, &lines_module);
+}
+
+static void close_line(struct consumer_line *line)
+{
+    watch_remove(line->worker, &line->watch);
+    timers_clear(&line->worker->worker.timers, &line->timer);
+    timers_clear(&line->worker->worker.timers, &line->delay_timer);
+    free(line);
+}
+
+static void end_lingering(struct lingering_lines *lingering, struct consumer_line *line)
+{
+    lingering->len--;
+    list_remove(&line->linger_link);
+    timers_clear(&line->worker->worker.timers, &line->close_timer);
+    watch_set_idle(line->worker, &line->watch, false);
+}
+
+static void close_oldest(struct lingering_lines *lingering)
+{
+    struct consumer_line *line = container_of(lingering->lines.next, struct consumer_line, linger_link);
+    end_lingering(lingering, line);
+    close_line(line);
+}
+
+static void on_linger_over(struct timer *timer)
+{
+    struct consumer_line *line = container_of(timer, struct consumer_line, close_timer);
+    end_lingering(lingering_of(line), line);
+    close_line(line);
+}
+
+static void begin_lingering(struct consumer_line *line)
+{
+    struct lingering_lines *lingering = lingering_of(line);
+    if (lingering->len == LINES_LINGERING_MAX) {
+        close_oldest(lingering);
+    }
+    lingering->len++;
+    list_add_tail(&lingering->lines, &line->linger_link);
+    worker_timer(&line->worker->worker, &line->close_timer, LINE_LINGER_MS);
+    watch_set_idle(line->worker, &line->watch, true);
+}
+
+static struct consumer_line *find_line(struct node_worker *worker, const struct line_member *member, struct id id,
                                        struct bytes name)
 {
     struct list *watches = watches_of(worker, id);
@@ -321,6 +417,12 @@ static struct consumer_line *open_line(struct node_worker *worker, const struct 
             return line;
         }
     }
+    return NULL;
+}
+
+static struct consumer_line *open_line(struct node_worker *worker, const struct line_member *member, struct id id,
+                                       struct bytes name)
+{
     struct consumer_line *line = mem_alloc(sizeof *line + name.len);
     *line = (struct consumer_line){.watch.woken = on_touched,
                                    .worker = worker,
@@ -328,6 +430,7 @@ static struct consumer_line *open_line(struct node_worker *worker, const struct 
                                    .wake = member->wake,
                                    .timer.fire = on_timer,
                                    .delay_timer.fire = on_delay_over,
+                                   .close_timer.fire = on_linger_over,
                                    .name_len = name.len};
     memcpy(line->name, name.ptr, name.len);
     list_init(&line->sleeping);
@@ -339,12 +442,17 @@ static struct consumer_line *open_line(struct node_worker *worker, const struct 
     return line;
 }
 
-void line_join(struct node_worker *worker, struct line_member *member, struct id id, struct bytes name)
+bool line_join(struct node_worker *worker, struct line_member *member, struct id id, struct bytes name)
 {
-    member->line = open_line(worker, member, id, name);
+    struct consumer_line *found = find_line(worker, member, id, name);
+    if (found != NULL && found->members == 0) {
+        end_lingering(lingering_of(found), found);
+    }
+    member->line = found != NULL ? found : open_line(worker, member, id, name);
     member->line->members++;
     member->ticket = 0;
     list_init(&member->link);
+    return found != NULL;
 }
 
 void line_leave(struct line_member *member)
@@ -352,13 +460,12 @@ void line_leave(struct line_member *member)
     struct consumer_line *line = member->line;
     pass_turn(member, LINE_TURN_MS);
     member->line = NULL;
-    if (--line->members == 0) {
-        watch_remove(line->worker, &line->watch);
-        timers_clear(&line->worker->worker.timers, &line->timer);
-        timers_clear(&line->worker->worker.timers, &line->delay_timer);
-        free(line);
-    } else {
+    if (--line->members > 0) {
         recheck_blocked(line); /* the topic may be gone */
+    } else if (line->lingers) {
+        begin_lingering(line);
+    } else {
+        close_line(line);
     }
 }
 
@@ -375,3 +482,22 @@ struct line_member *line_find_member(struct consumer_line *line, bool (*matches)
     }
     return NULL;
 }
+
+static void *lingering_new(struct node_worker *worker)
+{
+    struct lingering_lines *lingering = mem_zalloc(sizeof *lingering);
+    (void)worker;
+    list_init(&lingering->lines);
+    return lingering;
+}
+
+static void lingering_free(void *state)
+{
+    struct lingering_lines *lingering = state;
+    while (lingering->len > 0) {
+        close_oldest(lingering);
+    }
+    free(lingering);
+}
+
+struct module lines_module = {.worker_create = lingering_new, .worker_destroy = lingering_free};

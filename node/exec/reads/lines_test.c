@@ -88,13 +88,31 @@ static unsigned woken(void)
 static void join(size_t i)
 {
     world.consumers[i] = (struct consumer){.member.wake = on_turn};
-    line_join(&world.worker, member(i), topic, BYTES_LIT("group"));
+    (void)line_join(&world.worker, member(i), topic, BYTES_LIT("group"));
+}
+
+/* Leaves, and joins the named line without checking. Returns whether that has existed. */
+static bool enter(size_t i, struct bytes name, uint64_t checked, uint64_t heard)
+{
+    if (member(i)->line != NULL) {
+        line_leave(member(i));
+    }
+    world.consumers[i] = (struct consumer){.member.wake = on_turn};
+    const bool has_existed = line_join(&world.worker, member(i), topic, name);
+    line_begin_first_check(member(i), checked, heard);
+    return has_existed;
+}
+
+static void rest_empty(size_t i)
+{
+    member(i)->report.outcome = LINE_EMPTY;
+    line_rest(member(i));
 }
 
 static int set_up(void **state)
 {
     static struct clock clock = {now_ms, now_ns};
-    static struct module *const modules[] = {&watch_module, NULL};
+    static struct module *const modules[] = {&watch_module, &lines_module, NULL};
     (void)state;
     memset(&world, 0, sizeof world);
     world.node.clock = &clock;
@@ -106,6 +124,7 @@ static int set_up(void **state)
     world.worker.node = &world.node;
     world.worker.commit_notices_said_ms = INT64_MAX / 2; /* there are no other nodes */
     world.worker.watches = watches_new();
+    modules_worker_create(&world.worker);
     for (size_t i = 0; i < MEMBERS; i++) {
         join(i);
         check(i, LINE_EMPTY);
@@ -119,6 +138,7 @@ static int tear_down(void **state)
     for (size_t i = 0; i < MEMBERS; i++) {
         line_leave(member(i));
     }
+    modules_worker_destroy(&world.worker);
     worker_stop(&world.worker.worker);
     (void)uv_run(&world.worker.worker.loop, UV_RUN_DEFAULT);
     worker_close(&world.worker.worker);
@@ -202,6 +222,20 @@ static void test_blocked_members_cost_one_check_for_a_touch(void **state)
     assert_int_equal(world.wakes, 1);
 }
 
+static void look(struct line_member *member, uint64_t partitions)
+{
+    uint64_t remaining = 0;
+    for (unsigned partition = 0; partition < PARTITIONS; partition++) {
+        remaining |= world.jobs[partition] > 0 ? partitions & stream_partition_bit(partition) : 0;
+    }
+    line_narrow(member, remaining);
+    if (remaining != 0) {
+        line_share_turn(member, world.jobs[__builtin_ctzll(remaining)]-- / 2);
+    } else {
+        member->report.outcome = LINE_EMPTY;
+    }
+}
+
 /* Half a check, so that touches can come between a consumer's read and its report. One that gets a job stays away. */
 static void step(struct consumer *consumer)
 {
@@ -213,13 +247,7 @@ static void step(struct consumer *consumer)
         consumer->is_woken = false;
         consumer->has_checked = true;
         line_resume(member);
-        for (unsigned partition = 0; partition < PARTITIONS; partition++) {
-            if ((member->turn.partitions >> partition & 1) != 0 && world.jobs[partition] > 0) {
-                line_share_turn(member, world.jobs[partition]-- / 2);
-                return;
-            }
-        }
-        member->report.outcome = LINE_EMPTY;
+        look(member, member->turn.partitions);
     }
 }
 
@@ -250,6 +278,10 @@ static void test_nobody_sleeps_beside_a_job_that_no_turn_covers(void **state)
         if (choice < 4) {
             world.jobs[partition] += choice;
             touch(topic, partition);
+        } else if (choice < 10) {
+            assert_true(enter(i, BYTES_LIT("group"), 0, 0));
+            world.consumers[i].has_checked = true;
+            look(member(i), line_candidates(member(i)->line));
         } else if (choice < 16) {
             line_leave(member(i));
             join(i);
@@ -262,6 +294,79 @@ static void test_nobody_sleeps_beside_a_job_that_no_turn_covers(void **state)
             step(&world.consumers[i]);
         }
         assert_jobs_are_covered();
+    }
+}
+
+static void test_a_line_collects_touches_for_a_while_after_its_last_member(void **state)
+{
+    (void)state;
+    assert_false(enter(0, BYTES_LIT("lone"), 0, 0));
+    assert_int_equal(line_candidates(member(0)->line), UINT64_MAX);
+    line_narrow(member(0), 2);
+    line_leave(member(0));
+    touch(topic, 3);
+    advance(LINE_LINGER_MS - 1);
+    assert_true(enter(0, BYTES_LIT("lone"), 0, 0));
+    assert_int_equal(member(0)->turn.partitions, 2 | 8);
+    rest_empty(0);
+    advance(10 * LINE_LINGER_MS);
+    assert_true(enter(0, BYTES_LIT("lone"), 0, 0));
+    assert_int_equal(line_candidates(member(0)->line), 0);
+    line_leave(member(0));
+    advance(LINE_LINGER_MS);
+    assert_false(enter(0, BYTES_LIT("lone"), 0, 0));
+}
+
+static void test_a_newcomer_s_own_check_counts_unless_a_touch_may_have_followed(void **state)
+{
+    (void)state;
+    assert_false(enter(0, BYTES_LIT("lone"), 0, 4));
+    rest_empty(0);
+    assert_int_equal(member(0)->state, MEMBER_HAS_TURN);
+    assert_int_equal(member(0)->turn.partitions, 4);
+    touch(topic, 1);
+    touch(topic, 3);
+    assert_true(enter(0, BYTES_LIT("lone"), 2 | 4, 4));
+    assert_int_equal(member(0)->turn.partitions, 4 | 8);
+}
+
+static void test_a_newcomer_sees_the_turns_of_others_and_is_not_delayed(void **state)
+{
+    (void)state;
+    touch(topic, 1);
+    line_resume(member(1));
+    line_end_race(member(1), false);
+    rest_empty(1);
+    touch(topic, 2);
+    assert_int_equal(woken(), 1);
+    assert_true(enter(5, BYTES_LIT("group"), 0, 0));
+    assert_int_equal(line_candidates(member(5)->line), 2 | 4);
+}
+
+static void test_the_oldest_of_too_many_lingering_lines_is_closed(void **state)
+{
+    (void)state;
+    for (unsigned name = 0; name <= LINES_LINGERING_MAX + 1; name++) {
+        assert_false(enter(0, bytes_of(&name, sizeof name), 0, 0));
+    }
+    assert_true(enter(0, bytes_of(&(unsigned){2}, sizeof(unsigned)), 0, 0));
+    assert_false(enter(0, bytes_of(&(unsigned){1}, sizeof(unsigned)), 0, 0));
+}
+
+static void test_nothing_is_foretold_to_a_worker_whose_line_only_lingers(void **state)
+{
+    struct node_worker other = {.node = &world.node};
+    (void)state;
+    for (size_t i = 0; i < MEMBERS; i++) {
+        assert_true(enter(i, BYTES_LIT("group"), 0, 0));
+    }
+    assert_ptr_equal(watch_other_worker(&other, topic), &world.worker);
+    for (size_t i = 0; i < MEMBERS; i++) {
+        line_leave(member(i));
+    }
+    assert_null(watch_other_worker(&other, topic));
+    for (size_t i = 0; i < MEMBERS; i++) {
+        join(i);
     }
 }
 
@@ -314,6 +419,11 @@ int main(void)
                                        TEST(test_a_line_that_loses_backs_off_for_a_bounded_time_until_it_wins),
                                        TEST(test_a_line_does_not_back_off_from_its_own_members),
                                        TEST(test_a_partition_that_was_down_is_offered_again),
+                                       TEST(test_a_line_collects_touches_for_a_while_after_its_last_member),
+                                       TEST(test_a_newcomer_s_own_check_counts_unless_a_touch_may_have_followed),
+                                       TEST(test_a_newcomer_sees_the_turns_of_others_and_is_not_delayed),
+                                       TEST(test_the_oldest_of_too_many_lingering_lines_is_closed),
+                                       TEST(test_nothing_is_foretold_to_a_worker_whose_line_only_lingers),
                                        TEST(test_blocked_members_cost_one_check_for_a_touch),
                                        TEST(test_nobody_sleeps_beside_a_job_that_no_turn_covers)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,12 +7,13 @@
 #include "node/partition/partition.h"
 
 struct watched {
-    struct watch watch; /* until it joins its line, which it does when it first sleeps */
+    struct watch watch; /* until it joins its line, which it does when it first sleeps at the latest */
     struct line_member member;
     struct wait *wait;
     struct watched *next;
     struct id id;
     struct bytes line; /* without bytes: it stands in none */
+    uint64_t heard;    /* the partitions in which `watch` was touched */
 };
 
 static void end(struct wait *wait)
@@ -37,7 +38,9 @@ static void wake(struct wait *wait)
 
 static void on_woken(struct watch *watch)
 {
-    wake(container_of(watch, struct watched, watch)->wait);
+    struct watched *watched = container_of(watch, struct watched, watch);
+    watched->heard |= watch_touched_partitions(watched->wait->worker);
+    wake(watched->wait);
 }
 
 static void on_turn(struct line_member *member)
@@ -53,7 +56,10 @@ void wait_watch(struct wait *wait, struct id id, struct arena *arena)
     wait->watched = added;
     watch_add(wait->worker, &added->watch, id);
     /* The step's snapshot does not show commits since then, and the watch has not heard of them. */
-    wait->touched = wait->touched || !snapshot_is_newest(wait->worker);
+    if (!snapshot_is_newest(wait->worker)) {
+        wait->touched = true;
+        added->heard = UINT64_MAX;
+    }
 }
 
 bool wait_watch_again(struct wait *wait, struct id id)
@@ -77,6 +83,18 @@ void wait_stand_in_line(struct wait *wait, struct bytes line)
     wait->watched->line = line;
 }
 
+bool wait_enter_line(struct wait *wait, struct line_entry entry)
+{
+    struct watched *only = wait->watched;
+    CHECK(only->next == NULL && only->member.line == NULL);
+    only->member.report.private_len = entry.private_len;
+    const bool has_existed = line_join(wait->worker, &only->member, only->id, only->line);
+    line_begin_first_check(&only->member, entry.checked, only->heard);
+    watch_remove(wait->worker, &only->watch);
+    wait->touched = false; /* the line has those touches */
+    return has_existed;
+}
+
 struct line_member *wait_next_member(const struct wait *wait, struct line_member *previous)
 {
     if (wait->member != NULL) {
@@ -94,7 +112,7 @@ void wait_rest(struct wait *wait)
     const bool may_join = !wait->touched; /* else a turn could hide the partition of that touch */
     for (struct watched *each = wait->watched; each != NULL; each = each->next) {
         if (may_join && each->member.line == NULL && each->member.report.outcome == LINE_EMPTY) {
-            line_join(wait->worker, &each->member, each->id, each->line);
+            (void)line_join(wait->worker, &each->member, each->id, each->line);
             watch_remove(wait->worker, &each->watch);
         }
         if (each->member.line != NULL) {

@@ -4,6 +4,7 @@
 
 #include "node/core/node.h"
 
+struct line_entry;  /* actors/services/lines.h */
 struct line_member; /* lines.h */
 struct watched;     /* opaque */
 
@@ -30,6 +31,8 @@ void wait_watch(struct wait *wait, struct id id, struct arena *arena);
 bool wait_watch_again(struct wait *wait, struct id id);
 /* For the id that was watched last (procedure_stand_in_line). */
 void wait_stand_in_line(struct wait *wait, struct bytes line);
+/* Joins that line now, and begins a check (line_enter). Returns whether the line has existed. */
+bool wait_enter_line(struct wait *wait, struct line_entry entry);
 /* Before wait_begin: sleeps in its lines, which may set `touched` instead. */
 void wait_rest(struct wait *wait);
 /* The procedure goes on after a wait, or without one. */

@@ -35,6 +35,7 @@ struct watches {
     struct list hashes[HASHES]; /* lists of struct watch */
     unsigned len;
     atomic_uint here[HASHES]; /* number of watches; the worker writes it, the state writer reads it */
+    atomic_uint idle[HASHES]; /* how many of those are idle; other workers read it */
     atomic_uint_fast64_t count;
     bool in_vain[HASHES];
     struct line_backoff backoffs[HASHES];
@@ -196,6 +197,13 @@ void watch_remove(struct node_worker *worker, struct watch *watch)
     set_count(worker->watches, watch->hash % HASHES, -1);
 }
 
+void watch_set_idle(struct node_worker *worker, const struct watch *watch, bool is_idle)
+{
+    atomic_uint *idle = &worker->watches->idle[watch->hash % HASHES];
+    const unsigned count = atomic_load_explicit(idle, memory_order_relaxed);
+    atomic_store_explicit(idle, is_idle ? count + 1 : count - 1, memory_order_relaxed);
+}
+
 struct line_backoff *watch_line_backoff(struct node_worker *worker, uint32_t hash)
 {
     struct line_backoff *backoff = &worker->watches->backoffs[hash % HASHES];
@@ -227,7 +235,8 @@ struct node_worker *watch_other_worker(struct node_worker *worker, struct id id)
              first = (unsigned)(random_u64(&worker->worker.random) % node->workers_len);
     for (unsigned n = 0; n < node->workers_len; n++) {
         struct node_worker *other = &node->workers[(first + n) % node->workers_len];
-        if (other != worker && atomic_load_explicit(&other->watches->here[hash], memory_order_relaxed) > 0) {
+        if (other != worker && atomic_load_explicit(&other->watches->here[hash], memory_order_relaxed) >
+                                   atomic_load_explicit(&other->watches->idle[hash], memory_order_relaxed)) {
             return other;
         }
     }

@@ -24,6 +24,8 @@ struct watch {
 /* The caller has set `woken`. */
 void watch_add(struct node_worker *worker, struct watch *watch, struct id id);
 void watch_remove(struct node_worker *worker, struct watch *watch);
+/* An idle watch only collects touches, so watch_other_worker passes it over. It must not be removed while idle. */
+void watch_set_idle(struct node_worker *worker, const struct watch *watch, bool is_idle);
 
 /* Within `woken`: the partitions in which the id may have been touched (stream_partition_bit). */
 uint64_t watch_touched_partitions(const struct node_worker *worker);

@@ -190,14 +190,15 @@ def test_receive_of_nothing_writes_nothing(site):
 
 @pytest.mark.parametrize("wait_ms", (0, 60000))
 def test_receive_from_one_shard_of_many(site, wait_ms):
-    """A worker learns the number of shards with its first receive, which therefore costs one round trip more."""
+    """A worker learns the number of shards with its first receive, which therefore costs one round trip more. A receive
+    that waits always reads the settings first, and then the shards that its line names."""
     ada = site.user()
     topic = site.topic(ada, partitions=PARTITIONS)
     paths = [f"{topic}/groups/g{i}/receive" for i in range(3)]  # other groups share no cached rows
     for path in paths:
         call(ada, "POST", path, {})
     call(ada, "POST", topic + "/messages", batch(1))
-    for path, bound in zip(paths, (HOT_PATH + 1, HOT_PATH, HOT_PATH)):
+    for path, bound in zip(paths, (HOT_PATH + 1, *[HOT_PATH + (wait_ms > 0)] * 2)):
         assert len(site.within(bound, ada, "POST", path, {"wait_ms": wait_ms})["messages"]) == 1
 
 
