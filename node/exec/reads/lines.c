@@ -380,9 +380,9 @@ static void end_lingering(struct lingering_lines *lingering, struct consumer_lin
     watch_set_idle(line->worker, &line->watch, false);
 }
 
-static void close_oldest(struct lingering_lines *lingering)
+static void close_lingering(struct lingering_lines *lingering, struct list *link)
 {
-    struct consumer_line *line = container_of(lingering->lines.next, struct consumer_line, linger_link);
+    struct consumer_line *line = container_of(link, struct consumer_line, linger_link);
     end_lingering(lingering, line);
     close_line(line);
 }
@@ -390,15 +390,14 @@ static void close_oldest(struct lingering_lines *lingering)
 static void on_linger_over(struct timer *timer)
 {
     struct consumer_line *line = container_of(timer, struct consumer_line, close_timer);
-    end_lingering(lingering_of(line), line);
-    close_line(line);
+    close_lingering(lingering_of(line), &line->linger_link);
 }
 
 static void begin_lingering(struct consumer_line *line)
 {
     struct lingering_lines *lingering = lingering_of(line);
     if (lingering->len == LINES_LINGERING_MAX) {
-        close_oldest(lingering);
+        close_lingering(lingering, lingering->lines.next);
     }
     lingering->len++;
     list_add_tail(&lingering->lines, &line->linger_link);
@@ -494,8 +493,10 @@ static void *lingering_new(struct node_worker *worker)
 static void lingering_free(void *state)
 {
     struct lingering_lines *lingering = state;
-    while (lingering->len > 0) {
-        close_oldest(lingering);
+    struct list *link = lingering->lines.next;
+    while (link != &lingering->lines) {
+        link = link->next;
+        close_lingering(lingering, link->prev);
     }
     free(lingering);
 }

@@ -178,7 +178,7 @@ def test_part_that_is_too_long_for_a_worker(gateway):
     user = gateway.storage.signup("emil", PASSWORD)
     for title in ["needle"] + ["hay"] * 100:
         call(user, "POST", "reminders", {"title": title, "content": "É" * 2000})
-    page, rows, messages = cost(gateway, user, "reminders?q=needle")
+    page, rows, messages = cost(gateway, user, "reminders?scope=all&q=needle")
     assert ([item["title"] for item in page["items"]], rows, messages) == (["needle"], 1, 1)
 
 
