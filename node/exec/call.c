@@ -450,7 +450,7 @@ static bool waits_for_system(struct call *call, unsigned partition)
         return false;
     }
     call_end_wait(call);
-    call->read.first = call->read.last = 0;
+    call->read.first = call->read.last = call->read.gap_len = 0;
     call->read.index = call->procedure.answer.index;
     return !begin_read(call);
 }
@@ -872,6 +872,7 @@ static void service_applied(struct procedure *procedure, unsigned partition, uin
     }
     call->read.first = all ? 1 : partition;
     call->read.last = all ? call->worker->node->data_partitions : partition;
+    call->read.gap_len = 0;
     call->read.index = index; /* 0 comes from an older node that does not send it: then the read must be fresh */
     ask_for_read(call);
 }

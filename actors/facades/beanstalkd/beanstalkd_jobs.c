@@ -6,6 +6,7 @@
 #include "actors/queue/interface/tube_jobs.h"
 #include "actors/services/leaders.h"
 #include "actors/services/lines.h"
+#include "actors/services/partition_reads.h"
 
 enum { DUE_MS = 500, DUE_LOOK_MS = 10, DUE_LOOKS = 1000 };
 /* beanstalkd's second, and what the clock of the node that leased the job may be ahead of this one's. */
@@ -365,15 +366,17 @@ static enum err look_fresh(struct procedure *p)
     struct tube_state *st = p->state;
     struct bytes name = tube_text(&session->watched[st->reads]);
     unsigned home = partition_of_name(name, p->partitions);
-    bool all = session->watched_len > FRESH_TUBES || st->wide || procedure_is_down(p, home);
-    struct topic topic;
-    if (!all && topic_find(procedure_rows(p, home), name, &topic) == OK) {
-        st->wide = topic.partitions > 1;
-    }
+    bool all = session->watched_len > FRESH_TUBES || procedure_is_down(p, home);
+    struct topic topic = {0};
+    const bool is_wide = !all && topic_find(procedure_rows(p, home), name, &topic) == OK && topic.partitions > 1;
     st->trusts_line = false;
     st->reads++;
-    st->fresh = all || st->wide || st->reads == session->watched_len;
-    procedure_read(p, all || st->wide ? PROCEDURE_ALL_PARTITIONS : home);
+    st->fresh = all || is_wide || st->reads == session->watched_len;
+    if (is_wide && session->watched_len == 1) {
+        procedure_read_range(p, (struct partition_range){home, (unsigned)topic.partitions});
+    } else {
+        procedure_read(p, all || is_wide ? PROCEDURE_ALL_PARTITIONS : home);
+    }
     procedure_goto(p, RESERVE_CHECK);
     return OK;
 }

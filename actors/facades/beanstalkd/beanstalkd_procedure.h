@@ -46,7 +46,7 @@ struct tube_state {
     uint64_t candidates;      /* reserve: partitions that this round reads, besides each tube's home */
     size_t best;              /* the bit in `tried` of the shard that is asked */
     size_t reads;             /* of them, whose partitions were read anew */
-    bool fresh, woken, wide;
+    bool fresh, woken;
     bool trusts_line; /* reserve: it has read only what its line names, and nothing behind a barrier */
     struct job_name name;
     struct job_ask ask;

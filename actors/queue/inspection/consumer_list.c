@@ -154,7 +154,7 @@ static enum err consumers_read(struct procedure *p)
     const struct client *client = p->state;
     TRY(inspect_found(p));
     if (client->handle.shards > 1) {
-        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+        topic_read_shards(p, &client->handle);
     }
     return OK;
 }

@@ -28,7 +28,11 @@ enum err inspect_read(struct procedure *p)
     struct client *st = p->state;
     if (!st->read_all) {
         st->read_all = client_is_spread(p); /* so that several shards can be fetched at once */
-        procedure_read(p, st->read_all ? PROCEDURE_ALL_PARTITIONS : client_partition(p, st->shard));
+        if (st->read_all) {
+            topic_read_shards(p, &st->handle);
+        } else {
+            procedure_read(p, client_partition(p, st->shard));
+        }
     }
     return OK;
 }

@@ -359,8 +359,8 @@ static void prefetch_rest_of_round(struct procedure *p)
     }
 }
 
-/* Looks at all shards in one round trip, and asks the first that may have messages. */
-static enum err check_spread(struct procedure *p)
+/* Looks at all shards in one round trip or behind one barrier, and asks the first that may have messages. */
+static enum err check_all_shards(struct procedure *p)
 {
     struct queue_receive *st = p->state;
     bool found = false;
@@ -380,7 +380,7 @@ static enum err check_spread(struct procedure *p)
         st->shard = st->first;
         st->read_all = true;
         st->partitions &= partitions_needing_barrier(p);
-        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+        topic_read_shards(p, st->request.handle);
         procedure_goto(p, RECEIVE_CHECK);
     }
     return OK;
@@ -434,9 +434,7 @@ static enum err receive_check(struct procedure *p)
     }
     if (st->request.handle->shards > 1 && st->shard == st->first) {
         TRY(begin_round(p));
-        if (topic_is_spread(p, st->request.handle)) {
-            return check_spread(p);
-        }
+        return check_all_shards(p);
     }
     TRY(may_have(p, &may));
     if (may) {

@@ -59,7 +59,7 @@ struct queue_receive {
     bool is_last_round; /* it has trusted its line until the wait was over */
     bool needs_home;    /* it asks the first shard, whatever its line says */
     bool woken;         /* it has waited */
-    bool read_all;      /* all partitions were read behind one barrier, because some shards are remote */
+    bool read_all;      /* all shards were read behind one barrier */
 };
 
 /* What the receive will do, as far as that is known without the settings. */

@@ -3,6 +3,7 @@
 
 #include "actors/queue/interface/operations.h"
 #include "actors/services/leaders.h"
+#include "actors/services/partition_reads.h"
 #include "actors/shared/placement.h"
 
 enum err topic_locate(const struct procedure *p, struct topic_handle *handle, struct bytes name)
@@ -105,6 +106,11 @@ enum err topic_authorize(struct procedure *p, const struct topic_handle *handle,
 enum err topic_refuse_group(struct procedure *p, const struct topic_handle *handle)
 {
     return reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED, "%s", queue_group_limit_text(&handle->topic));
+}
+
+void topic_read_shards(struct procedure *p, const struct topic_handle *handle)
+{
+    procedure_read_range(p, (struct partition_range){handle->home, handle->shards});
 }
 
 bool topic_is_spread(struct procedure *p, const struct topic_handle *handle)

@@ -52,6 +52,8 @@ static inline struct address topic_address(const struct procedure *p, const stru
 {
     return (struct address){topic_partition(p, handle, shard), handle->name};
 }
+/* procedure_read for all its shards. */
+void topic_read_shards(struct procedure *p, const struct topic_handle *handle);
 /* Whether the topic has several shards, and another node holds one of them. */
 bool topic_is_spread(struct procedure *p, const struct topic_handle *handle);
 /* A random shard, if possible one that has a leader. */

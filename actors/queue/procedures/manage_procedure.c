@@ -442,7 +442,7 @@ static enum err delete_found(struct procedure *p)
     TRY(client_require_all(p, st->handle.shards));
     TRY(strict_stage_check_deletion(p, &st->handle.topic));
     if (withdraws_wide_topic(p)) {
-        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+        topic_read_shards(p, &st->handle);
     }
     return OK;
 }

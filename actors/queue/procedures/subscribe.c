@@ -67,7 +67,7 @@ static enum err subscribe_begin(struct procedure *p)
         }
     }
     if (p->stream != 0 && topic_is_spread(p, &st->handle)) {
-        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+        topic_read_shards(p, &st->handle);
     }
     return p->stream == 0 ? procedure_done(p) : OK;
 }

@@ -107,6 +107,9 @@ bool read_is_fresh(struct read *read, struct node_worker *worker)
         return read->skips || has_applied(partition, worker, read->index);
     }
     for (unsigned p = read->first; p <= read->last; p++) {
+        if (read_leaves_out(read, p)) {
+            continue;
+        }
         read->points[p - read->first].skipped |= read->is_lazy && is_leaderless(worker->node, p);
         if (!is_applied(worker, p, &read->points[p - read->first], read->began_ns)) {
             return false;
@@ -149,7 +152,10 @@ bool read_begin(struct read *read, struct node_worker *worker, struct arena *are
         read->began_ns = clock_boot_ns(worker->node->clock);
         read->points = points_of(read, worker, arena);
         for (unsigned p = read->first; p <= read->last; p++) {
-            sample(worker, p, &read->points[p - read->first]);
+            read->points[p - read->first] = (struct read_point){0};
+            if (!read_leaves_out(read, p)) {
+                sample(worker, p, &read->points[p - read->first]);
+            }
         }
     }
     bool fresh = read_is_fresh(read, worker);

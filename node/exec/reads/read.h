@@ -15,16 +15,22 @@ struct read_point {
 
 struct read {
     /* Set before read_begin. */
-    unsigned first, last; /* the partitions */
-    uint64_t index;       /* the read needs only this entry of the first partition; 0: it must be fresh */
-    unsigned required;    /* not 0: it waits only briefly for the other partitions */
-    bool is_lazy;         /* it skips partitions without a leader like remote ones, so only reading their rows fails */
-    bool skips;           /* the result: it has skipped a partition */
-    uint64_t stale;       /* the result with `required`: those that it has given up (stream_partition_bit) */
+    unsigned first, last;        /* the partitions */
+    unsigned gap_first, gap_len; /* those among them that it leaves out */
+    uint64_t index;              /* the read needs only this entry of the first partition; 0: it must be fresh */
+    unsigned required;           /* not 0: it waits only briefly for the other partitions */
+    bool is_lazy;   /* it skips partitions without a leader like remote ones, so only reading their rows fails */
+    bool skips;     /* the result: it has skipped a partition */
+    uint64_t stale; /* the result with `required`: those that it has given up (stream_partition_bit) */
     /* For read.c only. */
     int64_t began_ns;
     struct read_point one, *points, *many; /* `many`, for all partitions, is arena memory unless the owner has set it */
 };
+
+static inline bool read_leaves_out(const struct read *read, unsigned partition)
+{
+    return partition >= read->gap_first && partition < read->gap_first + read->gap_len;
+}
 
 /* Finds out what the read must see. Returns true if this node has applied that much already; then the newest snapshot
  * shows it. */

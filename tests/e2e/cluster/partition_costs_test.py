@@ -248,6 +248,17 @@ def test_a_line_admits_nobody_without_the_permission(site):
     expect(stranger.post(topic.path + "/groups/g/receive", {"wait_ms": 5000}), 403)
 
 
+def test_a_receive_without_a_wait_finds_each_shard_s_newest_job_behind_one_barrier(holder):
+    """Some of these topics wrap around from the last partition to the first."""
+    for _ in range(8):
+        topic = holder.topic(PARTITIONS - 2)
+        assert topic.receive() == []
+        assert holder.costs(topic.receive)[0] <= 2  # one message for each other leader
+        for number in range(JOBS):
+            topic.publish(number, by=topic.publisher)
+            assert [job["body"] for job in topic.receive()] == [number]
+
+
 # ---- reminders ----
 
 @pytest.mark.parametrize("query", ["", "scope=mine", "sort=due", "sort=completed", "status=todo", "completed=false",
