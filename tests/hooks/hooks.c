@@ -46,6 +46,8 @@ static void on_request(void *ctx, struct http_conn *conn, struct http_request *r
         rows_respond(worker, conn);
     } else if (operator_post && bytes_is(request->path, "/test/reads")) {
         reads_respond(worker->node, conn);
+    } else if (operator_post && bytes_is(request->path, "/test/asked")) {
+        asked_respond(worker->node, conn);
     } else if (operator_post && bytes_is(request->path, "/test/pages")) {
         cold_pages_respond(conn);
     } else {

@@ -19,6 +19,9 @@ target_link_options(test_hooks INTERFACE LINKER:--wrap=hashers_run)
 target_sources(test_hooks PRIVATE hooks/reads.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=state_lookup_get LINKER:--wrap=state_lookup_seek)
 
+target_sources(test_hooks PRIVATE hooks/asked.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=read_begin LINKER:--wrap=fetch_start)
+
 target_sources(test_hooks PRIVATE hooks/unguarded.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=cold_rows LINKER:--wrap=unguarded_rows
                                          LINKER:--wrap=state_stage_rows)

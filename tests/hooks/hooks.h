@@ -4,6 +4,7 @@
  *   POST /test/settle?timeout_ms=N  responds when the node is quiescent, or with 504 and what is still busy
  *   POST /test/rows                 lists all stored rows
  *   POST /test/reads                returns metrics of local and remote reads, far more cheaply than /metrics
+ *   POST /test/asked                lists the partitions of this node's barriers and fetches since the last call
  *
  * The linker puts them between the product's modules (--wrap, in hooks.cmake), so the shipped binary has neither their
  * code nor a branch for them. */
@@ -41,6 +42,7 @@ void paused_hashing_init(const char *data);
 void rows_respond(struct node_worker *worker, struct http_conn *conn);
 
 void reads_respond(struct node *node, struct http_conn *conn);
+void asked_respond(struct node *node, struct http_conn *conn);
 /* Set while a hook reads the state for itself. */
 extern _Thread_local bool reads_are_ignored;
 

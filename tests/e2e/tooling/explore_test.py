@@ -123,6 +123,15 @@ def test_no_operation_costs_more_beside_ten_times_the_strangers(explore):
 
 
 @pytest.mark.release
+@pytest.mark.timeout(900)
+def test_no_operation_asks_a_partition_that_holds_nothing_of_it(explore):
+    output = explore("--binary", Path(BINARY).with_name("belfry_hooks"), "--seed=1", "--search=scale",
+                     "--partitions=64", r"--only=^\S+ /v1/", "--keep-going", status=0)
+    assert int(re.search(r"operations succeeded \((\d+) %\)", output)[1]) >= 95
+    assert "of 64 partitions that hold nothing of it: a list" in output, "it notices strays"
+
+
+@pytest.mark.release
 def test_a_job_costs_at_most_two_receives_on_six_nodes_with_four_workers(explore):
     output = explore("--binary", BINARY, "--seed=1", "--search=scale", "--nodes=6", "--only=(worker|stream) 6x4",
                      status=0)

@@ -40,6 +40,8 @@ def parse() -> argparse.Namespace:
         "the reads just after each write with later ones; default: send unusual requests, without faults")
     add("--nodes", type=int, choices=(1, 3, 6, 12), default=1,
         help="6 needs --search, and 12 --search scale, which on several nodes measures waiting consumers")
+    add("--partitions", type=int, choices=range(16, 129), metavar="16..128",
+        help="with --search scale, find barriers and fetches at partitions that hold nothing of a request")
     add("--requests", type=int,
         help=f"for each seed; default: {REQUESTS}, or without --minutes a whole pass of --search interrupts "
         "or freshness")
@@ -56,6 +58,8 @@ def parse() -> argparse.Namespace:
         parser.error("--nodes 6 needs --search")
     if options.nodes == 12 and options.search != "scale":
         parser.error("--nodes 12 needs --search scale")
+    if options.partitions and (options.search != "scale" or options.nodes != 1):
+        parser.error("--partitions needs --search scale, without --nodes")
     if options.requests is None:
         # --minutes ends a run only between seeds.
         is_whole_pass = options.search in ("interrupts", "freshness") and not options.minutes

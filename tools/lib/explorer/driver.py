@@ -21,7 +21,7 @@ from explorer.job import Job, Outcome
 from explorer.lab import Lab
 from explorer.monitor import Monitor, RunEnded
 from explorer.operations import Operation, from_openapi
-from explorer.scale import cluster_sizes
+from explorer.scale import cluster_sizes, strays
 from explorer.scale import search as scale_search
 from explorer.session import Session
 from rig.simulation import loopback, world
@@ -107,6 +107,9 @@ def explore(job: Job, outcome: Outcome) -> None:
     mocks.start()
     if job.search == "scale" and job.nodes > 1:
         cluster_sizes.run(job, outcome)
+        return
+    if job.partitions:
+        strays.run(job, outcome)
         return
     if job.search:
         {"scale": scale_search.run, "freshness": freshness_search.run}.get(job.search, search.run)(job, outcome)

@@ -23,6 +23,7 @@ class Job:
     against: str | None = None  # the path of a binary
     all_differences: bool = False
     search: str | None = None  # interrupts, races, scale or freshness
+    partitions: int | None = None  # with the search `scale`
     shims: str | None = None  # the folder of the preloaded libraries
 
     def replay_command(self) -> str:

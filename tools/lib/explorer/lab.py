@@ -17,6 +17,7 @@ FLAGS = {
     "--email-sign-in": "", "--link-previews": "", "--link-preview-allow": mocks.HOST,
 }
 STOP_S = 60
+PARTITIONS_MAX = {"chat": 31, "remindme": 31}  # the integer ids of these facades have room for no more
 
 
 class Lab:
@@ -35,7 +36,8 @@ class Lab:
         for number, node in enumerate(self.nodes):
             node.binary, node.data, node.log_path = binary, f"{name}{number}", f"{name}{number}.log"
         self.ports = {NATIVE: [node.port for node in self.nodes]}
-        self.ports |= {api: self.cluster.add_facade(api) for api in facades.NAMES if self._has_facade(api)}
+        self.ports |= {api: self.cluster.add_facade(api) for api in facades.NAMES
+                       if self._has_facade(api) and partitions <= PARTITIONS_MAX.get(api, partitions)}
         self.checks_invariants = "--invariants" in cli.belfry("verify", "--help", binary=binary).stdout
         self.log_offsets = [0] * nodes
         self.advanced_s = 0.0

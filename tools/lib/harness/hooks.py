@@ -86,6 +86,11 @@ def settle(target: Target, timeout: float = 20) -> None:
         previous = current
 
 
+def last_entries(node: Node) -> list[int]:
+    """Settles the node, and returns the index of its last entry in each partition."""
+    return [index for index, _ in _settle_node(node, time.monotonic() + _RESPONSE_S)]
+
+
 def _settle_node(node: Node, deadline: float) -> list[tuple[int, str]]:
     """For each partition: the node's last entry, and its role: leader, follower, or outside the group."""
     left = max(0.0, deadline - time.monotonic())

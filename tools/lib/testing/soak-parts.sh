@@ -263,6 +263,10 @@ explore_scale() {
     for each in "$SEED" "$((SEED + 1))"; do # one partition, and two
         step "explore scale $each" tools/explore --binary build/belfry_hooks --seed "$each" --keep-going --search scale
     done
+    for each in 31 64; do # two facades allow at most 31
+        step "explore scale with $each partitions" tools/explore --binary build/belfry_hooks --seed "$SEED" --keep-going \
+            --search scale --partitions "$each"
+    done
     for each in 3 6 12; do
         step "explore scale on $each nodes" tools/explore --seed "$SEED" --search scale --nodes "$each"
     done

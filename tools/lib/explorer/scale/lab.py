@@ -18,8 +18,8 @@ TRAILING_S = 0.001  # for a command that the response does not await, such as th
 
 class MeteredLab(GatedLab):
     def __init__(self, job: Job) -> None:
-        self.partitions = 1 if job.seed % 2 else 2
-        super().__init__(job, self.partitions)
+        self.partitions = 1 if job.seed % 2 else 2  # of a topic
+        super().__init__(job, job.partitions or self.partitions)
         secret = Path("cluster.secret")
         secret.touch(0o600)
         secret.write_text(bytes(range(32)).hex())

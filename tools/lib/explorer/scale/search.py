@@ -41,16 +41,22 @@ def _judge(case: str, few: Cost, many: Cost | None, slack: Cost, outcome: Outcom
             outcome.notes.setdefault(entry.pattern, f"{case}: {costs.describe([counter], few, many)}: {entry.reason}")
 
 
-def run(job: Job, outcome: Outcome) -> None:
-    lab = MeteredLab(job)
-    if not lab.counts_reads:
-        outcome.notes["reads"] = "this binary cannot count its reads"
+def prepare(job: Job, lab: MeteredLab, outcome: Outcome) -> tuple[Trials, list[Operation]]:
+    """Also returns the operations to measure."""
     operations = from_openapi(lab.document) + [other for other in facades.OPERATIONS if other.api in lab.ports]
     chosen = [operation for operation in operations if re.search(job.only or "", operation.name)
               and not operation.needs_admin and not CLUSTER_WIDE.search(operation.name)]
     if not chosen:
         raise ValueError(f"--only {job.only} matches no operation of users")
-    trials = Trials(Session(SearchMonitor(job, lab, lab.document, outcome), operations, random.Random(job.seed)), lab)
+    session = Session(SearchMonitor(job, lab, lab.document, outcome), operations, random.Random(job.seed))
+    return Trials(session, lab), chosen
+
+
+def run(job: Job, outcome: Outcome) -> None:
+    lab = MeteredLab(job)
+    if not lab.counts_reads:
+        outcome.notes["reads"] = "this binary cannot count its reads"
+    trials, chosen = prepare(job, lab, outcome)
     trials.populate(FEW)
     baseline = {operation: trials.measure(operation) for operation in chosen}
     trials.populate(MANY)
