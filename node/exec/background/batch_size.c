@@ -4,15 +4,26 @@
 #include <sys/param.h>
 
 enum { BURST_GAP_MS = 1000, STEADY_MS = 250, REPORTS_MS = 100, COLD_MS = 1000 };
-/* After a doubling there is still room for items that cost twice as much as the last ones. */
-enum { FEW_PAGES = COMMAND_PAGES / 4, TOO_MANY_PAGES = COMMAND_PAGES * 4 / 3 };
+/* Chance explains an excess up to the second. Beyond it, the items have become colder. */
+enum { TOO_MANY_PAGES = COMMAND_PAGES * 4 / 3, FAR_TOO_MANY_PAGES = COMMAND_PAGES * 2 };
+
+static void resize(struct batch_size *size, uint64_t items, int64_t now_ms)
+{
+    size->items = (unsigned)MAX(1, MIN(items, BATCH_ITEMS_MAX));
+    size->most_pages = 0;
+    size->steady_until_ms = now_ms + STEADY_MS;
+}
+
+static uint64_t fitting_items(const struct batch_size *size, uint64_t pages)
+{
+    return (uint64_t)size->items * COMMAND_PAGES / pages;
+}
 
 unsigned batch_size_next(struct batch_size *size, int64_t now_ms)
 {
     if (size->items == 0 || now_ms >= size->burst_until_ms) {
-        size->items = size->base;
+        resize(size, size->base, now_ms);
         size->burst_until_ms = now_ms + BURST_GAP_MS;
-        size->steady_until_ms = now_ms + STEADY_MS;
     }
     return size->items;
 }
@@ -22,12 +33,10 @@ void batch_size_note_pages(struct batch_size *size, uint64_t pages, int64_t now_
     if (pages > 0) {
         size->cold_until_ms = now_ms + COLD_MS;
     }
-    if (pages > FEW_PAGES) {
-        size->steady_until_ms = now_ms + STEADY_MS;
-    }
+    size->most_pages = MAX(size->most_pages, pages);
     if (pages > TOO_MANY_PAGES && size->items > 0 && now_ms >= size->shrunk_until_ms) {
-        const uint64_t fitting = (uint64_t)size->items * COMMAND_PAGES / pages;
-        size->items = (unsigned)MAX(1, MIN(fitting, size->base));
+        const uint64_t fitting = fitting_items(size, pages);
+        resize(size, pages > FAR_TOO_MANY_PAGES ? MIN(fitting, size->base) : fitting, now_ms);
         size->shrunk_until_ms = now_ms + REPORTS_MS;
     }
 }
@@ -38,12 +47,8 @@ void batch_size_note_end(struct batch_size *size, bool is_full, int64_t now_ms)
     if (now_ms < size->steady_until_ms) {
         return;
     }
-    size->steady_until_ms = now_ms + STEADY_MS;
-    if (is_full) {
-        size->items = MIN(2 * size->items, BATCH_ITEMS_MAX);
-    } else if (size->items > size->base) {
-        size->items = MAX(size->items / 2, size->base);
-    }
+    const uint64_t grown = fitting_items(size, MAX(size->most_pages, COMMAND_PAGES / 2));
+    resize(size, is_full ? MAX(size->items, grown) : MAX(size->items / 2, MIN(size->items, size->base)), now_ms);
 }
 
 bool batch_size_is_cold(const struct batch_size *size, int64_t now_ms)

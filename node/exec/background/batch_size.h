@@ -2,21 +2,24 @@
  * each operation in each partition.
  *
  * A burst of work begins at the `base` size, at which a command stays within COMMAND_PAGES even if all its pages are
- * cold. While commands are full and no replica reads much for them, the size doubles four times a second, so work on
- * pages in memory catches up. A command that reads too much takes all of that back. */
+ * cold. Most items share pages, or find some in memory, and commands that read little would leave the disk idle. So
+ * while they are full, the size grows to what the costliest replica reads COMMAND_PAGES for: four times a second, and
+ * at most to twice as much. A command that reads too much shrinks it, and one that reads far too much ends the growth.
+ */
 #ifndef BELFRY_BACKGROUND_BATCH_SIZE_H
 #define BELFRY_BACKGROUND_BATCH_SIZE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { COMMAND_PAGES = 24, BATCH_ITEMS_MAX = 4096 };
+enum { COMMAND_PAGES = 16, BATCH_ITEMS_MAX = 4096 };
 
 /* All zero at first, except for `base`. Times are on the boot clock. */
 struct batch_size {
     unsigned base, items;
+    uint64_t most_pages;     /* that a replica has read for one command since the size was last set */
     int64_t burst_until_ms;  /* a later command begins a new burst */
-    int64_t steady_until_ms; /* until then the size does not double or halve */
+    int64_t steady_until_ms; /* until then the size does not grow or halve */
     int64_t shrunk_until_ms; /* until then other replicas may report the command that has shrunk it */
     int64_t cold_until_ms;
 };

@@ -41,7 +41,7 @@ static void test_a_cold_backlog_stays_within_its_pages(void **state)
 {
     for (unsigned items_per_page = 1; items_per_page <= 100; items_per_page++) {
         (void)reset(state);
-        assert_in_range(run(10000, true, items_per_page), COMMAND_PAGES / 4, COMMAND_PAGES / 2 + 1);
+        assert_in_range(run(10000, true, items_per_page), COMMAND_PAGES - 1, COMMAND_PAGES + 1);
         assert_true(batch_size_is_cold(&size, now_ms));
     }
 }
@@ -70,6 +70,15 @@ static void test_one_costly_command_takes_the_growth_back(void **state)
     assert_int_equal(batch_size_next(&size, now_ms), BASE);
 }
 
+static void test_a_small_excess_shrinks_it_in_proportion(void **state)
+{
+    (void)state;
+    (void)run(3000, true, 2);
+    assert_int_equal(batch_size_next(&size, now_ms), 2 * COMMAND_PAGES);
+    batch_size_note_pages(&size, COMMAND_PAGES * 3 / 2, now_ms);
+    assert_int_equal(batch_size_next(&size, now_ms), 2 * COMMAND_PAGES * 2 / 3);
+}
+
 static void test_costly_items_shrink_it_once_for_all_replicas(void **state)
 {
     (void)state;
@@ -90,6 +99,7 @@ int main(void)
         cmocka_unit_test_setup(test_a_new_burst_begins_small, reset),
         cmocka_unit_test_setup(test_work_that_has_caught_up_returns_to_the_base, reset),
         cmocka_unit_test_setup(test_one_costly_command_takes_the_growth_back, reset),
+        cmocka_unit_test_setup(test_a_small_excess_shrinks_it_in_proportion, reset),
         cmocka_unit_test_setup(test_costly_items_shrink_it_once_for_all_replicas, reset)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@
 #include "node/partition/partition.h"
 
 enum {
-    BUDGET_COMMANDS = 6,
+    BUDGET_COMMANDS = 10,
     BUDGET_PAGES = BUDGET_COMMANDS * COMMAND_PAGES,
     /* The weight of a command that an earlier version cannot size. Of each operation one is in flight, beside the
      * budget, because the others would starve behind it. */

@@ -123,7 +123,7 @@ def test_a_backlog_in_memory_gets_large_commands(node):
     advance(node, minutes=5)
     settle(node, 120)
     assert ok(client.get("/v1/topics/t"))["messages"] == 0
-    assert 30 < commands(node, "queue", "do_ring") < 400  # at the size of a cold one they would be 5,000
+    assert 30 < commands(node, "queue", "do_ring") < 400  # at the size of a cold one they would be 3,750
 
 
 @contextlib.contextmanager
@@ -144,6 +144,35 @@ def writing(client):
         thread.join()
 
 
+def add_topic(client, name):
+    """Returns its path. It has a group and a schedule."""
+    topic = "/v1/topics/" + name
+    ok(client.put(topic, {}))
+    ok(client.put(topic + "/groups/g", {}))
+    ok(client.put(topic + "/schedules/s", {"every_ms": 30 * 86_400_000, "message": {"body": "b"}}))
+    return topic
+
+
+def check_that_a_lease_ends(client, topic):
+    ok(client.post(topic + "/messages", {"messages": [{"body": "job"}]}))
+    receive = {"max": 1, "visibility_ms": 1000, "wait_ms": 5000}
+    assert [ok(client.post(topic + "/groups/g/receive", receive))["messages"][0]["attempt"] for _ in "12"] == [1, 2]
+
+
+def check_that_a_revocation_finishes(client, topic):
+    """Returns the status of its request."""
+    ok(client.get(topic + "/schedules/s"))
+    status = client.post("/v1/users/me/credentials/revoke", {"password": "correct horse"}).status
+    wait("the sweep has deleted the schedule", lambda: client.get(topic + "/schedules/s").status == 404, 30, 0.5)
+    return status
+
+
+def check_that_the_relay_delivers(client, assignee):
+    body = {"title": "t", "assignee": ok(assignee.get("/v1/users/me"))["username"]}
+    path = "/v1/reminders/" + ok(client.post("/v1/reminders", body))["id"]
+    wait("the relay has told the assignee", lambda: assignee.get(path).status == 200, 5)
+
+
 def test_all_kinds_of_work_go_on_beside_a_mass_deletion(node):
     node.prefix = ["env", "COLD_PAGES=5000"]
     add_burst(node, node.start(), random.Random(1))
@@ -159,16 +188,12 @@ def test_all_kinds_of_work_go_on_beside_a_mass_deletion(node):
     assert records(node, "events") >= ACCOUNTS * EACH
     advance(node, days=8)
     ada, bob = node.login("ada"), node.login("bob")
-    ok(ada.put("/v1/topics/jobs", {}))
-    ok(ada.put("/v1/topics/jobs/groups/g", {}))
-    ok(ada.post("/v1/topics/jobs/messages", {"messages": [{"body": "job"}]}))
+    topic = add_topic(ada, "jobs")
     ok(ada.delete(space))
     with writing(node.login("user0")):
-        receive = {"max": 1, "visibility_ms": 1000, "wait_ms": 5000}
-        attempts = [ok(ada.post("/v1/topics/jobs/groups/g/receive", receive))["messages"][0]["attempt"] for _ in "12"]
-        assert attempts == [1, 2]
-        path = "/v1/reminders/" + ok(ada.post("/v1/reminders", {"title": "t", "assignee": "bob"}))["id"]
-        wait("the relay has told the assignee", lambda: bob.get(path).status == 200, 5)
+        check_that_a_lease_ends(ada, topic)
+        check_that_the_relay_delivers(ada, bob)
+        assert check_that_a_revocation_finishes(ada, topic) == 204
         ok(bob.delete("/v1/users/me"))
         wait("all have fired", lambda: len(ada.items("/v1/reminders?scope=ringing&limit=200")) == 4 * EACH, 60, 2)
         assert records(node, "channel_messages") > 0, "all of this has happened beside the deletion"
@@ -202,3 +227,30 @@ def test_a_partition_that_is_down_holds_no_budget():
         settle(cluster, 120)
         assert len(sets.node.login("away").items("/v1/reminders?scope=ringing")) == EACH
         assert sets.node.client().post("/v1/auth/login", {"login": "leaver", "password": "correct horse"}).status == 401
+
+
+@pytest.mark.failover
+def test_all_kinds_of_work_go_on_while_a_partition_is_down():
+    with Cluster(6, *TWO_SETS, start=False) as cluster:
+        for node in cluster.nodes:
+            node.prefix = COLD
+        cluster.start()
+        sets = TwoSets(cluster)
+        names = [sets.username(prefix, sets.kept) for prefix in ("ada", "bob", "eve")]
+        ada, bob, eve = (sets.signup(name, sets.kept) for name in names)
+        ok(ada.put("/v1/friends/" + names[1]))
+        ok(bob.put("/v1/friends/" + names[0]))
+        topic = add_topic(ada, sets.name("jobs", sets.kept))
+        add_reminders(ada, 4 * EACH, due_at=date_in(cluster, minutes=5))
+        advance(cluster, minutes=6)
+        settle(cluster, 120)
+        holder = next(node for node in sets.survivors if records(node, "events") >= 4 * EACH)
+        sets.lose()
+        advance(cluster, days=8)
+        served(sets.node, None, "POST", "/v1/auth/login", {"login": names[0], "password": "correct horse"})
+        ada, bob, eve = map(sets.node.login, names)
+        with writing(eve):
+            check_that_a_lease_ends(ada, topic)
+            check_that_the_relay_delivers(ada, bob)
+            assert check_that_a_revocation_finishes(ada, topic) == 503, "it needs every partition"
+            wait("the old events have expired", lambda: records(holder, "events") < EACH, 60, 0.5)

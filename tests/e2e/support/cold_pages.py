@@ -11,7 +11,7 @@ from harness.hooks import Target, now_ms, post_as_operator
 
 COLD = ["env", "COLD_PAGES=1000"]  # as Node.prefix: each page takes a millisecond
 TEXT = "x" * 1500  # a record with this has about half a page
-TURN_PAGES_MAX, ENTRY_PAGES_MAX = 250, 144  # what a write may wait for; the whole budget
+TURN_PAGES_MAX, ENTRY_PAGES_MAX = 250, 144  # what a write may wait for; most of the budget
 
 
 @dataclasses.dataclass
