@@ -4,6 +4,7 @@ if(BELFRY_SANITIZE MATCHES "address|fuzz") # clang does not define __SANITIZE_AD
 endif()
 if(BUILD_TESTING)
   foreach(symbol page_cache_has page_cache_advise page_cache_load)
+    target_link_options(storage_flush_pages_test PRIVATE LINKER:--wrap=${symbol})
     target_link_options(storage_read_ahead_test PRIVATE LINKER:--wrap=${symbol})
   endforeach()
 endif()

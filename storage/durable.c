@@ -257,6 +257,7 @@ static enum err checkpoint(struct durable *durable, bool flushes_all)
 {
     CHECK(pthread_mutex_lock(&durable->point_mutex) == 0);
     enum err err = atomic_load(&durable->failed) ? ERR_IO : take_point(durable, flushes_all);
+    state_writer_checkpointed(durable->states);
     if (err != OK && !durable_is_postponed(err) && err != ERR_SHUTTING_DOWN && !atomic_load(&durable->failed)) {
         /* A failed sync ends trust in the file: it may never be told again which pages are on disk. No
          * identity of a run matches this one, so the next start goes back to the last point. */

@@ -17,7 +17,10 @@ enum {
     FLUSH_AGE_MS = 30000,
     FLUSH_AGE_CHECKPOINTS = 15, /* an operator who shortens their interval wants a shorter replay and log */
     FLUSH_REPLAY_MS = 1500,     /* the time that applying all unflushed entries has taken */
-    FLUSH_QUIET_ENTRIES = 16    /* after a period with no more, everything is flushed */
+    /* So much longer while the state is partly on disk. That time is then mostly spent waiting for the disk, and early
+     * flushes would make it wait longer, since they write the same pages again and again. */
+    FLUSH_REPLAY_COLD_FACTOR = 4,
+    FLUSH_QUIET_ENTRIES = 16 /* after a period with no more, everything is flushed */
 };
 
 struct unflushed {

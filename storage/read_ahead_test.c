@@ -1,9 +1,7 @@
-/* Scans request their pages in batches, and point reads only their own. This test stands in for the kernel: an evicted
- * page is unreadable until it is advised, and a read that touches it first counts as a fault. */
+/* Scans request their pages in batches, and point reads only their own. An evicted page is in memory as soon
+ * as it is advised. */
 #include "storage/read_ahead.h"
 
-#include <signal.h>
-#include <sys/mman.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -14,9 +12,10 @@
 #include "storage/state_overlays.h"
 #include "storage/state_scrub.h"
 #include "storage/tree.h"
+#include "tests/support/evicted_pages.h"
 #include "tests/support/test.h"
 
-enum { PAGE = TREE_PAGE_BYTES, PAGES_MAX = 8192, KEY_BYTES = 4 };
+enum { PAGE = TREE_PAGE_BYTES, PAGES_MAX = EVICTED_PAGES_MAX, KEY_BYTES = 4 };
 enum { SMALL = 1, SMALL_ROWS = 4000, SMALL_BYTES = 500 };
 enum { LARGE = 2, LARGE_ROWS = 200, LARGE_PAGES = 3, LARGE_BYTES = LARGE_PAGES * PAGE - 100 };
 
@@ -24,30 +23,11 @@ static struct {
     char dir[64], state_dir[80];
     struct state *state;
     struct state_reader *reader;
-    uint8_t *map;
-    bool evicted[PAGES_MAX];
 } fixture;
 
 static volatile struct counts {
-    size_t faults, advised, batches, batch_max;
+    size_t advised, batches, batch_max;
 } counts;
-
-static bool bring_in(uint64_t page)
-{
-    bool was_evicted = fixture.evicted[page];
-    fixture.evicted[page] = false;
-    CHECK(mprotect(fixture.map + page * PAGE, PAGE, PROT_READ) == 0);
-    return was_evicted;
-}
-
-static void on_fault(int number, siginfo_t *info, void *context)
-{
-    size_t page = ((uintptr_t)info->si_addr - (uintptr_t)fixture.map) / PAGE;
-    (void)number;
-    (void)context;
-    CHECK(page < PAGES_MAX && bring_in(page));
-    counts.faults++;
-}
 
 __typeof__(page_cache_has) fake_has __asm__("__wrap_page_cache_has");
 __typeof__(page_cache_advise) fake_advise __asm__("__wrap_page_cache_advise");
@@ -56,7 +36,7 @@ __typeof__(page_cache_load) fake_load __asm__("__wrap_page_cache_load");
 bool fake_has(const struct mapped_file *file, struct page_run run)
 {
     (void)file;
-    return memchr(fixture.evicted + run.first, true, run.count) == NULL;
+    return evicted_none_of(run);
 }
 
 void fake_advise(const struct mapped_file *file, const struct page_run *runs, size_t len)
@@ -67,7 +47,7 @@ void fake_advise(const struct mapped_file *file, const struct page_run *runs, si
     for (size_t i = 0; i < len; i++) {
         assert_true(i == 0 || runs[i].first > runs[i - 1].first + runs[i - 1].count); /* sorted and merged */
         for (uint64_t n = 0; n < runs[i].count; n++) {
-            counts.advised += bring_in(runs[i].first + n);
+            counts.advised += evicted_bring_in(runs[i].first + n);
         }
     }
 }
@@ -78,14 +58,9 @@ enum err fake_load(const struct mapped_file *file, const struct page_run *runs, 
     return OK;
 }
 
-/* All but the meta pages. */
 static void evict_all(void)
 {
-    size_t pages = state_file_bytes(fixture.state) / PAGE - 2;
-    struct sigaction action = {.sa_sigaction = on_fault, .sa_flags = SA_SIGINFO};
-    assert_int_equal(sigaction(SIGSEGV, &action, NULL), 0);
-    assert_int_equal(mprotect(fixture.map + (size_t)2 * PAGE, pages * PAGE, PROT_NONE), 0);
-    memset(fixture.evicted + 2, true, pages);
+    evicted_evict_all(fixture.state);
     counts = (struct counts){0};
 }
 
@@ -122,7 +97,7 @@ static int set_up(void **unused)
     struct state_options options = {.dir = fixture.state_dir, .partitions = 2, .map_bytes = (uint64_t)PAGES_MAX * PAGE};
     assert_int_equal(state_open(&options, &fixture.state), OK);
     write_rows(state_rows);
-    fixture.map = (uint8_t *)(uintptr_t)state_map_file(fixture.state).map;
+    evicted_reset(fixture.state);
     assert_int_equal(state_reader_new(fixture.state, &fixture.reader), OK);
     assert_int_equal(state_reader_renew(fixture.reader), OK);
     return 0;
@@ -162,7 +137,7 @@ static void scan(uint8_t table, uint64_t rows, bool is_backward)
 
 static void assert_eight_pages_for_each_wait(void)
 {
-    assert_in_range(counts.faults + counts.batches, 1, (counts.faults + counts.advised) / 8);
+    assert_in_range(evicted.faults + counts.batches, 1, (evicted.faults + counts.advised) / 8);
 }
 
 static void test_a_point_read_fetches_only_its_pages(void **unused)
@@ -286,6 +261,7 @@ static void test_the_scrub_reads_adjacent_pages_together(void **unused)
     assert_int_equal(compaction_commit(fixture.dir), OK);
     assert_int_equal(state_open(&fixture.state->options, &compacted), OK);
     counts = (struct counts){0};
+    evicted.faults = 0;
     assert_int_equal(state_scrub_slice(compacted, &slice), OK);
     assert_true(slice.is_last);
     assert_eight_pages_for_each_wait();
@@ -303,7 +279,7 @@ static void test_nothing_is_requested_when_it_is_off(void **unused)
     read_ahead_set_mode(fixture.reader, READ_AHEAD_OFF);
     scan(LARGE, LARGE_ROWS, false);
     assert_int_equal(counts.batches, 0);
-    assert_in_range(counts.faults, LARGE_ROWS * LARGE_PAGES, PAGES_MAX);
+    assert_in_range(evicted.faults, LARGE_ROWS * LARGE_PAGES, PAGES_MAX);
 }
 
 int main(void)

@@ -19,6 +19,7 @@ enum {
     READERS_PER_PARTITION = 2, /* snapshots that are being sent */
     READERS_FOR_FETCHES = 64,
     READERS_FOR_REHEARSALS = 8,
+    READERS_FOR_PRELOADS = 8,
     READERS_FOR_PEER_BACKUPS = 64,
     READERS_FOR_OTHERS = 32 /* checkpoints, the scrub, short reads, and the processes of backups */
 };
@@ -27,7 +28,7 @@ enum {
 static inline unsigned reader_table_need(unsigned workers, unsigned partitions)
 {
     return workers * READERS_PER_WORKER + partitions * READERS_PER_PARTITION + READERS_FOR_FETCHES +
-           READERS_FOR_REHEARSALS + READERS_FOR_PEER_BACKUPS + READERS_FOR_OTHERS;
+           READERS_FOR_REHEARSALS + READERS_FOR_PRELOADS + READERS_FOR_PEER_BACKUPS + READERS_FOR_OTHERS;
 }
 
 /* Fewer than READER_SLOTS if a process of a release up to 0.7.0 had the file open first. */

@@ -132,10 +132,15 @@ static enum err seek_past(MDB_cursor *cursor, struct bytes key, bool is_backward
     return bytes_eq(out->key, key) ? move_cursor(cursor, MDB_NEXT, BYTES_NONE, out) : OK;
 }
 
+static bool is_in_gap(const struct table_cursor *table, struct bytes key)
+{
+    return table->from_len > 0 && key_order(bytes_of(table->from, table->from_len), key) <= 0 &&
+           (table->next.key.len == 0 || key_order(key, table->next.key) <= 0);
+}
+
 static enum err seek_in_gap(struct table_cursor *table, struct bytes key, struct overlay_row *out)
 {
-    if (table->from_len == 0 || key_order(bytes_of(table->from, table->from_len), key) > 0 ||
-        (table->next.key.len > 0 && key_order(key, table->next.key) > 0)) {
+    if (!is_in_gap(table, key)) {
         table->from_len = 0;
         TRY(seek_from(table->cursor, key, &table->next));
         if (key.len <= sizeof table->from) {
@@ -147,6 +152,18 @@ static enum err seek_in_gap(struct table_cursor *table, struct bytes key, struct
     return OK;
 }
 
+/* A gap may end in the next leaf. If that can be on the disk, the gap is not worth a read that no rehearsal foresees.
+ */
+static enum err find_near(const struct state *state, struct table_cursor *table, struct bytes key,
+                          struct overlay_row *out)
+{
+    if (LIKELY(atomic_load_explicit(&state->is_resident, memory_order_relaxed)) || is_in_gap(table, key)) {
+        return seek_in_gap(table, key, out);
+    }
+    table->from_len = 0;
+    return move_cursor(table->cursor, MDB_SET_KEY, key, out);
+}
+
 enum err state_lookup_stored(struct view *view, struct bytes key, struct bytes *out)
 {
     struct view_owner *owner = view->owner;
@@ -155,7 +172,7 @@ enum err state_lookup_stored(struct view *view, struct bytes key, struct bytes *
         struct table_cursor *table;
         struct overlay_row row;
         TRY(table_cursor_of(owner->state, key, &table));
-        TRY(seek_in_gap(table, key, &row));
+        TRY(find_near(owner->state, table, key, &row));
         *out = row.value;
         if (!bytes_eq(row.key, key)) {
             return ERR_NOT_FOUND;

@@ -9,11 +9,14 @@
 #include "node/base/cond.h"
 #include "node/base/limits.h"
 #include "node/base/signal_stack.h"
+#include "storage/flush_pages.h"
 #include "storage/flush_policy.h"
+#include "storage/read_ahead.h"
 #include "storage/state_overlays.h"
 #include "storage/state_space.h"
 
 enum { RETRY_MS = 100, RELEASE_BYTES = 1 << 20 };
+enum { BRAKE_PRELOADS_MS = 250, BRAKE_FLUSHES_MS = 2000, FLUSH_READS = 16, FLUSH_READS_BRAKED = 4 /* in flight */ };
 
 /* How far the log is with the entries of an overlay, in write numbers. */
 struct log_progress {
@@ -33,6 +36,7 @@ struct state_writer {
     bool pin_wanted, pin_flushes_all;
     struct state_pin *pin;
     enum err pin_err;
+    atomic_int_fast64_t pinned_ns; /* when the checkpoint under way began; 0: there is none */
     atomic_uint_fast64_t disk_room;
     struct log_progress *logs; /* by partition */
     /* The thread's alone. */
@@ -43,6 +47,7 @@ struct state_writer {
     bool is_backing_off;    /* a flush did not fit in this period */
     uint16_t *flushing;     /* the partitions of the flush under way */
     size_t flushing_len;
+    struct flush_pages pages;           /* for that flush */
     struct applied_position *positions; /* by partition */
     bool has_applied_file;
     struct list shown; /* batches that are not done yet: ending many together wakes their workers less often */
@@ -71,6 +76,7 @@ static void make_pin(struct state_writer *writer)
 {
     writer->pin_err = state_pin(writer->options.state, &writer->pin);
     writer->pin_wanted = false;
+    atomic_store(&writer->pinned_ns, clock_boot_ns(writer->options.clock));
     CHECK(pthread_cond_broadcast(&writer->pinned) == 0);
 }
 
@@ -260,6 +266,29 @@ static bool choose_flush(struct state_writer *writer)
     return true;
 }
 
+/* No page that is freed during a checkpoint is reused before the next one has ended, so the file grows by what is
+ * written meanwhile. Concurrent reads take the disk from the checkpoint, and let writes come faster. So while it lasts,
+ * first the preloads (node/modules/rehearsals/preloads.h) and then the flushes keep fewer in flight. Returns for how
+ * long it has lasted. */
+static int64_t update_brake(struct state_writer *writer, int64_t now_ns)
+{
+    const int64_t pinned_ns = atomic_load_explicit(&writer->pinned_ns, memory_order_relaxed);
+    const int64_t lasted_ms = pinned_ns == 0 ? 0 : (now_ns - pinned_ns) / 1000000;
+    atomic_store_explicit(&writer->stats.is_braking, lasted_ms > BRAKE_PRELOADS_MS, memory_order_relaxed);
+    return lasted_ms;
+}
+
+static bool load_pages(struct state_writer *writer)
+{
+    const bool is_late = update_brake(writer, clock_boot_ns(writer->options.clock)) > BRAKE_FLUSHES_MS;
+    const size_t in_flight = is_late ? FLUSH_READS_BRAKED : FLUSH_READS;
+    thread_progress_step(&writer->stats.progress);
+    const bool is_loaded =
+        flush_pages_step(&writer->pages, writer->options.state, writer->flushing, writer->flushing_len, in_flight);
+    atomic_store_explicit(&writer->stats.loaded_pages, writer->pages.total, memory_order_relaxed);
+    return is_loaded;
+}
+
 /* The positions are saved first if other overlays stay: a replay then brings all partitions to the same moment. */
 static void flush_chosen(struct state_writer *writer)
 {
@@ -295,6 +324,33 @@ static void flush_chosen(struct state_writer *writer)
     if (err == OK) {
         count(writer, start);
     }
+}
+
+/* For a flush that entries must wait for. */
+static void flush_now(struct state_writer *writer)
+{
+    while (!load_pages(writer)) {
+    }
+    flush_pages_reset(&writer->pages);
+    flush_chosen(writer);
+}
+
+/* Takes a step towards the next flush. Returns whether there was one. The system partition waits for no other's pages.
+ */
+static bool flush_if_loaded(struct state_writer *writer)
+{
+    if (!choose_flush(writer)) {
+        return false;
+    }
+    if (load_pages(writer)) {
+        flush_pages_reset(&writer->pages);
+    } else if (writer->flushing[0] == 0) {
+        writer->flushing_len = 1;
+    } else {
+        return false;
+    }
+    flush_chosen(writer);
+    return true;
 }
 
 static void end_flushes(struct state_writer *writer)
@@ -337,7 +393,7 @@ static bool force_flush(struct state_writer *writer)
         writer->is_backing_off = false;
     }
     if (choose_flush(writer)) {
-        flush_chosen(writer);
+        flush_now(writer);
         return !writer->is_backing_off;
     }
     enum err err = wait_for_log(writer);
@@ -370,9 +426,7 @@ static void end_period(struct state_writer *writer, int64_t now_ns)
     writer->is_backing_off = false;
     check_budget(writer);
     flush_policy_end_period(&writer->policy, now_ns);
-    if (choose_flush(writer)) {
-        flush_chosen(writer);
-    } else {
+    if (!flush_if_loaded(writer)) {
         save_positions(writer);
     }
     writer->period_ends_ns = 0;
@@ -438,7 +492,8 @@ static enum err apply_batch(struct state_writer *writer, struct apply_batch *bat
     }
     int64_t start_ns = *now_ns;
     *now_ns = clock_boot_ns(writer->options.clock);
-    flush_policy_add_time(&writer->policy, batch->group, *now_ns - start_ns);
+    const int64_t share = read_ahead_is_resident(writer->options.state) ? 1 : FLUSH_REPLAY_COLD_FACTOR;
+    flush_policy_add_time(&writer->policy, batch->group, (*now_ns - start_ns) / share);
     writer->shown_entries += batch->len;
     atomic_fetch_add_explicit(&writer->stats.entries, batch->len, memory_order_relaxed);
     return OK;
@@ -538,10 +593,10 @@ static void work(struct state_writer *writer)
         apply(writer, &batches);
     }
     int64_t now_ns = clock_boot_ns(writer->options.clock);
+    (void)update_brake(writer, now_ns);
     if (writer->period_ends_ns != 0 && now_ns >= writer->period_ends_ns) {
         end_period(writer, now_ns);
-    } else if (choose_flush(writer)) {
-        flush_chosen(writer);
+    } else if (flush_if_loaded(writer)) {
         end_flushes(writer);
     }
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);
@@ -556,8 +611,7 @@ static void flush_and_pin(struct state_writer *writer)
     if (flushes_all) {
         writer->is_backing_off = false;
         flush_all(writer);
-    } else if (choose_flush(writer)) {
-        flush_chosen(writer);
+    } else if (flush_if_loaded(writer)) {
         end_flushes(writer);
     }
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);
@@ -643,6 +697,7 @@ void state_writer_free(struct state_writer *writer)
     (void)pthread_cond_destroy(&writer->pinned);
     (void)pthread_mutex_destroy(&writer->mutex);
     flush_policy_close(&writer->policy);
+    flush_pages_reset(&writer->pages);
     free(writer->logs);
     free(writer->flushing);
     free(writer->positions);
@@ -710,6 +765,12 @@ enum err state_writer_pin(struct state_writer *writer, bool flushes_all, struct 
     writer->pin = NULL;
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
     return err;
+}
+
+void state_writer_checkpointed(struct state_writer *writer)
+{
+    atomic_store(&writer->pinned_ns, 0);
+    atomic_store(&writer->stats.is_braking, false);
 }
 
 bool state_writer_has_failed(const struct state_writer *writer)

@@ -5,7 +5,8 @@
  * The outcome of an entry stays true even if the overlay is lost: the entry is in the log, and has the same outcome
  * when it is applied again. So neither answers nor readers wait for LMDB: the thread shows them each change at once
  * (state_show), and then tells the outcomes. Between batches it flushes the overlays that are due (flush_policy.h).
- * While there are any, its time is divided into periods of LIMIT_APPLY_MS.
+ * It loads their pages first, also between batches (flush_pages.h). While there are any overlays, its time is divided
+ * into periods of LIMIT_APPLY_MS.
  *
  * A committed entry may come before this node's log has synced it. It is shown like any other, but a state that is
  * ahead of its log is corrupt, so its overlay is not flushed until then. The thread goes on with other work meanwhile.
@@ -81,10 +82,12 @@ struct state_writer_options {
 
 struct state_writer_stats {
     atomic_uint_fast64_t commits, entries, ns, ns_max;
-    atomic_int err;                  /* enum err that stopped it; ERR_DISK_FULL: a flush or job does not fit */
-    atomic_int waited_ms;            /* with ERR_DISK_FULL: for about how long no entry could be stored */
-    atomic_int failed_in;            /* the group whose entry failed last */
-    struct thread_progress progress; /* a step is an entry, a commit or a job */
+    atomic_uint_fast64_t loaded_pages; /* for flushes (flush_pages.h) */
+    atomic_bool is_braking;            /* a checkpoint is late, so fewer pages are read at a time */
+    atomic_int err;                    /* enum err that stopped it; ERR_DISK_FULL: a flush or job does not fit */
+    atomic_int waited_ms;              /* with ERR_DISK_FULL: for about how long no entry could be stored */
+    atomic_int failed_in;              /* the group whose entry failed last */
+    struct thread_progress progress;   /* a step is an entry, a commit or a job */
 };
 
 struct state_writer; /* opaque */
@@ -107,6 +110,8 @@ void state_writer_set_room(struct state_writer *writer, uint64_t bytes);
  * flushes_all: first it flushes all overlays, unless the disk is full or has failed. Errors: ERR_IO, ERR_SHUTTING_DOWN.
  */
 enum err state_writer_pin(struct state_writer *writer, bool flushes_all, struct state_pin **out) MUST_USE;
+/* The checkpoint of the last pin has ended, in whatever way. */
+void state_writer_checkpointed(struct state_writer *writer);
 const struct state_writer_stats *state_writer_stats(const struct state_writer *writer);
 /* Whether it applies nothing any more. A full disk is no failure: it goes on when there is room. Any thread. */
 bool state_writer_has_failed(const struct state_writer *writer);

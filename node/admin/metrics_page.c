@@ -95,6 +95,9 @@ static void write_storage(struct node *node, struct buf *out)
                    (double)segments_recycled(node->segments));
     metrics_single(out, "belfry_state_commits_total", "counter", "Transactions of the state.",
                    (double)load(&states->commits));
+    metrics_single(out, "belfry_state_flush_pages_read_total", "counter",
+                   "Pages that flushes of the state have requested from the disk.",
+                   (double)load(&states->loaded_pages));
     metrics_single(out, "belfry_state_entries_total", "counter", "Log entries applied to the state.",
                    (double)load(&states->entries));
     metrics_single(out, "belfry_state_seconds_total", "counter", "Time spent applying and committing.",

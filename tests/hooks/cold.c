@@ -1,8 +1,10 @@
 /* A simulated slow disk under the state, for nodes whose environment has SLOW_DISK=FILE. A page that contains the text
  * "<cold N>", with one letter or digit for N, counts as not in memory until a page with that N has been loaded. Such a
- * load waits for as long as FILE exists. While the file WARM_DISK exists, all pages count as in memory.
+ * load waits for as long as FILE exists. While the file WARM_DISK exists, all pages count as in memory. The loads of
+ * a flush neither wait nor count.
  *
  * With COLD_STATE=N instead, every Nth page that a thread asks about counts as not in memory; 0: none. */
+#include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -15,6 +17,13 @@ HOOK(page_cache_load);
 
 static const char mark[] = "<cold ";
 static atomic_bool loaded[UINT8_MAX + 1];
+
+bool hook_thread_is(const char *name)
+{
+    char own[16] = "";
+    (void)pthread_getname_np(pthread_self(), own, sizeof own);
+    return strcmp(own, name) == 0;
+}
 
 /* NULL: the page has no mark, or is loaded. */
 static atomic_bool *cold_mark(const struct mapped_file *file, uint64_t number)
@@ -56,7 +65,7 @@ bool hooked_page_cache_has(const struct mapped_file *file, struct page_run run)
 
 enum err hooked_page_cache_load(const struct mapped_file *file, const struct page_run *runs, size_t len)
 {
-    const char *hold = getenv("SLOW_DISK");
+    const char *hold = hook_thread_is("state") ? NULL : getenv("SLOW_DISK");
     while (hold != NULL && access(hold, F_OK) == 0) {
         (void)usleep(2000);
     }

@@ -56,6 +56,12 @@ void cold_pages_end_entry(struct bytes payload);
 void cold_pages_note_call(const struct call *call);
 void cold_pages_respond(struct http_conn *conn);
 
+/* This thread is about to rehearse a command (preload.c). */
+void preload_begin_rehearsal(struct bytes payload);
+
+/* By the name of the calling thread (cold.c). */
+bool hook_thread_is(const char *name);
+
 /* This thread is about to apply an entry with this payload (fault.c). */
 void fault_arm(struct bytes payload);
 

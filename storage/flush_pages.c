@@ -1,0 +1,153 @@
+/* Predicts which pages LMDB reads to store an overlay's rows, and keeps a window of them in flight. */
+#include "storage/flush_pages.h"
+
+#include <sys/param.h>
+
+#include "storage/lmdb_page.h"
+#include "storage/state_inner.h"
+#include "storage/state_overlays.h"
+
+enum { UPPER_AT = 14, NODE_INDEX_BYTES = 2 };    /* struct MDB_page */
+enum { FILL_BYTES_MIN = (PAGE - HEAD) / 4 };     /* below it, LMDB takes rows from a sibling, or merges with it */
+enum { LEFT = DEPTH_MAX, RIGHT, VALUE, LEVELS }; /* after the tree's own */
+
+/* The rows come in key order, so a page is needed several times in a row, or never again. */
+struct flush_walk {
+    struct mapped_file file;
+    struct state_tree tree;
+    struct buf *missing;
+    struct {
+        uint64_t number;
+        bool is_in_memory;
+    } last[LEVELS];
+    const uint8_t *leaf; /* that has lost a row last, */
+    int64_t leaf_bytes;  /* and what remains in it */
+};
+
+/* Returns NULL unless the page is in memory. */
+static const uint8_t *need(struct flush_walk *walk, unsigned level, uint64_t number)
+{
+    const struct page_run run = {number, 1};
+    if (!state_tree_contains(&walk->tree, run)) {
+        return NULL;
+    }
+    if (walk->last[level].number != number) {
+        walk->last[level].number = number;
+        walk->last[level].is_in_memory = page_cache_has(&walk->file, run);
+        if (!walk->last[level].is_in_memory) {
+            buf_add(walk->missing, &run, sizeof run);
+        }
+    }
+    return walk->last[level].is_in_memory ? walk->file.map + number * PAGE : NULL;
+}
+
+/* Returns whether the leaf has too few rows without this one. */
+static bool erase_node(struct flush_walk *walk, const uint8_t *leaf, unsigned i)
+{
+    if (walk->leaf != leaf) {
+        walk->leaf = leaf;
+        walk->leaf_bytes = PAGE - get16(leaf + UPPER_AT) + (int64_t)key_count(leaf) * NODE_INDEX_BYTES;
+    }
+    const uint64_t value_bytes = value_pages(leaf, i).count > 0 ? sizeof(uint64_t) : low_number(node_at(leaf, i));
+    const uint64_t node_bytes = NODE_HEAD + key_at(leaf, i).len + value_bytes;
+    walk->leaf_bytes -= (int64_t)(NODE_INDEX_BYTES + node_bytes + node_bytes % 2);
+    return walk->leaf_bytes < FILL_BYTES_MIN;
+}
+
+/* `left` and `right`: its siblings below the same parent, or NO_PAGE. */
+static void visit_leaf(struct flush_walk *walk, const uint8_t *leaf, uint64_t left, uint64_t right,
+                       struct overlay_row row)
+{
+    const unsigned i = search(leaf, 0, row.key, false);
+    if (i == key_count(leaf) || !bytes_eq(key_at(leaf, i), row.key)) {
+        return;
+    }
+    (void)need(walk, VALUE, value_pages(leaf, i).first); /* it says how many pages the old value frees */
+    if (row.value.len > 0) {
+        return;
+    }
+    const bool is_underfull = erase_node(walk, leaf, i);
+    if (is_underfull) {
+        (void)need(walk, LEFT, left);
+    }
+    if ((is_underfull && left == NO_PAGE) || i + 1 == key_count(leaf)) { /* the cursor moves on to the next row */
+        (void)need(walk, RIGHT, right);
+    }
+}
+
+static enum err visit_row(void *ctx, struct overlay_row row)
+{
+    struct flush_walk *walk = ctx;
+    uint64_t number = walk->tree.root, left = NO_PAGE, right = NO_PAGE;
+    for (unsigned depth = 0; depth < DEPTH_MAX; depth++) {
+        const uint8_t *page = need(walk, depth, number);
+        if (page == NULL || key_count(page) == 0) {
+            break;
+        }
+        if (!is_branch(page)) {
+            visit_leaf(walk, page, left, right, row);
+            break;
+        }
+        const unsigned i = search(page, 1, row.key, true) - 1;
+        number = child_at(page, i);
+        left = i > 0 ? child_at(page, i - 1) : NO_PAGE;
+        right = i + 1 < key_count(page) ? child_at(page, i + 1) : NO_PAGE;
+    }
+    return OK;
+}
+
+static void find_missing(struct flush_pages *pages, const struct state *state, const uint16_t *partitions, size_t len)
+{
+    struct flush_walk walk = {state_map_file(state), state_map_tree(state, state_last_txn(state)), &pages->missing};
+    pages->missing.len = pages->requested = pages->loaded = 0;
+    for (size_t i = 0; i < len; i++) {
+        CHECK(overlay_each(state_overlay_of(&state->writer.views[partitions[i]]), visit_row, &walk) == OK);
+    }
+}
+
+static size_t missing_len(const struct flush_pages *pages)
+{
+    return pages->missing.len / sizeof(struct page_run);
+}
+
+/* Waits for the oldest request, and passes over those that have arrived with it. */
+static enum err load_next(struct flush_pages *pages, const struct mapped_file *file, size_t in_flight)
+{
+    const struct page_run *runs = (const void *)pages->missing.ptr;
+    const size_t until = MAX(pages->requested, MIN(pages->loaded + in_flight, missing_len(pages)));
+    page_cache_advise(file, runs + pages->requested, until - pages->requested);
+    pages->total += until - pages->requested;
+    pages->requested = until;
+    TRY(page_cache_load(file, &runs[pages->loaded], 1));
+    do {
+        pages->loaded++;
+    } while (pages->loaded < until && page_cache_has(file, runs[pages->loaded]));
+    return OK;
+}
+
+bool flush_pages_step(struct flush_pages *pages, const struct state *state, const uint16_t *partitions, size_t len,
+                      size_t in_flight)
+{
+    if (atomic_load_explicit(&state->is_resident, memory_order_relaxed)) {
+        return true;
+    }
+    if (pages->loaded == missing_len(pages) && pages->rounds < FLUSH_PAGES_ROUNDS) {
+        find_missing(pages, state, partitions, len);
+        pages->rounds = missing_len(pages) == 0 ? FLUSH_PAGES_ROUNDS : pages->rounds + 1;
+    }
+    if (pages->loaded == missing_len(pages)) {
+        return true;
+    }
+    const struct mapped_file file = state_map_file(state);
+    if (load_next(pages, &file, in_flight) != OK) { /* LMDB reads the pages, or meets the error, by itself */
+        pages->loaded = missing_len(pages);
+        pages->rounds = FLUSH_PAGES_ROUNDS;
+    }
+    return false;
+}
+
+void flush_pages_reset(struct flush_pages *pages)
+{
+    buf_free(&pages->missing);
+    *pages = (struct flush_pages){.total = pages->total};
+}

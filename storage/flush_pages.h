@@ -1,0 +1,32 @@
+/* Loads the pages that a flush will change, before its transaction begins.
+ *
+ * A reducer has read each of those leaves, but seconds ago, and the kernel may have evicted it since. LMDB would read
+ * them again one at a time, while no entry is applied. So the state writer first follows each row of the overlays down
+ * the tree, as far as the pages are in memory, and requests those that are not. It does so in steps, and applies
+ * entries between them. A loaded page may lead to further ones, so there are up to FLUSH_PAGES_ROUNDS such walks.
+ *
+ * This only fills the page cache. LMDB still does every read, so no result depends on it. For the state writer. */
+#ifndef BELFRY_STORAGE_FLUSH_PAGES_H
+#define BELFRY_STORAGE_FLUSH_PAGES_H
+
+#include "storage/page_cache.h"
+#include "storage/state.h"
+
+enum { FLUSH_PAGES_ROUNDS = 4 };
+
+/* All zero at first. */
+struct flush_pages {
+    struct buf missing;       /* of struct page_run, from the last walk: at most three for each row */
+    size_t requested, loaded; /* of these */
+    unsigned rounds;
+    uint64_t total; /* pages that were requested for all flushes */
+};
+
+/* Returns true if the partitions' flush can begin. Otherwise it has requested up to `in_flight` pages, and waited
+ * for one of them: call it again. */
+bool flush_pages_step(struct flush_pages *pages, const struct state *state, const uint16_t *partitions, size_t len,
+                      size_t in_flight);
+/* Forgets the walks, for the next flush. */
+void flush_pages_reset(struct flush_pages *pages);
+
+#endif

@@ -1,0 +1,335 @@
+/* A flush finds its pages in memory, because the state writer has loaded them: several at a time, and between entries.
+ * An evicted page arrives when somebody waits for it. */
+#include "storage/flush_pages.h"
+
+#include <semaphore.h>
+#include <sys/param.h>
+
+#include "node/base/endian.h"
+#include "storage/disk.h"
+#include "storage/read_ahead.h"
+#include "storage/state_writer.h"
+#include "tests/support/evicted_pages.h"
+#include "tests/support/test.h"
+
+enum { PARTITIONS = 2, KEY_BYTES = 4, SECOND_NS = 1000000000 };
+enum { SMALL = 1, SMALL_ROWS = 20000, SMALL_BYTES = 300, LARGE = 2, LARGE_ROWS = 100, LARGE_BYTES = 9000 };
+
+static struct {
+    char dir[64];
+    struct state *state;
+    struct state_writer *writer;
+    atomic_int log_err;
+    atomic_int_fast64_t now_ns;
+    void (*change)(struct rows *rows); /* the first entry's */
+    struct apply_entry entries[2];
+    struct apply_batch batches[2];
+    sem_t flushed;
+    enum err load_err;
+    bool is_requested[EVICTED_PAGES_MAX];
+    size_t in_flight;
+    unsigned step; /* of the writer's progress, at the last wait */
+} fixture;
+
+static struct flush_counts {
+    size_t faults, requests, waits, in_flight_max;
+    size_t waits_beside_8, waits_in_same_step, waits_before_entry;
+} counts;
+
+static void submit(size_t i);
+
+__typeof__(page_cache_has) fake_has __asm__("__wrap_page_cache_has");
+__typeof__(page_cache_advise) fake_advise __asm__("__wrap_page_cache_advise");
+__typeof__(page_cache_load) fake_load __asm__("__wrap_page_cache_load");
+
+bool fake_has(const struct mapped_file *file, struct page_run run)
+{
+    (void)file;
+    return evicted_none_of(run);
+}
+
+void fake_advise(const struct mapped_file *file, const struct page_run *runs, size_t len)
+{
+    (void)file;
+    for (size_t i = 0; i < len; i++) {
+        const bool is_new = evicted.pages[runs[i].first] && !fixture.is_requested[runs[i].first];
+        fixture.is_requested[runs[i].first] |= is_new;
+        fixture.in_flight += is_new;
+        counts.requests += is_new;
+    }
+    counts.in_flight_max = MAX(counts.in_flight_max, fixture.in_flight);
+}
+
+/* The second entry comes during the first wait. */
+enum err fake_load(const struct mapped_file *file, const struct page_run *runs, size_t len)
+{
+    const unsigned step = state_writer_stats(fixture.writer)->progress.step;
+    fake_advise(file, runs, len);
+    counts.waits_beside_8 += fixture.in_flight >= 8;
+    counts.waits_in_same_step += step == fixture.step;
+    fixture.step = step;
+    if (counts.waits++ == 0) {
+        submit(1);
+    }
+    for (size_t i = 0; i < len && fixture.load_err == OK; i++) {
+        fixture.in_flight -= evicted_bring_in(runs[i].first);
+    }
+    return fixture.load_err;
+}
+
+/* ---- the state writer ---- */
+
+static int64_t boot_ns(struct clock *clock)
+{
+    (void)clock;
+    return fixture.now_ns;
+}
+
+static enum err apply(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
+{
+    (void)ctx;
+    if (entry->index == 1) {
+        fixture.change(state_rows(state, group));
+    } else {
+        counts.waits_before_entry = counts.waits;
+    }
+    return OK;
+}
+
+/* The kernel evicts what the reducer has read, and then the period ends. */
+static void on_outcomes(struct apply_batch *batch)
+{
+    if (batch == &fixture.batches[0]) {
+        evicted_evict_all(fixture.state);
+        fixture.now_ns += SECOND_NS;
+    }
+}
+
+static void on_done(struct apply_batch *batch)
+{
+    CHECK(batch->err == OK);
+}
+
+static void shown(void *ctx, struct state *state, bool committed)
+{
+    (void)ctx;
+    if (committed && state_partition(state, 1)->applied_index > 0 && counts.faults == SIZE_MAX) {
+        counts.faults = evicted.faults;
+        CHECK(sem_post(&fixture.flushed) == 0);
+    }
+}
+
+static void submit(size_t i)
+{
+    struct list batches;
+    fixture.entries[i] = (struct apply_entry){.index = i + 1, .term = 1};
+    fixture.batches[i] = (struct apply_batch){
+        .group = 1, .entries = &fixture.entries[i], .len = 1, .outcomes = on_outcomes, .done = on_done};
+    list_init(&batches);
+    list_add_tail(&batches, &fixture.batches[i].link);
+    state_writer_submit(fixture.writer, &batches);
+}
+
+/* Returns when the writer has ended. */
+static void flush(void (*change)(struct rows *rows))
+{
+    fixture.change = change;
+    submit(0);
+    assert_int_equal(sem_wait(&fixture.flushed), 0);
+    state_writer_free(fixture.writer);
+}
+
+/* ---- rows ---- */
+
+static void put(struct rows *rows, uint8_t table, uint64_t number, size_t len)
+{
+    static const uint8_t value[LARGE_BYTES];
+    uint8_t key[KEY_BYTES];
+    put_be(key, KEY_BYTES, number);
+    CHECK(rows_put(rows, table, bytes_of(key, KEY_BYTES), bytes_of(value, len)) == OK);
+}
+
+static void erase(struct rows *rows, uint8_t table, uint64_t number)
+{
+    uint8_t key[KEY_BYTES];
+    put_be(key, KEY_BYTES, number);
+    CHECK(rows_del(rows, table, bytes_of(key, KEY_BYTES)) == OK);
+}
+
+enum { STRIDE = 100, CHANGES = SMALL_ROWS / STRIDE }; /* each is on a leaf of its own */
+enum { OTHER_PAGES = 40 };                            /* branches, and the leaves of the large rows and the metadata */
+enum { FREE_LIST_FAULTS = 3 };
+
+static void replace_scattered(struct rows *rows)
+{
+    for (uint64_t i = 0; i < SMALL_ROWS; i += STRIDE) {
+        put(rows, SMALL, i, 1);
+    }
+}
+
+static void erase_scattered(struct rows *rows)
+{
+    for (uint64_t i = 0; i < SMALL_ROWS; i += STRIDE) {
+        erase(rows, SMALL, i);
+    }
+}
+
+static void erase_runs(struct rows *rows)
+{
+    for (uint64_t i = 0; i < SMALL_ROWS; i++) {
+        if (i % STRIDE < 11) {
+            erase(rows, SMALL, i);
+        }
+    }
+}
+
+static void erase_large(struct rows *rows)
+{
+    for (uint64_t i = 0; i < LARGE_ROWS; i += 2) {
+        erase(rows, LARGE, i);
+    }
+}
+
+static int set_up(void **unused)
+{
+    static struct clock clock = {.boot_ns = boot_ns};
+    (void)unused;
+    memset(&fixture, 0, sizeof fixture);
+    counts = (struct flush_counts){.faults = SIZE_MAX};
+    fixture.now_ns = SECOND_NS;
+    (void)snprintf(fixture.dir, sizeof fixture.dir, "/tmp/belfry-flush-XXXXXX");
+    assert_non_null(mkdtemp(fixture.dir));
+    const struct state_options options = {
+        .dir = fixture.dir, .partitions = PARTITIONS, .map_bytes = (uint64_t)EVICTED_PAGES_MAX * PAGE_RUN_BYTES};
+    assert_int_equal(state_open(&options, &fixture.state), OK);
+    assert_int_equal(state_begin(fixture.state), OK);
+    for (uint64_t i = 0; i < SMALL_ROWS; i++) {
+        put(state_rows(fixture.state, 1), SMALL, i, SMALL_BYTES);
+    }
+    for (uint64_t i = 0; i < LARGE_ROWS; i++) {
+        put(state_rows(fixture.state, 1), LARGE, i, LARGE_BYTES);
+    }
+    assert_int_equal(state_commit(fixture.state), OK);
+    evicted_reset(fixture.state);
+    assert_int_equal(sem_init(&fixture.flushed, 0, 0), 0);
+    fixture.writer = state_writer_new(&(struct state_writer_options){.state = fixture.state,
+                                                                     .clock = &clock,
+                                                                     .apply = apply,
+                                                                     .shown = shown,
+                                                                     .partitions = PARTITIONS,
+                                                                     .budget_bytes = 64 << 20,
+                                                                     .data = fixture.dir,
+                                                                     .log_err = &fixture.log_err});
+    return 0;
+}
+
+static int tear_down(void **unused)
+{
+    (void)unused;
+    state_close(fixture.state);
+    assert_int_equal(disk_remove_dir("/tmp", fixture.dir + strlen("/tmp/")), OK);
+    return 0;
+}
+
+/* ---- tests ---- */
+
+static void test_a_flush_has_eight_or_more_reads_in_flight(void **unused)
+{
+    (void)unused;
+    flush(replace_scattered);
+    assert_in_range(counts.faults, 0, FREE_LIST_FAULTS);
+    assert_in_range(counts.requests, CHANGES, CHANGES + OTHER_PAGES);
+    assert_in_range(counts.waits_beside_8, CHANGES * 9 / 10, counts.waits);
+}
+
+/* The node's health calls the writer stalled if one step is blocked for a second. */
+static void test_each_read_is_a_step_and_entries_come_between(void **unused)
+{
+    (void)unused;
+    flush(replace_scattered);
+    assert_in_range(counts.waits, CHANGES, CHANGES + OTHER_PAGES);
+    assert_int_equal(counts.waits_in_same_step, 0);
+    assert_int_equal(counts.waits_before_entry, 1);
+}
+
+static void test_leaves_that_stay_full_enough_need_no_sibling(void **unused)
+{
+    (void)unused;
+    flush(erase_scattered);
+    assert_in_range(counts.faults, 0, FREE_LIST_FAULTS);
+    assert_in_range(counts.requests, CHANGES, CHANGES + OTHER_PAGES);
+}
+
+static void test_emptied_leaves_find_their_siblings(void **unused)
+{
+    (void)unused;
+    flush(erase_runs);
+    assert_in_range(counts.faults, 0, CHANGES / 10);
+}
+
+static void test_a_large_value_needs_only_its_first_page(void **unused)
+{
+    (void)unused;
+    flush(erase_large);
+    assert_in_range(counts.faults, 0, FREE_LIST_FAULTS);
+    assert_in_range(counts.requests, LARGE_ROWS / 2, LARGE_ROWS / 2 + OTHER_PAGES);
+}
+
+static void begin_checkpoint(void)
+{
+    struct state_pin *pin;
+    assert_int_equal(state_writer_pin(fixture.writer, false, &pin), OK);
+    state_pin_free(pin);
+    fixture.now_ns += 3LL * SECOND_NS;
+}
+
+static void test_a_late_checkpoint_brakes_the_reads(void **unused)
+{
+    (void)unused;
+    begin_checkpoint();
+    flush(replace_scattered);
+    assert_in_range(counts.faults, 0, FREE_LIST_FAULTS);
+    assert_int_equal(counts.in_flight_max, 4);
+}
+
+static void test_the_brake_ends_with_the_checkpoint(void **unused)
+{
+    (void)unused;
+    begin_checkpoint();
+    state_writer_checkpointed(fixture.writer);
+    flush(replace_scattered);
+    assert_int_equal(counts.in_flight_max, 16);
+}
+
+static void test_a_failed_load_leaves_the_reads_to_lmdb(void **unused)
+{
+    (void)unused;
+    fixture.load_err = ERR_IO;
+    flush(replace_scattered);
+    assert_int_equal(counts.waits, 1);
+    assert_in_range(counts.faults, CHANGES, CHANGES + OTHER_PAGES);
+}
+
+static void test_a_state_in_memory_is_not_walked(void **unused)
+{
+    (void)unused;
+    read_ahead_set_resident(fixture.state, true);
+    flush(replace_scattered);
+    assert_int_equal(counts.requests, 0);
+}
+
+#define FLUSH_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {FLUSH_TEST(test_a_flush_has_eight_or_more_reads_in_flight),
+                                       FLUSH_TEST(test_each_read_is_a_step_and_entries_come_between),
+                                       FLUSH_TEST(test_leaves_that_stay_full_enough_need_no_sibling),
+                                       FLUSH_TEST(test_emptied_leaves_find_their_siblings),
+                                       FLUSH_TEST(test_a_large_value_needs_only_its_first_page),
+                                       FLUSH_TEST(test_a_late_checkpoint_brakes_the_reads),
+                                       FLUSH_TEST(test_the_brake_ends_with_the_checkpoint),
+                                       FLUSH_TEST(test_a_failed_load_leaves_the_reads_to_lmdb),
+                                       FLUSH_TEST(test_a_state_in_memory_is_not_walked)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
