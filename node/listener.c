@@ -17,6 +17,7 @@
 #include "node/exec/writes/command_costs.h"
 #include "node/membership/members.h"
 #include "node/membership/replica_check.h"
+#include "node/modules/rehearsals/preloads.h"
 #include "node/modules/rehearsals/rehearsals.h"
 #include "node/modules/remote_watch/remote_watch.h"
 #include "node/partition/halt.h"
@@ -89,7 +90,7 @@ static void shown(struct node *node)
     remote_watch_shown(node);
 }
 
-const struct partition_listener node_listener = {carried_out, replaced, brings, damaged};
+const struct partition_listener node_listener = {carried_out, replaced, brings, damaged, preloads_note};
 
 enum err listener_apply(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
 {

@@ -4,6 +4,7 @@
 #include "node/core/module.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call.h"
+#include "node/modules/rehearsals/preloads.h"
 #include "node/modules/rehearsals/rehearsals.h"
 #include "node/partition/group_timer.h"
 #include "node/partition/partition.h"
@@ -71,6 +72,7 @@ static void turn_end(struct worker *base, struct turn_hook *hook)
     if (gather_commands(worker)) {
         (void)gather_commands(worker); /* what they ask for follows in the same batch */
     }
+    preloads_check(worker);
     struct list batches;
     list_init(&batches);
     list_each(link, &worker->active)

@@ -113,6 +113,11 @@ bool actor_has_mail(const struct actor *actor)
     return !list_empty(&actor->mailbox);
 }
 
+struct mail *actor_peek(const struct actor *actor)
+{
+    return actor_has_mail(actor) ? container_of(actor->mailbox.next, struct mail, link) : NULL;
+}
+
 struct mail *actor_pop(struct actors *actors, struct actor *actor)
 {
     struct list *link = list_pop(&actor->mailbox);

@@ -40,6 +40,8 @@ void actor_requeue(struct actor *actor, struct list *run_queue);
 bool actor_has_mail(const struct actor *actor);
 /* Its mail, and what was taken from the mailbox and is not answered yet. */
 size_t actor_unanswered(const struct actor *actor);
+/* The oldest command, which stays in the mailbox. NULL: the mailbox is empty. */
+struct mail *actor_peek(const struct actor *actor);
 /* Takes the oldest command out of the mailbox. NULL: the mailbox is empty. The command counts as under way until
  * actor_answered. */
 struct mail *actor_pop(struct actors *actors, struct actor *actor);

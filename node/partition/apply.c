@@ -93,12 +93,17 @@ static enum err erase_expired_keys(struct rows *rows, int64_t now_ms, unsigned r
     return expiring_erase(&expiring_ordered_keys, rows, now_ms, rows_max, bytes_max);
 }
 
+bool apply_erases_expired(uint64_t index)
+{
+    return index % EXPIRY_EVERY == 0;
+}
+
 static enum err erase_expired(struct rows *rows, const struct command *command, uint64_t index)
 {
     if (command->version < RARE_EXPIRY_SINCE) {
         return expiring_erase(&expiring_requests, rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX);
     }
-    if (index % EXPIRY_EVERY != 0) {
+    if (!apply_erases_expired(index)) {
         return OK;
     }
     if (command->max_items > 0) {

@@ -40,6 +40,8 @@ void apply_drop(void *ctx, struct apply_entry *entry);
 /* The part of apply_entry that a rehearsal runs too, on any thread. It changes nothing but its arguments. */
 enum err apply_command(struct rows *rows, struct state_partition *metadata, unsigned partitions, uint16_t group,
                        const struct apply_entry *entry, struct outcome *out);
+/* Whether the command at this index also erases expired rows, whatever its operation. */
+bool apply_erases_expired(uint64_t index);
 /* Applies one entry without a state writer: drops its outcome, and advances the applied index. */
 enum err apply_offline(struct state *state, uint16_t group, unsigned data_partitions,
                        struct apply_entry *entry) MUST_USE;

@@ -17,6 +17,7 @@ struct alarms;
 struct errands;
 struct holding;
 struct install_receiver;
+struct submission;
 
 enum { PARTITION_PROPOSALS = LIMIT_INFLIGHT_ENTRIES + 64 };
 
@@ -31,6 +32,8 @@ struct partition_listener {
     bool (*brings)(struct partition *partition, struct id id, bool busy);
     /* Any thread: a part of the partition is damaged. */
     void (*damaged)(struct node *node);
+    /* On the home worker: a command has entered its mailbox. This may set its `preload`. */
+    void (*received)(struct submission *submission);
 };
 
 /* For node/partition/halt.h. */
@@ -111,6 +114,9 @@ struct partition {
     bool stopped; /* stopped before an entry that this binary does not know, as if it were down (node/core/upgrade.h) */
 };
 
+/* For node/modules/rehearsals/preloads.h. While it is pending, the command stays in its mailbox. */
+enum preload_state { PRELOAD_NONE, PRELOAD_PENDING, PRELOAD_DONE };
+
 /* A command under way. */
 struct submission {
     struct worker_message message;
@@ -123,6 +129,7 @@ struct submission {
     bool when_full; /* also admitted when the disk or the state is full (OP_WHEN_FULL) */
     uint16_t key_len;
     uint16_t budget_pages; /* its weight (node/exec/background/page_budget.h); 0: it needs no budget */
+    uint8_t preload;       /* enum preload_state */
     /* While it is away from the worker that made it: that worker, and its `done` (node/partition/homes.h). */
     struct node_worker *caller;
     void (*caller_done)(struct submission *submission);

@@ -97,6 +97,7 @@ static void receive(struct worker *base, struct worker_message *message)
         return;
     }
     partition_activate(partition);
+    partition->node->listener->received(submission);
     note_mail(partition, submission);
 }
 
@@ -110,25 +111,29 @@ void partition_submit(struct submission *submission)
     }
 }
 
-/* Takes commands out of mailboxes, actor after actor, in the order of each mailbox. */
+static bool has_ready_mail(const struct actor *actor)
+{
+    struct mail *mail = actor_peek(actor);
+    return mail != NULL && container_of(mail, struct submission, mail)->preload != PRELOAD_PENDING;
+}
+
+/* Takes commands out of mailboxes, actor after actor, in the order of each mailbox. So a command that waits for its
+ * pages holds up those behind it, but no other actor's. */
 static size_t gather(struct partition *partition, struct submission **list, size_t room)
 {
     struct actors *actors = &partition->home->actors;
+    struct list unfinished;
     size_t count = 0;
-    while (count < room) {
-        struct actor *actor = actors_next(&partition->run_queue);
-        if (actor == NULL) {
-            break;
-        }
-        struct mail *mail = actor_pop(actors, actor);
-        while (mail != NULL) {
-            list[count++] = container_of(mail, struct submission, mail);
-            mail = count < room ? actor_pop(actors, actor) : NULL;
+    list_init(&unfinished);
+    for (struct actor *actor; count < room && (actor = actors_next(&partition->run_queue)) != NULL;) {
+        while (count < room && has_ready_mail(actor)) {
+            list[count++] = container_of(actor_pop(actors, actor), struct submission, mail);
         }
         if (actor_has_mail(actor)) {
-            actor_requeue(actor, &partition->run_queue);
+            actor_requeue(actor, &unfinished);
         }
     }
+    list_splice(&partition->run_queue, &unfinished);
     return count;
 }
 

@@ -1,5 +1,6 @@
 /* The way of a command into the log. It goes into its actor's mailbox. At the end of the loop's turn, all commands of
- * the partition are stamped and proposed to the group as one batch.
+ * the partition are stamped and proposed to the group as one batch, except those that wait for pages from the disk
+ * (node/modules/rehearsals/preloads.h).
  *
  * A message of the queue takes three commands: publish, receive and acknowledge. Where consumers wait for messages, one
  * sync does for all three. A command that brings what procedures wait for wakes them before it is proposed, so their

@@ -40,6 +40,9 @@ foreach(symbol apply_command cold_reads_are_possible getrusage run_due_reduce)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 
+target_sources(test_hooks PRIVATE hooks/preload.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=cold_has_missed LINKER:--wrap=cold_unguard)
+
 target_sources(test_hooks PRIVATE hooks/hosts.c)
 foreach(symbol stat access cpu_limit mincore posix_fadvise madvise)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})

@@ -26,6 +26,7 @@ enum err hooked_run_due_reduce(struct command_context *ctx, const void *in, stru
 enum err hooked_apply_command(struct rows *rows, struct state_partition *metadata, unsigned partitions, uint16_t group,
                               const struct apply_entry *entry, struct outcome *out)
 {
+    preload_begin_rehearsal(entry->payload);
     fault_arm(entry->payload);
     reads_are_ignored = true;
     enum err err = real_apply_command(rows, metadata, partitions, group, entry, out);

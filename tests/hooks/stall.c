@@ -1,6 +1,7 @@
 /* Blocks a thread, as a hung disk would, while a file that the environment names exists: STALL_STATE for the state
- * writer, STALL_SYNC for every thread that syncs, and STALL_WORKER for the first worker. STALL_STAGE blocks the
- * staging of snapshots of data partitions, but lets one chunk through for each byte of its file. */
+ * writer, STALL_SYNC for every thread that syncs, STALL_CHECKPOINT for the checkpointer, and STALL_WORKER for the first
+ * worker. STALL_STAGE blocks the staging of snapshots of data partitions, but lets one chunk through for each byte of
+ * its file. */
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -48,6 +49,9 @@ struct rows *hooked_state_stage_rows(struct state *state, unsigned partition)
 int hooked_fdatasync(int fd)
 {
     stall("STALL_SYNC");
+    if (getenv("STALL_CHECKPOINT") != NULL && hook_thread_is("durable")) {
+        stall("STALL_CHECKPOINT");
+    }
     return real_fdatasync(fd);
 }
 

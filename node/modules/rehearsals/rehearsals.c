@@ -19,6 +19,7 @@
 #include "node/modules/rehearsals/scratch_rows.h"
 #include "node/partition/apply.h"
 #include "node/partition/command.h"
+#include "node/partition/partition.h"
 #include "storage/reader_table.h"
 #include "storage/state_drop.h"
 
@@ -53,7 +54,9 @@ struct rehearsal {
 };
 
 struct rehearsal_attempt {
-    const struct rehearsal *rehearsal;
+    const struct node *node;
+    uint16_t partition;
+    const struct apply_entry *entry;
     struct scratch_rows scratch;
     struct state_partition metadata;
     struct outcome *outcome;
@@ -67,9 +70,9 @@ static struct rehearsals *own_rehearsals; /* for the crash handler */
 
 static void describe(const void *subject, struct activity_facts *facts)
 {
-    const struct rehearsal *rehearsal = subject;
+    const struct apply_entry *entry = subject;
     facts->is_rehearsal = true;
-    command_names(rehearsal->entry.payload, &facts->kind, &facts->operation);
+    command_names(entry->payload, &facts->kind, &facts->operation);
 }
 
 static void disable_durably(const struct activity_facts *facts)
@@ -142,33 +145,46 @@ void rehearsals_count_faults(struct node *node)
 static void run_command(void *data)
 {
     struct rehearsal_attempt *attempt = data;
-    const struct rehearsal *rehearsal = attempt->rehearsal;
-    (void)apply_command(&attempt->scratch.rows, &attempt->metadata, rehearsal->owner->node->data_partitions,
-                        rehearsal->partition, &rehearsal->entry, attempt->outcome);
+    (void)apply_command(&attempt->scratch.rows, &attempt->metadata, attempt->node->data_partitions, attempt->partition,
+                        attempt->entry, attempt->outcome);
+}
+
+void rehearsals_run(struct node *node, uint16_t partition, const struct apply_entry *entry,
+                    const struct state_partition *metadata, struct rows *snapshot)
+{
+    struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
+    if (!atomic_load(&rehearsals->is_enabled) || damage_any(node->damage) || state_is_tombstone(metadata)) {
+        return;
+    }
+    struct rehearsal_attempt attempt = {.node = node, .partition = partition, .entry = entry, .metadata = *metadata};
+    struct activity activity = {.describe = describe, .subject = entry};
+    activity_enter(&activity);
+    attempt.outcome = mem_zalloc(sizeof *attempt.outcome);
+    scratch_rows_init(&attempt.scratch, snapshot);
+    (void)check_trap_run_with(report_failed_check, run_command, &attempt);
+    scratch_rows_close(&attempt.scratch);
+    outcome_free(attempt.outcome);
+    activity_leave(&activity);
+    atomic_fetch_add(&rehearsals->completed, 1);
 }
 
 static void rehearse(const struct rehearsal *rehearsal, struct state_reader *reader)
 {
-    struct rehearsal_attempt attempt = {.rehearsal = rehearsal};
-    if (state_reader_renew(reader) != OK ||
-        state_reader_partition(reader, rehearsal->partition, &attempt.metadata) != OK ||
-        attempt.metadata.applied_index >= rehearsal->entry.index || state_is_tombstone(&attempt.metadata)) {
+    struct state_partition metadata;
+    if (state_reader_renew(reader) != OK || state_reader_partition(reader, rehearsal->partition, &metadata) != OK ||
+        metadata.applied_index >= rehearsal->entry.index) {
         return;
     }
-    const struct node *node = rehearsal->owner->node;
+    struct node *node = rehearsal->owner->node;
     const bool is_measured = is_background(node, &rehearsal->entry);
     const uint64_t before = is_measured ? cold_replicas_thread_pages() : (uint64_t)thread_faults();
-    attempt.outcome = mem_zalloc(sizeof *attempt.outcome);
-    scratch_rows_init(&attempt.scratch, state_reader_rows(reader, rehearsal->partition));
-    (void)check_trap_run_with(report_failed_check, run_command, &attempt);
-    scratch_rows_close(&attempt.scratch);
-    outcome_free(attempt.outcome);
+    rehearsals_run(node, rehearsal->partition, &rehearsal->entry, &metadata,
+                   state_reader_rows(reader, rehearsal->partition));
     if (is_measured) {
         cold_replicas_note_rehearsal(node, rehearsal->partition, cold_replicas_thread_pages() - before);
     } else {
         add_credits(rehearsal->owner, thread_faults() - (long)before); /* the state writer is spared these */
     }
-    atomic_fetch_add(&rehearsal->owner->completed, 1);
 }
 
 static void rehearsal_free(struct rehearsal *rehearsal)
@@ -182,14 +198,11 @@ static void work(struct job *job)
     struct rehearsal *rehearsal = container_of(job, struct rehearsal, job);
     struct rehearsals *rehearsals = rehearsal->owner;
     struct state_reader **reader = &rehearsals->readers[job->slot];
-    struct activity activity = {.describe = describe, .subject = rehearsal};
-    activity_enter(&activity);
     if (atomic_load(&rehearsals->is_enabled) && !damage_any(rehearsals->node->damage) &&
         (*reader != NULL || state_reader_new(rehearsals->node->state, reader) == OK)) {
         rehearse(rehearsal, *reader);
         state_reader_reset(*reader);
     }
-    activity_leave(&activity);
     rehearsal_free(rehearsal);
 }
 
@@ -214,6 +227,29 @@ static bool has_credits(const struct rehearsals *rehearsals)
     return atomic_load(&rehearsals->credits) > 0;
 }
 
+bool rehearsals_take_credit(struct node *node, struct bytes payload)
+{
+    struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
+    const struct apply_entry entry = {.kind = ENTRY_COMMAND, .payload = payload};
+    if (!has_credits(rehearsals) || !atomic_load(&rehearsals->is_enabled) || !can_rehearse(&entry) ||
+        is_background(node, &entry)) {
+        return false;
+    }
+    atomic_fetch_sub(&rehearsals->credits, 1);
+    return true;
+}
+
+void rehearsals_note_miss(struct node *node)
+{
+    add_credits(module_state(node, &rehearsals_module), 1);
+}
+
+static bool is_preloaded(const struct partition *partition, uint64_t index)
+{
+    const struct submission *submission = partition->proposals[index % PARTITION_PROPOSALS];
+    return submission != NULL && submission->preload == PRELOAD_DONE && !apply_erases_expired(index);
+}
+
 void rehearsals_submit(struct node *node, const struct list *batches)
 {
     struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
@@ -223,8 +259,10 @@ void rehearsals_submit(struct node *node, const struct list *batches)
     for (struct list *link = batches->next; link != batches; link = link->next) {
         const struct apply_batch *batch = container_of(link, struct apply_batch, link);
         for (size_t i = 0; i < batch->len; i++) {
-            if (has_credits(rehearsals) || is_background(node, &batch->entries[i])) {
-                submit_entry(rehearsals, batch->group, &batch->entries[i]);
+            const struct apply_entry *entry = &batch->entries[i];
+            if ((has_credits(rehearsals) || is_background(node, entry)) &&
+                !is_preloaded(&node->partitions[batch->group], entry->index)) {
+                submit_entry(rehearsals, batch->group, entry);
             }
         }
     }

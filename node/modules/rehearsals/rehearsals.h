@@ -6,7 +6,7 @@
  *
  * Background commands (struct op_background) are rehearsed whenever the state is partly on disk.
  *
- * A rehearsal only fills the page cache: nothing waits for it or reads its result, and any may be left out. Its
+ * A rehearsal only fills the page cache: no entry waits for it or reads its result, and any may be left out. Its
  * snapshot lacks the entries that wait before it, so a crash in it proves nothing about the entry. It ends rehearsals
  * instead. */
 #ifndef BELFRY_REHEARSALS_H
@@ -15,6 +15,7 @@
 #include "node/core/module.h"
 
 struct apply_entry;
+struct state_partition;
 
 /* On a worker, before the state writer gets this list of struct apply_batch. */
 void rehearsals_submit(struct node *node, const struct list *batches);
@@ -22,5 +23,16 @@ void rehearsals_submit(struct node *node, const struct list *batches);
  * count. Otherwise the expiry of old rows, which are often cold, would have all other commands run twice. */
 void rehearsals_note_entry(struct node *node, const struct apply_entry *entry);
 void rehearsals_count_faults(struct node *node);
+
+/* ---- for preloads.h; any thread ---- */
+
+/* Whether a command that is not proposed yet is worth a rehearsal. Background commands are not: the page budget bounds
+ * them, and their followers would read only after the leader has. */
+bool rehearsals_take_credit(struct node *node, struct bytes payload);
+/* Such a command would have taken a fault. */
+void rehearsals_note_miss(struct node *node);
+/* Runs the entry on a snapshot's rows and metadata, unless rehearsals have ended. */
+void rehearsals_run(struct node *node, uint16_t partition, const struct apply_entry *entry,
+                    const struct state_partition *metadata, struct rows *snapshot);
 
 #endif

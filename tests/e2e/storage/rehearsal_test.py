@@ -19,6 +19,7 @@ REHEARSALS = "belfry_state_rehearsals_total"
 def node(monkeypatch):
     with contextlib.closing(Node("--partitions", "1", "--limits", "off")) as node:
         monkeypatch.setenv("STALL_STATE", f"{node.dir}/stall")
+        monkeypatch.setenv("SLOW_DISK", f"{node.dir}/slow")  # all pages count as in memory, whatever the kernel evicts
         yield node
 
 
@@ -45,7 +46,6 @@ def work_done(node):
 
 def test_a_state_in_memory_needs_no_rehearsal(node, monkeypatch):
     monkeypatch.delenv("REHEARSE", raising=False)
-    monkeypatch.setenv("SLOW_DISK", f"{node.dir}/slow")  # all pages count as in memory, whatever the kernel evicts
     post_all(node.start().signup("ada"), "/v1/reminders", [reminder("hot")] * 200)
     assert node.metric(REHEARSALS) == 0
 
