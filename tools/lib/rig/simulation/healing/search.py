@@ -24,7 +24,8 @@ The names for `--only`, and what happens:
   first episode upgrades them, amid events that this release survives.
 
 `cold-pages` needs `--only`. The cluster then stores 24 MiB, 30 % of the pages count as cold, and each request for pages
-takes 1 ms. Each episode but the upgrade also has power cuts and a `replace`. `tools/soak cold-pages` searches so.
+takes 1 ms. Each episode but the upgrade also has power cuts and a `replace`, and the load always checks that reminders
+fire exactly once. `tools/soak cold-pages` searches so.
 
 If `--only` names `small-disks` or `upgrade`, every run has it. The load has keyed batches, bodies of up to 60 KB,
 priorities, delays, expiry, dead letters and seeks, and five of the drill's workloads.
@@ -52,6 +53,7 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from harness.metrics import Metrics
 from rig import terminal
 from rig.lab import Lab, Unavailable
 from rig.machine import CommandFailed
@@ -71,6 +73,7 @@ from rig.workloads import WORKLOADS
 from rig.workloads.batches import Batches
 from rig.workloads.chain import Chain
 from rig.workloads.churn import Churn
+from rig.workloads.events import Events
 
 OLD_BINARY = "./belfry_old"
 EPISODES = 2
@@ -78,6 +81,8 @@ GAP_S_MIN, GAP_S_MAX = 0.1, 6  # between the starts of two events
 ATTEND_S = 0.5
 REQUESTS_PER_S, CLIENTS, FURTHER_WORKLOADS = 20, 6, 4
 COLD_DISK = world.DiskState(cache_miss_percent=30, read_s=0.001)
+COLD_WORK = {"preloaded commands": "belfry_state_preloads_total",
+             "pages loaded for flushes": "belfry_state_flush_pages_read_total"}
 
 Action = Callable[[Episode], None]
 
@@ -138,10 +143,18 @@ def play(stage: Stage, events: Sequence[Event], has_small_disks: bool = False, f
                        for alarm in machine.take_alarms() if "corrupt" not in alarm or "exit status" in alarm]
 
 
+def count_cold_work(stage: Stage) -> None:
+    """Since each node's last start."""
+    metrics = [Metrics(member.probe("/metrics")[1]) for member in stage.lab.running()]
+    for what, name in COLD_WORK.items():
+        stage.count(what, int(sum(each.total(name) for each in metrics)))
+
+
 def check_replicas(stage: Stage) -> None:
     """Releases up to 0.3.0 cannot check invariants."""
     _, usage = stage.lab.members[0].execute([BINARY, "verify", "--help"])
     has_invariants = "--invariants" in usage
+    count_cold_work(stage)
     replicas(stage, ["--invariants"] if has_invariants else [])
     stage.count("snapshots", sum(machine.log_text().count("snapshot installed") for machine in stage.lab.members))
     stage.count("nodes' invariants checked", has_invariants * len(stage.lab.endpoints()))
@@ -179,5 +192,7 @@ def prepare(job: Job) -> Run:
     if is_cold:
         lab.usual_disk = COLD_DISK
     further = chance.sample([workload for workload in WORKLOADS if workload is not Chain], FURTHER_WORKLOADS)
+    if is_cold and Events not in further:
+        further.append(Events)
     load = functools.partial(Traffic, rate=REQUESTS_PER_S, threads=CLIENTS, workloads=[Chain, Batches, Churn, *further])
     return Run(Result(job.seed, shape.nodes, version=""), lab, names, BINARY, steps, load)
