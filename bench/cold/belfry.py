@@ -22,7 +22,7 @@ class ColdBelfry(ColdSystem):
     def __init__(self, trial: Trial, stack: contextlib.ExitStack, count: int = 1, flags: Sequence[str] = (),
                  in_memory: bool = False, binary: str = "") -> None:
         """Nodes beyond the third are empty, and not started."""
-        size = seed.Size(trial.options.state_mb)
+        size = seed.Size(trial.options.state_mb, trial.options.seeded_by)
         source = seed.single(size) if count == 1 else seed.triple(size)
         self.belfry = trial.belfry(count, *size.flags, *flags)
         super().__init__(trial, stack, self.belfry, in_memory)
@@ -94,6 +94,9 @@ class ColdBelfry(ColdSystem):
 
     def state_bytes(self) -> int:
         return self.belfry.state_file().stat().st_size
+
+    def free_bytes(self) -> float:
+        return self.state_bytes() - self.nodes[0].metric("belfry_state_used_bytes")
 
     def stop(self) -> None:
         self.nodes[0].stop()

@@ -1,6 +1,6 @@
 """Writes the state that the rows start from, once for each size, and keeps it in ~/.cache/belfry/cold.
 
-Release 0.6.0 writes it, so that it and every later build can open the same files."""
+An earlier release writes it, so that it and every later build can open the same files."""
 import contextlib
 import dataclasses
 import fcntl
@@ -33,6 +33,7 @@ EXPIRY_S = 190  # responses are kept for retries for three minutes; their expiry
 @dataclasses.dataclass(frozen=True)
 class Size:
     mb: int
+    release: str = RELEASE  # that writes the state
 
     def scaled(self, at_full_size: int) -> int:
         return max(1, at_full_size * self.mb // FULL_MB)
@@ -128,7 +129,7 @@ def populate(cluster: Belfry, size: Size) -> list[tuple[str, str]]:
 def single(size: Size) -> Path:
     """The folder has the data directory `0`, and sample.json."""
     def write(folder: Path) -> None:
-        with contextlib.closing(Belfry(programs.binary_of(RELEASE), 1, size.flags)) as cluster:
+        with contextlib.closing(Belfry(programs.binary_of(size.release), 1, size.flags)) as cluster:
             cluster.nodes[0].data = str(folder / "0")
             cluster.nodes[0].flags += ["--log-level", "warn"]
             cluster.open()
@@ -136,21 +137,21 @@ def single(size: Size) -> Path:
             progress("  waiting until the stored responses have expired")
             time.sleep(EXPIRY_S)
             cluster.cluster.stop_all()
-    return cached(f"belfry-{size.mb}", write)
+    return cached(f"belfry-{size.release}-{size.mb}", write)
 
 
 def triple(size: Size) -> Path:
     """The folder has the data directories `0` to `2`. The last two have got their state from the first."""
     def write(folder: Path) -> None:
         copy(single(size) / "0", folder / "0")
-        with contextlib.closing(Belfry(programs.binary_of(RELEASE), 3, size.flags)) as cluster:
+        with contextlib.closing(Belfry(programs.binary_of(size.release), 3, size.flags)) as cluster:
             for i, node in enumerate(cluster.nodes):
                 node.data = str(folder / str(i))
                 cluster.launch(i)
                 cluster.cluster.wait_ready(i, timeout=size.mb)
             cluster.settle()
             cluster.cluster.stop_all()
-    return cached(f"belfry-{size.mb}-cluster", write)
+    return cached(f"belfry-{size.release}-{size.mb}-cluster", write)
 
 
 def sample(size: Size) -> list[tuple[str, str]]:

@@ -21,8 +21,8 @@ class ColdSystem(abc.ABC):
     """Its servers are ready once it is created, and end with `stack`. Their disks are fast until make_cold()."""
 
     def __init__(self, trial: Trial, stack: contextlib.ExitStack, servers: Servers, in_memory: bool = False) -> None:
-        self.trial, self.servers, self.size = trial, servers, seed.Size(trial.options.state_mb)
-        self.in_memory = in_memory
+        self.trial, self.servers, self.in_memory = trial, servers, in_memory
+        self.size = seed.Size(trial.options.state_mb, trial.options.seeded_by)
         self.timeout_s = trial.options.give_up_s or max(120, self.size.mb)
         disks = stack.enter_context(contextlib.ExitStack())
         stack.callback(servers.close)
@@ -68,6 +68,10 @@ class ColdSystem(abc.ABC):
     @abc.abstractmethod
     def state_bytes(self) -> int:
         """Of the first server, without its log."""
+
+    def free_bytes(self) -> float:
+        """The part of state_bytes() that writes use up before it grows."""
+        return 0
 
     @abc.abstractmethod
     def stop(self) -> None:

@@ -22,8 +22,9 @@ PROGRAM = "bench_cold_days"
 BURST_MAX = 32_000
 HOUR_S, DAY_S = 3600, 86_400
 EXPIRY_S = 7 * DAY_S + 60  # from an event to the alarm that erases it
-LEAD_S = 25  # from a start to the work: leaders spread, and the hot user is measured alone
-POLL_S = 0.5
+LEAD_S = 13  # from a start to the work: leaders spread, and the hot user is measured alone
+CHECKED_MB_PER_S = 100  # a start takes longer by its check
+POLL_S = 0.25
 
 
 class Burst:
@@ -31,7 +32,7 @@ class Burst:
 
     def __init__(self, system: ColdBelfry) -> None:
         self.system, self.ahead_s, self.due_s = system, 0, int(time.time()) + 8 * DAY_S
-        ports = system.belfry.ports
+        self.lead_s, ports = LEAD_S + system.size.mb // CHECKED_MB_PER_S, system.belfry.ports
         tokens = seed.tokens(ports, [f"user{n}" for n in range(system.size.accounts)])
         pages = send(ports, [Request("GET", "/v1/reminders?limit=200", token) for token in tokens])
         owned = [(token, reminder["id"]) for token, page in zip(tokens, pages) for reminder in page["items"]]
@@ -70,7 +71,7 @@ class Burst:
         def rests() -> bool:
             counts.append(self.system.nodes[0].metrics().total("belfry_commands_total", kind="expiry"))
             return counts[-1] == counts[-2]
-        self.system.wait("expiry has nothing to do", rests, 4 * POLL_S)
+        self.system.wait("expiry has nothing to do", rests, 8 * POLL_S)
 
     def have_expired(self) -> bool:
         return max(self.events()) == 0
@@ -106,7 +107,7 @@ class WaitMeter:
 
 def measure(burst: Burst, work: str, begins_s: int, is_done: Callable[[], bool]) -> Figures:
     system = burst.system
-    burst.restart_at(begins_s - LEAD_S)
+    burst.restart_at(begins_s - burst.lead_s)
     (system.hot_token,) = seed.tokens(system.belfry.ports, ["hot-user"])
     system.make_cold()
     meter = WaitMeter(system)
@@ -126,6 +127,7 @@ def measure(burst: Burst, work: str, begins_s: int, is_done: Callable[[], bool])
     yield f"{work}: records", burst.count
     yield f"{work}: time, s", reads.seconds
     yield f"{work}: disk reads of a node for each record", reads.count / burst.count
+    yield f"{work}: reads in flight (read time over elapsed)", reads.in_flight
     yield f"{work}: most faults of a state writer during a hot write", meter.faults.value
     yield f"{work}: most disk reads of a node during a hot write", meter.reads.value
     yield f"{work}: unready nodes", len(unready)
@@ -142,7 +144,7 @@ def firing(trial: Trial) -> Figures:
 def expiry(trial: Trial) -> Figures:
     with contextlib.ExitStack() as stack:
         burst = Burst(ColdBelfry(trial, stack, 3))
-        burst.restart_at(burst.due_s - LEAD_S)
+        burst.restart_at(burst.due_s - burst.lead_s)
         burst.system.wait("all have fired", burst.have_fired, POLL_S)
         burst.restart_at(burst.due_s + 3 * DAY_S)
         burst.wait_until_expiry_rests()  # or older rows would call the alarm at the next start, for the events too

@@ -133,6 +133,8 @@ TARGETS = [
     Target("firing: time, s", BASELINE, 1.1),
     Target("cold writes/s", BASELINE, 1 - NOISE, goal=1.4),
     Target("cold writes: growth of the state for each, bytes", BASELINE, 1.5),
+    *(Target(f"cold writes: hot write {figure}, ms", BASELINE, 0.5, gain_over="0.7.0") for figure in ("p50", "p99")),
+    Target("cold writes: hot write p??, ms", "PostgreSQL", goal=1),
     Target("cold writes/s", "PostgreSQL", goal=1),
     Target("cold writes: reads in flight *", floor=3, more_is_better=True),
     Target("cold GET: bytes read", BASELINE, floor=1.05, goal=1),

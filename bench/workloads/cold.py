@@ -31,6 +31,8 @@ def add_flags(add: AddFlag) -> None:
     add("--limit-mib", type=positive, default=48, metavar="MIB", help="memory limit in the row `cold` (%(default)s)")
     add("--state-mb", type=positive, default=seed.SMALL_MB, metavar="MB",
         help=f"approximate size of the state in the other rows; the full size is {seed.FULL_MB} (%(default)s)")
+    add("--seeded-by", default=seed.RELEASE, metavar="RELEASE",
+        help="writes that state; no system of the run may be older (%(default)s)")
     add("--memory-mib", type=positive, metavar="MIB",
         help=f"of each server; default: {systems.SMALL_MEMORY_MIB}, or {systems.FULL_MEMORY_MIB} from 1,000 MB on")
     add("--give-up-s", type=positive, metavar="S", help="a procedure fails after this time; default: 1 s for each MB")
