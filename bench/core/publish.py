@@ -17,8 +17,8 @@ BLOCK = re.compile(r"^(<!-- bench/run (\w+) -->\n).*?^(<!-- end -->)$", re.M | r
 COLUMNS = 120
 CAPACITY = ": capacity over that of three nodes"
 # What the table of capacities calls the loads of `scale`.
-LOADS = {"bytes": "stored bytes", "messages": "chat messages", "even": "realistic mix, all accounts equally active",
-         "skewed": "realistic mix, a few accounts do most"}
+LOADS = {"bytes": "stored bytes", "messages": "chat messages without listeners", "mix": "realistic mix",
+         "posts": "chat messages with listeners"}
 TAIL_S_MIN = tails.SLICES * tails.SLICE_S
 
 
