@@ -24,6 +24,7 @@ struct consumer_line {
     struct timer timer, delay_timer;
     uint64_t delayed; /* partitions that wait for delay_timer */
     int64_t touched_ms, delay_limit_ms;
+    int64_t swept_ms;         /* when a newcomer last got all partitions */
     bool lingers;             /* its members join without checking */
     struct list linger_link;  /* in struct lingering_lines, while it has no member */
     struct timer close_timer; /* the same */
@@ -259,6 +260,10 @@ void line_begin_first_check(struct line_member *member, uint64_t checked, uint64
 {
     struct consumer_line *line = member->line;
     const bool is_new = line->members == 1 && !line->lingers;
+    if (line->worker->worker.now_ms - line->swept_ms >= LINE_SWEEP_MS) {
+        line->swept_ms = line->worker->worker.now_ms;
+        line->pending = UINT64_MAX;
+    }
     const uint64_t partitions = is_new ? UINT64_MAX : line->pending & ~(checked & ~heard);
     line->lingers = true;
     member->turn = (struct line_turn){LINE_NO_TURN, UINT64_MAX};
@@ -427,6 +432,7 @@ static struct consumer_line *open_line(struct node_worker *worker, const struct 
                                    .worker = worker,
                                    .id = id,
                                    .wake = member->wake,
+                                   .swept_ms = worker->worker.now_ms,
                                    .timer.fire = on_timer,
                                    .delay_timer.fire = on_delay_over,
                                    .close_timer.fire = on_linger_over,

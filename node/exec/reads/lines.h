@@ -15,7 +15,8 @@
  *
  * By the invariant, a line knows which partitions may have messages. So a long poll joins before it has read anything,
  * and checks only those. A worker often has just one consumer of a group, who is away while a job runs. So such a line
- * lingers for LINE_LINGER_MS without members, and collects the touches. */
+ * lingers for LINE_LINGER_MS without members, and collects the touches. Every LINE_SWEEP_MS a newcomer checks all
+ * partitions: otherwise consumers that always find work in the others would never notice a mistake about one. */
 #ifndef BELFRY_EXEC_READS_LINES_H
 #define BELFRY_EXEC_READS_LINES_H
 
@@ -25,6 +26,7 @@
 enum {
     LINE_TURN_MS = 250, /* after this time the next member gets the turn too */
     LINE_LINGER_MS = 2000,
+    LINE_SWEEP_MS = 30000,
     LINES_LINGERING_MAX = 1024 /* on a worker: then the oldest is closed */
 };
 

@@ -317,6 +317,17 @@ static void test_a_line_collects_touches_for_a_while_after_its_last_member(void 
     assert_false(enter(0, BYTES_LIT("lone"), 0, 0));
 }
 
+static void test_a_newcomer_checks_all_partitions_now_and_then(void **state)
+{
+    (void)state;
+    advance(LINE_SWEEP_MS);
+    assert_true(enter(0, BYTES_LIT("group"), 0, 0));
+    assert_int_equal(member(0)->turn.partitions, UINT64_MAX);
+    rest_empty(0);
+    assert_true(enter(0, BYTES_LIT("group"), 0, 0));
+    assert_int_equal(member(0)->state, MEMBER_ACTIVE);
+}
+
 static void test_a_newcomer_s_own_check_counts_unless_a_touch_may_have_followed(void **state)
 {
     (void)state;
@@ -424,6 +435,7 @@ int main(void)
                                        TEST(test_a_newcomer_sees_the_turns_of_others_and_is_not_delayed),
                                        TEST(test_the_oldest_of_too_many_lingering_lines_is_closed),
                                        TEST(test_nothing_is_foretold_to_a_worker_whose_line_only_lingers),
+                                       TEST(test_a_newcomer_checks_all_partitions_now_and_then),
                                        TEST(test_blocked_members_cost_one_check_for_a_touch),
                                        TEST(test_nobody_sleeps_beside_a_job_that_no_turn_covers)};
     return cmocka_run_group_tests(tests, NULL, NULL);

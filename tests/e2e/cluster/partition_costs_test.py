@@ -240,6 +240,19 @@ def test_a_newcomer_creates_a_deleted_group_again(site):
     assert len({topic.take()["id"] for _ in KEYED}) == len(KEYED) and time.monotonic() - began < 5
 
 
+@pytest.mark.parametrize("limit", [{"paused": True}, {"rate_limit": 16, "rate_window_ms": 500}])
+def test_jobs_that_a_limit_has_held_back_are_found(site, limit):
+    """The line has found their shards empty."""
+    topic = with_line(site)
+    expect(topic.publisher.put(topic.path + "/groups/g", limit), 200)
+    expect(topic.publisher.post(topic.path + "/messages", {"messages": KEYED[:40]}), 201)
+    if "paused" in limit:
+        assert topic.receive(wait_ms=1000) == []
+        expect(topic.publisher.put(topic.path + "/groups/g", {"paused": False}), 200)
+    began = time.monotonic()
+    assert len({topic.take()["id"] for _ in range(40)}) == 40 and time.monotonic() - began < 10
+
+
 def test_a_line_admits_nobody_without_the_permission(site):
     topic = with_line(site)
     expect(topic.owner.patch(topic.path, {"consume": []}), 200)
