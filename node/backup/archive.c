@@ -106,16 +106,27 @@ void archive_print_manifest(const struct backup_manifest *manifest)
 
 /* ---- backup ---- */
 
-/* After a crash of the operating system, the state is usable only when a node has set it back to its durable point.
- * *out_killed: it may lack the last writes that were acknowledged, and no node applies them again from its log. */
-static bool is_usable(const char *data, unsigned partitions, bool *out_killed)
+/* A node responds with 200 only after its start, and so after it has dealt with any crash. */
+static bool has_started(const struct archive_node *node)
 {
+    struct buf body = {0};
+    int status = node->post(node->data, "/backup/barrier?flush", &body);
+    buf_free(&body);
+    return status == 200;
+}
+
+/* After a crash of the operating system, the state is usable only when a node has set it back to its durable point.
+ * A running node can look crashed too: under systemd-nspawn, a service sees another boot id than a shell.
+ * *out_killed: it may lack the last writes that were acknowledged, and no node applies them again from its log. */
+static bool is_usable(const struct archive_node *node, unsigned partitions, bool *out_killed)
+{
+    const char *data = node->data;
     struct durable_status status;
     bool runs = data_is_written(data); /* first: a node that stops in order is not taken for one that was killed */
     enum err err = durable_status(disk_posix(), data, partitions, &status);
     free(status.applied);
     *out_killed = status.start == DURABLE_KILLED && !runs;
-    return err == OK && (status.start != DURABLE_CRASHED || status.restored);
+    return err == OK && (status.start != DURABLE_CRASHED || status.restored || (runs && has_started(node)));
 }
 
 /* After a restore both files hold the same secret, so each further restore would add a copy. */
@@ -470,7 +481,7 @@ static int backup(const struct archive_node *node, const struct backup_where *wh
         return archive_fail(is_denied ? why : "the data directory has no readable identity", err);
     }
     bool killed;
-    if (!is_usable(data, job.identity.partitions + 1, &killed)) {
+    if (!is_usable(node, job.identity.partitions + 1, &killed)) {
         return archive_fail("the system crashed, or the checkpoint is corrupt: start the node first", ERR_CONFLICT);
     }
     if (!map_size_is_available(why, sizeof why)) {

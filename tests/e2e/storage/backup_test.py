@@ -142,6 +142,18 @@ class Backup(NodeTest):
         succeeds("backup", file + "2", "--data", node.data, "--key-file", self.key)
         check_restored(file + "2")
 
+    def test_a_serving_node_is_backed_up_although_it_sees_another_boot_id(self):
+        """As under systemd-nspawn, where the service sees the host's and a shell the container's."""
+        node, file = Node().start(), self.node.dir + "/other-boot"
+        self.addCleanup(node.close)
+        with open(node.data + "/running", "r+b") as boot_id:
+            boot_id.write(b"ffffffff")
+        succeeds("backup", file, "--data", node.data, "--key-file", self.key)
+        node.kill()
+        done = belfry("backup", file + "2", "--data", node.data, "--key-file", self.key)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("the system crashed", done.stderr)
+
     def test_a_backup_while_the_log_is_applied_again_does_not_claim_to_be_whole(self):
         node, file = Node("--durable-interval-ms", "3600000").start(), self.node.dir + "/replayed"
         self.addCleanup(node.close)
