@@ -18,7 +18,7 @@ from harness.records import partition_of
 from rig.workloads.sqs_fifo import signed_headers
 from topics import Topic, numbers
 
-pytestmark = pytest.mark.needs("simulation")
+pytestmark = [pytest.mark.release, pytest.mark.needs("simulation")]
 
 PARTITIONS, JOBS = 16, 20
 FLAGS = ("--workers", "1", "--partitions", str(PARTITIONS))
