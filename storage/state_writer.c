@@ -335,16 +335,16 @@ static void flush_now(struct state_writer *writer)
     flush_chosen(writer);
 }
 
-/* Takes a step towards the next flush. Returns whether there was one. The system partition waits for no other's pages.
- */
+/* Takes a step towards the next flush. Returns whether there was one. The system partition never waits for pages. */
 static bool flush_if_loaded(struct state_writer *writer)
 {
     if (!choose_flush(writer)) {
         return false;
     }
-    if (load_pages(writer)) {
+    const bool has_system = writer->flushing[0] == 0, has_others = !has_system || writer->flushing_len > 1;
+    if (has_others && load_pages(writer)) {
         flush_pages_reset(&writer->pages);
-    } else if (writer->flushing[0] == 0) {
+    } else if (has_system) {
         writer->flushing_len = 1;
     } else {
         return false;

@@ -234,6 +234,7 @@ def test_followers_rehearse_the_entry_and_its_leader_does_not_again(cluster):
     assert leader.metric(REHEARSALS) - before[leader] in (16, 17), "a guarded one and a load; one entry may erase too"
 
 
+@pytest.mark.needs("time")
 @pytest.mark.asan
 @pytest.mark.tsan
 def test_writes_and_flushes_on_cold_pages_leave_the_replicas_intact():
