@@ -5,6 +5,7 @@ import random
 import threading
 import time
 from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
 
 from harness import wait
 from rig.simulation.delivery.connection import Connection
@@ -29,12 +30,22 @@ def difference(expected: Sequence[str], heard: Sequence[str]) -> tuple[Category,
     return next((("inconsistent", f"{got} came before {due}") for due, got in zip(expected, heard) if due != got), None)
 
 
+class Heard(NamedTuple):
+    at: float
+    name: str
+    data: Any
+
+
 class Listener(Connection):
     def __init__(self, api: Api, user: User, channels: Sequence[str]) -> None:
         super().__init__(user)
         self.api, self.channels, self.last_id, self.gaps = api, channels, "", 0
-        self.heard: dict[tuple[str, str], list[str]] = collections.defaultdict(list)  # texts, by event and channel
+        self.events_heard: list[Heard] = []  # those about messages
         threading.Thread(target=self._run, daemon=True).start()
+
+    def texts(self, name: str, channel: str) -> list[str]:
+        return [event.data["text"] for event in self.events_heard
+                if event.name == name and event.data["channel"] == channel]
 
     def _choose_node(self) -> Address:
         """Prefers the last one, which is the gateway if there is one."""
@@ -46,9 +57,8 @@ class Listener(Connection):
             for event in self.events(self._choose_node(), "/events?channels=" + ",".join(self.channels), self.last_id):
                 self.last_id = event.get("id", self.last_id)
                 self.gaps += event.get("event") == "stream.gap"
-                if event.get("event") in (CREATED, DIRECT, MENTIONED):
-                    message = json.loads(event["data"])
-                    self.heard[event["event"], message["channel"]].append(message["text"])
+                if event.get("event", "").startswith("message."):
+                    self.events_heard.append(Heard(time.monotonic(), event["event"], json.loads(event["data"])))
             time.sleep(random.uniform(0, AWAY_S_MAX))
 
 
@@ -105,7 +115,7 @@ class Listeners(Workload):
                 yield Finding("lost", self.kind, f"{who} got stream.gap")
             for channel, texts in histories.items():
                 for event, expected in self._expected(listener, channel, texts).items():
-                    if fault := difference(expected, listener.heard[event, channel]):
+                    if fault := difference(expected, listener.texts(event, channel)):
                         yield Finding(fault[0], self.kind, f"{who}, {event} in {channel}: {fault[1]}{when}")
 
     def verify(self, restored: Window | None) -> None:

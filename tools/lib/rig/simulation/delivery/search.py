@@ -10,6 +10,10 @@ The clients, and what must hold for them after the faults:
 - Nine event streams follow three of seven channels each. Some hang up, and resume at any node. Their messages, direct
   messages and mentions equal the channels' histories: each once, in order, and no others. A new message arrives within
   2 s.
+- Seven streams follow three channels whose messages are edited, reacted to and deleted. No change comes twice, before
+  an earlier one, or after a newer version of its message, and members end with what the channel shows. Three of them
+  belong to a guest, who is removed or denied the channel, and let in again. Meanwhile the guest gets nothing that was
+  written after the loss of access.
 - Three groups of five long polls and streams, and a lone long poll, wait on a topic with all partitions. One group has
   `max_in_flight`. Every group gets every job. A burst arrives within 0.9 s, also while each consumer keeps its job and
   one hangs up. What is left of it arrives within 0.9 s of the consumers' return.
@@ -30,6 +34,7 @@ from rig.machine import CommandFailed, Machine
 from rig.result import Result
 from rig.runner import Run, node_flags
 from rig.simulation import overlap
+from rig.simulation.delivery.changes import Changes
 from rig.simulation.delivery.consumers import Consumers, RareJobs
 from rig.simulation.delivery.listeners import Listeners
 from rig.simulation.healing.search import OLD_BINARY
@@ -44,7 +49,7 @@ from rig.workloads.chain import Chain
 KINDS = ("kill", "pause", "stop", "restart", "partition", "one-way", "link", "reset", "delay", "slow-disk",
          "cold-cache", "grow", "move", "upgrade")
 UPGRADE_SHARE, MOVE_SHARE = 0.3, 0.6
-REQUESTS_PER_S, CLIENTS, FAULTS_S = 20, 6, 4
+REQUESTS_PER_S, CLIENTS, FAULTS_S = 40, 8, 4
 
 
 def _upgrade(stage: Stage, machines: Sequence[Machine]) -> None:
@@ -104,5 +109,5 @@ def prepare(job: Job) -> Run:
     flags = node_flags(nodes, names, [*shape.flags(), *(job.flags or "").split()])
     lab = SimulatedLab(OLD_BINARY if upgrades else BINARY, flags, None, shape.has_gateway, job.seed)
     load = functools.partial(Traffic, rate=REQUESTS_PER_S, threads=CLIENTS,
-                             workloads=[Chain, Listeners, Consumers, RareJobs])
+                             workloads=[Chain, Listeners, Changes, Consumers, RareJobs])
     return Run(Result(job.seed, nodes, version=""), lab, names, BINARY, steps, load)
