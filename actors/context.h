@@ -119,6 +119,7 @@ uint64_t tag_of(struct bytes key, struct bytes row);
 enum err context_tag(const struct command_context *ctx, uint8_t table, struct bytes key, uint64_t *out) MUST_USE;
 
 /* What a stream (OP_STREAM without steps) has beside its cursor. */
+struct feed_reader;
 struct log_tails;
 struct memo;
 struct present;
@@ -141,8 +142,11 @@ struct stream_memory {
     uint64_t deferred;      /* set by the operation: it has skipped these, and is woken when one returns */
     bool may_extend_cursor; /* all nodes parse cursors with lanes (messages/activity_lanes.h) */
     /* For messages/log_tail.h. Both are NULL while the stream opens. */
-    struct log_tails *tails; /* the worker's */
-    struct buf *tail_scans;  /* lives as long as the remote views of this read; NULL if there are none */
+    struct log_tails *tails;         /* the worker's, of local partitions */
+    const struct feed_reader *feeds; /* of remote ones; NULL if there are none */
+    struct id shown_change; /* the operation's own: the newest change that a message in an activity has shown */
+    /* Set by the operation: until its next read, only commands of the caller's partition concern its first id. */
+    bool ignores_other_partitions;
 };
 
 static inline uint64_t stream_partition_bit(unsigned partition)

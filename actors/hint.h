@@ -26,7 +26,8 @@ enum probe_id {
     PROBE_SPACE_EXPORT,   /* id, input (the cursor) */
     PROBE_TENANTS,        /* topic, group, input (one tenant, optional) */
     PROBE_LOG_FILTER,     /* from, input (a Bloom filter of channels), limit (bytes of messages) */
-    PROBE_CHANGE          /* id: a row of the message log, with its message */
+    PROBE_CHANGE,         /* id: a row of the message log, with its message */
+    PROBE_ACTIVITY        /* account, input (an activity): what its event shows. Since protocol 8 */
 };
 
 /* The arguments of all probes. Zero means absent. */

@@ -390,6 +390,7 @@ static void describe_touched(struct buf *out)
     buf_add(&bits, filter.bits, filter.len);
     add_example(out, "filter of a channel", &bits);
     add_table(out, "log scan", peer_table_log_scan);
+    ADD_CONSTANT(out, PROBE_ACTIVITY);
 }
 
 static void describe_subscribe(struct buf *out)

@@ -83,6 +83,9 @@ static enum err message_event(struct query_context *ctx, struct rows *rows, cons
 {
     struct activity_message found;
     TRY(find_message(ctx, rows, activity, &found));
+    if (ctx->stream != NULL && rows_are_remote(rows) && id_less(ctx->stream->shown_change, found.message.change)) {
+        ctx->stream->shown_change = found.message.change;
+    }
     return add_message(found.packed, found.space, found.muted, out);
 }
 

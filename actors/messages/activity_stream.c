@@ -2,6 +2,7 @@
 #include "actors/messages/activity_stream.h"
 
 #include "actors/events/events.h"
+#include "actors/hint.h"
 #include "actors/messages/stream_scopes.h"
 #include "actors/spaces/spaces.h"
 #include "node/base/event_list.h"
@@ -239,6 +240,17 @@ static enum err render(struct query_context *ctx, const struct activity_reader *
                                                           : ERR_NOT_FOUND;
 }
 
+/* An event reads a chain of rows in its source partition. */
+static void hint_event(struct query_context *ctx, struct rows *rows, const struct activity *activity)
+{
+    struct buf packed = {0};
+    if (rows_are_remote(rows)) {
+        field_pack(&packed, activity_fields, activity);
+        HINT(rows, PROBE_ACTIVITY, .account = ctx->caller.account, .input = buf_bytes(&packed));
+    }
+    buf_free(&packed);
+}
+
 /* This node may have an activity before it has the command that caused it. Then the lane waits: that command will wake
  * the stream. One that has not come after SOURCE_MS, although its partition has a leader, was lost to corruption or a
  * restore, which is a gap. */
@@ -252,6 +264,7 @@ static enum err add_event(struct query_context *ctx, struct merge *merge, const 
     struct rows *rows = ctx->rows(ctx, partition);
     bool has_leader = (ctx->stream->leaderless & stream_partition_bit(partition)) == 0;
     if (has_leader || !rows_are_remote(rows)) {
+        hint_event(ctx, rows, &feed->activity);
         TRY(activity_head_load(rows, &source));
     }
     bool is_applied = !id_less(source.sent, feed->activity.at);
@@ -311,11 +324,26 @@ static enum err write_lane(struct query_context *ctx, struct merge *merge, uint6
     return OK;
 }
 
+/* A touch of the account probably means an activity, so the next ones come in the round trip that fetches the head. */
+static void prefetch_next(struct query_context *ctx, const struct activity_reader *reader)
+{
+    for (size_t i = 0; i <= count_spaces(reader); i++) {
+        struct feed feed = {.audience = i == 0 ? ctx->caller.account : space_at(reader, i - 1),
+                            .cursor = reader->lanes.list[0].cursor};
+        (void)advance(own_rows(ctx), &feed);
+    }
+}
+
 enum err activity_stream_write(struct query_context *ctx, struct activity_reader *reader, size_t room, struct buf *out)
 {
     struct activity_head head;
     TRY(list_spaces(ctx, reader));
     TRY(activity_head_load(own_rows(ctx), &head));
+    const bool has_missed = rows_are_remote(own_rows(ctx)) && head.newest == 0 && reader->lanes.list[0].cursor > 0;
+    if (has_missed && ctx->stream->woken != UINT64_MAX) {
+        prefetch_next(ctx, reader);
+    }
+    reader->is_settled = reader->unlisted == 0;
     for (unsigned lane = reader->lanes.last + 1; lane-- > 0;) { /* those that were left behind come first */
         struct merge merge = {.reader = reader, .lane = lane, .rows = own_rows(ctx)};
         if (reader->lanes.list[lane].cursor >= (uint64_t)head.newest) {
@@ -327,6 +355,7 @@ enum err activity_stream_write(struct query_context *ctx, struct activity_reader
         if (!merge.waits) {
             TRY(write_lane(ctx, &merge, (uint64_t)head.newest, room, out));
         }
+        reader->is_settled = reader->is_settled && !merge.waits;
     }
     activity_lanes_merge(&reader->lanes);
     return OK;

@@ -20,6 +20,7 @@ struct activity_reader {
     struct bytes channels; /* of the caller's key (stream_scopes.h) */
     struct buf spaces;     /* ids of the account's communities; the caller frees it */
     bool spaces_changed;
+    bool is_settled;   /* set by activity_stream_write: nothing waits for another partition */
     bool wants_levels; /* the client has asked for ACTIVITY_LEVEL_CHANGED */
 };
 

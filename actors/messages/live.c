@@ -112,9 +112,11 @@ struct place {
     struct stream_scopes scopes;
     uint64_t unlisted;   /* as in struct activity_reader */
     uint64_t unchecked;  /* partitions that check_gaps has yet to see */
+    struct id fetched;   /* the newest change that a message from remote rows has shown (add_news) */
     int64_t said_ms;     /* when the client was given a cursor */
     bool has_activities; /* the partition has; until then cursors are as release 0.1.0 reads them */
-    bool watches_spaces, wants_levels;
+    bool is_settled;     /* as in struct activity_reader */
+    bool watches_spaces, wants_levels, rereads;
     uint32_t partitions_len, channels_len;
     struct id *at;                  /* for each partition */
     struct channel_place *channels; /* as they were asked for */
@@ -281,6 +283,7 @@ static enum err begin(struct query_context *ctx, const struct live_in *in, struc
                            "This is the position of a message list: follow its channel with events?channels=ID");
     }
     place.wants_levels = in->notifications;
+    place.rereads = in->rereads;
     place.partitions_len = (uint32_t)at_len;
     place.channels_len = (uint32_t)channels_len;
     TRY(apply_scopes(ctx, &place));
@@ -380,6 +383,13 @@ static enum err note_activities(struct query_context *ctx, struct place *place)
     return OK;
 }
 
+static void note_fetched(struct place *place, struct id change)
+{
+    if (id_less(place->fetched, change)) {
+        place->fetched = change;
+    }
+}
+
 /* The account's chat events. The place may move in memory. */
 static enum err add_activities(struct query_context *ctx, size_t room, struct buf *out)
 {
@@ -394,6 +404,8 @@ static enum err add_activities(struct query_context *ctx, size_t room, struct bu
     err = err == OK ? copy_activities(ctx, place, buf_bytes(&events), out) : err;
     place->activities = reader.lanes;
     place->unlisted = reader.unlisted;
+    place->is_settled = reader.is_settled && reader.lanes.last == 0;
+    note_fetched(place, ctx->stream->shown_change);
     if (ctx->stream->first_reply == NULL && (reader.spaces_changed || !place->watches_spaces)) {
         activity_stream_watch(ctx, &reader);
         place->watches_spaces = true;
@@ -419,13 +431,14 @@ static enum err tell_rights_number(struct query_context *ctx, struct rows *rows,
 }
 
 /* What the caller may do in the channel, in this snapshot. It is looked up anew when the space's number has risen; the
- * first one who looks in a snapshot tells the others which number it is. */
-static enum err find_rights(struct query_context *ctx, struct rows *rows, struct channel_place *channel)
+ * first one who looks in a snapshot tells the others which number it is, unless a feed has. */
+static enum err find_rights(struct query_context *ctx, struct rows *rows, const struct fed_message *fed,
+                            struct channel_place *channel)
 {
     struct id_pair key = id_pair((struct id){{'r'}}, channel->channel);
     struct channel_access access;
-    struct bytes rose;
-    bool told = memo_find(ctx->stream->memo, id_pair_bytes(&key), &rose);
+    struct bytes rose = fed != NULL ? bytes_of(&fed->rights_number, sizeof fed->rights_number) : BYTES_NONE;
+    bool told = fed != NULL || memo_find(ctx->stream->memo, id_pair_bytes(&key), &rose);
     if (!told && rows_are_remote(rows)) {
         enum err err = tell_rights_number(ctx, rows, channel->channel, id_pair_bytes(&key), &rose);
         told = err == OK;
@@ -473,49 +486,67 @@ struct event_head {
     bool only_author;
     bool hidden; /* from all but moderators and its author */
     struct id author;
+    struct id change; /* the message's last one */
     bool has_reactions, has_tags, is_dropped_for_some;
 };
 
+/* `fed` may be NULL. */
+static enum err find_message(struct rows *rows, const struct news *news, const struct fed_message *fed,
+                             struct message *out, struct bytes *out_packed)
+{
+    if (fed == NULL) {
+        return message_find(rows, news->channel, news->message, out, out_packed);
+    }
+    *out = (struct message){0};
+    *out_packed = fed->row;
+    return field_unpack(message_fields, fed->row, out);
+}
+
 /* Without a head there is nothing to tell. What is hidden is deleted for all but moderators and its author. */
-static enum err write_text(struct rows *rows, const struct news *news, bool moderates, struct buf *out)
+static enum err write_text(struct rows *rows, const struct news *news, const struct fed_message *fed, bool moderates,
+                           struct buf *out)
 {
     bool is_new = id_eq(news->change, news->message);
     struct message message;
     struct bytes packed, row;
-    enum err logged = rows_get(rows, TABLE_MESSAGE_LOG, id_bytes(&news->change), &row);
-    enum err err = message_find(rows, news->channel, news->message, &message, &packed);
+    enum err logged = fed != NULL ? OK : rows_get(rows, TABLE_MESSAGE_LOG, id_bytes(&news->change), &row);
+    enum err err = find_message(rows, news, fed, &message, &packed);
     if (logged != OK) { /* a later change has replaced it, or the message was erased */
         return logged == ERR_NOT_FOUND ? OK : logged;
     }
     bool hidden = err == OK && !message.deleted && message.hidden && !moderates;
     bool gone = err == ERR_NOT_FOUND || (err == OK && message.deleted) || hidden;
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    if (gone && (hidden || !is_new)) {
+    if (gone) {
         struct event_head head = {.type = is_new ? 0 : 'd', .only_author = err == OK && message.only_author};
+        head.change = err == OK ? message.change : head.change;
         head.hidden = hidden;
         head.is_dropped_for_some = err == OK && message.dropped_for.len > 0;
         head.author = hidden ? message.author_id : head.author;
         buf_add(out, &head, sizeof head);
         add_deleted(news, out);
-    } else if (!gone) {
-        struct event_head head = {is_new ? 'c' : 'h', message.only_author,       false,
-                                  message.author_id,  message.reactions.len > 0, channel_tags_possible(message.text)};
-        head.is_dropped_for_some = message.dropped_for.len > 0;
-        buf_add(out, &head, sizeof head);
-        return field_json_from_pack(out, message_fields, packed);
+        return OK;
     }
-    return OK;
+    const struct event_head head = {.type = is_new ? 'c' : 'h',
+                                    .only_author = message.only_author,
+                                    .author = message.author_id,
+                                    .change = message.change,
+                                    .has_reactions = message.reactions.len > 0,
+                                    .has_tags = channel_tags_possible(message.text),
+                                    .is_dropped_for_some = message.dropped_for.len > 0};
+    buf_add(out, &head, sizeof head);
+    return field_json_from_pack(out, message_fields, packed);
 }
 
-static enum err find_text(struct query_context *ctx, struct rows *rows, const struct news *news, bool moderates,
-                          struct bytes *out)
+static enum err find_text(struct query_context *ctx, struct rows *rows, const struct news *news,
+                          const struct fed_message *fed, bool moderates, struct bytes *out)
 {
-    struct id_pair key = id_pair((struct id){{'t', moderates}}, news->change);
+    struct id_pair key = id_pair((struct id){{'t', moderates, fed != NULL}}, news->change);
     struct buf text = {0};
     if (memo_find(ctx->stream->memo, id_pair_bytes(&key), out)) {
         return OK;
     }
-    enum err err = write_text(rows, news, moderates, &text);
+    enum err err = write_text(rows, news, fed, moderates, &text);
     if (err == OK) {
         memo_add(ctx->stream->memo, id_pair_bytes(&key), buf_bytes(&text));
         CHECK(memo_find(ctx->stream->memo, id_pair_bytes(&key), out));
@@ -548,40 +579,75 @@ static enum err view_text(struct query_context *ctx, struct rows *rows, const st
     return err;
 }
 
+static bool needs_view(const struct place *place, const struct event_head *head)
+{
+    return head->has_tags || (head->has_reactions && (place->blocks.rows != NULL || place->blocks_filter != 0));
+}
+
+/* Finds the head and the text for this reader, if they may see the change. Else the head is all zero. */
+static enum err find_own_text(struct query_context *ctx, struct rows *rows, struct channel_place *channel,
+                              const struct news *news, const struct fed_message *fed, struct event_head *head,
+                              struct bytes *text)
+{
+    *head = (struct event_head){0};
+    TRY(find_rights(ctx, rows, fed, channel));
+    if ((channel->rights & RIGHT_VIEW) == 0 || id_ms(news->message) < channel->from_ms) {
+        return OK;
+    }
+    TRY(find_text(ctx, rows, news, fed, (channel->rights & (RIGHT_MANAGE_MESSAGES | RIGHT_ADMINISTRATOR)) != 0, text));
+    if (text->len > 0) {
+        memcpy(head, text->ptr, sizeof *head);
+    }
+    if (head->hidden && id_eq(head->author, ctx->caller.account)) {
+        TRY(find_text(ctx, rows, news, fed, true, text));
+        memcpy(head, text->ptr, sizeof *head);
+    }
+    return OK;
+}
+
+/* `fed` is what a feed has brought with the change, or NULL. The remote rows may be newer than that, with two effects.
+ * A text from them needs their permissions too: it may have been edited after the reader lost access. And once they
+ * have shown the stream a later change, it uses no older message from a feed: it would go back in time. */
 static enum err add_news(struct query_context *ctx, struct rows *rows, struct place *place,
-                         struct channel_place *channel, const struct news *news, struct buf *out)
+                         struct channel_place *channel, const struct news *news, const struct fed_message *fed,
+                         struct buf *out)
 {
     struct event_head head;
-    struct bytes text;
+    struct bytes text = BYTES_NONE;
     bool blocked;
     if (!channel->is_in_scope || memcmp(news->change.b, channel->from.b, sizeof channel->from.b) <= 0) {
         return OK;
     }
-    TRY(find_rights(ctx, rows, channel));
-    if ((channel->rights & RIGHT_VIEW) == 0 || id_ms(news->message) < channel->from_ms) {
+    bool uses_feed = fed != NULL && !place->rereads && !id_less(fed->as_of, place->fetched);
+    if (uses_feed) {
+        TRY(find_own_text(ctx, rows, channel, news, fed, &head, &text));
+        uses_feed = !needs_view(place, &head);
+    }
+    if (!uses_feed) {
+        if (fed != NULL) {
+            HINT(rows, PROBE_CHANGE, .id = news->change);
+        }
+        fed = NULL;
+        TRY(find_own_text(ctx, rows, channel, news, NULL, &head, &text));
+    }
+    if (fed == NULL && rows_are_remote(rows)) {
+        note_fetched(place, head.change);
+    }
+    if (head.type == 0) {
         return OK;
     }
-    TRY(find_text(ctx, rows, news, (channel->rights & (RIGHT_MANAGE_MESSAGES | RIGHT_ADMINISTRATOR)) != 0, &text));
-    if (text.len == 0) {
-        return OK;
-    }
-    memcpy(&head, text.ptr, sizeof head);
     bool own = id_eq(head.author, ctx->caller.account);
-    if (head.hidden && own) {
-        TRY(find_text(ctx, rows, news, true, &text));
-        memcpy(&head, text.ptr, sizeof head);
-    }
     TRY(is_blocked(ctx, place, head.author, &blocked));
     if (head.is_dropped_for_some) {
         struct message message;
         struct bytes packed;
-        TRY(message_find(rows, news->channel, news->message, &message, &packed));
+        TRY(find_message(rows, news, fed, &message, &packed));
         blocked = blocked || message_is_dropped_for(&message, ctx->caller.account);
     }
-    if (head.type != 0 && !blocked && (!head.only_author || own)) {
+    if (!blocked && (!head.only_author || own)) {
         const char *type = head.type == 'c' ? created : head.type == 'h' ? changed : deleted;
         size_t event = begin_event(ctx, place, type, out);
-        if (head.has_tags || (head.has_reactions && (place->blocks.rows != NULL || place->blocks_filter != 0))) {
+        if (needs_view(place, &head)) {
             TRY(view_text(ctx, rows, news, out));
         } else {
             buf_add(out, text.ptr + sizeof head, text.len - sizeof head);
@@ -688,7 +754,8 @@ static enum err read_partition(struct query_context *ctx, struct place *place, s
         struct channel_place *channel = find_channel(place, news->channel);
         size_t before = out->len;
         *at = news->change;
-        TRY(channel != NULL ? add_news(ctx, rows, place, channel, news, out) : OK);
+        const struct fed_message *fed = batch.is_fed ? batch.messages[news - batch.changes] : NULL;
+        TRY(channel != NULL ? add_news(ctx, rows, place, channel, news, fed, out) : OK);
         if (channel != NULL && out->len == before && rows_are_remote(rows) && ++silent == REMOTE_SILENT_NEWS) {
             ctx->stream->more = true;
             return OK;
@@ -749,7 +816,9 @@ static enum err read_on(struct query_context *ctx, size_t room, struct buf *out)
         TRY(woken ? read_partition(ctx, place, &place->at[i], room, out) : OK);
     }
     TRY(for_account && place->scopes.reads_chats ? add_activities(ctx, room, out) : OK);
-    say_place(ctx, place_in(ctx->stream->place), out);
+    place = place_in(ctx->stream->place);
+    say_place(ctx, place, out);
+    ctx->stream->ignores_other_partitions = place->is_settled;
     return OK;
 }
 

@@ -32,6 +32,7 @@ struct live_in {
     struct bytes cursor;
     struct bytes channels; /* ids, with commas between them; behind each may stand a dot and a list's position */
     bool notifications;    /* adds the event notifications.changed */
+    bool rereads; /* no field: the caller renders the events from rows, so permissions must come from those too */
 };
 extern const struct field message_live_in_fields[];
 bool message_live_watches(const void *in, size_t n, struct id *out);

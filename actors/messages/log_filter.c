@@ -172,11 +172,12 @@ enum err probe_log_filter(const struct probe *probe, const struct hint *hint)
     struct channel_filter filter = {.len = hint->input.len};
     struct scan_result result = {0};
     struct change_batch batch;
+    struct id newest; /* for nodes before protocol 8, which also ask without a limit */
     if (probe->result == NULL || filter.len == 0 || filter.len > sizeof filter.bits) {
         return ERR_BAD_REQUEST;
     }
     memcpy(filter.bits, hint->input.ptr, filter.len);
-    TRY(message_log_newest(probe->rows, probe->partition, &batch.newest));
+    TRY(message_log_newest(probe->rows, probe->partition, &newest));
     TRY(log_filter_scan(probe->rows, hint->from, &filter, LEADER_SCAN_ROWS, &batch));
     if (hint->limit > 0) {
         TRY(ship_messages(probe, (size_t)hint->limit, &batch)); /* these rows are counted */
@@ -184,7 +185,7 @@ enum err probe_log_filter(const struct probe *probe, const struct hint *hint)
         probe->result->items = (unsigned)batch.len;
     }
     RESULT_SET(reached, batch.reached);
-    RESULT_SET(newest, batch.newest);
+    RESULT_SET(newest, newest);
     RESULT_SET(has_more, batch.has_more);
     RESULT_SET(changes, bytes_of(batch.changes, batch.len * sizeof(struct news)));
     field_pack(&probe->result->bytes, result_fields, &result);
@@ -192,10 +193,9 @@ enum err probe_log_filter(const struct probe *probe, const struct hint *hint)
 }
 
 enum part_status log_filter_fetch(struct rows *rows, struct id after, const struct channel_filter *filter,
-                                  bool with_messages, struct change_batch *out)
+                                  struct change_batch *out)
 {
-    struct hint hint = {
-        .from = after, .input = bytes_of(filter->bits, filter->len), .limit = with_messages ? LIMIT_STREAM_BYTES : 0};
+    struct hint hint = {.from = after, .input = bytes_of(filter->bits, filter->len), .limit = LIMIT_STREAM_BYTES};
     struct scan_result result = {0};
     struct bytes packed;
     change_batch_init(out, after);
@@ -207,7 +207,6 @@ enum part_status log_filter_fetch(struct rows *rows, struct id after, const stru
         return PART_BY_ROWS;
     }
     out->reached = result.reached;
-    out->newest = result.newest;
     out->has_more = result.has_more;
     out->len = result.changes.len / sizeof(struct news);
     if (out->len > 0) {

@@ -24,19 +24,27 @@ void channel_filter_init(struct channel_filter *filter, size_t channels);
 void channel_filter_add(struct channel_filter *filter, struct id channel);
 void channel_filter_of(struct channel_filter *filter, const struct id *channels, size_t len);
 
+/* What a feed has brought with a change (log_feed.h), from the snapshot whose log ends at `as_of`. */
+struct fed_message {
+    struct id as_of;
+    uint64_t rights_number;
+    struct bytes row;
+};
+
 /* All wanted changes after some position and up to `reached`, in order. */
 struct change_batch {
     struct id reached;
-    struct id newest; /* the log's end; only from log_filter_fetch */
-    bool has_more;    /* the log may go on after `reached` */
+    bool has_more; /* the log may go on after `reached` */
+    bool is_fed;   /* `messages` is filled in */
     size_t len;
     struct news changes[CHANGE_BATCH_MAX];
+    const struct fed_message *messages[CHANGE_BATCH_MAX]; /* NULL: read the rows. They last for this read */
 };
 
 static inline void change_batch_init(struct change_batch *batch, struct id after)
 {
     batch->reached = after;
-    batch->has_more = false;
+    batch->has_more = batch->is_fed = false;
     batch->len = 0;
 }
 
@@ -44,10 +52,10 @@ static inline void change_batch_init(struct change_batch *batch, struct id after
  * then. */
 enum err log_filter_scan(struct rows *rows, struct id after, const struct channel_filter *filter, unsigned rows_max,
                          struct change_batch *out) MUST_USE;
-/* Has the leader scan. `with_messages` also fetches what a stream reads to deliver the changes. The batch is empty
- * unless the result is PART_READY. */
+/* Has the leader scan, and fetches what a stream reads to deliver the changes. The batch is empty unless the result is
+ * PART_READY. */
 enum part_status log_filter_fetch(struct rows *rows, struct id after, const struct channel_filter *filter,
-                                  bool with_messages, struct change_batch *out);
+                                  struct change_batch *out);
 
 enum err probe_log_filter(const struct probe *probe, const struct hint *hint);
 enum err probe_change(const struct probe *probe, const struct hint *hint);

@@ -13,7 +13,7 @@ struct log_request {
 };
 
 /* The batch has nothing that is newer than `rows`. It may have changes of other channels, and changes that the log has
- * lost since, so look each one up before delivering it. */
+ * lost since, so look each one up before delivering it, unless it comes with its message. */
 enum err message_log_read(struct query_context *ctx, struct rows *rows, const struct log_request *request,
                           struct change_batch *out) MUST_USE;
 

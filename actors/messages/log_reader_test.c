@@ -1,19 +1,19 @@
-/* Listeners read a growing log through shared tails: locally, and through remote views of different ages. */
+/* Listeners read a growing log through shared tails: locally, and through a feed and remote views of different ages. */
 #include "tests/support/test.h"
 
 #include "actors/features.h"
+#include "actors/messages/log_feed.h"
 #include "actors/messages/log_reader.h"
-#include "actors/messages/log_tail.h"
 #include "node/base/map.h"
 #include "node/base/memo.h"
 
-enum { ROWS_MAX = 40000, QUESTIONS_MAX = 64, LISTENERS = 20, VIEWS = 3 };
+enum { ROWS_MAX = 40000, QUESTIONS_MAX = 64, LISTENERS = 20, VIEWS = 3, SLOTS = 16, IN_FLIGHT = 8 };
 
 /* A snapshot of the log's first rows. Row n has the time n + 1. */
 struct view {
     struct rows local, remote;
     size_t len;
-    struct buf scans;
+    uint64_t arrivals;
     struct memo memo;
     uint64_t questions[QUESTIONS_MAX];
     size_t asked, answered;
@@ -21,11 +21,30 @@ struct view {
     bool has_missed;
 };
 
+struct subscription {
+    uint64_t version;
+    bool slots[SLOTS];
+};
+
+struct sent_segment {
+    struct buf packed;
+    uint64_t number, version;
+};
+
 static struct {
     struct news log[ROWS_MAX];
     size_t len, seeks, fetches;
-    struct log_tails *tails;
+    struct log_tails *tails, *fed_tails;
     struct view views[VIEWS];
+    int64_t now_ms;
+    /* The subscriber. */
+    struct subscription wanted, earlier;
+    uint64_t since[SLOTS], taken;
+    /* The leader, and its segments on their way. */
+    struct subscription subscribed;
+    size_t position, sent_len;
+    uint64_t number;
+    struct sent_segment sent[IN_FLIGHT];
 } world;
 
 static struct id channel_id(uint64_t number)
@@ -111,11 +130,96 @@ static struct view *renew(struct view *view)
 {
     static const struct rows_ops local = {.get = get_nothing, .seek_ge = seek_next, .seek_lt = seek_last};
     static const struct rows_ops remote = {.hint = ignore_hint, .compute = compute};
-    buf_free(&view->scans);
     buf_free(&view->result.bytes);
     memo_close(&view->memo);
-    *view = (struct view){.local = {&local}, .remote = {&remote}, .len = world.len};
+    *view = (struct view){
+        .local = {&local}, .remote = {&remote}, .len = world.len, .arrivals = log_tails_arrivals(world.fed_tails)};
     return view;
+}
+
+/* ---- the feed ---- */
+
+static unsigned slot_of(struct id channel)
+{
+    return channel.b[sizeof channel.b - 1] % SLOTS;
+}
+
+static uint64_t subscribed_since(void *data, struct id channel)
+{
+    (void)data;
+    return world.since[slot_of(channel)];
+}
+
+static void toggle_slot(unsigned slot)
+{
+    world.earlier = world.wanted;
+    world.wanted.version++;
+    world.wanted.slots[slot] = !world.wanted.slots[slot];
+    world.since[slot] = world.wanted.slots[slot] ? world.wanted.version : 0;
+}
+
+/* A segment that `restarts` leaves out all changes. One that finds no room is lost. */
+static void send_segment(bool restarts)
+{
+    struct buf changes = {0};
+    const size_t after = restarts ? world.len : world.position;
+    for (size_t at = after; at < world.len; at++) {
+        if (world.subscribed.slots[slot_of(world.log[at].channel)]) {
+            feed_add_ids(&changes, &world.log[at]);
+        }
+    }
+    world.position = world.len;
+    world.number++;
+    if (world.sent_len < IN_FLIGHT) {
+        struct sent_segment *sent = &world.sent[world.sent_len++];
+        *sent = (struct sent_segment){.number = world.number, .version = world.subscribed.version};
+        feed_add_segment(&sent->packed, (struct feed_segment){.partition = 1,
+                                                              .after = id_make((int64_t)after, 1, 0),
+                                                              .reached = id_make((int64_t)world.len, 1, 0),
+                                                              .restarts = restarts,
+                                                              .changes = buf_bytes(&changes)});
+    }
+    buf_free(&changes);
+}
+
+static void subscribe(const struct subscription *subscription)
+{
+    world.subscribed = *subscription;
+    send_segment(false);
+}
+
+static void take_segments(size_t count)
+{
+    for (; count > 0 && world.sent_len > 0; count--) {
+        struct sent_segment sent = world.sent[0];
+        struct feed_segment segment = {0};
+        struct bytes rest = buf_bytes(&sent.packed), packed;
+        memmove(world.sent, world.sent + 1, --world.sent_len * sizeof sent);
+        assert_true(field_objects_next(&rest, &packed));
+        assert_int_equal(field_unpack(feed_segment_fields, packed, &segment), OK);
+        segment.restarts = segment.restarts || sent.number != world.taken + 1;
+        world.taken = sent.number;
+        feed_take_segment(world.fed_tails, &segment, sent.version, world.now_ms);
+        buf_free(&sent.packed);
+    }
+}
+
+static void subscribe_to_all(void)
+{
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        toggle_slot(slot);
+    }
+    subscribe(&world.wanted);
+}
+
+/* ---- listeners ---- */
+
+static struct feed_reader reader_of(const struct view *view)
+{
+    return (struct feed_reader){.tails = world.fed_tails,
+                                .now_ms = world.now_ms,
+                                .visible = view->arrivals,
+                                .subscribed_since = subscribed_since};
 }
 
 static bool follows(const struct log_request *listener, struct id channel)
@@ -131,7 +235,8 @@ static bool follows(const struct log_request *listener, struct id channel)
 /* Reads one batch, and compares it with the log. Returns whether the listener has reached the view's end. */
 static bool read_batch(struct log_request *listener, struct view *view, bool is_remote)
 {
-    struct stream_memory memory = {.memo = &view->memo, .tails = world.tails, .tail_scans = &view->scans};
+    const struct feed_reader feeds = reader_of(view);
+    struct stream_memory memory = {.memo = &view->memo, .tails = world.tails, .feeds = &feeds};
     struct query_context ctx = {.stream = &memory, .known = QUERY_PARTS_SINCE};
     struct change_batch batch;
     view->has_missed = false;
@@ -140,8 +245,9 @@ static bool read_batch(struct log_request *listener, struct view *view, bool is_
         return false;
     }
     size_t from = (size_t)id_ms(listener->after), to = (size_t)id_ms(batch.reached), taken = 0;
-    assert_true(to == from || (to > from && to <= view->len));
-    assert_true(batch.has_more || to >= view->len);
+    assert_true(to == from || (to > from && (batch.is_fed || to <= view->len)));
+    assert_true(batch.len == 0 || (size_t)id_ms(batch.changes[batch.len - 1].change) <= view->len);
+    assert_true(batch.has_more || batch.is_fed || to >= view->len);
     for (size_t at = from; at < to; at++) {
         bool is_given = taken < batch.len && memcmp(&batch.changes[taken], &world.log[at], sizeof(struct news)) == 0;
         assert_true(is_given || !follows(listener, world.log[at].channel));
@@ -171,8 +277,9 @@ static struct log_request listener_at(size_t position, uint64_t first, uint64_t 
 static int set_up(void **state)
 {
     (void)state;
-    world.len = 0;
+    memset(&world, 0, sizeof world);
     world.tails = log_tails_new();
+    world.fed_tails = log_tails_new();
     for (size_t i = 0; i < VIEWS; i++) {
         renew(&world.views[i]);
     }
@@ -182,8 +289,28 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
+    take_segments(IN_FLIGHT);
+    for (size_t i = 0; i < VIEWS; i++) {
+        renew(&world.views[i]);
+    }
     log_tails_free(world.tails);
+    log_tails_free(world.fed_tails);
     return 0;
+}
+
+static void disturb_feed(struct random *random)
+{
+    const uint64_t choice = below(random, 100);
+    const unsigned slot = (unsigned)below(random, SLOTS);
+    if (choice < 10 && (!world.wanted.slots[slot] || choice < 2)) {
+        toggle_slot(slot);
+    } else if (choice < 20) {
+        subscribe(choice == 19 ? &world.earlier : &world.wanted);
+    } else if (choice < 55) {
+        send_segment(choice == 20);
+    } else {
+        take_segments(1 + below(random, 2));
+    }
 }
 
 static void test_no_change_is_lost_repeated_or_early(void **state)
@@ -193,6 +320,7 @@ static void test_no_change_is_lost_repeated_or_early(void **state)
     struct random random;
     (void)state;
     random_init_seed(&random, test_seed(__func__));
+    subscribe_to_all();
     for (int64_t step = 0; world.len + BURST < ROWS_MAX; step++) {
         struct log_request *listener = &listeners[below(&random, LISTENERS)];
         struct view *view = &world.views[below(&random, VIEWS)];
@@ -210,13 +338,26 @@ static void test_no_change_is_lost_repeated_or_early(void **state)
             view->answered = view->asked;
         } else if (choice < 44) {
             log_tails_expire(world.tails, step * TAIL_IDLE_MS);
+            log_tails_expire(world.fed_tails, step / 500 * TAIL_IDLE_MS);
+        } else if (choice < 60) {
+            disturb_feed(&random);
         } else {
-            (void)read_batch(listener, view, choice > 48);
+            (void)read_batch(listener, view, choice > 65);
         }
     }
 }
 
-static void test_listeners_share_one_scan(void **state)
+static void start_feed(struct log_request *listeners, size_t len)
+{
+    catch_up(listeners, renew(world.views), true);
+    subscribe_to_all();
+    take_segments(IN_FLIGHT);
+    for (size_t i = 0; i < len; i++) {
+        catch_up(&listeners[i], renew(world.views), true);
+    }
+}
+
+static void test_listeners_share_one_scan_or_feed(void **state)
 {
     enum { MANY = 1000, POSTS = 3000 };
     static struct log_request listeners[MANY];
@@ -229,16 +370,24 @@ static void test_listeners_share_one_scan(void **state)
         catch_up(&listeners[i], world.views, false);
     }
     for (int is_remote = 0; is_remote < 2; is_remote++) {
+        if (is_remote) {
+            start_feed(listeners, MANY);
+        }
         for (uint64_t i = 0; i < POSTS; i++) {
             post(i % 100 == 0 ? 1 : 1000000 + i % 7);
+        }
+        if (is_remote) {
+            send_segment(false);
+            take_segments(1);
         }
         renew(world.views);
         world.seeks = world.fetches = 0;
         for (size_t i = 0; i < MANY; i++) {
             catch_up(&listeners[i], world.views, is_remote);
         }
-        assert_in_range(world.seeks, POSTS, POSTS + 20);
-        assert_in_range(world.fetches, is_remote, POSTS / CHANGE_BATCH_MAX + 1);
+        assert_in_range(world.seeks, is_remote ? 0 : POSTS, is_remote ? 0 : POSTS + 20);
+        assert_int_equal(world.fetches, 0);
+        assert_int_equal(id_ms(listeners[0].after), world.len);
     }
 }
 
@@ -270,11 +419,75 @@ static void test_a_position_in_the_future_hides_nothing_from_others(void **state
     assert_int_equal(id_ms(current.after), 2);
 }
 
+static void test_listeners_scan_while_a_feed_is_broken_or_silent(void **state)
+{
+    struct log_request listener = listener_at(1, 1, 1);
+    (void)state;
+    post(0);
+    start_feed(&listener, 1);
+    for (int is_silent = 0; is_silent < 2; is_silent++) {
+        post(1);
+        if (is_silent) {
+            world.now_ms += FEED_SILENT_MS;
+        } else {
+            partition_tail_break(log_tails_find(world.fed_tails, 1));
+        }
+        world.fetches = 0;
+        catch_up(&listener, renew(world.views), true);
+        assert_int_equal(id_ms(listener.after), world.len);
+        post(1);
+        send_segment(false);
+        take_segments(1);
+        catch_up(&listener, renew(world.views), true);
+        assert_int_equal(id_ms(listener.after), world.len);
+        assert_int_equal(world.fetches, 1);
+    }
+}
+
+/* Returns how many of the listener's changes come with their messages. */
+static size_t count_messages(const struct log_request *request, uint64_t held)
+{
+    struct feed_reader reader = reader_of(renew(world.views));
+    struct tail_listener listener;
+    struct change_batch batch;
+    size_t count = 0;
+    reader.held = held;
+    assert_true(partition_tail_follow(world.fed_tails, request->channels, request->len, &listener));
+    partition_tail_collect(&listener, request->after, partition_tail_end(listener.tail), &reader, &batch);
+    assert_int_equal(batch.len, world.len - 1);
+    for (size_t i = 0; i < batch.len; i++) {
+        count += batch.messages[i] != NULL;
+    }
+    return count;
+}
+
+static void test_messages_are_kept_within_bounds(void **state)
+{
+    enum { KEPT = FED_BYTES_MAX / FEED_MESSAGE_BYTES_MAX - 1 };
+    static const uint8_t row[FEED_MESSAGE_BYTES_MAX];
+    struct log_request listener = listener_at(1, 1, 1);
+    (void)state;
+    post(0);
+    start_feed(&listener, 1);
+    while (world.len < CHANGE_BATCH_MAX) {
+        post(1);
+        partition_tail_add(log_tails_find(world.fed_tails, 1), &world.log[world.len - 1],
+                           &(struct fed_message){.row = bytes_of(row, sizeof row)});
+    }
+    world.now_ms += FED_MESSAGE_MS - 1;
+    assert_int_equal(count_messages(&listener, 0), KEPT);
+    assert_int_equal(count_messages(&listener, log_tails_arrivals(world.fed_tails) - 3), 3);
+    world.now_ms++;
+    assert_int_equal(count_messages(&listener, 0), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_listeners_scan_while_a_feed_is_broken_or_silent, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_messages_are_kept_within_bounds, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_change_is_lost_repeated_or_early, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_listeners_share_one_scan, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_listeners_share_one_scan_or_feed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_full_tail_sends_back_only_the_listeners_of_what_it_forgot, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_position_in_the_future_hides_nothing_from_others, set_up, tear_down)};

@@ -10,31 +10,44 @@ struct tail_change {
     struct list in_channel, in_worker;
     struct tail_channel *channel;
     struct id change, message;
+    uint64_t arrival;
+    struct kept_message *kept; /* may be NULL */
+};
+
+struct kept_message {
+    struct list link;
+    struct tail_change *change;
+    int64_t arrived_ms;
+    struct fed_message message;
+    uint8_t row[];
 };
 
 struct tail_channel {
     struct id id, start;
     struct list link, changes;
     struct partition_tail *tail;
-    uint64_t number; /* log_tails.follows when it was added */
-    bool was_read;   /* since the last expiry */
+    uint64_t since; /* feed_reader.subscribed_since, as of `start` */
+    bool was_read;  /* since the last expiry */
 };
 
 struct partition_tail {
     struct list link;
     struct log_tails *tails;
     unsigned partition;
-    struct id end;        /* none until it has started */
-    struct list channels; /* by number */
+    struct id end; /* none until it has started */
+    struct list channels;
     size_t channels_len;
     struct channel_filter filter;
+    bool is_fed;      /* no segment was lost since the last one */
+    uint64_t version; /* of that segment */
+    int64_t fed_ms;
 };
 
 struct log_tails {
-    struct list tails, changes;
+    struct list tails, changes, messages;
     struct map channels;
-    size_t changes_len;
-    uint64_t follows;
+    size_t changes_len, message_bytes;
+    uint64_t arrivals;
     int64_t expired_ms;
 };
 
@@ -69,8 +82,32 @@ static void rebuild_filter(struct partition_tail *tail)
 
 /* ---- forgetting ---- */
 
+static void forget_message(struct log_tails *tails, struct kept_message *kept)
+{
+    tails->message_bytes -= sizeof *kept + kept->message.row.len;
+    kept->change->kept = NULL;
+    list_remove(&kept->link);
+    free(kept);
+}
+
+/* Forgets those that arrived before that time, and then the oldest until the rest fits. */
+static void trim_messages(struct log_tails *tails, int64_t before_ms)
+{
+    for (struct list *link = tails->messages.next, *next; link != &tails->messages; link = next) {
+        struct kept_message *kept = container_of(link, struct kept_message, link);
+        if (kept->arrived_ms >= before_ms && tails->message_bytes <= FED_BYTES_MAX) {
+            return;
+        }
+        next = link->next;
+        forget_message(tails, kept);
+    }
+}
+
 static void forget_change(struct log_tails *tails, struct tail_change *change)
 {
+    if (change->kept != NULL) {
+        forget_message(tails, change->kept);
+    }
     if (id_less(change->channel->start, change->change)) {
         change->channel->start = change->change;
     }
@@ -80,12 +117,17 @@ static void forget_change(struct log_tails *tails, struct tail_change *change)
     free(change);
 }
 
-static void forget_channel(struct log_tails *tails, struct tail_channel *channel)
+static void forget_changes(struct log_tails *tails, struct tail_channel *channel)
 {
     for (struct list *link = channel->changes.next, *next; link != &channel->changes; link = next) {
         next = link->next;
         forget_change(tails, change_at(link));
     }
+}
+
+static void forget_channel(struct log_tails *tails, struct tail_channel *channel)
+{
+    forget_changes(tails, channel);
     map_remove(&tails->channels, map_hash(id_bytes(&channel->id)), channel);
     list_remove(&channel->link);
     channel->tail->channels_len--;
@@ -121,6 +163,7 @@ static void sweep(struct log_tails *tails, bool keeps_read)
 
 void log_tails_expire(struct log_tails *tails, int64_t now_ms)
 {
+    trim_messages(tails, now_ms - FED_MESSAGE_MS);
     if (now_ms - tails->expired_ms >= TAIL_IDLE_MS) {
         tails->expired_ms = now_ms;
         sweep(tails, true);
@@ -137,6 +180,7 @@ struct log_tails *log_tails_new(void)
     struct log_tails *tails = mem_zalloc(sizeof *tails);
     list_init(&tails->tails);
     list_init(&tails->changes);
+    list_init(&tails->messages);
     map_init(&tails->channels, has_id);
     return tails;
 }
@@ -150,7 +194,7 @@ void log_tails_free(struct log_tails *tails)
 
 /* ---- following ---- */
 
-static struct partition_tail *open_tail(struct log_tails *tails, unsigned partition)
+struct partition_tail *log_tails_find(struct log_tails *tails, unsigned partition)
 {
     list_each(link, &tails->tails)
     {
@@ -159,7 +203,16 @@ static struct partition_tail *open_tail(struct log_tails *tails, unsigned partit
             return tail;
         }
     }
-    struct partition_tail *tail = mem_zalloc(sizeof *tail);
+    return NULL;
+}
+
+static struct partition_tail *open_tail(struct log_tails *tails, unsigned partition)
+{
+    struct partition_tail *tail = log_tails_find(tails, partition);
+    if (tail != NULL) {
+        return tail;
+    }
+    tail = mem_zalloc(sizeof *tail);
     tail->tails = tails;
     tail->partition = partition;
     list_init(&tail->channels);
@@ -171,7 +224,7 @@ static struct tail_channel *add_channel(struct log_tails *tails, struct id id)
 {
     struct partition_tail *tail = open_tail(tails, id_partition(id));
     struct tail_channel *channel = mem_alloc(sizeof *channel);
-    *channel = (struct tail_channel){.id = id, .start = tail->end, .tail = tail, .number = ++tails->follows};
+    *channel = (struct tail_channel){.id = id, .start = tail->end, .tail = tail};
     list_init(&channel->changes);
     list_add_tail(&tail->channels, &channel->link);
     map_add(&tails->channels, map_hash(id_bytes(&id)), channel);
@@ -201,54 +254,113 @@ bool partition_tail_follow(struct log_tails *tails, const struct id *channels, s
 
 /* ---- extending ---- */
 
-/* The channels that were followed after `follows` were not scanned, so they start at the new end. */
-static void move_end(struct partition_tail *tail, struct id end, uint64_t follows)
+static void restart(struct partition_tail *tail, struct id end)
 {
     tail->end = end;
-    for (struct list *link = tail->channels.prev; link != &tail->channels && channel_at(link)->number > follows;
-         link = link->prev) {
+    list_each(link, &tail->channels)
+    {
+        forget_changes(tail->tails, channel_at(link));
         channel_at(link)->start = end;
+        if (channel_at(link)->since > tail->version) {
+            channel_at(link)->since = 0;
+        }
     }
 }
 
 void partition_tail_start(struct partition_tail *tail, struct id newest)
 {
     if (id_is_none(tail->end)) {
-        move_end(tail, newest, 0);
+        restart(tail, newest);
     }
 }
 
-void partition_tail_plan(const struct partition_tail *tail, struct tail_scan *out)
+const struct channel_filter *partition_tail_filter(const struct partition_tail *tail)
 {
-    *out = (struct tail_scan){tail->end, tail->tails->follows, tail->channels_len, tail->filter};
+    return &tail->filter;
 }
 
-static void add_change(struct log_tails *tails, struct tail_channel *channel, const struct news *news)
+static void keep_message(struct log_tails *tails, struct tail_change *change, const struct fed_message *message)
 {
+    struct kept_message *kept = change->kept = mem_alloc(sizeof *kept + message->row.len);
+    *kept = (struct kept_message){.change = change, .arrived_ms = change->channel->tail->fed_ms, .message = *message};
+    kept->message.row.ptr = memcpy(kept->row, message->row.ptr, message->row.len);
+    list_add_tail(&tails->messages, &kept->link);
+    tails->message_bytes += sizeof *kept + message->row.len;
+    trim_messages(tails, INT64_MIN);
+}
+
+void partition_tail_add(struct partition_tail *tail, const struct news *news, const struct fed_message *message)
+{
+    struct log_tails *tails = tail->tails;
+    struct tail_channel *channel = find_channel(tails, news->channel);
+    if (channel == NULL || !id_less(tail->end, news->change)) {
+        return;
+    }
     if (tails->changes_len == TAIL_CHANGES_MAX) {
         forget_change(tails, container_of(list_pop(&tails->changes), struct tail_change, in_worker));
     }
     struct tail_change *change = mem_alloc(sizeof *change);
-    *change = (struct tail_change){.channel = channel, .change = news->change, .message = news->message};
+    *change = (struct tail_change){
+        .channel = channel, .change = news->change, .message = news->message, .arrival = ++tails->arrivals};
     list_add_tail(&channel->changes, &change->in_channel);
     list_add_tail(&tails->changes, &change->in_worker);
     tails->changes_len++;
+    tail->end = news->change;
+    if (message != NULL) {
+        keep_message(tails, change, message);
+    }
 }
 
-/* A scan for a tail that has expired since knows none of the present channels, so move_end restarts them all. */
-void partition_tail_extend(struct partition_tail *tail, const struct tail_scan *scan, const struct change_batch *batch)
+void partition_tail_advance(struct partition_tail *tail, struct id reached)
 {
-    if (!id_less(tail->end, batch->reached)) {
-        return;
+    if (id_less(tail->end, reached)) {
+        tail->end = reached;
     }
-    for (size_t i = 0; i < batch->len; i++) {
-        const struct news *news = &batch->changes[i];
-        struct tail_channel *channel = find_channel(tail->tails, news->channel);
-        if (channel != NULL && id_less(tail->end, news->change)) {
-            add_change(tail->tails, channel, news);
+}
+
+/* ---- feeds ---- */
+
+/* A lower version means that the leader got two subscriptions out of order, and may have left out a channel. */
+void partition_tail_resume(struct partition_tail *tail, struct id after, uint64_t version, int64_t now_ms)
+{
+    const bool has_skipped = version < tail->version || (!tail->is_fed && id_less(tail->end, after));
+    tail->is_fed = true;
+    tail->version = version;
+    tail->fed_ms = now_ms;
+    if (has_skipped) {
+        restart(tail, after);
+    }
+}
+
+void partition_tail_break(struct partition_tail *tail)
+{
+    tail->is_fed = false;
+}
+
+uint64_t log_tails_arrivals(const struct log_tails *tails)
+{
+    return tails->arrivals;
+}
+
+bool partition_tail_carries(const struct tail_listener *listener, const struct feed_reader *reader)
+{
+    bool carries = true;
+    for (size_t i = 0; i < listener->len; i++) {
+        struct tail_channel *channel = listener->channels[i];
+        const uint64_t since = reader->subscribed_since(reader->data, channel->id);
+        if (since == 0 || since > listener->tail->version) {
+            carries = false;
+        } else if (since != channel->since) {
+            channel->since = since;
+            channel->start = listener->tail->end;
         }
     }
-    move_end(tail, batch->reached, scan->follows);
+    return carries;
+}
+
+bool partition_tail_is_live(const struct partition_tail *tail, int64_t now_ms)
+{
+    return tail->is_fed && now_ms - tail->fed_ms < FEED_SILENT_MS;
 }
 
 /* ---- reading ---- */
@@ -294,12 +406,20 @@ static const struct tail_change *take_oldest(struct tail_change **next, size_t *
     return taken;
 }
 
+static const struct fed_message *usable_message(const struct tail_change *change, const struct feed_reader *reader)
+{
+    const bool is_usable = reader != NULL && change->kept != NULL && change->arrival > reader->held &&
+                           reader->now_ms - change->kept->arrived_ms < FED_MESSAGE_MS;
+    return is_usable ? &change->kept->message : NULL;
+}
+
 void partition_tail_collect(const struct tail_listener *listener, struct id after, struct id until,
-                            struct change_batch *out)
+                            const struct feed_reader *reader, struct change_batch *out)
 {
     struct tail_change *next[LIMIT_LIVE_CHANNELS];
     size_t len = 0;
     change_batch_init(out, after);
+    out->is_fed = reader != NULL;
     if (!id_less(after, until)) {
         return;
     }
@@ -314,11 +434,12 @@ void partition_tail_collect(const struct tail_listener *listener, struct id afte
         if (id_less(until, change->change)) {
             break;
         }
-        if (out->len == CHANGE_BATCH_MAX) {
+        if (out->len == CHANGE_BATCH_MAX || (reader != NULL && change->arrival > reader->visible)) {
             out->has_more = true;
             return;
         }
         if (id_less(out->reached, change->change)) { /* a listener may name a channel twice */
+            out->messages[out->len] = usable_message(change, reader);
             out->changes[out->len++] = (struct news){change->change, change->channel->id, change->message};
             out->reached = change->change;
         }

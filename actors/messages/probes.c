@@ -2,6 +2,7 @@
 #include "actors/messages/probes.h"
 
 #include "actors/auth/auth.h"
+#include "actors/messages/activity_stream.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/log_filter.h"
 #include "actors/messages/lost_position.h"
@@ -64,6 +65,20 @@ enum err probe_news(const struct probe *probe, const struct hint *hint)
         bytes += packed.len;
     }
     return err == OK && bytes > 0 ? channel_rights_number(probe->rows, hint->id, &number) : err;
+}
+
+enum err probe_activity(const struct probe *probe, const struct hint *hint)
+{
+    struct probe_context context;
+    struct query_context *ctx = probe_context(&context, probe);
+    struct activity activity = {0};
+    struct buf event = {0};
+    const char *name;
+    TRY(field_unpack(activity_fields, hint->input, &activity));
+    ctx->caller = (struct caller){.account = hint->account, .role = ROLE_USER};
+    enum err err = activity_event(ctx, &activity, &name, &event);
+    buf_free(&event);
+    return err;
 }
 
 enum err probe_log_end(const struct probe *probe, const struct hint *hint)

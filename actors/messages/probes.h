@@ -9,6 +9,7 @@ enum err probe_conversation(const struct probe *probe, const struct hint *hint);
 enum err probe_script(const struct probe *probe, const struct hint *hint);
 enum err probe_wall(const struct probe *probe, const struct hint *hint);
 enum err probe_news(const struct probe *probe, const struct hint *hint);
+enum err probe_activity(const struct probe *probe, const struct hint *hint);
 enum err probe_log_end(const struct probe *probe, const struct hint *hint);
 
 #endif

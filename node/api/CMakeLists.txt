@@ -1,4 +1,4 @@
-belfry_module(USES node/exec node/modules/files node/modules/presence)
+belfry_module(USES node/exec node/modules/files node/modules/presence node/modules/remote_watch)
 
 # The texts of /openapi.json are a part of the binary. They quote limits from these headers.
 file(GLOB DESCRIPTIONS CONFIGURE_DEPENDS descriptions/*.ini ${PROJECT_SOURCE_DIR}/actors/*/limits.h)

@@ -264,7 +264,7 @@ static void add_metrics(struct node *node, struct buf *out)
                    "forwarded commands. Parallel ones count once.",
                    (double)atomic_load(&counters->round_trips));
     metrics_single(out, "belfry_remote_rows_total", "counter",
-                   "Rows and list items fetched from other nodes, for partitions that this node does not hold.",
+                   "Rows and list items received from other nodes, for partitions that this node does not hold.",
                    (double)atomic_load(&counters->rows));
 }
 

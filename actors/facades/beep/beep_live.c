@@ -190,7 +190,7 @@ static enum err hear(struct query_context *ctx, const void *raw, uint64_t *curso
     id_format(subscription.channel, channel);
     channel[ID_TEXT_BYTES] = '.';
     memcpy(channel + ID_TEXT_BYTES + 1, subscription.position.ptr, POSITION_CHARS);
-    struct live_in live = {.channels = bytes_of(channel, ID_TEXT_BYTES + 1 + POSITION_CHARS)};
+    struct live_in live = {.channels = bytes_of(channel, ID_TEXT_BYTES + 1 + POSITION_CHARS), .rereads = true};
     enum err err = message_live_stream(ctx, &live, cursor, room, &events);
     struct bytes rest = buf_bytes(&events);
     (void)event_list_take_start(&rest);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/exec/reads/watch.h"
+#include "node/modules/remote_watch/feed_receiver.h"
 #include "node/partition/partition.h"
 #include "node/remote/fetch.h"
 #include "node/remote/views.h"
@@ -14,12 +15,11 @@ struct view_generation {
     struct stream_views *shared;
     struct node_worker *worker;
     struct views *views;
-    struct buf tail_scans;
     unsigned refs;
     struct list waiting; /* struct view_reader */
     struct view_generation *next_missing;
     bool is_missing;
-    uint64_t stamp, wakes;
+    uint64_t stamp, wakes, arrivals;
     int64_t began_ms;
 };
 
@@ -27,7 +27,6 @@ static void release(struct view_generation *generation)
 {
     if (generation != NULL && --generation->refs == 0) {
         views_free(generation->views);
-        buf_free(&generation->tail_scans);
         free(generation);
     }
 }
@@ -74,7 +73,7 @@ static struct view_generation *current(struct node_worker *worker, struct stream
 {
     struct view_generation *generation = shared->current;
     if (generation != NULL && generation->wakes == watch_remote_wakes(worker) &&
-        worker->worker.now_ms - generation->began_ms < GENERATION_MS) {
+        generation->arrivals == feed_arrivals(worker) && worker->worker.now_ms - generation->began_ms < GENERATION_MS) {
         return generation;
     }
     stream_views_renew(shared);
@@ -85,6 +84,7 @@ static struct view_generation *current(struct node_worker *worker, struct stream
     generation->refs = 1;
     generation->stamp = ++shared->stamps;
     generation->wakes = watch_remote_wakes(worker);
+    generation->arrivals = feed_arrivals(worker);
     generation->began_ms = worker->worker.now_ms;
     list_init(&generation->waiting);
     return generation;
@@ -112,9 +112,9 @@ struct rows *stream_views_rows(void *data, unsigned partition)
     return rows;
 }
 
-struct buf *stream_views_tail_scans(const struct view_reader *reader)
+uint64_t stream_views_arrivals(const struct view_reader *reader)
 {
-    return &reader->generation->tail_scans;
+    return reader->generation->arrivals;
 }
 
 bool stream_views_end(struct view_reader *reader)

@@ -30,8 +30,8 @@ struct view_reader {
 uint64_t stream_views_begin(struct node_worker *worker, struct stream_views *shared, struct view_reader *reader);
 /* NULL: the partition is read locally. `data` is the reader. */
 struct rows *stream_views_rows(void *data, unsigned partition);
-/* For struct stream_memory, during a read. */
-struct buf *stream_views_tail_scans(const struct view_reader *reader);
+/* During a read: its views are at least as new as what the feeds had brought at this count (feed_arrivals). */
+uint64_t stream_views_arrivals(const struct view_reader *reader);
 /* Ends the read. Returns true if it has missed a row: `retry` is called later. */
 bool stream_views_end(struct view_reader *reader);
 /* The reader needs no rows any more. */

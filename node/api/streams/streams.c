@@ -17,6 +17,7 @@
 #include "node/exec/call.h"
 #include "node/exec/reads/lines.h"
 #include "node/exec/reads/query.h"
+#include "node/modules/remote_watch/feed_receiver.h"
 #include "node/partition/partition.h"
 #include "node/peers/peer_net.h"
 #include "node/remote/fetch.h"
@@ -91,7 +92,8 @@ struct stream_source {
     int64_t asked_ms;             /* with op->every_ms: the last time */
     struct stream_outage *outage; /* NULL until it skips a partition */
     struct source_steps *steps;
-    bool calling, again; /* again: a commit touched an id while the steps ran */
+    bool ignores_other_partitions; /* as in struct stream_memory */
+    bool calling, again;           /* again: a commit touched an id while the steps ran */
     struct other_watch *others;
     size_t others_len, watches_len;
     struct watch watches[];
@@ -145,9 +147,20 @@ static void wake(struct stream_source *source)
     }
 }
 
+/* A read that is under way may have rows from before the touch, and find that it needs it. */
+static bool ignores_touch(const struct stream_source *source)
+{
+    const uint64_t own = stream_partition_bit(id_partition(source->stream->claims.account));
+    return source->ignores_other_partitions && source->reader.generation == NULL &&
+           (watch_touched_partitions(source->stream->worker) & own) == 0;
+}
+
 static void on_woken(struct watch *watch)
 {
     struct stream_source *source = container_of(watch - watch->number, struct stream_source, watches);
+    if (watch->number == 0 && ignores_touch(source)) {
+        return;
+    }
     source->woken |= 1ULL << watch->number % 64;
     source->woken_later |= 1ULL << watch->number % 64;
     source->again = source->calling;
@@ -515,13 +528,17 @@ static enum err read_events(struct stream_source *source, struct stream_memory *
     struct streams *streams = worker->streams;
     struct caller caller = caller_of(source->stream);
     uint64_t cursor = source->cursor, stamp = 0;
+    struct feed_reader feeds;
     TRY(snapshot_renew(worker));
     if (source->reader.generation == NULL) {
         source->woken_later = 0;
     }
     if (source->reader.generation != NULL || fetches_are_possible(worker)) {
         stamp = stream_views_begin(worker, &streams->views, &source->reader);
-        memory->tail_scans = stream_views_tail_scans(&source->reader);
+        feeds = feed_reader_open(worker);
+        feeds.visible = stream_views_arrivals(&source->reader);
+        feeds.held = source->stream->held;
+        memory->feeds = &feeds;
     }
     if (cold_begin(worker, &source->cold) || stamp != 0) {
         streams->place.len = 0;
@@ -533,6 +550,7 @@ static enum err read_events(struct stream_source *source, struct stream_memory *
     }
     enum err err = query_stream(worker, source->op, &caller, source->in.value, &streams->arena, &source->cursor, memory,
                                 (struct remote_rows){source_rows, source}, room, &streams->out);
+    memory->feeds = NULL;
     if (stamp != 0 && stream_views_end(&source->reader)) {
         cold_unguard(worker, &source->cold);
     } else if (!cold_end(worker, &source->cold)) {
@@ -588,6 +606,7 @@ static enum err read_on(struct stream_source *source)
         if (err == OK && memory.deferred != 0) {
             await_partitions(source, memory.deferred);
         }
+        source->ignores_other_partitions = memory.ignores_other_partitions;
         bool has_more = streams->out.len >= room || memory.more;
         source->woken = has_more ? source->woken : source->woken_later;
         if (has_more || source->woken != 0) {
@@ -728,6 +747,14 @@ static void run_steps(struct stream_source *source)
     call_start(&steps->call);
 }
 
+/* Events that have to wait are read as they are when their turn comes, and not as a feed has brought them. */
+static void note_held(struct stream *stream)
+{
+    if (!list_empty(&stream->news) && fetches_are_possible(stream->worker)) {
+        stream->held = feed_arrivals(stream->worker);
+    }
+}
+
 /* Handles one source that may have new events. The stream may be freed afterwards. */
 static void run(struct stream *stream)
 {
@@ -737,6 +764,7 @@ static void run(struct stream *stream)
         return;
     }
     if (!stream_may_send(stream) || !may_go_on(stream)) {
+        note_held(stream);
         return; /* the next check tries again, or the client takes its events first */
     }
     struct stream_source *source = container_of(list_pop(&stream->news), struct stream_source, news);
@@ -750,8 +778,12 @@ static void run(struct stream *stream)
     enum err err = read_on(source);
     if (err != OK) {
         fail(source, err);
-    } else if (flush(stream) && may_go_on(stream)) {
-        set_ready(stream); /* the other streams have their turn first */
+    } else if (flush(stream)) {
+        if (may_go_on(stream)) {
+            set_ready(stream); /* the other streams have their turn first */
+        } else {
+            note_held(stream);
+        }
     }
 }
 

@@ -47,6 +47,7 @@ struct stream {
     bool open;
     unsigned casual; /* how many sources are asked at intervals */
     uint64_t generation, taken;
+    uint64_t held; /* as in struct feed_reader */
     int64_t taken_ms, written_ms, looked_ms;
 };
 

@@ -1,26 +1,31 @@
 /* The subscribing side of remote watches. */
 #include "node/modules/remote_watch/remote_watch.h"
 
+#include "actors/messages/log_feed.h"
 #include "node/core/identity.h"
 #include "node/exec/reads/watch.h"
+#include "node/modules/remote_watch/feed_receiver.h"
+#include "node/modules/remote_watch/subscription.h"
 #include "node/partition/partition.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
 #include "node/peers/renewals.h"
 #include "node/peers/tickets.h"
+#include "node/remote/fetch.h"
 
-enum {
-    SWEEP_MS = 5000, /* a slot stays subscribed for one or two such periods after its last watch */
-    PARTITION_SET_BYTES = (ID_PARTITION_MAX + 1) / 8
-};
+enum { SWEEP_MS = 5000 /* a slot stays subscribed for one or two such periods after its last watch */ };
 
 const struct field subscribe_body_fields[] = {FIELD_BLOB(1, subscribe_body, partitions, PARTITION_SET_BYTES),
                                               FIELD_BLOB(2, subscribe_body, slots, sizeof(struct watch_slots)),
-                                              FIELDS_END};
-const struct field touched_body_fields[] = {FIELD_INT(1, touched_body, number, 0, INT64_MAX, 0),
-                                            FIELD_BLOB(2, touched_body, hashes, INT32_MAX),
-                                            FIELD_BLOB(3, touched_body, slots, sizeof(struct watch_slots)),
-                                            FIELD_BLOB(4, touched_body, partitions, INT32_MAX), FIELDS_END};
+                                              FIELD_INT(3, subscribe_body, version, 0, INT64_MAX, 0), FIELDS_END};
+const struct field touched_body_fields[] = {
+    FIELD_INT(1, touched_body, number, 0, INT64_MAX, 0),
+    FIELD_BLOB(2, touched_body, hashes, INT32_MAX),
+    FIELD_BLOB(3, touched_body, slots, sizeof(struct watch_slots)),
+    FIELD_BLOB(4, touched_body, partitions, INT32_MAX),
+    FIELD_OBJECTS(5, touched_body, segments, feed_segment_fields, struct feed_segment, 0, INT32_MAX, FIELD_HIDDEN),
+    FIELD_INT(6, touched_body, version, 0, INT64_MAX, 0),
+    FIELDS_END};
 
 /* Belongs to the first worker. */
 struct subscription {
@@ -45,8 +50,9 @@ static struct subscription *subscription_of(const struct node *node)
 }
 
 /* Whether a remote partition has a new leader, or a partition has become remote or local. */
-static bool note_leaders(struct node *node, struct subscription *subscription)
+static bool note_leaders(struct node_worker *worker, struct subscription *subscription)
 {
+    const struct node *node = worker->node;
     bool changed = false;
     subscription->is_active = false;
     for (unsigned p = 1; p < node->partitions_len; p++) {
@@ -57,6 +63,9 @@ static bool note_leaders(struct node *node, struct subscription *subscription)
         bool is_new = now.remote && now.replica != 0 && (now.term != known->term || now.replica != known->replica);
         changed = changed || is_new || now.remote != known->remote;
         subscription->is_active = subscription->is_active || now.remote;
+        if (known->remote && (!now.remote || now.term != known->term || now.replica != known->replica)) {
+            feeds_break(worker, p);
+        }
         *known = now;
     }
     return changed;
@@ -88,6 +97,7 @@ static void subscribe(struct node_worker *worker, const struct subscription *sub
     uint64_t leaders[2 * LIMIT_PEERS];
     size_t len = 0;
     struct buf body = {0};
+    const int64_t version = feeds_subscribe(worker, &subscription->slots);
     if (memcmp(&subscription->slots, &none, sizeof none) == 0) {
         return;
     }
@@ -104,7 +114,8 @@ static void subscribe(struct node_worker *worker, const struct subscription *sub
     }
     body_pack(&body, subscribe_body_fields,
               &(struct subscribe_body){.partitions = bytes_of(partitions, (node->partitions_len + 7) / 8),
-                                       .slots = bytes_of(subscription->slots.bits, sizeof subscription->slots.bits)});
+                                       .slots = bytes_of(subscription->slots.bits, sizeof subscription->slots.bits),
+                                       .version = version});
     for (size_t i = 0; i < len; i++) {
         (void)peers_send(worker, leaders[i], PEER_SUBSCRIBE, buf_bytes(&body));
     }
@@ -120,7 +131,7 @@ static bool subscribes(const struct node_worker *worker)
 static bool needs_fast_tick(struct node_worker *worker)
 {
     const struct node *node = worker->node;
-    return subscribes(worker) && (atomic_load(&node->has_new_watches) ||
+    return subscribes(worker) && (atomic_load(&node->has_new_watches) || feeds_are_newly_wanted(node) ||
                                   atomic_load(&node->leader_changes) != subscription_of(node)->leader_changes);
 }
 
@@ -134,10 +145,10 @@ static void remote_watch_tick(struct node_worker *worker)
     }
     (void)atomic_exchange(&node->has_new_watches, false); /* before the slots are read */
     subscription->leader_changes = atomic_load(&node->leader_changes);
-    bool was_active = subscription->is_active, changed = note_leaders(node, subscription);
+    bool was_active = subscription->is_active, changed = note_leaders(worker, subscription);
     bool sweeps = !was_active || now_ms - subscription->swept_ms >= SWEEP_MS;
     subscription->swept_ms = sweeps ? now_ms : subscription->swept_ms;
-    if (note_slots(node, subscription, sweeps) || changed) {
+    if (note_slots(node, subscription, sweeps) || changed || feeds_are_newly_wanted(node)) {
         subscribe(worker, subscription);
     }
     if (changed) {
@@ -168,6 +179,34 @@ static bool is_in_order(struct subscription *subscription, uint64_t replica, int
     return follows;
 }
 
+static void break_feeds(struct node_worker *worker, uint64_t leader)
+{
+    const struct known_leader *leaders = subscription_of(worker->node)->leaders;
+    for (unsigned p = 1; p < worker->node->partitions_len; p++) {
+        if (leaders[p].remote && leaders[p].replica == leader) {
+            feeds_break(worker, p);
+        }
+    }
+}
+
+/* Drops the segments of other terms than the known one. When that changes, the feed breaks and all watches wake. */
+static void take_segments(struct node_worker *worker, uint64_t by, const struct touched_body *body)
+{
+    const struct known_leader *leaders = subscription_of(worker->node)->leaders;
+    for (struct bytes rest = body->segments, packed; field_objects_next(&rest, &packed);) {
+        struct feed_segment segment = {0};
+        if (body_unpack(feed_segment_fields, packed, &segment) != OK) {
+            break_feeds(worker, by);
+            return;
+        }
+        const struct known_leader *known = &leaders[segment.partition];
+        fetches_count_rows(worker->node, feed_count_rows(&segment));
+        if (known->remote && known->replica == by && known->term == (uint64_t)segment.term) {
+            feeds_take(worker, packed, body->version);
+        }
+    }
+}
+
 static void take_touched(struct node_worker *worker, uint64_t by, struct bytes packed)
 {
     struct touched_body body = {0};
@@ -178,7 +217,12 @@ static void take_touched(struct node_worker *worker, uint64_t by, struct bytes p
     if (body.slots.len > 0) {
         memcpy(slots.bits, body.slots.ptr, body.slots.len);
     }
-    if (!is_in_order(subscription_of(worker->node), by, body.number)) {
+    const bool follows = is_in_order(subscription_of(worker->node), by, body.number);
+    if (!follows) {
+        break_feeds(worker, by);
+    }
+    take_segments(worker, by, &body);
+    if (!follows) {
         watch_wake_remote(worker, BYTES_NONE, BYTES_NONE, NULL);
     } else if (body.hashes.len > 0 || body.slots.len > 0) {
         watch_wake_remote(worker, body.hashes, body.partitions, &slots);

@@ -27,7 +27,7 @@ PAGE = 200  # the largest
 USERS = 320  # more than a timeline merges by wall
 BLOCKED = 5
 LISTENERS = 50
-ROWS_OF_MESSAGE = 4  # the log's, the message, its channel, and the state of its community
+ROWS_OF_MESSAGE = 2  # the log's, and the message
 PASSWORD = "correct horse"
 FACADES = ("beanstalkd", "beep", "chat", "minitwit-api", "remindme", "tasks")
 
@@ -414,8 +414,8 @@ def listen(site, user, channels):
 
 @pytest.mark.parametrize("count", (1, LISTENERS))
 def test_listeners_share_a_message(site, data, count):
-    """The first message also loads each listener's permissions, and a stall of 50 ms lets the shared rows expire
-    between two listeners. Both only add to the cost, so this waits for a message that has neither."""
+    """The first message also loads each listener's permissions, and a long stall lets the feed's message expire. Both
+    only add to the cost, so this waits for a message that has neither."""
     def deliver():
         sent = say(data.users[0], data.channel)
         for stream in streams:
@@ -423,12 +423,12 @@ def test_listeners_share_a_message(site, data, count):
 
     def is_cheap():
         costs.append(site.increase("belfry_remote_rows_total", lambda: site.round_trips(deliver)[0]))
-        return costs[-1] == (ROWS_OF_MESSAGE, 1)
+        return costs[-1] == (ROWS_OF_MESSAGE, 0)
 
     costs = []
     with contextlib.ExitStack() as stack:
         streams = [stack.enter_context(listen(site, user, [data.channel])) for user in data.users[1:count + 1]]
-        wait("a message costs one round trip and its own rows", is_cheap, diagnose=lambda: str(costs))
+        wait("a message costs its own rows and no round trip", is_cheap, diagnose=lambda: str(costs))
 
 
 def test_listeners_share_who_types(site, data):

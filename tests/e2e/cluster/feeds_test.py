@@ -1,0 +1,333 @@
+"""A leader's feed brings a remote node the changes of the channels that it follows, so its streams need no fetch.
+
+The counts hold only if no node stalls, so these tests run in virtual time.
+"""
+import contextlib
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from chat_users import VIEW, Community, User, path_of
+from events import Stream
+from harness import Cluster, wait
+from harness.gateway import GatewayCluster, GatewayNode
+from harness.hooks import settle
+from harness.records import partition_of
+from releases import release_binary
+from ws import Socket
+
+pytestmark = pytest.mark.needs("simulation")
+FLAGS = "--workers", "2", "--partitions", "2", "--limits", "off"
+ROUND_TRIPS, ROWS = "belfry_peer_round_trips_total", "belfry_remote_rows_total"
+ROUND_TRIPS_OF_CHANGE = 0.3
+ROWS_OF_POST = 28 / 9  # at each of the nine nodes of twelve that lack the partition
+CHANGES, LISTENERS = 20, 6
+RENEWAL_S, SUBSCRIPTION_S, SWEEP_S = 0.5, 3, 5
+LARGE = "x" * 16_000
+
+
+@pytest.fixture
+def stack():
+    with contextlib.ExitStack() as opened:
+        yield opened
+
+
+@pytest.fixture
+def gateway(stack):
+    gateway = stack.enter_context(contextlib.closing(GatewayNode(*FLAGS))).start()
+    wait("both nodes have searched for an administrator", lambda: gateway.log_text().count("no administrator yet") == 2)
+    return gateway
+
+
+class Listener:
+    def __init__(self, stack, node, user, channels, way="events", **options):
+        query = "?channels=" + ",".join(channels)
+        self.socket = self.stream = None
+        if way == "socket":
+            self.socket = stack.enter_context(contextlib.closing(Socket(node.port, token=user.client.token)))
+            self.socket.ask(type="subscribe", source="events" + query)
+        else:
+            self.stream = Stream(node.port, user.client.token, query, **options)
+            stack.callback(self.stream.close)
+
+    def next(self):
+        """Returns the last word of the event's name, and its data. A lost wake-up would take 15 s."""
+        if self.stream:
+            event = self.stream.next(2)
+            return event.name.split(".")[1], event.data
+        event = self.socket.event(2)
+        return self.next() if event["event"].startswith("stream.") else (event["event"].split(".")[1], event["data"])
+
+    def texts(self, count):
+        return [self.next()[1]["text"] for _ in range(count)]
+
+    def texts_before(self, last):
+        return list(iter(lambda: self.next()[1]["text"], last))
+
+
+def warm_up(author, channels, listeners):
+    """A listener's first message in a channel loads its permissions."""
+    time.sleep(2 * RENEWAL_S)
+    for channel in channels:
+        author.say(channel, "first")
+        assert [listener.texts(1) for listener in listeners] == [["first"]] * len(listeners)
+
+
+def increase(node, name, action):
+    before = node.metric(name)
+    action()
+    return node.metric(name) - before
+
+
+def is_fed(node, author, channel, listeners):
+    def post():
+        for number in range(CHANGES):
+            author.say(channel, str(number))
+            assert all(listener.texts(1) == [str(number)] for listener in listeners)
+    time.sleep(2 * RENEWAL_S)
+    return increase(node, ROUND_TRIPS, post) <= ROUND_TRIPS_OF_CHANGE * CHANGES
+
+
+# ---- costs ----
+
+@pytest.mark.parametrize("way", ("events", "socket"))
+@pytest.mark.parametrize("place", ("community", "wall", "conversation"))
+def test_changes_need_no_round_trips(stack, gateway, place, way):
+    ada, *readers = [User(gateway.storage) for _ in range(1 + LISTENERS)]
+    channel = {"community": lambda: Community(ada, *readers).general, "wall": lambda: ada.id,
+               "conversation": lambda: ada.talk(*readers)}[place]()
+    messages = [ada.say(channel, "old") for _ in range(CHANGES)]
+    settle(gateway)
+    listeners = [Listener(stack, gateway, reader, [channel], way) for reader in readers]
+    warm_up(ada, [channel], listeners)
+    changes = {
+        "post": ("created", lambda _: ada.say(channel, "new")),
+        "edit": ("changed", lambda old: ada.call(200, "PATCH", path_of(old), {"text": "edited"})),
+        "react": ("changed", lambda old: ada.react(old, "x")),
+        "unreact": ("changed", lambda old: ada.react(old, "x", "DELETE")),
+        "pin": ("changed", lambda old: ada.call(200, "PUT", path_of(old) + "/pin")),
+        "delete": ("deleted", lambda old: ada.call(204, "DELETE", path_of(old)))}
+    if place == "conversation":
+        del changes["post"]  # it is an event of each member's account too, which is fetched
+
+    def make(event, change):
+        for message in messages:
+            change(message)
+            assert [listener.next()[0] for listener in listeners] == [event] * LISTENERS
+
+    costs = {name: increase(gateway, ROUND_TRIPS, lambda: make(*change)) / CHANGES for name, change in changes.items()}
+    assert max(costs.values()) <= ROUND_TRIPS_OF_CHANGE, costs
+
+
+def test_concurrent_posts_ship_their_rows_once(stack, gateway):
+    authors, posts = 32, 320
+    ada, *readers = [User(gateway.storage) for _ in range(1 + LISTENERS)]
+    community = Community(ada, *readers)
+    channels = [community.channel(f"c{number}") for number in range(4)]
+    listeners = [Listener(stack, gateway, reader, channels) for reader in readers]
+    warm_up(ada, channels, listeners)
+
+    def post(author):
+        client = gateway.storage.client(ada.client.token)
+        for number in range(posts // authors):
+            assert client.post(f"/v1/channels/{channels[author % 4]}/messages", {"text": str(number)}).status == 201
+
+    def saturate():
+        with ThreadPoolExecutor(authors) as pool:
+            list(pool.map(post, range(authors)))
+        for listener in listeners:
+            ids = [listener.next()[1]["id"] for _ in range(posts)]
+            assert ids == sorted(set(ids))
+
+    assert posts <= increase(gateway, ROWS, saturate) <= ROWS_OF_POST * posts
+
+
+def test_idle_listeners_fetch_no_log(stack, gateway):
+    """Their positions follow the feed, while other channels of the partition are busy."""
+    ada = User(gateway.storage)
+    community = Community(ada)
+    other = community.channel("other")
+    listener = Listener(stack, gateway, ada, [community.general])
+    warm_up(ada, [community.general], [listener])
+    assert increase(gateway, ROWS, lambda: [ada.say(other, "noise") for _ in range(CHANGES)]) == 0
+    assert is_fed(gateway, ada, community.general, [listener])
+
+
+@pytest.mark.parametrize("event", ("channel.read", "message.direct", "message.mentioned"))
+def test_an_event_of_an_account_takes_two_round_trips(stack, gateway, event):
+    """One to the account's partition, and one to the channel's. The earlier touch from the latter takes none."""
+    ada, bob = User(gateway.storage), User(gateway.storage)
+
+    def elsewhere(make):
+        return next(id_ for id_ in (make() for _ in range(100)) if partition_of(id_) != partition_of(bob.id))
+    channel = elsewhere(lambda: Community(ada, bob).general)
+    conversation = elsewhere(lambda: ada.talk(bob, User(gateway.storage)))
+    first, _ = (ada.say(channel, text) for text in ("read", "unread"))
+    settle(gateway)
+    stream = stack.enter_context(contextlib.closing(Stream(gateway.port, bob.client.token)))
+    stream.with_chat_events = True
+    time.sleep(2 * RENEWAL_S)
+
+    def cause():
+        {"channel.read": lambda: bob.client.put(f"/v1/channels/{channel}/read", {"message": first["id"]}),
+         "message.direct": lambda: ada.say(conversation, "hello"),
+         "message.mentioned": lambda: ada.say(channel, "@" + bob.name)}[event]()
+        assert stream.next(2).name == event
+
+    assert increase(gateway, ROUND_TRIPS, cause) == 2
+
+
+# ---- permissions and blocks ----
+
+@pytest.mark.parametrize("loss", ("ban", "removal", "override", "role", "block"))
+def test_nothing_arrives_after_a_loss_of_access(stack, gateway, loss):
+    ada, bob, eve = (User(gateway.storage) for _ in range(3))
+    community = Community(ada, bob, eve)
+    channel, role = community.channel("secret", private=True), community.role(bob, eve)
+    ada.call(200, "PUT", f"/channels/{channel}/overrides/{role}", {"allow": VIEW})
+    stays, leaves = (Listener(stack, gateway, user, [channel, bob.id]) for user in (bob, eve))
+    warm_up(ada, [channel], [stays, leaves])
+    old = ada.say(channel, "old")
+    assert stays.texts(1) == leaves.texts(1) == ["old"]
+
+    {"ban": lambda: community.ban(eve),
+     "removal": lambda: ada.call(204, "DELETE", f"{community.path}/members/{eve.id}"),
+     "override": lambda: ada.call(200, "PUT", f"/channels/{channel}/overrides/{eve.id}", {"deny": VIEW}),
+     "role": lambda: ada.call(204, "DELETE", f"{community.path}/members/{eve.id}/roles/{role}"),
+     "block": lambda: eve.call(204, "PUT", f"/users/{ada.name}/block")}[loss]()
+    ada.say(channel, "new")
+    ada.call(200, "PATCH", path_of(old), {"text": "edited"})
+    assert stays.texts(2) == ["new", "edited"]
+    settle(gateway)
+    bob.say(bob.id, "end")
+    assert leaves.texts_before("end") == []
+
+
+def test_a_slow_client_gets_its_backlog_by_todays_permissions(stack, gateway):
+    """The messages were posted while it had access, and the node still has them from the feed."""
+    ada, eve = User(gateway.storage), User(gateway.storage)
+    community = Community(ada, eve)
+    channels = [community.general, ada.id]
+    slow, fast = Listener(stack, gateway, eve, channels, receive_buffer=4096), Listener(stack, gateway, ada, channels)
+    warm_up(ada, channels, [slow, fast])
+    for _ in range(40):  # more than the socket's buffers hold
+        ada.say(community.general, LARGE)
+        assert fast.texts(1) == [LARGE]
+    ada.say(community.general, "waiting")
+    assert fast.texts(1) == ["waiting"]
+    community.ban(eve)
+    ada.say(ada.id, "end")
+    assert set(slow.texts_before("end")) == {LARGE}
+    with pytest.raises(TimeoutError):
+        slow.next()
+
+
+# ---- interruptions ----
+
+def test_a_gap_in_the_numbers_means_a_scan(stack):
+    """The leader forgets a subscriber that is paused, while its feeds go on for another."""
+    gateway, other = stack.enter_context(GatewayCluster(2, *FLAGS)).nodes
+    ada = User(other)
+    channel = Community(ada).general
+    listener = Listener(stack, gateway, ada, [channel])
+    warm_up(ada, [channel], [listener, Listener(stack, other, ada, [channel])])
+    gateway.halt()
+    ada.say(channel, "sent")
+    time.sleep(SUBSCRIPTION_S + 1)
+    ada.say(channel, "not sent")
+    gateway.go_on()
+    assert listener.texts(2) == ["sent", "not sent"]
+    assert is_fed(gateway, ada, channel, [listener])
+
+
+def test_a_channel_that_is_followed_again_misses_nothing(stack, gateway):
+    """The worker still has its tail, but the feed has gone on without the channel."""
+    ada = User(gateway.storage)
+    community = Community(ada)
+    channel, other = community.general, community.channel("other")
+    stays = [Listener(stack, gateway, ada, [other]) for _ in range(LISTENERS)]  # on each worker
+    with contextlib.ExitStack() as first:
+        listeners = [Listener(first, gateway, ada, [channel]) for _ in range(LISTENERS)]
+        warm_up(ada, [channel], listeners)
+    cursor = ada.get(f"/channels/{channel}/messages")["position"]
+    time.sleep(2 * SWEEP_S + 1)
+    texts = [ada.say(channel, LARGE + str(number))["text"] for number in range(20)]  # more than the opening read takes
+    warm_up(ada, [other], stays)
+    assert Listener(stack, gateway, ada, [f"{channel}.{cursor}"]).texts(len(texts)) == texts
+
+
+def test_a_new_term_means_a_scan(stack):
+    cluster = stack.enter_context(Cluster(4, *FLAGS, start=False))
+    gateway = cluster.nodes[3]
+    gateway.flags += ["--gateway"]
+    cluster.start()
+    wait("the gateway holds no data", lambda: gateway.metric("belfry_partitions_held") == 0)
+    ada = User(cluster.nodes[0])
+    channel = Community(ada).general
+    listeners = [Listener(stack, gateway, ada, [channel]) for _ in range(LISTENERS)]
+    warm_up(ada, [channel], listeners)
+    for _ in range(3):
+        leader = next(i for i in range(3) if partition_of(channel) in cluster.leads(i))
+        ada.client = cluster.at((leader + 1) % 3, ada.client)
+        gateway.halt()
+        ada.say(channel, "before")
+        cluster.kill(leader)
+        wait("there is a new leader", lambda: partition_of(channel) in set().union(
+            *(cluster.leads(i) for i in range(3) if i != leader)))
+        ada.say(channel, "after")
+        gateway.go_on()
+        assert [listener.texts(2) for listener in listeners] == [["before", "after"]] * LISTENERS
+        assert is_fed(gateway, ada, channel, listeners)
+        cluster.launch(leader)
+        cluster.wait_ready()
+
+
+@pytest.mark.needs("history")
+@pytest.mark.parametrize("order", ((0, 1), (1, 0)), ids=("leader first", "subscriber first"))
+def test_beside_the_last_release_listeners_scan(stack, order):
+    cluster = stack.enter_context(Cluster(2, *FLAGS, start=False))
+    storage, gateway = cluster.nodes
+    gateway.flags += ["--gateway"]
+    storage.binary = gateway.binary = release_binary("0.7.0")
+    cluster.start()
+    wait("the gateway holds no data", lambda: gateway.metric("belfry_partitions_held") == 0)
+    ada, listeners = User(storage), []
+    channel = Community(ada).general
+    for upgraded in order:
+        cluster.stop(upgraded)
+        cluster.nodes[upgraded].binary = None
+        cluster.launch(upgraded)
+        cluster.wait_ready()
+        ada.client = storage.client(ada.client.token)
+        if cluster.nodes[upgraded] is gateway or not listeners:
+            listeners = [Listener(stack, gateway, ada, [channel]) for _ in range(LISTENERS)]
+        warm_up(ada, [channel], listeners)
+        assert is_fed(gateway, ada, channel, listeners) == (upgraded == order[-1])
+
+
+# ---- bounds ----
+
+def test_a_congested_link_gets_bare_touches(stack, gateway):
+    posts, sent = 1000, "belfry_peer_sent_bytes_total"
+    ada = User(gateway.storage)
+    channel = Community(ada).general
+    listener = Listener(stack, gateway, ada, [channel])
+    warm_up(ada, [channel], [listener])
+
+    def post(_):
+        client = gateway.storage.client(ada.client.token)
+        for _ in range(posts // 20):
+            assert client.post(f"/v1/channels/{channel}/messages", {"text": LARGE}).status == 201
+
+    gateway.halt()
+    began, before = time.monotonic(), gateway.storage.metrics().total(sent)
+    with ThreadPoolExecutor(20) as pool:
+        list(pool.map(post, range(20)))
+    queued = gateway.storage.metrics().total(sent) - before
+    assert time.monotonic() - began < SUBSCRIPTION_S - RENEWAL_S, "the subscription must not expire"
+    gateway.go_on()
+    ada.say(channel, "end")
+    assert len(listener.texts_before("end")) == posts
+    assert queued < 1 << 20, queued
+    assert is_fed(gateway, ada, channel, [listener])
