@@ -9,8 +9,11 @@ import contextlib
 import functools
 import os
 import statistics
+import threading
 import time
+from collections.abc import Coroutine
 from pathlib import Path
+from typing import Any, TypeVar
 
 from core import MIB, Failed, loads, progress
 from core.belfry import CHECKPOINT_S, Belfry
@@ -29,8 +32,20 @@ QUOTA_USED_MIN = 0.95
 ACTIONS_IN_FLIGHT = 32  # for each node
 RAMP_UP_S = 0.7
 
-# One loop serves the users of all clusters, so that those who wait for their turn still respond to pings.
-event_loop = functools.cache(asyncio.new_event_loop)
+T = TypeVar("T")
+
+
+@functools.cache
+def event_loop() -> asyncio.AbstractEventLoop:
+    """It serves the users of all clusters, and keeps running between their turns: a node closes a WebSocket that does
+    not respond to pings."""
+    loop = asyncio.new_event_loop()
+    threading.Thread(target=loop.run_forever, daemon=True).start()
+    return loop
+
+
+def run(work: Coroutine[Any, Any, T]) -> T:
+    return asyncio.run_coroutine_threadsafe(work, event_loop()).result()
 
 
 def column(count: int) -> str:
@@ -48,10 +63,10 @@ class Site:
     def crowd(self) -> Crowd:
         self.limit(None)
         crowd = new_crowd(self.cluster, self.trial.options.accounts)
-        self.cluster.clients.callback(lambda: event_loop().run_until_complete(crowd.close()))
-        event_loop().run_until_complete(crowd.connect())
+        self.cluster.clients.callback(lambda: run(crowd.close()))
+        run(crowd.connect())
         rate = self.trial.options.actions
-        event_loop().run_until_complete(crowd.act(2 * rate, rate, skew=0))  # fills the caches
+        run(crowd.act(2 * rate, rate, skew=0))  # fills the caches
         return crowd
 
     @functools.cached_property
@@ -77,7 +92,7 @@ class Site:
         crowd = self.crowd
         self.limit(self.trial.options.quota)
         traffic, before = Traffic(self.cluster), crowd.actions
-        rate, used = event_loop().run_until_complete(self._saturate(crowd, work, seconds))
+        rate, used = run(self._saturate(crowd, work, seconds))
         return rate, used, traffic.per_action(crowd.actions - before)
 
     def _wrk_load(self, work: str, seconds: int) -> tuple[float, Used, dict[str, float]]:
@@ -176,6 +191,6 @@ def traffic(trial: Trial) -> Figures:
         crowd = site.crowd
         site.limit(None)
         counted = Traffic(site.cluster)
-        event_loop().run_until_complete(crowd.act(rate * trial.seconds, rate, skew=0))
+        run(crowd.act(rate * trial.seconds, rate, skew=0))
         for name, value in counted.per_action(rate * trial.seconds).items():
             yield f"mix at {rate} a second: {name}{column(count)}", value
