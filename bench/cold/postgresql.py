@@ -14,6 +14,8 @@ from core.requests import VALUE_BYTES, random_text
 from core.trial import Trial
 from peers.postgresql import Postgresql
 
+# By default, the sample of its first ANALYZE exceeds a small memory limit.
+SMALL_AUTOVACUUM = ["default_statistics_target=5", "autovacuum_work_mem=2MB", "autovacuum_max_workers=1"]
 TABLES = """DROP TABLE dated, reminders;
     CREATE TABLE reminders (id uuid PRIMARY KEY DEFAULT uuidv7(), owner int, title text, content text, due timestamptz);
     CREATE INDEX ON reminders (owner, due);
@@ -61,7 +63,7 @@ class ColdPostgresql(ColdSystem):
         self.server = Postgresql(1)
         super().__init__(trial, stack, self.server)
         self.server.settings = [*self.server.settings, f"shared_buffers={self.memory_mib // 4}MB", "io_workers=8",
-                                "random_page_cost=1.1", "jit=off"]
+                                "random_page_cost=1.1", "jit=off", *SMALL_AUTOVACUUM]
         self.data = self.disks[0].path / "data"
         seed.copy(source / "0", self.data)
         (self.server.dir / "0").symlink_to(self.data)
