@@ -102,6 +102,7 @@ enum line_outcome { LINE_UNKNOWN, LINE_EMPTY, LINE_BLOCKED };
 struct line_report {
     enum line_outcome outcome;
     uint64_t unchecked; /* partitions that were down: the line tries them again */
+    bool was_shut_out;  /* a shard was missing or forbidden, which can end without a touch: the next check reads all */
     /* When this node proposes or forwards a command that brings the id (struct op), the wait of the line's first
      * consumer ends early, with p->foretold. Its command then follows that one in the log, and shares its sync. */
     bool accepts_foretelling;

@@ -329,17 +329,26 @@ static enum err open_watched(struct procedure *p, size_t at, unsigned shard, str
 static enum err look_at_tube(struct procedure *p, size_t at, struct best *best)
 {
     struct tube_shard shard;
-    const struct tube_state *st = p->state;
+    struct tube_state *st = p->state;
+    const bool is_only_tube = tube_input(p)->session->watched_len == 1;
     unsigned shards = 1;
     uint64_t ready = 0, remaining = 0;
     st->widths[at] = 0;
     for (unsigned i = 0; i < shards; i++) {
         const uint64_t bit = stream_partition_bit(watched_partition(p, at, i));
-        enum err err = i == 0 || (st->candidates & bit) != 0 ? open_watched(p, at, i, &shard) : ERR_NOT_FOUND;
+        if (i > 0 && (st->candidates & bit) == 0) {
+            continue;
+        }
+        enum err err = open_watched(p, at, i, &shard);
         if (err == ERR_NOT_FOUND) {
+            st->was_shut_out |= is_only_tube && (st->skipped & bit) == 0; /* of several, "default" is often missing */
+            remaining |= bit;
             continue;
         }
         TRY(err);
+        if (i == 0 && shard.group.gid == 0) { /* a deletion of the group frees its jobs, and touches nothing */
+            st->candidates = UINT64_MAX;
+        }
         shards = st->widths[at] = (unsigned)shard.topic.partitions;
         remaining |= has_ready(p, &shard) ? bit : 0;
         if (!was_tried(p, at, i) && has_ready(p, &shard)) {
@@ -347,7 +356,7 @@ static enum err look_at_tube(struct procedure *p, size_t at, struct best *best)
             TRY(compare(p, at, i, &shard, best));
         }
     }
-    if (st->fresh && tube_input(p)->session->watched_len == 1 && st->widths[at] > 0) {
+    if (st->fresh && is_only_tube && st->widths[at] > 0) {
         line_narrow_turn(p, remaining | st->skipped);
     }
     if (st->woken && ready > 1) {
@@ -507,7 +516,8 @@ static enum err reserve_wait(struct procedure *p)
     until = soon < until ? soon : until;
     until = p->now_ms + CHECK_MS < until ? p->now_ms + CHECK_MS : until;
     in->host->waits(in->host, in->session, true);
-    line_report_empty(p, (struct line_report){.unchecked = st->skipped, .accepts_foretelling = true});
+    line_report_empty(p, (struct line_report){
+                             .unchecked = st->skipped, .was_shut_out = st->was_shut_out, .accepts_foretelling = true});
     procedure_wait(p, until - p->now_ms);
     return OK;
 }
@@ -519,6 +529,7 @@ static enum err reserve_waited(struct procedure *p)
     in->host->waits(in->host, in->session, false);
     memset(st->tried, 0, tried_bytes(p));
     st->skipped = 0;
+    st->was_shut_out = false;
     const bool is_foretold = p->foretold != 0 && !p->woken; /* after a touch, another job may be more urgent */
     st->fresh = st->woken = p->woken || is_foretold;        /* what rang is here already */
     st->reads = 0;

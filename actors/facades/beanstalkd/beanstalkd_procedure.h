@@ -47,7 +47,8 @@ struct tube_state {
     size_t best;              /* the bit in `tried` of the shard that is asked */
     size_t reads;             /* of them, whose partitions were read anew */
     bool fresh, woken;
-    bool trusts_line; /* reserve: it has read only what its line names, and nothing behind a barrier */
+    bool was_shut_out; /* reserve: as in struct line_report, in this round */
+    bool trusts_line;  /* reserve: it has read only what its line names, and nothing behind a barrier */
     struct job_name name;
     struct job_ask ask;
     uint64_t kicked;

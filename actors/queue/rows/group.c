@@ -187,6 +187,7 @@ enum err queue_group_insert(struct queue *queue, struct bytes name, struct queue
     group->changed = true;
     queue->state.groups++;
     queue->changed = true;
+    queue->touched |= queue->state.retained > 0; /* consumers of a deleted group with this name may still wait */
     *out = group;
     return OK;
 }

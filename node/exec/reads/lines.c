@@ -24,7 +24,8 @@ struct consumer_line {
     struct timer timer, delay_timer;
     uint64_t delayed; /* partitions that wait for delay_timer */
     int64_t touched_ms, delay_limit_ms;
-    int64_t swept_ms;         /* when a newcomer last got all partitions */
+    int64_t swept_ms;         /* when a member last got all partitions */
+    bool needs_sweep;         /* the next member that checks gets all partitions */
     bool lingers;             /* its members join without checking */
     struct list linger_link;  /* in struct lingering_lines, while it has no member */
     struct timer close_timer; /* the same */
@@ -240,9 +241,19 @@ static void begin_check(struct line_member *member)
     member->report = (struct line_report){.outcome = LINE_UNKNOWN};
 }
 
+static void sweep_if_needed(struct consumer_line *line)
+{
+    if (line->needs_sweep) {
+        line->needs_sweep = false;
+        line->swept_ms = line->worker->worker.now_ms;
+        line->pending = UINT64_MAX;
+    }
+}
+
 void line_resume(struct line_member *member)
 {
     struct consumer_line *line = member->line;
+    sweep_if_needed(line);
     if (member->state == MEMBER_HAS_TURN) {
         member->turn.partitions |= line->pending;
     } else if (line->pending != 0) {
@@ -260,10 +271,8 @@ void line_begin_first_check(struct line_member *member, uint64_t checked, uint64
 {
     struct consumer_line *line = member->line;
     const bool is_new = line->members == 1 && !line->lingers;
-    if (line->worker->worker.now_ms - line->swept_ms >= LINE_SWEEP_MS) {
-        line->swept_ms = line->worker->worker.now_ms;
-        line->pending = UINT64_MAX;
-    }
+    line->needs_sweep |= line->worker->worker.now_ms - line->swept_ms >= LINE_SWEEP_MS;
+    sweep_if_needed(line);
     const uint64_t partitions = is_new ? UINT64_MAX : line->pending & ~(checked & ~heard);
     line->lingers = true;
     member->turn = (struct line_turn){LINE_NO_TURN, UINT64_MAX};
@@ -314,6 +323,7 @@ static void rest_empty(struct line_member *member)
 {
     struct consumer_line *line = member->line;
     make_sleeping(member);
+    line->needs_sweep |= member->report.was_shut_out;
     if (member->report.unchecked != 0) {
         line->unchecked |= member->report.unchecked;
         start_timer(line);

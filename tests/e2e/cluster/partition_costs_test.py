@@ -17,6 +17,7 @@ from harness.hooks import advance, settle
 from harness.records import partition_of
 from rig.workloads.sqs_fifo import signed_headers
 from topics import Topic, numbers
+from two_sets import partition_of_name
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("simulation")]
 
@@ -105,10 +106,16 @@ def sqs(site, topic):
             yield job["Body"]
 
 
-def beanstalkd(site, topic):
+@contextlib.contextmanager
+def watching(site, topic):
     with Beanstalk(site.ports["beanstalkd"]) as client:
         client.say("watch " + topic.name)
         client.say("ignore default")
+        yield client
+
+
+def beanstalkd(site, topic):
+    with watching(site, topic) as client:
         while True:
             _, number, _, body = client.say("reserve")
             assert client.say("delete " + number) == ["DELETED"]
@@ -141,9 +148,9 @@ def test_a_waiting_consumer_s_job_costs_hardly_more_on_16_partitions(site, way):
 
 # ---- what a line must not hide ----
 
-def with_line(site):
+def with_line(site, partitions=PARTITIONS):
     """Returns a topic whose line has just lost its last consumer, and has nothing pending."""
-    topic = site.topic()
+    topic = site.topic(partitions)
     run_jobs(topic, poll(site, topic), 2)
     assert topic.receive(wait_ms=1000) == []
     return topic
@@ -207,9 +214,8 @@ def test_an_empty_response_follows_a_check_of_all_shards(site):
 
 def test_a_reserve_that_times_out_has_checked_all_shards(site):
     topic = site.topic()
-    with Beanstalk(site.ports["beanstalkd"]) as client, ThreadPoolExecutor(1) as pool:
-        client.say("watch " + topic.name)
-        client.say("ignore default")
+    expect(topic.owner.put(topic.path + "/groups/beanstalkd", {}), 201)
+    with watching(site, topic) as client, ThreadPoolExecutor(1) as pool:
         assert client.say("reserve-with-timeout 1") == ["TIMED_OUT"]
         response = pool.submit(client.say, "reserve-with-timeout 1")
         assert not reads_all_shards(site, lambda: time.sleep(0.9))
@@ -228,9 +234,10 @@ def test_a_consumer_that_only_waits_is_listed_and_stays_so(site):
     assert first["name"] == "ada" and listed() != first
 
 
-def test_a_newcomer_creates_a_deleted_group_again(site):
+@pytest.mark.parametrize("partitions", [1, PARTITIONS])
+def test_a_newcomer_creates_a_deleted_group_again(site, partitions):
     """A deletion wakes nobody. The new group gets the messages that all shards have retained."""
-    topic = with_line(site)
+    topic = with_line(site, partitions)
     expect(topic.publisher.post(topic.path + "/messages", {"messages": KEYED}), 201)
     topic.finish(len(KEYED))
     assert topic.receive(wait_ms=1000) == []
@@ -238,6 +245,51 @@ def test_a_newcomer_creates_a_deleted_group_again(site):
     time.sleep(QUIET_S)
     began = time.monotonic()
     assert len({topic.take()["id"] for _ in KEYED}) == len(KEYED) and time.monotonic() - began < 5
+
+
+def test_a_sleeping_consumer_gets_the_backlog_of_a_group_that_another_has_created_again(site):
+    topic = with_line(site, 1)
+    with ThreadPoolExecutor(1) as pool:
+        response = pool.submit(topic.take)
+        time.sleep(QUIET_S)
+        expect(topic.publisher.delete(topic.path + "/groups/g"), 204)
+        first, = expect(topic.publisher.post(topic.path + "/groups/g/receive", {}), 200)["messages"]
+        assert (first["body"], response.result(timeout=1)["body"]) == ("job 0", "job 1")
+
+
+def publish_beside_the_home(topic):
+    """A reserve always reads the home, so a job there could hide that it misses the others."""
+    for job in expect(topic.publisher.post(topic.path + "/messages", {"messages": KEYED[:5]}), 201)["ids"]:
+        if job.startswith(f"{partition_of_name(topic.name, PARTITIONS)}-"):
+            expect(topic.owner.delete(f"{topic.path}/messages/{job}?force=true"), 204)
+
+
+def reserves_immediately(client):
+    began = time.monotonic()
+    return client.say("reserve-with-timeout 5")[0] == "RESERVED" and time.monotonic() - began < 1
+
+
+def test_a_reserve_finds_the_jobs_of_a_deleted_group(site):
+    topic = site.topic()
+    publish_beside_the_home(topic)
+    with watching(site, topic) as client:
+        while (job := client.say("reserve-with-timeout 1")) != ["TIMED_OUT"]:
+            assert job[0] == "RESERVED"
+        expect(topic.publisher.delete(topic.path + "/groups/beanstalkd"), 204)
+        time.sleep(QUIET_S)
+        assert reserves_immediately(client)
+
+
+def test_a_reserve_finds_the_jobs_that_an_earlier_one_had_no_permission_for(site):
+    topic = site.topic()
+    expect(topic.owner.put(topic.path + "/groups/beanstalkd", {}), 201)
+    expect(topic.owner.patch(topic.path, {"consume": []}), 200)
+    publish_beside_the_home(topic)
+    with watching(site, topic) as client:
+        assert client.say("reserve-with-timeout 1") == ["TIMED_OUT"]
+        expect(topic.owner.patch(topic.path, {"consume": ["*"]}), 200)
+        time.sleep(QUIET_S)
+        assert reserves_immediately(client)
 
 
 @pytest.mark.parametrize("limit", [{"paused": True}, {"rate_limit": 16, "rate_window_ms": 500}])
