@@ -26,9 +26,10 @@ MUST_STRAY = {
     r"|users/me/export)( |$)|^GET /v1/reminders \[scope=(all|assigned|public|ringing)":
         "a list of what any partition may hold; the caller's partition has no index of it",
     r"^GET /v1/events|^SOCKET /v1/ws": "a stream's cursor has a position in each partition that may hold a community",
-    r"/v1/friends/|/block$|^POST /v1/direct|^POST /v1/webhooks/.*text=.*@|^PATCH /v1/channels/.*text=.*@"
-    r"|^(PUT|PATCH) /v1/topics/\{topic\}( |$)":
+    r"/v1/friends/|/block$|^POST /v1/direct|^POST /v1/webhooks/.*text=.*@|^PATCH /v1/channels/.*text=.*@":
         "it may name users, and a name leads to any partition: one barrier for all is faster than a chain of them",
+    r"^(PUT|PATCH) /v1/topics/\{topic\}( |$)":
+        "it takes its barrier before it knows whether it looks up users, or counts the account's topics for a quota",
     r"^GET /v1/spaces/\{id\}/members \[names=True|^GET /v1/channels/\{id\}/webhooks":
         "it shows accounts, which may be in any partition",
     r"^POST /v1/(files|spaces( |$)|spaces/\{id\}/(join|invitations/)|invitations/)":
