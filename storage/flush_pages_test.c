@@ -7,12 +7,14 @@
 
 #include "node/base/endian.h"
 #include "storage/disk.h"
+#include "storage/flush_policy.h"
 #include "storage/read_ahead.h"
 #include "storage/state_writer.h"
 #include "tests/support/evicted_pages.h"
 #include "tests/support/test.h"
 
-enum { PARTITIONS = 2, KEY_BYTES = 4, SECOND_NS = 1000000000 };
+enum { PARTITIONS = 2, KEY_BYTES = 4, MS_NS = 1000000, SECOND_NS = 1000 * MS_NS };
+enum { ENTRIES_MAX = 512, SLOW_ENTRY_MS = 400, READ_MS = 10 };
 enum { SMALL = 1, SMALL_ROWS = 20000, SMALL_BYTES = 300, LARGE = 2, LARGE_ROWS = 100, LARGE_BYTES = 9000 };
 
 static struct {
@@ -22,8 +24,9 @@ static struct {
     atomic_int log_err;
     atomic_int_fast64_t now_ns;
     void (*change)(struct rows *rows); /* the first entry's */
-    struct apply_entry entries[2];
-    struct apply_batch batches[2];
+    struct apply_entry entries[ENTRIES_MAX];
+    struct apply_batch batches[ENTRIES_MAX];
+    bool is_saturated; /* entries and reads take time, and another entry always waits */
     sem_t flushed;
     enum err load_err;
     bool is_requested[EVICTED_PAGES_MAX];
@@ -34,6 +37,7 @@ static struct {
 static struct flush_counts {
     size_t faults, requests, waits, in_flight_max;
     size_t waits_beside_8, waits_in_same_step, waits_before_entry;
+    size_t entries, waits_between_entries_max;
 } counts;
 
 static void submit(size_t i);
@@ -71,6 +75,7 @@ enum err fake_load(const struct mapped_file *file, const struct page_run *runs, 
     if (counts.waits++ == 0) {
         submit(1);
     }
+    fixture.now_ns += fixture.is_saturated ? READ_MS * MS_NS : 0;
     for (size_t i = 0; i < len && fixture.load_err == OK; i++) {
         fixture.in_flight -= evicted_bring_in(runs[i].first);
     }
@@ -90,8 +95,14 @@ static enum err apply(void *ctx, struct state *state, uint16_t group, struct app
     (void)ctx;
     if (entry->index == 1) {
         fixture.change(state_rows(state, group));
-    } else {
-        counts.waits_before_entry = counts.waits;
+        return OK;
+    }
+    counts.waits_between_entries_max = MAX(counts.waits_between_entries_max, counts.waits - counts.waits_before_entry);
+    counts.waits_before_entry = counts.waits;
+    if (fixture.is_saturated && counts.faults == SIZE_MAX && entry->index < ENTRIES_MAX) {
+        counts.entries++;
+        fixture.now_ns += (int64_t)SLOW_ENTRY_MS * MS_NS;
+        submit(entry->index);
     }
     return OK;
 }
@@ -252,6 +263,18 @@ static void test_each_read_is_a_step_and_entries_come_between(void **unused)
     assert_int_equal(counts.waits_before_entry, 1);
 }
 
+/* After a crash, all these entries would be replayed. */
+static void test_entries_that_never_pause_put_a_flush_off_only_for_a_while(void **unused)
+{
+    enum { BEHIND_MS = 2 * FLUSH_REPLAY_MS * FLUSH_REPLAY_COLD_FACTOR, READS_MS = (CHANGES + OTHER_PAGES) * READ_MS };
+    (void)unused;
+    fixture.is_saturated = true;
+    flush(replace_scattered);
+    assert_in_range(counts.faults, 0, FREE_LIST_FAULTS);
+    assert_in_range(counts.entries, BEHIND_MS / SLOW_ENTRY_MS, (BEHIND_MS + READS_MS) / SLOW_ENTRY_MS);
+    assert_in_range(counts.waits_between_entries_max, 1, SLOW_ENTRY_MS / READ_MS);
+}
+
 static void test_leaves_that_stay_full_enough_need_no_sibling(void **unused)
 {
     (void)unused;
@@ -324,6 +347,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {FLUSH_TEST(test_a_flush_has_eight_or_more_reads_in_flight),
                                        FLUSH_TEST(test_each_read_is_a_step_and_entries_come_between),
+                                       FLUSH_TEST(test_entries_that_never_pause_put_a_flush_off_only_for_a_while),
                                        FLUSH_TEST(test_leaves_that_stay_full_enough_need_no_sibling),
                                        FLUSH_TEST(test_emptied_leaves_find_their_siblings),
                                        FLUSH_TEST(test_a_large_value_needs_only_its_first_page),

@@ -188,6 +188,11 @@ void flush_policy_end_period(struct flush_policy *policy, int64_t now_ns)
     }
 }
 
+bool flush_policy_is_behind(const struct flush_policy *policy)
+{
+    return policy->apply_ns >= 2 * (int64_t)FLUSH_REPLAY_MS * NS_PER_MS;
+}
+
 bool flush_policy_is_overrun(const struct flush_policy *policy, unsigned partition)
 {
     if (policy->postponed > 0) { /* with twice the usual slack, so that a full budget leaves room for deletions */

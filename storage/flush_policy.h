@@ -73,6 +73,8 @@ void flush_policy_end_period(struct flush_policy *policy, int64_t now_ns);
 void flush_policy_before_checkpoint(struct flush_policy *policy);
 void flush_policy_want_all(struct flush_policy *policy);
 
+/* Whether a replay would take twice as long as its bound allows. */
+bool flush_policy_is_behind(const struct flush_policy *policy);
 /* Whether memory is so far over a bound that the partition's next entry must wait for a flush. */
 bool flush_policy_is_overrun(const struct flush_policy *policy, unsigned partition);
 

@@ -48,6 +48,7 @@ struct state_writer {
     uint16_t *flushing;     /* the partitions of the flush under way */
     size_t flushing_len;
     struct flush_pages pages;           /* for that flush */
+    int64_t loads_until_ns;             /* until then its pages come before further entries */
     struct applied_position *positions; /* by partition */
     bool has_applied_file;
     struct list shown; /* batches that are not done yet: ending many together wakes their workers less often */
@@ -335,6 +336,18 @@ static void flush_now(struct state_writer *writer)
     flush_chosen(writer);
 }
 
+/* One step between two batches does not keep up with entries that never pause, and only memory would bound their
+ * replay. So while flushes are behind, their pages get as much time as the last batches have taken. */
+static bool load_pages_in_turn(struct state_writer *writer)
+{
+    while (!load_pages(writer)) {
+        if (clock_boot_ns(writer->options.clock) >= writer->loads_until_ns) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Takes a step towards the next flush. Returns whether there was one. The system partition never waits for pages. */
 static bool flush_if_loaded(struct state_writer *writer)
 {
@@ -342,7 +355,7 @@ static bool flush_if_loaded(struct state_writer *writer)
         return false;
     }
     const bool has_system = writer->flushing[0] == 0, has_others = !has_system || writer->flushing_len > 1;
-    if (has_others && load_pages(writer)) {
+    if (has_others && load_pages_in_turn(writer)) {
         flush_pages_reset(&writer->pages);
     } else if (has_system) {
         writer->flushing_len = 1;
@@ -504,7 +517,8 @@ static void apply(struct state_writer *writer, struct list *batches)
 {
     enum err err;
     (void)has_failed(writer, &err);
-    int64_t now_ns = clock_boot_ns(writer->options.clock);
+    const int64_t start_ns = clock_boot_ns(writer->options.clock);
+    int64_t now_ns = start_ns;
     if (writer->period_ends_ns == 0) {
         writer->period_ends_ns = now_ns + LIMIT_APPLY_MS * 1000000LL;
     }
@@ -516,6 +530,7 @@ static void apply(struct state_writer *writer, struct list *batches)
         finish(writer, batches, err);
         return;
     }
+    writer->loads_until_ns = flush_policy_is_behind(&writer->policy) ? now_ns + (now_ns - start_ns) : 0;
     state_show(writer->options.state);
     list_each(link, batches)
     {
