@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "node/base/endian.h"
+#include "storage/read_ahead.h"
 #include "storage/state_overlays.h"
 #include "tests/support/model_rows.h"
 #include "tests/support/test.h"
@@ -57,11 +58,15 @@ static void write_row(struct walker *walker, struct rows *real, struct rows *mod
     assert_int_equal(rows_put(model, walker->table, key, value), OK);
 }
 
-/* Ten rounds fill the tables and ten empty them, so that pages split and merge under the cursor. */
+/* Ten rounds fill the tables and ten empty them, so that pages split and merge under the cursor. A get takes another
+ * way while the state is partly on disk, which can change at any time. */
 static void run_round(struct walker *walker, struct state *state, struct state_reader *reader, struct rows *model,
                       unsigned round)
 {
     for (unsigned step = 0; step < STEPS; step++) {
+        if (below(&walker->random, 100) == 0) {
+            read_ahead_set_resident(state, !read_ahead_is_resident(state));
+        }
         if (below(&walker->random, 2) == 0) {
             compare_read(walker, state_rows(state, 1), model);
         } else {
