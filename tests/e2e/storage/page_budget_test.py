@@ -128,12 +128,12 @@ def test_a_backlog_in_memory_gets_large_commands(node):
 
 @contextlib.contextmanager
 def writing(client):
-    """Sends one write after the other."""
-    ended = threading.Event()
+    """Sends one write after the other, and all must succeed."""
+    ended, statuses = threading.Event(), []
 
     def write():
         while not ended.is_set():
-            client.post("/v1/reminders", {"title": "t", "content": TEXT})
+            statuses.append(client.post("/v1/reminders", {"title": "t", "content": TEXT}).status)
             ended.wait(0.02)
     thread = threading.Thread(target=write)
     thread.start()
@@ -142,6 +142,16 @@ def writing(client):
     finally:
         ended.set()
         thread.join()
+    assert set(statuses) == {201} and len(statuses) >= 20
+
+
+def add_space(client, partitions):
+    """Returns its path. It lies in one of these partitions, and erasing its messages takes many commands."""
+    spaces = (ok(client.post("/v1/spaces", {"name": "Doomed"}))["id"] for _ in range(20))
+    space = "/v1/spaces/" + next(each for each in spaces if partition_of(each) in partitions)
+    channel = ok(client.post(space + "/channels", {"name": "c"}))["id"]
+    post_all(client, f"/v1/channels/{channel}/messages", [{"text": TEXT}] * 2000)
+    return space
 
 
 def add_topic(client, name):
@@ -179,9 +189,7 @@ def test_all_kinds_of_work_go_on_beside_a_mass_deletion(node):
     advance(node, hours=2)
     ada, bob = node.signup("ada"), node.signup("bob")
     add_reminders(ada, 4 * EACH, due_at=date_in(node, days=7))
-    space = "/v1/spaces/" + ok(ada.post("/v1/spaces", {"name": "Doomed"}))["id"]
-    channel = ok(ada.post(space + "/channels", {"name": "c"}))["id"]
-    post_all(ada, f"/v1/channels/{channel}/messages", [{"text": TEXT}] * 2000)
+    space = add_space(ada, range(1, 7))
     ok(ada.put("/v1/friends/bob"))
     ok(bob.put("/v1/friends/ada"))
     chill(node)
@@ -245,12 +253,20 @@ def test_all_kinds_of_work_go_on_while_a_partition_is_down():
         advance(cluster, minutes=6)
         settle(cluster, 120)
         holder = next(node for node in sets.survivors if records(node, "events") >= 4 * EACH)
+        space = add_space(ada, sets.kept)
+        add_reminders(bob, EACH // 2, due_at=date_in(cluster, days=7))
+        paths = ["/v1/reminders/" + each["id"] for each in bob.items("/v1/reminders")]
+        settle(cluster, 120)
+        assert records(holder, "channel_messages") == 2000
         sets.lose()
         advance(cluster, days=8)
         served(sets.node, None, "POST", "/v1/auth/login", {"login": names[0], "password": "correct horse"})
         ada, bob, eve = map(sets.node.login, names)
+        ok(ada.delete(space))
         with writing(eve):
+            wait("all have fired", lambda: all(ok(bob.get(path)).get("fired_at") for path in paths), 15, 0.5)
             check_that_a_lease_ends(ada, topic)
             check_that_the_relay_delivers(ada, bob)
             assert check_that_a_revocation_finishes(ada, topic) == 503, "it needs every partition"
             wait("the old events have expired", lambda: records(holder, "events") < EACH, 60, 0.5)
+            wait("the messages are erased", lambda: records(holder, "channel_messages") == 0, 60, 0.5)
