@@ -13,6 +13,7 @@
 #include "node/membership/statuses.h"
 #include "node/modules.h"
 #include "node/modules/presence/roll.h"
+#include "node/modules/remote_watch/followed.h"
 #include "node/modules/remote_watch/remote_watch.h"
 #include "node/modules/voice/call_ask.h"
 #include "node/partition/command.h"
@@ -398,6 +399,11 @@ static void describe_subscribe(struct buf *out)
     static struct node node = {.cluster_id = {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}}};
     ADD_CONSTANT(out, WATCH_SLOTS);
     buf_printf(out, "  hash of an id: %08x\n", watch_hash(&node, BYTES_LIT("0123456789abcdef")));
+    static struct followed followed;
+    struct buf packed = {0};
+    followed_add(&followed, 0x12345678);
+    followed_pack(&followed, &packed);
+    add_example(out, "followed channels", &packed);
 }
 
 static void describe_empty(struct buf *out)

@@ -102,6 +102,7 @@ struct channel_place {
     int64_t from_ms;
     unsigned rights;
     bool known;
+    bool was_denied; /* at the last lookup, so its messages are not fetched ahead */
     bool is_in_scope;
 };
 struct place {
@@ -431,14 +432,13 @@ static enum err tell_rights_number(struct query_context *ctx, struct rows *rows,
 }
 
 /* What the caller may do in the channel, in this snapshot. It is looked up anew when the space's number has risen; the
- * first one who looks in a snapshot tells the others which number it is, unless a feed has. */
-static enum err find_rights(struct query_context *ctx, struct rows *rows, const struct fed_message *fed,
-                            struct channel_place *channel)
+ * first one who looks in a snapshot tells the others which number it is. */
+static enum err find_rights(struct query_context *ctx, struct rows *rows, struct channel_place *channel)
 {
     struct id_pair key = id_pair((struct id){{'r'}}, channel->channel);
     struct channel_access access;
-    struct bytes rose = fed != NULL ? bytes_of(&fed->rights_number, sizeof fed->rights_number) : BYTES_NONE;
-    bool told = fed != NULL || memo_find(ctx->stream->memo, id_pair_bytes(&key), &rose);
+    struct bytes rose;
+    bool told = memo_find(ctx->stream->memo, id_pair_bytes(&key), &rose);
     if (!told && rows_are_remote(rows)) {
         enum err err = tell_rights_number(ctx, rows, channel->channel, id_pair_bytes(&key), &rose);
         told = err == OK;
@@ -453,6 +453,7 @@ static enum err find_rights(struct query_context *ctx, struct rows *rows, const 
     }
     enum err err = channel_access(rows, channel->channel, &ctx->caller, &access);
     channel->known = err == OK;
+    channel->was_denied = err == ERR_NOT_FOUND;
     channel->rights = err == OK ? access.rights : 0;
     if (err == OK) {
         channel->rights_rose = access.rights_rose;
@@ -590,7 +591,7 @@ static enum err find_own_text(struct query_context *ctx, struct rows *rows, stru
                               struct bytes *text)
 {
     *head = (struct event_head){0};
-    TRY(find_rights(ctx, rows, fed, channel));
+    TRY(fed == NULL ? find_rights(ctx, rows, channel) : OK);
     if ((channel->rights & RIGHT_VIEW) == 0 || id_ms(news->message) < channel->from_ms) {
         return OK;
     }
@@ -606,8 +607,9 @@ static enum err find_own_text(struct query_context *ctx, struct rows *rows, stru
 }
 
 /* `fed` is what a feed has brought with the change, or NULL. The remote rows may be newer than that, with two effects.
- * A text from them needs their permissions too: it may have been edited after the reader lost access. And once they
- * have shown the stream a later change, it uses no older message from a feed: it would go back in time. */
+ * A text and the permissions come both from them, or neither: an edit may follow a loss of access, or precede a gain.
+ * And once they have shown the stream a later change, it uses no older message from a feed: it would go back in time.
+ */
 static enum err add_news(struct query_context *ctx, struct rows *rows, struct place *place,
                          struct channel_place *channel, const struct news *news, const struct fed_message *fed,
                          struct buf *out)
@@ -618,13 +620,14 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
     if (!channel->is_in_scope || memcmp(news->change.b, channel->from.b, sizeof channel->from.b) <= 0) {
         return OK;
     }
-    bool uses_feed = fed != NULL && !place->rereads && !id_less(fed->as_of, place->fetched);
+    bool uses_feed = fed != NULL && !place->rereads && !id_less(fed->as_of, place->fetched) && channel->known &&
+                     channel->rights_rose == fed->rights_number;
     if (uses_feed) {
         TRY(find_own_text(ctx, rows, channel, news, fed, &head, &text));
         uses_feed = !needs_view(place, &head);
     }
     if (!uses_feed) {
-        if (fed != NULL) {
+        if (fed != NULL && !channel->was_denied) {
             HINT(rows, PROBE_CHANGE, .id = news->change);
         }
         fed = NULL;

@@ -16,6 +16,7 @@ const struct field feed_segment_fields[] = {
     FIELD_ID(4, feed_segment, reached, 0),
     FIELD_BOOL(5, feed_segment, restarts, 0),
     FIELD_OBJECTS(6, feed_segment, changes, feed_change_fields, struct feed_change, 0, INT32_MAX, FIELD_HIDDEN),
+    FIELD_INT(7, feed_segment, read_ms, 0, INT64_MAX, 0),
     FIELDS_END};
 #define CHANGE_SET(member, value) FIELD_SET(feed_change_fields, &change, struct feed_change, member, value)
 #define SEGMENT_SET(member) FIELD_SET(feed_segment_fields, &segment, struct feed_segment, member, given.member)
@@ -64,6 +65,9 @@ void feed_add_segment(struct buf *segments, struct feed_segment given)
     SEGMENT_SET(reached);
     SEGMENT_SET(restarts);
     SEGMENT_SET(changes);
+    if (given.changes.len > 0) {
+        SEGMENT_SET(read_ms);
+    }
     field_objects_add(segments, feed_segment_fields, &segment);
 }
 
@@ -99,7 +103,8 @@ void feed_take_segment(struct log_tails *tails, const struct feed_segment *segme
             partition_tail_break(tail);
             return;
         }
-        const struct fed_message message = {segment->reached, (uint64_t)change.rights_number, change.row};
+        const struct fed_message message = {segment->reached, (uint64_t)change.rights_number, change.row,
+                                            now_ms - segment->age_ms};
         const struct id id = id_is_none(change.message) ? change.change : change.message;
         partition_tail_add(tail, &(struct news){change.change, change.channel, id},
                            change.row.len > 0 ? &message : NULL);

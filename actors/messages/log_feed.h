@@ -17,6 +17,8 @@ struct feed_segment {
     struct id after, reached; /* none: the leader could not read its log, and has nothing to restart with */
     bool restarts;
     struct bytes changes; /* struct feed_change, in the log's order */
+    int64_t read_ms;      /* with `changes`: the cluster's time at which the leader read them */
+    int64_t age_ms;       /* not sent: the subscriber sets it to the time since then */
 };
 
 /* The rows are of the snapshot whose log ends at the segment's `reached`. */

@@ -150,7 +150,7 @@ static void edit(struct id message, const char *text)
     run(MESSAGES_DO_CHANGE, site.wall, &in);
 }
 
-static int set_up(void **state)
+static int open_stream(void **state)
 {
     static const struct rows_ops remote = {
         .get = remote_get, .seek_ge = remote_seek_ge, .seek_lt = remote_seek_lt, .hint = ignore_hint};
@@ -167,9 +167,19 @@ static int set_up(void **state)
     assert_string_equal(hear(), "");
     feed(true);
     assert_string_equal(hear(), "");
-    post("0");
-    feed(true);
-    assert_string_equal(hear(), "0");
+    return 0;
+}
+
+/* The first message has the stream read its permissions. */
+static int set_up(void **state)
+{
+    assert_int_equal(open_stream(state), 0);
+    for (int i = 0; i < 2; i++) {
+        site.message_reads = 0;
+        post("0");
+        feed(true);
+        assert_string_equal(hear(), "0");
+    }
     assert_int_equal(site.message_reads, 0);
     return 0;
 }
@@ -197,6 +207,33 @@ static void test_a_stream_does_not_go_back_to_an_older_edit(void **state)
     feed(true);
     site.message_reads = 0;
     assert_string_equal(hear(), "3");
+    assert_int_equal(site.message_reads, 0);
+}
+
+/* The reader may have got access only after the edit. */
+static void test_permissions_from_the_rows_need_their_text(void **state)
+{
+    (void)state;
+    const struct id message = post("1");
+    feed(true);
+    edit(message, "2");
+    assert_string_equal(hear(), "2");
+}
+
+static void test_a_later_change_replaces_a_waiting_text(void **state)
+{
+    (void)state;
+    const struct id message = post("1");
+    feed(true);
+    edit(message, "2");
+    feed(false);
+    assert_string_equal(hear(), "22");
+    site.message_reads = 0;
+    edit(message, "3");
+    feed(true);
+    edit(message, "4");
+    feed(true);
+    assert_string_equal(hear(), "4");
     assert_int_equal(site.message_reads, 0);
 }
 
@@ -267,6 +304,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_an_activity_that_waits_for_its_cause_needs_every_touch, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_stream_does_not_go_back_to_an_older_edit, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_permissions_from_the_rows_need_their_text, open_stream, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_later_change_replaces_a_waiting_text, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_text_from_the_rows_needs_their_permissions, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_malformed_segment_means_a_scan, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -29,6 +29,7 @@ struct fed_message {
     struct id as_of;
     uint64_t rights_number;
     struct bytes row;
+    int64_t read_ms; /* when the leader read it, by this worker's clock */
 };
 
 /* All wanted changes after some position and up to `reached`, in order. */

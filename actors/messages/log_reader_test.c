@@ -472,7 +472,7 @@ static void test_messages_are_kept_within_bounds(void **state)
     while (world.len < CHANGE_BATCH_MAX) {
         post(1);
         partition_tail_add(log_tails_find(world.fed_tails, 1), &world.log[world.len - 1],
-                           &(struct fed_message){.row = bytes_of(row, sizeof row)});
+                           &(struct fed_message){.row = bytes_of(row, sizeof row), .read_ms = world.now_ms});
     }
     world.now_ms += FED_MESSAGE_MS - 1;
     assert_int_equal(count_messages(&listener, 0), KEPT);

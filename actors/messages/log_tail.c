@@ -17,7 +17,6 @@ struct tail_change {
 struct kept_message {
     struct list link;
     struct tail_change *change;
-    int64_t arrived_ms;
     struct fed_message message;
     uint8_t row[];
 };
@@ -26,8 +25,9 @@ struct tail_channel {
     struct id id, start;
     struct list link, changes;
     struct partition_tail *tail;
-    uint64_t since; /* feed_reader.subscribed_since, as of `start` */
-    bool was_read;  /* since the last expiry */
+    uint64_t since;         /* feed_reader.subscribed_since, as of `start` */
+    uint64_t rights_number; /* of its newest message from a feed */
+    bool was_read;          /* since the last expiry */
 };
 
 struct partition_tail {
@@ -45,7 +45,7 @@ struct partition_tail {
 
 struct log_tails {
     struct list tails, changes, messages;
-    struct map channels;
+    struct map channels, kept; /* kept: the messages by their id */
     size_t changes_len, message_bytes;
     uint64_t arrivals;
     int64_t expired_ms;
@@ -64,6 +64,11 @@ static struct tail_change *change_at(struct list *link)
 static bool has_id(const void *item, const void *key)
 {
     return id_eq(((const struct tail_channel *)item)->id, *(const struct id *)key);
+}
+
+static bool keeps_id(const void *item, const void *key)
+{
+    return id_eq(((const struct kept_message *)item)->change->message, *(const struct id *)key);
 }
 
 static struct tail_channel *find_channel(const struct log_tails *tails, struct id id)
@@ -85,17 +90,18 @@ static void rebuild_filter(struct partition_tail *tail)
 static void forget_message(struct log_tails *tails, struct kept_message *kept)
 {
     tails->message_bytes -= sizeof *kept + kept->message.row.len;
+    map_remove(&tails->kept, map_hash(id_bytes(&kept->change->message)), kept);
     kept->change->kept = NULL;
     list_remove(&kept->link);
     free(kept);
 }
 
-/* Forgets those that arrived before that time, and then the oldest until the rest fits. */
+/* Forgets those that were read before that time, and then the oldest until the rest fits. */
 static void trim_messages(struct log_tails *tails, int64_t before_ms)
 {
     for (struct list *link = tails->messages.next, *next; link != &tails->messages; link = next) {
         struct kept_message *kept = container_of(link, struct kept_message, link);
-        if (kept->arrived_ms >= before_ms && tails->message_bytes <= FED_BYTES_MAX) {
+        if (kept->message.read_ms >= before_ms && tails->message_bytes <= FED_BYTES_MAX) {
             return;
         }
         next = link->next;
@@ -103,18 +109,34 @@ static void trim_messages(struct log_tails *tails, int64_t before_ms)
     }
 }
 
-static void forget_change(struct log_tails *tails, struct tail_change *change)
+static void free_change(struct log_tails *tails, struct tail_change *change)
 {
     if (change->kept != NULL) {
         forget_message(tails, change->kept);
-    }
-    if (id_less(change->channel->start, change->change)) {
-        change->channel->start = change->change;
     }
     list_remove(&change->in_channel);
     list_remove(&change->in_worker);
     tails->changes_len--;
     free(change);
+}
+
+static void forget_change(struct log_tails *tails, struct tail_change *change)
+{
+    if (id_less(change->channel->start, change->change)) {
+        change->channel->start = change->change;
+    }
+    free_change(tails, change);
+}
+
+/* The message has changed again. The log then keeps the row of its creation, and drops that of another change. */
+static void forget_replaced(struct log_tails *tails, struct id message)
+{
+    struct kept_message *kept = map_find(&tails->kept, map_hash(id_bytes(&message)), &message);
+    if (kept != NULL && id_eq(kept->change->change, message)) {
+        forget_message(tails, kept);
+    } else if (kept != NULL) {
+        free_change(tails, kept->change);
+    }
 }
 
 static void forget_changes(struct log_tails *tails, struct tail_channel *channel)
@@ -182,6 +204,7 @@ struct log_tails *log_tails_new(void)
     list_init(&tails->changes);
     list_init(&tails->messages);
     map_init(&tails->channels, has_id);
+    map_init(&tails->kept, keeps_id);
     return tails;
 }
 
@@ -189,6 +212,7 @@ void log_tails_free(struct log_tails *tails)
 {
     log_tails_clear(tails);
     map_close(&tails->channels);
+    map_close(&tails->kept);
     free(tails);
 }
 
@@ -282,8 +306,10 @@ const struct channel_filter *partition_tail_filter(const struct partition_tail *
 static void keep_message(struct log_tails *tails, struct tail_change *change, const struct fed_message *message)
 {
     struct kept_message *kept = change->kept = mem_alloc(sizeof *kept + message->row.len);
-    *kept = (struct kept_message){.change = change, .arrived_ms = change->channel->tail->fed_ms, .message = *message};
+    *kept = (struct kept_message){.change = change, .message = *message};
     kept->message.row.ptr = memcpy(kept->row, message->row.ptr, message->row.len);
+    change->channel->rights_number = message->rights_number;
+    map_add(&tails->kept, map_hash(id_bytes(&change->message)), kept);
     list_add_tail(&tails->messages, &kept->link);
     tails->message_bytes += sizeof *kept + message->row.len;
     trim_messages(tails, INT64_MIN);
@@ -296,6 +322,7 @@ void partition_tail_add(struct partition_tail *tail, const struct news *news, co
     if (channel == NULL || !id_less(tail->end, news->change)) {
         return;
     }
+    forget_replaced(tails, news->message);
     if (tails->changes_len == TAIL_CHANGES_MAX) {
         forget_change(tails, container_of(list_pop(&tails->changes), struct tail_change, in_worker));
     }
@@ -409,7 +436,8 @@ static const struct tail_change *take_oldest(struct tail_change **next, size_t *
 static const struct fed_message *usable_message(const struct tail_change *change, const struct feed_reader *reader)
 {
     const bool is_usable = reader != NULL && change->kept != NULL && change->arrival > reader->held &&
-                           reader->now_ms - change->kept->arrived_ms < FED_MESSAGE_MS;
+                           change->kept->message.read_ms > reader->now_ms - FED_MESSAGE_MS &&
+                           change->kept->message.rights_number == change->channel->rights_number;
     return is_usable ? &change->kept->message : NULL;
 }
 

@@ -17,9 +17,9 @@ enum {
     TAIL_CHANGES_MAX = 16384,                /* of a worker; then the oldest is forgotten */
     TAIL_CHANNELS_MAX = 1 << 18,             /* of a worker; listeners of further ones scan the log */
     TAIL_IDLE_MS = 2 * LIMIT_STREAM_BEAT_MS, /* a channel stays for one or two such periods after its last read */
-    FED_MESSAGE_MS = 500,                    /* then streams fetch it, and so see a later deletion or loss of access */
-    FED_BYTES_MAX = 4 << 20,                 /* of a worker's messages; then the oldest is forgotten */
-    FEED_SILENT_MS = 3000                    /* a feed without a segment for so long may be behind */
+    FED_MESSAGE_MS = 500,    /* after the leader read it; then streams fetch it, and see later changes */
+    FED_BYTES_MAX = 4 << 20, /* of a worker's messages; then the oldest is forgotten */
+    FEED_SILENT_MS = 3000    /* a feed without a segment for so long may be behind */
 };
 
 struct partition_tail;
@@ -54,7 +54,7 @@ void partition_tail_start(struct partition_tail *tail, struct id newest);
 /* The channels to scan a local log for. */
 const struct channel_filter *partition_tail_filter(const struct partition_tail *tail);
 /* Moves the end to this change, unless it is there or further. No change of a followed channel lies between the two.
- * The message may be NULL, and is copied. */
+ * The message may be NULL, and is copied. It replaces the one that an earlier change has brought. */
 void partition_tail_add(struct partition_tail *tail, const struct news *news, const struct fed_message *message);
 /* The same without a change. */
 void partition_tail_advance(struct partition_tail *tail, struct id reached);

@@ -6,6 +6,7 @@
 
 enum {
     BLOCKS_FETCHED = 1000, /* from remote rows at once; further ones are looked up by author */
+    BLOCKS_FEW = 24,       /* see FILTER_ONE_BIT */
     BLOCKS_FILTERED = 60   /* with more, a filter has everybody */
 };
 
@@ -74,15 +75,21 @@ enum err blocks_list(struct query_context *ctx, struct bytes *out)
     return id_list_len(&list) > BLOCKS_FETCHED ? ERR_TOO_LARGE : OK;
 }
 
-static uint64_t filter_bit(struct id account)
+/* Up to BLOCKS_FEW users set three bits each: with five, about one other user in 100 matches. More users would fill the
+ * filter that way, so they set one bit each, and the filter has this flag. */
+#define FILTER_ONE_BIT (1ULL << 63)
+
+static uint64_t filter_bits(struct id account, bool has_one_bit)
 {
-    return (uint64_t)1 << map_hash(id_bytes(&account)) % 64;
+    const uint64_t hash = map_hash(id_bytes(&account)), first = 1ULL << hash % 63;
+    return has_one_bit ? first : first | 1ULL << (hash >> 16) % 63 | 1ULL << (hash >> 32) % 63;
 }
 
 enum err blocks_filter_load(struct rows *rows, struct id account, uint64_t *out)
 {
     struct walk walk = walk_of(rows, TABLE_BLOCKED, id_bytes(&account));
     struct bytes rest, value;
+    uint64_t of_few = 0, of_many = FILTER_ONE_BIT;
     *out = 0;
     for (int i = 0; i < BLOCKS_FILTERED; i++) {
         struct id other;
@@ -92,7 +99,9 @@ enum err blocks_filter_load(struct rows *rows, struct id account, uint64_t *out)
         }
         TRY(rest.len == sizeof other.b ? OK : ERR_CORRUPT);
         memcpy(other.b, rest.ptr, sizeof other.b);
-        *out |= filter_bit(other);
+        of_few |= filter_bits(other, false);
+        of_many |= filter_bits(other, true);
+        *out = i < BLOCKS_FEW ? of_few : of_many;
     }
     *out = UINT64_MAX;
     return OK;
@@ -100,7 +109,7 @@ enum err blocks_filter_load(struct rows *rows, struct id account, uint64_t *out)
 
 bool blocks_filter_has(uint64_t filter, struct id account)
 {
-    return (filter & filter_bit(account)) != 0;
+    return (filter_bits(account, (filter & FILTER_ONE_BIT) != 0) & ~filter) == 0;
 }
 
 enum err blocks_set(struct command_context *ctx, struct id account, struct id other, bool blocked)

@@ -4,14 +4,22 @@
 #include <stdlib.h>
 
 #include "actors/messages/log_feed.h"
+#include "node/base/map.h"
+#include "node/modules/remote_watch/followed.h"
 #include "node/modules/remote_watch/subscription.h"
+#include "node/time/stamp.h"
+
+enum { FOLLOWED_REPEAT_MS = 5000 /* for a new leader, and one that has missed it */ };
 
 struct feed_receiver {
     atomic_bool is_wanted;
     atomic_uint_fast64_t since[WATCH_SLOTS]; /* 0: the slot is not subscribed */
+    struct followed followed;
     /* The first worker's. Versions begin at random, because a leader may still have that of this node's last run. */
     uint64_t first_version, version;
     struct watch_slots slots;
+    int64_t aged_ms, followed_sent_ms;
+    uint64_t followed_sent; /* its hash */
 };
 
 struct worker_feeds {
@@ -47,7 +55,9 @@ static uint64_t subscribed_since(void *data, struct id channel)
         atomic_store(&receiver->is_wanted, true);
         worker_wake(&worker->node->workers[0].worker);
     }
-    return atomic_load(&receiver->since[watch_hash(worker->node, id_bytes(&channel)) % WATCH_SLOTS]);
+    const uint32_t hash = watch_hash(worker->node, id_bytes(&channel));
+    followed_add(&receiver->followed, hash);
+    return atomic_load(&receiver->since[hash % WATCH_SLOTS]);
 }
 
 uint64_t feed_arrivals(const struct node_worker *worker)
@@ -88,12 +98,34 @@ int64_t feeds_subscribe(struct node_worker *worker, const struct watch_slots *sl
     return (int64_t)receiver->version;
 }
 
+void feeds_renew_followed(struct node_worker *worker, struct buf *out)
+{
+    struct feed_receiver *receiver = receiver_of(worker->node);
+    const int64_t now_ms = worker->worker.now_ms;
+    if (receiver->version == 0) {
+        return;
+    }
+    if (now_ms - receiver->aged_ms >= TAIL_IDLE_MS) {
+        receiver->aged_ms = now_ms;
+        followed_age(&receiver->followed);
+    }
+    followed_pack(&receiver->followed, out);
+    const uint64_t hash = map_hash(buf_bytes(out));
+    if (hash == receiver->followed_sent && now_ms - receiver->followed_sent_ms < FOLLOWED_REPEAT_MS) {
+        out->len = 0;
+        return;
+    }
+    receiver->followed_sent = hash;
+    receiver->followed_sent_ms = now_ms;
+}
+
 /* ---- segments ---- */
 
 static void take_segment(struct node_worker *worker, struct bytes packed, uint64_t version)
 {
     struct feed_segment segment = {0};
     CHECK(field_unpack(feed_segment_fields, packed, &segment) == OK);
+    segment.age_ms = llabs(stamp_now(worker->node).now_ms - segment.read_ms); /* also large if clocks disagree */
     feed_take_segment(feeds_of(worker)->tails, &segment, version, worker->worker.now_ms);
 }
 

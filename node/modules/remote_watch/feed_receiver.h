@@ -21,6 +21,8 @@ uint64_t feed_arrivals(const struct node_worker *worker);
 bool feeds_are_newly_wanted(const struct node *node);
 /* Returns the version for a subscription to these slots; 0 if no stream has asked for a feed. */
 int64_t feeds_subscribe(struct node_worker *worker, const struct watch_slots *slots);
+/* For a renewal: fills the empty buffer with the followed channels (followed.h), unless the leaders have them. */
+void feeds_renew_followed(struct node_worker *worker, struct buf *out);
 /* Passes a leader's segment on. Do this before waking the watches. */
 void feeds_take(struct node_worker *worker, struct bytes segment, int64_t version);
 /* Segments of the partition may have been lost, so its streams scan until the feed resumes. */

@@ -5,8 +5,10 @@
 #include "node/core/damage.h"
 #include "node/core/snapshot.h"
 #include "node/exec/reads/cold_reads.h"
+#include "node/modules/remote_watch/followed.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
+#include "node/time/stamp.h"
 
 /* Feeds share a link with Raft. Beyond these bounds a subscriber gets less, and its streams fetch the rest. */
 enum {
@@ -17,7 +19,7 @@ enum {
 
 struct change {
     struct news news;
-    unsigned slot;
+    uint32_t hash; /* of the channel */
     bool was_read;
     size_t at, len; /* in scan.packed, with its message; 0 bytes: that cannot be sent */
 };
@@ -50,8 +52,7 @@ static bool read_changes(struct scan *scan)
         }
         for (size_t i = 0; i < batch.len; i++) {
             const uint32_t hash = watch_hash(scan->worker->node, id_bytes(&batch.changes[i].channel));
-            buf_add(&scan->changes, &(struct change){.news = batch.changes[i], .slot = hash % WATCH_SLOTS},
-                    sizeof(struct change));
+            buf_add(&scan->changes, &(struct change){.news = batch.changes[i], .hash = hash}, sizeof(struct change));
         }
         scan->segment.reached = batch.reached;
     }
@@ -89,14 +90,15 @@ static bool select_changes(struct scan *scan, const struct subscriber *to, struc
     struct change *changes = (struct change *)(void *)scan->changes.ptr;
     for (size_t i = 0; i < scan->changes.len / sizeof *changes; i++) {
         const size_t used = to->segments.len + out->len;
-        if (!set_has(to->slots.bits, changes[i].slot)) {
+        if (!set_has(to->slots.bits, changes[i].hash % WATCH_SLOTS)) {
             continue;
         }
         if (used >= SEGMENTS_BYTES_MAX ||
             (out->len == 0 && !peers_have_room(scan->worker, to->replica, PEERS_BACKGROUND))) {
             return false;
         }
-        const struct bytes whole = used < MESSAGES_BYTES ? with_message(scan, &changes[i]) : BYTES_NONE;
+        const bool gets_message = used < MESSAGES_BYTES && followed_has(buf_bytes(&to->followed), changes[i].hash);
+        const struct bytes whole = gets_message ? with_message(scan, &changes[i]) : BYTES_NONE;
         if (whole.len > 0) {
             buf_add_bytes(out, whole);
         } else {
@@ -147,6 +149,7 @@ void feed_advance(struct node_worker *worker, unsigned partition, struct feed_po
     struct scan scan = {.worker = worker,
                         .segment = {.partition = partition, .term = (int64_t)term, .after = position->reached}};
     struct buf changes = {0};
+    scan.segment.read_ms = stamp_now(worker->node).now_ms;
     (void)cold_begin(worker, &scan.cold);
     if (may_read(worker->node) && snapshot_renew(worker) == OK && !partition_is_remote(led)) {
         scan.rows = cold_rows(worker, &scan.cold, partition, snapshot_rows(worker, partition));

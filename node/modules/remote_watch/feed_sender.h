@@ -12,6 +12,7 @@ struct subscriber {
     int64_t version; /* of its subscription; 0: it gets bare touches */
     uint8_t partitions[PARTITION_SET_BYTES];
     struct watch_slots slots;
+    struct buf followed; /* the channels whose messages it gets (followed.h) */
     bool wants_position; /* it gets segments that have no changes, too */
     struct buf segments; /* for its next PEER_TOUCHED */
 };

@@ -5,6 +5,7 @@
 #include "node/core/identity.h"
 #include "node/exec/reads/watch.h"
 #include "node/modules/remote_watch/feed_receiver.h"
+#include "node/modules/remote_watch/followed.h"
 #include "node/modules/remote_watch/subscription.h"
 #include "node/partition/partition.h"
 #include "node/peers/bodies.h"
@@ -17,7 +18,8 @@ enum { SWEEP_MS = 5000 /* a slot stays subscribed for one or two such periods af
 
 const struct field subscribe_body_fields[] = {FIELD_BLOB(1, subscribe_body, partitions, PARTITION_SET_BYTES),
                                               FIELD_BLOB(2, subscribe_body, slots, sizeof(struct watch_slots)),
-                                              FIELD_INT(3, subscribe_body, version, 0, INT64_MAX, 0), FIELDS_END};
+                                              FIELD_INT(3, subscribe_body, version, 0, INT64_MAX, 0),
+                                              FIELD_BLOB(4, subscribe_body, followed, FOLLOWED_BYTES_MAX), FIELDS_END};
 const struct field touched_body_fields[] = {
     FIELD_INT(1, touched_body, number, 0, INT64_MAX, 0),
     FIELD_BLOB(2, touched_body, hashes, INT32_MAX),
@@ -89,7 +91,7 @@ static bool note_slots(struct node *node, struct subscription *subscription, boo
     return added;
 }
 
-static void subscribe(struct node_worker *worker, const struct subscription *subscription)
+static void subscribe(struct node_worker *worker, const struct subscription *subscription, struct bytes followed)
 {
     static const struct watch_slots none;
     const struct node *node = worker->node;
@@ -115,7 +117,8 @@ static void subscribe(struct node_worker *worker, const struct subscription *sub
     body_pack(&body, subscribe_body_fields,
               &(struct subscribe_body){.partitions = bytes_of(partitions, (node->partitions_len + 7) / 8),
                                        .slots = bytes_of(subscription->slots.bits, sizeof subscription->slots.bits),
-                                       .version = version});
+                                       .version = version,
+                                       .followed = followed});
     for (size_t i = 0; i < len; i++) {
         (void)peers_send(worker, leaders[i], PEER_SUBSCRIBE, buf_bytes(&body));
     }
@@ -149,7 +152,7 @@ static void remote_watch_tick(struct node_worker *worker)
     bool sweeps = !was_active || now_ms - subscription->swept_ms >= SWEEP_MS;
     subscription->swept_ms = sweeps ? now_ms : subscription->swept_ms;
     if (note_slots(node, subscription, sweeps) || changed || feeds_are_newly_wanted(node)) {
-        subscribe(worker, subscription);
+        subscribe(worker, subscription, BYTES_NONE);
     }
     if (changed) {
         watch_wake_remote(worker, BYTES_NONE, BYTES_NONE, NULL);
@@ -160,7 +163,10 @@ static void renew_subscription(struct node_worker *worker)
 {
     const struct subscription *subscription = subscription_of(worker->node);
     if (subscription->is_active && renewals_are_due(worker)) {
-        subscribe(worker, subscription);
+        struct buf followed = {0};
+        feeds_renew_followed(worker, &followed);
+        subscribe(worker, subscription, buf_bytes(&followed));
+        buf_free(&followed);
     }
 }
 

@@ -21,7 +21,8 @@ extern struct module remote_watch_module, touch_feed_module;
 struct subscribe_body {
     struct fieldset set;
     struct bytes partitions, slots;
-    int64_t version; /* since protocol 8: rises when the slots change; 0: the node wants no feeds */
+    int64_t version;       /* since protocol 8: rises when the slots change; 0: the node wants no feeds */
+    struct bytes followed; /* since protocol 8: see followed.h; empty: unchanged */
 };
 struct touched_body {
     struct fieldset set;

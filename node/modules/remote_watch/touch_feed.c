@@ -150,6 +150,7 @@ static struct subscriber *place_of(struct node_worker *worker, uint64_t replica)
         unused = each->replica == 0 && unused == NULL ? each : unused;
     }
     if (unused != NULL) {
+        buf_free(&unused->followed);
         *unused = (struct subscriber){.replica = replica, .number = (int64_t)(random_u64(&worker->worker.random) >> 2)};
     }
     return unused;
@@ -212,6 +213,10 @@ static void take_subscription(struct node_worker *worker, uint64_t by, struct by
     /* Subscriptions can overtake each other on a detour, and interrupt a feed. A gap tells the subscriber. */
     subscriber->number += subscriber->version != 0 && (has_new_partitions || body.version < subscriber->version);
     subscriber->version = body.version;
+    if (body.followed.len > 0) {
+        subscriber->followed.len = 0;
+        buf_add_bytes(&subscriber->followed, body.followed);
+    }
     send_positions(worker, subscriber, bytes_of(slots.bits, has_new_slots ? sizeof slots.bits : 0));
 }
 
@@ -243,7 +248,11 @@ static void end_subscriptions(struct node_worker *worker)
 
 static void feed_free(void *state)
 {
-    buf_free(&((struct touch_feed *)state)->touches);
+    struct touch_feed *feed = state;
+    for (size_t i = 0; i < LIMIT_PEERS; i++) {
+        buf_free(&feed->subscribers[i].followed);
+    }
+    buf_free(&feed->touches);
     free(state);
 }
 

@@ -178,6 +178,56 @@ def test_an_event_of_an_account_takes_two_round_trips(stack, gateway, event):
     assert increase(gateway, ROUND_TRIPS, cause) == 2
 
 
+def test_watches_in_the_same_slots_bring_no_texts(stack, gateway):
+    """The node watches 3,000 ids, and so about half of the slots."""
+    posts, sent = 200, "belfry_peer_sent_bytes_total"
+    ada = User(gateway.storage)
+    community = Community(ada)
+    channels = [community.channel(f"c{number}") for number in range(posts)]
+    listener = Listener(stack, gateway, ada, [community.general])
+    for stream in range(30):
+        Listener(stack, gateway, ada, [f"{ada.id[:-4]}{100 * stream + number:04x}" for number in range(100)])
+    warm_up(ada, [community.general], [listener])
+    before = gateway.storage.metrics().total(sent, type="touched")
+    for channel in channels:
+        ada.say(channel, LARGE)
+    assert gateway.storage.metrics().total(sent, type="touched") - before < 0.08 * posts * len(LARGE)
+    assert is_fed(gateway, ada, community.general, [listener])
+
+
+def test_a_listener_without_access_fetches_no_text(stack, gateway):
+    ada, eve = User(gateway.storage), User(gateway.storage)
+    channel = Community(ada, eve).channel("secret", private=True)
+    listener = Listener(stack, gateway, eve, [channel, ada.id])
+    warm_up(ada, [ada.id], [listener])
+    before = gateway.storage.metrics().total("belfry_peer_sent_bytes_total", type="fetch_reply")
+    for _ in range(CHANGES):
+        ada.say(channel, LARGE)
+        ada.say(ada.id, "end")
+        assert listener.texts_before("end") == []
+    fetched = gateway.storage.metrics().total("belfry_peer_sent_bytes_total", type="fetch_reply") - before
+    assert 0 < fetched < 3 * len(LARGE)
+
+
+def test_blocks_of_others_need_no_round_trips(stack, gateway):
+    ada, *readers = [User(gateway.storage) for _ in range(1 + LISTENERS)]
+    authors = [User(gateway.storage) for _ in range(40)]
+    channel = Community(ada, *readers, *authors).general
+    for reader in readers:
+        for _ in range(5):
+            reader.call(204, "PUT", f"/users/{User(gateway.storage).name}/block")
+    settle(gateway)
+    listeners = [Listener(stack, gateway, reader, [channel]) for reader in readers]
+    warm_up(ada, [channel], listeners)
+
+    def post():
+        for author in authors:
+            author.say(channel, "new")
+            assert all(listener.texts(1) == ["new"] for listener in listeners)
+
+    assert increase(gateway, ROUND_TRIPS, post) <= ROUND_TRIPS_OF_CHANGE * len(authors)
+
+
 # ---- permissions and blocks ----
 
 @pytest.mark.parametrize("loss", ("ban", "removal", "override", "role", "block"))
@@ -204,6 +254,20 @@ def test_nothing_arrives_after_a_loss_of_access(stack, gateway, loss):
     assert leaves.texts_before("end") == []
 
 
+def test_blocks_hold_however_many_there_are(stack, gateway):
+    """The stream's filter of blocks changes its form at 25, and has everybody from 60."""
+    ada, eve, *authors = [User(gateway.storage) for _ in range(2 + 62)]
+    channel = Community(ada, eve, *authors).general
+    listener = Listener(stack, gateway, eve, [channel])
+    warm_up(ada, [channel], [listener])
+    for author in authors:
+        eve.call(204, "PUT", f"/users/{author.name}/block")
+        for each in authors[0], author:
+            each.say(channel, "blocked")
+        ada.say(channel, "end")
+        assert listener.texts_before("end") == []
+
+
 def test_a_slow_client_gets_its_backlog_by_todays_permissions(stack, gateway):
     """The messages were posted while it had access, and the node still has them from the feed."""
     ada, eve = User(gateway.storage), User(gateway.storage)
@@ -221,6 +285,24 @@ def test_a_slow_client_gets_its_backlog_by_todays_permissions(stack, gateway):
     assert set(slow.texts_before("end")) == {LARGE}
     with pytest.raises(TimeoutError):
         slow.next()
+
+
+@pytest.mark.parametrize("change", ("ban", "deletion", "edit"))
+def test_a_message_that_was_long_on_its_way_is_read_again(stack, gateway, change):
+    ada, eve = User(gateway.storage), User(gateway.storage)
+    community = Community(ada, eve)
+    listener = Listener(stack, gateway, eve, [community.general, ada.id])
+    warm_up(ada, [community.general, ada.id], [listener])
+    gateway.halt()
+    message = ada.say(community.general, "secret")
+    {"ban": lambda: community.ban(eve),
+     "deletion": lambda: ada.call(204, "DELETE", path_of(message)),
+     "edit": lambda: ada.call(200, "PATCH", path_of(message), {"text": "edited"})}[change]()
+    time.sleep(1)
+    gateway.go_on()
+    time.sleep(1)
+    ada.say(ada.id, "end")
+    assert "secret" not in list(iter(lambda: listener.next()[1].get("text"), "end"))
 
 
 # ---- interruptions ----
