@@ -224,8 +224,19 @@ enum err partition_open(struct partition *partition, const struct raft_group_sta
     return OK;
 }
 
+/* Commands that were still waiting, for example for their pages, when the worker had its last turn. */
+static void drop_mail(struct partition *partition)
+{
+    for (struct actor *actor; (actor = actors_next(&partition->run_queue)) != NULL;) {
+        while (actor_has_mail(actor)) {
+            submission_free(container_of(actor_pop(&partition->home->actors, actor), struct submission, mail));
+        }
+    }
+}
+
 void partition_close(struct partition *partition)
 {
+    drop_mail(partition);
     for (size_t i = 0; i < PARTITION_PROPOSALS; i++) {
         if (partition->proposals[i] != NULL) {
             submission_free(partition->proposals[i]); /* in the log and not applied: the next start applies it */
