@@ -95,9 +95,6 @@ class ColdBelfry(ColdSystem):
     def state_bytes(self) -> int:
         return self.belfry.state_file().stat().st_size
 
-    def free_bytes(self) -> float:
-        return self.state_bytes() - self.nodes[0].metric("belfry_state_used_bytes")
-
     def stop(self) -> None:
         self.nodes[0].stop()
 
@@ -137,7 +134,8 @@ class ColdBelfry(ColdSystem):
         tokens = seed.tokens([port], [f"user{n}" for n in range(self.size.accounts)])
         writes = [dataclasses.replace(post("/v1/reminders", token, body), idempotency_key=KEY)
                   for token in random.Random(2).sample(tokens, len(tokens))]
-        self.stop()  # or the sign-ins' rows would still be in the node's own memory
-        self.start()
+        # Free pages would hide the file's growth. The restart also takes the sign-ins' rows out of the node's memory.
+        self.command(0, "compact")
+        self.wait_ready(0)
         return lambda seconds: loads.generate(self.trial.options.binary, "http", {port: writes}, seconds,
                                               WRITERS).succeeded

@@ -105,15 +105,13 @@ def writes(trial: Trial) -> Figures:
         write = system.prepare_writes()
         system.make_cold()
         size, hot = system.state_bytes(), HotUser(system.connect_hot_user)
-        free = system.free_bytes()
         with hot.sending(), system.disks[0].metered() as reads:
             count = write(trial.seconds)
         growth = system.state_bytes() - size
     yield "cold writes/s", count / trial.seconds
     yield "cold writes: disk reads for each", reads.count / count
     yield "cold writes: growth of the file, MB", growth / 1e6
-    yield "cold writes: free pages at the start, MB", free / 1e6
-    yield "cold writes: growth of the state for each, bytes", (free + growth) / count
+    yield "cold writes: growth of the state for each, bytes", growth / count
     yield "cold writes: reads in flight (read time over elapsed)", reads.in_flight
     yield from hot.figures("cold writes")
 

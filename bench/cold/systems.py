@@ -69,10 +69,6 @@ class ColdSystem(abc.ABC):
     def state_bytes(self) -> int:
         """Of the first server, without its log."""
 
-    def free_bytes(self) -> float:
-        """The part of state_bytes() that writes use up before it grows."""
-        return 0
-
     @abc.abstractmethod
     def stop(self) -> None:
         """Stops the first server gracefully."""

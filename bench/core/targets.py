@@ -132,7 +132,7 @@ TARGETS = [
         ("most faults of a state writer during a hot write", 250, 100))),
     Target("firing: time, s", BASELINE, 1.1),
     Target("cold writes/s", BASELINE, 1 - NOISE, goal=1.4),
-    Target("cold writes: growth of the state for each, bytes", BASELINE, 1.5),
+    Target("cold writes: growth of the file, MB", BASELINE, 1.5),
     *(Target(f"cold writes: hot write {figure}, ms", BASELINE, 0.5, gain_over="0.7.0") for figure in ("p50", "p99")),
     Target("cold writes: hot write p??, ms", "PostgreSQL", goal=1),
     Target("cold writes/s", "PostgreSQL", goal=1),
