@@ -65,18 +65,23 @@ def test_pages_of_messages_end_by_bytes(node):
     assert len(set(ids(bounded_pages(ada, "/topics/large/messages?")))) == 35
 
 
+def moved_queries(node):
+    """A gateway sends a query for one partition to its holder."""
+    return sum(each.metric("belfry_queries_moved_total") for each in {node, node.holder})
+
+
 def test_a_query_that_reads_much_leaves_the_worker(node):
     ada = User(node)
     wanted = remind(ada, 1, due_at="2090-01-01")
     remind(ada, 60, content="x" * 65000, due_at="2095-01-01", assignee=ada.name)
     login = Product(node.tasks_port).post("/users/login", {"email": ada.name, "password": PASSWORD}).json
     settle(node)
-    before = node.metric("belfry_queries_moved_total")
+    before = moved_queries(node)
     assert len(ada.get("/reminders?limit=10")["items"]) == 10
-    assert node.metric("belfry_queries_moved_total") == before
+    assert moved_queries(node) == before
     assert ids(ada.get("/reminders?due_before=2091-01-01T00:00:00Z")["items"]) == wanted
     assert len(Product(node.tasks_port, login["token"]).get("/users/" + login["user"]["_id"]).json["tasks"]) == 60
-    assert node.metric("belfry_queries_moved_total") == before + 2
+    assert moved_queries(node) == before + 2
 
 
 def test_a_cold_scan_is_not_repeated_for_each_page(tmp_path):
