@@ -27,14 +27,22 @@ def prepare(node):
                    f"STALL_STATE={node.dir}/stall", f"STALL_CHECKPOINT={node.dir}/late"]
 
 
+def create_cold(owner):
+    """A repeat reads the reminder in its reducer. A change would read it earlier, and so load it without a preload."""
+    return owner.post("/v1/reminders", {"title": "old", "content": COLD_VALUE}, headers={"Idempotency-Key": "old"})
+
+
 def make_cold(target, nodes):
-    """Returns the path of a reminder whose pages stay on the disk, and its owner."""
-    owner = nodes[0].signup("owner")
-    path = "/v1/reminders/" + ok(create(owner, "old", content=COLD_VALUE))["id"]
+    """Returns the owner of a reminder whose pages stay on the disk."""
+    owner, other = nodes[0].signup("owner"), nodes[0].signup("other")
+    ok(create_cold(owner))
     settle(target)
     for node in nodes:
         wait("the state is partly on disk", lambda: node.metric("belfry_state_partly_on_disk") == 1)
-    return path, owner
+    # The metric is the first worker's. Another one begins to guard its reads at its own next tick.
+    wait("the partition's worker guards its reads",
+         lambda: ok(create(other, COLD)) and any(node.metric(PRELOADS) for node in nodes))
+    return owner
 
 
 @pytest.fixture
@@ -43,7 +51,7 @@ def node():
         prepare(node)
         node.start()
         node.ada, node.bob = node.signup("ada"), node.signup("bob")
-        node.cold_path, node.owner = make_cold(node, [node])
+        node.owner = make_cold(node, [node])
         yield node
 
 
@@ -87,10 +95,10 @@ def created(client):
 def test_a_write_in_memory_passes_a_cold_one(node):
     before = node.metric(PRELOADS)
     with held(node) as start:
-        deletion = start(node.owner.delete, node.cold_path)
+        repeat = start(create_cold, node.owner)
         ok(create(node.bob, "hot"))
-        assert not deletion.done() and node.metric(WAITING) == 1
-    assert deletion.result().status == 204
+        assert not repeat.done() and node.metric(WAITING) == 1
+    assert ok(repeat.result())["content"] == COLD_VALUE
     assert node.metric(PRELOADS) == before + 1 and node.metric(WAITING) == 0
 
 
