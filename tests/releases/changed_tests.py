@@ -51,7 +51,8 @@ def changed_tests(tree: Path, tests: set[str], next_tree: Path, next_tests: set[
             selectors[suite] = [suite]
             continue
         functions = {test: test.partition("[")[0] for test in tests if test.startswith(suite + "::")}
-        if chosen := {function for test, function in functions.items()
+        # The tests of a class share a node, and some need what earlier ones have left. So the whole class runs.
+        if chosen := {"::".join(function.split("::")[:2]) for test, function in functions.items()
                       if test not in next_tests or function.rpartition("::")[2] in names}:
             selectors[suite] = sorted(chosen)
     return selectors

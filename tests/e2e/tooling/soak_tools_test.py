@@ -56,7 +56,7 @@ TESTS = {"s::Lists::test_add", "s::test_get[1]", "s::test_get[2]"}
 
 @pytest.mark.parametrize("old, new, dropped, expected", [
     ("import Node", 'import Node, wait  # a comment\n"A docstring."\ndef test_new(): pass', "", {}),
-    ("== 1", "> 0", "", {"s": ["s::Lists::test_add"]}),
+    ("== 1", "> 0", "", {"s": ["s::Lists"]}),
     ("def test_get", "@slow\ndef test_get", "", {"s": ["s::test_get"]}),
     ("", "", "s::test_get[2]", {"s": ["s::test_get"]}),
     ("return 1", "return 2", "", {"s": ["s"]}),
