@@ -32,6 +32,8 @@ void batch_size_note_pages(struct batch_size *size, uint64_t pages, int64_t now_
 {
     if (pages > 0) {
         size->cold_until_ms = now_ms + COLD_MS;
+    } else {
+        size->warm_until_ms = now_ms + COLD_MS;
     }
     size->most_pages = MAX(size->most_pages, pages);
     if (pages > TOO_MANY_PAGES && size->items > 0 && now_ms >= size->shrunk_until_ms) {
@@ -54,4 +56,9 @@ void batch_size_note_end(struct batch_size *size, bool is_full, int64_t now_ms)
 bool batch_size_is_cold(const struct batch_size *size, int64_t now_ms)
 {
     return now_ms < size->cold_until_ms;
+}
+
+bool batch_size_is_warm(const struct batch_size *size, int64_t now_ms)
+{
+    return now_ms < size->warm_until_ms && !batch_size_is_cold(size, now_ms);
 }

@@ -21,7 +21,7 @@ struct batch_size {
     int64_t burst_until_ms;  /* a later command begins a new burst */
     int64_t steady_until_ms; /* until then the size does not grow or halve */
     int64_t shrunk_until_ms; /* until then other replicas may report the command that has shrunk it */
-    int64_t cold_until_ms;
+    int64_t cold_until_ms, warm_until_ms;
 };
 
 unsigned batch_size_next(struct batch_size *size, int64_t now_ms);
@@ -31,5 +31,7 @@ void batch_size_note_pages(struct batch_size *size, uint64_t pages, int64_t now_
 void batch_size_note_end(struct batch_size *size, bool is_full, int64_t now_ms);
 /* Whether a replica has read any page for these commands within the last second. */
 bool batch_size_is_cold(const struct batch_size *size, int64_t now_ms);
+/* Whether such commands have run within the last second, and none has read a page. Before a burst it is neither. */
+bool batch_size_is_warm(const struct batch_size *size, int64_t now_ms);
 
 #endif

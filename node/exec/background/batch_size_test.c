@@ -91,11 +91,26 @@ static void test_costly_items_shrink_it_once_for_all_replicas(void **state)
     assert_int_equal(batch_size_next(&size, now_ms + 200), 1);
 }
 
+static void test_it_is_warm_only_while_commands_read_nothing(void **state)
+{
+    (void)state;
+    assert_false(batch_size_is_warm(&size, now_ms));
+    (void)run(COMMAND_MS, true, 0);
+    assert_true(batch_size_is_warm(&size, now_ms));
+    batch_size_note_pages(&size, 1, now_ms);
+    (void)run(900, true, 0);
+    assert_false(batch_size_is_warm(&size, now_ms));
+    (void)run(200, true, 0);
+    assert_true(batch_size_is_warm(&size, now_ms));
+    assert_false(batch_size_is_warm(&size, now_ms + 1000));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_a_backlog_in_memory_gets_the_full_size, reset),
         cmocka_unit_test_setup(test_a_cold_backlog_stays_within_its_pages, reset),
+        cmocka_unit_test_setup(test_it_is_warm_only_while_commands_read_nothing, reset),
         cmocka_unit_test_setup(test_a_new_burst_begins_small, reset),
         cmocka_unit_test_setup(test_work_that_has_caught_up_returns_to_the_base, reset),
         cmocka_unit_test_setup(test_one_costly_command_takes_the_growth_back, reset),

@@ -88,6 +88,17 @@ bool batch_sizes_note_end(const struct node *node, struct batch_key key, bool is
     return is_cold;
 }
 
+bool batch_sizes_is_warm(const struct node *node, struct batch_key key)
+{
+    const struct batch_size *size = lock_size(node, key);
+    if (size == NULL) {
+        return false;
+    }
+    const bool is_warm = batch_size_is_warm(size, clock_boot_ms(node->clock));
+    unlock(node);
+    return is_warm;
+}
+
 static void *create(struct node *node)
 {
     struct batch_sizes *sizes = mem_zalloc(sizeof *sizes);

@@ -18,6 +18,7 @@ unsigned batch_sizes_next(const struct node *node, struct batch_key key);
 void batch_sizes_note_pages(const struct node *node, struct batch_key key, uint64_t pages);
 /* Returns whether a replica has lately read pages for such commands. */
 bool batch_sizes_note_end(const struct node *node, struct batch_key key, bool is_full);
+bool batch_sizes_is_warm(const struct node *node, struct batch_key key);
 
 extern struct module batch_sizes_module;
 

@@ -185,11 +185,11 @@ void cold_replicas_note_applied(const struct node *node, unsigned partition, str
     const struct batch_key key = {partition, command_kind(payload), command_op(payload)->tag};
     replicas->has_applied = true;
     pages += atomic_exchange(&replicas->rehearsed_pages[partition], 0);
+    batch_sizes_note_pages(node, key, pages);
     if (pages == 0) {
         return;
     }
     atomic_fetch_add(&replicas->pages_total, pages);
-    batch_sizes_note_pages(node, key, pages);
     const struct cost_item cost = {body_all(cost_fields), partition, key.kind, key.op, (int64_t)pages};
     lock(replicas);
     if (replicas->costs.len < COSTS_BYTES_MAX) {

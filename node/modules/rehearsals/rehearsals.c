@@ -13,6 +13,7 @@
 #include "node/core/crash_file.h"
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
+#include "node/exec/background/batch_sizes.h"
 #include "node/exec/background/cold_replicas.h"
 #include "node/exec/reads/cold_reads.h"
 #include "node/loop/job_pool.h"
@@ -250,6 +251,15 @@ static bool is_preloaded(const struct partition *partition, uint64_t index)
     return submission != NULL && submission->preload == PRELOAD_DONE && !apply_erases_expired(index);
 }
 
+static bool is_wanted(const struct rehearsals *rehearsals, unsigned partition, const struct apply_entry *entry)
+{
+    if (!is_background(rehearsals->node, entry)) {
+        return has_credits(rehearsals);
+    }
+    const struct batch_key key = {partition, command_kind(entry->payload), command_op(entry->payload)->tag};
+    return !batch_sizes_is_warm(rehearsals->node, key);
+}
+
 void rehearsals_submit(struct node *node, const struct list *batches)
 {
     struct rehearsals *rehearsals = module_state(node, &rehearsals_module);
@@ -260,7 +270,7 @@ void rehearsals_submit(struct node *node, const struct list *batches)
         const struct apply_batch *batch = container_of(link, struct apply_batch, link);
         for (size_t i = 0; i < batch->len; i++) {
             const struct apply_entry *entry = &batch->entries[i];
-            if ((has_credits(rehearsals) || is_background(node, entry)) &&
+            if (is_wanted(rehearsals, batch->group, entry) &&
                 !is_preloaded(&node->partitions[batch->group], entry->index)) {
                 submit_entry(rehearsals, batch->group, entry);
             }

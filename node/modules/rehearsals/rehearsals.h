@@ -4,7 +4,8 @@
  * the job pool also runs each waiting command against a snapshot, and discards its writes and its outcome. Such a
  * rehearsal reads nearly the pages that the command will need, and several run concurrently.
  *
- * Background commands (struct op_background) are rehearsed whenever the state is partly on disk.
+ * Background commands (struct op_background) come in bursts, so while the state is partly on disk they are rehearsed
+ * from the first one on, until they prove to read no pages. Otherwise one cold page would double the work of all jobs.
  *
  * A rehearsal only fills the page cache: no entry waits for it or reads its result, and any may be left out. Its
  * snapshot lacks the entries that wait before it, so a crash in it proves nothing about the entry. It ends rehearsals

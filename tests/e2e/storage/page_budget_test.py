@@ -126,6 +126,19 @@ def test_a_backlog_in_memory_gets_large_commands(node):
     assert 30 < commands(node, "queue", "do_ring") < 400  # at the size of a cold one they would be 3,750
 
 
+@pytest.mark.parametrize("faults, is_rehearsed", [("sweeps", False), ("1", True)])
+def test_a_backlog_is_rehearsed_only_while_it_reads_pages(node, faults, is_rehearsed):
+    """The state is partly on disk in both cases, but with `sweeps` no reminder is."""
+    node.prefix = ["env", "REHEARSE=" + faults]
+    add_reminders(node.start().signup("ada"), 10 * EACH, due_at=date_in(node, hours=1))
+    settle(node)
+    before = node.metric("belfry_state_rehearsals_total")
+    advance(node, hours=2)
+    settle(node, 120)
+    firings, rehearsals = commands(node, "reminders", "do_fire"), node.metric("belfry_state_rehearsals_total") - before
+    assert firings >= 20 and (rehearsals >= firings / 2 if is_rehearsed else rehearsals <= firings / 4)
+
+
 @contextlib.contextmanager
 def writing(client):
     """Sends one write after the other, and all must succeed."""
