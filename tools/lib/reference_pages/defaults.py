@@ -56,6 +56,8 @@ BEHAVIOURS = [
      "links nothing", EARLIER_SET],
     ["0.8", f"a fork into a {FULL_TOPIC} whose jobs may wait to fork too", "gets 422, or waits until `retention_ms`",
      "one branch at a time may fill twice the limit", EARLIER_SET],
+    ["0.8", "concurrent forks into a topic that has room for only some of them", "can all pass, and exceed the limit",
+     "each reserves its room first", EARLIER_SET],
     ["0.8", "a fork with several tenants, of which one is full", "waits for that tenant",
      "that tenant's children are `undeliverable`", EARLIER_SET],
 ]

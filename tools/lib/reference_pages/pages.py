@@ -14,6 +14,8 @@ from reference_pages.members import pages_with_tables
 from reference_pages.prose import item, page, quoted, sentence
 
 SECTION_METRICS_MIN = 4
+# --help names the first set that recommends a value. Later sets include it, so only defaults.md names the sets.
+WITH_DEFAULTS = re.compile(r"with `--defaults` \d+\.\d+")
 
 
 def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
@@ -26,7 +28,8 @@ def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
         notes.append(f"Default: `{default}`.")
     if text.endswith(" *"):
         notes.append("Reloadable.")
-    return item(" ".join([f"**`{flag}`**", sentence(quoted(explanation)), *notes]))
+    explanation = WITH_DEFAULTS.sub("with the [recommended defaults](defaults.md)", quoted(explanation))
+    return item(" ".join([f"**`{flag}`**", sentence(explanation), *notes]))
 
 
 def settings_page(binary: Path) -> str:
