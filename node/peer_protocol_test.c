@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "actors/messages/log_filter.h"
+#include "actors/messages/message_details.h"
 #include "actors/shared/part.h"
 #include "cluster/wire.h"
 #include "node/backup/backup_messages.h"
@@ -391,6 +392,7 @@ static void describe_touched(struct buf *out)
     buf_add(&bits, filter.bits, filter.len);
     add_example(out, "filter of a channel", &bits);
     add_table(out, "log scan", peer_table_log_scan);
+    add_table(out, "message details", message_details_fields);
     ADD_CONSTANT(out, PROBE_ACTIVITY);
 }
 

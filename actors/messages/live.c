@@ -6,8 +6,10 @@
 #include "actors/events/events.h"
 #include "actors/hint.h"
 #include "actors/messages/activity_stream.h"
+#include "actors/messages/log_feed.h"
 #include "actors/messages/log_reader.h"
 #include "actors/messages/lost_position.h"
+#include "actors/messages/message_details.h"
 #include "actors/messages/stream_scopes.h"
 #include "actors/messages/view.h"
 #include "node/base/event_list.h"
@@ -99,15 +101,17 @@ bool message_live_watches(const void *raw, size_t n, struct id *out)
 struct channel_place {
     struct id channel, from; /* it hears what is behind that */
     uint64_t rights_rose;    /* the space's number when the rights were looked up */
-    int64_t from_ms;
+    union {
+        int64_t from_ms;
+        int64_t members; /* with `was_denied`: the space had so many then; 0: unknown */
+    };
     unsigned rights;
     bool known;
     bool was_denied; /* at the last lookup, so its messages are not fetched ahead */
     bool is_in_scope;
 };
 struct place {
-    struct blocks blocks;             /* of this snapshot */
-    uint64_t blocks_filter;           /* takes its place if the account's rows are remote */
+    struct blocks blocks;             /* its rows are of this snapshot */
     uint64_t events;                  /* in the account's log */
     struct activity_lanes activities; /* in those of the account's partition */
     struct stream_scopes scopes;
@@ -118,12 +122,15 @@ struct place {
     bool has_activities; /* the partition has; until then cursors are as release 0.1.0 reads them */
     bool is_settled;     /* as in struct activity_reader */
     bool watches_spaces, wants_levels, rereads;
+    bool has_new_blocks; /* blocks.kept is not in the buffer yet (keep_blocks) */
     uint32_t partitions_len, channels_len;
+    uint32_t blocks_bytes;          /* in the buffer */
     struct id *at;                  /* for each partition */
     struct channel_place *channels; /* as they were asked for */
 };
 
-/* In the buffer lie the struct, the partitions' ids, the channels, the scopes' ids and the communities' ids. */
+/* In the buffer lie the struct, the partitions' ids, the channels, the scopes' ids, the blocked ids and the
+ * communities' ids. */
 static struct place *place_in(struct buf *buf)
 {
     struct place *place = (struct place *)(void *)buf->ptr;
@@ -131,7 +138,27 @@ static struct place *place_in(struct buf *buf)
     place->channels =
         (struct channel_place *)(void *)(buf->ptr + sizeof *place + place->partitions_len * sizeof(struct id));
     place->scopes.channels.ptr = (const uint8_t *)(place->channels + place->channels_len);
+    place->blocks.kept = bytes_of(place->scopes.channels.ptr + place->scopes.channels.len, place->blocks_bytes);
     return place;
+}
+
+/* Copies the blocked ids that this read has loaded into the buffer. The place may move in memory. */
+static struct place *keep_blocks(struct buf *kept, struct place *place)
+{
+    if (!place->has_new_blocks) {
+        return place;
+    }
+    const size_t blocks_at = (size_t)(place->scopes.channels.ptr - kept->ptr) + place->scopes.channels.len;
+    const size_t spaces_at = blocks_at + place->blocks_bytes;
+    struct buf rest = {0};
+    buf_add_bytes(&rest, place->blocks.kept);
+    buf_add(&rest, kept->ptr + spaces_at, kept->len - spaces_at);
+    place->blocks_bytes = (uint32_t)place->blocks.kept.len;
+    place->has_new_blocks = false;
+    kept->len = blocks_at;
+    buf_add_bytes(kept, buf_bytes(&rest));
+    buf_free(&rest);
+    return place_in(kept);
 }
 
 static struct id *find_partition(struct id *at, size_t len, unsigned partition)
@@ -399,7 +426,7 @@ static enum err add_activities(struct query_context *ctx, size_t room, struct bu
     struct activity_reader reader = {
         .lanes = place->activities, .unlisted = place->unlisted, .channels = place->scopes.channels};
     reader.wants_levels = place->wants_levels;
-    size_t spaces_at = (size_t)(reader.channels.ptr - kept->ptr) + reader.channels.len;
+    size_t spaces_at = (size_t)(place->blocks.kept.ptr - kept->ptr) + place->blocks.kept.len;
     buf_add(&reader.spaces, kept->ptr + spaces_at, kept->len - spaces_at);
     enum err err = out->len < room ? activity_stream_write(ctx, &reader, room - out->len, &events) : OK;
     err = err == OK ? copy_activities(ctx, place, buf_bytes(&events), out) : err;
@@ -429,6 +456,24 @@ static enum err tell_rights_number(struct query_context *ctx, struct rows *rows,
     memo_add(ctx->stream->memo, key, bytes_of(&number, sizeof number));
     CHECK(memo_find(ctx->stream->memo, key, out));
     return OK;
+}
+
+/* A join does not raise the space's number, so a refusal holds only while the members are as many, too. */
+static enum err note_denial(struct rows *rows, struct channel_place *channel)
+{
+    enum err err = rows_are_remote(rows)
+                       ? channel_rights_and_members(rows, channel->channel, &channel->rights_rose, &channel->members)
+                       : ERR_NOT_FOUND;
+    if (err != OK) {
+        channel->members = 0;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static bool is_still_denied(const struct channel_place *channel, const struct fed_message *fed)
+{
+    return channel->was_denied && channel->members > 0 && channel->members == fed->members &&
+           channel->rights_rose == fed->rights_number;
 }
 
 /* What the caller may do in the channel, in this snapshot. It is looked up anew when the space's number has risen; the
@@ -462,7 +507,7 @@ static enum err find_rights(struct query_context *ctx, struct rows *rows, struct
     if (err == OK && !told) {
         memo_add(ctx->stream->memo, id_pair_bytes(&key), bytes_of(&access.rights_rose, sizeof access.rights_rose));
     }
-    return err == ERR_NOT_FOUND ? OK : err;
+    return channel->was_denied ? note_denial(rows, channel) : err;
 }
 
 /* ---- a message as everybody sees it who has the same rights ---- */
@@ -556,23 +601,18 @@ static enum err find_text(struct query_context *ctx, struct rows *rows, const st
     return err;
 }
 
-static enum err is_blocked(struct query_context *ctx, const struct place *place, struct id author, bool *out)
-{
-    struct id account = ctx->caller.account;
-    return place->blocks_filter != 0 && blocks_filter_has(place->blocks_filter, author)
-               ? contact_blocks(ctx->rows(ctx, id_partition(account)), account, author, out)
-               : blocks_has(&place->blocks, author, out);
-}
-
-/* The shared text has no names of tagged channels, and a reader who blocks somebody counts other reactions. */
-static enum err view_text(struct query_context *ctx, struct rows *rows, const struct news *news, struct buf *out)
+/* The shared text has no names of tagged channels, and a reader who blocks somebody counts other reactions. `details`
+ * is used only with `fed`. */
+static enum err view_text(struct query_context *ctx, struct rows *rows, const struct place *place,
+                          const struct news *news, const struct fed_message *fed, const struct message_details *details,
+                          struct buf *out)
 {
     struct arena arena = {0};
-    struct message_viewer viewer;
+    struct message_viewer viewer = {.ctx = ctx, .blocks = place->blocks, .details = details};
     struct message message;
     struct bytes packed;
-    TRY(message_find(rows, news->channel, news->message, &message, &packed));
-    TRY(message_viewer_open(ctx, &viewer));
+    TRY(find_message(rows, news, fed, &message, &packed));
+    TRY(fed == NULL ? message_viewer_open(ctx, &viewer) : OK);
     viewer.arena = &arena;
     enum err err = message_view(&viewer, &message, &packed);
     err = err == OK ? field_json_from_pack(out, message_fields, packed) : err;
@@ -580,9 +620,14 @@ static enum err view_text(struct query_context *ctx, struct rows *rows, const st
     return err;
 }
 
+static bool blocks_somebody(const struct place *place)
+{
+    return place->blocks.rows != NULL || place->blocks.kept.len > 0;
+}
+
 static bool needs_view(const struct place *place, const struct event_head *head)
 {
-    return head->has_tags || (head->has_reactions && (place->blocks.rows != NULL || place->blocks_filter != 0));
+    return head->has_tags || (head->has_reactions && blocks_somebody(place));
 }
 
 /* Finds the head and the text for this reader, if they may see the change. Else the head is all zero. */
@@ -615,16 +660,18 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
                          struct buf *out)
 {
     struct event_head head;
+    struct message_details details;
     struct bytes text = BYTES_NONE;
     bool blocked;
-    if (!channel->is_in_scope || memcmp(news->change.b, channel->from.b, sizeof channel->from.b) <= 0) {
+    if (!channel->is_in_scope || memcmp(news->change.b, channel->from.b, sizeof channel->from.b) <= 0 ||
+        (fed != NULL && is_still_denied(channel, fed))) {
         return OK;
     }
     bool uses_feed = fed != NULL && !place->rereads && !id_less(fed->as_of, place->fetched) && channel->known &&
                      channel->rights_rose == fed->rights_number;
     if (uses_feed) {
         TRY(find_own_text(ctx, rows, channel, news, fed, &head, &text));
-        uses_feed = !needs_view(place, &head);
+        uses_feed = !needs_view(place, &head) || (!head.has_tags && message_details_unpack(fed, &details));
     }
     if (!uses_feed) {
         if (fed != NULL && !channel->was_denied) {
@@ -640,7 +687,7 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
         return OK;
     }
     bool own = id_eq(head.author, ctx->caller.account);
-    TRY(is_blocked(ctx, place, head.author, &blocked));
+    TRY(blocks_has_kept(ctx, &place->blocks, head.author, &blocked));
     if (head.is_dropped_for_some) {
         struct message message;
         struct bytes packed;
@@ -651,7 +698,7 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
         const char *type = head.type == 'c' ? created : head.type == 'h' ? changed : deleted;
         size_t event = begin_event(ctx, place, type, out);
         if (needs_view(place, &head)) {
-            TRY(view_text(ctx, rows, news, out));
+            TRY(view_text(ctx, rows, place, news, fed, &details, out));
         } else {
             buf_add(out, text.ptr + sizeof head, text.len - sizeof head);
         }
@@ -731,6 +778,12 @@ static enum err find_news(struct query_context *ctx, const struct place *place, 
             request.channels[request.len++] = place->channels[i].channel;
         }
     }
+    const struct feed_reader *feeds = ctx->stream->feeds;
+    if (feeds != NULL && blocks_somebody(place) && !place->rereads && rows_are_remote(rows)) {
+        for (size_t i = 0; i < request.len; i++) { /* asking makes the node follow the id */
+            (void)feeds->subscribed_since(feeds->data, feed_reactions_id(request.channels[i]));
+        }
+    }
     return message_log_read(ctx, rows, &request, out);
 }
 
@@ -798,11 +851,9 @@ static enum err renew_blocks(struct query_context *ctx, struct place *place)
     if (!looks) {
         return OK;
     }
-    struct rows *rows = ctx->rows(ctx, id_partition(ctx->caller.account));
-    place->blocks.rows = NULL;
-    place->blocks_filter = 0;
-    return rows_are_remote(rows) ? blocks_filter_load(rows, ctx->caller.account, &place->blocks_filter)
-                                 : blocks_open(ctx, &place->blocks);
+    TRY(blocks_renew(ctx, &place->blocks));
+    place->has_new_blocks = place->blocks.kept.len > 0 || place->blocks_bytes > 0;
+    return OK;
 }
 
 static enum err read_on(struct query_context *ctx, size_t room, struct buf *out)
@@ -818,6 +869,7 @@ static enum err read_on(struct query_context *ctx, size_t room, struct buf *out)
         bool woken = (partitions >> id_partition(place->at[i]) % 64 & 1) != 0;
         TRY(woken ? read_partition(ctx, place, &place->at[i], room, out) : OK);
     }
+    place = keep_blocks(ctx->stream->place, place);
     TRY(for_account && place->scopes.reads_chats ? add_activities(ctx, room, out) : OK);
     place = place_in(ctx->stream->place);
     say_place(ctx, place, out);

@@ -1,6 +1,7 @@
 /* Encodes a feed's segments at the leader, and files them in a subscriber's tails. */
 #include "actors/messages/log_feed.h"
 
+#include "actors/messages/message_details.h"
 #include "actors/spaces/spaces.h"
 
 const struct field feed_change_fields[] = {FIELD_ID(1, feed_change, change, 0),
@@ -8,6 +9,8 @@ const struct field feed_change_fields[] = {FIELD_ID(1, feed_change, change, 0),
                                            FIELD_ID(3, feed_change, message, 0),
                                            FIELD_INT(4, feed_change, rights_number, 0, INT64_MAX, 0),
                                            FIELD_BLOB(5, feed_change, row, FEED_MESSAGE_BYTES_MAX),
+                                           FIELD_INT(6, feed_change, members, 0, INT64_MAX, 0),
+                                           FIELD_BLOB(7, feed_change, details, FEED_MESSAGE_BYTES_MAX),
                                            FIELDS_END};
 const struct field feed_segment_fields[] = {
     FIELD_INT(1, feed_segment, partition, 1, ID_PARTITION_MAX, 0),
@@ -34,19 +37,27 @@ static struct feed_change change_of(const struct news *news)
     return change;
 }
 
-bool feed_add_message(struct buf *changes, struct rows *rows, const struct news *news)
+bool feed_add_message(struct buf *changes, struct rows *rows, const struct news *news, bool wants_reactions)
 {
     struct feed_change change = change_of(news);
     const struct id_pair key = id_pair(news->channel, news->message);
     struct bytes row;
+    struct buf details = {0};
     uint64_t number;
-    if (channel_rights_number(rows, news->channel, &number) != OK ||
+    int64_t members;
+    if (channel_rights_and_members(rows, news->channel, &number, &members) != OK ||
         rows_get(rows, TABLE_MESSAGE, id_pair_bytes(&key), &row) != OK || row.len > FEED_MESSAGE_BYTES_MAX) {
         return false;
     }
     CHANGE_SET(rights_number, (int64_t)number);
     CHANGE_SET(row, row);
+    CHANGE_SET(members, members);
+    if (wants_reactions && message_details_add(&details, rows, row) == OK && details.len > 0 &&
+        row.len + details.len <= FEED_MESSAGE_BYTES_MAX) {
+        CHANGE_SET(details, buf_bytes(&details));
+    }
     field_objects_add(changes, feed_change_fields, &change);
+    buf_free(&details);
     return true;
 }
 
@@ -103,8 +114,12 @@ void feed_take_segment(struct log_tails *tails, const struct feed_segment *segme
             partition_tail_break(tail);
             return;
         }
-        const struct fed_message message = {segment->reached, (uint64_t)change.rights_number, change.row,
-                                            now_ms - segment->age_ms};
+        const struct fed_message message = {.as_of = segment->reached,
+                                            .rights_number = (uint64_t)change.rights_number,
+                                            .row = change.row,
+                                            .read_ms = now_ms - segment->age_ms,
+                                            .members = change.members,
+                                            .details = change.details};
         const struct id id = id_is_none(change.message) ? change.change : change.message;
         partition_tail_add(tail, &(struct news){change.change, change.channel, id},
                            change.row.len > 0 ? &message : NULL);

@@ -28,14 +28,24 @@ struct feed_change {
     struct id message;     /* none: the change creates it, and has its id */
     int64_t rights_number; /* with `row` */
     struct bytes row;      /* of the message; empty: streams fetch it */
+    int64_t members;       /* with `row` */
+    struct bytes details;  /* struct message_details; empty: streams that need them fetch the message */
 };
 extern const struct field feed_segment_fields[], feed_change_fields[];
+
+/* Only listeners who block somebody need to know who has reacted. They follow this id beside the channel's. It is part
+ * of the peer protocol. */
+static inline struct id feed_reactions_id(struct id channel)
+{
+    channel.b[0] ^= 0x80;
+    return channel;
+}
 
 /* ---- at the leader ---- */
 
 /* Appends the change with its message and the channel's rights number. Returns false, and appends nothing, if either
- * cannot be read or the message is too large. */
-bool feed_add_message(struct buf *changes, struct rows *rows, const struct news *news);
+ * cannot be read or the message is too large. With `wants_reactions`, a message with reactions gets its details. */
+bool feed_add_message(struct buf *changes, struct rows *rows, const struct news *news, bool wants_reactions);
 void feed_add_ids(struct buf *changes, const struct news *news);
 void feed_add_segment(struct buf *segments, struct feed_segment segment);
 

@@ -18,6 +18,7 @@ static struct {
     struct buf mentions; /* of the next post */
     unsigned message_reads;
     bool ignores_other_partitions;
+    bool is_touch_late; /* the stream is not woken for its account */
 } site;
 
 static struct rows *leader_rows(void)
@@ -74,6 +75,7 @@ static const char *hear(void)
     const struct feed_reader feeds = {
         .tails = site.tails, .visible = UINT64_MAX, .subscribed_since = always_subscribed};
     struct stream_memory stream = {.place = &site.place, .memo = &memo, .woken = UINT64_MAX, .feeds = &feeds};
+    stream.woken -= site.is_touch_late;
     id_format(site.wall, channel);
     world_look(&view, &site.world, site.reader, &arena);
     view.rows = &site.remote;
@@ -105,7 +107,7 @@ static void feed(bool with_messages)
     assert_int_equal(log_filter_scan(leader_rows(), site.position, NULL, CHANGE_BATCH_MAX, &batch), OK);
     for (size_t i = 0; i < batch.len; i++) {
         if (with_messages) {
-            assert_true(feed_add_message(&changes, leader_rows(), &batch.changes[i]));
+            assert_true(feed_add_message(&changes, leader_rows(), &batch.changes[i], true));
         } else {
             feed_add_ids(&changes, &batch.changes[i]);
         }
@@ -237,7 +239,8 @@ static void test_a_later_change_replaces_a_waiting_text(void **state)
     assert_int_equal(site.message_reads, 0);
 }
 
-/* A text with a channel's tag is read again for each reader. The wall ends with its owner's account. */
+/* A text with a channel's tag is read again for each reader. The wall ends with its owner's account.
+ */
 static void test_a_text_from_the_rows_needs_their_permissions(void **state)
 {
     struct bytes key = id_bytes(&site.wall), row;
@@ -252,6 +255,21 @@ static void test_a_text_from_the_rows_needs_their_permissions(void **state)
     assert_string_equal(hear(), "");
     assert_int_equal(rows_put(leader_rows(), TABLE_ACCOUNT, key, buf_bytes(&account)), OK);
     buf_free(&account);
+}
+
+static void test_an_unblock_holds_before_its_touch_arrives(void **state)
+{
+    const struct id_pair key = id_pair(site.reader, site.wall);
+    (void)state;
+    post("1");
+    feed(true);
+    assert_int_equal(rows_put(leader_rows(), TABLE_BLOCKED, id_pair_bytes(&key), BYTES_NONE), OK);
+    assert_string_equal(hear(), "");
+    assert_int_equal(rows_del(leader_rows(), TABLE_BLOCKED, id_pair_bytes(&key)), OK);
+    site.is_touch_late = true;
+    post("2");
+    feed(true);
+    assert_string_equal(hear(), "2");
 }
 
 static void test_a_malformed_segment_means_a_scan(void **state)
@@ -307,6 +325,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_permissions_from_the_rows_need_their_text, open_stream, tear_down),
         cmocka_unit_test_setup_teardown(test_a_later_change_replaces_a_waiting_text, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_text_from_the_rows_needs_their_permissions, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_an_unblock_holds_before_its_touch_arrives, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_malformed_segment_means_a_scan, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

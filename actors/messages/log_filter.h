@@ -29,7 +29,9 @@ struct fed_message {
     struct id as_of;
     uint64_t rights_number;
     struct bytes row;
-    int64_t read_ms; /* when the leader read it, by this worker's clock */
+    int64_t read_ms;      /* when the leader read it, by this worker's clock */
+    int64_t members;      /* of the community or conversation */
+    struct bytes details; /* may be empty (message_details.h) */
 };
 
 /* All wanted changes after some position and up to `reached`, in order. */

@@ -18,7 +18,7 @@ struct kept_message {
     struct list link;
     struct tail_change *change;
     struct fed_message message;
-    uint8_t row[];
+    uint8_t row[]; /* and the details */
 };
 
 struct tail_channel {
@@ -87,9 +87,14 @@ static void rebuild_filter(struct partition_tail *tail)
 
 /* ---- forgetting ---- */
 
+static size_t kept_size(const struct fed_message *message)
+{
+    return sizeof(struct kept_message) + message->row.len + message->details.len;
+}
+
 static void forget_message(struct log_tails *tails, struct kept_message *kept)
 {
-    tails->message_bytes -= sizeof *kept + kept->message.row.len;
+    tails->message_bytes -= kept_size(&kept->message);
     map_remove(&tails->kept, map_hash(id_bytes(&kept->change->message)), kept);
     kept->change->kept = NULL;
     list_remove(&kept->link);
@@ -305,13 +310,16 @@ const struct channel_filter *partition_tail_filter(const struct partition_tail *
 
 static void keep_message(struct log_tails *tails, struct tail_change *change, const struct fed_message *message)
 {
-    struct kept_message *kept = change->kept = mem_alloc(sizeof *kept + message->row.len);
+    struct kept_message *kept = change->kept = mem_alloc(kept_size(message));
     *kept = (struct kept_message){.change = change, .message = *message};
     kept->message.row.ptr = memcpy(kept->row, message->row.ptr, message->row.len);
+    if (message->details.len > 0) {
+        kept->message.details.ptr = memcpy(kept->row + message->row.len, message->details.ptr, message->details.len);
+    }
     change->channel->rights_number = message->rights_number;
     map_add(&tails->kept, map_hash(id_bytes(&change->message)), kept);
     list_add_tail(&tails->messages, &kept->link);
-    tails->message_bytes += sizeof *kept + message->row.len;
+    tails->message_bytes += kept_size(message);
     trim_messages(tails, INT64_MIN);
 }
 

@@ -3,6 +3,7 @@
 
 #include "actors/auth/auth.h"
 #include "actors/messages/inner.h"
+#include "actors/messages/message_details.h"
 #include "actors/shared/intersect.h"
 #include "node/base/emoji.h"
 
@@ -10,6 +11,7 @@ enum err message_viewer_open(struct query_context *ctx, struct message_viewer *o
 {
     out->ctx = ctx;
     out->arena = ctx->arena;
+    out->details = NULL;
     memset(out->enabled, 0, sizeof out->enabled);
     return blocks_open(ctx, &out->blocks);
 }
@@ -45,6 +47,23 @@ static enum err view_count(const struct message_viewer *viewer, struct rows *row
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static enum err view_count_by_details(const struct message_viewer *viewer, struct reaction_count *count)
+{
+    for (struct bytes rest = viewer->details->reactions; rest.len > 0;) {
+        const size_t len = 1 + rest.ptr[0] + sizeof(struct id);
+        struct reaction reaction = {0};
+        bool blocked;
+        TRY(len <= rest.len ? reaction_parse(bytes_of(rest.ptr, len), &reaction) : ERR_CORRUPT);
+        rest = bytes_of(rest.ptr + len, rest.len - len);
+        if (bytes_eq(reaction.emoji, count->emoji)) {
+            TRY(blocks_has_kept(viewer->ctx, &viewer->blocks, reaction.account, &blocked));
+            count->count -= blocked;
+            count->me |= id_eq(reaction.account, viewer->ctx->caller.account);
+        }
+    }
+    return OK;
+}
+
 static struct bytes pack_counts(struct arena *arena, struct reaction_count *counts, size_t len)
 {
     struct buf list = {0};
@@ -71,7 +90,8 @@ static enum err view_reactions(const struct message_viewer *viewer, struct rows 
         struct reaction_count count = {0};
         size_t same = 0;
         TRY(field_unpack(reaction_count_fields, item, &count));
-        TRY(view_count(viewer, rows, message->id, &count));
+        TRY(viewer->details != NULL ? view_count_by_details(viewer, &count)
+                                    : view_count(viewer, rows, message->id, &count));
         while (same < len && !emoji_eq(counts[same].emoji, count.emoji)) {
             same++;
         }
@@ -91,8 +111,12 @@ static enum err view_reactions(const struct message_viewer *viewer, struct rows 
 
 /* ---- mentions ---- */
 
-static enum err view_mentions(struct arena *arena, struct rows *rows, struct message *message)
+enum err message_view_mentions(struct arena *arena, struct rows *rows, struct message *message)
 {
+    const bool on_wall = id_eq(message->author_id, message->channel); /* which has no members */
+    if (message->mentions.len == 0 || on_wall) {
+        return OK;
+    }
     struct bytes rest = message->mentions, item, name;
     struct buf list = {0};
     struct id space;
@@ -120,9 +144,12 @@ enum err message_view(const struct message_viewer *viewer, const struct message 
     struct rows *rows = ctx->rows(ctx, id_partition(message->channel));
     struct message shown = *message;
     struct buf out = {0};
-    bool on_wall = id_eq(message->author_id, message->channel); /* which has no members */
     TRY(shown.reactions.len > 0 ? view_reactions(viewer, rows, &shown) : OK);
-    TRY(shown.mentions.len > 0 && !on_wall ? view_mentions(viewer->arena, rows, &shown) : OK);
+    if (viewer->details != NULL) {
+        shown.mentions = viewer->details->mentions;
+    } else {
+        TRY(message_view_mentions(viewer->arena, rows, &shown));
+    }
     if (channel_tags_possible(shown.text)) {
         TRY(channel_tags_list(rows, viewer->arena, &ctx->caller, message, &shown.channels));
     }

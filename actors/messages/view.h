@@ -10,6 +10,8 @@ struct message_viewer {
     struct blocks blocks;
     struct arena *arena;   /* for the results; the context's, unless the caller sets another */
     struct id enabled[16]; /* walls whose accounts were found enabled, by their last byte */
+    /* Of the one message that a stream views, in place of rows (message_details.h); may be NULL. */
+    const struct message_details *details;
 };
 enum err message_viewer_open(struct query_context *ctx, struct message_viewer *out) MUST_USE;
 
@@ -21,6 +23,9 @@ static inline bool message_view_varies(const struct message *message)
 /* Replaces *packed, the message's record, with what the reader sees; arena memory. */
 enum err message_view(const struct message_viewer *viewer, const struct message *message,
                       struct bytes *packed) MUST_USE;
+
+/* Gives the mentioned members their current usernames, in arena memory. */
+enum err message_view_mentions(struct arena *arena, struct rows *rows, struct message *message) MUST_USE;
 
 /* *out: the channel is the wall of a disabled account, whose posts only administrators list. */
 enum err wall_is_withheld(struct query_context *ctx, const struct channel_access *access, bool *out) MUST_USE;

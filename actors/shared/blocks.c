@@ -1,14 +1,11 @@
 #include "actors/shared/blocks.h"
 
+#include <stdlib.h>
+
 #include "actors/shared/id_list.h"
-#include "node/base/map.h"
 #include "node/base/walk.h"
 
-enum {
-    BLOCKS_FETCHED = 1000, /* from remote rows at once; further ones are looked up by author */
-    BLOCKS_FEW = 24,       /* see FILTER_ONE_BIT */
-    BLOCKS_FILTERED = 60   /* with more, a filter has everybody */
-};
+enum { BLOCKS_FETCHED = 1000 /* from remote rows at once; further ones are looked up by author */ };
 
 enum err contact_blocks(struct rows *rows, struct id account, struct id other, bool *out)
 {
@@ -75,41 +72,33 @@ enum err blocks_list(struct query_context *ctx, struct bytes *out)
     return id_list_len(&list) > BLOCKS_FETCHED ? ERR_TOO_LARGE : OK;
 }
 
-/* Up to BLOCKS_FEW users set three bits each: with five, about one other user in 100 matches. More users would fill the
- * filter that way, so they set one bit each, and the filter has this flag. */
-#define FILTER_ONE_BIT (1ULL << 63)
-
-static uint64_t filter_bits(struct id account, bool has_one_bit)
+enum err blocks_renew(struct query_context *ctx, struct blocks *blocks)
 {
-    const uint64_t hash = map_hash(id_bytes(&account)), first = 1ULL << hash % 63;
-    return has_one_bit ? first : first | 1ULL << (hash >> 16) % 63 | 1ULL << (hash >> 32) % 63;
-}
-
-enum err blocks_filter_load(struct rows *rows, struct id account, uint64_t *out)
-{
-    struct walk walk = walk_of(rows, TABLE_BLOCKED, id_bytes(&account));
-    struct bytes rest, value;
-    uint64_t of_few = 0, of_many = FILTER_ONE_BIT;
-    *out = 0;
-    for (int i = 0; i < BLOCKS_FILTERED; i++) {
-        struct id other;
-        enum err err = walk_next(&walk, &rest, &value);
-        if (err != OK) {
-            return err == ERR_NOT_FOUND ? OK : err;
-        }
-        TRY(rest.len == sizeof other.b ? OK : ERR_CORRUPT);
-        memcpy(other.b, rest.ptr, sizeof other.b);
-        of_few |= filter_bits(other, false);
-        of_many |= filter_bits(other, true);
-        *out = i < BLOCKS_FEW ? of_few : of_many;
+    struct id_list list = list_of(ctx->caller.account);
+    struct rows *rows = ctx->rows(ctx, id_partition(list.owner));
+    if (!rows_are_remote(rows)) {
+        return blocks_open(ctx, blocks);
     }
-    *out = UINT64_MAX;
-    return OK;
+    struct walk walk = walk_of(rows, TABLE_BLOCKED, id_bytes(&list.owner));
+    struct bytes rest, value;
+    enum err err = blocks->kept.len > 0 ? OK : walk_next(&walk, &rest, &value); /* cheaper than an empty list */
+    err = err == OK ? id_list_load(rows, ctx->arena, &list) : err;
+    *blocks = (struct blocks){.account = list.owner, .kept = list.ids};
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
-bool blocks_filter_has(uint64_t filter, struct id account)
+static int compare_ids(const void *a, const void *b)
 {
-    return (filter_bits(account, (filter & FILTER_ONE_BIT) != 0) & ~filter) == 0;
+    return memcmp(a, b, sizeof(struct id));
+}
+
+enum err blocks_has_kept(struct query_context *ctx, const struct blocks *blocks, struct id account, bool *out)
+{
+    const size_t len = blocks->kept.len / sizeof account;
+    if (len > BLOCKS_FETCHED || (len > 0 && bsearch(&account, blocks->kept.ptr, len, sizeof account, compare_ids))) {
+        return contact_blocks(ctx->rows(ctx, id_partition(blocks->account)), blocks->account, account, out);
+    }
+    return blocks_has(blocks, account, out);
 }
 
 enum err blocks_set(struct command_context *ctx, struct id account, struct id other, bool blocked)

@@ -17,6 +17,7 @@ enum err blocks_set(struct command_context *ctx, struct id account, struct id ot
 struct blocks {
     struct rows *rows; /* of the caller's partition; NULL: he blocks nobody */
     struct id account;
+    struct bytes kept; /* in a stream, in place of remote rows (blocks_renew) */
 };
 enum err blocks_open(struct query_context *ctx, struct blocks *out) MUST_USE;
 /* *out: is it to be left out what this account did? */
@@ -30,10 +31,11 @@ struct blocked_list {
 /* Gives the ids that the caller blocks, in order, in arena memory. Errors: ERR_TOO_LARGE, over 1,000. */
 enum err blocks_list(struct query_context *ctx, struct bytes *out) MUST_USE;
 
-/* A Bloom filter of the users that an account blocks. A stream keeps it, so that it need not read remote rows for each
- * message. */
-enum err blocks_filter_load(struct rows *rows, struct id account, uint64_t *out) MUST_USE;
-/* False: the user is not blocked. True: contact_blocks decides. */
-bool blocks_filter_has(uint64_t filter, struct id account);
+/* For a stream, when the caller's account was touched. If its rows are remote, blocks->kept gets the ids that it
+ * blocks, as long as the read lasts. The stream keeps them, so that it need not fetch rows for each message. */
+enum err blocks_renew(struct query_context *ctx, struct blocks *blocks) MUST_USE;
+/* As blocks_has, in a stream. A user among the kept ids is looked up: the touch of an unblock may arrive after that
+ * user's next message, which comes from another leader, and the stream would skip the message for good. */
+enum err blocks_has_kept(struct query_context *ctx, const struct blocks *blocks, struct id account, bool *out) MUST_USE;
 
 #endif

@@ -394,6 +394,12 @@ enum err channel_find(struct rows *rows, struct id id)
 
 enum err channel_rights_number(struct rows *rows, struct id id, uint64_t *out)
 {
+    int64_t members;
+    return channel_rights_and_members(rows, id, out, &members);
+}
+
+enum err channel_rights_and_members(struct rows *rows, struct id id, uint64_t *out, int64_t *out_members)
+{
     struct channel channel = {.space = id}; /* a conversation is its own space */
     struct space_state state = {0};
     struct account owner;
@@ -402,6 +408,7 @@ enum err channel_rights_number(struct rows *rows, struct id id, uint64_t *out)
     TRY(err == ERR_NOT_FOUND ? OK : err);
     err = record_load(rows, NULL, TABLE_SPACE_STATE, id_bytes(&channel.space), space_state_fields, &state);
     *out = (uint64_t)state.rights_rose;
+    *out_members = state.members;
     if (err == ERR_NOT_FOUND) {
         return account_find(rows, id, &owner); /* a wall */
     }

@@ -80,6 +80,9 @@ enum err channel_access(struct rows *rows, struct id channel, const struct calle
 enum err channel_find(struct rows *rows, struct id id) MUST_USE;
 /* The `rights_rose` of a channel, from rows that are the same for all callers. ERR_NOT_FOUND: there is no channel. */
 enum err channel_rights_number(struct rows *rows, struct id channel, uint64_t *out) MUST_USE;
+/* Also gives the number of members, which is 0 for a wall. Whoever leaves raises `rights_rose`, so the same two numbers
+ * mean the same members. */
+enum err channel_rights_and_members(struct rows *rows, struct id channel, uint64_t *out, int64_t *out_members) MUST_USE;
 struct probe; /* actors/hint.h */
 struct hint;
 enum err probe_channel_access(const struct probe *probe, const struct hint *hint);

@@ -29,6 +29,8 @@ struct scan {
     struct node_worker *worker;
     struct cold_read cold;
     struct rows *rows;
+    const struct subscriber *subscribers;
+    size_t subscribers_len;
     struct feed_segment segment;
     struct buf changes; /* struct change */
     struct buf packed;
@@ -71,13 +73,30 @@ static void skip_to_end(struct scan *scan)
     scan->segment.restarts = true;
 }
 
+/* A new message has none. */
+static bool are_reactions_wanted(const struct scan *scan, const struct news *news)
+{
+    if (id_eq(news->change, news->message)) {
+        return false;
+    }
+    const struct id id = feed_reactions_id(news->channel);
+    const uint32_t hash = watch_hash(scan->worker->node, id_bytes(&id));
+    for (const struct subscriber *each = scan->subscribers; each < scan->subscribers + scan->subscribers_len; each++) {
+        if (is_fed(each, (unsigned)scan->segment.partition) && followed_has(buf_bytes(&each->followed), hash)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Reads the message for its first subscriber. */
 static struct bytes with_message(struct scan *scan, struct change *change)
 {
     if (!change->was_read) {
         change->was_read = true;
         change->at = scan->packed.len;
-        if (feed_add_message(&scan->packed, scan->rows, &change->news) && !cold_has_missed(scan->worker, &scan->cold)) {
+        if (feed_add_message(&scan->packed, scan->rows, &change->news, are_reactions_wanted(scan, &change->news)) &&
+            !cold_has_missed(scan->worker, &scan->cold)) {
             change->len = scan->packed.len - change->at;
         }
     }
@@ -147,6 +166,8 @@ void feed_advance(struct node_worker *worker, unsigned partition, struct feed_po
         return;
     }
     struct scan scan = {.worker = worker,
+                        .subscribers = subscribers,
+                        .subscribers_len = len,
                         .segment = {.partition = partition, .term = (int64_t)term, .after = position->reached}};
     struct buf changes = {0};
     scan.segment.read_ms = stamp_now(worker->node).now_ms;

@@ -8,11 +8,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from chat_users import VIEW, Community, User, path_of
+from beep import ORIGIN, Beep
+from chat_users import PASSWORD, VIEW, Community, User, path_of
 from events import Stream
 from harness import Cluster, wait
 from harness.gateway import GatewayCluster, GatewayNode
 from harness.hooks import settle
+from harness.ports import free_ports
 from harness.records import partition_of
 from releases import release_binary
 from ws import Socket
@@ -89,6 +91,19 @@ def is_fed(node, author, channel, listeners):
     return increase(node, ROUND_TRIPS, post) <= ROUND_TRIPS_OF_CHANGE * CHANGES
 
 
+def cost_of(gateway, change):
+    """The round trips for one call of `change`, which gets a number."""
+    return increase(gateway, ROUND_TRIPS, lambda: [change(number) for number in range(CHANGES)]) / CHANGES
+
+
+def block(user, other, method="PUT"):
+    user.call(204, method, f"/users/{other.name}/block")
+
+
+def tags_of(message):
+    return [channel["name"] for channel in message.get("channels", [])]
+
+
 # ---- costs ----
 
 @pytest.mark.parametrize("way", ("events", "socket"))
@@ -155,7 +170,8 @@ def test_idle_listeners_fetch_no_log(stack, gateway):
 
 
 @pytest.mark.parametrize("event", ("channel.read", "message.direct", "message.mentioned"))
-def test_an_event_of_an_account_takes_two_round_trips(stack, gateway, event):
+@pytest.mark.parametrize("blocks", (0, 3))
+def test_an_event_of_an_account_takes_two_round_trips(stack, gateway, event, blocks):
     """One to the account's partition, and one to the channel's. The earlier touch from the latter takes none."""
     ada, bob = User(gateway.storage), User(gateway.storage)
 
@@ -163,6 +179,8 @@ def test_an_event_of_an_account_takes_two_round_trips(stack, gateway, event):
         return next(id_ for id_ in (make() for _ in range(100)) if partition_of(id_) != partition_of(bob.id))
     channel = elsewhere(lambda: Community(ada, bob).general)
     conversation = elsewhere(lambda: ada.talk(bob, User(gateway.storage)))
+    for _ in range(blocks):
+        block(bob, User(gateway.storage))
     first, _ = (ada.say(channel, text) for text in ("read", "unread"))
     settle(gateway)
     stream = stack.enter_context(contextlib.closing(Stream(gateway.port, bob.client.token)))
@@ -228,7 +246,180 @@ def test_blocks_of_others_need_no_round_trips(stack, gateway):
     assert increase(gateway, ROUND_TRIPS, post) <= ROUND_TRIPS_OF_CHANGE * len(authors)
 
 
+def test_a_listener_with_many_blocks_needs_no_round_trips(stack, gateway):
+    ada, eve = User(gateway.storage), User(gateway.storage)
+    channel = Community(ada, eve).general
+    for _ in range(70):
+        block(eve, User(gateway.storage))
+    settle(gateway)
+    listener = Listener(stack, gateway, eve, [channel])
+    warm_up(ada, [channel], [listener])
+    assert cost_of(gateway, lambda _: (ada.say(channel, "new"), listener.next())) <= ROUND_TRIPS_OF_CHANGE
+
+
+def test_reactions_need_no_round_trips_for_a_listener_who_blocks(stack, gateway):
+    ada, bob, eve = (User(gateway.storage) for _ in range(3))
+    channel = Community(ada, bob, eve).general
+    block(eve, User(gateway.storage))
+    messages = [ada.say(channel, "@" + bob.name) for _ in range(CHANGES)]
+    for message in messages:
+        eve.react(message, "x")
+        bob.react(message, "xy")
+    bob.call(200, "PUT", "/users/me/username", {"username": "robert"})
+    settle(gateway)
+    listener = Listener(stack, gateway, eve, [channel])
+    warm_up(ada, [channel], [listener])
+    events = []
+
+    def react(number):
+        ada.react(messages[number], "x")
+        events.append(listener.next()[1])
+
+    assert cost_of(gateway, react) <= ROUND_TRIPS_OF_CHANGE
+    assert events == [eve.get(path_of(message)) for message in messages]
+    assert events[0]["reactions"] == [{"emoji": "x", "count": 2, "me": True}, {"emoji": "xy", "count": 1}]
+    assert events[0]["mentions"][0]["username"] == "robert"
+
+
+@pytest.mark.parametrize("who", ("member", "stranger", "outside a conversation"))
+def test_a_listener_without_access_needs_no_round_trips(stack, gateway, who):
+    ada, eve = User(gateway.storage), User(gateway.storage)
+    channel = {"member": lambda: Community(ada, eve).channel("secret", private=True),
+               "stranger": lambda: Community(ada).general,
+               "outside a conversation": lambda: ada.talk(User(gateway.storage))}[who]()
+    settle(gateway)
+    listener = Listener(stack, gateway, eve, [channel, ada.id])
+    warm_up(ada, [ada.id], [listener])
+
+    def post(_):
+        ada.say(channel, "secret")
+        ada.say(ada.id, "end")
+        assert listener.texts_before("end") == []
+
+    assert cost_of(gateway, post) <= ROUND_TRIPS_OF_CHANGE
+
+
+def test_a_message_of_a_blocked_user_takes_one_round_trip(stack, gateway):
+    """Only the leader of the listener's account knows that the block has not just ended."""
+    ada, bob, eve = (User(gateway.storage) for _ in range(3))
+    channel = Community(ada, bob, eve).general
+    block(eve, bob)
+    settle(gateway)
+    listener = Listener(stack, gateway, eve, [channel])
+    warm_up(ada, [channel], [listener])
+
+    def post(_):
+        bob.say(channel, "blocked")
+        ada.say(channel, "end")
+        assert listener.texts_before("end") == []
+
+    assert cost_of(gateway, post) <= 1 + ROUND_TRIPS_OF_CHANGE
+
+
+def test_a_message_for_beep_takes_two_round_trips(stack):
+    """One for the message, and one for its author's current name and picture, which are in another partition."""
+    port, = free_ports(1)
+    gateway = GatewayNode(*FLAGS, "--listen", f"127.0.0.1:{port},facade=beep", "--cors-origins", ORIGIN)
+    stack.enter_context(contextlib.closing(gateway)).start()
+    browser = stack.enter_context(contextlib.closing(Beep(port)))
+    ada, eve = User(gateway.storage), User(gateway.storage)
+    assert browser.sign_in(eve.get("/users/me")["email"], PASSWORD).status == 200
+    community = next(each for each in (Community(ada, eve) for _ in range(100))
+                     if partition_of(each.id) != partition_of(ada.id))
+    source = f"channels/{community.general}/messages"
+    events = browser.listen(source)
+
+    def post(_):
+        ada.say(community.general, "new")
+        return events.hear(source)["message"]["owner"]["username"]
+
+    time.sleep(2 * RENEWAL_S)
+    post(0)
+    assert cost_of(gateway, post) <= 2 + ROUND_TRIPS_OF_CHANGE
+    ada.call(200, "PUT", "/users/me/username", {"username": "renamed"})
+    assert post(0) == "renamed"
+
+
 # ---- permissions and blocks ----
+
+@pytest.mark.parametrize("gain", ("join", "join after a leave", "return", "role", "override", "transfer"))
+def test_everything_arrives_after_a_gain_of_access(stack, gateway, gain):
+    """After another member has left, the join restores the number of members."""
+    ada, bob, eve = (User(gateway.storage) for _ in range(3))
+    is_member = gain in ("role", "override", "transfer")
+    community = Community(ada, bob, *([eve] if is_member or gain == "return" else []))
+    channel, role = community.channel("secret", private=is_member), community.role()
+    ada.call(200, "PUT", f"/channels/{channel}/overrides/{role}", {"allow": VIEW})
+    listener = Listener(stack, gateway, eve, [channel, ada.id])
+    warm_up(ada, [ada.id], [listener])
+    if gain == "return":
+        ada.call(204, "DELETE", f"{community.path}/members/{eve.id}")
+    for _ in range(2):
+        ada.say(channel, "secret")
+        ada.say(ada.id, "end")
+        assert listener.texts_before("end") == []
+
+    if gain == "join after a leave":
+        ada.call(204, "DELETE", f"{community.path}/members/{bob.id}")
+    if gain == "role":
+        ada.call(204, "PUT", f"{community.path}/members/{eve.id}/roles/{role}")
+    elif gain == "override":
+        ada.call(200, "PUT", f"/channels/{channel}/overrides/{eve.id}", {"allow": VIEW})
+    elif gain == "transfer":
+        ada.call(204, "PUT", f"{community.path}/owner", {"member": eve.id})
+    else:
+        eve.call(200, "POST", community.path + "/join")
+    time.sleep(0.002)  # messages of the opening millisecond stay hidden
+    eve.say(channel, "new")
+    assert listener.texts(1) == ["new"]
+
+
+@pytest.mark.parametrize("change", ("rename", "deletion", "folder's deletion", "loss", "gain"))
+def test_a_tag_follows_its_channel(stack, gateway, change):
+    ada, eve = User(gateway.storage), User(gateway.storage)
+    community = Community(ada, eve)
+    channel, other = community.general, community.channel("other", private=change == "gain")
+    folder = ada.call(201, "POST", community.path + "/channels", {"name": "folder", "type": "folder"})["id"]
+    ada.call(200, "PATCH", f"/channels/{other}", {"parent": folder})
+    listener = Listener(stack, gateway, eve, [channel])
+    warm_up(ada, [channel], [listener])
+
+    def shown():
+        ada.say(channel, f"<#{other}> <#{folder}>")
+        return tags_of(listener.next()[1])
+
+    assert shown() == shown() == ([] if change == "gain" else ["other"])
+    override = f"/channels/{other}/overrides/{eve.id}"
+    {"rename": lambda: ada.call(200, "PATCH", f"/channels/{other}", {"name": "renamed"}),
+     "deletion": lambda: ada.call(204, "DELETE", f"/channels/{other}"),
+     "folder's deletion": lambda: ada.call(204, "DELETE", f"/channels/{folder}"),
+     "loss": lambda: ada.call(200, "PUT", override, {"deny": VIEW}),
+     "gain": lambda: ada.call(200, "PUT", override, {"allow": VIEW})}[change]()
+    warm_up(ada, [channel], [listener])  # the stream knows the new permission version from a text without tags
+    assert shown() == shown() == {"rename": ["renamed"], "gain": ["other"]}.get(change, [])
+
+
+def test_reactions_follow_blocks(stack, gateway):
+    """A feed names at most 128 reactions of a message."""
+    ada, bob, eve, *others = (User(gateway.storage) for _ in range(3 + 13))
+    channel = Community(ada, bob, eve, *others).general
+    block(eve, User(gateway.storage))
+    message = ada.say(channel, "old")
+    listener = Listener(stack, gateway, eve, [channel])
+    warm_up(ada, [channel], [listener])
+
+    def total_after(user, emoji):
+        user.react(message, emoji)
+        return sum(reaction["count"] for reaction in listener.next()[1].get("reactions", []))
+
+    assert total_after(bob, "0") == 1
+    block(eve, bob)
+    assert total_after(ada, "0") == 1
+    block(eve, bob, "DELETE")
+    assert total_after(ada, "1") == 3
+    block(eve, bob)
+    assert [total_after(user, str(emoji)) for user in others for emoji in range(10)] == list(range(3, 133))
+
 
 @pytest.mark.parametrize("loss", ("ban", "removal", "override", "role", "block"))
 def test_nothing_arrives_after_a_loss_of_access(stack, gateway, loss):
@@ -255,7 +446,6 @@ def test_nothing_arrives_after_a_loss_of_access(stack, gateway, loss):
 
 
 def test_blocks_hold_however_many_there_are(stack, gateway):
-    """The stream's filter of blocks changes its form at 25, and has everybody from 60."""
     ada, eve, *authors = [User(gateway.storage) for _ in range(2 + 62)]
     channel = Community(ada, eve, *authors).general
     listener = Listener(stack, gateway, eve, [channel])
@@ -266,6 +456,26 @@ def test_blocks_hold_however_many_there_are(stack, gateway):
             each.say(channel, "blocked")
         ada.say(channel, "end")
         assert listener.texts_before("end") == []
+    for author in authors:
+        block(eve, author, "DELETE")
+        author.say(channel, "unblocked")
+        assert listener.texts(1) == ["unblocked"]
+
+
+def test_blocks_hold_beyond_those_that_a_stream_keeps(stack, gateway):
+    ada, eve, *authors = [User(gateway.storage) for _ in range(2 + 1003)]
+    authors.sort(key=lambda author: author.id)
+    channel = Community(ada, eve, authors[0], *authors[-4:]).general
+    for author in authors:
+        block(eve, author)
+    listener = Listener(stack, gateway, eve, [channel])
+    warm_up(ada, [channel], [listener])
+    for unblocked in authors[1:5]:
+        for author in authors[0], *authors[-4:]:
+            author.say(channel, "blocked")
+        ada.say(channel, "end")
+        assert listener.texts_before("end") == []
+        block(eve, unblocked, "DELETE")
 
 
 def test_a_slow_client_gets_its_backlog_by_todays_permissions(stack, gateway):
