@@ -45,14 +45,14 @@ static enum err name_tag(struct rows *rows, const struct caller *reader, struct 
 {
     struct channel channel = {0};
     struct channel_access access;
-    if (caller_has_key(reader) || id_partition(tag->id) != id_partition(space)) {
+    if ((reader != NULL && caller_has_key(reader)) || id_partition(tag->id) != id_partition(space)) {
         return ERR_NOT_FOUND;
     }
     TRY(record_load(rows, NULL, TABLE_CHANNEL, id_bytes(&tag->id), channel_fields, &channel));
     if (!id_eq(channel.space, space) || channel.type == CHANNEL_FOLDER) {
         return ERR_NOT_FOUND;
     }
-    TRY(channel_access(rows, tag->id, reader, &access));
+    TRY(reader != NULL ? channel_access(rows, tag->id, reader, &access) : OK);
     FIELD_SET(tagged_channel_fields, tag, struct tagged_channel, name, channel.name);
     return OK;
 }

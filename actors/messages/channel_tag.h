@@ -21,7 +21,8 @@ static inline bool channel_tags_possible(struct bytes text)
 }
 /* Takes the next tag, and the text before it, off *rest. Returns false, and changes nothing, if there is none. */
 bool channel_tag_next(struct bytes *rest, struct bytes *out_before, struct id *out);
-/* Gives the channels that the reader may view, each once: a list of struct tagged_channel in arena memory. */
+/* Gives the channels that the reader may view, each once: a list of struct tagged_channel in arena memory. Without
+ * a reader, it gives all that some member may get. */
 enum err channel_tags_list(struct rows *rows, struct arena *arena, const struct caller *reader,
                            const struct message *message, struct bytes *out) MUST_USE;
 /* For clients that know no ids: replaces each tag in message->text with "#name", or with "#…" if the reader gets no

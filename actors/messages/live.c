@@ -112,6 +112,7 @@ struct channel_place {
 };
 struct place {
     struct blocks blocks;             /* its rows are of this snapshot */
+    struct bytes known_tags;          /* message_details.h */
     uint64_t events;                  /* in the account's log */
     struct activity_lanes activities; /* in those of the account's partition */
     struct stream_scopes scopes;
@@ -122,15 +123,15 @@ struct place {
     bool has_activities; /* the partition has; until then cursors are as release 0.1.0 reads them */
     bool is_settled;     /* as in struct activity_reader */
     bool watches_spaces, wants_levels, rereads;
-    bool has_new_blocks; /* blocks.kept is not in the buffer yet (keep_blocks) */
+    bool has_new_lists; /* blocks.kept or known_tags is not in the buffer yet (keep_lists) */
     uint32_t partitions_len, channels_len;
-    uint32_t blocks_bytes;          /* in the buffer */
-    struct id *at;                  /* for each partition */
-    struct channel_place *channels; /* as they were asked for */
+    uint16_t blocks_bytes, tags_bytes; /* in the buffer */
+    struct id *at;                     /* for each partition */
+    struct channel_place *channels;    /* as they were asked for */
 };
 
-/* In the buffer lie the struct, the partitions' ids, the channels, the scopes' ids, the blocked ids and the
- * communities' ids. */
+/* In the buffer lie the struct, the partitions' ids, the channels, the scopes' ids, the blocked ids, the known tags
+ * and the communities' ids. */
 static struct place *place_in(struct buf *buf)
 {
     struct place *place = (struct place *)(void *)buf->ptr;
@@ -139,23 +140,27 @@ static struct place *place_in(struct buf *buf)
         (struct channel_place *)(void *)(buf->ptr + sizeof *place + place->partitions_len * sizeof(struct id));
     place->scopes.channels.ptr = (const uint8_t *)(place->channels + place->channels_len);
     place->blocks.kept = bytes_of(place->scopes.channels.ptr + place->scopes.channels.len, place->blocks_bytes);
+    place->known_tags = bytes_of(place->blocks.kept.ptr + place->blocks_bytes, place->tags_bytes);
     return place;
 }
 
-/* Copies the blocked ids that this read has loaded into the buffer. The place may move in memory. */
-static struct place *keep_blocks(struct buf *kept, struct place *place)
+/* Copies the lists that this read has replaced into the buffer. The place may move in memory. */
+static struct place *keep_lists(struct buf *kept, struct place *place)
 {
-    if (!place->has_new_blocks) {
+    if (!place->has_new_lists) {
         return place;
     }
-    const size_t blocks_at = (size_t)(place->scopes.channels.ptr - kept->ptr) + place->scopes.channels.len;
-    const size_t spaces_at = blocks_at + place->blocks_bytes;
+    const size_t lists_at = (size_t)(place->scopes.channels.ptr - kept->ptr) + place->scopes.channels.len;
+    const size_t spaces_at = lists_at + place->blocks_bytes + place->tags_bytes;
     struct buf rest = {0};
     buf_add_bytes(&rest, place->blocks.kept);
+    buf_add_bytes(&rest, place->known_tags);
     buf_add(&rest, kept->ptr + spaces_at, kept->len - spaces_at);
-    place->blocks_bytes = (uint32_t)place->blocks.kept.len;
-    place->has_new_blocks = false;
-    kept->len = blocks_at;
+    CHECK(place->blocks.kept.len + place->known_tags.len <= UINT16_MAX);
+    place->blocks_bytes = (uint16_t)place->blocks.kept.len;
+    place->tags_bytes = (uint16_t)place->known_tags.len;
+    place->has_new_lists = false;
+    kept->len = lists_at;
     buf_add_bytes(kept, buf_bytes(&rest));
     buf_free(&rest);
     return place_in(kept);
@@ -426,7 +431,7 @@ static enum err add_activities(struct query_context *ctx, size_t room, struct bu
     struct activity_reader reader = {
         .lanes = place->activities, .unlisted = place->unlisted, .channels = place->scopes.channels};
     reader.wants_levels = place->wants_levels;
-    size_t spaces_at = (size_t)(place->blocks.kept.ptr - kept->ptr) + place->blocks.kept.len;
+    size_t spaces_at = (size_t)(place->known_tags.ptr - kept->ptr) + place->known_tags.len;
     buf_add(&reader.spaces, kept->ptr + spaces_at, kept->len - spaces_at);
     enum err err = out->len < room ? activity_stream_write(ctx, &reader, room - out->len, &events) : OK;
     err = err == OK ? copy_activities(ctx, place, buf_bytes(&events), out) : err;
@@ -671,14 +676,18 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
                      channel->rights_rose == fed->rights_number;
     if (uses_feed) {
         TRY(find_own_text(ctx, rows, channel, news, fed, &head, &text));
-        uses_feed = !needs_view(place, &head) || (!head.has_tags && message_details_unpack(fed, &details));
+        uses_feed = !needs_view(place, &head) || message_details_select(ctx, fed, place->known_tags, &details);
     }
     if (!uses_feed) {
         if (fed != NULL && !channel->was_denied) {
             HINT(rows, PROBE_CHANGE, .id = news->change);
         }
-        fed = NULL;
         TRY(find_own_text(ctx, rows, channel, news, NULL, &head, &text));
+        if (fed != NULL && head.has_tags && !place->rereads) {
+            TRY(known_tags_learn(ctx, rows, fed, channel->rights_rose, &place->known_tags));
+            place->has_new_lists = true;
+        }
+        fed = NULL;
     }
     if (fed == NULL && rows_are_remote(rows)) {
         note_fetched(place, head.change);
@@ -852,7 +861,7 @@ static enum err renew_blocks(struct query_context *ctx, struct place *place)
         return OK;
     }
     TRY(blocks_renew(ctx, &place->blocks));
-    place->has_new_blocks = place->blocks.kept.len > 0 || place->blocks_bytes > 0;
+    place->has_new_lists = place->blocks.kept.len > 0 || place->blocks_bytes > 0;
     return OK;
 }
 
@@ -869,7 +878,7 @@ static enum err read_on(struct query_context *ctx, size_t room, struct buf *out)
         bool woken = (partitions >> id_partition(place->at[i]) % 64 & 1) != 0;
         TRY(woken ? read_partition(ctx, place, &place->at[i], room, out) : OK);
     }
-    place = keep_blocks(ctx->stream->place, place);
+    place = keep_lists(ctx->stream->place, place);
     TRY(for_account && place->scopes.reads_chats ? add_activities(ctx, room, out) : OK);
     place = place_in(ctx->stream->place);
     say_place(ctx, place, out);

@@ -1,6 +1,7 @@
 /* Encodes a feed's segments at the leader, and files them in a subscriber's tails. */
 #include "actors/messages/log_feed.h"
 
+#include "actors/messages/channel_tag.h"
 #include "actors/messages/message_details.h"
 #include "actors/spaces/spaces.h"
 
@@ -52,8 +53,8 @@ bool feed_add_message(struct buf *changes, struct rows *rows, const struct news 
     CHANGE_SET(rights_number, (int64_t)number);
     CHANGE_SET(row, row);
     CHANGE_SET(members, members);
-    if (wants_reactions && message_details_add(&details, rows, row) == OK && details.len > 0 &&
-        row.len + details.len <= FEED_MESSAGE_BYTES_MAX) {
+    if ((wants_reactions || channel_tags_possible(row)) && message_details_add(&details, rows, row) == OK &&
+        details.len > 0 && row.len + details.len <= FEED_MESSAGE_BYTES_MAX) {
         CHANGE_SET(details, buf_bytes(&details));
     }
     field_objects_add(changes, feed_change_fields, &change);

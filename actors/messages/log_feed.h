@@ -44,7 +44,8 @@ static inline struct id feed_reactions_id(struct id channel)
 /* ---- at the leader ---- */
 
 /* Appends the change with its message and the channel's rights number. Returns false, and appends nothing, if either
- * cannot be read or the message is too large. With `wants_reactions`, a message with reactions gets its details. */
+ * cannot be read or the message is too large. A text with tags gets its details, and with `wants_reactions` so does a
+ * message with reactions. */
 bool feed_add_message(struct buf *changes, struct rows *rows, const struct news *news, bool wants_reactions);
 void feed_add_ids(struct buf *changes, const struct news *news);
 void feed_add_segment(struct buf *segments, struct feed_segment segment);

@@ -18,6 +18,7 @@ static struct {
     struct buf mentions; /* of the next post */
     unsigned message_reads;
     bool ignores_other_partitions;
+    bool lacks_details; /* the feed leaves them out, as for a message with many reactions */
     bool is_touch_late; /* the stream is not woken for its account */
 } site;
 
@@ -99,6 +100,20 @@ static const char *hear(void)
     return (const char *)site.heard.ptr;
 }
 
+static void drop_details(struct buf *changes)
+{
+    struct buf kept = {0};
+    struct bytes item;
+    for (struct bytes rest = buf_bytes(changes); field_objects_next(&rest, &item);) {
+        struct feed_change change = {0};
+        assert_int_equal(field_unpack(feed_change_fields, item, &change), OK);
+        FIELD_CLEAR(feed_change_fields, &change, struct feed_change, details);
+        field_objects_add(&kept, feed_change_fields, &change);
+    }
+    buf_free(changes);
+    *changes = kept;
+}
+
 /* Sends the log's new changes. */
 static void feed(bool with_messages)
 {
@@ -111,6 +126,9 @@ static void feed(bool with_messages)
         } else {
             feed_add_ids(&changes, &batch.changes[i]);
         }
+    }
+    if (site.lacks_details) {
+        drop_details(&changes);
     }
     const struct feed_segment segment = {
         .partition = 1, .after = site.position, .reached = batch.reached, .changes = buf_bytes(&changes)};
@@ -239,13 +257,14 @@ static void test_a_later_change_replaces_a_waiting_text(void **state)
     assert_int_equal(site.message_reads, 0);
 }
 
-/* A text with a channel's tag is read again for each reader. The wall ends with its owner's account.
+/* Without details, a text with a channel's tag is read again for each reader. The wall ends with its owner's account.
  */
 static void test_a_text_from_the_rows_needs_their_permissions(void **state)
 {
     struct bytes key = id_bytes(&site.wall), row;
     struct buf account = {0};
     (void)state;
+    site.lacks_details = true;
     const struct id message = post("1 <#01ba60d3-3cac-8001-8000-000062afd041>");
     feed(true);
     edit(message, "2 <#01ba60d3-3cac-8001-8000-000062afd041>");

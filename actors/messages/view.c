@@ -147,10 +147,11 @@ enum err message_view(const struct message_viewer *viewer, const struct message 
     TRY(shown.reactions.len > 0 ? view_reactions(viewer, rows, &shown) : OK);
     if (viewer->details != NULL) {
         shown.mentions = viewer->details->mentions;
+        shown.channels = viewer->details->channels;
     } else {
         TRY(message_view_mentions(viewer->arena, rows, &shown));
     }
-    if (channel_tags_possible(shown.text)) {
+    if (viewer->details == NULL && channel_tags_possible(shown.text)) {
         TRY(channel_tags_list(rows, viewer->arena, &ctx->caller, message, &shown.channels));
     }
     if (shown.channels.len > 0) {

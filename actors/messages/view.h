@@ -10,7 +10,7 @@ struct message_viewer {
     struct blocks blocks;
     struct arena *arena;   /* for the results; the context's, unless the caller sets another */
     struct id enabled[16]; /* walls whose accounts were found enabled, by their last byte */
-    /* Of the one message that a stream views, in place of rows (message_details.h); may be NULL. */
+    /* Of the one message that a stream views, in place of its partition's rows (message_details.h); may be NULL. */
     const struct message_details *details;
 };
 enum err message_viewer_open(struct query_context *ctx, struct message_viewer *out) MUST_USE;

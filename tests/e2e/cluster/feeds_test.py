@@ -3,6 +3,7 @@
 The counts hold only if no node stalls, so these tests run in virtual time.
 """
 import contextlib
+import copy
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -246,6 +247,24 @@ def test_blocks_of_others_need_no_round_trips(stack, gateway):
     assert increase(gateway, ROUND_TRIPS, post) <= ROUND_TRIPS_OF_CHANGE * len(authors)
 
 
+def test_tags_need_no_round_trips(stack, gateway):
+    ada, *readers = [User(gateway.storage) for _ in range(1 + LISTENERS)]
+    community = Community(ada, *readers)
+    channel, other, secret = community.general, community.channel("other"), community.channel("secret", private=True)
+    text = f"<#{other}> <#{secret}> <#{Community(ada).general}>"
+    settle(gateway)
+    listeners = {user: Listener(stack, gateway, user, [channel]) for user in (ada, *readers)}
+    warm_up(ada, [channel], listeners.values())
+
+    def post(_):
+        ada.say(channel, text)
+        for user, listener in listeners.items():
+            assert tags_of(listener.next()[1]) == (["other", "secret"] if user is ada else ["other"])
+
+    post(0)  # loads the permissions in the tagged channels
+    assert cost_of(gateway, post) <= ROUND_TRIPS_OF_CHANGE
+
+
 def test_a_listener_with_many_blocks_needs_no_round_trips(stack, gateway):
     ada, eve = User(gateway.storage), User(gateway.storage)
     channel = Community(ada, eve).general
@@ -397,6 +416,23 @@ def test_a_tag_follows_its_channel(stack, gateway, change):
      "gain": lambda: ada.call(200, "PUT", override, {"allow": VIEW})}[change]()
     warm_up(ada, [channel], [listener])  # the stream knows the new permission version from a text without tags
     assert shown() == shown() == {"rename": ["renamed"], "gain": ["other"]}.get(change, [])
+
+
+def test_tags_hold_however_many_there_are(stack, gateway):
+    """A stream remembers 64 tagged channels, and a text names at most 20. An API key gets no names."""
+    ada, eve = User(gateway.storage), User(gateway.storage)
+    community = Community(ada, eve)
+    channels = [community.channel(str(number), private=number % 2 == 1) for number in range(90)]
+    block(eve, User(gateway.storage))
+    program = copy.copy(eve)
+    program.client = gateway.client(
+        eve.call(201, "POST", "/api-keys", {"name": "bot", "scopes": ["channels:read"]})["key"])
+    listener, of_key = (Listener(stack, gateway, user, [community.general]) for user in (eve, program))
+    warm_up(ada, [community.general], [listener, of_key])
+    for first in [*range(0, 70, 10), 0, 0]:
+        ada.say(community.general, "".join(f"<#{channel}>" for channel in channels[first:first + 30]))
+        assert tags_of(listener.next()[1]) == [str(number) for number in range(first, first + 20, 2)]
+        assert tags_of(of_key.next()[1]) == []
 
 
 def test_reactions_follow_blocks(stack, gateway):
