@@ -86,6 +86,7 @@ def changed_topics(cluster, owner, before, after):
     ({}, {"dedup_by_body": True}, "job", {"published": 1})],
     ids=["delay", "no delay", "larger", "smaller", "dedup"])
 @pytest.mark.parametrize("headers", [{}, {"Idempotency-Key": "k"}], ids=["plain", "keyed"])
+@pytest.mark.needs("time")
 def test_a_publish_uses_the_new_settings(cluster, owner, before, after, body, counts, headers):
     for path, at in changed_topics(cluster, owner, before, after):
         response = cluster.at(at, owner).post(path + "/messages", {"messages": [{"body": body}] * 2}, headers=headers)
@@ -94,6 +95,7 @@ def test_a_publish_uses_the_new_settings(cluster, owner, before, after, body, co
 
 
 @back_to_back()
+@pytest.mark.needs("time")
 def test_the_facades_use_the_new_settings(cluster, owner):
     key, large = sqs.signing_key(owner), "x" * 2000
     changes = {"max_message_bytes": 1024}, {"max_message_bytes": 4096, "delay_ms": 600_000}

@@ -174,6 +174,7 @@ def test_wrong_passwords_count_as_guesses():
 
 
 @pytest.mark.parametrize("flags", [FLAGS, STRICT], ids=["earlier", "strict"])
+@pytest.mark.needs("time")
 def test_only_a_password_counts_as_a_sign_in(flags):
     with site_with(*flags) as site:
         name, user = site.user()
@@ -227,6 +228,7 @@ def test_any_use_is_final(site, use):
     assert "administrator" in expect(confirm(site, link_to(site, name), new=NEW), 403)["detail"]
 
 
+@pytest.mark.needs("time")
 def test_an_account_that_was_kept_out():
     with site_with(*STRICT) as site:
         earlier, _ = site.user()
@@ -251,6 +253,7 @@ def test_an_account_that_was_kept_out():
         assert confirm(site, link_to(site, waiting), new=NEW).code == "forbidden"
 
 
+@pytest.mark.needs("time")
 def test_a_recovery_that_is_killed_after_each_command(site):
     for after in itertools.count(1):
         name, account = made_by_administrator(site)
@@ -265,6 +268,7 @@ def test_a_recovery_that_is_killed_after_each_command(site):
     assert after > 2
 
 
+@pytest.mark.needs("time")
 def test_each_step_at_another_of_three_nodes(site):
     def link(name):
         return re.findall(r"#email=([\w-]+)", site.smtp.wait(name + "@example.org").get_content())[0]
@@ -294,6 +298,7 @@ def test_each_step_at_another_of_three_nodes(site):
         assert login(third, "squatted@example.org").status == 401
 
 
+@pytest.mark.needs("time")
 def test_a_held_upgrade():
     with site_with(*STRICT, held_version=7) as site:
         name, account = made_by_administrator(site)

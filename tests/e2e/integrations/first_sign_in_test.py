@@ -102,6 +102,7 @@ def test_control_characters_are_refused(site, monkeypatch, member):
 
 
 @pytest.mark.parametrize("published, typed", [("", ""), ("/", "/"), ("/", ""), ("", "/")])
+@pytest.mark.needs("time")
 def test_the_issuer_gets_a_new_url(published, typed):
     def rename(*flags):
         site.node.stop()

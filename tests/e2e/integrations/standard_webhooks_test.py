@@ -161,6 +161,7 @@ def is_open(connection):
     return False
 
 
+@pytest.mark.needs("time")
 def test_one_hung_server_with_many_webhooks_blocks_no_other_and_no_shutdown():
     """Its 52 webhooks want 520 requests at a time, and a node has 512 for all. This node's never time out."""
     with contextlib.ExitStack() as stack:

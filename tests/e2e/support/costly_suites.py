@@ -12,6 +12,7 @@ SAMPLES = {
     "api_keys": "a_new_key scopes_grant revocation_ends a_bot",
     "backup": "on_a_schedule",
     "backup_cut": "a_pause_holds",
+    "backup_directory": "a_node_starts_without a_first_start",
     "backup_sharded": "a_backup_under_load",
     "balance": "a_login_says a_stopped_node a_policy_that",
     "beanstalkd": "one_node_says a_tube_is",
@@ -69,7 +70,9 @@ SAMPLES = {
     "stored_data": "the_data_directory_opens the_backup_opens[0.7.0]",
     "stored_secrets": "the_command_counts",
     "sync_order": "first_start",
+    "taken_address": "an_empty_node_names_the_member_at_its_address[leader]",
     "topic_copies": "an_interrupted_change_reaches if_none_match a_purge_or_seek",
+    "twins": "a_twin_with_other_writes",
     "webhooks": "each_message_comes the_settings they_come_in_order the_last_failure another_node",
 }
 

@@ -83,6 +83,7 @@ def test_a_suite_of_the_default_tier_is_simulated_under_asan_and_for_stress(word
 
 
 @pytest.mark.parametrize("failing, summary", [(0, "20 passed, 0 failed"), (3, "2 passed, 1 failed")])
+@pytest.mark.needs("time")
 def test_stress_repeats_until_the_first_failure(failing, summary):
     status, output = bash(SOURCES + SUITES + f"""trap 'rm -rf "$LOGS"' EXIT
         unit_tests() {{ echo >>"$LOGS/runs"; [ "$(wc -l <"$LOGS/runs")" -ne {failing} ]; }}
