@@ -392,7 +392,6 @@ static void describe_touched(struct buf *out)
     buf_add(&bits, filter.bits, filter.len);
     add_example(out, "filter of a channel", &bits);
     add_table(out, "log scan", peer_table_log_scan);
-    add_table(out, "message details", message_details_fields);
     ADD_CONSTANT(out, PROBE_ACTIVITY);
 }
 
@@ -537,6 +536,8 @@ static void describe_protocol(struct buf *out)
     for (struct module *const *module = node_modules; *module != NULL; module++) {
         describe_own_messages(out, *module);
     }
+    buf_add_lit(out, "details of a change in a feed\n");
+    add_table(out, "details", message_details_fields);
     buf_free(&header);
 }
 
