@@ -130,8 +130,8 @@ struct place {
     struct channel_place *channels;    /* as they were asked for */
 };
 
-/* In the buffer lie the struct, the partitions' ids, the channels, the scopes' ids, the blocked ids, the known tags
- * and the communities' ids. */
+/* In the buffer lie the struct, the partitions' ids, the channels, the scopes' ids, the blocked ids' hashes, the
+ * known tags and the communities' ids. */
 static struct place *place_in(struct buf *buf)
 {
     struct place *place = (struct place *)(void *)buf->ptr;

@@ -2,11 +2,13 @@
 #include "actors/auth/auth.h"
 #include "actors/events/activity.h"
 #include "actors/features.h"
+#include "actors/hint.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/log_feed.h"
 #include "actors/shared/coalesced.h"
 #include "node/base/event_list.h"
 #include "node/base/memo.h"
+#include "node/base/walk.h"
 #include "tests/support/world.h"
 
 static struct {
@@ -291,6 +293,50 @@ static void test_an_unblock_holds_before_its_touch_arrives(void **state)
     assert_string_equal(hear(), "2");
 }
 
+/* One account may have 10,000 such places on a node, and no memory pool counts them. */
+static void test_a_stream_keeps_four_bytes_for_a_block(void **state)
+{
+    enum { BLOCKS = 1000 };
+    const size_t before = site.place.len;
+    (void)state;
+    post("1");
+    feed(true);
+    for (uint64_t i = 0; i < BLOCKS; i++) {
+        const struct id_pair key = id_pair(site.reader, id_make(2000, 1, i));
+        assert_int_equal(rows_put(leader_rows(), TABLE_BLOCKED, id_pair_bytes(&key), BYTES_NONE), OK);
+    }
+    assert_string_equal(hear(), "1");
+    assert_in_range(site.place.len - before, 1, 4 * BLOCKS);
+    assert_int_equal(walk_erase(leader_rows(), TABLE_BLOCKED, BYTES_NONE), OK);
+}
+
+static enum part_status compute_too_many_ids(struct rows *rows, uint8_t probe, struct bytes args, struct bytes *out)
+{
+    static const uint8_t ids[(1 << 20) + 1];
+    (void)rows;
+    (void)args;
+    *out = bytes_of(ids, sizeof ids);
+    return probe == PROBE_PREFIX ? PART_READY : PART_BY_ROWS;
+}
+
+static void test_a_malformed_list_of_blocks_means_lookups(void **state)
+{
+    static struct rows_ops ops;
+    const struct id_pair key = id_pair(site.reader, site.wall);
+    (void)state;
+    ops = *site.remote.ops;
+    ops.compute = compute_too_many_ids;
+    site.remote.ops = &ops;
+    post("1");
+    feed(true);
+    assert_int_equal(rows_put(leader_rows(), TABLE_BLOCKED, id_pair_bytes(&key), BYTES_NONE), OK);
+    assert_string_equal(hear(), "");
+    assert_int_equal(rows_del(leader_rows(), TABLE_BLOCKED, id_pair_bytes(&key)), OK);
+    post("2");
+    feed(true);
+    assert_string_equal(hear(), "2");
+}
+
 static void test_a_malformed_segment_means_a_scan(void **state)
 {
     struct buf changes = {0};
@@ -345,6 +391,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_later_change_replaces_a_waiting_text, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_text_from_the_rows_needs_their_permissions, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_an_unblock_holds_before_its_touch_arrives, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_stream_keeps_four_bytes_for_a_block, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_malformed_list_of_blocks_means_lookups, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_malformed_segment_means_a_scan, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

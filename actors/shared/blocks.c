@@ -1,8 +1,9 @@
 #include "actors/shared/blocks.h"
 
-#include <stdlib.h>
+#include <sys/param.h>
 
 #include "actors/shared/id_list.h"
+#include "node/base/map.h"
 #include "node/base/walk.h"
 
 enum { BLOCKS_FETCHED = 1000 /* from remote rows at once; further ones are looked up by author */ };
@@ -72,6 +73,25 @@ enum err blocks_list(struct query_context *ctx, struct bytes *out)
     return id_list_len(&list) > BLOCKS_FETCHED ? ERR_TOO_LARGE : OK;
 }
 
+static uint32_t hash_of(struct id account)
+{
+    return (uint32_t)map_hash(id_bytes(&account));
+}
+
+/* The list comes from another node, so its length is not trusted. */
+static struct bytes hash_all(struct arena *arena, const struct id_list *list)
+{
+    const size_t len = MIN(id_list_len(list), BLOCKS_FETCHED + 1);
+    if (len == 0) {
+        return BYTES_NONE;
+    }
+    uint32_t *hashes = arena_alloc(arena, len * sizeof *hashes);
+    for (size_t i = 0; i < len; i++) {
+        hashes[i] = hash_of(id_list_at(list, i));
+    }
+    return bytes_of(hashes, len * sizeof *hashes);
+}
+
 enum err blocks_renew(struct query_context *ctx, struct blocks *blocks)
 {
     struct id_list list = list_of(ctx->caller.account);
@@ -83,19 +103,23 @@ enum err blocks_renew(struct query_context *ctx, struct blocks *blocks)
     struct bytes rest, value;
     enum err err = blocks->kept.len > 0 ? OK : walk_next(&walk, &rest, &value); /* cheaper than an empty list */
     err = err == OK ? id_list_load(rows, ctx->arena, &list) : err;
-    *blocks = (struct blocks){.account = list.owner, .kept = list.ids};
+    *blocks = (struct blocks){.account = list.owner, .kept = hash_all(ctx->arena, &list)};
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static int compare_ids(const void *a, const void *b)
+static bool may_be_kept(struct bytes hashes, struct id account)
 {
-    return memcmp(a, b, sizeof(struct id));
+    const uint32_t hash = hash_of(account);
+    bool matches = hashes.len > BLOCKS_FETCHED * sizeof hash;
+    for (size_t at = 0; at < hashes.len && !matches; at += sizeof hash) {
+        matches = memcmp(hashes.ptr + at, &hash, sizeof hash) == 0;
+    }
+    return matches;
 }
 
 enum err blocks_has_kept(struct query_context *ctx, const struct blocks *blocks, struct id account, bool *out)
 {
-    const size_t len = blocks->kept.len / sizeof account;
-    if (len > BLOCKS_FETCHED || (len > 0 && bsearch(&account, blocks->kept.ptr, len, sizeof account, compare_ids))) {
+    if (blocks->kept.len > 0 && may_be_kept(blocks->kept, account)) {
         return contact_blocks(ctx->rows(ctx, id_partition(blocks->account)), blocks->account, account, out);
     }
     return blocks_has(blocks, account, out);

@@ -31,11 +31,12 @@ struct blocked_list {
 /* Gives the ids that the caller blocks, in order, in arena memory. Errors: ERR_TOO_LARGE, over 1,000. */
 enum err blocks_list(struct query_context *ctx, struct bytes *out) MUST_USE;
 
-/* For a stream, when the caller's account was touched. If its rows are remote, blocks->kept gets the ids that it
- * blocks, as long as the read lasts. The stream keeps them, so that it need not fetch rows for each message. */
+/* For a stream, when the caller's account was touched. If its rows are remote, blocks->kept gets a 32-bit hash of each
+ * id that it blocks, at most 1,001, as long as the read lasts. The stream keeps them, so that it need not fetch rows
+ * for each message. */
 enum err blocks_renew(struct query_context *ctx, struct blocks *blocks) MUST_USE;
-/* As blocks_has, in a stream. A user among the kept ids is looked up: the touch of an unblock may arrive after that
- * user's next message, which comes from another leader, and the stream would skip the message for good. */
+/* As blocks_has, in a stream. A user whose hash is kept is looked up. Hashes can collide, and the touch of an unblock
+ * may arrive after that user's next message, which comes from another leader: the stream would skip it for good. */
 enum err blocks_has_kept(struct query_context *ctx, const struct blocks *blocks, struct id account, bool *out) MUST_USE;
 
 #endif
