@@ -136,6 +136,7 @@ struct stream_memory {
      * stream watches from now on in place of those set before. They wake it as its first id does. */
     bool watches_others;
     struct bytes others;
+    bool is_woken_by_others; /* if bit 0 of `woken` is set, it is only for those: the first id was not touched */
     /* Sets of partitions (stream_partition_bit), for an operation that tolerates outages (struct op). */
     uint64_t leaderless;    /* reading one that is remote would block the stream */
     uint64_t stale;         /* these may lack something that was committed before the stream opened */

@@ -856,7 +856,7 @@ static uint64_t woken_partitions(const struct query_context *ctx, const struct p
 /* Most clients block nobody, and need not look again before their account is touched. */
 static enum err renew_blocks(struct query_context *ctx, struct place *place)
 {
-    bool looks = (ctx->stream->woken & 1) != 0 || place->blocks.rows != NULL;
+    bool looks = ((ctx->stream->woken & 1) != 0 && !ctx->stream->is_woken_by_others) || place->blocks.rows != NULL;
     if (!looks) {
         return OK;
     }

@@ -93,6 +93,7 @@ struct stream_source {
     struct stream_outage *outage; /* NULL until it skips a partition */
     struct source_steps *steps;
     bool ignores_other_partitions; /* as in struct stream_memory */
+    bool is_woken_by_others;       /* the same, unless all bits of `woken` are set */
     bool calling, again;           /* again: a commit touched an id while the steps ran */
     struct other_watch *others;
     size_t others_len, watches_len;
@@ -161,6 +162,7 @@ static void on_woken(struct watch *watch)
     if (watch->number == 0 && ignores_touch(source)) {
         return;
     }
+    source->is_woken_by_others = source->is_woken_by_others && watch->number != 0;
     source->woken |= 1ULL << watch->number % 64;
     source->woken_later |= 1ULL << watch->number % 64;
     source->again = source->calling;
@@ -184,7 +186,10 @@ static void on_unblocked(struct watch *watch)
 
 static void on_other_woken(struct watch *watch)
 {
-    on_woken(&container_of(watch, struct other_watch, watch)->source->watches[0]);
+    struct stream_source *source = container_of(watch, struct other_watch, watch)->source;
+    const bool is_first_id_pending = (source->woken & 1) != 0 && !source->is_woken_by_others;
+    on_woken(&source->watches[0]);
+    source->is_woken_by_others = !is_first_id_pending;
 }
 
 static void on_rows(struct view_reader *reader)
@@ -592,6 +597,7 @@ static enum err read_on(struct stream_source *source)
     }
     streams->out.len = 0;
     struct stream_memory memory = {.place = &source->place, .memo = &streams->memo, .woken = source->woken};
+    memory.is_woken_by_others = source->is_woken_by_others && source->woken != UINT64_MAX;
     memory.tails = streams->tails;
     memory.leaderless = streams->leaderless;
     memory.stale = streams->leaderless | stale_partitions(source);

@@ -42,6 +42,8 @@ static struct {
     unsigned reads;
     struct bytes shared; /* each read of all channels adds this to the memo */
     size_t memo_bytes_max;
+    struct channel other; /* a source of all channels watches it too, if it has an id */
+    bool was_woken_by_others;
     unsigned port;
     struct client *newest;
 } fixture;
@@ -100,6 +102,9 @@ static enum err channel_read(struct query_context *ctx, const void *in, uint64_t
             memo_add(ctx->stream->memo, bytes_of(cursor, sizeof *cursor), fixture.shared);
             fixture.memo_bytes_max = MAX(fixture.memo_bytes_max, ctx->stream->memo->held);
         }
+        ctx->stream->watches_others = *cursor == 0 && !id_is_none(fixture.other.id);
+        ctx->stream->others = id_bytes(&fixture.other.id);
+        fixture.was_woken_by_others = ctx->stream->is_woken_by_others;
         buf_printf(out, "all:%d:%llx ", (int)++*cursor, (unsigned long long)ctx->stream->woken);
         return OK;
     }
@@ -322,6 +327,33 @@ static void test_one_stream_listens_to_many_channels(void **state)
     assert_int_equal(close(both) | close(one) | close(later), 0);
 }
 
+/* Touches the ids one after the other, before the source reads. */
+static bool is_woken_by_others(struct channel *first, struct channel *second)
+{
+    const unsigned reads = fixture.reads;
+    post_to(first);
+    watches_turn_end(&fixture.worker);
+    post_to(second);
+    while (fixture.reads == reads) {
+        turn();
+    }
+    return fixture.was_woken_by_others;
+}
+
+static void test_other_ids_hide_no_touch_of_the_first(void **state)
+{
+    struct channel *own = &fixture.channels[0], *other = &fixture.other;
+    (void)state;
+    other->id = id_make(1, 0, CHANNELS + 1);
+    int all = client("a");
+    hear(all, "all:1:ffffffffffffffff all:2:1 ");
+    assert_true(is_woken_by_others(other, other));
+    assert_false(is_woken_by_others(own, other));
+    assert_true(is_woken_by_others(other, &fixture.channels[1]));
+    assert_false(is_woken_by_others(other, own));
+    assert_int_equal(close(all), 0);
+}
+
 static void test_a_source_may_watch_many_ids(void **state)
 {
     (void)state;
@@ -455,6 +487,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_one_stream_listens_to_many_channels, begin, end),
+        cmocka_unit_test_setup_teardown(test_other_ids_hide_no_touch_of_the_first, begin, end),
         cmocka_unit_test_setup_teardown(test_a_source_may_watch_many_ids, begin, end),
         cmocka_unit_test_setup_teardown(test_a_source_is_removed, begin, end),
         cmocka_unit_test_setup_teardown(test_first_output_is_sent_although_it_leaves_no_room, begin, end),

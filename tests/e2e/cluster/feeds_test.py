@@ -276,6 +276,39 @@ def test_a_listener_with_many_blocks_needs_no_round_trips(stack, gateway):
     assert cost_of(gateway, lambda _: (ada.say(channel, "new"), listener.next())) <= ROUND_TRIPS_OF_CHANGE
 
 
+def test_an_event_of_a_community_fetches_no_blocks(stack, gateway):
+    """It wakes the stream as a touch of its account does. A block between two such events still holds."""
+    blocks, sent = 200, "belfry_peer_sent_bytes_total"
+    ada, bob, eve = (User(gateway.storage) for _ in range(3))
+    community = Community(ada, bob, eve)
+    for _ in range(blocks):
+        block(eve, User(gateway.storage))
+    settle(gateway)
+    listener = Listener(stack, gateway, eve, [community.general])
+    warm_up(ada, [community.general], [listener])
+    listener.stream.with_chat_events = True
+
+    def rename(name):
+        ada.call(200, "PATCH", community.path, {"name": name})
+
+    before = gateway.storage.metrics().total(sent, type="fetch_reply")
+    for number in range(CHANGES):
+        rename(str(number))
+        assert listener.next()[0] == "changed"
+    assert gateway.storage.metrics().total(sent, type="fetch_reply") - before < CHANGES * blocks * 16
+
+    listener.stream.with_chat_events = False
+    gateway.halt()
+    rename("before")
+    block(eve, bob)
+    rename("after")
+    settle(gateway.storage)
+    gateway.go_on()
+    bob.say(community.general, "blocked")
+    ada.say(community.general, "end")
+    assert listener.texts_before("end") == []
+
+
 def test_reactions_need_no_round_trips_for_a_listener_who_blocks(stack, gateway):
     ada, bob, eve = (User(gateway.storage) for _ in range(3))
     channel = Community(ada, bob, eve).general
@@ -391,6 +424,42 @@ def test_everything_arrives_after_a_gain_of_access(stack, gateway, gain):
     time.sleep(0.002)  # messages of the opening millisecond stay hidden
     eve.say(channel, "new")
     assert listener.texts(1) == ["new"]
+
+
+@pytest.mark.parametrize("gain", ("invitation", "end of a ban", "join after an account's deletion", "role's deletion",
+                                  "move out of a folder", "inheritance"))
+def test_everything_arrives_after_an_indirect_gain_of_access(stack, gateway, gain):
+    ada, bob, eve = (User(gateway.storage) for _ in range(3))
+    is_member = gain in ("role's deletion", "move out of a folder", "inheritance")
+    community = Community(ada, *([eve] if is_member else []), bob)
+    channel, role = community.general, community.role(*([eve] if is_member else []))
+    folder = ada.call(201, "POST", community.path + "/channels", {"name": "folder", "type": "folder"})["id"]
+    ada.call(200, "PUT", f"/channels/{folder}/overrides/{role}", {"deny": VIEW})
+    ada.call(200, "PATCH", f"/channels/{channel}", {"parent": folder})
+    code = ada.call(201, "POST", community.path + "/invitations", {"max_uses": 1})["code"]
+    if gain == "end of a ban":
+        community.ban(eve)
+    if gain == "inheritance":
+        community.role(eve, permissions=VIEW)
+    listener = Listener(stack, gateway, eve, [channel, eve.id])
+    warm_up(eve, [eve.id], [listener])
+    for _ in range(2):
+        bob.say(channel, "secret")
+        eve.say(eve.id, "end")
+        assert listener.texts_before("end") == []
+
+    {"invitation": lambda: eve.call(200, "POST", f"/invitations/{code}"),
+     "end of a ban": lambda: ada.call(204, "DELETE", f"{community.path}/bans/{eve.id}"),
+     "join after an account's deletion": bob.delete_account,
+     "role's deletion": lambda: ada.call(204, "DELETE", f"{community.path}/roles/{role}"),
+     "move out of a folder": lambda: ada.call(200, "PATCH", f"/channels/{channel}", {"parent": None}),
+     "inheritance": ada.delete_account}[gain]()
+    settle(gateway.storage)
+    if not is_member and gain != "invitation":
+        eve.call(200, "POST", community.path + "/join")
+    time.sleep(0.002)  # messages of the opening millisecond stay hidden
+    eve.say(channel, "new")
+    assert "secret" not in list(iter(lambda: listener.next()[1].get("text"), "new"))
 
 
 @pytest.mark.parametrize("change", ("rename", "deletion", "folder's deletion", "loss", "gain"))
@@ -632,6 +701,41 @@ def test_beside_the_last_release_listeners_scan(stack, order):
             listeners = [Listener(stack, gateway, ada, [channel]) for _ in range(LISTENERS)]
         warm_up(ada, [channel], listeners)
         assert is_fed(gateway, ada, channel, listeners) == (upgraded == order[-1])
+
+
+@pytest.mark.needs("history")
+@pytest.mark.parametrize("old", (0, 1), ids=("old leader", "old subscriber"))
+def test_beside_the_last_release_each_reader_gets_their_own_view(stack, old):
+    cluster = stack.enter_context(Cluster(2, *FLAGS, start=False))
+    storage, gateway = cluster.nodes
+    gateway.flags += ["--gateway"]
+    storage.binary = gateway.binary = release_binary("0.7.0")
+    cluster.start()
+    wait("the gateway holds no data", lambda: gateway.metric("belfry_partitions_held") == 0)
+    cluster.stop(1 - old)
+    cluster.nodes[1 - old].binary = None
+    cluster.launch(1 - old)
+    cluster.wait_ready()
+    ada, bob, eve = (User(storage) for _ in range(3))
+    community = Community(ada, bob)
+    channel, secret = community.general, community.channel("secret", private=True)
+    block(eve, bob)
+    listener = Listener(stack, gateway, eve, [channel, ada.id])
+    warm_up(ada, [ada.id], [listener])
+    ada.say(channel, "before the join")
+    ada.say(ada.id, "end")
+    assert listener.texts_before("end") == []
+
+    eve.call(200, "POST", community.path + "/join")
+    bob.say(channel, "blocked")
+    message = ada.say(channel, f"<#{channel}> <#{secret}>")
+    assert tags_of(listener.next()[1]) == ["general"]
+    bob.react(message, "x")
+    assert "reactions" not in listener.next()[1]
+    block(eve, bob, "DELETE")
+    wait("the unblock holds, which is later at command version 7", lambda: "blocked" in eve.texts(channel))
+    bob.say(channel, "unblocked")
+    assert listener.texts(1) == ["unblocked"]
 
 
 # ---- bounds ----
