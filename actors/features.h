@@ -181,6 +181,7 @@ enum {
     PAGE_BUDGET_SINCE = 8,        /* a background command names its size, and others erase fewer expired rows */
     ACCOUNT_USE_SINCE = 8,        /* actors/auth/account_use.h */
     CONTACT_FOLLOW_UPS_SINCE = 8, /* actors/people/contact_updates.c */
+    PAIR_ACCEPT_SINCE = 8,        /* actors/people/pair.c */
     FORK_PROGRESS_SINCE = 8,      /* actors/queue/forks/overdraft.h */
     PUBLISH_SETTINGS_SINCE = 8,   /* actors/queue/reducers/publish_settings.h */
 };

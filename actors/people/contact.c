@@ -189,7 +189,7 @@ static enum err find_account(struct procedure *p, struct bytes username, enum pa
         return ERR_NOT_FOUND;
     }
     TRY(name_find(procedure_rows(p, partition_of_name(name, p->partitions)), name, &id));
-    if (action != PAIR_ASK && action != PAIR_TALK && procedure_is_down(p, id_partition(id))) {
+    if (action != PAIR_ASK && action != PAIR_TALK && action != PAIR_ACCEPT && procedure_is_down(p, id_partition(id))) {
         *out = (struct account){.id = id, .username = username};
         return OK;
     }
@@ -223,6 +223,11 @@ static enum err send(struct procedure *p, enum pair_action action)
 static enum err ask(struct procedure *p)
 {
     return send(p, PAIR_ASK);
+}
+
+static enum err accept_friend(struct procedure *p)
+{
+    return send(p, p->known >= PAIR_ACCEPT_SINCE ? PAIR_ACCEPT : PAIR_ASK);
 }
 
 static enum err part(struct procedure *p)
@@ -275,5 +280,6 @@ static enum err answer_alone(struct procedure *p)
 STEPS(put_friend_steps, ask);
 STEPS(delete_friend_steps, unfriend);
 STEPS(part_steps, part);
+STEPS(accept_friend_steps, accept_friend);
 STEPS(put_block_steps, block);
 STEPS(delete_block_steps, unblock);

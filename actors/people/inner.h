@@ -72,7 +72,7 @@ struct pair_state {
     struct pair_in pair;
 };
 extern const struct step put_friend_steps[], delete_friend_steps[], put_block_steps[], delete_block_steps[],
-    part_steps[];
+    part_steps[], accept_friend_steps[];
 /* A step after all partitions were read: asks the pair of the caller and that user to do it. */
 enum err pair_send(struct procedure *p, struct pair_state *st, struct bytes username, enum pair_action action) MUST_USE;
 

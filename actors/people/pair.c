@@ -177,6 +177,7 @@ static enum err part(struct command_context *ctx, struct both *both)
 static enum err act(struct command_context *ctx, struct both *both, enum pair_action action)
 {
     switch (action) {
+    case PAIR_ACCEPT:
     case PAIR_ASK:
         PAIR_SET(&both->me.row, asked, true);
         return state_of(&both->me.row, &both->you.row) == CONTACT_FRIEND ? begin_conversation(ctx, both) : OK;
@@ -225,6 +226,9 @@ enum err pair_reduce(struct command_context *ctx, const void *raw, struct reply 
         return ERR_CONFLICT;
     }
     enum contact_state mine = state_of(&both.me.row, &both.you.row), yours = state_of(&both.you.row, &both.me.row);
+    if (in->action == PAIR_ACCEPT && mine != CONTACT_ASKS_YOU && mine != CONTACT_FRIEND) {
+        return ERR_NOT_FOUND;
+    }
     both.friends = mine == CONTACT_FRIEND;
     both.conversation = both.me.row.conversation;
     TRY(act(ctx, &both, (enum pair_action)in->action));

@@ -72,6 +72,7 @@ static const struct op ops[] = {
     {PEOPLE_PUT_PRIVACY, OP_PROCEDURE, 0, ROLE_USER, 200, "put_privacy", METHOD_PUT, "/v1/users/me/privacy",
      "Set who can start a conversation with you", PRIVACY, .steps = put_privacy_steps, .scope = NEEDS_UNSCOPED},
     {PEOPLE_PART, OP_PROCEDURE, 0, ROLE_USER, 204, "part", PAIR, .steps = part_steps},
+    {PEOPLE_ACCEPT, OP_PROCEDURE, 0, ROLE_USER, 204, "accept", PAIR, .steps = accept_friend_steps},
     {PEOPLE_SET_PRIVACY, OP_COMMAND, .name = "set_privacy", PRIVACY, .reduce = privacy_reduce},
     {PEOPLE_FOLLOW, OP_COMMAND, .name = "do_follow", IN(follow_in_fields, follow_in), .reduce = follow_reduce},
     {PEOPLE_UNFOLLOW, OP_COMMAND, OP_WHEN_FULL, .name = "do_unfollow", IN(follow_in_fields, follow_in),

@@ -121,6 +121,7 @@ enum people_op {
     PEOPLE_GET_PRIVACY,
     PEOPLE_PUT_PRIVACY,
     PEOPLE_SUGGEST,
+    PEOPLE_ACCEPT,    /* as PEOPLE_PUT_FRIEND, but only in response to a request: Beep's rule */
     PEOPLE_PAIR = 40, /* commands */
     PEOPLE_GROUP,
     PEOPLE_SET_PRIVACY,
@@ -136,7 +137,8 @@ enum pair_action {
     PAIR_BLOCK,
     PAIR_UNBLOCK,
     PAIR_TALK,
-    PAIR_UNFRIEND /* as PAIR_PART, but their conversation stays */
+    PAIR_UNFRIEND, /* as PAIR_PART, but their conversation stays */
+    PAIR_ACCEPT    /* as PAIR_ASK, but ERR_NOT_FOUND unless the other one has asked */
 };
 /* To the pair's partition, from one of them about the other. The answer is struct conversation after PAIR_TALK. Errors:
  * ERR_NOT_FOUND, ERR_UNAUTHORIZED (one of them is being deleted), ERR_CONFLICT (first the caller must unblock). */

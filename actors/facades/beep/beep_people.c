@@ -220,7 +220,7 @@ static enum err reply_ask(struct procedure *p)
     TRY(find_state(p, &state));
     TRY(state == CONTACT_ASKS_YOU || (state == CONTACT_ASKED && !accepts) ? OK : ERR_NOT_FOUND);
     st->pages = accepts ? CONTACT_FRIEND : CONTACT_NONE;
-    return pair_ask(p, accepts ? PEOPLE_PUT_FRIEND : PEOPLE_DELETE_FRIEND);
+    return pair_ask(p, accepts ? PEOPLE_ACCEPT : PEOPLE_DELETE_FRIEND);
 }
 
 static enum err part_ask(struct procedure *p)
