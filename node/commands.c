@@ -233,7 +233,8 @@ static const struct command commands[] = {
      .done = "new features are disabled until belfry upgrade finish", .missing = "this node runs an older release",
      .overview = "hold or finish a rolling upgrade"},
     {"upgrade finish", "", "enable the new features; rollback is then impossible", "upgrade finish", NULL, ASKED,
-     operator_call, .method = "DELETE", .path = "/v1/cluster/upgrade/hold", .done = "new features are enabled",
+     operator_call, .method = "DELETE", .path = "/v1/cluster/upgrade/hold",
+     .done = "new features are enabled as soon as every node runs the new release",
      .question = "No node can be rolled back to the previous release.", .missing = "this node runs an older release"},
 
     {"logs", "[SEARCH]...", "search the logs of all nodes, newest first",

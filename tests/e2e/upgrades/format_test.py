@@ -64,7 +64,7 @@ def test_the_format_rises_only_when_a_rollback_is_no_longer_possible(node, monke
 
     node.binary = None
     node.start("--checkpoint-interval-ms", "20", "--election-timeout-ms", "900")
-    operate(node, "upgrade", "finish")
+    assert "as soon as every node" in operate(node, "upgrade", "finish")
     wait("the format rises", lambda: "data format upgraded" in node.log_text())
     write_until("a file is pooled", lambda: any(data.glob("log/*.free")) or node.metric(RECYCLED) > 0,
                 node.client(user.token), titles, "x" * 60000)
