@@ -52,7 +52,7 @@ part explore "release:simulation_shim asan:belfry" explore "the stateful API fuz
 SEARCH=release:belfry_hooks,simulation_shim,cut_shim
 part explore-interrupts "$SEARCH" explore_interrupts "each operation is interrupted after each of its commands"
 part explore-races "$SEARCH" explore_races "pairs of operations race on three and six nodes"
-part explore-scale "$SEARCH" explore_scale "no operation costs more beside ten times the strangers"
+part explore-scale "$SEARCH,belfry" explore_scale "no operation costs more beside ten times the strangers"
 part explore-against release:belfry,simulation_shim explore_against "this build responds as release $LAST_RELEASE does"
 part coverage "release:simulation_shim coverage:belfry,belfry_next jmeter" coverage \
     "the lines of the cluster's code that the simulation reaches"
