@@ -334,6 +334,15 @@ def test_the_list_excuses_no_broken_page(path, old, harmless, broken):
         assert bool(judge.outcome.findings) == (new in broken), new
 
 
+@pytest.mark.parametrize("block_ms, is_excused", [(0, True), (-6, True), (-11, False), (None, False)])
+def test_a_time_may_differ_only_just_after_its_cause(block_ms, is_excused):
+    earlier = [] if block_ms is None else [Exchange(NOW_MS + block_ms, "PUT /v1/users/{username}/block", "", b"")]
+    judge = new_judge(*entries_for("0.7.0"))
+    old, new = (response({"updated_at": f"2030-03-17T17:46:40.{ms}Z"}) for ms in ("010", "000"))
+    diverges(judge, old, new, earlier=earlier)
+    assert bool(judge.outcome.findings) != is_excused
+
+
 def test_each_entry_has_a_kind_and_a_reason_and_is_narrow():
     kinds = runpy.run_path(ROOT / "tests/releases/differences.py")["KINDS"]
     for entry in read_entries():

@@ -30,6 +30,7 @@ class Entry:
     grows: bool = False
     after: str = ""
     time_of: str = ""
+    delay: int = 0
     condition: str = ""
     unmatched_items: bool = False
     diverges: bool = False
@@ -57,7 +58,8 @@ class Entry:
         if self.grows and (len(new), new) < (len(old), old):
             return False
         if self.time_of:
-            causes, changes = evidence.times_of(self.time_of), changed_times_ms(old, new)
+            causes = {time + ms for time in evidence.times_of(self.time_of) for ms in range(self.delay + 1)}
+            changes = changed_times_ms(old, new)
             if not changes or any(map(causes.isdisjoint, changes)):
                 return False
         return distance(old, new) <= self.within if self.within else not self.ignore

@@ -95,8 +95,8 @@ class ComparingMonitor(Monitor):
         return self.last_mailed
 
     def _translate(self, request: Request, now: float) -> Request:
-        """TOTP codes are in no response, so they are paired here."""
-        if re.search("second-factor|otp|signin|login", request.operation.path):
+        """TOTP codes are in no response, so they are paired here, as are mailed codes with separators."""
+        if re.search("second-factor|otp|signin|login|auth/code", request.operation.path):
             self.aliases.words |= {totp(old, made_at): totp(new, made_at) for old, new in self.aliases.words.items()
                                    if TOTP_SECRET.fullmatch(old) and TOTP_SECRET.fullmatch(new)
                                    for made_at in (now - TOTP_PERIOD_S, now)}
