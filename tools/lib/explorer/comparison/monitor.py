@@ -100,8 +100,8 @@ class ComparingMonitor(Monitor):
             self.aliases.words |= {totp(old, made_at): totp(new, made_at) for old, new in self.aliases.words.items()
                                    if TOTP_SECRET.fullmatch(old) and TOTP_SECRET.fullmatch(new)
                                    for made_at in (now - TOTP_PERIOD_S, now)}
-            for parent, key in strings(request):  # a code is valid with separators around it too
-                if (code := parent[key].strip(" -")) in self.aliases.words:
+            for parent, key in strings(request):  # a code is valid with separators and line breaks around it too
+                if (code := re.sub(r"^\W+|\W+$", "", parent[key])) in self.aliases.words:
                     self.aliases.words[parent[key]] = parent[key].replace(code, self.aliases.words[code])
         return Request(request.operation,
                        *self.aliases.translate([request.path, request.query, request.body, request.headers]))
