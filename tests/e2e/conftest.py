@@ -177,6 +177,11 @@ def pytest_runtest_setup(item):
     random.seed(f"{SEED} {suite_of(item)} {item.name}")
     folder = DISK_TMP if item.get_closest_marker("disk") else MEMORY_TMP
     tempfile.tempdir = os.environ["TMPDIR"] = os.getcwd() if simulated_mode.ENABLED else folder
+    # One page that the kernel lacks makes background commands smaller, which changes every count of them.
+    if item.get_closest_marker("disk") or simulated_mode.ENABLED:
+        os.environ.pop("NO_EVICTION", None)
+    else:
+        os.environ["NO_EVICTION"] = "1"
     if item.get_closest_marker("failover"):
         os.environ.pop("BELFRY_ELECTION_TIMEOUT_MS", None)
     else:

@@ -4,6 +4,7 @@
  * CORES=N          The machine has so many cores.
  * OWN_FILE_CACHE   As on ZFS, reads and advice add no page to the page cache: only a fault through the map does.
  * BLIND_MINCORE    No page ever counts as in memory.
+ * NO_EVICTION      Every page counts as in memory, unless one of the two above is set.
  * OLD_MADVISE      MADV_POPULATE_READ and MADV_REMOVE fail, as before Linux 5.14 and under gVisor. */
 #include <errno.h>
 #include <fcntl.h>
@@ -74,6 +75,8 @@ int hooked_mincore(void *start, size_t len, unsigned char *out)
         memset(out, 0, count);
     } else if (getenv("OWN_FILE_CACHE") != NULL) {
         find_mapped((uintptr_t)start / page, count, out);
+    } else if (getenv("NO_EVICTION") != NULL) {
+        memset(out, 1, count);
     } else {
         return real_mincore(start, len, out);
     }
