@@ -334,7 +334,7 @@ def test_the_list_excuses_no_broken_page(path, old, harmless, broken):
         assert bool(judge.outcome.findings) == (new in broken), new
 
 
-@pytest.mark.parametrize("block_ms, is_excused", [(0, True), (-6, True), (-11, False), (None, False)])
+@pytest.mark.parametrize("block_ms, is_excused", [(0, True), (-16, True), (-21, False), (None, False)])
 def test_a_time_may_differ_only_just_after_its_cause(block_ms, is_excused):
     earlier = [] if block_ms is None else [Exchange(NOW_MS + block_ms, "PUT /v1/users/{username}/block", "", b"")]
     judge = new_judge(*entries_for("0.7.0"))

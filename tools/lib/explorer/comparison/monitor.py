@@ -32,9 +32,11 @@ RELEASE_HISTORY_FILE = "release-requests.log"
 RESYNCHRONIZATIONS_MAX = 300
 BACKGROUND_S = 2  # a node looks for emails to send once a second, and each node at another moment
 TOTP_SECRET, TOTP_PERIOD_S = re.compile("[A-Z2-7]{32}"), 30
+CODE_PADDING = "- \t\r\n\u00a0\u202f\u3000"
 SHOWS_BACKGROUND_WORK = re.compile("GET /v1/mails|(GET|POST) /v1/cluster/scrub")
 # Up to 0.7.0 these take effect after their response, so the next request must wait for the release.
-CHANGES_CONTACTS = re.compile(r"(\S+ )?(POST|PUT|PATCH|DELETE) .*/(friends|block|invitations)\b.*")
+CHANGES_CONTACTS = re.compile(r"(\S+ )?(POST|PUT|PATCH|DELETE) .*/(friends|block|invitations)\b.*"
+                              r"|DELETE /v1/users/(me|\{username\})|POST /v1/users/me/deletion")
 RELAY_S = 0.1
 SHOWS_ROW_SIZES = "GET /v1/cluster/storage"  # each build writes its own rows, so both report on the release's
 JOB_STREAM = "GET /v1/topics/{topic}/groups/{group}/stream"
@@ -101,7 +103,7 @@ class ComparingMonitor(Monitor):
                                    if TOTP_SECRET.fullmatch(old) and TOTP_SECRET.fullmatch(new)
                                    for made_at in (now - TOTP_PERIOD_S, now)}
             for parent, key in strings(request):  # a code is valid with separators and line breaks around it too
-                if (code := re.sub(r"^\W+|\W+$", "", parent[key])) in self.aliases.words:
+                if (code := parent[key].strip(CODE_PADDING)) in self.aliases.words:
                     self.aliases.words[parent[key]] = parent[key].replace(code, self.aliases.words[code])
         return Request(request.operation,
                        *self.aliases.translate([request.path, request.query, request.body, request.headers]))
