@@ -29,7 +29,6 @@ def site():
     port, = free_ports(1)
     with contextlib.closing(Node("--partitions", "4", "--listen", f"127.0.0.1:{port},facade=tasks")) as node:
         cutter = Cutter(node)
-        cutter.ignore(1, 50)  # SYSTEM_LAYOUT, which a node sends by itself
         yield SimpleNamespace(node=node.start(), cutter=cutter, admin=administrator(node).token, tasks=port)
 
 

@@ -27,6 +27,7 @@ PASSWORDS = ["short", "pa\u0308ß ﬁ 密码 😀", "é" * 35 + "語" * 300]
 HASH = "pbkdf2:sha256:1$salt$" + hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), b"salt", 1).hex()
 BCRYPT = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"  # of "U*U", a test vector of crypt_blowfish
 SALT = bytes(range(0, 256, 16))
+EVENTS, OUTBOX_ERASE = 4, 36
 
 node = node_fixture(*FLAGS)
 
@@ -328,8 +329,9 @@ def test_a_request_refuses_its_own_repetitions(root):
 def test_an_import_that_is_killed_and_repeated_gives_each_user_once():
     with contextlib.closing(Node(*FLAGS)) as node:
         cutter = Cutter(node)
+        cutter.ignore(EVENTS, OUTBOX_ERASE)  # it runs beside the request, which has three commands in each stage
         root = administrator(node.start())
-        for after in 2, 4, 10:  # while it reserves names, stores accounts, and confirms names
+        for after in 2, 4, 7:  # while it reserves names, stores accounts, and confirms names
             users = [user(f"cut{after}-{number}") for number in range(12)]
             settle(node)
             assert cutter.cut(root, "POST", "/v1/imported-users", {"users": users}, after=after, by="kill")

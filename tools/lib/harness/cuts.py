@@ -5,10 +5,12 @@
     cutter.cut(admin, "PATCH", "/v1/users/ada", {"disabled": True}, after=2, by="kill")
 
 It preloads tests/hooks/cut_shim.c, so it works with any release. Commands are counted in the order in which they reach
-a log, whoever proposes them. So the outbox's deliveries count too, and earlier work should have settled.
+a log, whoever proposes them. So the outbox's deliveries count too, and earlier work should have settled. Only a node's
+own housekeeping is left out.
 """
 import contextlib
 import http.client
+import itertools
 import json
 import mmap
 import select
@@ -29,7 +31,8 @@ from harness.waiting import wait
 COMMANDS_MAX = 1024  # this and the offsets: struct cut_file
 _COMMANDS_AT, _IGNORED_AT = 8, 8 + 8 * COMMANDS_MAX
 _COMMAND = struct.Struct("<BBHI")
-_SYSTEM_TICK, _SYSTEM_RUN = (1, 20), (1, 40)
+# What a node writes by itself, at times that no test controls. tests/e2e/tooling/cuts_test.py checks that this is all.
+_SYSTEM_KIND, _SYSTEM_UNPROMPTED = 1, (2, 20, 30, 40, 50)  # add_key, tick, members, run, layout
 _PERIODIC_KINDS = (41, 60, 61)  # backfill, rotation, expiry
 _RESET_ARRIVES_S = 0.02
 
@@ -49,7 +52,9 @@ class CommandGate:
         path.write_bytes(bytes(_IGNORED_AT + 256 * 256))
         with path.open("r+b") as file:
             self._shared = mmap.mmap(file.fileno(), 0)
-        for kind, op in (_SYSTEM_TICK, _SYSTEM_RUN, *((kind, op) for kind in _PERIODIC_KINDS for op in range(256))):
+        for op in _SYSTEM_UNPROMPTED:
+            self.ignore(_SYSTEM_KIND, op)
+        for kind, op in itertools.product(_PERIODIC_KINDS, range(256)):
             self.ignore(kind, op)
 
     def ignore(self, kind: int, op: int) -> None:
