@@ -46,6 +46,7 @@ struct slot {
     struct file_read *read;
     enum err err;                 /* the outcome of the parts so far */
     bool is_throttled, is_paused; /* paused: the next part waits for --move-rate-mib */
+    bool is_local;                /* the part in flight is only looked for on this node's disk */
 };
 
 struct file_backlog {
@@ -310,7 +311,12 @@ static void fetch_next_part(struct slot *slot)
         slot->is_paused = true;
         return;
     }
-    slot->read = files_fetch(slot->backlog->worker, &file, slot->part++, on_part, slot);
+    /* A file that is merely being verified may turn out to be missing. If its partition is moving here, only a
+     * throttled slot may get it from another node, or it would evade the rate. */
+    slot->is_local =
+        !slot->is_throttled && file_partitions_is_moving_in(slot->backlog->partitions, id_partition(file.id));
+    slot->read =
+        (slot->is_local ? files_read_local : files_fetch)(slot->backlog->worker, &file, slot->part++, on_part, slot);
     if (slot->read == NULL) {
         finish(slot, ERR_OVERLOADED);
     }
@@ -322,6 +328,10 @@ static void on_part(void *data, enum err err, struct bytes bytes)
     struct slot *slot = data;
     (void)bytes;
     slot->read = NULL;
+    if (slot->is_local && err == ERR_NOT_FOUND) {
+        file_backlog_add_missing(slot->backlog, slot->entry->file);
+        slot->entry->has_changed = true; /* so it is queued at once, as a move */
+    }
     if (err != OK && slot->err != ERR_FILE_UNAVAILABLE) {
         slot->err = err;
     }

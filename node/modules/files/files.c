@@ -80,6 +80,7 @@ struct file_read {
     bool lacks[LIMIT_PEERS]; /* that node of `tried` has answered that it has no good copy */
     unsigned tried_len;
     bool must_store; /* files_fetch */
+    bool is_local;   /* files_read_local */
     bool unsure;     /* this node's disk failed, so it may have the part */
     bool said_lost;  /* by another node */
     struct timer timer;
@@ -232,6 +233,10 @@ static void read_done(struct file_job *job)
         read_end(read, read->must_store ? job->err : OK, buf_bytes(&job->bytes));
         return;
     }
+    if (read->is_local) {
+        read_end(read, ERR_NOT_FOUND, BYTES_NONE);
+        return;
+    }
     if (read->tried_len > 0) { /* the other node's copy is corrupt */
         read->lacks[read->tried_len - 1] = true;
     } else {
@@ -311,6 +316,16 @@ struct file_read *files_fetch(struct node_worker *worker, const struct stored_fi
     struct file_read *read = files_read(worker, file, part, done, data);
     if (read != NULL) {
         read->must_store = true;
+    }
+    return read;
+}
+
+struct file_read *files_read_local(struct node_worker *worker, const struct stored_file *file, size_t part,
+                                   void (*done)(void *data, enum err err, struct bytes bytes), void *data)
+{
+    struct file_read *read = files_read(worker, file, part, done, data);
+    if (read != NULL) {
+        read->is_local = true;
     }
     return read;
 }

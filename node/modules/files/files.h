@@ -25,6 +25,9 @@ struct file_read *files_read(struct node_worker *worker, const struct stored_fil
 /* Like files_read, but succeeds only when the part is on this node's disk. Also ERR_DISK_FULL, ERR_IO. */
 struct file_read *files_fetch(struct node_worker *worker, const struct stored_file *file, size_t part,
                               void (*done)(void *data, enum err err, struct bytes bytes), void *data);
+/* Like files_read, but it asks no other node. Errors: ERR_NOT_FOUND: the disk gave no good copy; ERR_OVERLOADED. */
+struct file_read *files_read_local(struct node_worker *worker, const struct stored_file *file, size_t part,
+                                   void (*done)(void *data, enum err err, struct bytes bytes), void *data);
 
 /* A piece of a part that was read and verified before. The checksum dates from then. */
 struct file_slice {

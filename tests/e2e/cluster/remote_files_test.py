@@ -152,13 +152,35 @@ def unable_to_store(node):
         away.rename(folder)
 
 
-@pytest.fixture(scope="module")
-def sets():
+@contextlib.contextmanager
+def two_sets():
     with Sharded(6, *SMALL, "--move-rate-mib", "1", "--replace-after-s", "86400") as cluster:
         cluster.wait_settled(3)
         amy = cluster.signup(0, "amy")
         yield SimpleNamespace(cluster=cluster, amy=amy, partition=partition_of(amy.user["id"]))
         cluster.stop_all()
+
+
+@pytest.fixture(scope="module")
+def sets():
+    with two_sets() as made:
+        yield made
+
+
+def test_a_file_that_was_just_uploaded_moves_at_the_move_rate():
+    """A learner finds such a file in the file log, and verifies it before it knows that the file is missing."""
+    with two_sets() as sets:
+        cluster, old = sets.cluster, sets.cluster.voters(sets.partition)
+        content = random.randbytes(6 * MIB)
+        file = cluster.upload(min(old), sets.amy, content[:3 * MIB], f"?size={len(content)}")
+        rest = cluster.at(min(old), sets.amy).put(f"/v1/files/{file}?at={3 * MIB}", content[3 * MIB:], raw=True)
+        assert rest.status == 200, rest.text
+        began = time.monotonic()
+        cluster.set_copies(5)
+        cluster.wait("a learner has the file", lambda: cluster.having(file, content) - old, 60)
+        assert time.monotonic() - began > 4.5  # the last part waits for five at 1 MiB/s, less a burst of 0.2 s
+        cluster.wait_settled(5)
+        assert cluster.voters(sets.partition) - old <= cluster.having(file, content)
 
 
 def test_an_upload_needs_a_majority_of_its_own_partition(sets):
