@@ -11,6 +11,7 @@ import pytest
 
 from explorer.comparison.aliases import Aliases
 from explorer.comparison.conditions import CONDITIONS, holds
+from explorer.comparison.distances import distance
 from explorer.comparison.evidence import Evidence, Exchange
 from explorer.comparison.expected import Entry, entries_for, read_entries
 from explorer.comparison.judge import DIVERGENCES_MAX, Judge
@@ -171,6 +172,11 @@ def test_an_entry_can_bound_the_distance(old, new, is_covered):
     judge = new_judge(Entry("internals", "why", "POST /x", r"body\.a", within=1))
     diverges(judge, response({"a": old}), response({"a": new}))
     assert bool(judge.outcome.findings) != is_covered
+
+
+@pytest.mark.parametrize("new, expected", [("17:59:59", 0), ("18:00:00", 1000), ("17:58:59", 60_000)])
+def test_the_distance_of_http_dates_is_in_milliseconds(new, expected):
+    assert distance('"Sun, 17 Mar 2030 17:59:59 GMT"', f'"Sun, 17 Mar 2030 {new} GMT"') == expected
 
 
 LIVE = {"id": 2, "published_at": "2030-03-17T17:46:30.000Z", "expires_at": "2999-01-01T00:00:00.000Z"}

@@ -3,10 +3,12 @@ import base64
 import math
 import re
 from datetime import datetime
+from email.utils import parsedate_to_datetime
 
 POSITION_PART = re.compile(r"Ab[\w-]{14}|\d+", re.ASCII)  # of a message log; of events or activities
 HEADER_NUMBER = re.compile(r'"\d{1,9}"')  # a position is longer
 TIMESTAMP = re.compile(r'"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"')
+HTTP_DATE = re.compile(r'"\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT"')
 COUNTER_BITS, TIME_BYTES = 20, 6
 
 
@@ -34,9 +36,11 @@ def changed_times_ms(old: str, new: str) -> list[tuple[int, int]]:
 
 
 def distance(old: str, new: str) -> float:
-    """Between two integers, or in milliseconds between two timestamps or stream positions. Both values are JSON."""
+    """Between two integers, or in milliseconds between timestamps, HTTP dates or stream positions. Both are JSON."""
     if old.isdigit() and new.isdigit():
         return abs(int(new) - int(old))
     if HEADER_NUMBER.fullmatch(old) and HEADER_NUMBER.fullmatch(new):
         return abs(int(new[1:-1]) - int(old[1:-1]))
+    if HTTP_DATE.fullmatch(old) and HTTP_DATE.fullmatch(new):
+        return abs(parsedate_to_datetime(new[1:-1]) - parsedate_to_datetime(old[1:-1])).total_seconds() * 1000
     return max((abs(a - b) or math.inf for a, b in changed_times_ms(old, new)), default=math.inf)
