@@ -47,6 +47,7 @@ struct slot {
     enum err err;                 /* the outcome of the parts so far */
     bool is_throttled, is_paused; /* paused: the next part waits for --move-rate-mib */
     bool is_local;                /* the part in flight is only looked for on this node's disk */
+    bool lacks_part;              /* and it was not there */
 };
 
 struct file_backlog {
@@ -307,16 +308,22 @@ static void fetch_next_part(struct slot *slot)
         finish(slot, has_left ? OK : slot->err);
         return;
     }
-    if (slot->is_throttled && !take_move_budget(slot->backlog, file.parts, slot->part)) {
+    /* A move pays the rate for exactly the parts that it gets from other nodes. So it looks on the disk first, and
+     * only a throttled slot goes on to fetch. A changed file begins again, since it may have been deleted. */
+    if (slot->lacks_part && (!slot->is_throttled || slot->entry->has_changed)) {
+        file_backlog_add_missing(slot->backlog, file.id);
+        slot->entry->has_changed = true;
+        finish(slot, OK);
+        return;
+    }
+    if (slot->lacks_part && !take_move_budget(slot->backlog, file.parts, slot->part)) {
         slot->is_paused = true;
         return;
     }
-    /* A file that is merely being verified may turn out to be missing. If its partition is moving here, only a
-     * throttled slot may get it from another node, or it would evade the rate. */
-    slot->is_local =
-        !slot->is_throttled && file_partitions_is_moving_in(slot->backlog->partitions, id_partition(file.id));
+    bool moves = slot->is_throttled || file_partitions_is_moving_in(slot->backlog->partitions, id_partition(file.id));
+    slot->is_local = moves && !slot->lacks_part;
     slot->read =
-        (slot->is_local ? files_read_local : files_fetch)(slot->backlog->worker, &file, slot->part++, on_part, slot);
+        (slot->is_local ? files_read_local : files_fetch)(slot->backlog->worker, &file, slot->part, on_part, slot);
     if (slot->read == NULL) {
         finish(slot, ERR_OVERLOADED);
     }
@@ -328,9 +335,11 @@ static void on_part(void *data, enum err err, struct bytes bytes)
     struct slot *slot = data;
     (void)bytes;
     slot->read = NULL;
-    if (slot->is_local && err == ERR_NOT_FOUND) {
-        file_backlog_add_missing(slot->backlog, slot->entry->file);
-        slot->entry->has_changed = true; /* so it is queued at once, as a move */
+    slot->lacks_part = slot->is_local && err == ERR_NOT_FOUND;
+    if (slot->lacks_part) {
+        err = OK;
+    } else {
+        slot->part++;
     }
     if (err != OK && slot->err != ERR_FILE_UNAVAILABLE) {
         slot->err = err;
@@ -370,6 +379,7 @@ static bool start(struct slot *slot, struct list *queue)
     if (verdict == FILE_WANTED) {
         slot->parts.len = slot->part = 0;
         slot->err = OK;
+        slot->lacks_part = false;
         buf_add_bytes(&slot->parts, file.parts);
         if (queue != &backlog->to_verify) {
             slot->weight = file.size < LIMIT_FILE_PART_BYTES ? (size_t)file.size : LIMIT_FILE_PART_BYTES;

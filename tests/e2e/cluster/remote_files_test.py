@@ -12,6 +12,7 @@ from calls import Caller
 from gateway_pair import gateway_pair
 from harness import Cluster, wait
 from harness.cli import operate
+from harness.client import expect
 from harness.hooks import advance
 from harness.records import partition_of, upload
 
@@ -167,20 +168,55 @@ def sets():
         yield made
 
 
-def test_a_file_that_was_just_uploaded_moves_at_the_move_rate():
-    """A learner finds such a file in the file log, and verifies it before it knows that the file is missing."""
-    with two_sets() as sets:
-        cluster, old = sets.cluster, sets.cluster.voters(sets.partition)
-        content = random.randbytes(6 * MIB)
-        file = cluster.upload(min(old), sets.amy, content[:3 * MIB], f"?size={len(content)}")
-        rest = cluster.at(min(old), sets.amy).put(f"/v1/files/{file}?at={3 * MIB}", content[3 * MIB:], raw=True)
-        assert rest.status == 200, rest.text
-        began = time.monotonic()
+@pytest.fixture
+def move():
+    """A file of 12 MiB is uploaded, and its partition at once begins to move to learners."""
+    with two_sets() as made:
+        cluster, made.old = made.cluster, made.cluster.voters(made.partition)
+        made.content, made.client = random.randbytes(12 * MIB), cluster.at(min(made.old), made.amy)
+        made.file = cluster.upload(min(made.old), made.amy, made.content[:3 * MIB], f"?size={len(made.content)}")
+        for at in range(3 * MIB, len(made.content), 3 * MIB):
+            expect(made.client.put(f"/v1/files/{made.file}?at={at}", made.content[at:at + 3 * MIB], raw=True), 200)
+        made.began = time.monotonic()
         cluster.set_copies(5)
-        cluster.wait("a learner has the file", lambda: cluster.having(file, content) - old, 60)
-        assert time.monotonic() - began > 4.5  # the last part waits for five at 1 MiB/s, less a burst of 0.2 s
-        cluster.wait_settled(5)
-        assert cluster.voters(sets.partition) - old <= cluster.having(file, content)
+        yield made
+
+
+def learners_with(move, mib):
+    paths = {i: Path(node.data, "files", move.file) for i, node in enumerate(move.cluster.nodes) if i not in move.old}
+    return [i for i, path in paths.items() if path.exists() and path.stat().st_size >= mib * MIB]
+
+
+@pytest.mark.needs("simulation")
+def test_a_file_that_was_just_uploaded_moves_at_the_move_rate(move):
+    """A learner finds such a file in the file log, and verifies it before it knows that the file is missing."""
+    cluster = move.cluster
+    cluster.wait("a learner has the file", lambda: learners_with(move, 12), 60)
+    assert time.monotonic() - move.began > 10.5  # the last part waits for eleven at 1 MiB/s, less a burst of 0.2 s
+    cluster.wait_settled(5)
+    assert cluster.voters(move.partition) <= cluster.having(move.file, move.content)
+
+
+@pytest.mark.needs("simulation")
+def test_a_file_that_is_deleted_during_its_move_delays_nothing(move):
+    cluster = move.cluster
+    cluster.wait("two learners have a part", lambda: len(learners_with(move, 1)) >= 2)
+    expect(move.client.delete("/v1/files/" + move.file), 204)
+    deleted = time.monotonic()
+    cluster.wait("the learners erase it", lambda: not learners_with(move, 0))
+    cluster.wait("a learner is promoted", lambda: cluster.voters(move.partition) - move.old)
+    assert time.monotonic() - deleted < 4
+
+
+@pytest.mark.needs("simulation")
+def test_parts_that_a_learner_has_do_not_count_towards_the_move_rate(move):
+    cluster = move.cluster
+    learner = cluster.wait("a learner has most parts", lambda: learners_with(move, 9))[0]
+    cluster.kill(learner)
+    restarted = time.monotonic()
+    cluster.start()
+    cluster.wait("it goes on", lambda: learner in learners_with(move, 11))
+    assert time.monotonic() - restarted < 6
 
 
 def test_an_upload_needs_a_majority_of_its_own_partition(sets):
