@@ -97,8 +97,13 @@ bool file_partitions_is_moving_in(const struct file_partitions *partitions, unsi
 {
     struct node *node = partitions->worker->node;
     enum file_phase phase = partitions->list[number].phase;
-    return phase != FILE_PHASE_ABSENT && phase != FILE_PHASE_COMPLETE && layout_has_sharded(node) &&
-           is_learner(node, number);
+    struct holders holders;
+    if (phase == FILE_PHASE_ABSENT || phase == FILE_PHASE_COMPLETE || !layout_has_sharded(node)) {
+        return false;
+    }
+    /* The rows can be here before the members that this node knows include it as a learner. */
+    members_of_partition(node, number, &holders);
+    return holders.len > 0 && !file_holders_has_voter(&holders, node->replica);
 }
 
 /* ---- leaving ---- */
