@@ -5,6 +5,7 @@ one of its commands while the second runs at another node.
 """
 import concurrent.futures
 import functools
+import re
 import signal
 from collections.abc import Sequence
 
@@ -20,10 +21,15 @@ READS_S = 0.02
 POINTS_MAX = 3  # at which one pair's first request is overtaken
 DRAWS_MAX = 100_000
 CONFIRM_FACTOR = "POST /v1/users/me/second-factor/confirm"
+STARTS_MOVE, PURGES = re.compile(r"StartMessageMoveTask|^POST .*/moves$"), re.compile(r"PurgeQueue|/purge$")
 
 
 def _lacks_twin(operations: Sequence[Operation]) -> bool:
-    """A new second factor revokes the other request's token but keeps its session, and a facade cannot refresh that."""
+    """A new second factor revokes the other request's token but keeps its session, and a facade cannot refresh that.
+    A move goes on after its response, so a purge can come before its first step, which no twin shows.
+    """
+    if all(any(pattern.search(one.name) for one in operations) for pattern in (STARTS_MOVE, PURGES)):
+        return True
     return any(one.name == CONFIRM_FACTOR for one in operations) and any(one.api != NATIVE for one in operations)
 
 
