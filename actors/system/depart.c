@@ -39,6 +39,9 @@ enum err system_depart_prepare(struct procedure *p, const struct id *node, bool 
     struct quorum_check check = {.rows = procedure_rows(p, 0), .node = *node};
     enum err err = OK;
     procedure_ask(p, SERVICE_QUORUM_CHECK, &check);
+    if (check.is_too_early) {
+        return ERR_NO_QUORUM;
+    }
     if (check.refusal.len > 0) {
         err = reply_limit(p->reply, p->arena, ERR_CONFLICT, "The node cannot be removed, because %.*s",
                           (int)check.refusal.len, (const char *)check.refusal.ptr);

@@ -16,7 +16,7 @@ extern const struct field system_depart_fields[];
 enum err system_depart_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 
 /* Checks the removal and fills in its command, in the step after procedure_read of partition 0. `node` must outlive the
- * procedure. Errors: ERR_CONFLICT, with the reason in the reply. */
+ * procedure. Errors: ERR_CONFLICT, with the reason in the reply; ERR_NO_QUORUM if this node cannot judge yet. */
 enum err system_depart_prepare(struct procedure *p, const struct id *node, bool hands_over,
                                struct system_depart *out) MUST_USE;
 /* Whether the node is leaving or retired. */
@@ -29,6 +29,7 @@ struct quorum_check {
     struct id node;
     struct buf staying;
     struct buf refusal; /* the reason and the remedy; empty: the node may go */
+    bool is_too_early;  /* this node has just joined or started, and does not know the members yet */
 };
 
 #endif

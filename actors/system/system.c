@@ -293,9 +293,10 @@ struct node_in {
 static const struct field node_in_fields[] = {FIELD_ID(1, node_in, id, FIELD_REQUIRED | FIELD_QUERY), FIELDS_END};
 
 enum { REMOVE_READ, REMOVE_COMMAND, REMOVE_ANSWER };
+enum { REMOVE_PAUSE_MS = 100, REMOVE_PAUSES_MAX = 20 }; /* until a new node knows the members; then 503 */
 
 struct removal {
-    unsigned attempts;
+    unsigned attempts, pauses;
     struct system_depart depart;
     struct retire retire;
     struct system_place place;
@@ -329,7 +330,13 @@ static enum err remove_node(struct procedure *p)
     enum err err = system_layout_read(procedure_rows(p, 0), &layout);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     bool hands_over = is_placed(&layout, system_replica(&in->id));
-    TRY(system_depart_prepare(p, &in->id, hands_over, &removal->depart));
+    err = system_depart_prepare(p, &in->id, hands_over, &removal->depart);
+    if (err == ERR_NO_QUORUM && ++removal->pauses <= REMOVE_PAUSES_MAX) {
+        procedure_wait(p, REMOVE_PAUSE_MS);
+        procedure_goto(p, REMOVE_READ);
+        return OK;
+    }
+    TRY(err);
     char node[ID_TEXT_BYTES];
     id_format(in->id, node);
     procedure_audit_command(p, "node_removed", BYTES_NONE, bytes_of(node, sizeof node));

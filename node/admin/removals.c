@@ -142,6 +142,11 @@ static void check_quorum(struct call *call, void *request)
     struct quorum_check *check = request;
     struct roster roster;
     roster_init(&roster, call->worker->node);
+    /* The list is renewed at each tick, so it can be older than the rows. An empty one would allow any removal. */
+    check->is_too_early = bit_of(&roster, roster.node->replica) == 0 && !members_is_retired(roster.node->members);
+    if (check->is_too_early) {
+        return;
+    }
     uint64_t going = bit_of(&roster, replica_of(check->node));
     roster.live = 0; /* the worker's links and the rows are more recent */
     for (unsigned i = 0; i < roster.members.len; i++) {

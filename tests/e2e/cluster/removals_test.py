@@ -10,9 +10,12 @@ import pytest
 from accounts import administrator
 from harness import Cluster as BaseCluster, wait
 from harness.cli import belfry, operate
+from rig import layout
+from rig.simulation import world
 
 pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 SMALL = ("--partitions", "2", "--workers", "1", "--replace-after-s", "3600")
+LOOPBACK = 31  # LOOPBACK_MACHINE of tests/simulation
 
 
 def soak(*values):
@@ -171,6 +174,27 @@ def test_a_node_that_the_majority_needs_is_not_removed_but_a_dead_one_is():
         assert "below two voters" in cluster.remove(1, at=0, status=1).stderr
         cluster.write(1)
         assert not cluster.advises_deletion(1)
+
+
+@pytest.mark.needs("simulation")
+def test_a_node_that_is_just_joining_refuses_a_removal_too(request):
+    """The cluster's rows arrive between two of its ticks, so it can read them before it has listed the members."""
+    with Cluster(3, later=1) as cluster:
+        cluster.lose(2)
+        world.set_route(LOOPBACK, LOOPBACK, [world.Route(delay_s=0.002)])
+        request.addfinalizer(lambda: world.set_route(LOOPBACK, LOOPBACK, []))
+        gateway, path = cluster.nodes[3], f"/nodes/{cluster.nodes[1].identity()}"
+        gateway.flags += ["--gateway"]
+        gateway.launch()
+        statuses = []
+
+        def ask_again():
+            pool.submit(lambda: statuses.append(layout.request(gateway, "DELETE", path)[0]))
+            return any(0 < status < 500 for status in statuses)
+        with ThreadPoolExecutor(60) as pool:
+            wait("a request is judged", ask_again, 30, 0.01)
+        assert {status for status in statuses if 0 < status < 500} == {409}
+        cluster.write(1)
 
 
 def test_the_only_node_is_not_removed(node):
