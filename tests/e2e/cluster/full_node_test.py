@@ -196,6 +196,7 @@ def test_scattered_pages_are_no_room_and_the_node_compacts():
         for _ in range(800):
             kept.publish("x" * 3000)
             deleted.publish("x" * 22000)
+            time.sleep(0.25)  # the rows of one flush are written in key order, which would keep the topics apart
         assert user.delete(deleted.path).status == 204
         until(cluster, "the messages are erased", lambda: used_mib(node) < 6)
         for _ in range(4):

@@ -170,7 +170,8 @@ def test_small_disks_survive_a_lost_node():
 @pytest.mark.soak
 @pytest.mark.failover
 def test_copies_are_made_where_they_fit_and_the_rest_after_a_deletion():
-    with Placed(6, 8, "--state-quota-mib", "13", "--move-after-s", "3") as cluster:
+    """A node has four partitions of 2.1 MiB. Its quota has room for a fifth, and not for a sixth."""
+    with Placed(6, 8, "--state-quota-mib", "12", "--move-after-s", "3") as cluster:
         cluster.begin()
         cluster.fill(cluster.topics, 2)
         cluster.kill(5)
