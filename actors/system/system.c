@@ -293,7 +293,7 @@ struct node_in {
 static const struct field node_in_fields[] = {FIELD_ID(1, node_in, id, FIELD_REQUIRED | FIELD_QUERY), FIELDS_END};
 
 enum { REMOVE_READ, REMOVE_COMMAND, REMOVE_ANSWER };
-enum { REMOVE_PAUSE_MS = 100, REMOVE_PAUSES_MAX = 20 }; /* until a new node knows the members; then 503 */
+enum { REMOVE_PAUSE_MS = 100, REMOVE_PAUSES_MAX = 30 }; /* until a new node knows the members; then 503 */
 
 struct removal {
     unsigned attempts, pauses;
@@ -331,7 +331,10 @@ static enum err remove_node(struct procedure *p)
     TRY(err == ERR_NOT_FOUND ? OK : err);
     bool hands_over = is_placed(&layout, system_replica(&in->id));
     err = system_depart_prepare(p, &in->id, hands_over, &removal->depart);
-    if (err == ERR_NO_QUORUM && ++removal->pauses <= REMOVE_PAUSES_MAX) {
+    if (err == ERR_NO_QUORUM) {
+        if (++removal->pauses > REMOVE_PAUSES_MAX) {
+            return reply_limit(p->reply, p->arena, err, "This node does not know the members yet: ask another node");
+        }
         procedure_wait(p, REMOVE_PAUSE_MS);
         procedure_goto(p, REMOVE_READ);
         return OK;

@@ -12,7 +12,7 @@
 #include "node/membership/statuses.h"
 #include "node/peers/peers.h"
 
-enum { VOTERS_MIN = 2, NAMES_MAX = 2 };
+enum { VOTERS_MIN = 2, NAMES_MAX = 2, CONNECT_MS = 1000 };
 
 /* Each set has a bit for the index of a member. */
 struct roster {
@@ -137,16 +137,27 @@ static bool explain_need(const struct roster *roster, uint64_t going, struct buf
 
 /* ---- requests ---- */
 
+/* A node that has just joined or started can read the rows before it has listed the members, and list them before it
+ * has links to them. Either would allow any removal, since no majority needs a node that is unknown or down. */
+static bool is_too_early(struct node_worker *worker, uint64_t going)
+{
+    struct node *node = worker->node;
+    int64_t listed_ms = members_listed_ms(node->members);
+    if (listed_ms == 0) {
+        return !members_is_retired(node->members);
+    }
+    return clock_boot_ms(node->clock) - listed_ms < CONNECT_MS && !members_is_live(worker, going);
+}
+
 static void check_quorum(struct call *call, void *request)
 {
     struct quorum_check *check = request;
     struct roster roster;
-    roster_init(&roster, call->worker->node);
-    /* The list is renewed at each tick, so it can be older than the rows. An empty one would allow any removal. */
-    check->is_too_early = bit_of(&roster, roster.node->replica) == 0 && !members_is_retired(roster.node->members);
+    check->is_too_early = is_too_early(call->worker, replica_of(check->node));
     if (check->is_too_early) {
         return;
     }
+    roster_init(&roster, call->worker->node);
     uint64_t going = bit_of(&roster, replica_of(check->node));
     roster.live = 0; /* the worker's links and the rows are more recent */
     for (unsigned i = 0; i < roster.members.len; i++) {

@@ -53,7 +53,7 @@ struct members {
     struct holders *groups; /* the members of every partition, as this node knows them */
     struct joining joining[JOINING_MAX];
     unsigned joining_len;
-    int64_t asked_ms, retired_ms, told_ms;
+    int64_t asked_ms, retired_ms, told_ms, listed_ms;
     struct member_versions versions;
 };
 
@@ -103,6 +103,14 @@ void members_seen(struct members *members, struct raft_group_members *out)
     lock(members);
     *out = members->seen;
     unlock(members);
+}
+
+int64_t members_listed_ms(struct members *members)
+{
+    lock(members);
+    int64_t listed_ms = members->listed_ms;
+    unlock(members);
+    return listed_ms;
 }
 
 void members_of_partition(struct node *node, unsigned partition, struct holders *out)
@@ -452,6 +460,9 @@ static void publish_system(struct node *node, struct partition *system, struct r
     members->fresh = settled;
     members->retired = retired;
     raft_group_members(system->group, &members->seen);
+    if (members->listed_ms == 0 && raft_group_members_find(&members->seen, node->replica) != NULL) {
+        members->listed_ms = clock_boot_ms(node->clock);
+    }
     members->retirees_len = 0;
     for (unsigned i = 0; i < members->seen.len; i++) {
         if (is_retired(rows, members->seen.list[i].replica)) {

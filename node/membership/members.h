@@ -31,6 +31,8 @@ void members_list(struct members *members, struct raft_group_members *out);
 /* For people: the newest members that this node has heard of, even if the nodes cannot agree on them at the moment. Any
  * thread. */
 void members_seen(struct members *members, struct raft_group_members *out);
+/* When those first included this node in this run, by clock_boot_ms; 0: not yet. Any thread. */
+int64_t members_listed_ms(struct members *members);
 /* Appends the addresses of those among them to which this node has no link, and returns their number. heard: only of
  * those that other nodes reach, so that their messages come by way of these; else only of those that are lost. Any
  * thread. */

@@ -177,14 +177,17 @@ def test_a_node_that_the_majority_needs_is_not_removed_but_a_dead_one_is():
 
 
 @pytest.mark.needs("simulation")
-def test_a_node_that_is_just_joining_refuses_a_removal_too(request):
-    """The cluster's rows arrive between two of its ticks, so it can read them before it has listed the members."""
+@pytest.mark.parametrize("seeds", [3, 1])
+def test_a_node_that_is_just_joining_refuses_a_removal_too(request, seeds):
+    """It can read the cluster's rows before it has listed the members, and list them before it has links to all."""
     with Cluster(3, later=1) as cluster:
         cluster.lose(2)
         world.set_route(LOOPBACK, LOOPBACK, [world.Route(delay_s=0.002)])
         request.addfinalizer(lambda: world.set_route(LOOPBACK, LOOPBACK, []))
-        gateway, path = cluster.nodes[3], f"/nodes/{cluster.nodes[1].identity()}"
-        gateway.flags += ["--gateway"]
+        leader = cluster.leader(0)
+        gateway, path = cluster.nodes[3], f"/nodes/{cluster.nodes[1 - leader].identity()}"
+        join = ",".join(cluster.nodes[i].peer_listen for i in (leader, 1 - leader, 2)[:seeds])
+        gateway.flags += ["--gateway", "--join", join]
         gateway.launch()
         statuses = []
 
