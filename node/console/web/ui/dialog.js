@@ -1,7 +1,7 @@
 /* Modal dialogs, one at a time. */
-import { html, useLayoutEffect, useRef } from "../preact.js"
+import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js"
 import { Icon } from "./icons.js"
-import { Unloaded, tell, useSubmit } from "./parts.js"
+import { Unloaded, Waiting, complain, tell, useSubmit } from "./parts.js"
 import { route } from "./route.js"
 import { store } from "./store.js"
 import { explain, say } from "../words.js"
@@ -35,17 +35,41 @@ export function Dialogs() {
   return now && html`<${Dialog} ...${now} />`
 }
 
-/** A form in a dialog. Once act(fields, form) has succeeded it closes, unless it `stays`; a failure is shown. */
-export function DialogForm({ act, button, danger, stays, close, children }) {
-  const [busy, problem, submit] = useSubmit((fields, form) => act(fields, form).then(() => stays || close()))
+/** A double click on a control must not also press the button that its dialog puts under the pointer. */
+const firstClick = act => event => event.detail > 1 ? event.preventDefault() : act?.()
+
+/** A form in a dialog. Once act(fields, form) has succeeded it closes, unless it `stays`; a failure is shown, also if
+ * the dialog was closed meanwhile. With `waits` it cannot be sent yet. */
+export function DialogForm({ act, button, danger, stays, waits, close, children }) {
+  const [busy, problem, submit] = useSubmit((fields, form) => act(fields, form).then(() => stays || close(),
+    refusal => form.isConnected ? Promise.reject(refusal) : complain(refusal)))
   return html`<form onSubmit=${submit}>${children}
     ${problem && html`<p class="error" role="alert">${explain(problem)}</p>`}
-    <p class="buttons"><button class=${danger ? "danger" : ""} disabled=${busy}>${button}</button>
-      <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p></form>`
+    <p class="buttons">
+      <button class=${danger ? "danger" : ""} disabled=${busy || waits} onClick=${firstClick()}>${button}</button>
+      <button type="button" class="second" onClick=${firstClick(close)}>${say("cancel")}</button></p></form>`
 }
 
-/** Asks before something that cannot be undone. `done` is said only after act() has succeeded. */
-export const confirmFirst = ({ title, text, button = title, act, done, children }) => openDialog(title, DialogForm, {
-  button, danger: true, act: fields => act(fields).then(() => done && tell(done)),
-  children: html`<p dir="auto">${text}</p>${children}`,
-})
+function Confirmation({ text, count, act, done, children, ...form }) {
+  const [{ counted, problem }, setState] = useState({})
+  const recount = isRepeat => count(isRepeat).then(counted => setState({ counted }), problem => setState({ problem }))
+  useEffect(() => { if (count) recount(false) }, [])
+  const confirm = fields => act(fields, counted).then(() => done && tell(done), async refusal => {
+    if (count && refusal.status === 412) await recount(true)
+    throw refusal
+  })
+  // Without a field, the text gets the focus: a key that is still down must not confirm.
+  return html`<${DialogForm} danger act=${confirm} waits=${count && !counted} ...${form}>
+    <p dir="auto" tabindex=${children ? null : -1} autofocus=${!children}>${text}</p>
+    ${problem ? html`<p class="error" role="alert">${explain(problem)}</p>`
+      : count && !counted ? html`<${Waiting} />`
+      : counted?.goes.length > 0 && html`<ul class="goes">${counted.goes.map(line => html`<li>${line}</li>`)}</ul>`}
+    ${counted?.fields}${children}<//>`
+}
+
+/** The one dialog for all that cannot be undone. Nothing is sent before the confirmation, and nothing waits after it.
+ *   text                  names the object
+ *   count(isRepeat)       optional; resolves to {goes: a line for each count of what goes, fields: further inputs, …}
+ *   act(fields, counted)  sends the request, with a condition from `counted`. After a 412 the dialog counts again
+ *   done                  is said once act() has succeeded */
+export const confirmFirst = ({ title, button = title, ...props }) => openDialog(title, Confirmation, { button, ...props })
