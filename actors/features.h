@@ -184,6 +184,11 @@ enum {
     PAIR_ACCEPT_SINCE = 8,        /* actors/people/pair.c */
     FORK_PROGRESS_SINCE = 8,      /* actors/queue/forks/overdraft.h */
     PUBLISH_SETTINGS_SINCE = 8,   /* actors/queue/reducers/publish_settings.h */
+
+    /* Release 0.9.0 */
+    TOPIC_DEFAULTS_SINCE = 9,   /* the reducer gives a new topic its settings for retries and tenants */
+    PIPELINE_DEFAULT_SINCE = 9, /* a chat pipeline is strict unless it says otherwise */
+    CONDITIONS_SINCE = 9,       /* conditions on commands that create or erase */
 };
 
 #endif

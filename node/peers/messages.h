@@ -8,7 +8,7 @@
 /* The peer protocol version, which a node names in its hello. It rises with every change of a message's bytes or
  * meaning (README.md, "Changing a message"). 1: release 0.1.0. 2: no message is a raw struct. 3: release 0.3.0.
  * 4: release 0.4.0. */
-enum { PEER_PROTOCOL = 8 };
+enum { PEER_PROTOCOL = 9 };
 
 /* Types of messages; the numbers are never reused. Only protocol_v1.c uses those that end in _V1. */
 enum peer_message {
