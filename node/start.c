@@ -408,15 +408,15 @@ static void start_storage(struct node *node, const struct recovery *recovery)
                                            .shown = listener_shown,
                                            .ctx = &node->data_partitions,
                                            .partitions = node->partitions_len,
-                                           .checkpoint_ms = node->config.durable_interval_ms,
+                                           .checkpoint_ms = node->config.checkpoint_interval_ms,
                                            .budget_bytes = memory_budget() / FLUSH_MEMORY_SHARE,
                                            .data = node->config.data,
                                            .recovered = recovery->positions,
                                            .log_err = &log_writer_stats(node->log_writer)->err,
                                            .node_id = get_le(node->id.b + sizeof(uint64_t), sizeof(uint64_t))};
     node->state_writer = state_writer_new(&options);
-    node->durable = durable_new(disk_posix(), node->config.data, node->partitions_len, node->config.durable_interval_ms,
-                                node->state_writer, node->log_writer);
+    node->durable = durable_new(disk_posix(), node->config.data, node->partitions_len,
+                                node->config.checkpoint_interval_ms, node->state_writer, node->log_writer);
 }
 
 static enum err start_groups(struct node *node, struct recovery *recovery)

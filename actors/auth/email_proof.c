@@ -10,7 +10,6 @@
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
 #include "actors/features.h"
-#include "actors/services/defaults.h"
 #include "actors/shared/packed_row.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/limits.h"
@@ -162,7 +161,7 @@ static enum err check_proof(struct procedure *p)
         return compare_password(p, rows, &account);
     }
     bool has_session = id_eq(p->caller.account, account.id) && !caller_has_key(&p->caller);
-    if (!has_session && procedure_defaults(p).set >= DEFAULTS_0_8) {
+    if (!has_session) {
         return reply_invalid(p->reply, "/password", "required",
                              account.password.len > 0
                                  ? "Enter the account's password, or open the link where you are signed in"

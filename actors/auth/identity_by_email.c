@@ -5,7 +5,6 @@
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
 #include "actors/features.h"
-#include "actors/services/defaults.h"
 #include "actors/shared/mail_text.h"
 #include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
@@ -13,7 +12,7 @@
 bool identity_trusts_email(struct procedure *p)
 {
     const struct identity_state *st = p->state;
-    if (st->ask.email_may_be_stale && procedure_defaults(p).set >= DEFAULTS_0_8) {
+    if (st->ask.email_may_be_stale) {
         return false;
     }
     return st->provider == PROVIDER_OIDC && procedure_identities(p)->oidc_links_by_email && st->ask.email_verified &&

@@ -1,7 +1,6 @@
 /* An account changes after a sign-in has checked it, and before the command that links the identity. */
 #include "actors/auth/identity_by_email.h"
 
-#include "actors/services/defaults.h"
 #include "actors/shared/packed_row.h"
 #include "actors/versions.h"
 #include "tests/support/model_rows.h"
@@ -117,15 +116,11 @@ static void test_a_second_factor_appears_and_its_code_is_used(void **state)
     assert_int_equal(run(f, AUTH_LINK_IDENTITY, &f->link), ERR_INVALID_CODE); /* a concurrent sign-in with that code */
 }
 
-static enum defaults_set node_defaults;
-
 static void serve(struct procedure *p, uint32_t service, void *request)
 {
     static const struct identity_sources sources = {.oidc_links_by_email = true};
     (void)p;
-    if (service == SERVICE_DEFAULTS) {
-        ((struct node_defaults *)request)->set = node_defaults;
-    } else if (service == SERVICE_IDENTITY_SOURCES) {
+    if (service == SERVICE_IDENTITY_SOURCES) {
         *(const struct identity_sources **)request = &sources;
     }
 }
@@ -135,12 +130,9 @@ static void test_an_address_that_may_have_changed_hands(void **state)
     struct fixture *f = *state;
     struct identity_state st = {.provider = PROVIDER_OIDC, .ask = {.email = ADDRESS, .email_verified = true}};
     struct procedure p = {.services = &(struct procedure_services){.ask = serve}, .arena = &f->arena, .state = &st};
-    node_defaults = DEFAULTS_0_8;
     assert_true(identity_trusts_email(&p));
     st.ask.email_may_be_stale = true;
     assert_false(identity_trusts_email(&p));
-    node_defaults = DEFAULTS_0_7;
-    assert_true(identity_trusts_email(&p));
 }
 
 int main(void)

@@ -6,7 +6,6 @@
 #include "actors/auth/identity_by_email.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
-#include "actors/services/defaults.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/mail_text.h"
 #include "node/base/text.h"
@@ -120,13 +119,12 @@ static bool may_link_by_email(struct procedure *p)
     return identity_trusts_email(p) && !st->has_tried_email;
 }
 
-/* With --defaults 0.8, an address that cannot link still keeps the sign-in from making a second account unasked. */
+/* An address that cannot link still keeps the sign-in from making a second account unasked. */
 static bool looks_up_email(struct procedure *p)
 {
     const struct identity_state *st = p->state;
-    return may_link_by_email(p) ||
-           (st->provider == PROVIDER_OIDC && procedure_identities(p)->oidc_links_by_email &&
-            procedure_defaults(p).set >= DEFAULTS_0_8 && email_is_good(name_key(NAME_EMAIL, st->ask.email, p->arena)));
+    return may_link_by_email(p) || (st->provider == PROVIDER_OIDC && procedure_identities(p)->oidc_links_by_email &&
+                                    email_is_good(name_key(NAME_EMAIL, st->ask.email, p->arena)));
 }
 
 static enum err enter_account(struct procedure *p)
@@ -410,7 +408,7 @@ static enum err link_judge(struct procedure *p, struct rows *rows, struct id acc
     if (st->wants_new_account) {
         return err == OK || err == ERR_EMAIL_TAKEN ? ERR_NOT_FOUND : err;
     }
-    if (err != ERR_NOT_FOUND || procedure_defaults(p).set < DEFAULTS_0_8 || !id_is_none(st->login.token.account)) {
+    if (err != ERR_NOT_FOUND || !id_is_none(st->login.token.account)) {
         return err;
     }
     bool is_held;

@@ -47,7 +47,6 @@ struct facade_request {
     struct bytes headers[FACADE_HEADERS]; /* struct facade, headers */
     struct bytes id;                      /* X-Request-Id */
     bool secure;                          /* it came over TLS */
-    bool is_exact;                        /* --sqs-exact */
     /* Once its signature is checked (struct facade, signing_service). */
     struct bytes region;
     struct digest body_digest;

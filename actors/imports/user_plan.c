@@ -4,7 +4,6 @@
 #include "actors/auth/identity.h"
 #include "actors/features.h"
 #include "actors/imports/user_merge.h"
-#include "actors/services/defaults.h"
 
 static const char *const taken_details[USER_KEYS] = {"Another account has this username",
                                                      "Another account has this email address",
@@ -140,7 +139,7 @@ static enum err report_kept_access(struct procedure *p, const struct user_merge 
                                 "it was linked in belfry");
     }
     if (decision->write.user.disabled) {
-        decision->outcome = procedure_defaults(p).set >= DEFAULTS_0_7 ? USER_CONFLICT : decision->outcome;
+        decision->outcome = USER_CONFLICT;
         decision->detail =
             join(p->arena, decision->detail,
                  "The account stays enabled, because it was enabled in belfry after an import had disabled it");

@@ -3,13 +3,11 @@
 #ifndef BELFRY_ACTORS_SERVICES_DEFAULTS_H
 #define BELFRY_ACTORS_SERVICES_DEFAULTS_H
 
-#include "actors/defaults_set.h"
 #include "actors/procedure.h"
 
 enum { SERVICE_DEFAULTS = SERVICE_ID('d', 'f', 'l', 't') };
 
 struct node_defaults {
-    enum defaults_set set;
     unsigned version; /* the cluster's command version right now; 0: a new cluster has not agreed on one yet */
 };
 

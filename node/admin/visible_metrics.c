@@ -146,8 +146,7 @@ static void on_filtered(struct row_task *task, enum err err)
 
 static bool sees_all_topics(const struct config *config, const struct page_out *out)
 {
-    return !config->is_private || out->is_local || out->claims->role == ROLE_ADMIN ||
-           (out->claims->is_key && !config->scoped_metrics);
+    return !config->is_private || out->is_local || out->claims->role == ROLE_ADMIN;
 }
 
 int visible_metrics_respond(struct node *node, struct page_out *out)

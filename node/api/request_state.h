@@ -74,7 +74,6 @@ static inline struct facade_request *request_raw(struct request *request)
         request->raw = arena_alloc(&request->arena, sizeof *request->raw);
         *request->raw = facade_http_request(request->facade, request->http);
         request->raw->id = bytes_str(request->id);
-        request->raw->is_exact = node_of(request)->config.sqs_exact;
     }
     return request->raw;
 }

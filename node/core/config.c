@@ -29,28 +29,6 @@
     ROW(name, group, FLAG_NUMBER, member, min, max, usual, .help = __VA_ARGS__)
 #define SWITCH(name, group, member, ...) ROW(name, group, FLAG_SWITCH, member, .help = __VA_ARGS__)
 
-static enum defaults_set find_defaults(const char *name)
-{
-    static const char *const names[DEFAULTS_SETS] = {
-        [DEFAULTS_0_6] = "0.6", [DEFAULTS_0_7] = "0.7", [DEFAULTS_0_8] = "0.8"};
-    enum defaults_set set = DEFAULTS_SETS - 1;
-    while (set != DEFAULTS_NONE && strcmp(name, names[set]) != 0) {
-        set--;
-    }
-    return set;
-}
-
-enum defaults_set config_defaults(const struct config *config)
-{
-    return find_defaults(config->defaults);
-}
-
-static bool setting_defaults(const char *value, struct buf *why)
-{
-    buf_printf(why, "'%s' is not a set of defaults that this release knows: use 0.6, 0.7 or 0.8", value);
-    return value[0] == 0 || find_defaults(value) != DEFAULTS_NONE;
-}
-
 static bool is_storage_quota_decided(const struct config *config)
 {
     return strcmp(config->quotas, "off") == 0 || strstr(config->quotas, "storage-mib=") != NULL;
@@ -106,9 +84,10 @@ const struct flag config_flags[] = {
     CHECKED("mail-link-url", EMAIL, mail_link_url, "",
             "URL of the page that links in account emails open; default: /link at --public-url", setting_mail_link_url,
             .is_live = true),
-    CHECKED("password-policy", TOKENS, password_policy, "basic",
-            "basic: any 8 characters; strict: refuse guessable passwords, and deleting an account needs its password",
-            setting_password_policy, .is_live = true, .is_cluster_wide = true, .recommended = "strict"),
+    CHECKED("password-policy", TOKENS, password_policy, "standard",
+            "standard: refuse guessable new passwords, except at facades whose clients cannot show the reason; strict: "
+            "everywhere; basic: nowhere",
+            setting_password_policy, .is_live = true, .is_cluster_wide = true),
     SWITCH("found", DEPRECATED, found, "deprecated: use --bootstrap", .successor = "bootstrap", .is_action = true),
     SWITCH("bootstrap", PLACEMENT, found,
            "bootstrap the cluster now, without waiting for the other nodes of --join; use it on one node, once",
@@ -122,8 +101,6 @@ const struct flag config_flags[] = {
          "FILE with the cluster's secret, which all nodes share (belfry secret FILE generates one)"),
     TEXT("lost-secret", RECOVERY, lost_secret, "", "ID of a lost secret: start without the data that it encrypted"),
     TEXT("config", NODE, config_file, "", "FILE with these settings, as lines of name = value", .is_action = true),
-    CHECKED("defaults", NODE, defaults, "", "0.6, 0.7 or 0.8: use that release's recommended defaults",
-            setting_defaults, .is_cluster_wide = true),
     CHECKED("log-level", NODE, log_level, "info", "minimum level to log: debug, info, warn or error", setting_level,
             .is_live = true),
     TEXT("log-file", LOGS, log_file, "", "FILE to log to instead of stderr; rotated at 64 MiB", .is_live = true),
@@ -145,28 +122,19 @@ const struct flag config_flags[] = {
             .is_cluster_wide = true, .digest = config_digest_quotas,
             .if_undecided = "without storage-mib, one account can fill the disk",
             .is_decided = is_storage_quota_decided),
-    SWITCH("count-communities", LIMITS, count_communities,
-           "count a community's channels, roles and other settings as its owner's storage", .is_cluster_wide = true,
-           .recommended = "true"),
     CHECKED("signup", NODE, signup, "open",
             "who can create accounts; open: anyone; invite: users with an invitation; closed: only administrators",
             setting_signup, .is_live = true, .is_cluster_wide = true, .if_undecided = "anyone can sign up"),
     SWITCH("private", NODE, is_private, "show no user's data without a sign-in, except through links that users make",
            .is_cluster_wide = true, .if_undecided = "profiles and posts are public"),
-    SWITCH("scoped-metrics", LOGS, scoped_metrics,
-           "with --private: /metrics shows an API key only the topics that its owner can see", .is_cluster_wide = true,
-           .recommended = "true", .recommended_with = "private"),
-    CHECKED("topic-creators", LIMITS, topic_creators, "all",
-            "who can create topics; all: every account, and beanstalkd clients; bots: bots and administrators; admins: "
-            "only administrators",
-            setting_topic_creators, .is_live = true, .is_cluster_wide = true,
-            .if_undecided = "every account can create topics"),
+    CHECKED("topic-creators", LIMITS, topic_creators, "bots",
+            "who can create topics; bots: bots, administrators and beanstalkd clients; admins: only administrators; "
+            "all: every account, so any user can take a name before your application does",
+            setting_topic_creators, .is_live = true, .is_cluster_wide = true),
     CHECKED("topic-provisioners", LIMITS, topic_provisioners, "admins",
             "who can give away topics that count against the new owner's quotas immediately; admins: only "
             "administrators; bots: bots too; all: every account",
             setting_topic_creators, .is_live = true, .is_cluster_wide = true),
-    SWITCH("sqs-exact", FACADES, sqs_exact, "follow Amazon SQS in FIFO batches, dead-lettering and error codes",
-           .is_cluster_wide = true, .recommended = "true"),
     CHECKED("oidc-issuer", OIDC, oidc_issuer, "", "URL of an OpenID Connect issuer for single sign-on; default: none",
             setting_issuer, .is_cluster_wide = true),
     CHECKED("oidc-previous-issuer", OIDC, oidc_previous_issuer, "",
@@ -278,9 +246,7 @@ const struct flag config_flags[] = {
            "an idle actor is evicted from memory after this time", .is_live = true),
     NUMBER("max-connections", LIMITS, max_connections, 1, 1000000, LIMIT_CONNECTIONS,
            "maximum open connections for each worker; further ones are closed", .is_live = true),
-    NUMBER("durable-interval-ms", DEPRECATED, durable_interval_ms, 10, 3600000, LIMIT_DURABLE_MS,
-           "deprecated: use --checkpoint-interval-ms", .successor = "checkpoint-interval-ms"),
-    NUMBER("checkpoint-interval-ms", TUNING, durable_interval_ms, 10, 3600000, LIMIT_DURABLE_MS,
+    NUMBER("checkpoint-interval-ms", TUNING, checkpoint_interval_ms, 10, 3600000, LIMIT_DURABLE_MS,
            "time between checkpoints of the state file"),
     NUMBER("sync-gap-us", TUNING, sync_gap_us, 0, 20000, LIMIT_SYNC_GAP_US,
            "minimum time between syncs of the log under load (group commit); unless set, only after large syncs"),
@@ -361,14 +327,8 @@ const struct flag config_flags[] = {
            "a session ends this long after its sign-in, even if it is in use; 0: never", .is_cluster_wide = true),
     NUMBER("sso-session-max-s", SESSIONS, sso_session_max_s, 0, LIMIT_SESSION_SETTING_S, 0,
            "a shorter --session-max-s for sign-ins through OpenID Connect or LDAP; 0: none", .is_cluster_wide = true),
-    SWITCH("end-sessions-with-identity", SESSIONS, end_sessions_with_identity,
-           "unlinking an identity ends the sessions that signed in through it", .is_cluster_wide = true,
-           .recommended = "true"),
     SWITCH("email-sign-in", SESSIONS, email_sign_in,
            "users can sign in with a code that is sent to their verified address", .is_cluster_wide = true),
-    SWITCH("reauthenticate-email-change", SESSIONS, reauthenticate_email_change,
-           "an account without a password can change its address only within ten minutes of a sign-in",
-           .is_cluster_wide = true, .recommended = "true"),
     NUMBER("backup-every-s", BACKUPS, backup_every_s, 0, 31536000, 0,
            "time between backups, like 3600 or 1d; 0: only on request", .is_live = true),
     NUMBER("backup-increment-s", BACKUPS, backup_increment_s, 0, 86400, 0,

@@ -3,7 +3,6 @@
 #ifndef BELFRY_CONFIG_H
 #define BELFRY_CONFIG_H
 
-#include "actors/defaults_set.h"
 #include "node/base/bytes.h"
 #include "node/base/err.h"
 #include "node/core/config_listen.h"
@@ -39,7 +38,7 @@ struct config {
     char public_url[CONFIG_TEXT]; /* public_url.h */
     char smtp_url[CONFIG_TEXT], smtp_user[CONFIG_TEXT], smtp_password_file[CONFIG_PATH], mail_from[CONFIG_TEXT];
     char smtp_hello_name[CONFIG_TEXT], mail_templates[CONFIG_PATH], mail_link_url[CONFIG_TEXT];
-    char password_policy[CONFIG_TEXT]; /* basic or strict */
+    char password_policy[CONFIG_TEXT]; /* basic, standard or strict */
     char oidc_issuer[CONFIG_TEXT], oidc_client_id[CONFIG_TEXT], oidc_client_secret_file[CONFIG_PATH];
     char oidc_name[CONFIG_TEXT], oidc_admin_group[CONFIG_TEXT], oidc_scopes[CONFIG_TEXT];
     char oidc_signup[CONFIG_TEXT]; /* as-signup or open */
@@ -56,14 +55,14 @@ struct config {
     int64_t workers, partitions, election_timeout_ms, heartbeat_ms, replace_after_s, move_after_s;
     int64_t argon2_memory_kib, argon2_passes;
     int64_t memory_mib, queue_target_ms;
-    int64_t mailbox_limit, max_connections, durable_interval_ms, sync_gap_us, state_quota_mib, backup_every_s,
+    int64_t mailbox_limit, max_connections, checkpoint_interval_ms, sync_gap_us, state_quota_mib, backup_every_s,
         backup_increment_s, backup_keep, verify_backups, disk_reserve_mib, log_segment_mib, log_keep_mib,
         log_history_mib, log_history_days, actor_idle_ms, signing_key_every_s;
     int64_t log_segment_kib, scrub_interval_s, scrub_rate_mib, backup_keep_s;
     char token_issuer[CONFIG_TEXT], token_audience[CONFIG_TEXT], token_algorithm[CONFIG_TEXT];
     int64_t refresh_grace_s;
     int64_t session_idle_s, session_max_s, sso_session_max_s; /* actors/services/sign_in_policy.h */
-    bool end_sessions_with_identity, email_sign_in, reauthenticate_email_change;
+    bool email_sign_in;
     char copies[CONFIG_TEXT], zone[CONFIG_TEXT]; /* copies: 3, 5 or all */
     int64_t move_rate_mib, rebalance_after_s;
     bool gateway;          /* this node holds no data partition */
@@ -73,9 +72,7 @@ struct config {
     bool no_http2;
     bool is_private; /* actors/op_scope.h */
     bool link_previews;
-    bool sqs_exact;
-    char defaults[CONFIG_TEXT];
-    bool require_verified_email, scoped_metrics, count_communities;
+    bool require_verified_email;
     char app_name[CONFIG_TEXT];
     char link_preview_allow[CONFIG_JOIN];
     bool read_only; /* node/exec/writes/read_only.h */
@@ -114,8 +111,6 @@ void config_example(struct buf *out);
 
 /* If the node listens beyond loopback, adds one line that names the choices which nobody has made. */
 void config_warn_of_undecided(const struct config *config, struct buf *warnings);
-
-enum defaults_set config_defaults(const struct config *config);
 
 /* The size of new log segments. Direct writes need whole pages. */
 static inline uint64_t config_segment_bytes(const struct config *config)

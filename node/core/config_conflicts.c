@@ -90,9 +90,6 @@ void config_check_together(const struct config *config, struct buf *refused)
                       "--turn-urls and --turn-secret-file must be set together");
     }
     check_identities(config, refused);
-    if (config->scoped_metrics && !config->is_private) {
-        config_refuse(config, refused, "scoped-metrics", "needs --private: without it anyone can read all metrics");
-    }
     check_sessions(config, refused);
     if (config->gateway && (config->join[0] == 0 || config->found)) {
         config_refuse(config, refused, "gateway", "needs --join, and cannot bootstrap a cluster: it holds no data");

@@ -35,11 +35,10 @@ static void test_digests_never_change(void **state)
     }
 }
 
-static void test_recommended_settings_are_compared_and_paths_are_not(void **state)
+static void test_paths_are_not_compared(void **state)
 {
     (void)state;
     for (const struct flag *flag = config_flags; flag < config_flags + config_flags_len; flag++) {
-        assert_true(flag->is_cluster_wide || flag->recommended == NULL);
         assert_false(flag->is_cluster_wide && (flag->cap == CONFIG_PATH || flag->type == FLAG_LIST));
     }
 }
@@ -47,6 +46,6 @@ static void test_recommended_settings_are_compared_and_paths_are_not(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_digests_never_change),
-                                       cmocka_unit_test(test_recommended_settings_are_compared_and_paths_are_not)};
+                                       cmocka_unit_test(test_paths_are_not_compared)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,9 +8,6 @@ struct config;
 
 enum flag_type { FLAG_TEXT, FLAG_NUMBER, FLAG_LIST, FLAG_SWITCH };
 
-/* The set of --defaults that brought every `recommended` value so far. A value of a later set must name its set. */
-#define CONFIG_DEFAULTS "0.6"
-
 /* The sections of the help, in order. */
 enum flag_group {
     FLAGS_NODE,
@@ -57,8 +54,6 @@ struct flag {
     bool is_cluster_wide;
     /* For a text with several spellings of one value: a digest that is equal for all of them. */
     uint32_t (*digest)(const char *value);
-    const char *recommended;      /* the default with --defaults */
-    const char *recommended_with; /* unless NULL, only if this switch is on */
     /* For a setting without a value that suits everybody: the consequence of its default, for a warning. */
     const char *if_undecided;
     bool (*is_decided)(const struct config *config); /* NULL: whether it is set */
@@ -73,7 +68,7 @@ const struct flag *config_flag_find(struct bytes name);
 
 /* ---- config_print.c ---- */
 
-/* Appends the help, whether all nodes need the same value, and the recommended one. */
+/* Appends the help, and whether all nodes need the same value. */
 void config_flag_explain(const struct flag *flag, struct buf *out);
 
 /* ---- config_digest.c ---- */

@@ -17,16 +17,10 @@ static void print_text(const struct flag *flag, const char *value, struct buf *o
 void config_flag_explain(const struct flag *flag, struct buf *out)
 {
     buf_add_str(out, flag->help);
-    if (flag->recommended != NULL) {
-        buf_printf(out, "; %s with --defaults " CONFIG_DEFAULTS, flag->recommended);
-    }
-    if (flag->recommended_with != NULL) {
-        buf_printf(out, " and --%s", flag->recommended_with);
-    }
     buf_add_str(out, flag->is_cluster_wide ? "; the same on all nodes" : "");
 }
 
-/* A switch that is off is shown only if the user has set it: it may override --defaults. */
+/* A switch that is off is shown only if the user has set it. */
 static bool is_unused_switch(const struct config *config, const struct flag *flag)
 {
     return flag->type == FLAG_SWITCH && !*((const bool *)config + flag->offset) && !config_is_set(config, flag->name);
@@ -39,9 +33,6 @@ void config_print(const struct config *config, struct buf *out)
         const void *value = (const char *)config + flag->offset;
         if (i > 0 && config_flags[i - 1].successor != NULL) {
             continue; /* printed under its released name, which scripts and older releases read */
-        }
-        if (value == config->defaults && config_defaults(config) == DEFAULTS_NONE) {
-            continue; /* an older release would refuse the file after a rollback */
         }
         if (flag->is_action || is_unused_switch(config, flag)) {
             continue;

@@ -388,20 +388,6 @@ bool config_is_set(const struct config *config, const char *name)
     return config->said[config_flag_find(bytes_str(name)) - config_flags] != SAID_DEFAULT;
 }
 
-/* Runs last, and only for settings that nobody has set. So it does not matter where --defaults stands. */
-static void take_recommended(struct config *config)
-{
-    struct reading in = {.config = config};
-    for (size_t i = 0; i < config_flags_len; i++) {
-        const struct flag *flag = &config_flags[i];
-        const bool applies = flag->recommended_with == NULL ||
-                             *(bool *)config_flag_member(config, config_flag_find(bytes_str(flag->recommended_with)));
-        if (flag->recommended != NULL && applies && config->said[i] == SAID_DEFAULT) {
-            take(&in, flag, flag->recommended);
-        }
-    }
-}
-
 enum err config_parse_and_warn(struct config *config, int argc, char **argv, struct buf *refused, struct buf *warnings)
 {
     const struct reading command_line = {config, refused, warnings, SAID_FLAG, true};
@@ -418,9 +404,6 @@ enum err config_parse_and_warn(struct config *config, int argc, char **argv, str
     from_environment(config, refused, warnings);
     from_flags(command_line, argc, argv, false);
     url_hide_secrets(refused, before);
-    if (config_defaults(config) >= DEFAULTS_0_6) {
-        take_recommended(config);
-    }
     if (!config_is_set(config, "workers")) {
         fit_workers_to_file_limit(config);
     }

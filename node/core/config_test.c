@@ -64,37 +64,26 @@ static void test_flags_over_environment_over_file(void **state)
 static void test_deprecated_names_set_the_same_settings(void **state)
 {
     (void)state;
-    static struct config config, fresh;
-    struct buf refused = {0}, changed = {0}, fixed = {0};
-    static const char *const names[][4] = {
-        {"found", "durable-interval-ms", "BELFRY_FOUND", "BELFRY_DURABLE_INTERVAL_MS"},
-        {"bootstrap", "checkpoint-interval-ms", "BELFRY_BOOTSTRAP", "BELFRY_CHECKPOINT_INTERVAL_MS"}};
+    static struct config config;
+    struct buf refused = {0};
+    static const char *const names[][2] = {{"found", "BELFRY_FOUND"}, {"bootstrap", "BELFRY_BOOTSTRAP"}};
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         char text[128];
-        (void)snprintf(text, sizeof text, "--%s --%s 11", names[i][0], names[i][1]);
+        (void)snprintf(text, sizeof text, "--%s", names[i][0]);
         assert_int_equal(parse(text, &config, &refused), OK);
-        assert_true(config.found && config.durable_interval_ms == 11);
+        assert_true(config.found);
 
-        (void)snprintf(text, sizeof text, "%s = true\n%s = 12\n", names[i][0], names[i][1]);
+        (void)snprintf(text, sizeof text, "%s = true\n", names[i][0]);
         write_file(text);
         assert_int_equal(parse("--config @", &config, &refused), OK);
-        assert_true(config.found && config.durable_interval_ms == 12);
+        assert_true(config.found);
 
         /* The environment overrides the file, whichever name each uses. */
-        assert_int_equal(setenv(names[1 - i][2], "false", 1) | setenv(names[1 - i][3], "13", 1), 0);
+        assert_int_equal(setenv(names[1 - i][1], "false", 1), 0);
         assert_int_equal(parse("--config @", &config, &refused), OK);
-        assert_true(!config.found && config.durable_interval_ms == 13);
-        assert_int_equal(unsetenv(names[1 - i][2]) | unsetenv(names[1 - i][3]), 0);
-
-        (void)snprintf(text, sizeof text, "--%s 1", names[i][1]);
-        assert_int_equal(parse(text, &config, &refused), ERR_BAD_REQUEST);
-        assert_non_null(strstr((const char *)refused.ptr, names[i][1]));
+        assert_false(config.found);
+        assert_int_equal(unsetenv(names[1 - i][1]), 0);
     }
-    assert_int_equal(parse("--durable-interval-ms 11", &config, &refused), OK);
-    assert_int_equal(parse("--durable-interval-ms 12", &fresh, &refused), OK);
-    assert_false(config_change(&config, &fresh, &changed, &fixed));
-    assert_true(bytes_is(buf_bytes(&fixed), "checkpoint-interval-ms"));
-    buf_free(&fixed);
     buf_free(&refused);
 }
 

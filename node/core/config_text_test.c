@@ -166,34 +166,9 @@ static void test_every_setting_is_printed_and_read_back(void **state)
         }
         find_value(flag->name, bytes_str(flag->help), value);
         (void)snprintf(word, sizeof word, "--%s=%s", flag->name, value);
-        for (int argc = 1; argc <= 3; argc++) {
-            check_round_trip(argc, (char *[]){word, "--defaults=0.6", "--private"});
+        for (int argc = 1; argc <= 2; argc++) {
+            check_round_trip(argc, (char *[]){word, "--private"});
         }
-    }
-}
-
-static void test_every_recommended_value_can_be_overridden_and_that_is_read_back(void **state)
-{
-    static struct config original;
-    (void)state;
-    assert_int_equal(parse_words(0, NULL), OK);
-    memcpy(&original, &config, sizeof config);
-    for (const struct flag *flag = config_flags; flag < config_flags + config_flags_len; flag++) {
-        const void *value = config_flag_member(&config, flag), *usual = config_flag_member(&original, flag);
-        char word[WORD_BYTES];
-        if (flag->recommended == NULL) {
-            continue;
-        }
-        assert_int_equal(parse_words(2, (char *[]){"--defaults=0.6", "--private"}), OK);
-        assert_memory_not_equal(value, usual, flag->cap);
-
-        (void)snprintf(word, sizeof word, "--%s=%s", flag->name, flag->type == FLAG_SWITCH ? "false" : flag->text);
-        check_round_trip(3, (char *[]){word, "--defaults=0.6", "--private"});
-        assert_memory_equal(value, usual, flag->cap);
-
-        write_file(bytes_str(word + strlen("--"))); /* although a flag counts more than the file */
-        assert_int_equal(parse_words(3, (char *[]){"--config=conf", "--defaults=0.6", "--private"}), OK);
-        assert_memory_equal(value, usual, flag->cap);
     }
 }
 
@@ -334,14 +309,12 @@ static int remove_directory(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_setting_works_by_flag_file_and_environment),
-        cmocka_unit_test(test_every_setting_is_printed_and_read_back),
-        cmocka_unit_test(test_every_recommended_value_can_be_overridden_and_that_is_read_back),
-        cmocka_unit_test(test_line_ends_and_encodings),
-        cmocka_unit_test(test_comments_quotes_and_repeated_settings),
-        cmocka_unit_test(test_an_origin_loses_its_default_port),
-        cmocka_unit_test(test_variables_that_are_ignored_or_look_wrong_get_a_warning),
-        cmocka_unit_test(test_a_mistyped_name_gets_a_suggestion)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_setting_works_by_flag_file_and_environment),
+                                       cmocka_unit_test(test_every_setting_is_printed_and_read_back),
+                                       cmocka_unit_test(test_line_ends_and_encodings),
+                                       cmocka_unit_test(test_comments_quotes_and_repeated_settings),
+                                       cmocka_unit_test(test_an_origin_loses_its_default_port),
+                                       cmocka_unit_test(test_variables_that_are_ignored_or_look_wrong_get_a_warning),
+                                       cmocka_unit_test(test_a_mistyped_name_gets_a_suggestion)};
     return cmocka_run_group_tests(tests, enter_directory, remove_directory);
 }

@@ -218,8 +218,8 @@ bool setting_mail_link_url(const char *value, struct buf *why)
 
 bool setting_password_policy(const char *value, struct buf *why)
 {
-    buf_printf(why, "'%s' is not basic or strict", value);
-    return strcmp(value, "basic") == 0 || strcmp(value, "strict") == 0;
+    buf_printf(why, "'%s' is not basic, standard or strict", value);
+    return strcmp(value, "basic") == 0 || strcmp(value, "standard") == 0 || strcmp(value, "strict") == 0;
 }
 
 bool setting_mail_from(const char *value, struct buf *why)

@@ -59,12 +59,8 @@ static struct deferred_check *check_of(const struct node *node)
 
 static bool is_enabled(const struct node *node)
 {
-    enum defaults_set defaults = config_defaults(&node->config);
-    uint64_t checked_first_max = defaults >= DEFAULTS_0_7 ? memory_budget() : UINT64_MAX;
-    if (defaults >= DEFAULTS_0_8) { /* after a reboot, a state that fits in memory is not in memory */
-        checked_first_max = MIN(checked_first_max, (uint64_t)CHECKED_FIRST_BYTES_MAX);
-    }
-    return verified_file_is_needed(node->config.data, checked_first_max);
+    /* After a reboot, a state that fits in memory is not in memory. */
+    return verified_file_is_needed(node->config.data, MIN(memory_budget(), (uint64_t)CHECKED_FIRST_BYTES_MAX));
 }
 
 /* A compaction reads every page through LMDB, and then deletes the original, so it needs a verified file. */

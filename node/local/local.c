@@ -13,6 +13,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/executable.h"
+#include "node/core/config.h"
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
 #include "node/local/admin_link.h"
@@ -235,18 +236,44 @@ static const char *list_ports(struct buf *out, const char *prefix, unsigned firs
     return (const char *)out->ptr;
 }
 
-/* These go into the environment, where the user's own variables and flags take precedence. */
+/* Splits the settings into `out`, which has room for COMMAND_WORDS. Returns their number. */
+static size_t list_settings(const struct local_cluster *cluster, char **out)
+{
+    size_t len = 0;
+    for (size_t at = 0; at < cluster->settings.len && len < COMMAND_WORDS; len++) {
+        out[len] = (char *)cluster->settings.ptr + at;
+        at += strlen(out[len]) + 1;
+    }
+    return len;
+}
+
+/* These suit trials and benchmarks. The environment would override a file of --config, so each is put there only if
+ * the user has set it nowhere. */
 static void set_defaults(const struct local_cluster *cluster)
 {
-    struct buf origins = {0};
+    static struct config own;
+    struct buf origins = {0}, refused = {0};
+    char *words[COMMAND_WORDS];
     const char *limits = getenv("BELFRY_LIMITS");
-    (void)setenv("BELFRY_LIMITS", "off", limits == NULL || limits[0] == 0); /* for drills and benchmarks */
-    (void)setenv(CLUSTER_JOIN_IS_COMPLETE, "1", 0);
-    if (cluster->len > 1) { /* the console continues at these when its own node is down */
+    if (limits != NULL && limits[0] == 0) {
+        (void)unsetenv("BELFRY_LIMITS");
+    }
+    const int len = (int)list_settings(cluster, words);
+    const enum err err = config_parse(&own, len, words, &refused);
+    (void)err; /* the nodes report what is refused, once they have their other flags */
+    if (!config_is_set(&own, "limits")) {
+        (void)setenv("BELFRY_LIMITS", "off", 1);
+    }
+    if (!config_is_set(&own, "topic-creators")) {
+        (void)setenv("BELFRY_TOPIC_CREATORS", "all", 1);
+    }
+    if (cluster->len > 1 && !config_is_set(&own, "cors-origins")) { /* the console continues at these */
         (void)setenv("BELFRY_CORS_ORIGINS", list_ports(&origins, "http://localhost:", cluster->port, cluster->len, " "),
                      0);
     }
+    (void)setenv(CLUSTER_JOIN_IS_COMPLETE, "1", 0);
     buf_free(&origins);
+    buf_free(&refused);
 }
 
 static bool start_node(struct local_cluster *cluster, unsigned i)
@@ -275,10 +302,7 @@ static bool start_node(struct local_cluster *cluster, unsigned i)
             arguments[len++] = flags[flag][1];
         }
     }
-    for (size_t at = 0; at < cluster->settings.len && len + 1 < ARRAY_LEN(arguments); len++) {
-        arguments[len] = (const char *)cluster->settings.ptr + at;
-        at += strlen(arguments[len]) + 1;
-    }
+    (void)list_settings(cluster, (char **)arguments + len);
     bool started = local_node_start(node, (char *const *)arguments, cluster->detach);
     buf_free(&join);
     return started;
@@ -492,8 +516,8 @@ int local_command(struct line *line)
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     block_signals(&cluster.signals);
     adopt_running_ports(&cluster);
-    set_defaults(&cluster);
     choose_settings(&cluster);
+    set_defaults(&cluster);
     bool has_started = start_missing(&cluster);
     buf_free(&cluster.settings);
     if (!has_started) {

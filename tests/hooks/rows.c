@@ -141,7 +141,7 @@ static enum err list_table(struct listed_row blank, const struct table *table, s
         bool is_paid = table->payer.measure != NULL || table->paid_through != 0;
         if (table->payer.categories == 1U << USAGE_COMMUNITIES) {
             row.account = row.owner;
-            is_paid = row.worker->node->config.count_communities && !id_is_none(row.owner);
+            is_paid = !id_is_none(row.owner);
         }
         buf_printf(out, "%s %d %d %d %llu %llu", table->name, is_paid, table->stays != NULL, row.is_orphan,
                    (unsigned long long)row.bytes, (unsigned long long)row.items);

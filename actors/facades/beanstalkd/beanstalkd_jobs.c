@@ -46,7 +46,7 @@ const struct tube_in *tube_input(const struct procedure *p)
 enum err tube_create(struct procedure *p)
 {
     struct tube_state *st = p->state;
-    TRY(topic_check_creator(p));
+    TRY(topic_check_tube_creator(p));
     tube_settings(p, st->handle.name, &st->put);
     procedure_command(p, KIND_QUEUE, QUEUE_DO_PUT, topic_address(p, &st->handle, 0), &st->put, false);
     return OK;

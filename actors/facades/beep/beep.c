@@ -6,7 +6,6 @@
 #include "actors/files/files.h"
 #include "actors/messages/messages.h"
 #include "actors/people/people.h"
-#include "actors/services/defaults.h"
 #include "actors/spaces/ask.h"
 #include "node/base/limits.h"
 
@@ -117,12 +116,9 @@ static void add_members(struct ask *ask, const char *members, const struct form 
     }
 }
 
-/* Without --defaults 0.8 the route ignores other members than the token, as the original does. */
 static void add_proof(struct procedure *p, struct ask *ask)
 {
-    if (procedure_defaults(p).set >= DEFAULTS_0_8) {
-        add_members(ask, "password,new=newPassword", &((const struct facade_in *)p->in)->form);
-    }
+    add_members(ask, "password,new=newPassword", &((const struct facade_in *)p->in)->form);
 }
 
 static enum err call_ask(struct procedure *p)

@@ -1,13 +1,5 @@
 /* The page that the links in emails open. What a link is for stands behind a #, which browsers send to no server. */
 #include "actors/facades/beep/beep.h"
-#include "actors/services/defaults.h"
-
-#define READ_LINK "const [what, token] = location.hash.slice(1).split(\"=\")\n"
-
-static const char forwarding_page[] = "<!doctype html><html lang=\"en\"><title>Beep</title><script>\n" READ_LINK
-                                      "location.replace((what === \"password\" ? \"/authentication/reset-password/\" : "
-                                      "\"/authentication/verify/\") + encodeURIComponent(token))\n"
-                                      "</script></html>\n";
 
 /* Beep's client sends only the token, which is not enough without a session (actors/auth/email_proof.h). */
 static const char asking_page[] =
@@ -21,7 +13,9 @@ static const char asking_page[] =
     "password</label>\n"
     "<p><button>Confirm email address</button></form>\n"
     "<p id=\"said\" role=\"status\"></p><p id=\"next\" hidden><a href=\"/\">Open Beep</a></p>\n"
-    "<script>\n" READ_LINK "const form = document.forms[0], {password, forgot} = form.elements\n"
+    "<script>\n"
+    "const [what, token] = location.hash.slice(1).split(\"=\")\n"
+    "const form = document.forms[0], {password, forgot} = form.elements\n"
     "if (what === \"password\") location.replace(\"/authentication/reset-password/\" + encodeURIComponent(token))\n"
     "else history.replaceState(null, \"\", location.pathname)\n"
     "form.hidden = what !== \"email\"\n"
@@ -39,11 +33,9 @@ static const char asking_page[] =
 
 static enum err show_page(struct procedure *p)
 {
-    bool asks = procedure_defaults(p).set >= DEFAULTS_0_8;
-    facade_text(p->reply, 200, "text/html; charset=utf-8", asks ? asking_page : forwarding_page);
-    if (asks) { /* a password is typed here */
-        buf_add_lit(&p->reply->headers, "Content-Security-Policy: frame-ancestors 'none'\r\n");
-    }
+    facade_text(p->reply, 200, "text/html; charset=utf-8", asking_page);
+    /* A password is typed here. */
+    buf_add_lit(&p->reply->headers, "Content-Security-Policy: frame-ancestors 'none'\r\n");
     return OK;
 }
 

@@ -134,11 +134,6 @@ static bool is_batch(const struct sqs_state *st)
     return (st->in->route->variant & SQS_BATCH) != 0;
 }
 
-static bool is_exact(const struct sqs_state *st)
-{
-    return st->in->request->is_exact;
-}
-
 static enum err check_batch(struct procedure *p, const struct sqs_list *batch)
 {
     const struct sqs_entry *entries = batch->items;
@@ -482,7 +477,7 @@ static enum err send_publish(struct procedure *p)
     if (count < st->len && topic_refresh(p, &st->handle, STEP_OPEN)) {
         return OK;
     }
-    TRY(is_exact(st) && is_batch(st) && sqs_is_fifo(st->queue.topic) ? check_fifo_batch(p) : OK);
+    TRY(is_batch(st) && sqs_is_fifo(st->queue.topic) ? check_fifo_batch(p) : OK);
     if (is_batch(st) && total > LIMIT_QUEUE_MESSAGE_BYTES) {
         return sqs_refuse(p, SQS_BATCH_TOO_LONG,
                           "Batch requests cannot be longer than %d bytes. You have sent %zu bytes.",
@@ -540,7 +535,7 @@ static void write_system_attributes(struct procedure *p, struct sqs_writer w, co
                                     const struct message_metadata *metadata)
 {
     const struct queue_message *message = &one->message;
-    const bool shows_death = is_exact(p->state) && !id_is_none(metadata->origin_uid);
+    const bool shows_death = !id_is_none(metadata->origin_uid);
     char sender[ID_TEXT_BYTES], origin[ID_TEXT_BYTES];
     id_format(metadata->sender, sender);
     sqs_open(w, "Attributes", '{');
@@ -676,7 +671,7 @@ static enum err receive_begin(struct procedure *p)
     TRY(sqs_check_range(p, "MaxNumberOfMessages", request->max_messages, 1, SQS_BATCH_MAX));
     TRY(sqs_check_range(p, "WaitTimeSeconds", request->wait_s, 0, WAIT_MAX_S));
     TRY(sqs_check_range(p, "VisibilityTimeout", request->entry.visibility_s, 0, VISIBILITY_MAX_S));
-    if (is_exact(st) && sqs_is_fifo(st->queue.topic) && !is_token(request->attempt_id)) {
+    if (sqs_is_fifo(st->queue.topic) && !is_token(request->attempt_id)) {
         return sqs_refuse(p, SQS_INVALID_PARAMETER,
                           "ReceiveRequestAttemptId has 1 to 128 letters, digits and punctuation marks.");
     }
@@ -693,10 +688,6 @@ static enum err receive_open(struct procedure *p)
 /* SQS cannot show a dead letter that stays in its group, so the default max_attempts of /v1 never makes one. */
 static unsigned receive_options_of(const struct sqs_state *st)
 {
-    if (!is_exact(st)) {
-        return RECEIVE_THIRD_RETRY_LAST |
-               (st->handle.topic.max_attempts == LIMIT_ATTEMPTS_DEFAULT ? RECEIVE_NEEDS_DEAD_LETTER_TOPIC : 0U);
-    }
     unsigned options =
         RECEIVE_NEEDS_DEAD_LETTER_TOPIC | RECEIVE_BURIES | RECEIVE_REPORTS_BURIALS | RECEIVE_THIRD_RETRY_LAST;
     if (sqs_is_fifo(st->queue.topic)) {
@@ -797,18 +788,17 @@ static enum err visibility_begin(struct procedure *p)
     return OK;
 }
 
-static struct sqs_fault fault_of_gone(const struct sqs_state *st, enum settle_verb verb)
+static struct sqs_fault fault_of_gone(enum settle_verb verb)
 {
-    if (is_exact(st) && verb != SETTLE_ACK && verb != SETTLE_ACK_LATE) {
-        return FAULT(SQS_INVALID_PARAMETER, "The value for parameter ReceiptHandle is invalid. Reason: Message does "
-                                            "not exist or is not available for visibility timeout change.");
+    if (verb == SETTLE_ACK_LATE) {
+        return NO_FAULT;
     }
     if (verb == SETTLE_ACK) {
         return FAULT(SQS_INVALID_PARAMETER,
                      "The value for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.");
     }
-    return verb == SETTLE_ACK_LATE ? NO_FAULT
-                                   : FAULT(SQS_NOT_IN_FLIGHT, "The message is not in flight with this receipt handle.");
+    return FAULT(SQS_INVALID_PARAMETER, "The value for parameter ReceiptHandle is invalid. Reason: Message does not "
+                                        "exist or is not available for visibility timeout change.");
 }
 
 static enum err settle_open(struct procedure *p)
@@ -827,7 +817,7 @@ static enum err settle_round(struct procedure *p)
     for (struct sqs_result *result = st->results; result < st->results + st->len; result++) {
         if (result->stage == SENT) {
             result->stage = SETTLED;
-            result->fault = queue_settled(&st->settle, answered++) ? NO_FAULT : fault_of_gone(st, result->verb);
+            result->fault = queue_settled(&st->settle, answered++) ? NO_FAULT : fault_of_gone(result->verb);
         } else if (result->stage == UNSENT && result->fault.error == SQS_OK &&
                    (first == NULL || first->ms == result->ms)) {
             if (first == NULL) {

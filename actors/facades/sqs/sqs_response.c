@@ -143,7 +143,6 @@ static const struct {
     [SQS_MISSING_PARAMETER] = {"MissingRequiredParameterException", "MissingParameter", 400},
     [SQS_NO_SUCH_QUEUE] = {"QueueDoesNotExist", LEGACY "NonExistentQueue", 400},
     [SQS_NO_SUCH_RESOURCE] = {"ResourceNotFoundException", NULL, 404},
-    [SQS_NOT_IN_FLIGHT] = {"MessageNotInflight", LEGACY "MessageNotInflight", 400},
     [SQS_OVER_LIMIT] = {"OverLimit", NULL, 403},
     [SQS_QUEUE_EXISTS] = {"QueueNameExists", "QueueAlreadyExists", 400},
     [SQS_SIGNATURE_MALFORMED] = {"IncompleteSignatureException", SIGNATURE_MALFORMED, 400},

@@ -6,7 +6,7 @@
 #include "actors/shared/blocks.h"
 #include "actors/shared/quota.h"
 
-/* Errors: ERR_FORBIDDEN. */
+/* An administrator's API key has a user's role, and counts like a bot's. Errors: ERR_FORBIDDEN. */
 static enum err check_caller_is(struct procedure *p, enum topic_creators allowed)
 {
     struct account account = {0};
@@ -19,12 +19,29 @@ static enum err check_caller_is(struct procedure *p, enum topic_creators allowed
     }
     enum err err = account_find(procedure_rows(p, id_partition(caller)), caller, &account);
     TRY(err == ERR_NOT_FOUND ? ERR_FORBIDDEN : err);
-    return account.bot ? OK : ERR_FORBIDDEN;
+    return account.bot || account.role != 0 ? OK : ERR_FORBIDDEN;
 }
 
 enum err topic_check_creator(struct procedure *p)
 {
     return p->quotas == NULL ? OK : check_caller_is(p, p->quotas->topic_creators);
+}
+
+enum err topic_check_tube_creator(const struct procedure *p)
+{
+    return p->quotas != NULL && p->quotas->topic_creators == TOPIC_CREATORS_ADMINS ? ERR_FORBIDDEN : OK;
+}
+
+enum err topic_refuse_creator(struct procedure *p)
+{
+    if (p->quotas->topic_creators == TOPIC_CREATORS_ADMINS) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                           "Only administrators may create topics (--topic-creators): ask one to create it for you "
+                           "with `belfry topics create`");
+    }
+    return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                       "Only bots and administrators may create topics: use a key of `belfry bots key`, ask an "
+                       "administrator to create it for you, or start the nodes with --topic-creators all");
 }
 
 enum err topic_apply_provisioners(struct procedure *p, struct put_topic *put)

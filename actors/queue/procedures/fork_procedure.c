@@ -6,7 +6,6 @@
 #include "actors/queue/interface/message_encode.h"
 #include "actors/queue/procedures/fork_demands.h"
 #include "actors/queue/rows/fork_reservation.h"
-#include "actors/services/defaults.h"
 #include "actors/services/storage_usage.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/endian.h"
@@ -150,9 +149,8 @@ static enum err fork_parse(struct procedure *p)
     struct fork_request *st = p->state;
     struct bytes packed;
     size_t count = 0;
-    const enum defaults_set defaults = procedure_defaults(p).set;
-    st->is_strict = p->known >= STRICT_FORK_SINCE && defaults >= DEFAULTS_0_7;
-    st->ensures_progress = p->known >= FORK_PROGRESS_SINCE && defaults >= DEFAULTS_0_8;
+    st->is_strict = p->known >= STRICT_FORK_SINCE;
+    st->ensures_progress = p->known >= FORK_PROGRESS_SINCE;
     if (!receipt_parse(in->receipt, &st->receipt)) {
         return reply_invalid(p->reply, "/receipt", "not_a_receipt", "The receipt is not valid");
     }

@@ -350,8 +350,7 @@ static enum err put_sent(struct procedure *p)
         return p->answer.code != NULL ? p->err : topic_refuse(p, USE_MANAGE); /* the reducer may have said why */
     }
     if (p->err == ERR_NOT_FOUND && st->may_not_create) {
-        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
-                           "You may not create topics (--topic-creators): ask an administrator to create it for you");
+        return topic_refuse_creator(p);
     }
     if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL && p->reply->detail == NULL &&
         p->answer.code == NULL) { /* not the storage quota */

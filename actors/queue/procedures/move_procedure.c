@@ -3,7 +3,6 @@
 
 #include "actors/features.h"
 #include "actors/queue/inspection/inspect.h"
-#include "actors/services/defaults.h"
 #include "actors/system/api_key_scopes.h"
 
 #define ASK(member, value) FIELD_SET(move_ask_fields, &st->ask, struct move_in, member, value)
@@ -45,7 +44,7 @@ static enum err start_send(struct procedure *p)
     if (in->rate_limit > 0) {
         ASK(rate_limit, in->rate_limit);
     }
-    if (p->known >= SLIP_RESUME_SINCE && procedure_defaults(p).set >= DEFAULTS_0_6) {
+    if (p->known >= SLIP_RESUME_SINCE) {
         ASK(resumes_slips, true);
     }
     ASK(group, in->group);

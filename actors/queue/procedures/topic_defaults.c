@@ -26,11 +26,11 @@ enum err topic_defaults_apply(struct procedure *p, struct topic_defaults *defaul
                               const struct put_topic **command)
 {
     const struct node_defaults node = procedure_defaults(p);
-    if (node.set >= DEFAULTS_0_6 && node.version == 0 && defaults->expects_new) {
+    if (node.version == 0 && defaults->expects_new) {
         TRY(++defaults->waits <= VERSION_WAITS_MAX ? OK : ERR_UPGRADING);
         procedure_wait(p, VERSION_WAIT_MS);
         *command = NULL;
-    } else if (node.set >= DEFAULTS_0_6 && node.version >= RECOMMENDED_SINCE) {
+    } else if (node.version >= RECOMMENDED_SINCE) {
         defaults->is_guessing = true;
         defaults->command = **command;
         defaults->command.how = defaults->expects_new ? PUT_MAKE : PUT_CHANGE;

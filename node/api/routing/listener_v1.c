@@ -86,12 +86,10 @@ static enum flow_next authorize_key(struct request *request, const struct token_
     return FLOW_NEXT;
 }
 
-/* Before --defaults 0.8 the session proves nothing, so it must not change the request's rate limit or audit lines. */
 static bool takes_optional_session(const struct request *request)
 {
     const struct op *op = request->match.route->op;
-    return op != NULL && (op->flags & OP_OPTIONAL_SESSION) != 0 &&
-           config_defaults(&node_of(request)->config) >= DEFAULTS_0_8;
+    return op != NULL && (op->flags & OP_OPTIONAL_SESSION) != 0;
 }
 
 /* A read still takes a valid token: public lists leave out the users whom the caller blocks. */

@@ -27,7 +27,6 @@ static void serve_defaults(struct call *call, void *request)
 {
     const struct node *node = call->worker->node;
     struct node_defaults *defaults = request;
-    defaults->set = config_defaults(&node->config);
     defaults->version = is_version_agreed(node) ? upgrade_version(node) : 0;
 }
 

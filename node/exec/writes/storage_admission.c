@@ -104,8 +104,7 @@ static enum err refuse_for_quota(const struct call *call, const char *whose, con
         reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
                     "%s has a storage quota of %lld MiB: delete %smessages, dead letters, schedules, reminders or "
                     "files, or trim a topic",
-                    whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB),
-                    call->worker->node->config.count_communities ? "communities, channels, " : "");
+                    whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB), "communities, channels, ");
     if (p->reply != NULL) {
         struct buf detail = {0};
         buf_printf(&detail, "%s%s%s", p->reply->detail, may_have_results ? result_advice : "",
@@ -287,7 +286,7 @@ static void metrics(struct node *node, struct buf *out)
 static void *create(struct node *node)
 {
     struct storage_admission *admission = mem_zalloc(sizeof *admission);
-    admission->ledger.uncounted = node->config.count_communities ? 0 : 1U << USAGE_COMMUNITIES;
+    (void)node;
     CHECK(pthread_mutex_init(&admission->mutex, NULL) == 0);
     ledger_init(&admission->ledger);
     return admission;

@@ -23,7 +23,7 @@ static atomic_bool *is_strict(const struct node *node)
 
 static void reload(struct node *node, const struct config *config)
 {
-    atomic_store(is_strict(node), strcmp(config->password_policy, "strict") == 0);
+    atomic_store(is_strict(node), strcmp(config->password_policy, "basic") != 0);
 }
 
 static void run(struct node *node)

@@ -44,7 +44,7 @@ def throttled_producer(ports, key, url):
 @pytest.mark.timeout(1200)
 @pytest.mark.parametrize("name", [*NAMES, "reference"])
 def test_restarts_beside_a_throttled_producer_strand_no_task(name, tmp_path):
-    flags = "--partitions", "1", "--workers", "1", "--sqs-exact", "--limits", "write=50/10"
+    flags = "--partitions", "1", "--workers", "1", "--limits", "write=50/10"
     with Cluster(3, *flags, start=False) as cluster, contextlib.ExitStack() as stack:
         ports, (unlimited,), done = cluster.add_facade("sqs"), free_ports(1), tmp_path / "done"
         for node in cluster.nodes:

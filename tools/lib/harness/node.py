@@ -13,6 +13,9 @@ from harness.client import Client, Endpoint, expect
 from harness.runs import STATUS_AFTER, Run
 from harness.waiting import wait
 
+# Tests, searches and benchmarks create their topics with ordinary accounts.
+os.environ.setdefault("BELFRY_TOPIC_CREATORS", "all")
+
 # The log files of all nodes that are not closed, and functions that get a log file just before it is deleted.
 open_logs: set[str] = set()
 before_log_deleted: list[Callable[[str], None]] = []

@@ -19,6 +19,7 @@ x-node: &node
     BELFRY_JOIN: node1:9080,node2:9080,node3:9080
     BELFRY_SECRET_FILE: /etc/belfry-secret/cluster.key
     BELFRY_LIMITS: "off" # for drills and benchmarks
+    BELFRY_TOPIC_CREATORS: all # for the tour and benchmarks
     # The console continues at these when its own node is down.
     BELFRY_CORS_ORIGINS: http://localhost:8080 http://localhost:8081 http://localhost:8082
   healthcheck:

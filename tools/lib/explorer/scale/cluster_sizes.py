@@ -69,7 +69,7 @@ def run(job: Job, outcome: Outcome) -> None:
         cases = {way: case for way in WAYS if re.search(job.only or "", case := f"{way} {job.nodes}x{workers}")}
         if not cases:
             continue
-        flags = {"--workers": str(workers), "--log-level": "info", "--sqs-exact": ""}
+        flags = {"--workers": str(workers), "--log-level": "info"}
         lab = Lab(BINARY, job.nodes, partitions, flags, f"workers{workers}-node")
         lab.start()
         wait("each partition has three replicas",

@@ -28,7 +28,7 @@ Message = dict[str, Any]
 
 
 def flags_for(listen: str) -> list[str]:
-    return ["--sqs-exact", "--listen", f"{listen},host={HOST},facade=sqs"]
+    return ["--listen", f"{listen},host={HOST},facade=sqs"]
 
 
 def signed_headers(key: dict[str, str], action: str, body: bytes) -> dict[str, str]:
