@@ -7,6 +7,7 @@ import socket
 import pytest
 from accounts import administrator
 
+import sqs
 from harness import Node, free_ports, wait
 from harness.client import expect
 from shared_fixtures import node_fixture
@@ -152,25 +153,36 @@ def test_a_topic_from_an_administrator_counts_at_once(node, users):
     assert (room(ada), room(bob)) == (2, 0)
 
 
-@pytest.mark.parametrize("creators, bot_status", [("bots", 201), ("admins", 403)])
-def test_the_operator_restricts_who_creates_topics(creators, bot_status):
-    port, = free_ports(1)
-    listen = f"127.0.0.1:{port},facade=beanstalkd"
-    with contextlib.closing(Node("--topic-creators", creators, "--listen", listen)) as node:
+@pytest.mark.parametrize("flags, remedy", [((), "belfry bots key"), (("--topic-creators", "admins"), "topics create")],
+                         ids=["default", "admins"])
+def test_a_stranger_cannot_take_a_topics_name(flags, remedy, monkeypatch):
+    monkeypatch.delenv("BELFRY_TOPIC_CREATORS")
+    tube_port, sqs_port = free_ports(2)
+    listeners = "--listen", f"127.0.0.1:{tube_port},facade=beanstalkd", "--listen", f"127.0.0.1:{sqs_port},facade=sqs"
+    with contextlib.closing(Node(*flags, *listeners)) as node:
         root, ada = administrator(node.start()), node.signup("ada")
         expect(root.post("/v1/bots", {"username": "backend"}), 201)
         bot = node.client(expect(root.post("/v1/users/backend/api-keys", {"name": "key"}), 201)["key"])
-        for body, headers in (({}, {}), ({"owner": "backend"}, {}), ({}, {"If-None-Match": "*"})):
-            assert "--topic-creators" in expect(ada.put("/v1/topics/emails", body, headers=headers), 403)["detail"]
+        roots_key, adas_key = (node.client(expect(user.post("/v1/api-keys", {"name": "key"}), 201)["key"])
+                               for user in (root, ada))
+        for user in ada, adas_key:
+            for body, headers in (({"publish": ["*"]}, {}), ({"owner": "backend"}, {}), ({}, {"If-None-Match": "*"})):
+                detail = expect(user.put("/v1/topics/emails", body, headers=headers), 403)["detail"]
+                assert "--topic-creators" in detail and remedy in detail
         expect(ada.patch("/v1/topics/emails", {}), 404)
-        expect(bot.put("/v1/topics/emails", {}), bot_status)
+        queue = sqs.Request(sqs_port, sqs.Signer(sqs.new_key(node)), "CreateQueue", {"QueueName": "emails"}).send()
+        assert queue.status == 403 and remedy in queue.text
+
+        expect(bot.put("/v1/topics/emails", {}), 403 if flags else 201)
+        expect(roots_key.put("/v1/topics/reports", {}), 403 if flags else 201)
         expect(ada.put(give(root, ada, partitions=2).path, {"max_attempts": 2}), 200)
-        with socket.create_connection(("127.0.0.1", port), 30) as tube, tube.makefile("rb") as replies:
+        with socket.create_connection(("127.0.0.1", tube_port), 30) as tube, tube.makefile("rb") as replies:
             put = b"put 0 0 60 1\r\nx\r\n"
-            for command in (put, b"pause-tube default 1\r\n"):
-                tube.sendall(command)
-                assert replies.readline() == b"INTERNAL_ERROR\r\n"
-            Topic(root, "default", publish=["*"])
+            if flags:
+                for command in (put, b"pause-tube default 1\r\n"):
+                    tube.sendall(command)
+                    assert replies.readline() == b"INTERNAL_ERROR\r\n"
+                Topic(root, "default", publish=["*"])
             tube.sendall(put)
             assert replies.readline().startswith(b"INSERTED")
 

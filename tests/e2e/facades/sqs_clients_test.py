@@ -48,8 +48,8 @@ def output(cluster, *command, **env):
     return subprocess.check_output(command, env=cluster.env | env, text=True, timeout=60 * SLOW)
 
 
-def celery_worker(cluster):
-    return running(PYTHON, "-m", "celery", "-A", "sqs_celery", "worker", "--concurrency", "2",
+def celery_worker(cluster, *options):
+    return running(PYTHON, "-m", "celery", "-A", "sqs_celery", "worker", "--concurrency", "2", *options,
                    cwd=SUPPORT, env=cluster.env)
 
 
@@ -83,6 +83,14 @@ def test_celery_with_retries_and_countdowns(cluster):
     assert sorted(done(cluster)) == ["after 2 retries", "after a countdown", "é"]
 
 
+def test_one_celery_process_keeps_the_order_of_a_fifo_queue(cluster):
+    output(cluster, PYTHON, SUPPORT / "sqs_celery.py", "fifo")
+    with celery_worker(cluster, "--concurrency", "1", "--queues", "steps.fifo"):
+        wait("the tasks are done", lambda: len(done(cluster)) >= 8, 60, 0.1)
+        wait_empty(cluster, "steps.fifo")
+    assert done(cluster) == list("01234567")
+
+
 class Fifo:
     """A producer and two consumers of a FIFO queue."""
 
@@ -103,8 +111,8 @@ class Fifo:
         while not self.drained.is_set():
             response = self.client.receive_message(QueueUrl=self.url, MaxNumberOfMessages=10, WaitTimeSeconds=1)
             if messages := response.get("Messages"):
-                for message in messages:
-                    self.seen[message["Body"][0]].append(int(message["Body"][1:]))
+                for group, batch in itertools.groupby((one["Body"] for one in messages), lambda body: body[0]):
+                    self.seen[group].append([int(body[1:]) for body in batch])
                 self.client.delete_message_batch(QueueUrl=self.url, Entries=[
                     {"Id": one["MessageId"], "ReceiptHandle": one["ReceiptHandle"]} for one in messages])
 
@@ -135,6 +143,8 @@ def test_celery_and_a_fifo_queue_while_the_leader_is_killed_twice(cluster):
         assert sender.wait() == 0
     assert [consumer.result() for consumer in consumers] == [None, None]
     assert set(done(cluster)) == set(map(str, range(TASKS)))
-    for seen in fifo.seen.values():  # one that was not deleted comes again before the next
-        assert [number for number, _ in itertools.groupby(seen)] == list(range(sent))
+    for batches in fifo.seen.values():  # a batch that was not deleted comes again before the next
+        assert all(batch == list(range(batch[0], batch[-1] + 1)) for batch in batches)
+        assert all(last[0] <= batch[0] <= last[-1] + 1 for last, batch in itertools.pairwise(batches))
+        assert (batches[0][0], batches[-1][-1]) == (0, sent - 1)
     print(f"{len(done(cluster)) - TASKS} tasks ran twice; {sent} messages in each FIFO group")

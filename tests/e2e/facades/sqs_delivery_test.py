@@ -1,4 +1,4 @@
-"""Visibility, dead letters, purges, FIFO delivery and rate limits of the SQS facade, with and without --sqs-exact."""
+"""Visibility, dead letters, purges, FIFO delivery and rate limits of the SQS facade."""
 import contextlib
 import json
 import random
@@ -29,20 +29,9 @@ def running(*flags):
 
 
 @pytest.fixture(scope="module")
-def exact():
-    with running("--sqs-exact") as node:
-        yield node
-
-
-@pytest.fixture(scope="module")
-def plain():
+def server():
     with running() as node:
         yield node
-
-
-@pytest.fixture(params=["plain", "exact"])
-def either(request):
-    return request.getfixturevalue(request.param)
 
 
 class Queue:
@@ -100,24 +89,11 @@ class Queue:
         return self
 
 
-def test_without_the_setting_the_documented_differences_stay(plain):
-    dead = Queue(plain, fifo=True)
-    queue = Queue(plain, fifo=True, dead=dead).send("a1 a2")
-    sent = queue.call("send_message_batch", Entries=[queue.entry("b1"), {"Id": "bad", "MessageBody": "x"}])
-    assert [entry["Id"] for entry in sent["Failed"]] == ["bad"]
-    assert [queue.receive(ReceiveRequestAttemptId="same") for _ in range(2)] == ["a1 b1", ""]
-    assert dead.after(601).receive() == "a1 b1"
-    attributes = dead.seen["a1"]["Attributes"]
-    assert (attributes["ApproximateReceiveCount"], attributes["MessageDeduplicationId"]) == ("1", "a1")
-    with refused("MessageNotInflight"):
-        queue.hide("a1", 30)
-
-
 # ---- FIFO delivery ----
 
 @pytest.mark.parametrize("missing", ["MessageGroupId", "MessageDeduplicationId"])
-def test_a_fifo_batch_with_a_missing_id_is_refused_whole(exact, missing):
-    queue = Queue(exact, fifo=True)
+def test_a_fifo_batch_with_a_missing_id_is_refused_whole(server, missing):
+    queue = Queue(server, fifo=True)
     bad = {name: value for name, value in queue.entry("a2").items() if name != missing}
     with refused("InvalidParameterValue", text=missing):
         queue.call("send_message_batch", Entries=[queue.entry("a1"), bad])
@@ -125,24 +101,24 @@ def test_a_fifo_batch_with_a_missing_id_is_refused_whole(exact, missing):
 
 
 @pytest.mark.parametrize("delay", ["0", "60"])
-def test_a_batch_is_filled_from_one_group_first(exact, delay):
-    queue = Queue(exact, fifo=True, DelaySeconds=delay).send("a1 b1 c1 a2 b2 a3 b3 c2").after(61)
+def test_a_batch_is_filled_from_one_group_first(server, delay):
+    queue = Queue(server, fifo=True, DelaySeconds=delay).send("a1 b1 c1 a2 b2 a3 b3 c2").after(61)
     assert [queue.receive(4) for _ in range(3)] == ["a1 a2 a3 b1", "c1 c2", ""]
 
 
-def test_a_group_is_blocked_while_any_of_its_batch_is_in_flight(exact):
-    queue = Queue(exact, fifo=True).send("a1 a2 a3")
+def test_a_group_is_blocked_while_any_of_its_batch_is_in_flight(server):
+    queue = Queue(server, fifo=True).send("a1 a2 a3")
     assert queue.receive() == "a1 a2 a3"
     queue.send("a4")
     for body in "a3", "a1", "a2":
-        assert queue.receive() == "" and exact.v1.get(queue.topic + "/groups/sqs").json["busy_key"] == "a"
+        assert queue.receive() == "" and server.v1.get(queue.topic + "/groups/sqs").json["busy_key"] == "a"
         queue.delete(body)
     assert queue.receive() == "a4"
 
 
 @pytest.mark.parametrize("extended, before", [("a1", ""), ("a2", "a1"), ("a3", "a1 a2")])
-def test_a_batch_returns_in_order(exact, extended, before):
-    queue = Queue(exact, fifo=True).send("a1 a2 a3 a4")
+def test_a_batch_returns_in_order(server, extended, before):
+    queue = Queue(server, fifo=True).send("a1 a2 a3 a4")
     assert queue.receive(2, VisibilityTimeout=0) == "a1 a2" and queue.receive(3) == "a1 a2 a3"
     queue.hide(extended, 1200)
     assert queue.after(601).receive(VisibilityTimeout=0) == before and queue.counts() == [3, 1]
@@ -151,21 +127,21 @@ def test_a_batch_returns_in_order(exact, extended, before):
             for body, one in queue.seen.items()] == [3, 3, 2, 1]
 
 
-def test_a_batch_beside_v1(exact):
-    queue = Queue(exact, fifo=True).send("a1 a2 a3 a4")
+def test_a_batch_beside_v1(server):
+    queue = Queue(server, fifo=True).send("a1 a2 a3 a4")
     group = queue.topic + "/groups/sqs"
-    expect(exact.v1.put(group, {"max_in_flight": 3}), 200)
+    expect(server.v1.put(group, {"max_in_flight": 3}), 200)
     assert queue.receive() == "a1 a2 a3"
-    expect(exact.v1.post(group + "/nack", {"receipts": [queue.seen["a2"]["ReceiptHandle"]], "delay_ms": 1200_000}), 200)
+    expect(server.v1.post(group + "/nack", {"receipts": [queue.seen["a2"]["ReceiptHandle"]], "delay_ms": 1200_000}), 200)
     assert queue.after(601).receive(VisibilityTimeout=0) == "a1"
     queue.after(600)
-    assert [one["body"] for one in expect(exact.v1.post(group + "/receive", {"max": 9}), 200)["messages"]] == ["a1"]
+    assert [one["body"] for one in expect(server.v1.post(group + "/receive", {"max": 9}), 200)["messages"]] == ["a1"]
 
 
-def test_tenants_keep_their_limits_and_their_dead_letters_move(exact):
-    dead = Queue(exact, fifo=True)
-    queue = Queue(exact, fifo=True, dead=dead)
-    expect(exact.v1.put(queue.topic + "/groups/sqs", {"tenant_max_in_flight": 1}), 200)
+def test_tenants_keep_their_limits_and_their_dead_letters_move(server):
+    dead = Queue(server, fifo=True)
+    queue = Queue(server, fifo=True, dead=dead)
+    expect(server.v1.put(queue.topic + "/groups/sqs", {"tenant_max_in_flight": 1}), 200)
     queue.publish([{"key": "a", "tenant": "t", "body": body} for body in ("a1", "a2")])
     assert queue.send("a3 a4").receive() == "a1"
     assert queue.after(601).receive() == "a2 a3 a4" and dead.counts() == [1, 0]
@@ -174,13 +150,13 @@ def test_tenants_keep_their_limits_and_their_dead_letters_move(exact):
     assert queue.receive() == "a5"
 
 
-def test_a_batch_ends_at_the_size_of_a_response(exact):
-    queue = Queue(exact, fifo=True).send("a1" * 300_000).send("a2" * 300_000).send("a3")
+def test_a_batch_ends_at_the_size_of_a_response(server):
+    queue = Queue(server, fifo=True).send("a1" * 300_000).send("a2" * 300_000).send("a3")
     assert len(queue.receive()) == 600_000 and queue.receive() == ""
 
 
-def test_batches_of_a_long_backlog(exact):
-    queue = Queue(exact, fifo=True).send("b1")
+def test_batches_of_a_long_backlog(server):
+    queue = Queue(server, fifo=True).send("b1")
     queue.publish([{"key": "a", "body": f"a{n}"} for n in range(1000)])
     queue.send("b2 c1")
     batch = queue.receive()
@@ -190,8 +166,8 @@ def test_batches_of_a_long_backlog(exact):
     assert queue.receive().split() == [f"a{n}" for n in range(9, 19)] and queue.receive() == "b2"
 
 
-def test_random_consumers_get_each_group_in_order(exact):
-    queue, left, flying = Queue(exact, fifo=True), [], []
+def test_random_consumers_get_each_group_in_order(server):
+    queue, left, flying = Queue(server, fifo=True), [], []
     for number in range(300):
         action = random.choice(["send"] * 4 + ["receive"] * 3 + ["delete", "return"] * 2 * bool(flying) + ["wait"])
         if action == "send":
@@ -219,37 +195,37 @@ def test_random_consumers_get_each_group_in_order(exact):
     assert queue.counts() == [len(left) - len(flying), len(flying)]
 
 
-def test_a_repeated_receive_gets_the_same_batch_and_a_new_timeout(exact):
-    queue = Queue(exact, fifo=True).send("a1 a2 b1")
+def test_a_repeated_receive_gets_the_same_batch_and_a_new_timeout(server):
+    queue = Queue(server, fifo=True).send("a1 a2 b1")
     assert queue.receive(ReceiveRequestAttemptId="x") == "a1 a2 b1"
     first = dict(queue.seen)
     assert queue.after(150).receive(ReceiveRequestAttemptId="x") == "a1 a2 b1" and queue.seen == first
     assert queue.send("a3 c1").receive(ReceiveRequestAttemptId="x") == "a1 a2 b1"
     assert queue.receive(ReceiveRequestAttemptId="y") == "c1"
-    assert "stream" not in exact.v1.get(queue.topic + "/groups/sqs/consumers").text
+    assert "stream" not in server.v1.get(queue.topic + "/groups/sqs/consumers").text
     assert queue.after(451).receive(ReceiveRequestAttemptId="x") == "", "the id has expired, but not the timeout"
     with refused("InvalidParameterValue", text="ReceiveRequestAttemptId"):
         queue.receive(ReceiveRequestAttemptId="two words")
 
 
 @pytest.mark.parametrize("change", [lambda queue: queue.delete("a1"), lambda queue: queue.hide("a1", 900)])
-def test_a_changed_batch_is_not_repeated(exact, change):
-    queue = Queue(exact, fifo=True).send("a1 a2 a3 b1")
+def test_a_changed_batch_is_not_repeated(server, change):
+    queue = Queue(server, fifo=True).send("a1 a2 a3 b1")
     assert queue.receive(2, ReceiveRequestAttemptId="x") == "a1 a2"
     change(queue)
     assert queue.receive(2, ReceiveRequestAttemptId="x") == "b1"
 
 
-def test_another_account_cannot_repeat_a_receive(exact):
-    queue = Queue(exact, fifo=True).send("a1")
-    expect(exact.v1.patch(queue.topic, {"consume": ["*"]}), 200)
+def test_another_account_cannot_repeat_a_receive(server):
+    queue = Queue(server, fifo=True).send("a1")
+    expect(server.v1.patch(queue.topic, {"consume": ["*"]}), 200)
     assert queue.receive(ReceiveRequestAttemptId="x") == "a1"
-    other = sqs.client(exact.sqs_port, sqs.new_key(exact), clock=exact.signer.clock)
+    other = sqs.client(server.sqs_port, sqs.new_key(server), clock=server.signer.clock)
     assert "Messages" not in other.receive_message(QueueUrl=queue.url, ReceiveRequestAttemptId="x")
 
 
-def test_the_head_of_a_batch_is_retried_alone(exact):
-    queue = Queue(exact, fifo=True).send("a1 a2 a3 a4")
+def test_the_head_of_a_batch_is_retried_alone(server):
+    queue = Queue(server, fifo=True).send("a1 a2 a3 a4")
     assert queue.receive(3) == "a1 a2 a3"
     queue.hide("a3", 0)
     assert queue.receive() == ""
@@ -274,48 +250,47 @@ def consume(queue, receives):
 
 
 @pytest.mark.parametrize("more", [{}, {"tenant": "t"}, {"priority": 1}], ids=["plain", "tenant", "priority"])
-def test_a_message_goes_last_after_three_receives(either, more):
-    queue = Queue(either)
+def test_a_message_goes_last_after_three_receives(server, more):
+    queue = Queue(server)
     queue.publish([{"body": body, **more} for body in "XYab"])
     assert consume(queue, 11) == "X X X Y Y Y a b X Y X"
     queue.publish([{"body": "c", **more}])
     assert consume(queue, 4) == "Y X c Y"
 
 
-def test_a_message_that_always_times_out_goes_last(either):
-    queue = Queue(either).send("X a")
+def test_a_message_that_always_times_out_goes_last(server):
+    queue = Queue(server).send("X a")
     assert [queue.after(601).receive(1) for _ in range(4)] == list("XXXa")
 
 
-@pytest.mark.parametrize("mode, order", [("plain", "X1 X1 X1 a1 b1 X1 X1"), ("exact", "X1 a1 b1 X1 X1 X1 X1")])
-def test_a_fifo_group_that_returns_goes_last(request, mode, order):
-    assert consume(Queue(request.getfixturevalue(mode), fifo=True).send("X1 X2 a1 b1"), 7) == order
+def test_a_fifo_group_that_returns_goes_last(server):
+    assert consume(Queue(server, fifo=True).send("X1 X2 a1 b1"), 7) == "X1 a1 b1 X1 X1 X1 X1"
 
 
-@pytest.mark.parametrize("settings, order", [({}, "XXXXX"), ({"retry_last_after": 2}, "XXYYX")])
+@pytest.mark.parametrize("settings, order", [({}, "XXXYY"), ({"retry_last_after": 0}, "XXXXX"), ({"retry_last_after": 2}, "XXYYX")])
 @pytest.mark.parametrize("delay_ms", [0, 60_000])
-def test_v1_keeps_its_order_unless_the_topic_says_otherwise(plain, settings, order, delay_ms):
-    queue = Queue(plain, settings=settings).send("X Y")
+def test_v1_follows_the_topics_retry_last_after(server, settings, order, delay_ms):
+    queue = Queue(server, settings=settings).send("X Y")
     for body in order:
-        message, = expect(plain.v1.post(queue.topic + "/groups/g/receive", {}), 200)["messages"]
+        message, = expect(server.v1.post(queue.topic + "/groups/g/receive", {}), 200)["messages"]
         assert message["body"] == body
-        plain.v1.post(queue.topic + "/groups/g/nack", {"receipts": [message["receipt"]], "delay_ms": delay_ms})
+        server.v1.post(queue.topic + "/groups/g/nack", {"receipts": [message["receipt"]], "delay_ms": delay_ms})
         queue.after(61)
 
 
 # ---- dead letters ----
 
-def test_a_dead_letter_has_arrived_when_the_receive_responds(exact):
-    dead = Queue(exact)
+def test_a_dead_letter_has_arrived_when_the_receive_responds(server):
+    dead = Queue(server)
     for _ in range(6):
-        queue = Queue(exact, dead=dead).send("x")
+        queue = Queue(server, dead=dead).send("x")
         assert [queue.receive(VisibilityTimeout=0) for _ in range(2)] == ["x", ""]
         assert dead.receive() == "x"
 
 
-def test_a_slow_job_that_succeeds_is_no_dead_letter(exact):
-    dead = Queue(exact)
-    queue = Queue(exact, dead=dead).send("slow late")
+def test_a_slow_job_that_succeeds_is_no_dead_letter(server):
+    dead = Queue(server)
+    queue = Queue(server, dead=dead).send("slow late")
     assert queue.receive() == "slow late" and queue.after(601).counts() == [2, 0]
     queue.delete("slow")
     queue.hide("late", 600)
@@ -325,10 +300,10 @@ def test_a_slow_job_that_succeeds_is_no_dead_letter(exact):
 
 
 @pytest.mark.parametrize("fifo", [False, True])
-def test_the_next_receive_moves_dead_letters_and_their_count_goes_on(exact, fifo):
-    last = Queue(exact, fifo)
-    dead = Queue(exact, fifo, dead=last)
-    queue = Queue(exact, fifo, dead=dead).send("a1 a2 a3")
+def test_the_next_receive_moves_dead_letters_and_their_count_goes_on(server, fifo):
+    last = Queue(server, fifo)
+    dead = Queue(server, fifo, dead=last)
+    queue = Queue(server, fifo, dead=dead).send("a1 a2 a3")
     assert queue.receive(2, VisibilityTimeout=0) == "a1 a2" and dead.counts() == [0, 0]
     assert queue.receive() == "a3"
     message_id = queue.seen["a1"]["MessageId"]
@@ -337,37 +312,37 @@ def test_the_next_receive_moves_dead_letters_and_their_count_goes_on(exact, fifo
         assert each.seen["a1"]["Attributes"]["ApproximateReceiveCount"] == count
         assert each.seen["a1"]["Attributes"].get("MessageDeduplicationId") == (message_id if fifo else None)
         assert dead.after(601).receive() == ""
-    expect(exact.v1.post(last.topic + "/moves", {"group": "sqs"}), 201)
+    expect(server.v1.post(last.topic + "/moves", {"group": "sqs"}), 201)
     assert dead.after(1).receive() == "a1 a2" and dead.seen["a1"]["Attributes"]["ApproximateReceiveCount"] == "1"
 
 
-def test_a_message_of_a_topic_with_defaults_does_not_vanish(either):
-    queue = Queue(either, settings={}).send("x")
-    for _ in range(17):
+def test_a_message_of_a_topic_with_defaults_does_not_vanish(server):
+    queue = Queue(server, settings={}).send("x")
+    for _ in range(26):
         assert queue.receive(VisibilityTimeout=0) == "x"
     assert queue.receive() == "x" and queue.after(601).counts() == [1, 0]
-    assert either.v1.get(queue.topic).json["max_attempts"] == 16
+    assert server.v1.get(queue.topic).json["max_attempts"] == 25
 
 
-def test_a_move_task_waits_for_a_blocked_fifo_group(either):
-    dead = Queue(either, fifo=True)
-    queue = Queue(either, fifo=True, dead=dead).send("a1 a2 a3 a4")
+def test_a_move_task_waits_for_a_blocked_fifo_group(server):
+    dead = Queue(server, fifo=True)
+    queue = Queue(server, fifo=True, dead=dead).send("a1 a2 a3 a4")
     source = {"SourceArn": "arn:aws:sqs:r:0:" + dead.name}
     while queue.receive():
         queue.after(601)
     assert dead.counts() == [4, 0] and dead.receive(1) == "a1"
-    expect(Request(either.sqs_port, either.signer, "StartMessageMoveTask", source).send(), 200)
+    expect(Request(server.sqs_port, server.signer, "StartMessageMoveTask", source).send(), 200)
     for seconds, status, moved in (5, "RUNNING", 0), (601, "COMPLETED", 4):
         dead.after(seconds).after(2)
-        task, = Request(either.sqs_port, either.signer, "ListMessageMoveTasks", source).send().json["Results"]
+        task, = Request(server.sqs_port, server.signer, "ListMessageMoveTasks", source).send().json["Results"]
         assert (task["Status"], task["ApproximateNumberOfMessagesMoved"]) == (status, moved)
     assert queue.counts() == [4, 0] and queue.receive(1) == "a1"
 
 
 # ---- visibility ----
 
-def test_a_late_heartbeat_succeeds(either):
-    queue = Queue(either).send("x")
+def test_a_late_heartbeat_succeeds(server):
+    queue = Queue(server).send("x")
     queue.receive()
     for seconds in 601, 300:
         queue.after(seconds).hide("x", 600)
@@ -377,15 +352,15 @@ def test_a_late_heartbeat_succeeds(either):
 
 
 @pytest.mark.parametrize("hidden_s", [100, 400])
-def test_a_late_heartbeat_does_not_extend_the_retention(either, hidden_s):
-    queue = Queue(either, MessageRetentionPeriod="900").send("x")
+def test_a_late_heartbeat_does_not_extend_the_retention(server, hidden_s):
+    queue = Queue(server, MessageRetentionPeriod="900").send("x")
     assert queue.receive() == "x"
     queue.after(601).hide("x", hidden_s)
     assert queue.after(300).counts() == [0, 0]
 
 
-def test_an_earlier_handle_changes_the_current_timeout(either):
-    queue = Queue(either).send("x y z")
+def test_an_earlier_handle_changes_the_current_timeout(server):
+    queue = Queue(server).send("x y z")
     queue.receive()
     queue.seen["earlier"] = queue.seen["y"]
     assert [queue.after(601).receive(2), queue.receive()] == ["x y", "z"]
@@ -395,25 +370,24 @@ def test_an_earlier_handle_changes_the_current_timeout(either):
     assert queue.receive() == "y"
 
 
-@pytest.mark.parametrize("mode, code", [("plain", "MessageNotInflight"), ("exact", "InvalidParameterValue")])
-def test_a_heartbeat_fails_for_a_deleted_message_and_an_expired_fifo_handle(request, mode, code):
-    queue, fifo = (Queue(request.getfixturevalue(mode), fifo).send("x y") for fifo in (False, True))
+def test_a_heartbeat_fails_for_a_deleted_message_and_an_expired_fifo_handle(server):
+    queue, fifo = (Queue(server, fifo).send("x y") for fifo in (False, True))
     assert queue.receive() == fifo.receive() == "x y"
     queue.delete("x")
     queue.after(601).delete("y")
     for each, body in (queue, "x"), (queue, "y"), (fifo, "x"):
-        with refused(code):
+        with refused("InvalidParameterValue"):
             each.hide(body, 30)
 
 
 # ---- purges ----
 
-def test_a_purge_includes_messages_in_flight(either):
-    queue = Queue(either, fifo=True).send("a1 a2")
+def test_a_purge_includes_messages_in_flight(server):
+    queue = Queue(server, fifo=True).send("a1 a2")
     queue.receive()
     for first in range(0, 1500, 500):  # more than one command ends
         queue.publish([{"key": str(n), "body": "x"} for n in range(first, first + 500)])
-        expect(either.v1.post(queue.topic + "/groups/sqs/receive", {"max": 500}), 200)
+        expect(server.v1.post(queue.topic + "/groups/sqs/receive", {"max": 500}), 200)
     queue.call("purge_queue")
     assert queue.counts() == [0, 0] and queue.send("a3").receive() == "a3"
     queue.delete("a1")
@@ -421,33 +395,33 @@ def test_a_purge_includes_messages_in_flight(either):
 
 
 @pytest.mark.parametrize("fifo", [False, True])
-def test_nothing_returns_after_a_purge_and_the_queue_stays_as_it_was(either, fifo):
-    dead = Queue(either, fifo).send("kept")
-    queue = Queue(either, fifo, dead=dead, DelaySeconds="300")
+def test_nothing_returns_after_a_purge_and_the_queue_stays_as_it_was(server, fifo):
+    dead = Queue(server, fifo).send("kept")
+    queue = Queue(server, fifo, dead=dead, DelaySeconds="300")
     empty = queue.call("get_queue_attributes", AttributeNames=["All"])["Attributes"]
     attempt = {"ReceiveRequestAttemptId": "x"} if fifo else {}
     assert queue.send("a1 b1 c1").after(301).send("d1").receive(2, **attempt) == "a1 b1"
     for _ in range(2):  # SQS refuses the second one for a minute
         queue.call("purge_queue")
         assert queue.call("get_queue_attributes", AttributeNames=["All"])["Attributes"] == empty
-    with refused("InvalidParameterValue" if "--sqs-exact" in either.flags else "MessageNotInflight"):
+    with refused("InvalidParameterValue"):
         queue.hide("a1", 0)
     queue.delete("b1")
     assert queue.receive(**attempt) == ""
     assert queue.send("d1").after(601).receive() == "d1", "its deduplication id is free again"
     assert dead.counts() == [1, 0]
     with refused("NonExistentQueue"):
-        either.sqs.purge_queue(QueueUrl=queue.url.replace("/q", "/Q"))
+        server.sqs.purge_queue(QueueUrl=queue.url.replace("/q", "/Q"))
 
 
 # ---- traces and rate limits ----
 
-def test_the_trace_header_becomes_an_attribute(plain):
-    queue = Queue(plain)
+def test_the_trace_header_becomes_an_attribute(server):
+    queue = Queue(server)
     own = {"MessageSystemAttributes": {"AWSTraceHeader": {"DataType": "String", "StringValue": "own"}}}
     for trace, entries in (("Root=1", [queue.entry("a") | {"MessageGroupId": "g"}, queue.entry("b") | own]),
                            ("x" * 5000, [queue.entry("c")])):
-        Request(plain.sqs_port, plain.signer, "SendMessageBatch", {"QueueUrl": queue.url, "Entries": entries},
+        Request(server.sqs_port, server.signer, "SendMessageBatch", {"QueueUrl": queue.url, "Entries": entries},
                 headers={"X-Amzn-Trace-Id": trace}).send()
     queue.receive()
     assert [queue.seen[body]["Attributes"].get("AWSTraceHeader") for body in "abc"] == ["Root=1", "own", None]

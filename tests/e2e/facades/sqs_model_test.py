@@ -424,7 +424,7 @@ def visibility(a):
     for _ in range(2):
         queue.delete_message(ReceiptHandle=second["ReceiptHandle"])
     assert queue.counts() == [0, 0, 0], "the latest handle outlives its timeout"
-    with refused("MessageNotInflight"):
+    with refused("InvalidParameterValue", text="does not exist"):
         queue.change_message_visibility(ReceiptHandle=second["ReceiptHandle"], VisibilityTimeout=5)
     with refused("ReceiptHandleIsInvalid", 404):
         queue.delete_message(ReceiptHandle="garbage")
@@ -470,13 +470,13 @@ def fifo_order(a):
         for body in ("a1", "a2", "b1")])["Successful"]
     numbers = [one["SequenceNumber"] for one in sent]
     assert numbers == sorted(set(numbers))
-    expired, _ = queue.receive()
+    expired, _, _ = queue.receive()
     assert {"MessageGroupId": "a", "MessageDeduplicationId": "a1", "SequenceNumber": numbers[0]}.items() <= expired[
         "Attributes"].items()
     assert queue.receive() == []
     a.passes(101)
-    a1, b1 = queue.receive()
-    assert (a1["Body"], b1["Body"]) == ("a1", "b1")
+    a1, = queue.receive(MaxNumberOfMessages=1)
+    assert (a1["Body"], queue.bodies()) == ("a1", ["b1"])
     with refused("InvalidParameterValue", text="expired"):
         queue.delete_message(ReceiptHandle=expired["ReceiptHandle"])
     queue.delete_message(ReceiptHandle=a1["ReceiptHandle"])
@@ -526,10 +526,12 @@ def dead_letters(a):
         for _ in range(2):
             assert queue.bodies() == ["poison"] and dead.receive() == []
             a.passes(601)
+        assert queue.receive() == []
         message, = dead.receive()
         assert queue.counts() == [0, 0, 0]
         assert (message["MessageId"], message["MessageAttributes"]) == (sent["MessageId"], ATTRIBUTES)
-        assert {"DeadLetterQueueSourceArn": queue.arn, **more}.items() <= message["Attributes"].items()
+        fifo = more and more | {"MessageDeduplicationId": sent["MessageId"]}
+        assert {"DeadLetterQueueSourceArn": queue.arn, **fifo}.items() <= message["Attributes"].items()
 
 
 @scenario

@@ -122,6 +122,16 @@ def test_a_deleted_node_is_replaced_with_the_settings_of_the_others(local):
     assert "keep their settings" in belfry(*local.words, "--detach", "--", "--private", status=0).stderr
 
 
+def test_every_account_creates_topics_unless_a_file_says_otherwise(local, folder, monkeypatch):
+    monkeypatch.delenv("BELFRY_TOPIC_CREATORS")
+    (folder / "conf").write_text("topic-creators = admins\n")
+    for name, flags, status in ("ada", (), 201), ("bob", ("--config", str(folder / "conf")), 403):
+        local.start(*flags)
+        user = expect(Client(local.port).post("/v1/auth/signup", {"username": name, "password": "correct horse"}), 201)
+        expect(Client(local.port, user["access_token"]).put("/v1/topics/" + name, {}), status)
+        assert local.interrupt() == 0
+
+
 def test_it_prints_the_link_only_while_there_is_no_administrator(local):
     def links():
         output = succeeds(*local.words, "--nodes", 1, "--detach", "--", *CHEAP)

@@ -1,4 +1,4 @@
-"""A Celery application whose tasks append to the file DONE. As a program: `sqs_celery.py few|COUNT` sends tasks."""
+"""A Celery application whose tasks append to the file DONE. As a program: `sqs_celery.py few|fifo|COUNT` sends tasks."""
 import os
 import sys
 import time
@@ -23,7 +23,16 @@ def flaky(task: Task) -> None:
     note(f"after {task.request.retries} retries")
 
 
-if __name__ == "__main__" and sys.argv[1] == "few":
+@app.task(name="slow", acks_late=True)  # type: ignore[misc]
+def slow(number: int) -> None:
+    time.sleep(0 if number % 2 else 0.2)  # a second process would overtake it
+    note(number)
+
+
+if __name__ == "__main__" and sys.argv[1] == "fifo":
+    for number in range(8):
+        slow.apply_async([number], queue="steps.fifo")
+elif __name__ == "__main__" and sys.argv[1] == "few":
     note.delay("é")
     note.apply_async(["after a countdown", time.time() + 3], countdown=3)
     flaky.delay()

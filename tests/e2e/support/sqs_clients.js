@@ -52,7 +52,7 @@ async function consumer() {
   })
   // The library stops a message's heartbeats only after deleting it, so the last one may find it gone.
   consumer.on("error", (error, message) => {
-    if (error.code !== "MessageNotInflight" || !done.some(line => line.startsWith(message.Body))) throw error
+    if (error.code !== "InvalidParameterValue" || !done.some(line => line.startsWith(message.Body))) throw error
   })
   consumer.start()
   while (done.length < 3) await new Promise(resolve => consumer.once("response_processed", resolve))
