@@ -146,7 +146,8 @@ static void on_filtered(struct row_task *task, enum err err)
 
 static bool sees_all_topics(const struct config *config, const struct page_out *out)
 {
-    return !config->is_private || out->is_local || out->claims->role == ROLE_ADMIN;
+    bool is_admin_listener = config->admin_listen[0] != 0; /* no other listener then has this page */
+    return out->is_local || out->claims->role == ROLE_ADMIN || (is_admin_listener && !config->is_private);
 }
 
 int visible_metrics_respond(struct node *node, struct page_out *out)

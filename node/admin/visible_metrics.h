@@ -1,4 +1,4 @@
-/* Which topics a caller sees in /metrics. On a private server, a topic's name is its users' data. */
+/* Which topics a caller sees in /metrics. A topic's name and its numbers are its users' data. */
 #ifndef BELFRY_ADMIN_VISIBLE_METRICS_H
 #define BELFRY_ADMIN_VISIBLE_METRICS_H
 

@@ -33,11 +33,18 @@ static enum flow_next request_route(struct flow *flow)
 
 /* ---- authentication: from the token alone, without the account ---- */
 
-static enum role role_when_private(const struct request *request)
+/* Monitoring matters most when a node cannot check tokens, so its scraper is then anonymous instead of refused. */
+static bool checks_scraper(const struct request *request)
+{
+    return authenticate_bearer(request->http).len > 0 && authenticate_refusal(node_of(request)) == ERR_UNAUTHORIZED;
+}
+
+static enum role needed_role(const struct request *request)
 {
     const struct route *route = request->match.route;
-    bool wants_topics = route->scope == OPEN_STATISTICS && authenticate_bearer(request->http).len > 0;
-    return route->scope == OPEN_UNLESS_PRIVATE || wants_topics ? ROLE_USER : route->role;
+    bool needs_user = route->scope == OPEN_UNLESS_PRIVATE ? node_of(request)->config.is_private
+                                                          : route->scope == OPEN_STATISTICS && checks_scraper(request);
+    return needs_user ? ROLE_USER : route->role;
 }
 
 static enum flow_next request_auth(struct flow *flow)
@@ -51,8 +58,7 @@ static enum flow_next request_auth(struct flow *flow)
         request->caller.role = ROLE_ADMIN; /* who can open the node's socket is its operator */
         return FLOW_NEXT;
     }
-    bool is_private = node_of(request)->config.is_private;
-    return request->api->authenticate(request, is_private ? role_when_private(request) : route->role);
+    return request->api->authenticate(request, needed_role(request));
 }
 
 static enum flow_next admit_account(struct request *request)

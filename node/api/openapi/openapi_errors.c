@@ -36,7 +36,7 @@ struct openapi_errors openapi_errors_of(const struct kind *kind, const struct op
         const char *section;
         bool applies;
     } groups[] = {{"with a token", op->role != ROLE_NONE},
-                  {"unless private", op->scope == OPEN_UNLESS_PRIVATE || op->scope == OPEN_STATISTICS},
+                  {"unless private", op->scope == OPEN_UNLESS_PRIVATE},
                   {"for administrators", op->role == ROLE_ADMIN},
                   {"with an id", strchr(op->path, '{') != NULL},
                   {"with input", has_input && kind != NULL},

@@ -7,7 +7,7 @@ from chat_users import MANAGE_WEBHOOKS, VIEW, Community, User, path_of
 from harness import wait
 from harness.cli import operate
 from harness.client import expect
-from harness.hooks import advance, settle
+from harness.hooks import advance, operator_metrics, settle
 from shared_fixtures import closing_fixture, node_fixture
 from strict_receivers import Server
 
@@ -77,7 +77,7 @@ def test_the_operator_takes_over_a_paused_webhook(node, ada, server):
     path = "/v1/topics/taken/groups/g/webhook"
     assert "paused: the account that set it up is disabled" in json.loads(operate(node, "api", "GET", path))["failure"]
     assert json.loads(operate(node, "api", "GET", "/v1/topics/taken/groups/g"))["held_by"] == "webhook_paused"
-    assert node.metric("belfry_queue_held", topic="taken", reason="webhook_paused") == 1
+    assert operator_metrics(node).value("belfry_queue_held", topic="taken", reason="webhook_paused") == 1
     operate(node, "api", "PUT", path, json.dumps({"url": server.url}))
     assert "paused" not in operate(node, "api", "GET", path)
     wait("it resumes", lambda: server.received("body") == ["order"])

@@ -13,7 +13,7 @@ from forks import ForkTopic, states
 from harness import Cluster, Node, free_ports, wait
 from harness.cli import belfry, operate, succeeds
 from harness.client import expect, ok
-from harness.hooks import advance, settle
+from harness.hooks import advance, operator_metrics, settle
 from releases import release_binary
 from topics import HOUR_MS, Topic
 from two_sets import FLAGS, TwoSets
@@ -416,7 +416,7 @@ def test_waiting_parents_are_no_old_backlog(node, albums, photos, parents):
         albums.fork(parent, photos.children())
     later(node, hours=1)
     assert "oldest_id" not in albums.get("/groups/g")
-    assert node.metric("belfry_queue_oldest_age_seconds", topic=albums.name) == 0
+    assert operator_metrics(node).value("belfry_queue_oldest_age_seconds", topic=albums.name) == 0
     albums.settle("release", ready := albums.begin())
     assert albums.get("/groups/g")["oldest_id"] == ready["id"]
 

@@ -4,7 +4,7 @@ import contextlib
 import pytest
 from harness import wait
 from harness.client import expect
-from harness.hooks import advance, now_ms, settle
+from harness.hooks import advance, now_ms, operator_metrics, settle
 from shared_fixtures import node_fixture
 from strict_receivers import WebhookReceiver, reply
 from topics import HOUR_MS, Topic
@@ -31,7 +31,7 @@ def bodies(messages):
 
 
 def reasons(node, metric, topic, group):
-    samples = node.holder.metrics().samples(metric, topic=topic.name, group=group)
+    samples = operator_metrics(node.holder).samples(metric, topic=topic.name, group=group)
     return {labels["reason"]: value for labels, value in samples}
 
 

@@ -4,11 +4,9 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from accounts import administrator
 from chat_users import Community, User
-from harness import Client, Node, wait
+from harness import Client, Node
 from harness.cli import belfry
-from harness.metrics import Metrics
 from harness.ports import free_ports
 from ws import Socket
 
@@ -61,17 +59,6 @@ def test_links_of_users_work(node):
     assert visitor.get(target(ada.call(200, "POST", f"/files/{file}/link")["url"])).body == b"bytes"
 
 
-def test_metrics_name_topics_only_with_a_token(node):
-    ada = User(node)
-    ada.call(201, "PUT", "/topics/layoffs", {})
-    ada.call(201, "POST", "/topics/layoffs/messages", {"messages": [{"body": "x"}]})
-    observer = with_key(node, ada, scopes=["topics:observe"])
-    wait("the topic has metrics", lambda: "layoffs" in observer.get("/metrics").text)
-    text = node.client().get("/metrics").text
-    assert "layoffs" not in text and "\nbelfry_ready 1" in text and "\nprocess_open_fds " in text
-    assert with_key(node, ada, scopes=["reminders:read"]).get("/metrics").status == 403
-
-
 @pytest.mark.parametrize("facade, status, text", [("beanstalkd", 1, "has no sign-in"),
                                                   ("minitwit-api", 1, "needs --minitwit-key-file"),
                                                   ("sqs", 0, "anyone can still sign up")])
@@ -80,41 +67,3 @@ def test_settings_that_leave_a_way_in_are_named(tmp_path, facade, status, text):
     done = belfry("serve", "--check-config", "--private", "--data", str(tmp_path / "data"),
                   "--listen", f"127.0.0.1:{port},facade={facade}", "--peer-listen", f"127.0.0.1:{peer_port}")
     assert done.returncode == status and text in done.stderr
-
-
-@pytest.mark.parametrize("flags", [[], ["--scoped-metrics"]])
-def test_metrics_show_only_the_topics_that_the_caller_may_see(flags):
-    def topics(client):
-        text = client.get("/metrics").text
-        assert "\nbelfry_ready 1" in text and "\nprocess_open_fds " in text
-        return {name for name in ("layoffs", "picnic") if name in text}
-
-    def observer(user):
-        return node.client(user.post("/v1/api-keys", {"name": "key", "scopes": ["topics:observe"]}).json["key"])
-
-    with contextlib.closing(Node("--private", "--partitions", "2", *flags)) as node:
-        root, ada, bob = administrator(node.start()), node.signup("ada"), node.signup("bob")
-        ada.put("/v1/topics/layoffs", {"partitions": 2})
-        ada.put("/v1/topics/picnic", {"consume": ["bob"]})
-        both = {"layoffs", "picnic"}
-        wait("the topics have metrics", lambda: topics(root) == both)
-        assert (topics(ada), topics(bob), topics(observer(root))) == (both, {"picnic"}, both)
-        assert topics(observer(bob)) == ({"picnic"} if flags else both)
-
-
-def test_metrics_aggregate_the_topics_that_the_caller_may_not_see():
-    with contextlib.closing(Node("--private", "--partitions", "2")) as node:
-        ada, bob = node.start().signup("ada"), node.signup("bob")
-        for owner, topic, count in ((ada, "a", 1), (ada, "b", 2), (bob, "c", 4)):
-            owner.put(f"/v1/topics/{topic}", {})
-            owner.put(f"/v1/topics/{topic}/groups/g", {})
-            owner.post(f"/v1/topics/{topic}/messages", {"messages": [{"body": "x"}] * count})
-
-        def values(client, name):
-            return {labels["topic"]: value for labels, value in Metrics(client.get("/metrics").text).samples(name)}
-        wait("all are summed", lambda: values(node.client(), "belfry_queue_depth") == {"*": 7})
-        assert values(bob, "belfry_queue_messages") == {"c": 4, "*": 3}
-        assert values(bob, "belfry_queue_published_total") == {"c": 4}
-        age = "belfry_queue_oldest_age_seconds"
-        wait("the jobs have an age", lambda: values(ada, age)["a"] > 0.2)
-        assert values(ada, age)["a"] <= values(bob, age)["*"] <= values(ada, age)["a"]

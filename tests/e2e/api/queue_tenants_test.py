@@ -9,7 +9,7 @@ import pytest
 from harness import wait
 from harness.cli import operate
 from harness.client import expect
-from harness.hooks import advance, settle
+from harness.hooks import advance, operator_metrics, settle
 
 import sqs
 from releases import release_binary
@@ -238,7 +238,7 @@ def test_the_largest_tenants_are_listed_and_counted(node, ada):
     group = topic.get("/groups/g")
     assert (group["tenants"], group["held_tenants"], group["depth"]) == (3, 2, 3)
     settle(node)
-    assert [getattr(node, "holder", node).metric("belfry_queue_" + name, topic=topic.name)
+    assert [operator_metrics(node.holder).value("belfry_queue_" + name, topic=topic.name)
             for name in ("tenants", "held_tenants", "tenant_held_messages")] == [3, 2, 3]
     expect(node.signup("eve").get(topic.path + "/groups/g/tenants"), 404)
 

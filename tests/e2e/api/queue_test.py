@@ -9,7 +9,7 @@ import time
 
 from belfry import SLOW, NodeTest
 from harness.cli import belfry, operate
-from harness.hooks import advance, settle
+from harness.hooks import advance, operator_metrics, settle
 
 
 class Queue:
@@ -584,7 +584,7 @@ class Operator(QueueTest):
         queue.settle("nack", messages[1:])
         advance(self.node, seconds=1)
         settle(self.node)
-        text = self.node.holder.client().get("/metrics").text  # each node reports the topics that it stores
+        text = operator_metrics(self.node.holder).text  # each node reports the topics that it stores
         def value(name, group=',group="g"'):
             found = re.search(r'^%s\{topic="%s",partition="\d+"%s\} (\S+)$' % (name, queue.topic, group), text, re.M)
             return float(found.group(1))

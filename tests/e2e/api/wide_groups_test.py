@@ -7,7 +7,7 @@ import pytest
 from harness import wait
 from harness.client import expect
 
-from harness.hooks import advance, settle
+from harness.hooks import advance, operator_metrics, settle
 from topics import HOUR_MS, Topic
 from two_sets import partition_of_name
 from webhook_receiver import LOOPBACK, Receiver
@@ -184,7 +184,7 @@ def check_held_by(node, topic, job, reason):
     assert [view.get("held_by") for view in views] == [reason] * 3
 
     def metric_agrees():
-        metrics, own = node.holder.metrics(), {"topic": topic.name, "group": "b"}.items()
+        metrics, own = operator_metrics(node.holder), {"topic": topic.name, "group": "b"}.items()
         depth = sum(value for labels, value in metrics.samples("belfry_queue_depth") if own <= labels.items())
         reasons = {labels["reason"] for labels, _ in metrics.samples("belfry_queue_held") if own <= labels.items()}
         return depth == listed["depth"] and reasons == {reason} - {None}

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from harness.cluster import Cluster
+from harness.metrics import Metrics
 from harness.node import Node
 from harness.settings import SLOW
 
@@ -127,14 +128,23 @@ def _offset_ms(target: Target) -> int:
     return max((int(path.read_text()) for path in map(_offset_file, _nodes(target)) if path.exists()), default=0)
 
 
+def operator_metrics(node: Node) -> Metrics:
+    """A scrape that names all topics, unlike Node.metrics(). It works with any build."""
+    return Metrics(_send_as_operator(node, "GET", "/metrics", 0))
+
+
 def post_as_operator(node: Node, path: str, wait_s: float) -> str:
+    return _send_as_operator(node, "POST", path, wait_s)
+
+
+def _send_as_operator(node: Node, method: str, path: str, wait_s: float) -> str:
     hook = path.removeprefix("/test/").partition("?")[0]
     with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
         connection.sock = socket.socket(socket.AF_UNIX)
         connection.sock.settimeout(wait_s + _RESPONSE_S)
         try:
             connection.sock.connect(f"{node.data}/belfry.sock")
-            connection.request("POST", path)
+            connection.request(method, path)
             response = connection.getresponse()
             text = response.read().decode()
         except (OSError, http.client.HTTPException) as error:

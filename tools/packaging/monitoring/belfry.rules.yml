@@ -272,7 +272,7 @@ groups:
         labels: {severity: warn}
         annotations:
           summary: "Messages of {{ $labels.topic }} have been waiting for {{ $labels.group }} for over ten minutes."
-          description: "Its consumers are too slow or down: see belfry topics groups {{ $labels.topic }}. The topic * aggregates all but the largest topics: see belfry topics."
+          description: "Its consumers are too slow or down: see belfry topics groups {{ $labels.topic }}. The topic * stands for the smaller topics, and those that Prometheus may not see: see belfry topics."
       - alert: BelfryScheduleBlocked
         expr: "increase(belfry_schedule_blocked_total[1h]) > 0"
         for: 0s
