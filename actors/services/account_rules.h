@@ -9,7 +9,6 @@ enum { SERVICE_ACCOUNT_RULES = SERVICE_ID('r', 'u', 'l', 'e') };
 struct account_rules {
     struct bytes app_name; /* --app-name, or "belfry" */
     bool requires_verified_email;
-    bool counts_communities;
     bool limits_emails; /* false with --limits off */
 };
 

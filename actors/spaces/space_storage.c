@@ -1,7 +1,6 @@
 /* Attributes the rows and the growth of a community to its owner. */
 #include "actors/spaces/space_storage.h"
 
-#include "actors/services/account_rules.h"
 #include "actors/spaces/ask.h"
 #include "actors/spaces/record.h"
 
@@ -56,7 +55,7 @@ enum err space_charge_owner(struct procedure *p)
 {
     const struct space_ask *in = p->in;
     struct id space;
-    if (!procedure_account_rules(p).counts_communities || !id_is_placed(in->id, p->partitions)) {
+    if (!id_is_placed(in->id, p->partitions)) {
         return OK;
     }
     struct rows *rows = procedure_rows(p, id_partition(in->id));

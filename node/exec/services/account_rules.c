@@ -10,7 +10,6 @@ static void serve_rules(struct call *call, void *request)
     struct account_rules *rules = request;
     rules->app_name = bytes_str(config->app_name[0] != 0 ? config->app_name : "belfry");
     rules->requires_verified_email = config->require_verified_email;
-    rules->counts_communities = true;
     rules->limits_emails = call->worker->bounds_guesses;
 }
 

@@ -102,9 +102,9 @@ static enum err refuse_for_quota(const struct call *call, const char *whose, con
     const bool may_have_results = p->known >= JOB_ENDS_SINCE && usage->bytes[USAGE_TOPICS] > 0;
     const enum err err =
         reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
-                    "%s has a storage quota of %lld MiB: delete %smessages, dead letters, schedules, reminders or "
-                    "files, or trim a topic",
-                    whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB), "communities, channels, ");
+                    "%s has a storage quota of %lld MiB: delete communities, channels, messages, dead letters, "
+                    "schedules, reminders or files, or trim a topic",
+                    whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB));
     if (p->reply != NULL) {
         struct buf detail = {0};
         buf_printf(&detail, "%s%s%s", p->reply->detail, may_have_results ? result_advice : "",
@@ -122,7 +122,7 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
     const struct procedure *p = &call->procedure;
     struct id payer = p->payer != NULL ? *p->payer : p->caller.account;
     struct ledger_entry *entry = ledger_entry(&admission->ledger, payer);
-    const struct account_usage usage = ledger_usage(&admission->ledger, entry);
+    const struct account_usage usage = ledger_usage(entry);
     const char *whose = id_eq(payer, p->caller.account) ? "Your account" : other_payer(growth.category);
     int64_t quota = p->caller.role == ROLE_ADMIN ? INT64_MAX : quota_bytes_left(call->worker, &usage, growth.exempt);
     int64_t space = space_left(admission, &usage, partition, growth.category);
@@ -176,7 +176,7 @@ static bool admit(struct call *call, const struct charge_request *request)
     if (request->kind == KIND_AUTH && request->op == AUTH_CREATE) {
         admission->accounts++;
     }
-    if (growth.bytes <= 0 || (admission->ledger.uncounted & 1U << growth.category) != 0) {
+    if (growth.bytes <= 0) {
         return true;
     }
     if (call->storage_charge != NULL) {
@@ -245,7 +245,7 @@ static void serve_report(struct call *call, void *request)
     CHECK(pthread_mutex_lock(&admission->mutex) == 0);
     if (report->account != NULL) {
         report->items[report->len++] =
-            ledger_usage(&admission->ledger, ledger_entry(&admission->ledger, *report->account));
+            ledger_usage(ledger_entry(&admission->ledger, *report->account));
     } else {
         report->len = ledger_largest(&admission->ledger, report->items, report->limit);
     }

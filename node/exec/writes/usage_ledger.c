@@ -77,14 +77,12 @@ struct ledger_entry *ledger_entry(struct usage_ledger *ledger, struct id account
     return entry;
 }
 
-struct account_usage ledger_usage(const struct usage_ledger *ledger, const struct ledger_entry *entry)
+struct account_usage ledger_usage(const struct ledger_entry *entry)
 {
     struct account_usage usage = {.account = entry->account};
     for (size_t i = 0; i < USAGE_CATEGORIES; i++) {
         usage.bytes[i] = entry->of[i].measured + entry->of[i].admitted;
-        if ((ledger->uncounted & 1U << i) == 0) {
-            usage.total += usage.bytes[i];
-        }
+        usage.total += usage.bytes[i];
     }
     return usage;
 }
@@ -126,12 +124,12 @@ size_t ledger_largest(const struct usage_ledger *ledger, struct account_usage *o
     const struct ledger_entry *entry;
     size_t len = 0;
     for (size_t at = 0; (entry = map_next(&ledger->accounts, &at)) != NULL;) {
-        struct account_usage usage = ledger_usage(ledger, entry);
+        struct account_usage usage = ledger_usage(entry);
         size_t place = len;
         while (place > 0 && ranks_before(&usage, &out[place - 1])) {
             place--;
         }
-        if (usage.total + usage.bytes[USAGE_COMMUNITIES] > 0 && place < limit) {
+        if (usage.total > 0 && place < limit) {
             len += len < limit;
             memmove(&out[place + 1], &out[place], (len - 1 - place) * sizeof *out);
             out[place] = usage;

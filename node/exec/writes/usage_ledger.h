@@ -21,7 +21,6 @@ struct ledger_entry {
 
 struct usage_ledger {
     struct map accounts;
-    unsigned uncounted;                    /* bits of the categories that are shown, but are no part of a total */
     bool was_incomplete[USAGE_CATEGORIES]; /* the last pass */
 };
 
@@ -29,7 +28,7 @@ void ledger_init(struct usage_ledger *ledger);
 void ledger_close(struct usage_ledger *ledger);
 /* Finds or adds the account. The entry is valid until the next call of a function that takes the ledger. */
 struct ledger_entry *ledger_entry(struct usage_ledger *ledger, struct id account);
-struct account_usage ledger_usage(const struct usage_ledger *ledger, const struct ledger_entry *entry);
+struct account_usage ledger_usage(const struct ledger_entry *entry);
 /* Between these two, the pass adds to `found`. */
 void ledger_begin_pass(struct usage_ledger *ledger, enum usage_category category);
 /* A pass is incomplete if it could not read some partition. What the first such pass lacks, compared with the one

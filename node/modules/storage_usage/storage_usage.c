@@ -157,8 +157,7 @@ static void tick(struct node_worker *worker)
     for (unsigned i = 0; i < USAGE_CATEGORIES && !worker->draining; i++) {
         struct meter *meter = &meters_of(worker->node)[i];
         meter->debt = MAX(meter->debt - ROWS_PER_TICK, 0);
-        bool is_needed = admission->is_active && (admission->ledger.uncounted & 1U << i) == 0;
-        bool is_due = (++meter->ticks >= PERIOD_TICKS || meter->begun == 0) && meter->debt == 0 && is_needed;
+        bool is_due = (++meter->ticks >= PERIOD_TICKS || meter->begun == 0) && meter->debt == 0 && admission->is_active;
         bool is_urgent = (admission->urgent & 1U << i) != 0 && meter->debt < DEBT_MAX;
         if (meter->begun == meter->ended && (is_due || is_urgent)) {
             meter->worker = worker;

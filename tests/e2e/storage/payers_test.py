@@ -378,9 +378,8 @@ def test_the_quota_error_names_no_remedy_that_a_held_upgrade_lacks():
         assert expect(topic.send(LARGE), 422)["detail"].endswith("or trim a topic")
 
 
-@pytest.mark.parametrize("counts", [False, True])
-def test_communities_are_shown_and_count_for_their_owner_with_the_setting(counts):
-    with running("storage-mib=1", prefix=["env", f"BELFRY_COUNT_COMMUNITIES={counts}"]) as node:
+def test_communities_are_shown_and_count_for_their_owner():
+    with running("storage-mib=1") as node:
         root, ada, bob = administrator(node), node.signup("ada"), node.signup("bob")
         Topic(ada).publish("x" * 1_000_000)
         before = stored(node, ada)
@@ -392,10 +391,10 @@ def test_communities_are_shown_and_count_for_their_owner_with_the_setting(counts
         def create_channel(count, user=bob):
             return user.post(path + "/channels", {"name": f"c{count}", "topic": "x" * 3000})
 
-        made = fill_quota(node, create_channel) if counts else len([ok(create_channel(n)) for n in range(20)])
+        made = fill_quota(node, create_channel)
         usage, = ok(root.get("/v1/cluster/storage"))["items"]
         assert 10 <= made <= 20 and usage["community_bytes"] == pytest.approx(3000 * made, rel=0.15)
-        assert usage["bytes"] == before + counts * usage["community_bytes"]
+        assert usage["bytes"] == before + usage["community_bytes"]
         assert list(audit.usage_faults(audit.read_rows(node), audit.read_usage(node))) == []
         assert create_channel(99, node.signup("stranger")).status in (403, 404)
         ok(ada.put(f"{path}/bans/{bob.user['id']}", {}))
