@@ -46,6 +46,11 @@ class Life:
         return [float(line.split()[1]) for text in self.each(script) for line in text.splitlines()
                 if line.startswith(name + " ")]
 
+    def setting(self, name):
+        """Its value at each running node that has it."""
+        return [item["value"] for text in self.each("belfry api GET /v1/cluster/settings")
+                for item in json.loads(text)["settings"] if item["name"] == name]
+
     def wait_ready(self):
         clients = self.site.clients()
 
@@ -81,21 +86,35 @@ class Life:
     def upgrade_and_roll_back(self):
         hold, install, finish = blocks(page("upgrading.md"), "Upgrade")
         old, edited = self.versions(), self.each("cat " + CONFIG)
+        assert all("\ndefaults = 0.8\n" in text for text in edited)
         new = {belfry("version").stdout.strip()}
-        for steps, versions in (([hold, install], new), (blocks(page("upgrading.md"), "Roll back"), old),
-                                ([hold, install, finish], new)):
+        converted = [text.replace("\ndefaults = ", "\n#before-0.9# defaults = ") for text in edited]
+        for steps, versions, files in (([hold, install], new, converted),
+                                       (blocks(page("upgrading.md"), "Roll back"), old, edited),
+                                       ([hold, install, finish], new, converted)):
             with self.under_writes():
                 self.site.follow(steps)
-            assert self.versions() == versions and self.each("cat " + CONFIG) == edited
+            assert self.versions() == versions and self.each("cat " + CONFIG) == files
+            assert self.setting("defaults") == (["0.8"] * 3 if versions == old else [])
+            assert self.each("systemctl show --value -p NRestarts belfry") == ["0"] * 3, "no start was refused"
             assert self.each("dpkg --audit; ls /etc/belfry | grep dpkg || true") == [""] * 3
         wait("all features are on", lambda: self.metric("belfry_upgrade_pending") == [0] * 3, 30, 0.5)
 
-    def take_new_defaults(self):
+    def refuse_to_restart(self):
+        """A flag in a drop-in is beyond the package's reach, so the node must go on as it is."""
+        machine, drop_in = self.site.members[0], "/etc/systemd/system/belfry.service.d/flags.conf"
+        process = "systemctl show --value -p MainPID belfry"
+        before = machine.sh(process)
+        machine.sh(f"printf '[Service]\\nExecStart=\\nExecStart=/usr/bin/belfry serve --config {CONFIG} --sqs-exact\\n'"
+                   f" >{drop_in}")
         with self.under_writes():
-            self.site.follow(blocks(page("configuration.md"), "On an existing cluster"))
-        newest = ".".join(belfry("version").stdout.split()[1].split(".")[:2])
-        for text in self.each("belfry api GET /v1/cluster/settings"):
-            assert {item["name"]: item["value"] for item in json.loads(text)["settings"]}["defaults"] == newest
+            said = machine.sh("if dpkg -i belfry_new.deb; then exit 1; fi")
+            assert "'--sqs-exact' is not a setting" in said and "dpkg --configure belfry" in said
+            assert machine.sh(process) == before
+            machine.sh(f"rm {drop_in}; dpkg --configure belfry; until belfry status; do sleep 1; done")
+        assert machine.sh(process) != before
+        assert machine.sh("dpkg --audit; systemctl list-units --all --no-legend 'belfry-*'; ls /run | grep belfry-"
+                          " || true") == ""
 
     def reboot_without_the_share(self):
         for machine in self.site.members:
@@ -158,7 +177,7 @@ def installed(folder, monkeypatch, release, upgrade_to=None):
 def test_an_installation_keeps_every_write_through_its_life(tmp_path, monkeypatch):
     with installed(tmp_path, monkeypatch, LAST_RELEASE) as life:
         life.upgrade_and_roll_back()
-        life.take_new_defaults()
+        life.refuse_to_restart()
         life.reboot_without_the_share()
         life.replace_a_machine()
         life.restore()
