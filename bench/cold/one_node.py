@@ -29,10 +29,12 @@ def times(work: str, reads: disk.Reads, size: float) -> Figures:
     yield f"{work}: reads in flight (read time over elapsed)", reads.in_flight
 
 
-def restart(trial: Trial, work: str, *flags: str) -> Figures:
-    with opened(trial, *flags) as system:
+def restart(trial: Trial, work: str, checks_first: bool) -> Figures:
+    with opened(trial) as system:
         system.stop()
         if isinstance(system, ColdBelfry):
+            if checks_first:
+                system.belfry.state_file().with_name("verified").unlink(missing_ok=True)
             system.disks[0].watch(system.belfry.state_file())
         system.make_cold()
         size = system.state_bytes()
@@ -48,12 +50,11 @@ def restart(trial: Trial, work: str, *flags: str) -> Figures:
 
 
 def start(trial: Trial) -> Figures:
-    return restart(trial, "start with the full check")
+    return restart(trial, "start with the full check", checks_first=True)
 
 
 def graceful_start(trial: Trial) -> Figures:
-    flags = () if trial.system.version.startswith("0.6.") else ("--defaults", "0.7")
-    return restart(trial, "start after a graceful stop", *flags)
+    return restart(trial, "start after a graceful stop", checks_first=False)
 
 
 def drain(trial: Trial) -> Figures:

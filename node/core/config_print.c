@@ -31,9 +31,6 @@ void config_print(const struct config *config, struct buf *out)
     for (size_t i = 0; i < config_flags_len; i++) {
         const struct flag *flag = &config_flags[i];
         const void *value = (const char *)config + flag->offset;
-        if (i > 0 && config_flags[i - 1].successor != NULL) {
-            continue; /* printed under its released name, which scripts and older releases read */
-        }
         if (flag->is_action || is_unused_switch(config, flag)) {
             continue;
         }

@@ -61,7 +61,8 @@ static void add_unknown(const struct reading *in, struct bytes name, struct buf 
 {
     const struct flag *similar = find_similar(name);
     if (similar == NULL) {
-        buf_add_lit(out, "; belfry serve --help-all lists them\n");
+        buf_add_lit(out, "; belfry serve --help-all lists them. If an earlier release had it, delete it: see the "
+                         "changelog.\n");
         return;
     }
     const char *meant = similar->successor != NULL ? similar->successor : similar->name;

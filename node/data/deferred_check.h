@@ -1,8 +1,8 @@
 /* Verifies a large state while the node serves, so that a planned restart does not wait until all of it is read.
  *
  * A running node already reads pages from the disk that were verified long ago, and a graceful restart adds no risk to
- * that. So with --defaults 0.7 the start makes only the quick check (storage/state_check.h), and a thread then makes
- * the full one, on a snapshot that is pinned before the workers run.
+ * that. So the start makes only the quick check (storage/state_check.h), and a thread then makes the full one,
+ * on a snapshot that is pinned before the workers run.
  *
  * Invariant: a start defers only if the run directly before it completed a full check, found no corruption, and stopped
  * gracefully. Only such a run leaves a hint (storage/verified_file.h), and each start deletes it before LMDB opens the

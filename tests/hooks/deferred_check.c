@@ -1,5 +1,5 @@
-/* With DEFERRED_CHECK_READ_MS, a state of any size gets the deferred check, with any --defaults, and each of its reads
- * takes so long. While the file DATA.check-held exists, a deferred check waits before its next read. */
+/* With DEFERRED_CHECK_READ_MS, a state of any size gets the deferred check, and each of its reads takes so long.
+ * While the file DATA.check-held exists, a deferred check waits before its next read. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -18,19 +18,10 @@ def node():
     node.close()
 
 
-@pytest.mark.parametrize("old, new", [("found", "bootstrap"), ("durable-interval-ms", "checkpoint-interval-ms")])
-def test_help_lists_both_flags(old, new):
+def test_help_lists_both_flags():
     flags = dict(re.findall(r"^  --(\S+) +(.*)", belfry("serve", "--help-all").stdout, re.M))
-    assert flags[old].startswith(f"deprecated: use --{new}")
-    assert "deprecated" not in flags[new]
-
-
-@pytest.mark.generated
-def test_config_output_has_each_setting_once():
-    printed = belfry("serve", "--checkpoint-interval-ms", "77", "--print-config").stdout
-    assert re.findall(r"^(?:durable|checkpoint)-.*", printed, re.M) == ["durable-interval-ms = 77"]
-    example = belfry("serve", "--example-config").stdout
-    assert re.findall(r"^#(?:durable|checkpoint)-.*", example, re.M) == ["#checkpoint-interval-ms = 2000"]
+    assert flags["found"].startswith("deprecated: use --bootstrap")
+    assert "deprecated" not in flags["bootstrap"]
 
 
 def test_metrics_have_both_names(node):

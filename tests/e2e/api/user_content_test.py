@@ -247,7 +247,7 @@ def test_compaction_removes_deleted_text():
         return subprocess.run(command, capture_output=True, text=True).stdout.split()
 
     secret = "pasted-by-mistake"
-    with contextlib.closing(Node("--log-segment-mib", "4", "--durable-interval-ms", "100")) as node:
+    with contextlib.closing(Node("--log-segment-mib", "4", "--checkpoint-interval-ms", "100")) as node:
         user = node.start().signup("bob")
         wall = f"/v1/channels/{user.user['id']}/messages"
         deleted = expect(user.post(wall, {"text": secret}), 201).json["id"]

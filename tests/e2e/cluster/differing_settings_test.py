@@ -30,7 +30,7 @@ def test_a_node_with_other_rules_is_named_and_stays_ready(tmp_path):
              "public-url = https://a.example\nsession-max-s = 1d\nprivate = true\nsignup = closed\n"
     respelled = "quotas = storage-mib=1024 file-mib=1000 topics=5\n" \
                 "cors-origins = https://b.example https://a.example\n" \
-                "public-url = https://a.example/\nsession-max-s = 86400\nzone = other\nsqs-exact = false\n"
+                "public-url = https://a.example/\nsession-max-s = 86400\nzone = other\nemail-sign-in = false\n"
     with Cluster(3, "--partitions", "1", start=False) as cluster:
         first, _, third = cluster.nodes
         for node, file, text in zip(cluster.nodes, files, [common, common, respelled]):

@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.release, pytest.mark.needs("simulation")]
 
 MIB = 1 << 20
 FLAGS = ("--partitions", "1", "--workers", "1", "--log-segment-mib", "4", "--disk-reserve-mib", "12",
-         "--durable-interval-ms", "200", "--limits", "off")
+         "--checkpoint-interval-ms", "200", "--limits", "off")
 EMPTY_MIB = 12 + 8 + 2 * 4  # the reserve, the spare file and the log
 PATIENCE_S = 30
 DISCARDED = "the disk is full: data discarded, recovering from peers"

@@ -21,7 +21,7 @@ pytestmark = pytest.mark.needs("time")
 
 
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
-SMALL_LOG = ("--log-segment-mib", "4", "--log-keep-mib", "0", "--durable-interval-ms", "200")
+SMALL_LOG = ("--log-segment-mib", "4", "--log-keep-mib", "0", "--checkpoint-interval-ms", "200")
 
 
 class Load:
@@ -220,7 +220,7 @@ class Heal(ClusterTest):
                 f.write(bytes([content[at] ^ 4]))
 
     def test_damaged_node_heals_from_the_others(self):
-        cluster = self.cluster(3, "--durable-interval-ms", "100")
+        cluster = self.cluster(3, "--checkpoint-interval-ms", "100")
         user = cluster.signup(0, "ada")
         self.expect(user.post("/v1/reminders", {"title": "find this very title"}), 201)
         expected = [(r["id"], r["title"]) for r in self.list_all(user)]

@@ -146,7 +146,7 @@ def test_copies_that_fit_nowhere_wait_for_a_new_node():
 
 @pytest.mark.needs("root")
 def test_small_disks_keep_a_node_whose_successor_has_no_room():
-    flags = "--log-keep-mib", "0", "--durable-interval-ms", "200", "--disk-reserve-mib", "12"
+    flags = "--log-keep-mib", "0", "--checkpoint-interval-ms", "200", "--disk-reserve-mib", "12"
     with Placed(4, 1, *flags) as cluster, small_disks(cluster.nodes[3:], 40):
         cluster.begin(3)
         cluster.fill(cluster.topics, 24)
@@ -223,7 +223,7 @@ def test_a_cluster_at_its_quota_regains_its_third_copy():
 
 @pytest.mark.needs("root")
 def test_small_disks_gain_space_from_new_nodes_when_one_is_full():
-    flags = "--log-keep-mib", "0", "--durable-interval-ms", "200", "--disk-reserve-mib", "24"
+    flags = "--log-keep-mib", "0", "--checkpoint-interval-ms", "200", "--disk-reserve-mib", "24"
     with Placed(6, 2, *flags) as cluster, small_disks(cluster.nodes[2:3], 100):
         cluster.begin(3)
         cluster.fill(cluster.topics, 10)
@@ -346,7 +346,7 @@ def test_a_node_that_avoids_leadership_leads_only_as_a_last_resort():
 
 @pytest.mark.needs("root")
 def test_small_disks_warn_before_a_restore_fits_on_none():
-    flags = "--log-keep-mib", "0", "--durable-interval-ms", "200", "--disk-reserve-mib", "12"
+    flags = "--log-keep-mib", "0", "--checkpoint-interval-ms", "200", "--disk-reserve-mib", "12"
     with Placed(6, 2, *flags) as cluster, small_disks(cluster.nodes, 80):
         cluster.begin()
         cluster.fill(cluster.topics, 7)

@@ -13,7 +13,7 @@ from harness.cli import operate
 pytestmark = pytest.mark.needs("time")
 PARTITIONS = 2
 FLAGS = ("--partitions", str(PARTITIONS), "--workers", "2", "--log-segment-mib", "4", "--log-keep-mib", "0",
-         "--durable-interval-ms", "100", "--limits", "off")
+         "--checkpoint-interval-ms", "100", "--limits", "off")
 MOVER = 3
 
 

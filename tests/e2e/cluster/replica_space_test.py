@@ -18,7 +18,7 @@ MIB = 1 << 20
 PARTITION_MIB, RATE_MIB = 18, 16
 GATEWAY = 6  # it never restarts
 FLAGS = ("--partitions", "2", "--workers", "1", "--log-segment-mib", "4", "--log-keep-mib", "0",
-         "--durable-interval-ms", "100", "--limits", "off", "--replace-after-s", "3600",
+         "--checkpoint-interval-ms", "100", "--limits", "off", "--replace-after-s", "3600",
          "--move-rate-mib", str(RATE_MIB))
 
 

@@ -13,7 +13,7 @@ from harness import Node, free_ports, wait
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 FLAGS = ("--partitions", "1", "--workers", "1", "--log-segment-mib", "4", "--log-keep-mib", "0",
-         "--durable-interval-ms", "100")
+         "--checkpoint-interval-ms", "100")
 MIB = 1 << 20
 DRIP_S, DRIP_BYTES = 8, 320_000  # one chunk; a sender gives up on a receiver that is silent for 20 s
 

@@ -150,7 +150,7 @@ def test_an_application_has_its_own_name_and_may_turn_the_limit_off(sender, name
 @pytest.mark.parametrize("flag, error", [
     ("--mail-from=Shop <app@example.org>", ""), ("--mail-from=Shop <app@example.org", "is not an address"),
     ("--mail-from=A\r\nBcc: b <app@example.org>", "mail-from"), ("--app-name=a:b", "without colons"),
-    ("--require-verified-email", "needs --smtp-url"), ("--scoped-metrics", "needs --private"),
+    ("--require-verified-email", "needs --smtp-url"),
     ("--memory-mib=2GB", "did you mean 2GiB?"), ("--memory-mib=512MB", "512MiB"), ("--quotas=storage-mib=1GB", "1GiB"),
     ("--limits=read=600/min write=9/s", ""), ("--limits=read=600/x", "'x' is not"), ("--private=TRUE", "")])
 def test_settings_are_accepted_or_explained(tmp_path, flag, error):

@@ -25,7 +25,7 @@ REAL = pytest.mark.real_time("it depends on the kernel")
 
 @pytest.fixture
 def node():
-    with contextlib.closing(Node(*SMALL, "--durable-interval-ms", "100")) as new:
+    with contextlib.closing(Node(*SMALL, "--checkpoint-interval-ms", "100")) as new:
         succeeds("secret", new.dir + "/key")
         new.backup = ["--data", new.data, "--key-file", new.dir + "/key"]
         yield new
@@ -58,11 +58,11 @@ def test_the_budget_follows_a_containers_meminfo(node):
     assert node.start().metric("belfry_memory_budget_bytes") == 256 * MIB
 
 
-@pytest.mark.parametrize("defaults, file_mib, defers", [("0.7", 129, False), ("0.8", 129, True), ("0.8", 127, False)])
-def test_more_memory_does_not_slow_a_start_down(node, defaults, file_mib, defers):
+@pytest.mark.parametrize("file_mib, defers", [(129, True), (127, False)])
+def test_more_memory_does_not_slow_a_start_down(node, file_mib, defers):
     node.start().stop()
     os.truncate(state_file(node.data), file_mib * MIB)
-    flags = ("--defaults", defaults, "--memory-mib", "4096")
+    flags = ("--memory-mib", "4096")
     node.start(*flags).stop()
     assert start_defers(node, *flags) == defers
 

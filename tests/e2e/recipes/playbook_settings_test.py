@@ -14,17 +14,15 @@ from recipes import PACKAGING
 pytestmark = [pytest.mark.release, pytest.mark.needs("ansible-playbook")]
 
 RECIPES = PACKAGING / "recipes"
-NEW = "#join = HOST:PORT\n#sqs-exact = false\n"
-MEMBER = NEW + "# BEGIN ANSIBLE MANAGED BLOCK\njoin = h2:9080\n{}# END ANSIBLE MANAGED BLOCK\n"
 
 
 def write_playbook(folder):
-    """The tasks that name the configuration file, sqs-exact or backups, with their files in `folder`."""
+    """The tasks that name the configuration file or backups, with their files in `folder`."""
     tasks = yaml.safe_load((RECIPES / "ansible/playbook.yml").read_text())[0]["tasks"]
     for name in "package.yml", "node.yml":
         tasks += yaml.safe_load((RECIPES / "ansible" / name).read_text())
     play = {"hosts": "all", "gather_facts": False, "connection": "local",
-            "tasks": [task for task in tasks if re.search(r"belfry\.conf|sqs-exact|belfry_(backup|s3)", str(task))]}
+            "tasks": [task for task in tasks if re.search(r"belfry\.conf|belfry_(backup|s3)", str(task))]}
     text = json.dumps([play]).replace("/etc/belfry/belfry.conf", f"{folder}/{{{{ inventory_hostname }}}}.conf")
     text = text.replace('"owner": "root", "group": "belfry", "mode": "0640"', '"mode": "0600"')
     text = re.sub("/etc/belfry/(?=backup|s3)", f"{folder}/stored-", text)
@@ -42,19 +40,15 @@ def run_playbook(tmp_path, settings):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize(("second_host", "settings", "expected"), [
-    pytest.param(NEW, {}, ["true"], id="a new cluster"),
-    pytest.param(MEMBER.format(""), {}, [], id="a cluster without it"),
-    pytest.param(MEMBER.format("sqs-exact = true\n"), {}, ["true"], id="a cluster with it"),
-    pytest.param(MEMBER.format("sqs-exact = true\n"), {"sqs-exact": "false"}, ["false"], id="the operator's choice")])
-def test_a_run_keeps_the_clusters_sqs_exact_also_on_a_new_host(tmp_path, second_host, settings, expected):
+def test_without_variables_it_writes_only_what_a_cluster_needs(tmp_path):
     write_playbook(tmp_path)
-    (tmp_path / "h1.conf").write_text(NEW)
-    (tmp_path / "h2.conf").write_text(second_host)
-    run_playbook(tmp_path, settings)
-    for host in "h1", "h2":
-        assert re.findall(r"^sqs-exact = (.*)", (tmp_path / f"{host}.conf").read_text(), re.M) == expected, host
-        assert "backup" not in (tmp_path / f"{host}.conf").read_text()
+    files = [tmp_path / "h1.conf", tmp_path / "h2.conf"]
+    for file in files:
+        file.touch()
+    run_playbook(tmp_path, {})
+    for file in files:
+        assert set(re.findall(r"^(\S+) = ", file.read_text(), re.M)) == {
+            "listen", "peer-listen", "advertise", "join", "secret-file", "data"}
 
 
 def test_the_inventorys_example_turns_continuous_backups_on(tmp_path):
@@ -66,7 +60,6 @@ def test_the_inventorys_example_turns_continuous_backups_on(tmp_path):
         (tmp_path / name).write_text(f"# {name}\n")
     run_playbook(tmp_path, {"backup-keep": 3})
     written = dict(re.findall(r"^(\S+) = (.*)", (tmp_path / "h1.conf").read_text(), re.M))
-    assert written.items() >= {"backup-dir": "s3://BUCKET/PREFIX", "backup-increment-s": "10",
-                               "backup-keep": "3", "defaults": "0.8"}.items()
+    assert written.items() >= {"backup-dir": "s3://BUCKET/PREFIX", "backup-increment-s": "10", "backup-keep": "3"}.items()
     for setting, name in files.items():
         assert Path(written[setting]).read_text() == f"# {name}\n"

@@ -155,7 +155,7 @@ class Backup(NodeTest):
         self.assertIn("the system crashed", done.stderr)
 
     def test_a_backup_while_the_log_is_applied_again_does_not_claim_to_be_whole(self):
-        node, file = Node("--durable-interval-ms", "3600000").start(), self.node.dir + "/replayed"
+        node, file = Node("--checkpoint-interval-ms", "3600000").start(), self.node.dir + "/replayed"
         self.addCleanup(node.close)
         fill_log(node.signup("ada"), MESSAGES)
         node.crash()

@@ -17,7 +17,7 @@ from topics import Topic
 MIB = 1 << 20
 SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]
 FLAGS = ("--partitions", "1", "--workers", "1", "--log-segment-mib", "4", "--log-keep-mib", "0",
-         "--disk-reserve-mib", "12", "--durable-interval-ms", "50", "--limits", "off")
+         "--disk-reserve-mib", "12", "--checkpoint-interval-ms", "50", "--limits", "off")
 
 
 @contextlib.contextmanager

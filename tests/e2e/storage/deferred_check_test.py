@@ -54,8 +54,8 @@ def io_counts(node):
 
 @pytest.mark.release
 @pytest.mark.real_time("it reads a node's /proc")
-def test_only_a_state_above_the_memory_budget_is_deferred_and_only_with_defaults_0_7():
-    chosen, small = ("--defaults", "0.7"), ("--memory-mib", "64")
+def test_below_128_mib_only_a_state_above_the_memory_budget_is_deferred():
+    small = ("--memory-mib", "64")
     with contextlib.closing(defer_at_any_size(Node(*SMALL))) as node:
         node.prefix = []  # the real conditions
         topic = Topic(node.start().signup("amy"))
@@ -64,18 +64,17 @@ def test_only_a_state_above_the_memory_budget_is_deferred_and_only_with_defaults
         node.stop()
         size = state_file(node.data).stat().st_size
         assert size > 64 * MIB and not hint(node).exists()
-        for flags in (("--defaults", "0.6", *small), (*chosen, "--memory-mib", "256")):
-            node.start(*chosen, *small).stop()
-            assert hint(node).exists() and not start_defers(node, *flags)
-            full = io_counts(node)
-            node.stop()
-            assert not hint(node).exists()
+        node.start(*small).stop()
+        assert hint(node).exists() and not start_defers(node, "--memory-mib", "256")
+        full = io_counts(node)
+        node.stop()
+        assert not hint(node).exists()
         assert full["rchar"] > 64 * MIB and full["syscr"] < size / PAGE / 15
 
-        node.start(*chosen, *small).stop()
+        node.start(*small).stop()
         log_bytes = sum(segment.stat().st_size for segment in Path(node.data, "log").glob("*.seg"))
         with check_held(node):
-            assert start_defers(node, *chosen, *small)
+            assert start_defers(node, *small)
             assert io_counts(node)["rchar"] - log_bytes < size / 10
             assert node.metric("belfry_state_check_remaining_bytes") > 64 * MIB
         wait_checked(node)

@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.release, pytest.mark.needs("root")]
 MIB = 1 << 20
 SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]
 FLAGS = ("--partitions", "2", "--log-segment-mib", "4", "--log-keep-mib", "0", "--disk-reserve-mib", "32",
-         "--durable-interval-ms", "50")
+         "--checkpoint-interval-ms", "50")
 LOGIN = {"login": "ada", "password": "correct horse"}
 
 

@@ -25,7 +25,7 @@ def wait_to_write(node, post, after="the disk was full"):
 
 @pytest.mark.needs("root")
 class Full(NodeTest):
-    flags = ("--log-segment-mib", "4", "--disk-reserve-mib", "6", "--durable-interval-ms", "100")
+    flags = ("--log-segment-mib", "4", "--disk-reserve-mib", "6", "--checkpoint-interval-ms", "100")
 
     def setUp(self):
         self.node = Node(*self.flags)
@@ -192,7 +192,7 @@ class Failing(NodeTest):
     """Calls that fail, injected below the node (tests/power/shim.c)."""
 
     def setUp(self):
-        self.node = Node("--durable-interval-ms", "100")
+        self.node = Node("--checkpoint-interval-ms", "100")
         os.makedirs(self.node.data)
         self.fault = self.node.dir + "/fault"
         self.start_with_shim()
@@ -257,7 +257,7 @@ class Failing(NodeTest):
 
     def test_a_node_that_cannot_apply_its_log_ends(self):
         """So that whoever supervises it starts it again. The log is too long to be served without a commit."""
-        node = self.node = Node("--durable-interval-ms", "3600000", "--partitions", "1", "--workers", "1").start()
+        node = self.node = Node("--checkpoint-interval-ms", "3600000", "--partitions", "1", "--workers", "1").start()
         self.addCleanup(node.close)
         user = node.signup("ada")
         fill_log(user, 20000, "x" * 1000)

@@ -177,7 +177,7 @@ def use_and_delete_an_account(node, ada, garden):
 
 
 def test_only_what_the_page_names_stays():
-    flags = ("--partitions", "2", "--limits", "off", "--log-segment-mib", "4", "--durable-interval-ms", "100")
+    flags = ("--partitions", "2", "--limits", "off", "--log-segment-mib", "4", "--checkpoint-interval-ms", "100")
     with contextlib.closing(Node(*flags, *LOOPBACK)) as node, contextlib.closing(Receiver()) as receiver:
         root, ada, bob = User(node.start()), User(node), User(node)
         operate(node, "admin", root.name)

@@ -119,7 +119,7 @@ class LongLog(unittest.TestCase):
     MESSAGES = 20000
 
     def setUp(self):
-        self.node = Node("--durable-interval-ms", "3600000", "--partitions", "1", "--workers", "1").start()
+        self.node = Node("--checkpoint-interval-ms", "3600000", "--partitions", "1", "--workers", "1").start()
         self.addCleanup(self.node.close)
         self.user = self.node.signup("ada")
         fill_log(self.user, self.MESSAGES)

@@ -26,7 +26,7 @@ from power_journal import CREATE, DIR_SYNC_END, MKDIR, RENAME, SYNC_BEGIN, SYNC_
 
 IMAGES = int(os.environ.get("IMAGES", "60"))
 # Without what is kept for other replicas the log is dropped, and its files are recycled, while it is recorded.
-FLAGS = ("--log-segment-kib", "128", "--log-keep-mib", "0", "--durable-interval-ms", "40", "--workers", "2")
+FLAGS = ("--log-segment-kib", "128", "--log-keep-mib", "0", "--checkpoint-interval-ms", "40", "--workers", "2")
 
 
 class Recording:

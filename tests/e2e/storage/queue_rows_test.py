@@ -36,7 +36,7 @@ def test_acknowledged_bodies_leave_the_disk_although_a_neighbour_is_a_dead_lette
         return subprocess.run(command, capture_output=True, text=True).stdout.split()
 
     secret = "acknowledged-long-ago"
-    flags = ["--partitions", "2", "--log-segment-mib", "4", "--durable-interval-ms", "100"]
+    flags = ["--partitions", "2", "--log-segment-mib", "4", "--checkpoint-interval-ms", "100"]
     with contextlib.closing(Node(*flags)) as node:
         user = node.start().signup("ada")
         expect(user.put(TOPIC, {"retain_acked": False, "max_attempts": 1, "visibility_ms": 3_600_000}), 201)

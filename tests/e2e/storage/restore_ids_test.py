@@ -37,7 +37,7 @@ class Site:
     def new_node(self):
         self.tube_port, = free_ports(1)
         flags = ("--partitions", "2", "--listen", f"127.0.0.1:{self.tube_port},facade=beanstalkd", *LOOPBACK,
-                 "--durable-interval-ms", "3600000")  # so a crash leaves the last writes in the log alone
+                 "--checkpoint-interval-ms", "3600000")  # so a crash leaves the last writes in the log alone
         return self.stack.enter_context(contextlib.closing(Node(*flags)))
 
     def start(self, node):

@@ -283,7 +283,7 @@ def test_each_file_is_stored_once_when_its_upload_ends(place):
 @pytest.mark.real_time("it finds the node's children in /proc")
 @pytest.mark.needs("time")
 def test_the_chain_goes_on_when_the_log_and_the_list_of_new_files_are_gone(place):
-    with place.node("--log-segment-kib", "16", "--log-keep-mib", "0", "--durable-interval-ms", "100") as node:
+    with place.node("--log-segment-kib", "16", "--log-keep-mib", "0", "--checkpoint-interval-ms", "100") as node:
         user = node.signup("ada")
         doomed = ok(user.post("/v1/reminders", {"title": "doomed"}))
         saved(node)

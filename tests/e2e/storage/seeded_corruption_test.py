@@ -25,7 +25,7 @@ from state_pages import KINDS, NODE_HEADER, StatePages, corrupt, overwrite_silen
 pytestmark = [pytest.mark.release, pytest.mark.needs("history")]
 CORRUPTIONS = int(os.environ.get("CORRUPTIONS", 5))
 FLAGS = ("--partitions", "2", "--workers", "1", "--log-segment-kib", "256", "--log-keep-mib", "0",
-         "--durable-interval-ms", "100", "--election-timeout-ms", "400")
+         "--checkpoint-interval-ms", "100", "--election-timeout-ms", "400")
 EXPIRING_TABLE = 2  # the results of recent commands
 READ_ONLY = "the data is corrupt", "storage_failed"  # a read or a flush has met the corruption
 

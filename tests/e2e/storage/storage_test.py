@@ -12,7 +12,7 @@ from harness.cli import belfry
 
 
 class Quota(NodeTest):
-    flags = ("--state-quota-mib", "2", "--durable-interval-ms", "200")
+    flags = ("--state-quota-mib", "2", "--checkpoint-interval-ms", "200")
 
     def test_a_full_state_takes_deletions_and_heals(self):
         user = self.node.signup("filler")

@@ -120,7 +120,7 @@ def test_the_promise_to_skip_an_entry(recorder, node):
 
 
 def test_recycled_segments(recorder, node):
-    user = node.start("--log-keep-mib", "0", "--durable-interval-ms", "40").signup("ada")
+    user = node.start("--log-keep-mib", "0", "--checkpoint-interval-ms", "40").signup("ada")
 
     def write():
         expect(user.post("/v1/reminders", {"title": "t", "content": "x" * 30000}), 201)
@@ -142,7 +142,7 @@ def test_start_after_a_power_failure_with_a_torn_batch(recorder, used):
 def test_a_start_syncs_the_names_that_a_killed_process_may_have_left_unsynced(recorder, used):
     checkpoint = Path(used.data, "durable")
     before = checkpoint.read_bytes()
-    used.start("--durable-interval-ms", "40")
+    used.start("--checkpoint-interval-ms", "40")
     wait("there is a new checkpoint", lambda: checkpoint.read_bytes() != before)
     used.stop()
     found = recorder.check()

@@ -103,8 +103,6 @@ def test_guide(clone, path):
         (clone / "node_modules").symlink_to(subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip())
     if page.blocks:
         start = "tools/up" if page.uses_cluster() else "tools/up 1"
-        if "clients.md#start-the-nodes" in path.read_text():
-            start += " -- " + re.search(r"--defaults \S+", (GUIDES / "clients.md").read_text())[0]
         run(clone, [Block(start), *page.blocks], page.files)
 
 

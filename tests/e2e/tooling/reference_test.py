@@ -66,11 +66,6 @@ def test_a_setting_shows_its_default_and_escapes_markup():
     assert entry == "- **`--origins`** `A[,B]` or `*` (see `--other`). Default: `none`. Reloadable."
 
 
-def test_a_setting_links_the_recommended_defaults_instead_of_naming_a_set():
-    entry = pages.setting("--exact", "   be exact; true with --defaults 0.6 and --private", {})
-    assert entry == "- **`--exact`** be exact; true with the [recommended defaults](defaults.md) and `--private`."
-
-
 def test_the_page_of_commands_keeps_every_explanation_and_option():
     binary = Path(BINARY).resolve()
     shown = " ".join(commands.commands_page(binary).split())

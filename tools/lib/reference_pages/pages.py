@@ -8,14 +8,11 @@ from interface.server import running
 from interface.session import Session, metric_facts
 from reference_pages.alerts import alerts_page
 from reference_pages.commands import commands_page
-from reference_pages.defaults import defaults_page
 from reference_pages.errors import errors_page
 from reference_pages.members import pages_with_tables
 from reference_pages.prose import item, page, quoted, sentence
 
 SECTION_METRICS_MIN = 4
-# --help names the first set that recommends a value. Later sets include it, so only defaults.md names the sets.
-WITH_DEFAULTS = re.compile(r"with `--defaults` \d+\.\d+")
 
 
 def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
@@ -28,8 +25,7 @@ def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
         notes.append(f"Default: `{default}`.")
     if text.endswith(" *"):
         notes.append("Reloadable.")
-    explanation = WITH_DEFAULTS.sub("with the [recommended defaults](defaults.md)", quoted(explanation))
-    return item(" ".join([f"**`{flag}`**", sentence(explanation), *notes]))
+    return item(" ".join([f"**`{flag}`**", sentence(quoted(explanation)), *notes]))
 
 
 def settings_page(binary: Path) -> str:
@@ -90,4 +86,4 @@ def generate(binary: Path) -> dict[str, str]:
     """Returns the text of each page by its file name."""
     return {"settings.md": settings_page(binary), "commands.md": commands_page(binary),
             "metrics.md": metrics_page(scrape(binary)), "errors.md": errors_page(binary),
-            "alerts.md": alerts_page(), "defaults.md": defaults_page(binary)} | pages_with_tables()
+            "alerts.md": alerts_page()} | pages_with_tables()

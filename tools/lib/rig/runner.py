@@ -23,7 +23,7 @@ def node_flags(nodes: int, faults: Sequence[str], more: Sequence[str]) -> list[s
     """Small nodes, since all share one machine. Requests outlast a failover only if the election timeout is short."""
     is_crowded = (nodes > 5 or "scale-out" in faults) and "zone" not in faults
     return [*SERVER_FLAGS, "--workers", "1", "--partitions", "4", "--log-segment-mib", "4",
-            "--durable-interval-ms", str(CHECKPOINT_MS),
+            "--checkpoint-interval-ms", str(CHECKPOINT_MS),
             "--election-timeout-ms", "1000" if is_crowded else "400", "--heartbeat-ms", "100", *more]
 
 

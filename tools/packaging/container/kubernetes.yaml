@@ -79,7 +79,6 @@ spec:
           image: belfry
           args:
             - serve
-            # - --defaults=0.8 # recommended, on all nodes and gateways: see docs/operations/configuration.md
             - --data=/var/lib/belfry
             - --listen=0.0.0.0:8080
             - --peer-listen=0.0.0.0:9080

@@ -20,9 +20,6 @@
       {% for name, value in (required | combine(optional, belfry_settings | default({}))).items() %}
       {{ name }} = {{ value }}
       {% endfor %}
-      {% if belfry_defaults is defined %}
-      defaults = {{ belfry_defaults }}
-      {% endif %}
       {% if belfry_zone is defined %}
       zone = {{ belfry_zone }}
       {% endif %}
@@ -34,8 +31,7 @@
       join: "{{ groups.belfry | map('regex_replace', '$', ':9080') | join(',') }}"
       secret-file: /etc/belfry/cluster.key
     optional: >-
-      {{ belfry_kept_settings | combine(backups if belfry_backup_dir is defined else {},
-                                        s3 if belfry_s3_credentials is defined else {}) }}
+      {{ (backups if belfry_backup_dir is defined else {}) | combine(s3 if belfry_s3_credentials is defined else {}) }}
     backups:
       backup-dir: "{{ belfry_backup_dir | default('') }}"
       backup-key-file: /etc/belfry/backup.key

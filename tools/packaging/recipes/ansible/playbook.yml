@@ -46,23 +46,6 @@
       run_once: true
       no_log: true
 
-    - name: Read the present settings
-      ansible.builtin.command: grep -sE '^\s*(join|sqs-exact)\s*=' /etc/belfry/belfry.conf
-      register: present
-      changed_when: false
-      failed_when: false
-      check_mode: false
-
-    # The setting changes what SQS consumers receive, and must be the same on all nodes. A host with "join" is a member.
-    - name: Keep the cluster's sqs-exact, or else set it for a new cluster
-      ansible.builtin.set_fact:
-        belfry_kept_settings: "{{ {'sqs-exact': found | last | trim} if found else {} }}"
-      vars:
-        members: >-
-          {{ groups.belfry | map('extract', hostvars, ['present', 'stdout']) | select('search', 'join') | list }}
-        found: "{{ members | first | regex_findall('sqs-exact[^=]*=(.*)') if members else ['true'] }}"
-      run_once: true
-
     - name: Check whether the node runs
       ansible.builtin.command: systemctl is-active belfry
       register: running

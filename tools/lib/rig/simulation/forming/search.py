@@ -112,7 +112,7 @@ def run(job: Job) -> Verdict:
     shape = Shape(nodes=nodes, partitions=chance.choice((2, 4, 4)) if has_ballast else 2, segment_kib=128)
     flags = [*shape.flags(), "--move-after-s", chance.choice(("300", "300", "5")), *(job.flags or "").split()]
     print(f"seed {job.seed}: {story}, {disks}, {nodes} nodes, {' '.join(flags)}")
-    lab = SimulatedLab(BINARY, ["--limits", "off", "--disk-reserve-mib", str(RESERVE_MIB), "--durable-interval-ms",
+    lab = SimulatedLab(BINARY, ["--limits", "off", "--disk-reserve-mib", str(RESERVE_MIB), "--checkpoint-interval-ms",
                                 "400", *flags], None, False, job.seed)
     site, problems = Site(lab, chance, nodes, shape.partitions, disks), []
     site.figures[story] += 1
