@@ -244,8 +244,7 @@ static void serve_report(struct call *call, void *request)
     struct usage_report *report = request;
     CHECK(pthread_mutex_lock(&admission->mutex) == 0);
     if (report->account != NULL) {
-        report->items[report->len++] =
-            ledger_usage(ledger_entry(&admission->ledger, *report->account));
+        report->items[report->len++] = ledger_usage(ledger_entry(&admission->ledger, *report->account));
     } else {
         report->len = ledger_largest(&admission->ledger, report->items, report->limit);
     }

@@ -60,6 +60,7 @@ def test_the_inventorys_example_turns_continuous_backups_on(tmp_path):
         (tmp_path / name).write_text(f"# {name}\n")
     run_playbook(tmp_path, {"backup-keep": 3})
     written = dict(re.findall(r"^(\S+) = (.*)", (tmp_path / "h1.conf").read_text(), re.M))
-    assert written.items() >= {"backup-dir": "s3://BUCKET/PREFIX", "backup-increment-s": "10", "backup-keep": "3"}.items()
+    assert written.items() >= {"backup-dir": "s3://BUCKET/PREFIX", "backup-increment-s": "10",
+                               "backup-keep": "3"}.items()
     for setting, name in files.items():
         assert Path(written[setting]).read_text() == f"# {name}\n"

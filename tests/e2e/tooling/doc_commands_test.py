@@ -3,7 +3,6 @@
 Each page gets its own network and pid namespaces, so it runs with the ports that it shows and leaves nothing behind.
 """
 import os
-import re
 import shutil
 import subprocess
 import tempfile
