@@ -188,7 +188,13 @@ enum {
     /* Release 0.9.0 */
     TOPIC_DEFAULTS_SINCE = 9,   /* the reducer gives a new topic its settings for retries and tenants */
     PIPELINE_DEFAULT_SINCE = 9, /* a chat pipeline is strict unless it says otherwise */
-    CONDITIONS_SINCE = 9,       /* conditions on commands that create or erase */
+    KEEP_SINCE = 9,             /* an unfinished job expires only by a named retention, and no group gives way */
+    RESULT_WAITS_SINCE = 9,     /* a child's result stays while its parent waits */
+    RETURNED_KEPT_SINCE = 9,    /* undeliverable dead letters have no limit of their own */
+    KEY_GRACE_SINCE = 9,        /* a lower dedup_window_ms does not end the keys of retries */
+    GROUP_START_SINCE = 9,      /* a receive creates no group that would repeat finished jobs */
+    TENANT_CHILD_SINCE = 9,     /* a full tenant's child is stored as a dead letter */
+    LEASE_ERROR_SINCE = 9,      /* a dead letter says that its last lease ended */
 };
 
 #endif
