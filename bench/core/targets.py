@@ -18,7 +18,6 @@ class Target(NamedTuple):
     floor: float | None = None
     goal: float | None = None
     more_is_better: bool = False  # for a figure that is no rate
-    gain_over: str = ""  # the floor is a gain over this release; any other baseline only must not be better
     is_paired: bool = False  # it bounds the median of the ratios of each pair of rounds instead
 
 
@@ -45,9 +44,6 @@ def is_comparable(row: Measured, figure: str, system: str) -> bool:
 
 
 TARGETS = [
-    Target("one node, 4 clients: writes/s", BASELINE, 1.5, gain_over="0.3.0"),
-    Target("JavaScript, concurrency 1: jobs/s", BASELINE, 1.5, gain_over="0.3.0"),
-
     Target("durable writes with leader hints/s", "etcd", goal=3),
     Target("durable writes with leader hints/s", "PostgreSQL", goal=3),
     Target("messages *published*/s", "NATS", goal=1),
@@ -59,33 +55,28 @@ TARGETS = [
     Target("mix: capacity over that of three nodes @ 12 nodes", goal=2.6, more_is_better=True),
     Target("mix: actions/s @ 12 nodes", BASELINE, 0.95, goal=1.2, more_is_better=True, is_paired=True),
     Target("mix: actions/s @ *", BASELINE, 0.95, more_is_better=True, is_paired=True),
-    Target("mix at 800 a second: bytes for an action @ 12 nodes", BASELINE, 0.75, goal=0.5, gain_over="0.7.0"),
-    Target("mix at 800 a second: messages for an action @ 12 nodes", BASELINE, 0.8, goal=0.6, gain_over="0.7.0"),
+    *no_worse("mix at 800 a second: bytes for an action @ 12 nodes",
+              "mix at 800 a second: messages for an action @ 12 nodes"),
     Target("chat message beside *: CPU over that without", floor=1.5),
 
-    Target("4 KiB, object * @ CPU, µs", BASELINE, 0.85, gain_over="0.5.0"),
-    Target("64 KiB, object * @ CPU, µs", BASELINE, 0.7, gain_over="0.5.0"),
-    Target("100 × 200 bytes, object * @ CPU, µs", BASELINE, 0.7, gain_over="0.5.0"),
+    *no_worse("4 KiB, object * @ CPU, µs", "64 KiB, object * @ CPU, µs", "100 × 200 bytes, object * @ CPU, µs"),
     Target("* KiB, object * @ CPU over a string's", goal=1.2),
     Target("log records for a publish, *", floor=1.3, goal=1.05),
-    Target("dated reminder with a key, * @ state bytes", BASELINE, 0.3, gain_over="0.5.0"),
-    Target("dated reminder with a key, * @ CPU, µs", BASELINE, 0.8, gain_over="0.5.0"),
-    *(Target(f"{write} @ {cost}", BASELINE, 1, gain_over="0.5.0")
-      for write in ("dated reminder with a random key", "edit of a reminder's date")
-      for cost in ("CPU, µs", "state bytes")),
+    *no_worse("dated reminder with a key, * @ state bytes", "dated reminder with a key, * @ CPU, µs"),
+    *no_worse(*(f"{write} @ {cost}" for write in ("dated reminder with a random key", "edit of a reminder's date")
+                for cost in ("CPU, µs", "state bytes"))),
     *(Target(f"{request} @ CPU, µs", BASELINE, 1 + NOISE, goal=0.9)
       for request in ("200 bytes, object *", "*, string without a key", "single receive *", "plain reminder",
                       "GET of a reminder", "list of open reminders")),
-    Target("keyed publish on three nodes @ state writers, µs", BASELINE, 0.7, goal=0.5, gain_over="0.6.0"),
-    Target("keyed publish on three nodes @ CPU, µs", BASELINE, 0.85, gain_over="0.6.0"),
+    *no_worse("keyed publish on three nodes @ state writers, µs", "keyed publish on three nodes @ CPU, µs"),
     Target("memory while keys expire, MiB", BASELINE, 1.05),
-    Target("flushes: the most *", BASELINE, 0.3, goal=0.1, gain_over="0.6.0"),
+    *no_worse("flushes: the most *"),
     Target("flushes: state bytes *", BASELINE, 1.2, goal=1),
     Target("memory under load above the baseline's, MiB", floor=96),
     *no_worse("memory when idle, MiB", "200 bytes, object * @ state bytes"),
-    Target("publishes at three times capacity @ timeouts", BASELINE, 0.333, goal=0, gain_over="0.4.0"),
+    *no_worse("publishes at three times capacity @ timeouts"),
     Target("writes at three times capacity @ goodput/s", BASELINE, 0.9),
-    Target("delivery on a slow disk, at a follower: p50, ms", BASELINE, 0.75, gain_over="0.4.0"),
+    *no_worse("delivery on a slow disk, at a follower: p50, ms"),
     Target("delivery on a slow disk, at a follower over the leader", goal=1 + NOISE),
     Target("JSON objects of 200 bytes published with a key/s", "RabbitMQ", goal=3),
     Target("JSON objects * published with a key/s", "NATS", goal=1),
@@ -94,11 +85,9 @@ TARGETS = [
     *(Target("* latency at */s: p99*", peer, goal=0.5) for peer in ("etcd", "PostgreSQL", "RabbitMQ", "synced NATS")),
     Target("* with one slow disk: slower than *", goal=0),
     Target("failover pause with a frozen node, ms", "etcd", goal=0.5),
-    Target("idle node * 256 partitions: % of a core", BASELINE, 0.65, gain_over="0.5.0"),
-    Target("idle node *: % of a core", BASELINE, 0.6, gain_over="0.5.0"),
+    *no_worse("idle node *: % of a core"),
     Target("idle node *: % of a core", "NATS", goal=1),
-    Target("idle node alone*: wake-ups a second", BASELINE, 0.4, gain_over="0.5.0"),
-    Target("idle node of three: wake-ups a second", BASELINE, 0.6, gain_over="0.5.0"),
+    *no_worse("idle node alone*: wake-ups a second", "idle node of three: wake-ups a second"),
     Target("writes, * @ 3x: goodput/s", BASELINE, 0.85),
 
     Target("CPU per write, four workers over one", floor=1.3),
@@ -118,7 +107,7 @@ TARGETS = [
     Target("replace a node: elections", floor=0),
     Target("replace a node: workers' faults for 100 pages sent", floor=1),
     Target("replace a node: time over that in memory", floor=3, goal=1.5),
-    Target("start with the full check: time, s", BASELINE, 0.33, gain_over="0.6.0"),
+    *no_worse("start with the full check: time, s"),
     Target("start with the full check: time over the state's at the disk's rate", goal=1),
     Target("start with the full check: reads for 15 pages", floor=1),
     Target("start after a graceful stop: share of the state file read", floor=0.1),
@@ -126,14 +115,13 @@ TARGETS = [
     Target("drain a backlog: jobs/s", "PostgreSQL", floor=1.2, goal=2),
     *(Target(f"{work}: hot write p50 over alone", floor=5, goal=2)
       for work in ("delete a topic", "replace a node", "backup beside requests")),
-    Target("backup of an idle node: MB/s", BASELINE, floor=3, goal=10, gain_over="0.6.0"),
     *(Target(f"{work}: {figure}", floor=floor, goal=goal) for work in ("firing", "expiry") for figure, floor, goal in (
         ("failed requests", 0, None), ("unready nodes", 0, None), ("new terms", None, 0),
         ("most faults of a state writer during a hot write", 250, 100))),
     Target("firing: time, s", BASELINE, 1.1),
     Target("cold writes/s", BASELINE, 1 - NOISE, goal=1.4),
     Target("cold writes: growth of the file, MB", BASELINE, 1.5),
-    *(Target(f"cold writes: hot write {figure}, ms", BASELINE, 0.5, gain_over="0.7.0") for figure in ("p50", "p99")),
+    *no_worse("cold writes: hot write p??, ms"),
     Target("cold writes: hot write p??, ms", "PostgreSQL", goal=1),
     Target("cold writes/s", "PostgreSQL", goal=1),
     Target("cold writes: reads in flight *", floor=3, more_is_better=True),
@@ -184,7 +172,4 @@ def judge(rows: Sequence[Measured]) -> Iterator[Judged]:
                     continue
                 if target.is_paired and target.over and (ratios := row.ratios(figure, target.over)):
                     own, other = statistics.median(ratios), 1
-                if target.gain_over and not row.versions[BASELINE].startswith(target.gain_over):
-                    yield Judged(figure, no_worse(figure)[0], row, own / other)
-                else:
-                    yield Judged(figure, target, row, own / other)
+                yield Judged(figure, target, row, own / other)

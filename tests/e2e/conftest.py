@@ -23,6 +23,7 @@ import gateway_mode  # noqa: E402
 import harness.node  # noqa: E402
 import http2_mode  # noqa: E402
 import needs  # noqa: E402
+import releases  # noqa: E402
 import simulated_mode  # noqa: E402
 from markers import MARKERS  # noqa: E402
 
@@ -68,6 +69,10 @@ def apply_markers(items, all_collected):
             marked = marked - selected if word.startswith("-") else marked | selected
         for item in marked:
             item.add_marker(marker)
+    for item in items:
+        if item.get_closest_marker("old_releases"):
+            item.add_marker("soak")
+            item.add_marker(pytest.mark.needs("history"))
     for suite in costly_suites.SAMPLES:
         costly_suites.mark(suite, by_suite.get(suite, []), all_collected)
 
@@ -175,6 +180,7 @@ def pytest_runtest_protocol(item):
 def pytest_runtest_setup(item):
     """Runs before the fixtures of the test's class and module, so their nodes get these settings too."""
     random.seed(f"{SEED} {suite_of(item)} {item.name}")
+    releases.available = list(releases.COMMITS) if item.get_closest_marker("old_releases") else [releases.LAST_RELEASE]
     folder = DISK_TMP if item.get_closest_marker("disk") else MEMORY_TMP
     tempfile.tempdir = os.environ["TMPDIR"] = os.getcwd() if simulated_mode.ENABLED else folder
     # One page that the kernel lacks makes background commands smaller, which changes every count of them.

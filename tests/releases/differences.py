@@ -3,7 +3,7 @@ import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 
-KINDS = ("corrected", "reworded", "internals")
+KINDS = ("corrected", "reworded", "internals", "changed")
 
 
 class ListError(Exception):
@@ -11,7 +11,7 @@ class ListError(Exception):
 
 
 def suite_files(tree: Path) -> dict[str, Path]:
-    """Maps each suite to its path below tests/e2e. Since 0.3.0, suites are in a folder for each subject."""
+    """Maps each suite to its path below tests/e2e."""
     folder = tree / "tests/e2e"
     return {path.name.removesuffix("_test.py"): path.relative_to(folder) for path in folder.rglob("*_test.py")}
 
@@ -19,7 +19,6 @@ def suite_files(tree: Path) -> dict[str, Path]:
 @dataclass
 class Difference:
     """An entry of differences.toml. README.md explains the fields."""
-    releases: list[str]
     kind: str
     reason: str
     tests: list[str]
@@ -43,7 +42,7 @@ class Difference:
         path.write_text(text)
 
 
-def read_differences(path: Path, release: str, held: bool) -> list[Difference]:
+def read_differences(path: Path, held: bool) -> list[Difference]:
     try:
         entries = [Difference(**entry) for entry in tomllib.loads(path.read_text()).get("difference", [])]
     except (OSError, TypeError, tomllib.TOMLDecodeError) as error:
@@ -51,4 +50,4 @@ def read_differences(path: Path, release: str, held: bool) -> list[Difference]:
     for entry in entries:
         if entry.kind not in KINDS or not (entry.reason and entry.tests and entry.edits):
             raise ListError(f"{path}: an entry needs a reason, tests, edits, and a kind of {KINDS}: {entry}")
-    return [entry for entry in entries if release in entry.releases and entry.held in (None, held)]
+    return [entry for entry in entries if entry.held in (None, held)]

@@ -1,22 +1,20 @@
-"""A checkout of a release, and pytest sessions on edited copies of it."""
+"""A checkout of the last release, and pytest sessions on edited copies of it."""
 import os
-import re
 import shlex
 import shutil
 import subprocess
 import time
-import tomllib
 from dataclasses import dataclass, field
 from pathlib import Path
 from xml.etree import ElementTree
 
-from differences import Difference, ListError, suite_files
-from releases import COMMITS, ROOT, Fixture, release_binary
+from differences import Difference, suite_files
+from releases import COMMITS, LAST_RELEASE, ROOT, Fixture
 
 HERE = Path(__file__).resolve().parent
-SUITES = tomllib.loads((HERE / "suites.toml").read_text())
-LEFT_OUT: list[str] = " ".join(SUITES["left_out"].values()).split()
-SLOWEST: list[str] = SUITES["slowest"].split()
+# The release's other suites assert more than its manual promises.
+SUITES = ["workers", "clients", "doc_commands", "client_calls"]
+EARLIER_RELEASES = "release_0_"  # in the names of the tests that run one
 # The seed and sizes of the releases' own gates.
 ENVIRONMENT = {"SEED": "1", "CUTS": "15", "BELFRY_LOG_SEGMENT_MIB": "4", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
 # Unless the caller sets them. A busy test machine must cause neither timeouts nor refusals for overload.
@@ -56,29 +54,22 @@ def replace(target: Path, source: Path) -> None:
 
 
 class ReleaseTree:
-    def __init__(self, release: str, binary: Path, work: Path) -> None:
+    def __init__(self, binary: Path, work: Path) -> None:
         self.work, self.checkout = work, work / "trees/checkout"
-        # A clone, not an archive: some tests find earlier releases in the history.
+        # A clone, not an archive: some tests read the history.
         subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", ROOT, self.checkout], check=True)
-        subprocess.run(["git", "-C", self.checkout, "checkout", "--quiet", "--detach", COMMITS[release]], check=True)
-        for earlier in list(COMMITS)[:list(COMMITS).index(release)]:
-            release_binary(earlier)
+        subprocess.run(["git", "-C", self.checkout, "checkout", "--quiet", "--detach", COMMITS[LAST_RELEASE]],
+                       check=True)
 
         # Tests have no network, so they get the third-party programs that today's tools/deps has installed.
         (self.checkout / "tools/deps").write_text(f'#!/bin/sh\nexec {shlex.quote(str(ROOT))}/tools/deps "$@"\n')
         node_modules = Path(subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip())
         self.environment = {**DEFAULTS, **os.environ, **ENVIRONMENT, "BELFRY": str(binary),
                             "BELFRY_FAILURE_LOGS": str(work / "nodes"), "BEANSTALKD_CLIENTS": str(node_modules.parent)}
-        if release == "0.1.0":
-            replace(self.checkout / "tests/e2e/conftest.py", HERE / "conftest_0_1_0.py")
-        if release == "0.2.0":  # today's tools/clients imports the harness from there
-            replace(self.checkout / "tools/lib", ROOT / "tools/lib")
-        elif release != "0.1.0":  # and this module, which their own harness lacks
-            replace(self.checkout / "tools/lib/harness/any_json.py", ROOT / "tools/lib/harness/any_json.py")
         self.files = suite_files(self.checkout)
         self.plugins = ["pytest_timeout", "no:cacheprovider"]
 
-    def hold_upgrade(self, release: str) -> None:
+    def hold_upgrade(self) -> None:
         """From now on all nodes are belfry_hooks, which holds new clusters (tests/hooks/held_upgrade.c)."""
         built, folder = Path(self.environment["BELFRY"]), self.checkout.with_name("held-binaries")
         folder.mkdir()
@@ -88,17 +79,12 @@ class ReleaseTree:
                 (folder / helper.name).symlink_to(helper)
         shutil.copy(HERE / "held_plugin.py", self.checkout)
         self.plugins.append("held_plugin")
-        self.environment |= {"BELFRY": str(folder / built.name), "HELD_RELEASE": release,
-                             "HELD_VERSION": str(Fixture(ROOT / "tests/fixtures" / release).version)}
+        self.environment |= {"BELFRY": str(folder / built.name), "HELD_RELEASE": LAST_RELEASE,
+                             "HELD_VERSION": str(Fixture(ROOT / "tests/fixtures" / LAST_RELEASE).version)}
 
     def pytest_id(self, selector: str) -> str:
         suite, separator, rest = selector.partition("::")
         return f"{self.files.get(suite, suite)}{separator}{rest}"
-
-    def suites(self) -> list[str]:
-        """All that are not left out, the slowest first."""
-        found = self.files.keys() - LEFT_OUT
-        return [suite for suite in dict.fromkeys(SLOWEST + sorted(found)) if suite in found]
 
     def copy(self, name: str, differences: list[Difference], todays: list[str]) -> Path:
         """Returns a copy with these edits, and with today's version of the paths in `todays`."""
@@ -113,17 +99,7 @@ class ReleaseTree:
     def pytest(self, selectors: list[str], *options: str) -> list[str]:
         return [str(ROOT / "tools/lib/testing/isolate"), "-m", "pytest", "--tb=short", "--rootdir=tests/e2e", *options,
                 *(word for plugin in self.plugins for word in ("-p", plugin)), "-m", "not soak and not speed",
-                *(f"--deselect={self.pytest_id(selector)}" for selector in LEFT_OUT if "::" in selector),
-                *(f"tests/e2e/{self.pytest_id(selector)}" for selector in selectors)]
-
-    def collect(self, tree: Path) -> set[str]:
-        """The tests that a whole run of this copy has, with their parameters."""
-        done = subprocess.run(self.pytest(self.suites(), "--collect-only", "--verbosity=-1"), cwd=tree,
-                              env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-        tests = {f"{suite}::{rest}" for suite, rest in re.findall(r"^(?:\w+/)*(\w+)_test\.py::(.+)", done.stdout, re.M)}
-        if done.returncode != 0 or not tests:
-            raise ListError(f"pytest cannot collect the tests of {tree}:\n{(done.stdout + done.stderr)[-2000:]}")
-        return tests
+                "-k", f"not {EARLIER_RELEASES}", *(f"tests/e2e/{self.pytest_id(selector)}" for selector in selectors)]
 
     def run(self, name: str, selectors: list[str], differences: list[Difference], todays: list[str],
             patient: bool = True) -> Result:

@@ -216,7 +216,7 @@ def test_an_import_does_not_guess_who_completed_a_reminder_or_when(node):
     assert imported["completed"] and not imported.keys() & {"completed_at", "completed_by"}
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 def test_a_block_of_an_earlier_release_ends_a_series():
     with contextlib.closing(Node("--partitions", "2", binary=release_binary("0.2.0"))) as node:
         amy, bob = User(node.start()), User(node)

@@ -6,11 +6,9 @@ import shutil
 
 import pytest
 
-from harness import Cluster, Node, wait
-from harness import client as harness_client
-from releases import release_binary
+from harness import Node
 
-pytestmark = pytest.mark.needs("root", "history")
+pytestmark = pytest.mark.needs("root")
 ZONES = "/usr/share/zoneinfo"
 
 
@@ -79,41 +77,6 @@ def test_a_full_feed_keeps_what_is_still_to_come(node):
     feed = node.client().get(url).text
     assert re.findall(r"^SUMMARY:(.*)\r", feed, re.M) == ["yearly", "upcoming", "overdue", *map(str, range(999, 2, -1))]
     assert "\r\nX-WR-CALDESC:Not all reminders fit." in feed
-
-
-@pytest.mark.release
-def test_the_first_release_evaluates_what_this_one_stores(monkeypatch):
-    monkeypatch.setattr(harness_client, "observers", [])  # its responses need not fit this build's OpenAPI description
-    with Cluster(3, "--partitions", "2", start=False) as cluster:
-        old, new = cluster.nodes[0], cluster.nodes[2]
-        for member in cluster.nodes:
-            member.binary = release_binary("0.1.0")
-        cluster.start()
-        token = old.signup("eve").token
-        new.stop()
-        new.binary = None
-        cluster.launch(2)
-        cluster.wait_ready(2)
-
-        def post(recurrence):
-            body = {"title": "x", "due_at": "2130-01-07T08:00:00Z", "time_zone": "Europe/Paris",
-                    "recurrence": recurrence}
-            return new.client(token).post("/v1/reminders", body)
-
-        def finish(reminder):
-            body = {"completed": True, "due_at": reminder["due_at"]}  # safe to repeat
-            return old.client(token).patch("/v1/reminders/" + reminder["id"], body)
-
-        def answered(request):
-            """Leaderships may still move after the restart."""
-            def attempt():
-                response = request()
-                return [response] if response.status < 500 or response.code == "upgrading" else None
-            return wait("the cluster responds", attempt, 60)[0]
-
-        made = answered(lambda: post(holidays(13))).json
-        assert answered(lambda: finish(made)).json["due_at"] == "2130-01-21T08:00:00.000Z"
-        assert answered(lambda: post(holidays(120))).code == "upgrading"
 
 
 def test_the_case_of_a_zone_is_ignored_and_corrected(node):

@@ -461,7 +461,7 @@ def test_search_of_all_chats(garden, amy, ben, cat):
 
 # ---- data of release 0.1.0 ----
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.release
 def test_data_of_release_0_1_0(monkeypatch):
     monkeypatch.setattr("harness.client.observers", [])  # they compare responses with this build's OpenAPI description

@@ -12,7 +12,6 @@ from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 from harness.hooks import advance
 from harness.settings import ROOT
-from releases import release_binary
 
 SMALL, ES256 = ("--partitions", "1", "--workers", "1"), ("--token-algorithm", "ES256")
 P256_ORDER = 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551
@@ -132,22 +131,6 @@ def test_a_new_secret_and_a_backup_cover_the_key(node, tmp_path):
         succeeds("restore", backup, "--data", restored.data, "--key-file", key)
         assert key_set(restored.start(*flags)) == key_set(node)
         assert algorithm(restored.login("ada")) == "ES256"
-
-
-@pytest.mark.needs("history")
-@pytest.mark.release
-def test_the_switch_waits_for_the_upgrade(node):
-    node.binary = release_binary("0.5.0")
-    ada = node.start().signup("ada")
-    wait("the cluster has its version", lambda: node.metric("belfry_upgrade_pending") == 0)
-    operate(node, "upgrade", "hold")
-    node.stop()
-    node.binary = None
-    advance(node.start(*ES256), seconds=61)
-    assert [algorithm(node.login("ada"))] == discovered(node) == ["EdDSA"]
-    operate(node, "upgrade", "finish")
-    await_key(node, 2)
-    assert algorithm(node.login("ada")) == "ES256" and status(node, ada.token) == 200
 
 
 def test_another_algorithm_is_refused():

@@ -14,7 +14,6 @@ from harness import Cluster, Node, free_ports, wait
 from harness.cli import belfry, operate, succeeds
 from harness.client import expect, ok
 from harness.hooks import advance, settle
-from releases import release_binary
 from topics import HOUR_MS, Topic
 from two_sets import FLAGS, TwoSets
 
@@ -615,15 +614,3 @@ def test_a_fork_shares_the_rate_limit_of_publishes():
         wait("a publish is refused", lambda: topic.send("x").status == 429)
         expect(topic.try_fork(parent, topic.children()), 429)
         assert topic.settle("release", parent) == "ok"
-
-
-@pytest.mark.needs("history")
-@pytest.mark.release
-def test_a_fork_is_refused_while_an_upgrade_is_held():
-    with contextlib.closing(Node("--partitions", "1")) as node:
-        current, node.binary = node.binary, release_binary("0.5.0")
-        operate(node.start(), "upgrade", "hold")
-        node.stop()
-        node.binary = current
-        topic = ForkTopic(node.start().signup("ada"))
-        assert expect(topic.try_fork(topic.begin(), []), 503)["code"] == "upgrading"

@@ -8,7 +8,6 @@ from harness.cli import belfry, operate
 from harness.client import expect
 from harness.hooks import advance, settle
 
-from releases import release_binary
 from topics import HOUR_MS, Topic
 
 DEBOUNCED = {"unique_id": "save", "unique_mode": "latest", "delay_ms": 3 * HOUR_MS, "max_delay_ms": 5 * HOUR_MS}
@@ -195,22 +194,3 @@ def test_the_command_line(node, ada):
     schedule(topic, paused=True)
     operate(node, "topics", "trigger-schedule", topic.name, "s")
     assert bodies(topic) == ["report"]
-
-
-@pytest.mark.needs("history")
-@pytest.mark.release
-def test_all_are_refused_while_an_upgrade_is_held():
-    with contextlib.closing(harness.Node("--partitions", "1")) as node:
-        current, node.binary = node.binary, release_binary("0.4.0")
-        operate(node.start(), "upgrade", "hold")
-        node.stop()
-        node.binary = current
-        topic = Topic(node.start().signup("ada"))
-        job, = topic.publish("later", delay_ms=HOUR_MS)
-        schedule(topic)
-        settings = {"every_ms": HOUR_MS, "message": {"body": 1, "max_attempts": 1}}
-        for response in (topic.send(1, max_attempts=1), topic.send(1, **DEBOUNCED),
-                         topic.owner.post(f"{topic.path}/messages/{job}/promote"),
-                         topic.owner.post(topic.path + "/schedules/s/trigger"),
-                         topic.owner.put(topic.path + "/schedules/s", settings)):
-            assert expect(response, 503)["code"] == "upgrading"

@@ -9,7 +9,6 @@ from harness.cli import belfry, operate
 from harness.client import expect
 from harness.hooks import advance, settle
 
-from releases import release_binary
 from topics import HOUR_MS, Topic, waiting
 
 LATEST = {"unique_id": "sync-7", "unique_mode": "latest"}
@@ -303,20 +302,3 @@ def test_the_command_line_has_all_four(node, ada):
     assert topic.settle("extend", running) == "cancelled"
     operate(holder, "topics", "remove", topic.name, running["id"])
     assert topic.settle("extend", running) == "gone"
-
-
-@pytest.mark.needs("history")
-@pytest.mark.release
-def test_beside_release_0_3_0_all_four_are_refused_and_duplicates_still_work():
-    with harness.Cluster(3, "--partitions", "2", start=False) as cluster:
-        cluster.nodes[2].binary = release_binary("0.3.0")
-        cluster.start()
-        topic = Topic(cluster.signup(0, "ada"))
-        job, twin, other = expect(cluster.nodes[2].client(topic.owner.token).post(topic.path + "/messages", {
-            "messages": [{"body": 1, "dedup_id": name} for name in "aab"]}), 201)["ids"]
-        assert job == twin != other
-        for method, path, body in (("POST", "/messages", {"messages": [{"body": 1, **LATEST}]}),
-                                   ("POST", "/messages?outcomes=true", {"messages": [{"body": 1}]}),
-                                   ("DELETE", f"/messages/{job}?interrupt=true", None),
-                                   ("GET", f"/groups/g/jobs/{job}?wait_ms=1", None)):
-            assert expect(topic.owner.request(method, topic.path + path, body), 503)["code"] == "upgrading", path

@@ -13,7 +13,6 @@ from harness.cli import belfry, operate
 from harness.client import expect
 
 from harness.hooks import advance, settle
-from releases import release_binary
 from topics import HOUR_MS, Topic
 
 
@@ -466,27 +465,6 @@ def test_who_may_send_each_request(node, ada, bob):
         assert allowed == [*needs, "read write"], path
     refused = expect(keys["read write"].put(topic.path + "/groups/g", {"dead_letter_topic": Topic(ada).name}), 403)
     assert "topics:write" in refused["detail"]
-
-
-@pytest.mark.needs("history")
-@pytest.mark.release
-def test_beside_release_0_2_0_only_the_consumers_name_is_accepted():
-    with harness.Cluster(3, "--partitions", "2", start=False) as cluster:
-        cluster.nodes[2].binary = release_binary("0.2.0")
-        cluster.start()
-        topic = Topic(cluster.signup(0, "ada"))
-        job, = topic.publish("job")
-        receipt = topic.take(consumer="worker-1")["receipt"]
-        for method, path, body in (
-                ("POST", "/messages", {"messages": [{"body": "x", "unique_id": "u"}]}), ("POST", "/purge", None),
-                ("PATCH", "", {"backoff_jitter_percent": 5}), ("DELETE", f"/messages/{job}?force=true", None),
-                ("PUT", "/groups/g", {}), ("POST", "/groups/g/pause", None),
-                ("POST", "/groups/g/release", {"receipts": [receipt]}),
-                ("POST", "/groups/g/fail", {"receipts": [receipt]}),
-                ("POST", "/groups/g/extend", {"receipts": [receipt], "progress": 1}),
-                ("POST", "/groups/g/ack", {"acks": [{"receipt": receipt, "result": 1}]})):
-            assert expect(topic.owner.request(method, topic.path + path, body), 503)["code"] == "upgrading", path
-        assert topic.settle("ack", {"receipt": receipt}) == "ok"
 
 
 # ---- the command line ----

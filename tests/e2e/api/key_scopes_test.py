@@ -6,10 +6,8 @@ import pytest
 
 from chat_users import Community, User
 from events import Stream
-from harness import Cluster
 from harness.client import expect
 from harness.hooks import settle
-from releases import release_binary
 from shared_fixtures import node_fixture
 from ws import Socket
 
@@ -103,18 +101,3 @@ def test_an_observer_sees_statistics_and_nothing_else(node):
     assert set(allowed("topics:observe:orders")) == of_topic
     assert set(allowed("topics:observe:other")) == set()
     ada.call(422, "POST", "/api-keys", {"name": "key", "scopes": ["channels:observe"]})
-
-
-@pytest.mark.needs("history")
-@pytest.mark.failover
-def test_no_observer_is_created_while_a_node_would_refuse_it():
-    with Cluster(2, "--partitions", "1", "--workers", "1", start=False) as cluster:
-        cluster.nodes[1].binary = release_binary("0.2.0")
-        cluster.start()
-        ada = User(cluster.nodes[0])
-
-        def create(scope):
-            return ada.client.post("/v1/api-keys", {"name": "key", "scopes": [scope]})
-
-        cluster.wait("the scopes of 0.2.0 work", lambda: create("topics:read").status == 201)
-        assert "0.3.0" in expect(create("topics:observe"), 503)["detail"]

@@ -164,7 +164,7 @@ def test_suggestions_follow_renames_departures_and_deletions(node):
     assert suggested(ada) == ["knowne", "Knownz"] and suggested(leaves) == []
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 def test_the_data_of_an_earlier_release_is_indexed():
     with contextlib.closing(Node(*FLAGS, binary=release_binary("0.2.0"))) as node:
         node.start()

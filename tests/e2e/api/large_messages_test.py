@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from harness import Cluster, wait
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 
 pytestmark = pytest.mark.needs("history")
 TOPIC = "/v1/topics/large"
@@ -27,7 +27,7 @@ def test_large_bodies_are_replicated_whole(has_old_node):
     bodies = [[chance.randbytes(size).hex()[:size] for size in SIZES] for _ in range(3)]
     with Cluster(3, "--partitions", "1", "--workers", "2", "--log-segment-mib", "4", start=False) as cluster:
         if has_old_node:
-            cluster.nodes[2].binary = release_binary("0.1.0")
+            cluster.nodes[2].binary = release_binary(LAST_RELEASE)
         cluster.start()
         ada = cluster.signup(0, "ada")
         assert ada.put(TOPIC, {"visibility_ms": 30_000}).status == 201

@@ -4,10 +4,9 @@ import contextlib
 import pytest
 
 from beep import ORIGIN, Beep
-from harness import Cluster, Node, free_ports, wait
+from harness import Node, free_ports, wait
 from harness.cli import operate
 from harness.client import expect
-from releases import release_binary
 
 pytestmark = pytest.mark.release
 
@@ -261,21 +260,3 @@ def test_beep_protects_hidden_channels_too(garden, beep):
     expect(bob.post(f"/v1{server}/roles/{staff}/assignation", {"memberIds": [garden.bob_id]}), 403)
     assert garden.seen_by(garden.ada) == {folder, board}
     assert garden.seen_by(garden.bob) == {folder}
-
-
-# ---- during an upgrade ----
-
-@pytest.mark.needs("history")
-def test_a_new_node_fails_safe_beside_release_0_1_0():
-    release = release_binary("0.1.0")
-    with Cluster(3, "--partitions", "2", start=False) as cluster:
-        for node in cluster.nodes[1:]:
-            node.binary = release
-        cluster.start()
-        garden = Community(cluster.signup(0, "ada"), cluster.signup(0, "bob"))
-        response = garden.create(garden.ada, overrides=[garden.private])
-        assert (response.status, response.code) == (503, "upgrading")
-        assert garden.seen_by(garden.ada) == set()
-        check_folder_with_hidden_channel(garden)
-        check_roles_of_hidden_channel(garden)
-        expect(garden.create(garden.ada, overrides=[]), 201)

@@ -6,7 +6,7 @@ import pytest
 
 from harness import Node, wait
 from harness.client import expect
-from releases import COMMITS, release_binary
+from releases import COMMITS, LAST_RELEASE, release_binary
 from shared_fixtures import node_fixture
 from topics import Topic
 
@@ -72,7 +72,8 @@ def test_raw_headers_in_another_order(ada):
 
 @pytest.mark.release
 @pytest.mark.needs("history")
-@pytest.mark.parametrize("release", sorted(set(COMMITS) - {"0.1.0"}))  # which ignored the key
+@pytest.mark.parametrize("release", [*(pytest.param(release, marks=pytest.mark.old_releases)
+                                       for release in list(COMMITS)[1:-1]), LAST_RELEASE])  # 0.1.0 ignored the key
 def test_a_retry_spans_an_upgrade(release):
     messages = '[{"key": "a", "body": {"b": 1, "a": 2}}]'
     with contextlib.closing(Node("--partitions", "1")) as node:

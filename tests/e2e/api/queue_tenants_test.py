@@ -12,7 +12,6 @@ from harness.client import expect
 from harness.hooks import advance, settle
 
 import sqs
-from releases import release_binary
 from topics import HOUR_MS, Topic
 
 
@@ -335,21 +334,3 @@ def test_the_group_of_a_standard_sqs_message_is_its_tenant():
             client.send_message(QueueUrl=url, MessageBody="x", MessageGroupId=group)
         messages = client.receive_message(QueueUrl=url, MaxNumberOfMessages=10, AttributeNames=["All"])["Messages"]
         assert "".join(message["Attributes"]["MessageGroupId"] for message in messages) == "abaa"
-
-
-@pytest.mark.needs("history")
-def test_beside_release_0_3_0_tenants_wait_for_the_upgrade():
-    with harness.Cluster(3, "--partitions", "2", start=False) as cluster:
-        cluster.nodes[2].binary = release_binary("0.3.0")
-        ports = cluster.add_facade("sqs")
-        cluster.start()
-        topic, message = Topic(cluster.signup(0, "ada"), partitions=2), {"body": "x", "tenant": "a"}
-        for method, path, body in (("POST", "/messages", {"messages": [message]}),
-                                   ("PUT", "/schedules/s", {"every_ms": HOUR_MS, "message": message}),
-                                   ("PUT", "/groups/g", {"tenant_max_in_flight": 1})):
-            problem = expect(topic.owner.request(method, topic.path + path, body), 503)
-            assert problem["code"] == "upgrading" and "needs belfry 0.4.0" in problem["detail"], (path, problem)
-        put_group(topic, max_in_flight=2)
-        client = sqs.client(ports[0], sqs.signing_key(topic.owner), "json")
-        url = client.create_queue(QueueName="q")["QueueUrl"]
-        client.send_message(QueueUrl=url, MessageBody="x", MessageGroupId="a")

@@ -8,19 +8,14 @@ from urllib.parse import quote
 import pytest
 from accounts import administrator
 
-from harness import Cluster, wait
+from harness import wait
 from harness.cli import operate
 from harness.client import expect
-from releases import release_binary
 from shared_fixtures import node_fixture
 from topics import HOUR_MS, Topic
 from ws import Socket
 
 JSON = {"Content-Type": "application/json"}
-
-
-def name_of(user):
-    return user.user["username"]
 
 
 def pages(client, path):
@@ -321,32 +316,6 @@ def test_a_socket_resumes_after_a_message_lists_position(node, ada):
         assert refused["error"]["code"] == "invalid_cursor" and "channels=ID" in refused["error"]["detail"]
         assert socket.ask(type="subscribe", source="events?channels=" + ada.user["id"], after=position)["type"] == "ok"
         assert socket.event()["data"]["text"] == "after"
-
-
-@pytest.mark.needs("history")
-@pytest.mark.release
-def test_beside_release_0_1_0_old_requests_work_and_new_ones_wait():
-    with Cluster(3, "--partitions", "2", start=False) as cluster:
-        cluster.nodes[2].binary = release_binary("0.1.0")
-        cluster.start()
-        ada = cluster.signup(0, "ada")
-        topic, old = Topic(ada), cluster.at(2, ada)
-        expect(ada.put(topic.path, {**topic.get(), "max_attempts": 5}), 200)
-        wait("the key is heeded", lambda: topic.send("job", key="k").status == 201)
-        assert topic.publish("job", key="k") == topic.publish("job", key="k")
-        delayed, = topic.publish("later", delay_ms=HOUR_MS)
-        topic.settle("nack", topic.take())
-        message = topic.take()
-        for response in (topic.send({}), ada.put(topic.path, {"backoff_ms": 1}),
-                         ada.put(topic.path, {"owner": name_of(cluster.signup(0, "bob"))}),
-                         ada.delete(f"{topic.path}/messages/{delayed}"),
-                         ada.post(topic.path + "/groups/g/nack", {"receipts": [message["receipt"]], "reason": "x"})):
-            assert (response.status, response.code) == (503, "upgrading")
-        assert old.post(topic.path + "/groups/g/ack", {"receipts": [message["receipt"]]}).json == {"results": ["ok"]}
-        for rest, members in (("", ("messages", "delayed", "duplicates")), ("/groups/g", ("acked", "redelivered"))):
-            seen, expected = expect(old.get(topic.path + rest), 200), topic.get(rest)
-            assert [seen[member] for member in members] == [expected[member] for member in members]
-        assert topic.get()["messages"] == 1
 
 
 @pytest.mark.parametrize("name, shown", [("nobody", "nobody"), ('["ada"]', '["ada"]'), ("語" * 50, "語" * 42 + "...")],

@@ -6,9 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from harness import Cluster, wait
+from harness import wait
 from harness.client import expect
-from releases import release_binary
 from shared_fixtures import node_fixture
 
 HOUR_MS = 3_600_000
@@ -185,13 +184,3 @@ def test_a_refused_request_acknowledges_nothing(node, ada):
         assert (error["pointer"], error["code"]) == ("/ack", code)
     expect(topic.request(node.signup(f"user{next(numbers)}"), ack=[held]), 403)
     assert topic.counts() == (0, 1)
-
-
-@pytest.mark.needs("history")
-@pytest.mark.release
-def test_beside_release_0_1_0_it_is_refused():
-    with Cluster(3, "--partitions", "2", start=False) as cluster:
-        cluster.nodes[2].binary = release_binary("0.1.0")
-        cluster.start()
-        response = cluster.signup(0, "ada").post("/v1/topics/any/groups/g/receive", {"ack": ["1-1-1-400-0"]})
-        assert (response.status, response.code) == (503, "upgrading")

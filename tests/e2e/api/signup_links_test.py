@@ -95,7 +95,7 @@ def test_the_sign_up_lasts_a_week_unless_an_expiry_is_given(node, fields, days):
     assert datetime.fromisoformat(made["expires_at"]) - datetime.fromisoformat(made["created_at"]) == timedelta(days)
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 def test_the_upgrade_widens_no_invitation_and_no_override():
     with contextlib.closing(Node("--partitions", "1")) as node:
         current, node.binary = node.binary, release_binary("0.3.0")

@@ -1,15 +1,12 @@
 """An application's own claims in access tokens: who sets them, and what a backend reads."""
-import contextlib
 import json
 
 import jwt
 import pytest
 
 from accounts import administrator, login
-from harness import Node
-from harness.cli import fails, operate
+from harness.cli import operate
 from harness.client import expect
-from harness.hooks import settle
 from shared_fixtures import node_fixture
 
 PARTY = "p" * 255  # the longest issuer and audience
@@ -85,15 +82,3 @@ def test_the_longest_token_works_and_fits_a_cookie(node, root):
     expect(dan.get("/v1/users/me"), 200)
     expect(root.put("/v1/users/dan/email", {"email": "other@example.org"}), 204)
     assert verified(node, node.login("dan", "U*U").token)["email_verified"] is False
-
-
-def test_nothing_is_new_while_an_upgrade_is_held():
-    with contextlib.closing(Node("--partitions", "1", "--workers", "1")) as node:
-        node.prefix = ["env", "HELD_VERSION=4"]
-        settle(node.start())
-        root = administrator(node)
-        claims = jwt.decode(root.token, options={"verify_signature": False})
-        assert "email_verified" not in claims
-        expect(root.put(f"/v1/accounts/{claims['sub']}/claims", {"claims": {}}), 503)
-        expect(root.post("/v1/api-keys", {"name": "key", "scopes": ["claims:write"]}), 503)
-        assert "0.5.0" in fails("import", "users", "-", "--data", node.data, input="id,username\n1,ada")

@@ -8,12 +8,11 @@ import subprocess
 import jwt
 import pytest
 
-from harness import Cluster, Node, wait
+from harness import Node, wait
 from harness.cli import belfry, succeeds
 from harness.client import expect
 from harness.hooks import advance
 from harness.settings import ROOT
-from releases import release_binary
 from shared_fixtures import node_fixture
 
 SMALL = "--partitions", "1", "--workers", "1"
@@ -204,21 +203,3 @@ def test_a_new_issuer_signs_nobody_out_and_discovery_follows():
 def test_a_bad_claim_is_refused(flag, value):
     done = belfry("serve", "--check-config", flag, value)
     assert done.returncode != 0 and f"{flag}: '{value}' is not one name or URL" in done.stdout + done.stderr
-
-
-@pytest.mark.needs("history")
-@pytest.mark.failover
-def test_nothing_new_is_used_while_a_node_of_0_2_0_is_a_member():
-    with Cluster(2, *SMALL, start=False) as cluster:
-        new, old = cluster.nodes
-        new.flags += ["--token-issuer", ISSUER]
-        old.binary = release_binary("0.2.0")
-        cluster.start()
-        ada = new.signup("ada")
-        cluster.wait("the keys of 0.2.0 work", lambda: ada.post("/v1/api-keys", {"name": "key"}).status == 201)
-        succeeds("admin", "--data", new.data, "ada")
-        ada = new.client(refresh(new, ada.refresh_token)["access_token"])
-        expect(old.client(ada.token).get("/v1/users/me"), 200)
-        for response in (ada.post("/v1/api-keys", {"name": "key", "scopes": ["accounts:read"]}),
-                         ada.put("/v1/cluster/event-route", {"topic": "events"})):
-            assert "0.3.0" in expect(response, 503)["detail"]

@@ -17,7 +17,6 @@ from harness.hooks import advance, now_ms, settle
 from harness.node import Node
 from harness.runs import faults_in_log
 from http2 import Connection
-from releases import release_binary
 
 pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 NO_ALARM = ("--disable-operations", "events.resume_follow_ups,consistency.repair")  # both deliver follow-ups
@@ -300,21 +299,3 @@ def test_an_undeclared_procedure_succeeds_but_fails_its_test(monkeypatch):
         settle(node)
         fault, = faults_in_log(node.log_text().encode())
         assert "sign_up writes to partitions" in fault
-
-
-@pytest.mark.release
-@pytest.mark.needs("history")
-def test_a_disconnect_interrupts_nothing_while_an_upgrade_is_held():
-    with contextlib.closing(Node("--partitions", "2", binary=release_binary("0.4.0"))) as node:
-        cutter = Cutter(node)
-        token = administrator(node.start()).token
-        key = ok(node.signup("ada").post("/v1/api-keys", {"name": "key"}))["key"]
-        ok(node.client(token).post("/v1/cluster/upgrade/hold"))
-        node.stop()
-        node.binary = None
-        settle(node.start())
-        assert cutter.cut(node.client(token), "PATCH", "/v1/users/ada", {"disabled": True}, after=2)
-        assert audit_lines(node)[-1]["action"] == "account_disabled"
-        node.stop()
-        node.binary = release_binary("0.4.0")
-        expect(node.start().client(key).get("/v1/reminders"), 401)

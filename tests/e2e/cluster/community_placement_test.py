@@ -10,6 +10,7 @@ from harness.client import expect
 from harness.hooks import settle
 from harness.records import partition_of
 from releases import release_binary
+from upgrading import upgrade_at_once
 
 FLAGS = "--partitions", "3"
 MANY = 60  # they miss one of three partitions with a chance of 1 in 10^10
@@ -40,17 +41,17 @@ def test_one_creator_uses_all_partitions():
         assert administrator(node).items("/v1/cluster/spaces") == []
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.release
 def test_a_retry_across_the_upgrade():
     with Cluster(3, *FLAGS, start=False) as cluster:
-        cluster.nodes[2].binary = release_binary("0.2.0")
+        for node in cluster.nodes:
+            node.binary = release_binary("0.2.0")
         cluster.start()
         amy = User(cluster.nodes[0])
         before = [made(amy, f"key {n}") for n in range(10)]
         assert set(map(partition_of, before)) == {partition_of(amy.id)}
-        cluster.stop(2)
-        cluster.nodes[2].binary = None
-        cluster.start()
+        upgrade_at_once(cluster)
+        amy.sign_in(cluster.nodes[0])
         wait("communities spread", lambda: partition_of(made(amy)) != partition_of(amy.id))
         assert [made(amy, f"key {n}") for n in range(10)] == before

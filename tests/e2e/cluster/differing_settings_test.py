@@ -9,7 +9,6 @@ from cluster import Cluster
 from harness import wait
 from harness.cli import operate
 from harness.settings import ROOT
-from releases import release_binary
 
 
 def view(node):
@@ -58,15 +57,6 @@ def test_a_node_with_other_rules_is_named_and_stays_ready(tmp_path):
         cluster.start()
         wait_for(cluster, 0, [[], [], []])
         assert "differ" not in operate(first, "nodes")
-
-
-@pytest.mark.needs("history")
-def test_the_settings_of_an_earlier_release_are_unknown():
-    with Cluster(3, "--partitions", "1", start=False) as cluster:
-        cluster.nodes[2].binary = str(release_binary("0.5.0"))
-        cluster.nodes[2].flags += ["--signup", "closed"]
-        cluster.start()
-        wait_for(cluster, 0, [[], [], None])
 
 
 def test_a_hold_is_shown_until_it_is_finished(node):

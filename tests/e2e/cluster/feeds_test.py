@@ -17,7 +17,7 @@ from harness.gateway import GatewayCluster, GatewayNode
 from harness.hooks import settle
 from harness.ports import free_ports
 from harness.records import partition_of
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 from ws import Socket
 
 pytestmark = pytest.mark.needs("simulation")
@@ -681,35 +681,12 @@ def test_a_new_term_means_a_scan(stack):
 
 
 @pytest.mark.needs("history")
-@pytest.mark.parametrize("order", ((0, 1), (1, 0)), ids=("leader first", "subscriber first"))
-def test_beside_the_last_release_listeners_scan(stack, order):
-    cluster = stack.enter_context(Cluster(2, *FLAGS, start=False))
-    storage, gateway = cluster.nodes
-    gateway.flags += ["--gateway"]
-    storage.binary = gateway.binary = release_binary("0.7.0")
-    cluster.start()
-    wait("the gateway holds no data", lambda: gateway.metric("belfry_partitions_held") == 0)
-    ada, listeners = User(storage), []
-    channel = Community(ada).general
-    for upgraded in order:
-        cluster.stop(upgraded)
-        cluster.nodes[upgraded].binary = None
-        cluster.launch(upgraded)
-        cluster.wait_ready()
-        ada.client = storage.client(ada.client.token)
-        if cluster.nodes[upgraded] is gateway or not listeners:
-            listeners = [Listener(stack, gateway, ada, [channel]) for _ in range(LISTENERS)]
-        warm_up(ada, [channel], listeners)
-        assert is_fed(gateway, ada, channel, listeners) == (upgraded == order[-1])
-
-
-@pytest.mark.needs("history")
 @pytest.mark.parametrize("old", (0, 1), ids=("old leader", "old subscriber"))
 def test_beside_the_last_release_each_reader_gets_their_own_view(stack, old):
     cluster = stack.enter_context(Cluster(2, *FLAGS, start=False))
     storage, gateway = cluster.nodes
     gateway.flags += ["--gateway"]
-    storage.binary = gateway.binary = release_binary("0.7.0")
+    storage.binary = gateway.binary = release_binary(LAST_RELEASE)
     cluster.start()
     wait("the gateway holds no data", lambda: gateway.metric("belfry_partitions_held") == 0)
     cluster.stop(1 - old)
@@ -733,7 +710,7 @@ def test_beside_the_last_release_each_reader_gets_their_own_view(stack, old):
     bob.react(message, "x")
     assert "reactions" not in listener.next()[1]
     block(eve, bob, "DELETE")
-    wait("the unblock holds, which is later at command version 7", lambda: "blocked" in eve.texts(channel))
+    wait("the unblock holds", lambda: "blocked" in eve.texts(channel))
     bob.say(channel, "unblocked")
     assert listener.texts(1) == ["unblocked"]
 

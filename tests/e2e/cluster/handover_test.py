@@ -16,9 +16,8 @@ from harness import Cluster, wait
 from harness.cli import operate
 from harness.hooks import settle
 from harness.records import partition_of
-from releases import release_binary
 
-pytestmark = pytest.mark.needs("history")
+pytestmark = pytest.mark.needs("time")
 numbers = itertools.count()
 
 
@@ -125,13 +124,11 @@ class Site:
 
 
 @contextlib.contextmanager
-def started(count=3, policy="least_connections", old=0):
+def started(count=3, policy="least_connections"):
     flags = ("--workers", "1", "--partitions", "2", "--balance", policy)
     with ThreadPoolExecutor(100) as pool, Cluster(count, *flags, start=False) as cluster:
         for node in cluster.nodes:
             node.prefix = ["env", f"HOLD={node.dir}", f"STALL_STATE={node.dir}/writer", "BELFRY_QUEUE_TARGET_MS=60000"]
-        for node in cluster.nodes[count - old:]:
-            node.binary, node.prefix = release_binary("0.2.0"), []
         cluster.start()
         yield Site(cluster, pool)
 
@@ -306,13 +303,6 @@ def test_a_reply_for_the_node_before_its_restart_reaches_no_other_user():
             searches = [site.search(other) for _ in range(4)]
             wait("both peers have them", lambda: at_peers(site.entry, "outstanding") == 0)
         assert [texts(search.result()) for search in searches] == [[other.text]] * 4
-
-
-def test_a_peer_of_the_last_release_gets_nothing():
-    with started(old=1) as site, site.busy():
-        assert {site.search().result().headers["X-Belfry-Node"] for _ in range(4)} == {id_of(site.peers[0])}
-        assert len(by_node(site.entry, "sent_total")) == 2
-        assert texts(site.begin(site.user, site.user.search, site.peers[1]).result()) == [site.user.text]
 
 
 @pytest.mark.soak

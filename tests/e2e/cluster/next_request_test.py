@@ -1,5 +1,4 @@
 """After a 2xx, the caller's next request sees its effect, at any node."""
-import contextlib
 import hashlib
 import itertools
 import uuid
@@ -8,12 +7,10 @@ import pytest
 
 import sqs
 from beanstalk_connection import Beanstalk
-from harness import Cluster, Node, wait
-from harness.cli import operate
+from harness import Cluster, wait
 from harness.client import expect, ok
 from harness.hooks import settle
 from milliseconds import back_to_back
-from releases import release_binary
 from two_sets import FLAGS, PARTITIONS, TwoSets, served
 
 ROUNDS = 6
@@ -134,27 +131,3 @@ def test_a_block_succeeds_while_the_other_users_partition_is_down():
         cluster.start()
         wait("the other user's request is gone",
              lambda: served(sets.node, bob.token, "GET", "/v1/friends").json["items"] == [])
-
-
-@pytest.mark.needs("history")
-def test_no_change_overtakes_one_from_before_the_upgrade(tmp_path):
-    with contextlib.closing(Node("--partitions", "1", "--limits", "off")) as node:
-        fault = tmp_path / "fault"  # stops the relay: tests/hooks/failing_work.c
-        current, node.binary = node.binary, release_binary("0.7.0")
-        operate(node.start(), "upgrade", "hold")
-        token = node.signup("ada").token
-        node.signup("bob")
-        node.stop()
-        fault.touch()
-        node.binary, node.prefix = current, ["env", f"FAILING_WORK={fault}"]
-        ada = node.start().client(token)
-        ok(ada.put("/v1/friends/bob"))
-        operate(node, "upgrade", "finish", "--yes")
-        wait("the upgrade is finished", lambda: not node.metric("belfry_upgrade_pending"))
-        ok(ada.put("/v1/users/bob/block"))
-        fault.unlink()
-        settle(node)
-        assert contacts(ada) == {"bob": "blocked"}
-        fault.touch()
-        ok(ada.delete("/v1/users/bob/block"))
-        assert contacts(ada) == {}

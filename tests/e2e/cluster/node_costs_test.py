@@ -1,17 +1,15 @@
 """What a node spends on tokens, statuses and mentions does not grow with its workers, the partitions or strangers."""
 import contextlib
-import json
 
 import pytest
 
 from chat_users import Community, User
-from harness import Node, free_ports, wait
-from harness.cli import belfry, operate
+from harness import Node, wait
+from harness.cli import belfry
 from harness.gateway import GatewayNode
 from harness.hooks import advance, settle
 from harness.records import partition_of
 from push_device import FLAGS, Device
-from releases import release_binary
 
 LEADER = "https://n1.example.org"
 
@@ -31,18 +29,6 @@ def test_a_status_lists_only_the_partitions_of_its_sender(gateway):
         return (metrics.value("belfry_peer_sent_bytes_total", type="status")
                 / metrics.value("belfry_peer_sent_messages_total", type="status"))
     assert status_bytes(gateway) < 16 * 24 < status_bytes(gateway.storage)
-
-
-@pytest.mark.real_time("that release reads its memory from /proc")
-@pytest.mark.needs("history")
-def test_an_earlier_release_gets_a_status_that_it_can_read():
-    old = Node("--workers", "1", "--partitions", "4", binary=release_binary("0.4.0"))
-    old.peer_listen = f"127.0.0.1:{free_ports(1)[0]}"
-    with contextlib.closing(old), contextlib.closing(GatewayNode("--workers", "1", shared_storage=old.start())) as new:
-        new.start()
-        for node in (old, new):
-            wait("it has both statuses", lambda: [True, True] == [
-                one.get("memory_bytes", 0) > 0 for one in json.loads(operate(node, "nodes", "-o", "json"))["nodes"]], 5)
 
 
 def test_a_read_names_the_leader_of_its_subject_only(gateway):

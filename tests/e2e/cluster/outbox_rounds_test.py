@@ -6,7 +6,7 @@ import pytest
 
 from chat_users import Community, User
 from events import Stream
-from harness import Cluster, Node
+from harness import Cluster
 from harness.hooks import settle
 from harness.records import partition_of
 from rig.simulation import world
@@ -104,16 +104,3 @@ def test_a_silent_target_delays_no_other_and_then_gets_all_in_order(stack):
         assert [stream.next().data["name"] for _ in names] == names
     settle(cluster)
     assert entries(node, op="deliver") - before == len(names) * len(streams) + 2 * len(late)
-
-
-def test_a_held_upgrade_erases_with_the_old_command(stack):
-    node = stack.enter_context(contextlib.closing(Node(*FLAGS, "--partitions", "4")))
-    node.prefix = ["env", "HELD_VERSION=4"]
-    owner, *members = one_in_each(node.start(), 4).values()
-    community = Community(owner, *members)
-    settle(node)
-    streams, before = [listen(stack, node, member) for member in members], entries(node, op="delivered")
-    owner.say(community.general, "@everyone")
-    assert all(stream.next().name == "message.mentioned" for stream in streams)
-    settle(node)
-    assert (entries(node, op="delivered") - before, entries(node, op="erase_outbox")) == (3, 0)

@@ -12,7 +12,7 @@ from harness.cli import operate
 from harness.cluster import Cluster
 from harness.gateway import GatewayNode
 from harness.hooks import settle
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 
 PARTITIONS = 8
 FLAGS = "--workers", "1", "--partitions", str(PARTITIONS)
@@ -264,7 +264,7 @@ def test_beside_the_last_release():
         """The old release cannot settle, and Bob's blocks may still be ending his assignments."""
         return {path: outline(node, ada if path.startswith("reminders") else bob, path) for path in STABLE}
 
-    with contextlib.closing(GatewayNode(*FLAGS, binary=release_binary("0.4.0"))) as old:
+    with contextlib.closing(GatewayNode(*FLAGS, binary=release_binary(LAST_RELEASE))) as old:
         storage = old.start().storage
         ada, bob = populate(storage)
         wait("the blocks are in effect", lambda: len(items(storage, bob, "friends?state=blocked")) == 2)

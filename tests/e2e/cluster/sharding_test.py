@@ -10,6 +10,7 @@ from comparisons import assert_never_differed, wait_compared
 from harness import Cluster as BaseCluster, client as harness_client, wait
 from harness.cli import belfry, operate
 from releases import release_binary
+from upgrading import upgrade_at_once
 
 pytestmark = pytest.mark.needs("time")
 PARTITIONS = 4
@@ -167,7 +168,7 @@ def test_a_new_disk_is_not_ready_before_the_spare_has_taken_its_place():
         assert [len(members.intersection(partition["voters"])) for partition in view["partitions"][1:]] == [3] * 4
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.release
 def test_an_upgraded_cluster_keeps_all_copies_until_an_administrator_changes_that(monkeypatch):
     release = release_binary("0.1.0")
@@ -177,18 +178,7 @@ def test_an_upgraded_cluster_keeps_all_copies_until_an_administrator_changes_tha
             node.binary = release
         cluster.start()
         data = Data(cluster)
-        cluster.stop_all()
-        for node in cluster.nodes[:5]:
-            node.binary = None
-            node.flags += ["--copies", "3", "--replace-after-s", "3600"]
-        cluster.start()
-        refused = belfry("copies", "3", "--data", cluster.nodes[0].data)
-        assert refused.returncode == 1 and "on all nodes" in refused.stderr
-
-        cluster.stop(5)
-        cluster.nodes[5].binary = None
-        cluster.start()
-        cluster.wait_upgraded()
+        upgrade_at_once(cluster, "--copies", "3", "--replace-after-s", "3600")
         assert "run belfry copies 3" in cluster.wait(
             "the flag is reported", lambda: next(cluster.logged("--copies is ignored", 0), None))[1]
         assert cluster.operate(0, "copies").startswith("copies = all:")

@@ -18,7 +18,7 @@ from harness import Cluster, free_ports, wait
 from harness.bulk import post_all
 from harness.gateway import GatewayNode
 from harness.hooks import advance
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 from sqs import Request, Signer, signing_key
 from ws import Socket
 
@@ -313,7 +313,7 @@ def test_an_idle_listener_gets_a_fresh_position_without_the_strangers_rows(gatew
 # ---- failovers and upgrades ----
 
 @pytest.mark.failover
-@pytest.mark.parametrize("release", (None, pytest.param("0.4.0", marks=pytest.mark.needs("history"))))
+@pytest.mark.parametrize("release", (None, pytest.param(LAST_RELEASE, marks=pytest.mark.needs("history"))))
 def test_nothing_is_lost_or_left_waiting_while_the_leaders_change(stack, release):
     """Each data node is killed in turn. With a release, it comes back upgraded."""
     def work():

@@ -9,11 +9,8 @@ from datetime import datetime, timedelta, timezone
 import pytest
 
 from console_users import User
-from harness import Cluster
-from harness import client as harness_client
 from harness.browser import Browser
 from offline_tabs import OfflineTab
-from releases import release_binary
 from shared_fixtures import closing_fixture, node_fixture
 from slow_link import CUT_ERRORS, SlowLink
 
@@ -308,38 +305,6 @@ def test_custom_repeats_are_stored_and_predicted_as_the_server_has_them(tab, ada
     page.fill(count="5")
     page.push("Save")
     ada.until(path, lambda found: found["recurrence"] == "RRULE:FREQ=DAILY;COUNT=5\nEXDATE;VALUE=DATE:20990107")
-
-
-@pytest.mark.soak
-@pytest.mark.needs("history")
-def test_the_console_writes_while_a_node_has_an_earlier_release(browser, link, monkeypatch):
-    monkeypatch.setattr(harness_client, "observers", [])  # its responses need not fit this build's OpenAPI description
-    with Cluster(3, "--partitions", "1", start=False) as cluster:
-        old, _, new = cluster.nodes
-        for member in cluster.nodes:
-            member.binary = release_binary("0.3.0")
-        cluster.start()
-        ada = User(old, "ada")
-        chat = ada.chat(ada)
-        ada.write(chat, "first")
-        new.stop()
-        new.binary = None
-        cluster.launch(2)
-        cluster.wait_ready(2)
-        link.target = new.port
-        link.cut()  # the browser may still have a connection to the suite's node
-        link.mend()
-        with contextlib.closing(OfflineTab(browser, ada, link)) as page:
-            for member in (new, old):
-                link.target = member.port
-                link.cut()
-                link.mend()
-                page.module("reminder_writes", f"module.createReminder({{title: 'tea', due_at: '{FAR}'}})")
-                page.go("talks/" + chat)
-                page.has(".message", "first")
-                page.send("hello")
-                assert page.flush() == []
-        assert [len(ada.call("GET", path)["items"]) for path in ("/reminders", f"/channels/{chat}/messages")] == [2, 3]
 
 
 @pytest.mark.soak

@@ -555,7 +555,7 @@ def test_a_task_that_resembles_a_reminder_is_skipped_or_named(console, ada):
     assert console.store(ada, text, addsSimilar=True)["stored"] == 0
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 def test_what_0_7_0_has_imported_does_not_arrive_twice(console, ada, tmp_path):
     alarmed = [row for n, (date, rows, *_) in enumerate(TODOIST_ALARMS) for row in (task(f"alarm {n}", date), *rows)]
     foreign = [task(f"day {n}", text, DATE_LANG=language) for n, (text, language, _) in enumerate(OTHER_LANGUAGES)]

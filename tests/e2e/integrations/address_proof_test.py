@@ -298,18 +298,6 @@ def test_each_step_at_another_of_three_nodes(site):
         assert login(third, "squatted@example.org").status == 401
 
 
-@pytest.mark.needs("time")
-def test_a_held_upgrade():
-    with site_with(*STRICT, held_version=7) as site:
-        name, account = made_by_administrator(site)
-        token = link_to(site, name)
-        assert needs_proof(confirm(site, token)) and confirm(site, token, new=NEW).code == "upgrading"
-        other, _ = site.user()
-        ok(confirm(site, link_to(site, other), password=PASSWORD))
-        site.finish_upgrade()
-        assert confirm(site, token, new=NEW).code == "forbidden"  # no version before 8 records a sign-in
-
-
 @pytest.mark.parametrize("proof", ["session", "password", "newPassword"])
 def test_beeps_route(site, proof):
     name, beep = next(site.names), Beep(site.beep)

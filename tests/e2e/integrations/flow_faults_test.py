@@ -12,9 +12,7 @@ from clients_support import CLIENTS, App, Reply, problem
 from driven_workers import Proxy
 from forks import ForkTopic
 from harness import Cluster, Node, wait
-from harness.cli import operate
 from harness.client import ok
-from releases import release_binary
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("node", "time")]
 FLAGS = ("--partitions", "2", "--limits", "off", "--defaults", "0.7")
@@ -269,26 +267,6 @@ def test_a_stop_repeats_a_fork_through_a_short_rate_limit(ada, proxy, workers, c
     proxy.rule = stop_and_refuse
     job, = topic.publish([batch(ForkTopic(ada), "a")])
     assert program.wait(30) == 0 and topic.state({"id": job})["step"] == 1
-
-
-@pytest.mark.needs("history")
-@pytest.mark.parametrize("is_held", [False, True], ids=["0.6.0", "held"])
-def test_before_version_7_a_lost_result_takes_no_other_with_it(tmp_path, is_held):
-    with contextlib.closing(Node(*FLAGS[:4])) as node:
-        current, node.binary = node.binary, release_binary("0.6.0")
-        operate(node.start(), "upgrade", "hold")
-        if is_held:
-            node.stop()
-            node.binary = current
-            node.start(*FLAGS[4:])
-        ada = key_at(node)
-        for client in CLIENTS:
-            (tmp_path / client).mkdir()
-            with Workers(tmp_path / client) as workers:
-                topic = ForkTopic(ada, max_attempts=1)
-                job, = topic.publish([batch(topic, "a", "large", "refused", "b")])
-                workers.start(client, topic, slots=4)
-                assert workers.finish(topic, [job])[job, 1] == "a,None,None,b"
 
 
 @pytest.mark.failover

@@ -12,7 +12,7 @@ from mock_directory import SEARCHER, SEARCHER_PASSWORD, MockDirectory
 from releases import release_binary
 from slapd import GROUPS, PEOPLE, TOP, Slapd, sign_in, try_sign_in
 
-pytestmark = pytest.mark.needs("history", "root", "slapd")
+pytestmark = pytest.mark.needs("root", "slapd")
 
 
 @pytest.fixture(scope="module")
@@ -61,6 +61,7 @@ def test_the_account_gets_the_mail_attribute(node, slapd):
     assert me["email"] == "ada@example.org"
 
 
+@pytest.mark.old_releases
 @pytest.mark.release
 def test_accounts_of_release_0_1_0_keep_working(node, slapd):
     old_base = "OU=People, " + TOP
@@ -107,6 +108,7 @@ def change_scheme_and_port(data, release):
         assert {login: sign_in(node, login)["id"] for login in ids} == ids
 
 
+@pytest.mark.old_releases
 @pytest.mark.release
 def test_accounts_of_release_0_1_0_follow_the_default_ports(tmp_path):
     """Those ports are in a network namespace of the test's own."""

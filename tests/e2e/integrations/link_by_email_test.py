@@ -245,13 +245,11 @@ def test_eight_first_sign_ins_at_three_nodes(site):
         assert len(root.items("/v1/users")) == 3
 
 
-def test_a_held_upgrade_and_then_a_closed_sign_up():
-    with claim_site(flags=FLAGS, held_version=6) as site:
+def test_a_closed_sign_up():
+    with claim_site(flags=FLAGS) as site:
         name, user = verified(site)
-        refused(press(site, name), 503, "upgrading")
-        ok(press(site, "newcomer"))
-        site.node.flags += ("--signup", "closed", "--require-verified-email")
-        site.finish_upgrade()
+        site.node.stop()
+        site.node.start("--signup", "closed", "--require-verified-email")
         session = ok(press(site, name))
         assert session["user"]["id"] == user.user["id"]
         ok(site.node.client(session["access_token"]).get("/v1/reminders"))

@@ -9,12 +9,10 @@ import pytest
 
 from clients_support import App
 from driven_workers import KINDS, Process, Proxy
-from harness import Cluster, Node, wait
-from harness.cli import operate
+from harness import Cluster, wait
 from harness.client import ok
-from releases import release_binary
 
-pytestmark = [pytest.mark.release, pytest.mark.needs("node", "history")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("node")]
 TOPIC, BATCH = "/v1/topics/jobs", 5
 
 
@@ -92,27 +90,3 @@ def test_no_job_dies_or_repeats_in_six_node_failures(tmp_path, partitions):
             fleet.check_each_ran_once()
             print(f"{len(fleet.names)} jobs, {len(fleet.cut_jobs)} in cut responses")
             assert fleet.cut_jobs
-
-
-def test_workers_run_through_a_held_upgrade_from_0_5_0(tmp_path):
-    with contextlib.closing(Node("--partitions", "2", "--workers", "1", binary=release_binary("0.5.0"))) as node:
-        with Fleet(tmp_path, [node.start()], 2) as fleet:
-            fleet.start_workers()
-            fleet.publish(20)
-            fleet.check_each_ran_once()
-            assert [worker.events("error") for worker in fleet.workers] == [[]] * len(KINDS)
-            operate(node, "upgrade", "hold")
-            node.stop()
-            node.binary = None
-            node.start()
-
-            def retry_repeats(group):
-                first, second = (fleet.call("POST", f"/groups/{group}/receive", {"receive_id": "a", "retry": retry})
-                                 for retry in (False, True))
-                return first == second
-            fleet.publish(20)
-            fleet.check_each_ran_once()
-            assert not retry_repeats("held")
-            operate(node, "upgrade", "finish", "--yes")
-            wait("it is upgraded", lambda: node.metric("belfry_upgrade_pending") == 0)
-            assert retry_repeats("finished")

@@ -9,13 +9,12 @@ import pytest
 
 from clients_support import App, Reply
 from driven_workers import KINDS, Process, Scene
-from harness import Node, settings, wait
+from harness import settings, wait
 from harness.client import ok
 from harness.hooks import advance
-from releases import release_binary
 from shared_fixtures import node_fixture
 
-pytestmark = [pytest.mark.release, pytest.mark.needs("node", "history")]
+pytestmark = [pytest.mark.release, pytest.mark.needs("node")]
 SMALL = ("--partitions", "1", "--workers", "1")
 PAGE = {"Content-Type": "text/html"}
 numbers = itertools.count()
@@ -34,20 +33,6 @@ def key(node):
 @pytest.fixture(scope="module")
 def app(tmp_path_factory):
     return App.from_sources(tmp_path_factory.mktemp("workers"))
-
-
-@pytest.fixture(scope="module")
-def old_app(tmp_path_factory):
-    return App.from_sources(tmp_path_factory.mktemp("old_workers"), release="0.2.0")
-
-
-@pytest.fixture(scope="module")
-def old_node():
-    with contextlib.closing(Node(*SMALL, binary=release_binary("0.2.0"))) as started:
-        client = started.start().client()
-        headers = {"Content-Type": "application/json"}  # exchange() does not check against today's description
-        body = '{"username": "ada", "password": "correct horse"}'
-        yield started, ok(client.exchange("POST", "/v1/auth/signup", body, headers))["access_token"]
 
 
 @pytest.fixture(scope="module", params=KINDS)
@@ -453,48 +438,6 @@ def test_a_result_that_the_node_refuses_costs_no_job_its_acknowledgement(scene):
     scene.expect(acked=4)
     assert [scene.get(f"/jobs/{job}").get("result") for job in jobs] == [1, 1, None, 2]
     worker.until("it is reported", lambda: "is not stored" in str(worker.events("error")))
-
-
-# ---- release 0.2.0 ----
-
-def test_a_worker_does_not_stall_one_of_release_0_2_0_in_its_group(scene, old_app):
-    """Leases and back-offs last an hour here, so the old worker gets only what is free at once."""
-    scene.configure(backoff_ms=3_600_000)
-    scene.publish("suspect")
-    make_suspects(scene, 1)
-    scene.publish("first", "listen", priority=0)
-    worker = scene.start(concurrency=8)
-    worker.until("it is returned", lambda: scene.proxy.bodies("release"))
-    worker.stop()
-    scene.publish("a b")
-    (old_app.folder / "old.py").write_text(
-        "import os, belfry_client\n"
-        "belfry = belfry_client.Belfry(os.environ['NODES'], key=os.environ['API_KEY'])\n"
-        f"belfry.worker('{scene.name}', 'g', lambda job: print(job['body']['name'], job['attempt'], flush=True)).run()")
-    with old_app.running("old.py", NODES=f"http://127.0.0.1:{scene.node.port}", API_KEY=scene.key):
-        scene.expect(acked=3, in_flight=1)
-        worker.stop(grace=0)
-        scene.expect(acked=4, in_flight=0)
-        assert sorted(old_app.printed("old.py")) == ["a 1", "b 1", "first 1", "suspect 3"]
-
-
-def test_a_worker_falls_back_at_a_node_of_release_0_2_0(old_node, process):
-    with contextlib.closing(Scene(*old_node, f"t{next(numbers)}", process)) as scene:
-        scene.configure(max_attempts=1)
-        scene.publish("a b", "ok", "a result")
-        scene.publish("bad", "permanent", "no such user")
-        scene.publish("early", "snooze", 0)
-        scene.publish("last", "hold")
-        worker = scene.start(keep_results=True, name="host:1")
-        worker.expect("started", "last", 1)
-        go_on, polls = hold_back(scene, "receive"), len(scene.proxy.bodies("receive"))
-        worker.tell("open", "last")
-        worker.until("it polls", lambda: len(scene.proxy.bodies("receive")) > polls)
-        worker.stop()
-        scene.publish("late")  # to return it would make it a dead letter
-        go_on.set()
-        worker.expect("ended", 0)
-        scene.expect(acked=4, dead_letters=2)
 
 
 # ---- what only Python has ----

@@ -24,6 +24,7 @@ from harness.cli import belfry, operate
 from harness.client import expect, ok
 from harness.hooks import advance, now_ms, post_as_operator, settle
 from releases import release_binary
+from upgrading import upgrade_node
 from user_sources import BCRYPT, MANUAL, OLD_PASSWORD, TOTP_KEY, TOTP_SECRET, SourceUser, keycloak_record
 
 pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
@@ -385,20 +386,6 @@ def test_an_import_lifts_only_its_own_ban(site):
     assert login(site.node, "banBBD", OLD_PASSWORD).status == 403
 
 
-def test_bans_of_a_held_upgrade():
-    with claim_site(flags=FLAGS, held_version=6) as site:
-        administrator(site.node)
-        run(site, [line("paroled", disabled=True), line("barred")])
-        set_disabled(site, "paroled", False)
-        set_disabled(site, "barred", True)
-        missing = [{"id": "paroled", "disabled": True}]
-        assert "stays enabled" in run(site, missing, status=1)[1]
-        site.finish_upgrade()
-        run(site, missing + [line("barred", disabled=True)])
-        run(site, [line("barred", disabled=False)], status=1)
-        assert [login(site.node, name, OLD_PASSWORD).status for name in ("paroled", "barred")] == [403, 403]
-
-
 @pytest.mark.parametrize("resets, verifies", [(True, False), (True, True), (False, False)])
 def test_unverified_users_of_keycloak_keep_their_reset_links(site, tmp_path, resets, verifies):
     user = SourceUser(n := next(numbers), f"realm{n}", f"realm{n}@example.org", is_verified=False)
@@ -480,34 +467,22 @@ def test_an_address_is_looked_up_in_the_index(site, sizes):
     assert root.items(path + "&role=admin") == root.items(f"/v1/users?email={name}@example") == []
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.release
-def test_an_import_of_0_5_0_or_of_a_held_upgrade_is_completed_by_repeating_it():
-    def users(first):
-        return [SourceUser(first + n, f"old{first + n}", f"old{first + n}@example.org", **traits) for n, traits in
-                enumerate([{"factor": "totp"}, {"factor": "key"}, {"password": "", "provider": "google"}])]
-
-    def records(users):
-        return [keycloak_record(user) | {"oidc_subject": user.subject if user.provider else None} for user in users]
-    old, held, release = users(0), users(3), release_binary("0.5.0")
+def test_an_import_of_0_5_0_is_completed_by_repeating_it():
+    old = [SourceUser(n, f"old{n}", f"old{n}@example.org", **traits) for n, traits in
+           enumerate([{"factor": "totp"}, {"factor": "key"}, {"password": "", "provider": "google"}])]
+    records = [keycloak_record(user) | {"oidc_subject": user.subject if user.provider else None} for user in old]
+    release = release_binary("0.5.0")
     with claim_site(release, FLAGS) as site:
         root = administrator(site.node)
         wait("the cluster has its version", lambda: site.node.metric("belfry_upgrade_pending") == 0)
         wait("the first email is sent", lambda: not root.items("/v1/mails"))  # a stop would leave it as abandoned
-        run(site, records(old) + [line("dora")], binary=release)
-        operate(site.node, "upgrade", "hold")
-        site.node.stop()
-        site.node.binary = None
-        site.node.start()
-        assert "finish its upgrade" in run(site, records(held))[1]
-        for user in held:
-            assert login(site.node, user.username, OLD_PASSWORD).code == "invalid_credentials"
-            assert mailed(site, "forgot", user.email) is None
-        operate(site.node, "upgrade", "finish")
-        wait("the upgrade is finished", lambda: site.node.metric("belfry_upgrade_pending") == 0)
+        run(site, records + [line("dora")], binary=release)
+        upgrade_node(site.node)
         assert mailed(site, "forgot", "dora@example.org") is None
-        assert run(site, records(old + held) + [line("dora")])[0] == {"updated": 7}
+        assert run(site, records + [line("dora")])[0] == {"updated": 4}
         assert mailed(site, "forgot", "dora@example.org")
         rows = {row[0]: row[2:] for row in TABLE}
-        kinds = ["password and the usual TOTP", "any other second factor", "only the issuer"] * 2
-        assert [ways_in(site, user, user.uuid) for user in old + held] == [rows[kind] for kind in kinds]
+        kinds = ["password and the usual TOTP", "any other second factor", "only the issuer"]
+        assert [ways_in(site, user, user.uuid) for user in old] == [rows[kind] for kind in kinds]

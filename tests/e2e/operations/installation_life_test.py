@@ -7,7 +7,7 @@ import pytest
 from harness import wait
 from harness.cli import belfry
 from harness.client import ok
-from installation import CONFIG, CommandFailed, blocks, booted_machines, page
+from installation import CONFIG, blocks, booted_machines, page
 from nspawn import make_package
 from recipes import run
 from release_packages import package_of_release
@@ -142,12 +142,10 @@ class Life:
 
 
 @contextlib.contextmanager
-def installed(folder, monkeypatch, release, upgrade_to=None):
+def installed(folder, monkeypatch, release):
     monkeypatch.setattr("harness.client.observers", [])  # the release's responses need not fit today's description
     new = make_package(folder / "package")
     old = package_of_release(release, new, folder / "old")
-    if upgrade_to:
-        new = package_of_release(upgrade_to, new, folder / "new")
     with booted_machines(folder, 4) as site:
         life = Life(site, old, new)
         life.set_up(release)
@@ -163,15 +161,3 @@ def test_an_installation_keeps_every_write_through_its_life(tmp_path, monkeypatc
         life.replace_a_machine()
         life.restore()
         print(len(life.ledger.written), "acknowledged writes are there, each once")
-
-
-def test_it_notices_that_0_7_0_does_not_start_without_the_share(tmp_path, monkeypatch):
-    with installed(tmp_path, monkeypatch, "0.7.0") as life:
-        with pytest.raises(AssertionError, match=f"(?s)all nodes are ready.*{BACKUPS}.*cannot be created"):
-            life.reboot_without_the_share()
-
-
-def test_it_notices_that_the_package_of_0_7_0_asks_a_question(tmp_path, monkeypatch):
-    with installed(tmp_path, monkeypatch, "0.6.0", upgrade_to="0.7.0") as life:
-        with pytest.raises(CommandFailed, match="(?s)status 100 .*conffile prompt"):
-            life.upgrade_and_roll_back()

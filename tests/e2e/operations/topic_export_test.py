@@ -12,13 +12,14 @@ from types import SimpleNamespace
 import pytest
 
 from accounts import PASSWORD
-from harness import Cluster, Node, settings, wait
+from harness import Node, settings, wait
 from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 from harness.cuts import Cutter
 from harness.hooks import advance, now_ms, settle
 from milliseconds import next_millisecond
 from releases import fixture_folders, release_binary
+from upgrading import upgrade_node
 
 FIXTURE = settings.ROOT / "tests/fixtures/topics/format1.jsonl"
 DAY = 86_400_000
@@ -493,43 +494,18 @@ def test_dead_and_redriven_jobs_outlive_their_time_to_live(site):
     assert "will not be delivered" not in output
 
 
-@pytest.mark.release
-def test_a_gateway_confirms_a_repeated_import_while_the_upgrade_is_held():
-    with Cluster(2, "--partitions", "1", "--limits", "off", start=False) as cluster:
-        for node in cluster.nodes:
-            node.prefix = ["env", "HELD_VERSION=4"]
-        gateway = cluster.nodes[1]
-        gateway.flags.append("--gateway")
-        cluster.start()
-        site = SimpleNamespace(node=gateway, ada=gateway.signup("ada"))
-        topic, target = Topic(site).put(), Topic(site)
-        topic.publish([f"{n:2000}" for n in range(400)])
-        path = topic.export()
-        assert counts(400, 0) in target.load(path)
-        assert counts(0, 400) in target.load(path)
-
-
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 def test_counts_are_true_for_imports_from_before_the_upgrade():
     with contextlib.closing(Node("--partitions", "1", binary=release_binary("0.4.0"))) as node:
         site = SimpleNamespace(node=node.start(), ada=node.signup("ada"))
-        topic, begun, picked, held, later = (Topic(site).put() for _ in range(5))
+        topic, begun, picked = (Topic(site).put() for _ in range(3))
         topic.publish(range(10))
         path = topic.export()
         begun.load(edited(path, range(4)))
         picked.load(edited(path, [8]))
-        operate(node, "upgrade", "hold")
-        node.stop()
-        node.binary = None
-        site.ada = node.start().client(site.ada.token)
+        site.ada = upgrade_node(node).client(site.ada.token)
         lost = "imported messages: 1, already imported: 1, unconfirmed: 8\n"
         assert counts(2, 4) in begun.load(edited(path, range(6)))
-        held.load(edited(path, [8]))
-        assert lost in held.load(path, 1)
-
-        operate(node, "upgrade", "finish", "--yes")
-        later.post("/messages", messages=[{"body": 1, "dedup_id": "a"}])
-        wait("the version has risen", lambda: "dedup_bytes" in later.get())
         assert counts(1, 0) in begun.load(edited(path, [8]))
         assert counts(3, 7) in begun.load(path)
         assert sorted(bodies(begun.drain("g"))) == list(range(10))

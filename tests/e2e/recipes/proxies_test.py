@@ -20,7 +20,7 @@ from harness.client import expect
 from harness.settings import ROOT
 from proxies import NAMES, proxy_of
 from recipes import run
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 from shared_fixtures import cluster_fixture
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("root", "nginx", "caddy", "haproxy")]
@@ -153,7 +153,7 @@ def test_a_canary_gets_its_share_of_requests_even_from_one_client(cluster):
 
 @pytest.mark.soak
 def test_a_canary_is_upgraded_and_rolled_back_while_no_write_fails():
-    old = release_binary("0.2.0")
+    old = release_binary(LAST_RELEASE)
 
     def restart(node, binary):
         node.stop()

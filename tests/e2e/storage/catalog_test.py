@@ -288,9 +288,9 @@ def test_the_backups_and_chains_of_all_releases_share_a_place_with_new_ones(hist
         assert hashes(restore(copy, *flags).stdout) == partitions != {}
 
 
+@pytest.mark.old_releases
 @pytest.mark.real_time("a command of an earlier release blocks in a call that is not simulated")
 @pytest.mark.release
-@pytest.mark.needs("history")
 def test_a_cluster_that_ran_every_release_is_restored_from_each_of_its_backups(tmp_path):
     place, written, chains = Place(tmp_path), set(), {}
     place.dir.mkdir()

@@ -12,7 +12,7 @@ from fake_s3 import FakeS3
 from harness import Cluster, Node, wait
 from harness import client as harness_client
 from harness.cli import belfry, fails, succeeds
-from releases import fixture_folders, release_binary
+from releases import LAST_RELEASE, fixture_folders, release_binary
 
 pytestmark = pytest.mark.needs("time")
 
@@ -127,7 +127,7 @@ def test_an_upgrade_takes_no_member_for_a_clone(place, monkeypatch):
     monkeypatch.setattr(harness_client, "observers", [])  # responses of the release need not fit today's description
     with Cluster(3, *SMALL, *place.flags, start=False) as cluster:
         for node in cluster.nodes:
-            node.binary = release_binary("0.7.0")
+            node.binary = release_binary(LAST_RELEASE)
         cluster.start()
         user, written = cluster.signup(0, "ada"), set()
         for number, node in enumerate(cluster.nodes * 2):

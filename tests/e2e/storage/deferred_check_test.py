@@ -10,10 +10,9 @@ import pytest
 from deferred_checks import INTACT, check_held, defer_at_any_size, hint, start_defers, wait_checked
 from harness import Cluster, Node, wait
 from harness.bulk import post_all
-from harness.cli import operate, succeeds
+from harness.cli import operate
 from harness.client import expect
 from harness.metrics import Metrics
-from releases import release_binary
 from state_pages import PAGE, StatePages, overwrite_silently, state_file
 from topics import Topic
 
@@ -237,22 +236,3 @@ def test_the_snapshot_is_given_up_before_the_file_grows_too_much(stopped):
     assert stopped.metric("belfry_state_check_pending") == 1 and stopped.metric("belfry_corrupt") == 0
     stopped.stop()
     assert not hint(stopped).exists()
-
-
-@pytest.mark.release
-@pytest.mark.needs("history")
-def test_release_0_6_0_ignores_the_hint_and_its_run_outdates_it():
-    old = release_binary("0.6.0")
-    with contextlib.closing(Node(*SMALL, binary=old)) as node:
-        reminder = fill(node.start().signup("amy"))
-        operate(node, "upgrade", "hold")
-        node.stop()
-        defer_at_any_size(node).start().stop()
-        left = hint(node).read_bytes()
-        succeeds("verify", "--data", node.data, binary=old)
-        node.binary = old
-        expect(node.start().login("amy").get(reminder), 200)
-        node.stop()
-        assert hint(node).read_bytes() == left
-        assert not start_defers(defer_at_any_size(node))
-        expect(node.login("amy").get(reminder), 200)

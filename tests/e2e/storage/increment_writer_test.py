@@ -9,7 +9,7 @@ from chains import SMALL, Place, remind, saved, status, time_text, writer_stoppe
 from fake_s3 import FakeS3, error
 from harness import Cluster, Node, wait
 from harness.cli import operate, succeeds
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 
 NO_LAST_INCREMENT = "stopping without a last backup increment"
 
@@ -127,8 +127,8 @@ def test_a_file_that_was_truncated_during_a_restart_begins_a_base(tmp_path):
 
 
 @pytest.mark.needs("history")
-def test_release_0_4_0_restores_what_is_written_while_its_upgrade_is_held(tmp_path):
-    place, old = Place(tmp_path), release_binary("0.4.0")
+def test_the_last_release_restores_what_is_written_while_its_upgrade_is_held(tmp_path):
+    place, old = Place(tmp_path), release_binary(LAST_RELEASE)
     with contextlib.closing(Node(*SMALL, *place.flags, binary=old)) as node:
         node.start().signup("ada")
         operate(node, "upgrade", "hold")

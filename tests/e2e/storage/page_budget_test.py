@@ -1,4 +1,4 @@
-"""The budget of cold pages allows for colder followers and a held upgrade, and starves no background work."""
+"""The budget of cold pages allows for colder followers, and starves no background work."""
 import contextlib
 import random
 import threading
@@ -87,23 +87,6 @@ def test_a_follower_whose_disk_hangs_stops_no_reminder(cluster):
         wait("all have fired", lambda: records(warm, "events") == len(users) * EACH > 0, 10)
     finally:
         stall.unlink()
-
-
-def test_a_held_upgrade_sizes_firing_and_expires_one_partition_at_a_time(node):
-    node.prefix = [*COLD, "HELD_VERSION=7"]
-    add_burst(node, node.start())
-    chill(node)
-    advance(node, hours=2)
-    settle(node, 120)
-    firing = Pages().add(node)
-    assert firing.costly_entries() == {} and firing.turn <= TURN_PAGES_MAX
-    assert records(node, "events") == ACCOUNTS * EACH
-    chill(node)
-    advance(node, days=8)
-    settle(node, 120)
-    expiry = Pages().add(node)
-    assert expiry.turn < expiry.entries["expiry erase"] + 20 and expiry.entries["expiry erase"] > 50
-    assert records(node, "events") == 0
 
 
 def test_a_request_erases_few_expired_keys(node):

@@ -146,7 +146,7 @@ def test_tags_stop_at_the_quota():
         expect(node.signup("bob").patch("/v1/topics/t0", {"tags": TAGS}), 403)
 
 
-@pytest.mark.parametrize("release", [None, pytest.param("0.3.0", marks=pytest.mark.needs("history"))])
+@pytest.mark.parametrize("release", [None, pytest.param("0.3.0", marks=pytest.mark.old_releases)])
 def test_what_is_stored_over_the_quota_keeps_working(release):
     with running("off", binary=release and release_binary(release)) as node:
         ada = node.signup("ada")
@@ -175,8 +175,7 @@ def test_what_is_stored_over_the_quota_keeps_working(release):
         assert topic.get()["bytes"] < 10_000
 
 
-@pytest.mark.soak
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 def test_dead_letters_that_0_3_0_did_not_count_stop_no_schedule():
     with running("off", binary=release_binary("0.3.0")) as node:
         topic = Topic(node.signup("ada"), retain_acked=False)
@@ -369,13 +368,6 @@ def test_the_quota_error_names_the_setting_that_frees_results():
         fill_quota(node, lambda _: topic.send(LARGE))
         detail = expect(topic.send(LARGE), 422)["detail"]
         assert "lower its result_retention_ms" in detail and detail.endswith("recent Idempotency-Keys")
-
-
-def test_the_quota_error_names_no_remedy_that_a_held_upgrade_lacks():
-    with running("storage-mib=1", prefix=["env", "HELD_VERSION=4"]) as node:
-        topic = Topic(node.signup("ada"))
-        fill_quota(node, lambda _: topic.send(LARGE))
-        assert expect(topic.send(LARGE), 422)["detail"].endswith("or trim a topic")
 
 
 @pytest.mark.parametrize("counts", [False, True])

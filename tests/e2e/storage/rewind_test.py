@@ -394,12 +394,11 @@ def test_a_hung_directory_blocks_neither_writes_nor_the_shutdown(place):
         assert "the backup directory does not respond" in node.log_text()
 
 
+@pytest.mark.old_releases
 @pytest.mark.real_time("a command of an earlier release blocks in a call that is not simulated")
-@pytest.mark.needs("history")
 def test_release_0_3_0_ignores_increments_and_an_upgrade_begins_a_base(copy):
     old = release_binary("0.3.0")
     for base in copy.dir.glob("*.backup"):
-        assert succeeds("verify", base, "--key-file", copy.key, binary=old).startswith("whole")
         base.unlink()
     with contextlib.closing(Node(*SMALL, *copy.flags[:4], binary=old)) as node:
         user = node.start("--backup-keep", "1").signup("ada")

@@ -1,7 +1,7 @@
 """Seeded corruptions of a stopped node's state, which change neither its inode nor its modification time.
 
-The check in file order and the deferred check must refuse exactly what release 0.6.0 refuses. While the deferred check
-waits, no wrong row may reach a backup or a new replica, and the node may crash once at most.
+The check in file order and the deferred check must refuse exactly what the last release refuses. While the deferred
+check waits, no wrong row may reach a backup or a new replica, and the node may crash once at most.
 """
 import collections
 import contextlib
@@ -19,7 +19,7 @@ from harness.bulk import get_all, post_all
 from harness.cli import belfry, succeeds
 from harness.client import expect
 from harness.hooks import settle
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 from state_pages import KINDS, NODE_HEADER, StatePages, corrupt, overwrite_silently, state_file
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("history")]
@@ -68,7 +68,7 @@ class Victim:
         overwrite_silently(self.inode, content)
 
     def corrupt(self, number):
-        """Returns the exit status of `belfry verify` of release 0.6.0."""
+        """Returns the exit status of `belfry verify` of the last release."""
         chance = random.Random(f"{os.environ.get('SEED')} {number}")
         self.reset(corrupt(KINDS[number % len(KINDS)], self.pages, self.earlier, chance))
         if number not in self.old_statuses:
@@ -154,7 +154,7 @@ class Victim:
 def victim():
     with contextlib.closing(defer_at_any_size(Node(*FLAGS))) as node:
         victim = Victim(node)
-        victim.old_binary = release_binary("0.6.0")
+        victim.old_binary = release_binary(LAST_RELEASE)
         yield victim
         print("\n" + "\n".join(f"{count:5} {outcome}" for outcome, count in sorted(victim.outcomes.items())))
 

@@ -81,7 +81,7 @@ def test_administrators_see_what_each_account_stores():
         expect(ada.get("/v1/cluster/storage"), 403)
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.release
 def test_the_data_of_release_0_2_0_is_counted():
     with contextlib.closing(Node("--partitions", "2", binary=release_binary("0.2.0"))) as node:

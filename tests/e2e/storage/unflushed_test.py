@@ -9,7 +9,7 @@ from backups import hashes, restored
 from harness import Cluster, Node, wait
 from harness.cli import belfry, operate, succeeds
 from harness.client import ok
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 
 pytestmark = pytest.mark.needs("time")
 FLAGS = ("--partitions", "1", "--limits", "off")
@@ -258,13 +258,13 @@ def test_the_advice_of_a_survivor_after_a_power_cut_keeps_the_writes(key, tmp_pa
 @pytest.mark.needs("history")
 def test_the_last_release_opens_the_directory_while_the_upgrade_is_held():
     with contextlib.closing(Node(*FLAGS)) as node:
-        new, node.binary = node.binary, release_binary("0.5.0")
+        new, node.binary = node.binary, release_binary(LAST_RELEASE)
         token = node.start().signup("ada").token
         operate(node, "upgrade", "hold")
         node.stop()
         node.binary = new
         ids = write_unflushed(node, node.start().client(token))
-        for node.binary in release_binary("0.5.0"), new:  # the second start finds an outdated hint
+        for node.binary in release_binary(LAST_RELEASE), new:  # the second start finds an outdated hint
             node.kill()
             client = node.start().client(token)
             ids.append(write(client, "after"))

@@ -18,7 +18,6 @@ from typing import Any
 from doc_blocks import WALKTHROUGHS, split_sections
 from harness import settings
 from harness.settings import ROOT
-from releases import COMMITS
 
 WORKER_GUIDE = (ROOT / "docs/guides/workers.md").read_text()
 JOB_QUEUE = json.loads(WORKER_GUIDE.partition("PUT /v1/topics/emails")[2].partition("```")[0])
@@ -70,15 +69,11 @@ class App:
         return cls(folder)
 
     @classmethod
-    def from_sources(cls, folder: Path, release: str | None = None) -> "App":
-        """Copies them, which is faster. With `release`, the Python client is that release's, with today's api.py."""
+    def from_sources(cls, folder: Path) -> "App":
+        """Copies them, which is faster."""
         shutil.copytree(ROOT / "tools/clients/javascript", folder / "node_modules/belfry-client")
         shutil.copytree(ROOT / "tools/clients/python/belfry_client", folder / "belfry_client",
                         ignore=shutil.ignore_patterns("__pycache__"))
-        if release:
-            source = f"{COMMITS[release]}:tools/clients/python"
-            archive = subprocess.check_output(["git", "archive", source, "belfry_client"], cwd=ROOT)
-            subprocess.run(["tar", "--extract", "--touch"], input=archive, cwd=folder, check=True)
         return cls(folder)
 
     @contextlib.contextmanager

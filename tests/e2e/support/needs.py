@@ -6,7 +6,7 @@ import pytest
 
 REASONS = {
     "root": "root, for namespaces or mounts",
-    "history": "the git history, mostly for earlier releases",
+    "history": "the git history, mostly for the last release",
     "browser": "Chromium",
     "simulation": "the simulation, with 1 GiB of /dev/shm",
     "time": "more time than the default tier has",

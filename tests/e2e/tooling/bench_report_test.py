@@ -108,13 +108,11 @@ def test_resume_repeats_only_failed_and_unfinished_rows(tmp_path):
 
 
 @pytest.mark.parametrize("row, line", [
-    (measured("one node, 4 clients: writes/s", belfry=[1, 129, 999], baseline=[100]), "| 1.29 | ≥ 1.5: **missed** |"),
-    (measured("one node, 4 clients: writes/s", belfry=[151], baseline=[100]), "| 1.51 | ≥ 1.5: met |"),
-    (measured("one node, 4 clients: writes/s", "0.4.0", belfry=[95], baseline=[100]), "| 0.95 | ≥ 0.9: met |"),
+    (measured("one node, 4 clients: writes/s", belfry=[1, 89, 999], baseline=[100]), "| 0.89 | ≥ 0.9: **missed** |"),
+    (measured("one node, 4 clients: writes/s", belfry=[95], baseline=[100]), "| 0.95 | ≥ 0.9: met |"),
     (measured("failover pause after kill -9, ms", belfry=[120], baseline=[100]), "| 1.2 | ≤ 1.1: **missed** |"),
     (measured("writes, 3 nodes @ 3x: light, %", belfry=[80], baseline=[100]), "| 0.8 | ≥ 0.9: **missed** |"),
-    (measured("4 KiB, object with a key @ CPU, µs", "0.5.0", belfry=[8], baseline=[10]), "| 0.8 | ≤ 0.85: met |"),
-    (measured("64 KiB, object with a key @ CPU, µs", "0.5.0", belfry=[8], baseline=[10]), "0.8 | ≤ 0.7: **missed** |"),
+    (measured("4 KiB, object with a key @ CPU, µs", belfry=[8], baseline=[10]), "| 0.8 | ≤ 1.1: met |"),
     (measured("publish by 100: disk bytes per byte", belfry=[8]), "| 8 | ≤ 9: met |")])
 def test_targets_are_judged_by_medians(row, line):
     assert report.targets([row]).endswith(line)

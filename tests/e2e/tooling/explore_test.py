@@ -48,8 +48,8 @@ def test_the_replicas_of_three_nodes_are_compared(explore):
     assert "(100 %)" in output and "too busy" not in output
 
 
+@pytest.mark.old_releases
 @pytest.mark.release
-@pytest.mark.needs("history")
 def test_a_crash_of_a_release_is_found_and_replayed(explore):
     arguments = "--binary", release_binary("0.3.0"), "--seed=1", "--only=^chat", "--requests=120"
     first = explore(*arguments, status=1)
@@ -75,8 +75,8 @@ def test_the_last_release_responds_alike(explore):
     assert not re.search(r"no success: POST /v1/(auth/email|users/me/second-factor/confirm)$", output, re.M)
 
 
+@pytest.mark.old_releases
 @pytest.mark.release
-@pytest.mark.needs("history")
 def test_a_change_since_a_release_is_found_without_its_consequences(explore):
     output = explore("--binary", BINARY, "--against=0.3.0", "--all-differences", "--keep-going", "--seed=1",
                      "--only=ChangeMessageVisibility$", "--requests=80", status=1)

@@ -10,7 +10,7 @@ import runpy
 import pytest
 
 from explorer.comparison.aliases import Aliases
-from explorer.comparison.conditions import CONDITIONS, holds
+from explorer.comparison.conditions import CONDITIONS
 from explorer.comparison.distances import distance
 from explorer.comparison.evidence import Evidence, Exchange
 from explorer.comparison.expected import Entry, entries_for, read_entries
@@ -20,7 +20,7 @@ from explorer.job import Outcome
 from explorer.operations import NATIVE, Operation, Request
 from harness import Response
 from harness.settings import ROOT
-from releases import COMMITS
+from releases import LAST_RELEASE
 
 pytestmark = pytest.mark.release
 
@@ -136,17 +136,15 @@ def new_judge(*entries):
 NOW_MS = 1_900_000_000_000  # 2030-03-17T17:46:40Z
 
 
-def diverges(judge, old, new, path="/x", method="POST", earlier=(), states=(None, None), **body):
-    """`states` are what the release and the candidate say about any job."""
+def diverges(judge, old, new, path="/x", method="POST", earlier=(), **body):
     request = Request(Operation(NATIVE, method, path), body=body)
     target = path.replace("{", "").replace("}", "")
     exchange = Exchange(NOW_MS, request.operation.name, f"{method} {target} {json.dumps(body)}", old.body)
-    readers = (lambda _, state=state: {"state": state} for state in states)
-    return judge.check(Evidence(request, exchange, new.body, list(earlier), *readers), old, new)
+    return judge.check(Evidence(request, exchange, new.body, list(earlier)), old, new)
 
 
-def is_expected(old, new, *request, **evidence):
-    judge = new_judge(*entries_for("0.4.0"))
+def is_expected(entry, old, new, *request, **evidence):
+    judge = new_judge(entry)
     diverges(judge, response(old), response(new), *request, **evidence)
     return not judge.outcome.findings
 
@@ -196,15 +194,8 @@ def page(*items, cursor=None):
     (page(LIVE, cursor="a"), page(LIVE), False), (page(EXPIRED, cursor="a"), {"items": []}, False),
     (page(LIVE | {"expires_at": None}), page(), False)])
 def test_an_unmatched_item_hides_no_other(old, new, is_covered):
-    assert is_expected(old, new, "/v1/cluster/topics/{topic}/export", "GET") == is_covered
-
-
-@pytest.mark.parametrize("old, new, states, is_covered", [
-    (page(), page(LIVE), ("ready", "ready"), True), (page(), page(LIVE), ("done", "ready"), False),
-    (page(EXPIRED), page(), ("ready", "skipped"), True), (page(LIVE), page(), ("ready", "ready"), False),
-    (page(LIVE), page(), ("ready", None), False), (page(LIVE), page(), ("ready", "skipped"), False)])
-def test_a_job_that_one_node_lists_is_looked_up(old, new, states, is_covered):
-    assert is_expected(old, new, "/v1/topics/{topic}/groups/{group}/jobs", "GET", states=states) == is_covered
+    entry = Entry("corrected", "why", "POST /x", r"body\.items", old='"expires_at": "2030', unmatched_items=True)
+    assert is_expected(entry, old, new) == is_covered
 
 
 @pytest.mark.parametrize("operation, after_ms, new_ms, is_covered", [
@@ -213,10 +204,12 @@ def test_a_job_that_one_node_lists_is_looked_up(old, new, states, is_covered):
 def test_a_time_may_differ_only_at_its_cause(operation, after_ms, new_ms, is_covered):
     old, new = ({"updated_at": f"2030-03-17T17:46:40.00{ms}Z"} for ms in (0, new_ms))
     earlier = [Exchange(NOW_MS + after_ms, operation, "", b"")]
-    assert is_expected(old, new, earlier=earlier) == is_covered
+    entry = Entry("corrected", "why", ".*", r"body\..*", time_of="DELETE /v1/users/me", within=1)
+    assert is_expected(entry, old, new, earlier=earlier) == is_covered
     for wrong in ("never", "2030-03-17T17:46:40.000000Z", "2030-13-17T17:46:40.000Z"):
-        assert not is_expected(old, {"updated_at": wrong}, earlier=earlier)
-    assert not is_expected({"position": f"0-{NOW_MS << 20}"}, {"position": f"0-{NOW_MS << 20 | 1}"}, earlier=earlier)
+        assert not is_expected(entry, old, {"updated_at": wrong}, earlier=earlier)
+    positions = ({"position": f"0-{NOW_MS << 20 | number}"} for number in range(2))
+    assert not is_expected(entry, *positions, earlier=earlier)
 
 
 @pytest.mark.parametrize("old, new, is_covered", [(9, 10, True), (10, 9, False), (2, 1, False)])
@@ -226,37 +219,19 @@ def test_an_entry_can_require_growth(old, new, is_covered):
     assert bool(judge.outcome.findings) != is_covered
 
 
-@pytest.mark.parametrize("new, retention_ms, is_covered", [
-    ([LIVE | {"id": 3, "key": "a"}], 1000, True), ([LIVE | {"id": 3, "key": "a"}], 60000, False),
-    ([LIVE | {"id": 3}], 1000, False), ([], 1000, False)])
-def test_only_an_old_unique_job_excuses_another_delivery(new, retention_ms, is_covered):
-    earlier = [Exchange(0, "", "PUT /v1/topics/topic", b'{"retention_ms":%d}' % retention_ms),
-               Exchange(0, "", 'POST /v1/topics/topic/messages {"key": "a", "unique_id": "a"}', b"")]
-    assert is_expected({"messages": [LIVE]}, {"messages": new}, "/v1/topics/{topic}/groups/{group}/receive",
-                       earlier=earlier) == is_covered
-
-
-@pytest.mark.parametrize("receives, second_id, is_covered", [(3, B, True), (2, B, False), (3, A, False)])
-def test_only_a_message_that_was_received_three_times_may_be_overtaken(receives, second_id, is_covered):
-    old, new = (b'{"Messages":[{"MessageId":"%s","ReceiptHandle":""}]}' % each.encode() for each in (A, second_id))
-    exchange = Exchange(0, "", '{"QueueUrl": "/account/topic"}', old)
-    evidence = Evidence(None, exchange, new, [exchange] * receives, None, None)
-    assert holds("postpones_fourth_receive", evidence, None) == is_covered
-
-
 @pytest.mark.parametrize("topics, is_covered", [("topic topic", True), ("topic", False), ("topic topic2", False)])
 def test_a_cause_must_be_in_the_same_topic(topics, is_covered):
     earlier = [Exchange(0, "POST /seek", f"POST /v1/topics/{topic}/groups/g/seek {{}}", b"")
                for topic in topics.split()]
-    assert is_expected({"tenants": 1}, {}, "/v1/topics/{topic}/groups/{group}", "GET", earlier=earlier) == is_covered
+    entry = Entry("corrected", "why", ".*", r"body\.tenants", after="(?s)POST /seek.*POST /seek")
+    assert is_expected(entry, {"tenants": 1}, {}, "/v1/topics/{topic}", "GET", earlier=earlier) == is_covered
 
 
 @pytest.mark.parametrize("address, status, is_diverged", [("a@b.c", 204, True), ("d@b.c", 204, False),
-                                                          ("a@b.c", 409, False), ("a@b", 204, False)])
+                                                          ("a@b.c", 409, False)])
 def test_the_data_may_diverge_behind_equal_responses(address, status, is_diverged):
-    judge, earlier = new_judge(*entries_for("0.4.0")), [Exchange(0, "POST /signup", '{"email": "a@b.c"}', b"")]
-    assert diverges(judge, response(status=status), response(status=status), "/v1/users/{username}/email", "PUT",
-                    earlier, email=address) == is_diverged
+    judge = new_judge(Entry("corrected", "why", "POST /x", "data", request="a@b", diverges=True))
+    assert diverges(judge, response(status=status), response(status=status), email=address) == is_diverged
 
 
 def test_a_cursor_that_follows_an_edited_one_has_no_partner():
@@ -343,7 +318,7 @@ def test_the_list_excuses_no_broken_page(path, old, harmless, broken):
 @pytest.mark.parametrize("block_ms, is_excused", [(0, True), (-16, True), (-21, False), (None, False)])
 def test_a_time_may_differ_only_just_after_its_cause(block_ms, is_excused):
     earlier = [] if block_ms is None else [Exchange(NOW_MS + block_ms, "PUT /v1/users/{username}/block", "", b"")]
-    judge = new_judge(*entries_for("0.7.0"))
+    judge = new_judge(Entry("corrected", "why", ".*", r"body\..*", time_of=".*/block", within=10, delay=20))
     old, new = (response({"updated_at": f"2030-03-17T17:46:40.{ms}Z"}) for ms in ("010", "000"))
     diverges(judge, old, new, earlier=earlier)
     assert bool(judge.outcome.findings) != is_excused
@@ -357,7 +332,7 @@ def test_each_entry_has_a_kind_and_a_reason_and_is_narrow():
         is_one_text = entry.kind == "reworded" and all(re.fullmatch(r"[\w :]{30,}", t) for t in (entry.old, entry.new))
         assert entry.time_of and entry.within or is_one_text or not re.fullmatch(entry.operation, "GET /v1/anything")
         if entry.releases:
-            assert set(entry.releases) <= set(COMMITS)
+            assert entry.releases == [LAST_RELEASE], "delete the entries of earlier releases"
             assert (entry.old and entry.new or entry.ignore or entry.condition or entry.unmatched_items
                     or entry.place == "data" and entry.after)
             assert entry in entries_for(entry.releases[0]) and entry not in entries_for("9.9.9")

@@ -102,8 +102,7 @@ def test_a_restore_returns_what_was_saved(simulate, events):
     assert simulate(f"--search backups --seed 1 --only {events} --flags='{flags}'").returncode == 0
 
 
-@pytest.mark.soak
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.parametrize("event", ["trial", "survivor", "date"])
 def test_the_backups_search_finds_a_bug_of_release_0_4_0(simulate, event):
     assert " lacks ['w" in simulate(f"--search backups --seed 1 --only {event}", release_binary("0.4.0")).stdout
@@ -130,8 +129,7 @@ def test_clones_stop_no_original_and_lose_no_write(simulate, story):
     assert simulate(f"--search forming --seed 1 --runs 2 --nodes 3 --only clone-{story}").returncode == 0
 
 
-@pytest.mark.soak
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.parametrize("story, finding", [("single", "of twins that link"), ("cluster", "a clone has stopped"),
                                             ("backups", "no restore that belfry names has the writes of node1")])
 def test_the_forming_search_finds_the_clones_of_release_0_7_0(simulate, story, finding):
@@ -139,8 +137,7 @@ def test_the_forming_search_finds_the_clones_of_release_0_7_0(simulate, story, f
     assert finding in done.stdout
 
 
-@pytest.mark.soak
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.parametrize("story, runs", [("slip-replace", 40), ("slip-plan", 10)])
 def test_the_forming_search_finds_a_false_ready_of_release_0_6_0(simulate, story, runs):
     """Earlier seeds may find that release's wrong advice, so the search goes on after a failure."""
@@ -165,13 +162,13 @@ def test_every_flow_of_a_random_graph_ends(simulate):
     assert done.returncode == 0 and "rounds above a limit" in done.stdout
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 def test_the_queue_model_finds_a_refused_flow_in_release_0_7_0(simulate):
     done = simulate("--search queue --only graphs --seed 1 --runs 5 --fail-fast --nodes 1", release_binary("0.7.0"))
     assert "fits alone, but" in done.stdout
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.parametrize("workload, seed, finding", [("webhook-jobs", 32, "delay: "), ("sqs-jobs", 4, "delay: "),
                                                      ("streamed-jobs", 1, "its caller got 404")])
 def test_the_queue_model_finds_a_bug_of_release_0_4_0(simulate, workload, seed, finding):
@@ -246,8 +243,7 @@ def test_a_healing_seed_gives_the_same_run_twice(simulate):
     assert re.search(r"\d (flipped bits|failing files)", first.stdout)
 
 
-@pytest.mark.soak
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.parametrize("arguments, expected", [
     ("--nodes 5 --only lost-disk", "has not admitted this node"),
     ("--nodes 3 --only remove", "a partition has no leader|no node is ready"),

@@ -1,6 +1,5 @@
 """tools/soak names its parts, and tests/releases/run fails for a difference that is not listed and for a stale one."""
 import contextlib
-import importlib
 import os
 import subprocess
 import tempfile
@@ -12,7 +11,7 @@ import freeze
 from belfry import BINARY
 from harness import Node
 from harness.client import expect
-from releases import COMMITS, LAST_RELEASE, ROOT, release_binary
+from releases import LAST_RELEASE, ROOT, Fixture, release_binary
 
 pytestmark = [pytest.mark.release, pytest.mark.disk,  # the runner's own namespaces would hide this worker's tmpfs
               pytest.mark.needs("root", "history")]
@@ -24,55 +23,9 @@ def run(*command, **environment):
     return done.returncode, done.stdout + done.stderr
 
 
-def test_each_release_has_a_part():
-    status, output = run("tools/soak", "--list")
-    assert status == 0
-    assert {f"release-{release}" for release in COMMITS} <= {line.split()[0] for line in output.splitlines()}
-
-
 def test_a_release_is_compared_with_the_last_one():
     summaries = dict(line.split(maxsplit=1) for line in run("tools/soak", "--release", "--list")[1].splitlines())
-    assert all(LAST_RELEASE in summaries[part] for part in ("release-held", "explore-against"))
-
-
-def test_a_release_runs_the_last_one_whole_and_the_changed_tests_of_the_others():
-    parts = {line.split()[0] for line in run("tools/soak", "--release", "--list")[1].splitlines()}
-    assert {part for part in parts if part.startswith(("release-", "changed-"))} == {
-        "release-held", f"release-{LAST_RELEASE}", *(f"changed-{release}" for release in list(COMMITS)[:-1])}
-
-
-SUITE = """
-from harness import Node
-LIMIT = 3
-
-class Lists:
-    def add(self): return 1
-    def test_add(self): assert self.add() == 1
-
-def test_get(size): assert size < LIMIT
-"""
-TESTS = {"s::Lists::test_add", "s::test_get[1]", "s::test_get[2]"}
-
-
-@pytest.mark.parametrize("old, new, dropped, expected", [
-    ("import Node", 'import Node, wait  # a comment\n"A docstring."\ndef test_new(): pass', "", {}),
-    ("== 1", "> 0", "", {"s": ["s::Lists"]}),
-    ("def test_get", "@slow\ndef test_get", "", {"s": ["s::test_get"]}),
-    ("", "", "s::test_get[2]", {"s": ["s::test_get"]}),
-    ("return 1", "return 2", "", {"s": ["s"]}),
-    ("LIMIT = 3", "LIMIT = 4", "", {"s": ["s"]}),
-    ("from harness", "from other", "", {"s": ["s"]}),
-    ("class Lists", "class Lists(Cluster)", "", {"s": ["s"]})],
-    ids=["additions", "assertion", "decorator", "parameter", "method", "constant", "import", "base"])
-def test_only_a_repeated_test_is_omitted(tmp_path, monkeypatch, old, new, dropped, expected):
-    monkeypatch.syspath_prepend(ROOT / "tests/releases")
-    changed_tests = importlib.import_module("changed_tests").changed_tests
-    for release, text in ("this", SUITE), ("next", SUITE.replace(old, new)), ("own", SUITE + "import clients_support"):
-        (tmp_path / release / "tests/e2e").mkdir(parents=True)
-        (tmp_path / release / "tests/e2e/s_test.py").write_text(text)
-    assert changed_tests(tmp_path / "this", TESTS, tmp_path / "next", TESTS - {dropped}) == expected
-    assert changed_tests(tmp_path / "own", TESTS, tmp_path / "own", TESTS) == {"s": ["s"]}
-    assert changed_tests(tmp_path / "this", TESTS, tmp_path / "absent", set()) == {"s": ["s"]}
+    assert all(LAST_RELEASE in summaries[part] for part in ("last-release", "old-releases", "explore-against"))
 
 
 def test_an_unknown_part_is_named():
@@ -87,34 +40,37 @@ def test_an_unknown_part_is_named():
 def test_the_run_of_a_release_fails(edit, by_chance, expected_status, expected):
     with tempfile.TemporaryDirectory() as folder:
         with open(folder + "/list.toml", "w") as file:
-            file.write(f"[[difference]]\nreleases = ['0.2.0']\nkind = 'corrected'\nreason = 'Planted.'\n"
+            file.write(f"[[difference]]\nkind = 'corrected'\nreason = 'Planted.'\n"
                        f"tests = ['{TEST}']\nedits = [{edit}]\nby_chance = {by_chance}\n")
-        status, output = run("tests/releases/run", "0.2.0", "conflict_texts", "--binary", os.path.abspath(BINARY),
+        status, output = run("tests/releases/run", "conflict_texts", "--binary", os.path.abspath(BINARY),
                              "--differences", file.name, TMPDIR=folder)
     assert status == expected_status and expected in output, output
 
 
 @pytest.mark.parametrize("suffix, expected_status, expected", [
-    ("_hooks", 0, "nodes held at 0.3.0: 2"), ("", 1, "were not held at 0.3.0")], ids=["held", "without the hook"])
+    ("_hooks", 0, f"nodes held at {LAST_RELEASE}: 2"), ("", 1, f"were not held at {LAST_RELEASE}")],
+    ids=["held", "without the hook"])
 def test_a_held_run_checks_its_nodes(suffix, expected_status, expected):
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "belfry").touch()  # a held run starts only the binary beside it
         Path(folder, "belfry_hooks").symlink_to(os.path.abspath(BINARY) + suffix)
-        status, output = run("tests/releases/run", "0.3.0", "--held", "conflict_texts", "--binary", folder + "/belfry",
+        status, output = run("tests/releases/run", "--held", "conflict_texts", "--binary", folder + "/belfry",
                              TMPDIR=folder)
     assert status == expected_status and expected in output, output
 
 
 def test_the_release_still_runs_on_the_data_of_a_held_node():
     with contextlib.closing(Node("--partitions", "1", binary=BINARY + "_hooks")) as node:
-        node.prefix = ["env", "HELD_VERSION=3"]
-        ada = node.start().signup("ada")
-        expect(ada.put("/v1/topics/t", {}), 201)
-        refusal = expect(ada.post("/v1/topics/t/messages", {"messages": [{"body": "x", "tenant": "a"}]}), 503)
-        assert "the upgrade is on hold" in refusal["detail"]
+        node.prefix = ["env", f"HELD_VERSION={Fixture(ROOT / 'tests/fixtures' / LAST_RELEASE).version}"]
+        expect(node.start().signup("ada").post("/v1/reminders", {"title": "tea"}), 201)
         node.stop()
-        node.binary = release_binary("0.3.0")
-        expect(node.start().login("ada").get("/v1/topics/t"), 200)
+        node.binary = release_binary(LAST_RELEASE)
+        assert [item["title"] for item in node.start().login("ada").items("/v1/reminders")] == ["tea"]
+
+
+def test_a_test_without_the_marker_gets_only_the_last_release():
+    with pytest.raises(AssertionError, match="needs the marker old_releases"):
+        release_binary("0.7.0")
 
 
 @pytest.mark.parametrize("version, commit, reason", [

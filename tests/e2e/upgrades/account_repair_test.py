@@ -5,14 +5,14 @@ from collections import Counter
 import pytest
 
 from accounts import administrator
-from claim_site import IDENTITIES, claim_site, send
+from claim_site import claim_site, send
 from harness import wait
 from harness.cli import belfry, operate
 from harness.client import ok
 from harness.hooks import settle
 from releases import release_binary
 
-pytestmark = [pytest.mark.release, pytest.mark.needs("history"),
+pytestmark = [pytest.mark.release, pytest.mark.old_releases,
               pytest.mark.real_time("it preloads a library that interrupts requests")]
 
 FAULTS = {"disabled_accounts": 1, "leaked_names": 4}
@@ -24,19 +24,6 @@ def repairs(node):
 
 def new_key(user):
     return ok(user.post("/v1/api-keys", {"name": "k"}))["key"]
-
-
-def check_claims_while_held(site):
-    name, user = site.user()
-    ok(send(site.verifying(user, "held@example.net")))
-    ok(user.put("/v1/users/me/username", {"username": "held"}))
-    assert site.owner("held") == site.owner("held@example.net") == user.user["id"]
-    assert site.takes(f"{name}@example.org")
-    links = [send(site.linking(user, f"held-{n}")) for n in range(11)]
-    ok(user.delete(f"{IDENTITIES}/{links[0].json['id']}"))
-    assert (links[10].status, site.sign_on("held-10").status) == (422, 200)
-    session = ok(site.sign_on("held-0", email="provided@example.net", email_verified=True))
-    assert ok(site.node.client(session["access_token"]).get("/v1/users/me/email"))["verified"]
 
 
 def test_keys_addresses_and_identities_are_repaired():
@@ -67,16 +54,12 @@ def test_keys_addresses_and_identities_are_repaired():
                     site.sign_on("of-a-live-account").status, site.sign_on("of-a-deleted-account").status]
 
         assert symptoms() == [200, False, False, 409, 409]
-        operate(node, "upgrade", "hold")
         node.stop()
         node.binary = None
         found = belfry("verify", "--data", node.data, "--invariants", status=1).stdout
         assert Counter(re.findall(r"invariants: (\w+)", found)) == FAULTS
 
         node.start()
-        check_claims_while_held(site)
-        assert not repairs(node)
-        operate(node, "upgrade", "finish")
         wait("each repair is logged", lambda: repairs(node) == FAULTS, 60)
         assert symptoms() == [401, True, True, 200, 200]
         assert node.client(kept_key).get("/v1/users/me").status == 200

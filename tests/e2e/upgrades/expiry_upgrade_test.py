@@ -1,13 +1,12 @@
-"""Beside release 0.3.0, no command of expiry or rotation is sent. After the upgrade they cover what it stored."""
+"""After the upgrade, expiry and rotation cover what release 0.3.0 stored."""
 import pytest
 
 from harness import Cluster
-from harness.cli import fails
 from harness.hooks import advance, settle
 from releases import release_binary
 from secret_files import NEW, OLD, counts, give, wait_complete
 
-pytestmark = [pytest.mark.release, pytest.mark.failover, pytest.mark.needs("history")]
+pytestmark = [pytest.mark.release, pytest.mark.failover, pytest.mark.old_releases]
 
 
 def total(node, name, **labels):
@@ -17,22 +16,13 @@ def total(node, name, **labels):
 def test_the_upgrade_catches_up():
     with Cluster(3, "--partitions", "1", start=False) as cluster:
         old, new, _ = (give(node, OLD, NEW) for node in cluster.nodes)
-        old.binary = release_binary("0.3.0")
+        for node in cluster.nodes:
+            node.binary = release_binary("0.3.0")
         cluster.start()
         assert old.signup("ada").post("/v1/users/me/second-factor", {"password": "correct horse"}).status == 201
-        assert "on all nodes" in fails("rotation", "--data", new.data)
-        cluster.wait("a warning", lambda: "not re-encrypted until the upgrade is finished" in new.log_text())
-
         cluster.stop_all()
-        advance(cluster, minutes=4)  # that release has no hooks, so it stays down, and remains a member
-        for i in (1, 2):
-            give(cluster.nodes[i], NEW, OLD)
-        cluster.start([1, 2])
-        settle(cluster)
-        assert not any(f'belfry_commands_total{{kind="{kind}"' in cluster.get(i, "/metrics")[1]
-                       for i in (1, 2) for kind in ("expiry", "rotation"))
-
-        give(old, NEW, OLD).binary = None
+        for node in cluster.nodes:
+            give(node, NEW, OLD).binary = None
         cluster.start()
         assert counts(wait_complete(new), "current") == {"second_factors": 1}
         # Any command erases some expired responses. If the re-encryption came before the upgrade, only its own is left.

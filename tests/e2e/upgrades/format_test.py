@@ -41,30 +41,19 @@ def files(node):
     return {path: path.read_bytes() for path in Path(node.data).rglob("*") if path.is_file()}
 
 
+@pytest.mark.old_releases
 @pytest.mark.release
-@pytest.mark.needs("history")
-def test_the_format_rises_only_when_a_rollback_is_no_longer_possible(node, monkeypatch):
+def test_the_format_rises_and_the_releases_then_refuse_the_directory(node, monkeypatch):
     monkeypatch.setattr(harness_client, "observers", [])  # responses of the release need not fit today's description
     data, release, titles = Path(node.data), release_binary("0.2.0"), {}
     node.binary = release
     user = node.start().signup("ada")
-    operate(node, "upgrade", "hold")
-    node.stop()
-
-    node.binary = None
-    user = node.start("--checkpoint-interval-ms", "20", "--election-timeout-ms", "900").client(user.token)
-    write_until("a segment is dropped", lambda: not (data / "log/0000000000000001.seg").exists(), user, titles,
-                "x" * 60000)
+    write_until("some are stored", lambda: len(titles) > 20, user, titles)
     node.stop()
     format1.read_directory(data)
 
-    node.binary = release
-    assert titles_at(node.start(), user) == titles
-    node.stop()
-
     node.binary = None
     node.start("--checkpoint-interval-ms", "20", "--election-timeout-ms", "900")
-    assert "as soon as every node" in operate(node, "upgrade", "finish")
     wait("the format rises", lambda: "data format upgraded" in node.log_text())
     write_until("a file is pooled", lambda: any(data.glob("log/*.free")) or node.metric(RECYCLED) > 0,
                 node.client(user.token), titles, "x" * 60000)

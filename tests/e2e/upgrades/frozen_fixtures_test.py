@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from releases import COMMITS, ROOT, Fixture
+from releases import COMMITS, LAST_RELEASE, ROOT, Fixture
 
 FOLDER = ROOT / "tests/fixtures"
 
@@ -21,6 +21,6 @@ def test_the_files_of_releases_are_unchanged():
 @pytest.mark.parametrize("release", COMMITS)
 def test_each_file_of_a_release_has_a_digest(release):
     protocols = re.findall(rf"^\| (\d+) \| {release} \|", (ROOT / "node/peers/README.md").read_text(), re.M)
-    names = [f"interface/{release}.txt", f"format{Fixture(FOLDER / release).format}.py",
+    names = [f"interface/{LAST_RELEASE}.txt", f"format{Fixture(FOLDER / release).format}.py",
              *(f"peers/protocol-{number}.txt" for number in protocols)]
     assert {*FOLDER.glob(f"**/{release}/*"), *(FOLDER / name for name in names)} <= digests().keys()

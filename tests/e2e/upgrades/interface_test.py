@@ -1,10 +1,11 @@
 """Released routes, fields, flags, commands, metrics, error codes and names of the clients keep working.
 
-tests/fixtures/interface/ has the list of each release, written by tools/record-interface from its binary. The same
-extraction runs on the binary under test. Add names freely; a name that disappears fails here.
+tests/fixtures/interface/ has the list of the last release, written by tools/record-interface from its binary. The
+same extraction runs on the binary under test. A name that disappears fails here, unless removed.toml lists it.
 """
 import re
 import shutil
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -14,56 +15,13 @@ from harness.settings import ROOT
 from interface.clients import client_facts
 from interface.extract import extract
 from interface.facts import Fact, breaks, dumps, loads
-from releases import COMMITS
+from releases import LAST_RELEASE
 
 pytestmark = pytest.mark.release
 extracts = pytest.mark.needs("gdb", "npm")
 
 LISTS = ROOT / "tests/fixtures/interface"
-RELEASES = sorted({"173472af", *COMMITS} | {path.stem for path in LISTS.glob("*.txt")})
-
-JSON_BODIES = {
-    r"\w+ /v1/topics/\S+: response\S*\.body type null is new":
-        "A body is any JSON value, but only if its publisher sends one. Earlier publishers send strings.",
-}
-# For each release: a regular expression for the differences, and why they are accepted. CHANGELOG.md tells users.
-DELIBERATE = {
-    "173472af": {
-        **JSON_BODIES,
-        r".*: operationId [a-z]+_\w+ is missing":
-            "An operation has one id, and 0.1.0 gave each another.",
-        r"DELETE /v1/cluster/nodes/\{id\}/drain: status 200 is missing":
-            "A mistake in its description: the node answered 202, as the samples show.",
-        r"GET /v1/topics/\{topic\}/groups/\{group\}/stream: header Last-Event-ID .*":
-            "A mistake in its description: this stream ignored the header.",
-        r"GET /v1/topics/\S+/(messages|messages/\{id\}|dead-letters): response(\.items\[\])?\.(attempt|receipt) .*":
-            "A mistake in its description: only deliveries had these members.",
-        r"POST /v1/topics/\S+/(nack|extend): request\.receipts required is new":
-            "A mistake in its description: the node refused these without receipts.",
-    },
-    "0.1.0": {
-        **JSON_BODIES,
-        r"sample GET /v1/cluster\?format=table: (response[. ](?!header).*|returns application/json is missing)":
-            "It ignored the parameter. The table of 173472af is back.",
-        r"\w+ /v1/cluster(/backup)?: response\.(last|partitions\[\]\.leader) type null is new":
-            "It omitted these members where 173472af sent null. The null is back.",
-        r"POST /v1/cluster/nodes/\{id\}/restart: status 409 is missing":
-            "A mistake in its description: the 409 was a problem document, as it is now.",
-        r"POST /v1/topics/\S+/(nack|extend): request\.receipts required is new":
-            "A mistake in its description: the node refused these without receipts.",
-    },
-}
-# The description of 173472af gives the schema of one item for these pages.
-PAGES_DESCRIBED_AS_ITEMS = {"GET /v1/topics/{topic}/groups", "GET /v1/topics/{topic}/messages",
-                            "GET /v1/topics/{topic}/groups/{group}/dead-letters"}
-
-
-def released(release):
-    facts = loads((LISTS / f"{release}.txt").read_text())
-    if release != "173472af":
-        return facts
-    return {Fact(fact.subject, fact.detail.replace("response.", "response.items[].", 1))
-            if fact.subject in PAGES_DESCRIBED_AS_ITEMS else fact for fact in facts}
+REMOVED = tomllib.loads((LISTS / "removed.toml").read_text())["removed"]
 
 
 @pytest.fixture(scope="module")
@@ -72,18 +30,21 @@ def today():
 
 
 @extracts
-@pytest.mark.parametrize("release", RELEASES)
-def test_the_released_interface_still_works(release, today):
-    found = breaks(released(release), today)
-    accepted = DELIBERATE.get(release, {})
-    broken = [line for line in found if not any(re.fullmatch(pattern, line) for pattern in accepted)]
-    assert not broken, f"clients of {release} would break:\n" + "\n".join(broken)
-    assert [pattern for pattern in accepted if not any(re.fullmatch(pattern, line) for line in found)] == []
+def test_the_released_interface_still_works(today):
+    found = breaks(loads((LISTS / f"{LAST_RELEASE}.txt").read_text()), today)
+    broken = [line for line in found if not any(re.fullmatch(pattern, line) for pattern in REMOVED.values())]
+    assert not broken, f"clients of {LAST_RELEASE} would break:\n" + "\n".join(broken)
+    assert [name for name, pattern in REMOVED.items() if not any(re.fullmatch(pattern, line) for line in found)] == []
 
 
-def test_every_release_in_the_changelog_has_a_list():
-    dated = re.findall(r"^## (\d+\.\d+\.\d+) \(\d{4}-", (ROOT / "CHANGELOG.md").read_text(), re.M)
-    assert dated and set(dated) <= set(RELEASES)
+def test_the_changelog_names_each_removal():
+    changes = (ROOT / "CHANGELOG.md").read_text().partition(f"\n## {LAST_RELEASE} ")[0]
+    assert [name for name in REMOVED if name not in changes] == []
+
+
+def test_the_newest_release_in_the_changelog_has_a_list():
+    newest = re.findall(r"^## (\d+\.\d+\.\d+) \(\d{4}-", (ROOT / "CHANGELOG.md").read_text(), re.M)[0]
+    assert (LISTS / f"{newest}.txt").exists()
 
 
 @extracts

@@ -1,12 +1,13 @@
-"""A request acts once, whichever stage of an upgrade from 0.4.0 sees it first, and whatever form its key has."""
+"""A request acts once, whichever stage of an upgrade sees it first, and whatever form its key has."""
 import contextlib
 
 import pytest
 
-from harness import Node, wait
+from harness import Node
 from harness.cli import operate
 from harness.client import ok
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
+from upgrading import upgrade_node
 
 TOPIC = "/v1/topics/t"
 FORMS = ["017f22e2-79b0-7cc3-98c4-dc0c0c07398%d", '"ffffffff-ffff-7cc3-98c4-dc0c0c07398%d"', "mjg1x2y3-abc-%d",
@@ -17,7 +18,8 @@ REQUESTS = [("/v1/reminders", {"title": "r"}), ("/v1/spaces", {"name": "garden"}
 
 
 @pytest.mark.needs("history")
-def test_a_retry_acts_once_with_every_form_of_key():
+@pytest.mark.parametrize("release", [pytest.param("0.4.0", marks=pytest.mark.old_releases), LAST_RELEASE])
+def test_a_retry_acts_once_with_every_form_of_key(release):
     first = {}
 
     def send_up_to(stage):
@@ -33,15 +35,16 @@ def test_a_retry_acts_once_with_every_form_of_key():
         node.binary = binary
         return node.start().client(ada.token)
 
-    with contextlib.closing(Node("--partitions", "2", binary=release_binary("0.4.0"))) as node:
+    with contextlib.closing(Node("--partitions", "2", binary=release_binary(release))) as node:
         ada = node.start().signup("ada")
         ok(ada.put(TOPIC, {"partitions": 2, "dedup_window_ms": 3_600_000}))
         send_up_to(0)
-        operate(node, "upgrade", "hold")
-        for binary in None, node.binary, None:  # with a rollback
-            ada = restart(binary)
-            send_up_to(1)
-        operate(node, "upgrade", "finish", "--yes")
-        wait("the upgrade is finished", lambda: ada.put("/v1/topics/new", {"tenant_max_backlog": 1}).status < 300)
+        if release == LAST_RELEASE:
+            operate(node, "upgrade", "hold")
+            for binary in None, node.binary, None:  # with a rollback
+                ada = restart(binary)
+                send_up_to(1)
+            operate(node, "upgrade", "finish", "--yes")
+        ada = upgrade_node(node).client(ada.token)
         send_up_to(2)
         send_up_to(2)

@@ -6,7 +6,7 @@ from harness import wait
 from harness.hooks import settle
 from releases import release_binary
 
-pytestmark = [pytest.mark.release, pytest.mark.needs("history")]
+pytestmark = [pytest.mark.release, pytest.mark.old_releases]
 
 
 def test_links_of_an_earlier_release():

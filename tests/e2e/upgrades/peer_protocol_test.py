@@ -1,4 +1,4 @@
-"""Nodes of release 0.1.0 and of today in one cluster: the messages whose form differs between them all arrive."""
+"""Nodes of the last release and of today in one cluster: their messages arrive, also on detours."""
 import contextlib
 import glob
 import itertools
@@ -16,7 +16,7 @@ from cluster import Cluster, ClusterTest
 from harness import client as harness_client
 from harness import free_ports
 from harness.cli import succeeds
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 from ws import Socket
 
 pytestmark = [pytest.mark.needs("history"), pytest.mark.real_time("it calls select(), which is not simulated")]
@@ -83,7 +83,7 @@ class Proxy(threading.Thread):
 
 class MixedCluster(ClusterTest):
     def test_features_on_direct_links_and_on_detours(self):
-        old = release_binary("0.1.0")
+        old = release_binary(LAST_RELEASE)
         # Responses of the release need not fit this build's OpenAPI description.
         self.addCleanup(harness_client.observers.extend, harness_client.observers[:])
         harness_client.observers.clear()

@@ -18,7 +18,7 @@ CLOCK_ERRORS_MS = [sign * ms for ms in (100, 60_000, 365 * 86_400_000) for sign 
 TWO_ROWS_BYTES = 116  # in dedup_bytes
 
 
-@pytest.mark.needs("history")
+@pytest.mark.old_releases
 @pytest.mark.release
 def test_a_retry_acts_once_from_0_6_0_to_a_restore(tmp_path):
     first = {}
@@ -46,11 +46,8 @@ def test_a_retry_acts_once_from_0_6_0_to_a_restore(tmp_path):
         wait("the cluster has its version", lambda: node.metric("belfry_upgrade_pending") == 0)
         ok(ada.put(TOPIC, {"dedup_window_ms": WINDOW_MS}))
         assert send_new_and_all() == TWO_ROWS_BYTES
-        operate(node, "upgrade", "hold")
         node.binary = None
         ada = restart()
-        assert send_new_and_all() == TWO_ROWS_BYTES
-        operate(node, "upgrade", "finish", "--yes")
         wait("a key has one row", lambda: send_new_and_all() < TWO_ROWS_BYTES)
         for window_ms in 2 * WINDOW_MS, WINDOW_MS:
             ok(ada.put(TOPIC, {"dedup_window_ms": window_ms}))

@@ -23,7 +23,7 @@ from releases import release_binary
 from wall_clock import HOUR, can_lie
 
 # 0.4.0 cannot load a clock shim built with ASan
-pytestmark = [pytest.mark.needs("history"), pytest.mark.release,
+pytestmark = [pytest.mark.old_releases, pytest.mark.release,
               pytest.mark.real_time("it preloads a library that sets the clock")]
 SEED = int(os.environ.get("SEED", "1"))
 START = datetime.datetime(2080, 1, 1, tzinfo=datetime.UTC)
@@ -44,7 +44,6 @@ class Site:
     """A node. Its methods return what must be the same on both releases."""
 
     def __init__(self, stack, release):
-        self.release = release
         node = Node("--partitions", "1", "--limits", "off", binary=release_binary(release))
         self.node = stack.enter_context(contextlib.closing(can_lie(node))).start()
         self.users = {name: node.client(ok(node.signup(name).post("/v1/api-keys", {"name": "tests"}))["key"])
@@ -118,23 +117,12 @@ class Site:
             client.close()
             self.users[name] = self.node.client(client.token)
 
-    def switch(self, binary):
+    def upgrade(self):
         self.node.stop()
-        self.node.binary = binary
+        self.node.binary = None
         operate(self.node, "verify")
         self.start()
-
-    def hold(self):
-        operate(self.node, "upgrade", "hold")
-        self.switch(None)
-
-    def roll_back(self):
-        self.switch(release_binary(self.release))
-
-    def finish(self):
-        self.switch(None)
-        operate(self.node, "upgrade", "finish", "--yes")
-        wait("the upgrade is finished", lambda: "owner_id" in ok(self.users["timer"].get(self.paths["timer"])))
+        wait("the upgrade is finished", lambda: self.node.metric("belfry_upgrade_pending") == 0)
 
     def kill(self):
         self.node.kill()
@@ -228,16 +216,12 @@ def compare(release, seed, interruptions, steps):
 
 @pytest.mark.parametrize("release", RELEASES)
 def test_a_history_is_the_same_as_on(release):
-    compare(release, SEED, [Site.hold, Site.finish, Site.crash, Site.restore], 30)
+    compare(release, SEED, [Site.upgrade, Site.crash, Site.restore], 30)
 
 
-@pytest.mark.soak
 @pytest.mark.parametrize("number", range(int(os.environ.get("HISTORIES", "3"))))
 @pytest.mark.parametrize("release", RELEASES)
 def test_long_histories_are_the_same_as_on(release, number):
     seed = 1000 * SEED + number
-    upgrades = [[Site.hold, Site.restore],  # the restored cluster is a new one, without the hold
-                [Site.hold, Site.kill, Site.roll_back, Site.finish],
-                [Site.hold, Site.crash, Site.roll_back, Site.finish]]
     later = random.Random(seed).sample(2 * [Site.kill, Site.crash, Site.restore], 5)
-    compare(release, seed, upgrades[number % len(upgrades)] + later, 50)
+    compare(release, seed, [Site.upgrade, *later], 50)

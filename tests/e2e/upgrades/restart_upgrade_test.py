@@ -1,4 +1,4 @@
-"""A stop repeats no webhook request beside nodes of release 0.5.0, or while the upgrade from it is held."""
+"""A stop repeats no webhook request beside nodes of the last release, or while the upgrade from it is held."""
 import contextlib
 import signal
 import threading
@@ -9,7 +9,7 @@ import pytest
 from harness import Cluster, wait
 from harness.cli import operate
 from harness.client import ok
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 from webhook_receiver import LOOPBACK, Receiver
 
 pytestmark = [pytest.mark.needs("history"), pytest.mark.release]
@@ -48,7 +48,7 @@ def test_a_stop_during_an_upgrade_repeats_nothing():
         cluster.start()
     with Cluster(3, "--partitions", "1", "--workers", "1", *LOOPBACK, start=False) as cluster:
         for node in cluster.nodes:
-            node.binary = release_binary("0.5.0")
+            node.binary = release_binary(LAST_RELEASE)
         for node in cluster.nodes[1:]:
             node.flags.append("--avoid-leadership")
         cluster.start()

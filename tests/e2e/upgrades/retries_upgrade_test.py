@@ -1,4 +1,4 @@
-"""A request that was first sent to 0.5.0 acts once, whichever node gets its repeats during and after the upgrade."""
+"""A request to the last release acts once, whichever node gets its repeats during and after the upgrade."""
 import json
 import time
 import uuid
@@ -7,7 +7,7 @@ import pytest
 
 from harness import Cluster, wait
 from harness.client import ok
-from releases import release_binary
+from releases import LAST_RELEASE, release_binary
 
 TOPIC = "/v1/topics/t"
 BODY = {"b": [9.99, "é"], "a": None}
@@ -52,7 +52,7 @@ def test_a_retry_acts_once_during_and_after_a_rolling_upgrade():
 
     with Cluster(3, "--partitions", "2", "--limits", "off", start=False) as cluster:
         for node in cluster.nodes:
-            node.binary = release_binary("0.5.0")
+            node.binary = release_binary(LAST_RELEASE)
         cluster.start()
         cluster.wait_upgraded()
         ada = cluster.signup(0, "ada")

@@ -1,4 +1,4 @@
-"""A cluster of each release, built from git history, is upgraded to this build node by node under load."""
+"""A cluster of the last release, built from git history, is upgraded to this build node by node under load."""
 import contextlib
 import http.client
 import itertools
@@ -17,7 +17,7 @@ from harness import client as harness_client
 from harness.cli import operate
 from make_sharded import settled_layout
 from presence_listener import Listener
-from releases import COMMITS, ROOT, Fixture, release_binary
+from releases import LAST_RELEASE, ROOT, Fixture, release_binary
 from replay import Replay
 from scenario import Scenario, features
 from ws import Socket
@@ -87,8 +87,8 @@ def run_features(scenario, version):
 class UpgradeTest(unittest.TestCase):
     """A cluster of the release, with a writer at each node."""
 
-    def start(self, release, count, *flags):
-        self.release, self.old_binary = release, release_binary(release)
+    def start(self, count, *flags):
+        self.old_binary = release_binary(LAST_RELEASE)
         # Responses of the release need not fit this build's OpenAPI description.
         self.addCleanup(harness_client.observers.extend, harness_client.observers[:])
         harness_client.observers.clear()
@@ -138,8 +138,8 @@ class UpgradeTest(unittest.TestCase):
         node.launch(*flags)
         self.cluster.wait_ready(i)
         old = sum(node.binary == self.old_binary for node in self.nodes)
-        self.cluster.wait(f"{old} nodes are listed as {self.release}",
-                          lambda: operate(self.nodes[0], "nodes").count(f" {self.release}") == old)
+        self.cluster.wait(f"{old} nodes are listed as {LAST_RELEASE}",
+                          lambda: operate(self.nodes[0], "nodes").count(f" {LAST_RELEASE}") == old)
 
     def finish(self):
         self.cluster.wait_upgraded()
@@ -218,10 +218,8 @@ class UpgradeTest(unittest.TestCase):
 
 
 class RollingUpgrade(UpgradeTest):
-    """Each release gets the tests test_from_0_2_0 and test_a_sharded_cluster_from_0_2_0, below the class."""
-
-    def upgrade_three_nodes(self, release):
-        version = Fixture(ROOT / "tests/fixtures" / release).version
+    def test_three_nodes(self):
+        version = Fixture(ROOT / "tests/fixtures" / LAST_RELEASE).version
 
         def check_rows(node):
             """It has applied entries that this build wrote, and must have got this build's rows."""
@@ -231,14 +229,12 @@ class RollingUpgrade(UpgradeTest):
             self.restart(i, BINARY, *flags, **options)
             self.cluster.wait("each node leads two partitions", lambda: self.cluster.wait_led(6) == [2, 2, 2])
 
-        # Each worker of a release owns partitions, and only the first of this build's.
-        self.start(release, 3, "--partitions", "5", "--workers", "2")
+        self.start(3, "--partitions", "5", "--workers", "2")
         self.start_writers()
         with contextlib.closing(Scenario(self.nodes[0])) as scenario:
             upgrade(0, *scenario.flags)
             scenario.run()  # this build encodes every kind of command, and the release applies it
-            if version >= 2:
-                scenario.run_version_2()
+            scenario.run_version_2()
             for later in range(3, version + 1):
                 run_features(scenario, later)
         self.check_live_events()
@@ -247,9 +243,9 @@ class RollingUpgrade(UpgradeTest):
         upgrade(2, while_stopped=check_rows)
         self.finish()
 
-    def upgrade_six_nodes(self, release):
+    def test_a_sharded_cluster(self):
         """No node holds all partitions, so each release serves remote reads, files and events to the other."""
-        self.start(release, 6, "--partitions", "4", "--workers", "1", "--replace-after-s", "3600")
+        self.start(6, "--partitions", "4", "--workers", "1", "--replace-after-s", "3600")
         layout = settled_layout(self.cluster)
         self.start_writers()
         self.restart(0, BINARY)
@@ -268,19 +264,3 @@ class RollingUpgrade(UpgradeTest):
             name, file = writer.files.copy().popitem()
             with contextlib.closing(node.client(writer.client.token)) as client:
                 self.assertEqual(client.get("/v1/files/" + file).text, name)
-
-
-def add_tests(release):
-    """pytest does not parametrise the methods of a TestCase. 0.1.0 has no sharding."""
-    suffix = release.replace(".", "_")
-    setattr(RollingUpgrade, "test_from_" + suffix, lambda self: self.upgrade_three_nodes(release))
-
-    def sharded(self):
-        self.upgrade_six_nodes(release)
-    if release != "0.1.0":
-        setattr(RollingUpgrade, "test_a_sharded_cluster_from_" + suffix,
-                sharded if release == "0.2.0" else pytest.mark.soak(sharded))
-
-
-for each in COMMITS:
-    add_tests(each)

@@ -15,7 +15,7 @@ from releases import release_binary
 from two_sets import partition_of_name
 from wide_topics import COUNT, MESSAGES, WideTopic
 
-pytestmark = [pytest.mark.release, pytest.mark.needs("history"),
+pytestmark = [pytest.mark.release, pytest.mark.old_releases,
               pytest.mark.real_time("it preloads a library that interrupts requests")]
 QUEUE, DO_LOWER, DO_RUN_DUE = 5, 47, 39
 
@@ -57,16 +57,6 @@ def message_of_last_partition(ada):
     return next(message for message, one in zip(MESSAGES["messages"], ids) if one.startswith(f"{last}-"))
 
 
-def check_changes_while_held(ada):
-    topic = WideTopic(ada).with_group(paused=True).fill()
-    ok(ada.post(topic.group + "/resume"))
-    assert topic.drain() == COUNT
-    ok(ada.post(topic.group + "/seek", {"to": "start"}))
-    assert topic.drain() == ok(ada.post(topic.path + "/purge"))["count"] == COUNT
-    ok(ada.delete(topic.group))
-    ok(ada.delete(topic.path))
-
-
 def test_topics_are_aligned_without_losing_a_message():
     flags = "--partitions", "4", "--workers", "1", "--limits", "off"
     with contextlib.closing(Node(*flags, binary=release_binary("0.4.0"))) as node:
@@ -99,7 +89,6 @@ def test_topics_are_aligned_without_losing_a_message():
 
         repaired = {"resumed", "begun", "extended", "orphan"}
         reported = {"deleted", "shortened", "capped", "used", "taken"}
-        operate(node, "upgrade", "hold")
         node.stop()
         node.binary = None
         found = belfry("verify", "--data", node.data, "--invariants", status=1).stdout
@@ -107,8 +96,6 @@ def test_topics_are_aligned_without_losing_a_message():
         assert "do not run `belfry recover`: once the upgrade is finished" in found
         node.start()
         ada.close()
-        check_changes_while_held(ada)
-        operate(node, "upgrade", "finish")
         wait("each topic is logged", lambda: logged(node, "repaired an") >= repaired
              and logged(node, "needs the operator") == reported, 60)
         settle(node)

@@ -33,7 +33,7 @@ def parse() -> argparse.Namespace:
     add("--seed", type=int, default=random.randrange(10 ** 6), help="decides the whole run; default: a random one")
     add("--binary", default=str(ROOT / "build/belfry"), help="any build, or a release from 0.2.0 on")
     add("--against", metavar="RELEASE", help="send each request to this build too, and compare the responses: a "
-        "version such as 0.4.0, a commit, or a binary")
+        "version such as 0.8.0, a commit, or a binary")
     add("--all-differences", action="store_true", help="with --against, report the expected differences too")
     add("--search", choices=("interrupts", "races", "scale", "freshness"), help="interrupt each operation after each "
         "of its commands, race pairs of operations, compare each one's cost beside few and many strangers, or compare "

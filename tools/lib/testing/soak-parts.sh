@@ -14,22 +14,18 @@ declare -A NEEDS COMMAND SUMMARY
 #   kubernetes         its control plane
 #   qemu, glibc        the system emulator; the oldest glibc that the tarball supports
 #   generators         NSwag with .NET, orval and Spectral
+#   old-releases       the binaries of all releases, and not only the last one's
 #   alone              in a run of all parts, no other runs at the same time
-#   subset             a run of all parts omits it, because another part includes it
 part() {
     PARTS+=("$1")
     NEEDS[$1]=$2 COMMAND[$1]=$3 SUMMARY[$1]=$4
 }
 NODE=release:belfry,belfry_hooks,power_shim,wall_shim,cut_shim
 
-LAST_RELEASE=
-while read -r release _; do
-    [ -z "$LAST_RELEASE" ] || part "changed-$LAST_RELEASE" "$NODE alone subset" "release_tests $LAST_RELEASE --changed" \
-        "the tests of release $LAST_RELEASE that $release does not repeat"
-    part "release-$release" "$NODE alone" "release_tests $release" "the tests of release $release against this build"
-    LAST_RELEASE=$release
-done <tools/lib/testing/releases.txt
-part release-held "$NODE alone" "release_tests $LAST_RELEASE --held" "the tests of release $LAST_RELEASE, with the upgrade held"
+read -r LAST_RELEASE _ < <(tail -n 1 tools/lib/testing/releases.txt)
+part last-release "$NODE alone" last_release "the programs of release $LAST_RELEASE work, also with the upgrade held"
+part old-releases "$NODE,simulation_shim old-releases alone" old_releases \
+    "the tests that run a release before $LAST_RELEASE: it writes, and this build reads"
 for debian in 12 13; do
     part "fresh-$debian" "tree:bare-$debian alone" "fresh $debian" "tools/up, the tour and tools/test on a new Debian $debian"
 done
@@ -59,7 +55,7 @@ part coverage "release:simulation_shim coverage:belfry,belfry_next jmeter" cover
 part crashes "$NODE" crashes "power failures and kill -9"
 part corruption "$NODE" corruption "flipped bits and truncated files"
 part corrupt-starts "$NODE" "seeded_corruption test_both_checks_refuse_what_the_release_refuses" \
-    "the full and the deferred check refuse what release 0.6.0 refuses"
+    "the full and the deferred check refuse what release $LAST_RELEASE refuses"
 part corrupt-copies "$NODE" "seeded_corruption test_no_wrong_row_is_copied_meanwhile" \
     "no corrupt row reaches a backup or a replica before the deferred check"
 part corrupt-requests "$NODE" "seeded_corruption test_requests_crash_the_node_once_at_most" \
@@ -119,7 +115,7 @@ part chaos-small "$NODE alone" "random_chaos 0 3 5" "the chaos drill on three an
 part chaos-sharded "$NODE alone" "random_chaos 1000 9 7" "the chaos drill on nine and seven nodes"
 part chaos-all-copies "$NODE" "chaos 9 --copies all --faults 4" "the chaos drill on nine nodes that each hold all data"
 part chaos-scale "$NODE" "chaos --scenario scale" "three, nine, then six nodes, with kills during moves"
-part chaos-upgrade "$NODE" "chaos --scenario upgrade-scale" "the same after an upgrade from 0.1.0"
+part chaos-upgrade "$NODE old-releases" "chaos --scenario upgrade-scale" "the same after an upgrade from 0.1.0"
 part chaos-zone "$NODE alone" "chaos --scenario zone" "nine nodes lose a zone"
 part chaos-impaired "$NODE alone" impaired "the time bounds with sick disks and slow links, on real nodes"
 part planted "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bug_is_found" "the chaos drill finds planted bugs"
@@ -127,8 +123,8 @@ part planted-sharded "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bu
     "the same in sharded clusters"
 
 mapfile -t RELEASE_PARTS < <(printf '%s\n' "${PARTS[@]}" |
-    grep -xE -e "release-($LAST_RELEASE|held)" \
-        -e '(changed|fresh|tsan)-.*|real-sockets.*|simulate-scripts|explore.*|sqs|celery|tarball|debian13|life')
+    grep -xE -e 'last-release|old-releases' \
+        -e '(fresh|tsan)-.*|real-sockets.*|simulate-scripts|explore.*|sqs|celery|tarball|debian13|life')
 
 # ---- helpers ----
 
@@ -148,7 +144,7 @@ sized_suite() (
 )
 
 soak_tests() {
-    step "$1" e2e release 1 "soak and not speed" "$1"
+    step "$1" e2e release 1 "soak and not speed and not old_releases" "$1"
 }
 
 as_root() {
@@ -162,8 +158,13 @@ half_of() {
 
 # ---- the parts' commands ----
 
-release_tests() {
-    step "tests of $*" tests/releases/run "$@"
+last_release() {
+    step "tests of $LAST_RELEASE" tests/releases/run
+    step "tests of $LAST_RELEASE held" tests/releases/run --held
+}
+
+old_releases() {
+    step "old releases" e2e release 3 old_releases
 }
 
 containerfile() {
@@ -385,7 +386,7 @@ long_tests() {
         grep -vE '/(chaos|simulate|loads|systemd|debian13|sqs_clients|doc_commands|turn|installation_life)_test' |
         grep -vE '/(tarball|source_builds|containerfile|fresh_machine|arm64|full_node|removals|slow_nodes)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")
-    step "long tests $1" e2e release 3 "soak and not speed" "${suites[@]}"
+    step "long tests $1" e2e release 3 "soak and not speed and not old_releases" "${suites[@]}"
 }
 
 chaos() {

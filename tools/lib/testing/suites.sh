@@ -51,7 +51,7 @@ build_suites() {
     elif [ "$1" = asan ]; then
         tools/deps --test
     fi
-    if grep -qs '^left out: .* need the git history' "$LOGS/e2e-collection.txt"; then build_releases; fi
+    if grep -qs '^left out: .* need the git history' "$LOGS/e2e-collection.txt"; then build_last_release; fi
     if [ "$1" = asan ]; then
         [ "${#SESSIONS[@]}" -eq 0 ] ||
             targets+=(belfry belfry_next belfry_replay belfry_waits power_shim wall_shim cut_shim)

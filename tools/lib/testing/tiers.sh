@@ -38,9 +38,8 @@ print_left_out() {
 
 # ---- the full tier ----
 
-build_releases() {
-    local commit
-    for commit in $(tools/release-binary --list); do tools/release-binary "$commit" >/dev/null; done
+build_last_release() {
+    tools/release-binary "$(tail -n 1 tools/lib/testing/releases.txt | cut -d ' ' -f 1)" >/dev/null
 }
 
 prepare_full_tier() {
@@ -48,7 +47,7 @@ prepare_full_tier() {
         (while sleep 50 && kill -0 $$ && sudo --non-interactive --validate; do :; done &>/dev/null &)
     fi
     tools/lib/testing/debian-tree >/dev/null
-    build_releases
+    build_last_release
 }
 
 # check_generated [SUITE...]: the tests that fail if a file of tools/generate, or a list in a test, is stale.

@@ -4,13 +4,10 @@ A changed rule often shows in the response to a much later request. Excusing tha
 faults, so an expected difference names its cause, and applies only if the run contains that cause.
 """
 import re
-from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
 
 from explorer.operations import Request
 
-Reader = Callable[[str], Any]  # returns the JSON at a path, with the request's credentials
 TOPIC = re.compile(r'(?:/topics/|"QueueUrl": "[^"]*/|"QueueName": ")([\w.+-]+)')
 
 
@@ -35,8 +32,6 @@ class Evidence:
     exchange: Exchange
     candidate_response: bytes
     earlier: list[Exchange]  # the successful ones
-    read_release: Reader
-    read_candidate: Reader
 
     def topic_history(self) -> str:
         """One line for each earlier exchange about the request's topic."""

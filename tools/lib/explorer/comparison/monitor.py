@@ -8,9 +8,7 @@ list would then differ too. So the candidate restarts with a copy of the release
 import re
 import time
 from collections.abc import Sequence
-from functools import partial
 from pathlib import Path
-from typing import Any
 
 from explorer import mocks, oracles
 from explorer.comparison.aliases import Aliases
@@ -20,7 +18,6 @@ from explorer.comparison.judge import Judge
 from explorer.comparison.pair import Pair
 from explorer.encoding import encode
 from explorer.job import Job, Outcome
-from explorer.lab import Lab
 from explorer.monitor import Monitor, is_success
 from explorer.mutations import slots, strings
 from explorer.operations import Request
@@ -52,10 +49,6 @@ def _remove_jitter(request: Request) -> None:
             parent[key] = 0
         elif isinstance(parent[key], str):
             parent[key] = FAILING_URL.sub(mocks.ORIGIN + "/200", parent[key])
-
-
-def _read(lab: Lab, credentials: dict[str, str], path: str) -> Any:
-    return lab.nodes[0].client().get(path, headers=credentials).json
 
 
 class ComparingMonitor(Monitor):
@@ -128,8 +121,7 @@ class ComparingMonitor(Monitor):
         findings = len(self.outcome.findings)
         exchange = Exchange(self.lab.step_ms, operation.name,
                             f"{message.method} {message.target} {message.body.decode(errors='replace')}", old.body)
-        evidence = Evidence(request, exchange, new.body, self.successes, partial(_read, self.lab.release, credentials),
-                            partial(_read, self.lab, self.aliases.translate(credentials)))
+        evidence = Evidence(request, exchange, new.body, self.successes)
         has_diverged = not are_up or self.judge.check(evidence, old, new)
         if is_success(operation, old):
             self.successes.append(exchange)
