@@ -208,6 +208,16 @@ def test_rules_reject_imports_of_suites_and_of_tests_by_benchmarks(repo):
         "tools/scan:3: imports the suite tls_test"]
 
 
+def test_rules_keep_the_gates_of_released_reducers(repo):
+    for path in "docs/internals/architecture.md", "docs/internals/write-path.md", "node/console/web/words.js":
+        repo.write(path, "")
+    repo.write("tests/fixtures/gates/0.8.0/gates.txt", "KEPT_SINCE 2\nLOST_SINCE 2\n")
+    repo.write("actors/gates.c", "queue->ctx->known >= KEPT_SINCE, known < KEPT_SINCE, command->version < LOST_SINCE,\n"
+                                 "p->known >= LOST_SINCE /* ctx->known >= LOST_SINCE */\n")
+    _, output = repo.run("/usr/bin/python3", ROOT / "tools/rules")
+    assert "reducers have 1 of 2 gates of LOST_SINCE" in output and "KEPT_SINCE" not in output
+
+
 def test_rules_reject_command_versions_as_numbers(repo):
     for path in "docs/internals/architecture.md", "docs/internals/write-path.md", "node/console/web/words.js":
         repo.write(path, "")
