@@ -37,7 +37,7 @@ class Run:
                  load: Callable[[Api, int, str], Traffic] = Traffic) -> None:
         """`result` names the seed and the number of nodes. `faults` are keys of `steps`."""
         if faults[0] not in plan.IMPAIRMENTS:
-            os.environ["BELFRY_REPLACE_AFTER_S"] = str(REPLACE_AFTER_S)  # 0.1.0 would refuse the flag
+            os.environ["BELFRY_REPLACE_AFTER_S"] = str(REPLACE_AFTER_S)
         self.result, self.lab, self.faults, self.binary, self.steps = result, lab, faults, binary, steps
         if "scale-out" in faults:
             os.environ["BELFRY_MOVE_RATE_MIB"] = str(scaling.MOVE_RATE_MIB)

@@ -23,7 +23,7 @@ from harness import settings
 
 __all__ = ["SERVER_FLAGS", "Finding", "Sample", "Traffic"]
 
-# Release 0.1.0 knows all of these. Webhooks may reach the receiver, on loopback or in the lab's network.
+# Webhooks may reach the receiver, on loopback or in the lab's network.
 SERVER_FLAGS: tuple[str, ...] = ("--limits", "off", "--webhook-allow", "127.0.0.1,10.77.0.0/16")
 
 T = TypeVar("T", bound=Workload)

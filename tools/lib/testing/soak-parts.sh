@@ -115,7 +115,7 @@ part chaos-small "$NODE alone" "random_chaos 0 3 5" "the chaos drill on three an
 part chaos-sharded "$NODE alone" "random_chaos 1000 9 7" "the chaos drill on nine and seven nodes"
 part chaos-all-copies "$NODE" "chaos 9 --copies all --faults 4" "the chaos drill on nine nodes that each hold all data"
 part chaos-scale "$NODE" "chaos --scenario scale" "three, nine, then six nodes, with kills during moves"
-part chaos-upgrade "$NODE old-releases" "chaos --scenario upgrade-scale" "the same after an upgrade from 0.1.0"
+part chaos-upgrade "$NODE" "chaos --scenario upgrade-scale" "the same after an upgrade from $LAST_RELEASE"
 part chaos-zone "$NODE alone" "chaos --scenario zone" "nine nodes lose a zone"
 part chaos-impaired "$NODE alone" impaired "the time bounds with sick disks and slow links, on real nodes"
 part planted "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bug_is_found" "the chaos drill finds planted bugs"

@@ -19,7 +19,6 @@ from rig.runner import Run, node_flags, zones_for
 from rig.traffic import SERVER_FLAGS
 
 ROOT = Path(__file__).resolve().parents[4]
-OLD_RELEASE = "0.1.0"
 DEFAULT_FLAGS_DISK_BYTES = 1024 * disk.MIB  # log segments are larger then
 DESCRIPTION = """Starts a cluster in namespaces of its own, writes every kind of data, and injects faults in
 random order. After each fault it compares all acknowledged writes with what the API returns.
@@ -46,7 +45,7 @@ def parse(argv: Sequence[str]) -> argparse.Namespace:
     add("--html", metavar="FILE", help="where a single run writes its report (in a new temporary folder)")
     add("--json", action="store_true", help="print a single run's result as JSON; the text goes to standard error")
     add("--binary", default=str(ROOT / "build/belfry"), metavar="FILE", help="the belfry to test (build/belfry)")
-    add("--old-binary", metavar="FILE", help="what an upgrade starts from (0.1.0, built from git history)")
+    add("--old-binary", metavar="FILE", help="what an upgrade starts from (the last release, built from git history)")
     add("--flags", default="", help="more flags for belfry serve, separated by spaces")
     options = parser.parse_args(argv)
     if options.scenario:
@@ -95,9 +94,10 @@ def single_run(options: argparse.Namespace) -> bool:
             raise system.SetupError("etcd is missing: install etcd-server")
         faults.append("etcd")
     if options.copies:
-        os.environ["BELFRY_COPIES"] = options.copies  # 0.1.0 would refuse the flag
+        os.environ["BELFRY_COPIES"] = options.copies
     if "upgrade" in faults:
-        old = options.old_binary or system.run(ROOT / "tools/release-binary", OLD_RELEASE, timeout=900).strip()
+        release = (ROOT / "tools/lib/testing/releases.txt").read_text().split()[-1]
+        old = options.old_binary or system.run(ROOT / "tools/release-binary", release, timeout=900).strip()
         first_binary = os.path.abspath(old)
     system.enter_namespaces()
     folder = Path(tempfile.mkdtemp(prefix="belfry-chaos-"))

@@ -100,7 +100,7 @@ def restore_cluster(stage: Stage, first: Machine, *source: str | Path) -> None:
 
 
 def upgrade(stage: Stage) -> None:
-    """a rolling upgrade from release 0.1.0, on which the cluster was founded"""
+    """a rolling upgrade from the last release, on which the cluster was founded"""
     lab = stage.lab
     lab.binary = stage.new_binary
     stage.did(f"upgraded {len(lab.members)} nodes in turn")

@@ -21,8 +21,8 @@ SICK_DISKS = by_name(sick_disks.one_disk_hangs, sick_disks.one_disk_is_slow, sic
 DELAYED_FAILOVERS = by_name(slow_links.failover_at_100_ms, slow_links.failover_at_300_ms)
 # These check time bounds, so the drill runs them with default flags.
 IMPAIRMENTS = SICK_DISKS | DELAYED_FAILOVERS | by_name(slow_links.failover_on_lan, slow_links.catch_up_at_100_mbit)
-STEPS = FAULTS | MISHAPS | IMPAIRMENTS | by_name(scaling.copies, scaling.scale_out, scaling.scale_in, scaling.zone,
-                                                 failover.failover, replicas.replicas)
+STEPS = FAULTS | MISHAPS | IMPAIRMENTS | by_name(scaling.scale_out, scaling.scale_in, scaling.zone, failover.failover,
+                                                 replicas.replicas)
 
 
 @dataclass(frozen=True)
@@ -35,8 +35,8 @@ class Scenario:
 
 SCENARIOS = {
     "scale": Scenario(3, ("scale-out", "scale-in"), "3, then 9, then 6 nodes; both sides of moves are killed"),
-    "upgrade-scale": Scenario(3, ("upgrade", "copies", "scale-out", "scale-in"),
-                              "the same with the data of release 0.1.0, after an upgrade and belfry copies 3"),
+    "upgrade-scale": Scenario(3, ("upgrade", "scale-out", "scale-in"),
+                              "the same after an upgrade from the last release"),
     "zone": Scenario(9, ("zone", "lose"), "nine nodes in three zones lose a zone, then a set node by node"),
     "failover": Scenario(3, ("failover",), failover.failover.__doc__ or ""),
     "mishaps": Scenario(3, tuple(MISHAPS), "operators' mistakes, in an order that the seed chooses"),
@@ -50,7 +50,7 @@ def ordered(steps: Sequence[str], seed: int) -> list[str]:
 
 
 def draw(seed: int, kinds: Sequence[str], count: int) -> list[str]:
-    """No kind repeats before all have occurred. An upgrade comes once, before any fault that 0.1.0 fails on."""
+    """No kind repeats before all have occurred. An upgrade comes once, before any but the simple faults."""
     chance, plan = random.Random(seed), list[str]()
     while len(plan) < count and kinds:
         plan += chance.sample(kinds, len(kinds))

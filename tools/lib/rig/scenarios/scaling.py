@@ -1,5 +1,4 @@
 """Growth, shrinking and the loss of a zone. Unlike the other faults, each needs a cluster of a certain size."""
-import contextlib
 import time
 from dataclasses import dataclass
 
@@ -8,7 +7,7 @@ from rig.scenarios import operations
 from rig.scenarios.failures import names, wait_copies_restored
 from rig.lab import Lab, Unavailable
 from rig.layout import Move
-from rig.machine import CommandFailed, Machine
+from rig.machine import Machine
 from rig.stage import Stage
 
 GROWN, SHRUNK, ZONES = 9, 6, 3
@@ -80,21 +79,6 @@ def kill_both_sides(stage: Stage) -> None:
     first, second = stage.chance.sample(("source", "target"), 2)
     kill_during_move(stage, first, ("copying",), stage.chance.uniform(0, 0.5), have_begun=False)
     kill_during_move(stage, second, UNDER_WAY, 0, have_begun=True)
-
-
-def copies(stage: Stage) -> None:
-    """an administrator sets `belfry copies 3` on an upgraded cluster"""
-    lab = stage.lab
-    asked = stage.chance.choice(lab.members)
-
-    def is_set() -> bool:
-        with contextlib.suppress(CommandFailed):  # refused until the cluster's version has risen
-            asked.command("copies", "3")
-            return True
-        return False
-    lab.wait("belfry copies 3 succeeds", is_set)
-    lab.wait("the cluster has three copies", lambda: lab.layout().copies == "3")
-    stage.did("set copies to 3")
 
 
 def scale_out(stage: Stage) -> None:

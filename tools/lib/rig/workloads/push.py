@@ -29,8 +29,6 @@ class Push(Workload):
         """A user who had to sign in again also has the last subscription of the earlier session."""
         now, newest = time.monotonic(), []
         for user in self.subscribers:
-            if self.api.insist(user, "GET", "/push/subscriptions").status == 404:
-                continue  # release 0.1.0 has no such route; the ledger still misses what was acknowledged
             subscriptions = self.api.require(user, "GET", "/push/subscriptions")["items"]
             newest += [(f"the subscription of {user.name}", item["endpoint"])
                        for item in sorted(subscriptions, key=lambda item: str(item["id"]))[-1:]]
