@@ -321,7 +321,8 @@ static const struct command commands[] = {
      .method = "GET", .path = "/v1/cluster/chat-pipeline", .missing = "this node runs an older release"},
     {"pipeline set", "TOPICS [MODE]", "send the chat facade's messages through topics", "pipeline set spam,translate",
      "TOPICS are separated by commas, in their order. Missing ones are created. Each needs a worker that acknowledges\n"
-     "  its messages in the group chat. With the MODE strict no message bypasses a stage, until you set lenient.",
+     "  its messages in the group chat. A broken stage refuses messages. With the MODE lenient they bypass it, until\n"
+     "  you set strict.",
      SHOWN, operator_set_chat_pipeline, .path = "/v1/cluster/chat-pipeline",
      .missing = "this node runs an older release"},
     {"pipeline clear", "", "deliver the chat facade's messages directly", "pipeline clear",

@@ -141,7 +141,7 @@ static enum err publish(struct procedure *p)
         procedure_goto(p, SUBMIT_PUBLISH);
         return step_read_all(p);
     }
-    if (route->problem != NULL && message->pipeline.strict) {
+    if (route->problem != NULL && !message->pipeline.is_lenient) {
         return OK;
     }
     return route->len > 1 ? publish_along(p, route->topics, route->len)
@@ -150,7 +150,7 @@ static enum err publish(struct procedure *p)
 
 static enum err report_problem(struct procedure *p)
 {
-    const bool is_strict = ((const struct chat_submission *)p->in)->pipeline.strict;
+    const bool is_strict = !((const struct chat_submission *)p->in)->pipeline.is_lenient;
     const struct chat_route *route = &((const struct chat_submit_state *)p->state)->route;
     if (route->problem == NULL) {
         return procedure_done(p);
@@ -297,8 +297,8 @@ static enum err empty_stage(struct procedure *p, struct bytes topic)
 {
     struct chat_delivery_state *st = p->state;
     const bool is_active = chat_pipeline_is_active(&st->pipeline);
-    st->removed = (struct chat_pass_in){.topic = topic, .is_bypass = is_active && !st->pipeline.strict};
-    if (is_active && st->pipeline.strict) {
+    st->removed = (struct chat_pass_in){.topic = topic, .is_bypass = is_active && st->pipeline.is_lenient};
+    if (is_active && !st->pipeline.is_lenient) {
         struct chat_route route;
         TRY(plan_route(p, st->pipeline.stages, &route));
         if (route.problem != NULL) {

@@ -25,7 +25,7 @@ static bool has_stage(struct bytes stages, struct bytes topic, size_t *out_len)
     return is_found;
 }
 
-/* Orders the change after the stored one, whose `strict` stays unless the change has its own. */
+/* Orders the change after the stored one, whose mode stays unless the change has its own. */
 static enum err decide(struct command_context *ctx, const struct chat_pipeline *stored, struct chat_pipeline *change)
 {
     if (change->version <= stored->version) {
@@ -33,6 +33,9 @@ static enum err decide(struct command_context *ctx, const struct chat_pipeline *
     }
     if (!FIELD_HAS(chat_pipeline_fields, change, struct chat_pipeline, strict)) {
         PIPELINE_SET(change, strict, stored->strict);
+        if (stored->is_lenient) {
+            PIPELINE_SET(change, is_lenient, true);
+        }
     }
     return routing_send_copies(ctx, ROUTING_DO_SET_PIPELINE, change);
 }
@@ -60,6 +63,9 @@ enum err chat_pipeline_set_reduce(struct command_context *ctx, const void *in, s
     PIPELINE_SET(&merged, version, newer->version);
     if (newer->strict) {
         PIPELINE_SET(&merged, strict, true);
+    }
+    if (newer->is_lenient) {
+        PIPELINE_SET(&merged, is_lenient, true);
     }
     PIPELINE_SET(&merged, stages, arena_copy(ctx->arena, buf_bytes(&stages)));
     buf_free(&stages);
@@ -193,9 +199,7 @@ enum err chat_pipeline_query(struct query_context *ctx, const void *in, struct r
     OUT_SET(stages, active);
     OUT_SET(removed, removed);
     OUT_SET(incomplete, is_uneven);
-    if (pipeline.strict) {
-        OUT_SET(strict, true);
-    }
+    OUT_SET(strict, !pipeline.is_lenient);
     if (active.len + removed.len > 0 || (delivery.status == ROUTE_OK && delivery.waiting + delivery.dead_letters > 0)) {
         OUT_SET(delivery, show_topic(CHAT_DELIVERY_TOPIC, &delivery));
     }
@@ -266,13 +270,14 @@ static enum err check_topics(struct procedure *p)
 static void create_topic(struct procedure *p, struct bytes name)
 {
     struct put_in *put = arena_zalloc(p->arena, sizeof *put);
-    put->is_internal = true;
     FIELD_SET(put_in_fields, put, struct put_in, topic, name);
     FIELD_SET(put_in_fields, put, struct put_in, retain_acked, false);
     FIELD_SET(put_in_fields, put, struct put_in, max_bytes, LIMIT_CHAT_TOPIC_BYTES);
-    if (bytes_eq(name, CHAT_DELIVERY_TOPIC)) { /* an outage of any length makes no dead letters */
-        FIELD_SET(put_in_fields, put, struct put_in, max_attempts, 0);
-    }
+    /* A message that fails blocks its sender's later ones, so it is not retried for days. But in the last topic, an
+     * outage of any length makes no dead letters. */
+    FIELD_SET(put_in_fields, put, struct put_in, max_attempts,
+              bytes_eq(name, CHAT_DELIVERY_TOPIC) ? 0 : LIMIT_CHAT_STAGE_ATTEMPTS);
+    FIELD_SET(put_in_fields, put, struct put_in, backoff_max_ms, LIMIT_CHAT_BACKOFF_MS);
     procedure_operate(p, &queue_kind, kind_op(&queue_kind, QUEUE_PUT), put);
 }
 
@@ -329,10 +334,13 @@ static enum err make_pipeline(struct procedure *p)
     PIPELINE_SET(&change->pipeline, stages, arena_copy(p->arena, buf_bytes(&stages)));
     PIPELINE_SET(&change->pipeline, version, routing_next_version(p, newest.version));
     const bool names_strict = FIELD_HAS(chat_pipeline_in_fields, in, struct chat_pipeline_in, strict);
-    change->is_strict = names_strict ? in->strict : newest.strict;
-    /* The home knows best what `strict` was, unless it has missed a change, as after a partial restore. */
-    if (p->known >= FOLLOW_UPS_SINCE ? names_strict || is_uneven : change->is_strict) {
+    change->is_strict = names_strict ? in->strict : !newest.is_lenient;
+    /* The home knows best what the mode was, unless it has missed a change, as after a partial restore. */
+    if (names_strict || is_uneven || (p->known >= STRICT_PIPELINE_SINCE && p->known < PIPELINE_DEFAULT_SINCE)) {
         PIPELINE_SET(&change->pipeline, strict, change->is_strict);
+        if (!change->is_strict) {
+            PIPELINE_SET(&change->pipeline, is_lenient, true);
+        }
     }
     buf_free(&stages);
     return OK;
@@ -346,7 +354,7 @@ static void audit_change(struct procedure *p)
         buf_add_str(&names, i > 0 ? "," : "");
         buf_add_bytes(&names, change->names[i]);
     }
-    buf_add_str(&names, change->is_strict ? " strict" : "");
+    buf_add_str(&names, change->is_strict ? "" : " lenient");
     procedure_audit_command(p, "chat_pipeline_set", BYTES_NONE, buf_bytes(&names));
     buf_free(&names);
 }

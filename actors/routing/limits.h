@@ -12,6 +12,8 @@
 
 #define LIMIT_CHAT_STAGES 15                         /* 422 */
 #define LIMIT_CHAT_TOPIC_BYTES (256LL * 1024 * 1024) /* max_bytes of the topics that the pipeline creates */
+#define LIMIT_CHAT_STAGE_ATTEMPTS 16                 /* max_attempts of the stages that it creates, */
+#define LIMIT_CHAT_BACKOFF_MS (600LL * 1000)         /* and their backoff_max_ms */
 #define LIMIT_CHAT_BATCH 50                          /* messages that the delivery receives at once */
 
 #endif

@@ -11,6 +11,7 @@ const struct field chat_pipeline_fields[] = {
     FIELD_INT(1, chat_pipeline, version, 0, INT64_MAX, 0),
     FIELD_OBJECTS(2, chat_pipeline, stages, chat_stage_fields, struct chat_stage, 0, LIMIT_CHAT_STAGES_KEPT, 0),
     {FIELD_AT(TYPE_BOOL, 3, chat_pipeline, strict, 0), .since = STRICT_PIPELINE_SINCE},
+    {FIELD_AT(TYPE_BOOL, 4, chat_pipeline, is_lenient, 0), .since = PIPELINE_DEFAULT_SINCE},
     FIELDS_END};
 
 enum err chat_pipeline_load(struct rows *rows, struct arena *arena, struct chat_pipeline *out)

@@ -16,7 +16,8 @@ struct chat_pipeline {
     struct fieldset set;
     int64_t version;
     struct bytes stages; /* of struct chat_stage: the active ones in their order, then the removed ones, newest first */
-    bool strict;         /* no message bypasses a stage */
+    bool strict;         /* what releases before 0.9.0 go by; in a change, that it names a mode */
+    bool is_lenient;     /* messages bypass a stage that is unsuitable or removed */
 };
 struct chat_stage {
     struct fieldset set;

@@ -4,7 +4,7 @@
 
 #include "actors/queue/export/repartition.h"
 #include "actors/queue/interface/operations.h"
-#include "actors/queue/procedures/topic_defaults.h"
+#include "actors/queue/reducers/new_topic.h"
 #include "actors/queue/tenants/tenant_settings.h"
 #include "actors/schedules/record.h"
 #include "node/base/clock.h"
@@ -309,50 +309,49 @@ static struct bytes missing_settings(struct importer *importer, const struct fie
     return buf_bytes(body);
 }
 
-#define TURN_OFF(name, value, off)                  \
-    if (json_member(settings, #name).len == 0) {    \
-        json_out_raw(&body, #name, BYTES_LIT(off)); \
+#define WRITE_IF_OMITTED(name, ...)                                                                 \
+    if (json_member(settings, #name).len == 0) {                                                    \
+        _Generic(topic.name, bool: json_out_bool, default: json_out_int)(&omitted, #name, topic.name); \
     }
 
-/* An export leaves out the settings that are off, and --defaults must not turn them on. A cluster that refuses these
- * settings, because of its release or a held upgrade, has no such defaults either. */
-static int create_topic(struct importer *importer, struct bytes settings)
+/* An export leaves out the settings that are off, and a new topic's defaults must not turn them on. Returns those that
+ * have such a default, as a JSON object with the values that their absence stands for. */
+static struct bytes omitted_settings(struct arena *arena, struct bytes settings)
 {
-    struct topic_requests *requests = &importer->requests;
-    struct buf body = {0}, path = {0};
+    struct topic topic = {0};
+    struct buf omitted = {0};
+    topic_complete(&topic, NULL);
+    topic.backoff_max_ms = topic_backoff_max_ms(&(struct topic){.backoff_ms = topic_json_number(settings, "backoff_ms")});
+    buf_add_char(&omitted, '{');
+    NEW_TOPIC_DEFAULTS(WRITE_IF_OMITTED)
+    buf_add_char(&omitted, '}');
+    const struct bytes copy = arena_copy(arena, buf_bytes(&omitted));
+    buf_free(&omitted);
+    return copy;
+}
+
+/* Both are JSON objects. */
+static int create_topic(struct importer *importer, struct bytes settings, struct bytes omitted)
+{
+    struct buf body = {0};
     buf_add(&body, settings.ptr, settings.len - strlen("}"));
-    TOPIC_RECOMMENDED(TURN_OFF)
-    buf_add_char(&body, '}');
-    buf_add_lit(&path, "/v1/topics/");
-    text_percent_encode(&path, requests->topic);
-    buf_add_char(&path, 0);
-    requests->response.len = 0;
-    const int status =
-        operator_try(requests->line, "PUT", (const char *)path.ptr, buf_bytes(&body), &requests->response);
-    const struct bytes response = buf_bytes(&requests->response), code = BYTES_LIT("\"upgrading\"");
-    const bool is_refused = status == 422 || (status == 503 && response.len > 0 &&
-                                              memmem(response.ptr, response.len, code.ptr, code.len) != NULL);
-    int end = END_GOOD;
-    if (status != 201) {
-        end = send_request(importer, "PUT", "/v1/topics/{}", BYTES_NONE, is_refused ? settings : buf_bytes(&body));
-    }
+    buf_add_str(&body, settings.len > strlen("{}") && omitted.len > strlen("{}") ? "," : "");
+    buf_add(&body, omitted.ptr + 1, omitted.len - 1);
+    const int end = send_request(importer, "PUT", "/v1/topics/{}", BYTES_NONE, buf_bytes(&body));
     buf_free(&body);
-    buf_free(&path);
     return end;
 }
 
-/* An application that has created the topic again may have got the setting from --defaults. */
-static void note_if_turned_on(struct bytes name, struct bytes settings, struct bytes existing, const char *setting,
-                              const char *off)
+#define NOTE_IF_DIFFERENT(name, ...) note_if_different(importer->requests.topic, omitted, existing, #name);
+
+/* An application that has created the topic again has given it the defaults. */
+static void note_if_different(struct bytes name, struct bytes omitted, struct bytes existing, const char *setting)
 {
-    const struct bytes present = json_member(existing, setting);
-    if (json_member(settings, setting).len == 0 && present.len > 0 && !bytes_is(present, off)) {
-        note_not_carried(name, setting, bytes_str(off));
+    const struct bytes wanted = json_member(omitted, setting), present = json_member(existing, setting);
+    if (wanted.len > 0 && present.len > 0 && !bytes_eq(wanted, present)) {
+        note_not_carried(name, setting, wanted);
     }
 }
-
-#define NOTE_IF_TURNED_ON(name, value, off) \
-    note_if_turned_on(importer->requests.topic, line->settings, existing, #name, off);
 
 /* The PUT also completes a topic or a group that an interruption has left in only some partitions. */
 static int put_topic(struct importer *importer, const struct topic_line *line)
@@ -370,10 +369,11 @@ static int put_topic(struct importer *importer, const struct topic_line *line)
         return export_fail("the topic exists with another number of partitions: change \"partitions\" in the file's "
                            "settings, or import under another name");
     }
+    const struct bytes omitted = omitted_settings(&importer->arena, line->settings);
     const struct bytes settings =
         missing_settings(importer, put_in_fields, importer->requests.topic, line->settings, existing);
-    TOPIC_RECOMMENDED(NOTE_IF_TURNED_ON)
-    return bytes_is(existing, "{}") ? create_topic(importer, settings)
+    NEW_TOPIC_DEFAULTS(NOTE_IF_DIFFERENT)
+    return bytes_is(existing, "{}") ? create_topic(importer, settings, omitted)
                                     : send_request(importer, "PUT", path, BYTES_NONE, settings);
 }
 

@@ -4,7 +4,7 @@
  * stored message keeps QUEUE_MESSAGE_MOVED, and other groups pass it as they pass an expired one.
  *
  * Its destinations wait in origin_slip, with their publisher, so an acknowledgement in the dead-letter topic forwards
- * nothing. A move that began under --defaults 0.6 restores them when the message arrives in the topic where it died.
+ * nothing. A move restores them when the message arrives in the topic where it died, if it began with resumes_slips.
  *
  * Older dead letters have only their headers, which a publisher can forge. These count if only the owner may publish
  * to the dead-letter topic, and if the group still sends its dead letters there (claimed_via). */

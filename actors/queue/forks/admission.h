@@ -2,10 +2,10 @@
  * partition that is near a limit to admit them. That erases finished messages, as a publish does. A refused fork waits
  * (ERR_TOPIC_FULL), unless that could last for ever (ERR_LIMIT_REACHED).
  *
- * With --defaults 0.8 the demand names a reservation (rows/fork_reservation.h), and overdraft.h decides what happens at
+ * Since FORK_PROGRESS_SINCE the demand names a reservation (rows/fork_reservation.h), and overdraft.h decides what happens at
  * a limit. Invariant: such forks take a topic or a tenant to at most twice its limit.
  *
- * With --defaults 0.7 nothing is reserved, so children that are on their way together can exceed a limit. In a job's
+ * Earlier demands reserve nothing, so children that are on their way together can exceed a limit. In a job's
  * own topic, the room may be taken by jobs that all wait to fork. There a job waits only while a child is unfinished,
  * and a child only for a younger one. Full topics that fork into each other can still wait for each other. */
 #ifndef BELFRY_ACTORS_QUEUE_FORK_ADMISSION_H
@@ -30,7 +30,7 @@ struct fork_demand {
     int64_t relation;
     int64_t child_since; /* when the job that forks was published, if it is a child; else 0 */
     /* Since FORK_PROGRESS_SINCE. */
-    int64_t reservation;       /* fork_reservation_id; 0: the rules of --defaults 0.7 */
+    int64_t reservation;       /* fork_reservation_id; 0 in earlier demands */
     int64_t number, overdraft; /* of the job that forks */
     bool is_withdrawn;         /* another partition has refused the fork, so this only releases the reservation */
 };

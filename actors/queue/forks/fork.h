@@ -11,13 +11,13 @@
  * the fork. The relay applies a parcel once. A report counts only for the fork that it names, and wakes only a job with
  * PENDING_FORKED, which every end of the wait clears. If a link is lost, TIME_WAIT wakes the parent at its deadline.
  *
- * A node with --defaults 0.7 sends a strict fork. The choice is in the command, and is stored in each child's link:
+ * Every new fork is strict, but those in old log entries and rows need not be. So the command and each link say it:
  *
  *   - The fork is refused unless its children fit (admission.h), and the arrival then ignores the topic's limits.
  *   - A child also reports its redrive, and the sweep that erases its link.
  *   - The parent's next step begins with all its attempts.
  *
- * With --defaults 0.8 a strict fork also reserves its room, and may exceed a limit (overdraft.h). If its children have
+ * Since FORK_PROGRESS_SINCE a fork also reserves its room, and may exceed a limit (overdraft.h). If its children have
  * several tenants, the arrival checks their backlogs instead of the admission. */
 #ifndef BELFRY_ACTORS_QUEUE_FORK_H
 #define BELFRY_ACTORS_QUEUE_FORK_H

@@ -53,7 +53,7 @@ static enum err is_strict_stage(struct procedure *p, const struct topic *topic, 
         return OK;
     }
     TRY(chat_pipeline_load(procedure_rows(p, partition_of_name(topic->name, p->partitions)), p->arena, &pipeline));
-    while (pipeline.strict && !*out && chat_stage_next(&pipeline.stages, &stage) && !stage.is_removed) {
+    while (!pipeline.is_lenient && !*out && chat_stage_next(&pipeline.stages, &stage) && !stage.is_removed) {
         *out = bytes_eq(topic->name, stage.topic) || bytes_eq(topic->name, CHAT_DELIVERY_TOPIC);
     }
     return OK;

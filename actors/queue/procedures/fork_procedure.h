@@ -30,7 +30,7 @@ struct fork_request {
     enum err refusal;              /* of the admission, while those are withdrawn */
     struct fork_command command;
     struct bytes item;                /* that command, packed */
-    bool is_strict, ensures_progress; /* the rules of --defaults 0.7, and of 0.8 */
+    bool is_strict, ensures_progress; /* forks/fork.h; false only while an upgrade is held */
     bool checks_tenants;              /* as in struct fork_batch */
     bool has_refreshed_usage;
 };

@@ -322,10 +322,9 @@ static enum err put_fence(struct procedure *p)
 
 static enum err put_send(struct procedure *p)
 {
-    const struct put_in *in = p->in;
     struct client *st = p->state;
     const struct put_topic *command = &st->put;
-    if (st->shard == 0 && st->put.how == PUT_ANY && !in->is_internal) {
+    if (st->shard == 0 && st->put.how == PUT_ANY) {
         TRY(topic_defaults_apply(p, &st->defaults, &st->handle.topic, &command));
     }
     if (command == NULL) {

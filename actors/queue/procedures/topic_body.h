@@ -10,9 +10,8 @@ struct put_in {
     TOPIC_SETTINGS(SETTING_MEMBER)
     struct bytes publish, consume;
     struct bytes owner; /* a username or an account's id */
-    bool is_internal;   /* belfry's own topic, to which --defaults does not apply */
     /* For facades. */
-    bool only_creates;               /* a topic that exists stays as it is */
+    bool only_creates;               /* a topic that exists stays as it is; a new one gets no NEW_TOPIC_DEFAULTS */
     const struct bytes *tags_before; /* unless NULL, ERR_CONFLICT if the topic has other tags by now */
     /* Unless NULL, the same command creates this group, and sets its dead-letter topic. Since TOPIC_VERSIONS_SINCE. */
     const struct put_group_in *group;

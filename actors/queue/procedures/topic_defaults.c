@@ -1,21 +1,17 @@
-/* Adds the recommended settings to the command that creates a topic. */
+/* Adds the defaults to the command that creates a topic, while an upgrade is held. */
 #include "actors/queue/procedures/topic_defaults.h"
 
 #include "actors/features.h"
-#include "actors/services/defaults.h"
+#include "actors/queue/reducers/new_topic.h"
+#include "actors/services/agreed_version.h"
 
 enum { VERSION_WAIT_MS = 50, VERSION_WAITS_MAX = 60, MISSES_MAX = 8 };
-enum { RECOMMENDED_SINCE = JOB_PROGRESS_SINCE }; /* of the newest setting in TOPIC_RECOMMENDED */
-
-#define RECOMMEND(name, value, off)                                 \
-    if (!FIELD_HAS(topic_fields, &topic, struct topic, name)) {     \
-        FIELD_SET(topic_fields, &topic, struct topic, name, value); \
-    }
+enum { NAMED_DEFAULTS_SINCE = JOB_PROGRESS_SINCE }; /* of the newest setting in NEW_TOPIC_DEFAULTS */
 
 static struct bytes pack_with_defaults(struct arena *arena, struct topic topic)
 {
     struct buf packed = {0};
-    TOPIC_RECOMMENDED(RECOMMEND)
+    new_topic_add_defaults(&topic);
     field_pack(&packed, topic_fields, &topic);
     const struct bytes copy = arena_copy(arena, buf_bytes(&packed));
     buf_free(&packed);
@@ -25,12 +21,12 @@ static struct bytes pack_with_defaults(struct arena *arena, struct topic topic)
 enum err topic_defaults_apply(struct procedure *p, struct topic_defaults *defaults, const struct topic *topic,
                               const struct put_topic **command)
 {
-    const struct node_defaults node = procedure_defaults(p);
-    if (node.version == 0 && defaults->expects_new) {
+    const unsigned version = procedure_agreed_version(p);
+    if (version == 0 && defaults->expects_new) {
         TRY(++defaults->waits <= VERSION_WAITS_MAX ? OK : ERR_UPGRADING);
         procedure_wait(p, VERSION_WAIT_MS);
         *command = NULL;
-    } else if (node.version >= RECOMMENDED_SINCE) {
+    } else if (version >= NAMED_DEFAULTS_SINCE && version < TOPIC_DEFAULTS_SINCE) {
         defaults->is_guessing = true;
         defaults->command = **command;
         defaults->command.how = defaults->expects_new ? PUT_MAKE : PUT_CHANGE;

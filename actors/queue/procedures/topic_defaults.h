@@ -1,20 +1,14 @@
-/* The settings that --defaults 0.6 gives a topic which a PUT creates.
+/* Names a new topic's defaults (reducers/new_topic.h) in its command, while the cluster's version is below
+ * TOPIC_DEFAULTS_SINCE and so its reducers do not add them.
  *
  * A PUT also changes a topic, and only its reducer knows which of the two happens: another request may create or delete
  * the topic after the procedure has looked. So the procedure sends either a command that only creates, with the
  * defaults, or one that only changes, without them. If it has guessed wrong, nothing is written, and it sends the
- * other. Thus every new topic gets the defaults, and no existing one does. Reducers of release 0.5.0 know both
- * commands, so this works while an upgrade is held. */
+ * other. Thus every new topic gets the defaults, and no existing one does. */
 #ifndef BELFRY_ACTORS_QUEUE_TOPIC_DEFAULTS_H
 #define BELFRY_ACTORS_QUEUE_TOPIC_DEFAULTS_H
 
 #include "actors/queue/queue.h"
-
-/* X(name, value, the JSON that turns it off). A released set never changes. */
-#define TOPIC_RECOMMENDED(X)          \
-    X(scope_by_tenant, true, "false") \
-    X(backoff_ms, 1000, "0")          \
-    X(retry_last_after, 3, "0")
 
 struct topic_defaults {
     bool expects_new; /* the guess; the procedure makes the first one */

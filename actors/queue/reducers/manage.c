@@ -14,6 +14,7 @@
 #include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job_record.h"
+#include "actors/queue/reducers/new_topic.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/renumber.h"
 #include "actors/queue/reducers/routing_slip.h"
@@ -255,6 +256,9 @@ static enum err put_new(struct command_context *ctx, const struct put_topic *in,
     if (!from_home) {
         TRY(may_take_name(ctx));
         topic_choose_payer(ctx, NULL, in, topic);
+    }
+    if (!from_home && in->how == PUT_ANY && ctx->known >= TOPIC_DEFAULTS_SINCE) {
+        new_topic_add_defaults(topic);
     }
     TRY(is_in_quota(ctx, in, topic));
     TRY(FIELD_HAS(put_topic_fields, in, struct put_topic, fence) ? fence_check(ctx, in->fence) : OK);

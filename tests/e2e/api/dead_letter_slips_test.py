@@ -1,16 +1,14 @@
 """What becomes of a routing slip in a dead-letter topic, and of a job that arrives nowhere."""
-import contextlib
-
 import pytest
 
-from harness import Node, wait
+from harness import wait
 from harness.client import ok
 from harness.hooks import settle
 from shared_fixtures import node_fixture
 from topics import Topic
 
 SMALL = ("--partitions", "2", "--workers", "1")
-node = node_fixture(*SMALL, "--defaults", "0.6", "--password-policy", "basic")
+node = node_fixture(*SMALL)
 
 
 @pytest.fixture(scope="module")
@@ -81,16 +79,6 @@ def test_a_move_to_another_topic_drops_the_slip(node, ada):
     line.move(to=other.name)
     line.end(other)
     assert line.second.receive() == []
-
-
-def test_without_the_recommended_defaults_a_move_drops_the_slip():
-    with contextlib.closing(Node(*SMALL)) as plain:
-        line = Pipeline(plain.start(), plain.signup("ada"))
-        line.publish()
-        line.end(line.first, "fail")
-        line.move()
-        line.end(line.first)
-        assert line.second.receive() == []
 
 
 @pytest.mark.parametrize("settings", [{}, {"retain_acked": False, "result_retention_ms": 3_600_000}],

@@ -1,4 +1,4 @@
-"""Forks at a node with --defaults 0.8: a limit holds back new work, and never deadlocks accepted work."""
+"""Forks into full topics: a limit holds back new work, and never deadlocks accepted work."""
 import contextlib
 
 import pytest
@@ -9,7 +9,7 @@ from harness.cli import operate
 from harness.client import expect, ok
 from harness.hooks import advance, settle
 
-FLAGS = ("--partitions", "3", "--limits", "off", "--quotas", "topics=1000", "--defaults", "0.8")
+FLAGS = ("--partitions", "3", "--limits", "off", "--quotas", "topics=1000")
 BODY = "x" * 1000
 ROOM_FOR_FIVE = pytest.mark.parametrize(
     "limit, value", [("max_messages", 5), ("max_bytes", 6000), ("tenant_max_backlog", 5)])

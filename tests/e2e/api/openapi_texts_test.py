@@ -62,7 +62,7 @@ def test_each_member_that_applications_set_is_described(api, schema, section):
     for name, one in settable.items():
         assert one["description"].startswith(re.sub(r"\[|\]\(.*?\)", "", written[name].meaning)), name
         assert ("Default: " in one["description"]) == bool(written[name].default), name
-        assert "default" not in one, "a generated client would send it, and so override --defaults"
+        assert "default" not in one, "a generated client would send it, and so change an existing resource"
 
 
 @pytest.mark.generated

@@ -1,4 +1,4 @@
-"""Forks at a node with --defaults 0.7."""
+"""A fork is refused unless its children fit, and its parent learns of every end of a child."""
 import contextlib
 
 import pytest
@@ -10,7 +10,6 @@ from harness.client import expect, ok
 from harness.hooks import settle
 
 FLAGS = ("--partitions", "3", "--limits", "off", "--quotas", "topics=1000")
-STRICT = ("--defaults", "0.7")
 BODY = "x" * 1000
 ROOM_FOR_FIVE = pytest.mark.parametrize(
     "limit, value", [("max_messages", 5), ("max_bytes", 6000), ("tenant_max_backlog", 5)])
@@ -18,7 +17,7 @@ ROOM_FOR_FIVE = pytest.mark.parametrize(
 
 @pytest.fixture(scope="module")
 def node():
-    with contextlib.closing(Node(*FLAGS, *STRICT)) as started:
+    with contextlib.closing(Node(*FLAGS)) as started:
         yield started.start()
         started.stop()
         operate(started, "verify", "--invariants")
@@ -54,49 +53,6 @@ def test_a_fork_fits_now_later_or_never(node, ada, albums, limit, value, partiti
     albums.fork(second, three)
     photos.finish(5)
     assert states(albums.take()) == states(albums.take()) == ["done"] * 3
-
-
-@ROOM_FOR_FIVE
-def test_only_forks_that_pass_together_exceed_a_limit(tmp_path, limit, value):
-    with contextlib.closing(Node(*FLAGS, *STRICT)) as node:
-        fault = tmp_path / "fault"  # stops the relay: tests/hooks/failing_work.c
-        node.prefix = ["env", f"FAILING_WORK={fault}"]
-        ada = node.start().signup("ada", "correct horse battery staple")
-        albums, photos = ForkTopic(ada), ForkTopic(ada, **{limit: value})
-        last, *together = (albums.begin(tenant="acme") for _ in range(4))
-        settle(node)
-        fault.touch()
-        for parent in together:
-            albums.fork(parent, photos.children(4, body=BODY))
-        fault.unlink()
-        settle(node)
-        assert photos.get()["messages"] == 12
-        for _ in range(8):
-            expect(albums.try_fork(last, photos.children(body=BODY)), 409)
-            photos.finish(1)
-        albums.fork(last, photos.children(body=BODY))
-
-
-@ROOM_FOR_FIVE
-def test_parents_that_fill_their_own_topic_do_not_wait(ada, limit, value):
-    topic = ForkTopic(ada, **{limit: value})
-    topic.publish(*[BODY] * 5, tenant="acme")
-    assert limit in expect(topic.try_fork(topic.take(), topic.children(body=BODY)), 422)["detail"]
-
-
-def test_a_job_waits_for_children_in_its_own_topic_but_not_for_its_siblings(node, ada):
-    topic = ForkTopic(ada, max_messages=5)
-    second = topic.begin()
-    topic.fork(topic.begin(), topic.children(3))
-    settle(node)
-    expect(topic.try_fork(second, topic.children()), 409)
-    expect(topic.try_fork(topic.take(), topic.children()), 422)
-
-
-def test_a_child_does_not_wait_for_room_that_its_parent_takes(ada, photos):
-    albums = ForkTopic(ada, "x" * 200, max_messages=1)
-    albums.fork(albums.begin(), photos.children())
-    assert "max_messages" in expect(photos.try_fork(photos.take(), albums.children()), 422)["detail"]
 
 
 def test_a_large_child_erases_many_finished_jobs_in_several_commands(node, ada, albums):
@@ -147,17 +103,3 @@ def test_each_step_has_all_attempts(ada):
         topic.settle("nack", job := topic.take(), delay_ms=0, reason="flaky")
         assert job["attempt"] == 1
         assert "last_error" not in topic.state(topic.fork(topic.take(), []))
-
-
-@pytest.mark.parametrize("before, after, state", [(STRICT, (), "ready"), ((), STRICT, "waiting")])
-def test_the_choice_is_stored_with_the_fork(before, after, state):
-    with contextlib.closing(Node(*FLAGS)) as node:
-        ada = node.start(*before).signup("ada", "correct horse battery staple")
-        albums, photos = ForkTopic(ada), ForkTopic(ada)
-        parent = albums.fork(albums.begin(), photos.children())
-        settle(node)
-        node.stop()
-        albums.owner = node.start(*after).client(ada.token)
-        operate(node, "topics", "purge", photos.name, "--yes")
-        settle(node)
-        assert albums.state(parent)["state"] == state

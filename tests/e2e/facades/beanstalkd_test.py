@@ -66,6 +66,15 @@ class SameWords(FacadeTest):
         self.assertEqual(user.get("/v1/topics/seen").status, 404)
         self.assertEqual(user.post("/v1/topics/seen/messages", {"messages": [{"body": "x"}]}).status, 403)
 
+    def test_a_released_job_returns_at_once_and_keeps_its_place(self):
+        with Beanstalk(self.facade_port) as b:
+            b.say("use released"), b.say("watch released"), b.say("ignore default")
+            first, _ = b.put(b"first"), b.put(b"second")
+            for _ in range(30):  # more than a topic's attempts
+                job = b.say("reserve-with-timeout 0")
+                self.assertEqual(job[1], first[1])
+                self.assertEqual(b.say(f"release {job[1]} 1024 0"), ["RELEASED"])
+
     def test_a_topic_for_everybody_is_a_tube(self):
         user = self.node.signup("giver")
         self.assertEqual(user.put("/v1/topics/for.all", {"publish": ["*"], "consume": ["*"], "visibility_ms": 9000}).status, 201)

@@ -62,7 +62,7 @@ def root(node):
 @pytest.fixture
 def pair(chat, root):
     yield Chatter(*chat[1]), Chatter(*chat[2])
-    root.call(200, "PUT", PIPELINE, {"topics": [], "strict": False})
+    root.call(200, "PUT", PIPELINE, {"topics": [], "strict": True})
 
 
 def take(root, topic):
@@ -163,7 +163,8 @@ def test_the_manuals_worker_is_added_and_removed_under_load(chat, node, root):
             assert got.get(text.split()[0]) in allowed, (text, seen)
         in_order = [got[text.split()[0]] for text, seen in log if seen == "filtered" and "casino" not in text]
         assert [text for text in texts if text in in_order] == in_order
-    wait("nothing is left", lambda: root.get(PIPELINE) == {"stages": [], "removed": [], "incomplete": False})
+    empty = {"stages": [], "removed": [], "incomplete": False, "strict": True}
+    wait("nothing is left", lambda: root.get(PIPELINE) == empty)
 
 
 def test_stages_are_visited_in_order_and_cannot_forge_a_sender(chat, root, pair):
@@ -185,7 +186,7 @@ def test_stages_are_visited_in_order_and_cannot_forge_a_sender(chat, root, pair)
 
 def test_a_message_reaches_a_stage_after_its_removal(root, pair):
     amy, bob = pair
-    root.call(200, "PUT", PIPELINE, {"topics": ["first", "second"]})
+    root.call(200, "PUT", PIPELINE, {"topics": ["first", "second"], "strict": False})
     amy.send("late", bob)
     root.call(200, "PUT", PIPELINE, {"topics": ["first"]})
     ack(root, "first", take(root, "first"))
@@ -223,7 +224,7 @@ def test_a_full_stage_refuses(chat, root, pair):
 
 
 def test_a_user_cannot_take_a_name_that_messages_are_bound_for(root, pair):
-    root.call(200, "PUT", PIPELINE, {"topics": ["first", "gone"]})
+    root.call(200, "PUT", PIPELINE, {"topics": ["first", "gone"], "strict": False})
     root.call(200, "PUT", PIPELINE, {"topics": ["first"]})
     for topic in "/topics/gone", DELIVERY:
         root.call(204, "DELETE", topic)
@@ -232,7 +233,7 @@ def test_a_user_cannot_take_a_name_that_messages_are_bound_for(root, pair):
 
 def test_a_user_who_is_given_a_topic_reads_and_forges_nothing(root, pair):
     amy, bob = pair
-    root.call(200, "PUT", PIPELINE, {"topics": ["taken"]})
+    root.call(200, "PUT", PIPELINE, {"topics": ["taken"], "strict": False})
     for topic in "/topics/taken", DELIVERY:
         root.call(204, "DELETE", topic)
         root.call(201, "PUT", topic, {"retain_acked": False, "owner": bob.name})
@@ -255,9 +256,9 @@ def counted(chat, name):
 def test_a_bypass_is_counted_and_logged(chat, root, pair):
     amy, bob = pair
     before = counted(chat, "bypassed")
-    root.call(200, "PUT", PIPELINE, {"topics": ["replaced"]})
+    operate(chat[0][0], "pipeline", "set", "replaced", "lenient")
     amy.send("backlog", bob)
-    root.call(200, "PUT", PIPELINE, {"topics": ["opened"]})
+    assert root.call(200, "PUT", PIPELINE, {"topics": ["opened"]})["strict"] is False
     wait("the backlog is counted", lambda: counted(chat, "bypassed") > before)
     root.call(200, "PATCH", "/topics/opened", {"consume": [amy.name]})
     amy.get("/topics/opened")  # now the sender's node knows
@@ -269,7 +270,7 @@ def test_a_bypass_is_counted_and_logged(chat, root, pair):
 def test_a_strict_pipeline_keeps_its_stages_suitable_and_fails_closed(chat, node, root, pair):
     amy, bob = pair
     assert "strict or lenient" in belfry("pipeline", "set", "kept", "other", "--data", node.data, status=2).stderr
-    operate(node, "pipeline", "set", "kept", "strict")
+    operate(node, "pipeline", "set", "kept")
     for topic in "/topics/kept", DELIVERY:
         for change in {"consume": [amy.name]}, {"publish": ["*"]}, {"owner": amy.name}, {"retain_acked": True}:
             assert "strict chat pipeline" in root.call(409, "PATCH", topic, change)["detail"]
@@ -290,7 +291,7 @@ def test_a_strict_pipeline_keeps_its_stages_suitable_and_fails_closed(chat, node
 
 def test_a_strict_pipeline_sends_a_replaced_stages_backlog_to_the_current_ones(root, pair):
     amy, bob = pair
-    root.call(200, "PUT", PIPELINE, {"topics": ["old"], "strict": True})
+    root.call(200, "PUT", PIPELINE, {"topics": ["old"]})
     for text in "spam", "ham":
         amy.send(text, bob)
     assert root.call(200, "PUT", PIPELINE, {"topics": ["new1", "new2"]})["strict"]

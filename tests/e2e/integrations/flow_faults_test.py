@@ -15,7 +15,7 @@ from harness import Cluster, Node, wait
 from harness.client import ok
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("node", "time")]
-FLAGS = ("--partitions", "2", "--limits", "off", "--defaults", "0.7")
+FLAGS = ("--partitions", "2", "--limits", "off")
 EACH_CLIENT = pytest.mark.parametrize("client", CLIENTS)
 
 # A parent prints each step, with the results that it has read. A child returns its body, or the value that it names.

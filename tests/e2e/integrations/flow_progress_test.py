@@ -65,8 +65,8 @@ class Flows(contextlib.ExitStack):
         self.app, self.program = App.from_sources(folder), "worker.mjs" if client == "js" else "worker.py"
         (folder / self.program).write_text(WORKERS[client])
 
-    def create(self, stations, defaults="0.8", **settings):
-        node = self.enter_context(contextlib.closing(Node(*FLAGS, "--defaults", defaults))).start()
+    def create(self, stations, **settings):
+        node = self.enter_context(contextlib.closing(Node(*FLAGS))).start()
         key = ok(node.signup("ada", "a long and odd phrase").post("/v1/api-keys", {"name": "tests"}))["key"]
         self.ada, self.stations = node.client(key), stations
         self.topics = {one.name: ForkTopic(self.ada, one.name, max_attempts=1, **one.settings, **settings)
@@ -101,8 +101,8 @@ class Flows(contextlib.ExitStack):
             assert time.monotonic() < progress_at + STUCK_S * SLOW, f"no further step runs: {sorted(steps - before)}"
         assert self.runs() == steps
 
-    def run(self, graph, defaults="0.8"):
-        self.create(graph.stations, defaults)
+    def run(self, graph):
+        self.create(graph.stations)
         unpublished = self.publish(graph.flows)
         self.start_workers()
         self.finish(graph, unpublished)
@@ -129,11 +129,11 @@ def test_thirty_random_graphs(flows):
 
 
 @EACH_CLIENT
-@pytest.mark.parametrize("defaults, orders", [("0.7", 20), pytest.param("0.8", 400, marks=pytest.mark.soak)])
-def test_a_flow_returns_to_an_earlier_topic(flows, defaults, orders):
+@pytest.mark.parametrize("orders", [20, pytest.param(400, marks=pytest.mark.soak)])
+def test_a_flow_returns_to_an_earlier_topic(flows, orders):
     stations = [Station("orders", 8), Station("pages", 8, {"tenant_max_backlog": 10})]
     flows.run(Graph(stations, [job("orders", f"{n}", *(job("pages", f"{n}.{page}", job("orders", f"{n}.{page}.up"))
-                                                       for page in range(5))) for n in range(orders)]), defaults)
+                                                       for page in range(5))) for n in range(orders)]))
 
 
 @pytest.mark.parametrize("client, limit", zip(CLIENTS, ["tenant_max_backlog", "max_messages", "tenant_max_backlog"]))

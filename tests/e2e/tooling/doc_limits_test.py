@@ -152,8 +152,7 @@ def test_a_number_in_parentheses_after_a_setting_is_its_default():
 def test_the_defaults_of_a_topic(node):
     stated = {name: quantities(cell)[0] if cell[0].isdigit() else cell.startswith("true")
               for name, (_, cell) in members("TopicSettings").items() if re.match(r"\d|true|false", cell)}
-    # A response omits settings that are off, and the longest back-off until a back-off is set.
+    # A response omits settings that are off.
     ada = node.signup("ada")
     topic = ok(ada.put("/v1/topics/plain", {}))
-    topic["backoff_max_ms"] = ok(ada.put("/v1/topics/retried", {"backoff_ms": 1}))["backoff_max_ms"]
     assert stated and stated == {name: topic.get(name, 0) for name in stated}

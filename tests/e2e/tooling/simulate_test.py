@@ -164,7 +164,8 @@ def test_every_flow_of_a_random_graph_ends(simulate):
 
 @pytest.mark.old_releases
 def test_the_queue_model_finds_a_refused_flow_in_release_0_7_0(simulate):
-    done = simulate("--search queue --only graphs --seed 1 --runs 5 --fail-fast --nodes 1", release_binary("0.7.0"))
+    done = simulate("--search queue --only graphs --seed 1 --runs 5 --fail-fast --nodes 1 --flags='--defaults 0.7'",
+                    release_binary("0.7.0"))
     assert "fits alone, but" in done.stdout
 
 

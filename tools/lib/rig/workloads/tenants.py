@@ -57,7 +57,8 @@ class Tenants(Publisher):
                 self.deliveries.setdefault(message["tenant"], []).append(delivery)
             if verb := rng.choice(["ack", "ack", "ack", "nack", ""]):
                 delivery.settled_at = time.monotonic()
-                self.api.send(self.users[0], "POST", f"{self.group}/{verb}", {"receipts": [message["receipt"]]})
+                retry = {"delay_ms": 0} if verb == "nack" else {}  # a back-off could outlast the drain
+                self.api.send(self.users[0], "POST", f"{self.group}/{verb}", {"receipts": [message["receipt"]]} | retry)
         return 1 + len(messages)
 
     def drain_violations(self, published: set[str]) -> Iterator[Finding]:

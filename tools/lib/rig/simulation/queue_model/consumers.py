@@ -48,7 +48,8 @@ class Consumer:
     def settle(self, verb: str, deliveries: Sequence[Json]) -> None:
         if deliveries:
             began, receipts = time.monotonic(), [delivery["receipt"] for delivery in deliveries]
-            response = self.topic.call("POST", f"{self.path}/{verb}", {"receipts": receipts})
+            retry = {"delay_ms": 0} if verb == "nack" else {}  # a step leaves nothing waiting
+            response = self.topic.call("POST", f"{self.path}/{verb}", {"receipts": receipts} | retry)
             self.record_results(verb, deliveries, response["results"], began)
 
     def due(self) -> set[int]:

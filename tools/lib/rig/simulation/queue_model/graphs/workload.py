@@ -1,6 +1,5 @@
 """Runs the flows of a random graph in rounds, with workers that keep the guide's rules, and producers that wait."""
 import random
-import re
 import time
 from collections import Counter
 from dataclasses import dataclass
@@ -9,7 +8,6 @@ from rig.simulation import world
 from rig.simulation.queue_model.graphs.plan import Graph, Station, draw_graph
 from rig.simulation.queue_model.ledger import Json, require
 from rig.simulation.queue_model.topic import Topic
-from rig.simulation.queue_model.trees.workload import restart_with_defaults
 
 KIND = "graphs"
 GROUP = "/groups/g"
@@ -110,11 +108,6 @@ class Flows:
 
 
 def run_graph(topic: Topic, chance: random.Random) -> None:
-    """It gives the nodes the newest defaults, so it is the last part of a run."""
-    version = re.search(r'belfry_build_info\{version="(\d+)\.(\d+)', topic.lab.members[0].probe("/metrics")[1])
-    if version is None or (release := (int(version[1]), int(version[2]))) < (0, 7):
-        return
-    restart_with_defaults(topic, "0.7" if release == (0, 7) else "0.8")
     graph = draw_graph(chance, topic.name, chance.randint(10, 30))
     Flows(graph, topic, chance).run()
     topic.figures["flows"] += len(graph.flows)

@@ -45,7 +45,7 @@ class Plan:
             settings |= {"max_attempts": chance.choice((2, 5)) if self.has_dead_letter_topic else 0,
                          "batch_retries": True, "keep_metadata": True}
         else:
-            settings |= chance.choice(({"max_attempts": 1}, {"max_attempts": 3},
+            settings |= chance.choice(({"max_attempts": 1}, {"max_attempts": 3, "backoff_ms": 0},
                                        {"max_attempts": 16, "backoff_ms": 500}, {"max_attempts": 0, "backoff_ms": 500}))
             if chance.random() < 0.3 and self.supports("retry_last_after"):
                 settings |= {"max_attempts": 0, "backoff_ms": 0, "retry_last_after": chance.choice((1, 3))}

@@ -19,8 +19,8 @@ HOUR_MS = 3_600_000
 GHOST = -1  # the body of a child that must not be stored
 WORKER_FATES = {"done": 12, "flaky": 2, "dead": 2, "redriven": 2, "cancelled": 2, "outlives its ttl": 2, "straggler": 2}
 # Such a child has a topic of its own, without a worker.
-SWEPT = ("group deleted", "group seeks", "group replays", "topic deleted")  # only a strict fork learns of these
-OWNER_FATES = ("purged", "moved", "expired", "undeliverable", *SWEPT)
+SWEPT = ("group deleted", "group seeks", "group replays", "topic deleted")
+OWNER_FATES = ("purged", "moved", "expired", *SWEPT)
 INCIDENTS = {"none": 6, "lost lease": 2, "refused": 1, "lost response": 2, "kill": 1, "parent cancelled": 1}
 
 
@@ -29,8 +29,7 @@ def draw(chance: random.Random, weights: dict[str, int]) -> str:
 
 
 class Trees:
-    def __init__(self, topic: Topic, chance: random.Random, is_strict: bool) -> None:
-        self.is_strict = is_strict
+    def __init__(self, topic: Topic, chance: random.Random) -> None:
         self.main, self.chance, self.figures = topic, chance, topic.figures
         self.topics, self.jobs, self.stored = list[Topic](), list[Job](), Counter[str]()
         self.healthy_since, self.kills = 0.0, 0
@@ -135,20 +134,17 @@ class Trees:
         child = Job(number, chance.choice((self.main, self.side)), parent.depth + 1, draw(chance, WORKER_FATES),
                     parent=parent)
         if chance.random() < 0.15:
-            fates = [fate for fate in OWNER_FATES if fate != "undeliverable" or not self.is_strict]
-            child.fate, child.is_owed = chance.choice(fates), False
-            child.topic = self._new_topic(str(number), 1, **{"max_bytes": 1} if child.fate == "undeliverable" else {})
+            child.fate, child.is_owed = chance.choice(OWNER_FATES), False
+            child.topic = self._new_topic(str(number), 1)
         elif child.depth < DEPTH and child.fate in ("done", "flaky", "dead", "redriven"):
             child.forks_left = chance.choice((0, 1, 1, 2))
         choices: list[Json] = [{}, {}, {"key": f"k{number}"}, {"tenant": f"t{number % 3}"}, {"priority": 7}]
         fields = chance.choice(choices)
         if child.fate in ("expired", "outlives its ttl"):
             child.ends, child.acts_at, fields = ["skipped"], time.monotonic() + TTL_S, {"ttl_ms": TTL_S * 1000}
-        elif child.fate == "undeliverable":
-            child.ends = ["undeliverable"]
         self.jobs.append(child)
         parent.children.append(child)
-        self.stored[child.topic.name] += child.fate != "undeliverable"
+        self.stored[child.topic.name] += 1
         self.figures[f"children: {child.fate}"] += 1
         return {"topic": child.topic.name, "body": number, **fields}
 
@@ -179,18 +175,16 @@ class Trees:
             if self.chance.random() < 0.5:
                 return
             self.figures["forks: late"] += 1
-        if incident == "refused" and self.is_strict:
-            self._require_no_room(job)
         if incident == "refused":
+            self._require_no_room(job)
             children = [{"body": GHOST}, {"body": GHOST, self.chance.choice(("topic", "group")): "missing"}]
             response = job.topic.request("POST", GROUP + "/fork", {"receipt": receipt, "children": children})
             require(response.status == 409, "failed", f"a fork with a missing target: {response.text}")
         job.step, job.forks_left, job.children, job.receipt = job.step + 1, job.forks_left - 1, [], ""
-        job.attempt, job.crashes = 1 if self.is_strict else job.attempt, 0
+        job.attempt, job.crashes = 1, 0
         body: Json = {"receipt": receipt, "data": [job.number, job.step], "late": incident == "lost lease",
                       "children": [self._new_child(job) for _ in range(self.chance.choice((0, 1, 2, 3, 6)))]}
-        unreported = ["straggler"] if self.is_strict else ["straggler", *SWEPT]
-        is_incomplete = any(child.fate in unreported for child in job.children)
+        is_incomplete = any(child.fate == "straggler" for child in job.children)
         timeout_s = TIMEOUT_S if self.chance.random() < (0.6 if is_incomplete else 0.1) else HOUR_MS // 1000
         job.deadline_from = time.monotonic() + timeout_s - CLOCK_SLACK_S
         self._send_fork(job, body | {"timeout_ms": timeout_s * 1000}, incident)
@@ -238,8 +232,7 @@ class Trees:
     def _redrive(self, job: Job) -> None:
         job.topic.call("POST", GROUP + "/dead-letters/redrive", {"ids": [job.id]})
         job.fate, job.is_owed, job.attempt, job.crashes = "done", True, 1, 0
-        if self.is_strict:
-            job.awaited_again_at, job.ended_by, job.changed_by = time.monotonic(), math.inf, math.inf
+        job.awaited_again_at, job.ended_by, job.changed_by = time.monotonic(), math.inf, math.inf
 
     def _manage(self, job: Job) -> None:
         topic, fate, shown = job.topic, job.fate, job.topic.call("GET", "")
@@ -264,7 +257,7 @@ class Trees:
             self.topics.remove(topic)
         else:
             job.record_end(job.ends[0])
-        if fate in SWEPT and self.is_strict:
+        if fate in SWEPT:
             job.record_end("pending" if fate == "group replays" else "cancelled")
 
     # ---- at the end ----
@@ -295,27 +288,6 @@ class Trees:
                 require(not {"step", "parent"} & set(message), "step", f"a replayed or moved job comes as {message}")
 
 
-def restart_with_defaults(topic: Topic, release: str) -> None:
-    lab = topic.lab
-    for node in lab.members:
-        node.kill()
-    topic.disconnect()
-    if "--defaults" in lab.flags:
-        lab.flags[lab.flags.index("--defaults") + 1] = release
-    else:
-        lab.flags += ["--defaults", release]
-    lab.start(*lab.members)
-    if len(lab.members) > 1:
-        lab.wait_healthy()
-
-
 def run_trees(topic: Topic, chance: random.Random) -> None:
-    """It may change the nodes' defaults, so only graphs come after it."""
-    if '"result_lost"' not in topic.any_client().get("/openapi.json").text:
-        return
-    if chance.random() < 0.5 and "--defaults" not in topic.lab.flags:
-        restart_with_defaults(topic, "0.7")
-    is_strict = bool({"0.7", "0.8"} & set(topic.lab.flags))
-    Trees(topic, chance, is_strict).run()
+    Trees(topic, chance).run()
     topic.figures["trees"] += ROOTS
-    topic.figures["strict trees"] += ROOTS * is_strict

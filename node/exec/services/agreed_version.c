@@ -1,5 +1,5 @@
-/* Gives procedures the node's --defaults. */
-#include "actors/services/defaults.h"
+/* Gives procedures the cluster's command version, once it is agreed. */
+#include "actors/services/agreed_version.h"
 #include "actors/system/members.h"
 #include "node/core/upgrade.h"
 #include "node/exec/call.h"
@@ -23,13 +23,13 @@ static bool is_version_agreed(const struct node *node)
     return is_held || has_first_release;
 }
 
-static void serve_defaults(struct call *call, void *request)
+static void serve_version(struct call *call, void *request)
 {
     const struct node *node = call->worker->node;
-    struct node_defaults *defaults = request;
-    defaults->version = is_version_agreed(node) ? upgrade_version(node) : 0;
+    unsigned *version = request;
+    *version = is_version_agreed(node) ? upgrade_version(node) : 0;
 }
 
-static const struct module_service services[] = {{SERVICE_DEFAULTS, serve_defaults, .pure = true}, {0}};
+static const struct module_service services[] = {{SERVICE_AGREED_VERSION, serve_version, .pure = true}, {0}};
 
-struct module defaults_service_module = {.services = services};
+struct module agreed_version_module = {.services = services};
