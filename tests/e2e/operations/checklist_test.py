@@ -79,6 +79,7 @@ class Production(Cluster):
 def site():
     certificates = Certificates()
     with certificates.dir, pytest.MonkeyPatch.context() as patch, Production(certificates) as site:
+        patch.delenv("BELFRY_TOPIC_CREATORS")
         for endpoint in (*site.nodes, *site.admins):
             patch.setitem(settings.TLS, (endpoint.host, endpoint.port), certificates.client())
         site.start()
@@ -121,7 +122,7 @@ def test_bench_runs_and_removes_its_accounts(site, workload):
 def test_the_queue_benchmark_names_the_setting_that_it_needs(site):
     assert "topic-creators = all" in site.bench("queue", site.nodes, *SHORT_BENCH, status=1).stderr
     config = Path(site.nodes[0].dir, "belfry.conf")
-    config.write_text(re.sub("topic-creators = .*", "topic-creators = all", original := config.read_text()))
+    config.write_text((original := config.read_text()) + "topic-creators = all\n")
     try:
         site.nodes[0].send_signal(signal.SIGHUP)
         wait("it runs after the reload",

@@ -36,8 +36,8 @@ def test_a_private_server_shows_nothing():
 
 
 def test_the_same_check_finds_what_a_public_server_shows():
-    public = {"GET /v1/users/{username}", "GET /v1/timeline/public", "minitwit GET /public", "GET /metrics"}
-    assert explore("", f"^({'|'.join(public)}|POST /v1/topics/.*/receive)$").findings.keys() == public
+    public = {"GET /v1/users/{username}", "GET /v1/timeline/public", "minitwit GET /public"}
+    assert explore("", f"^({'|'.join(public)}|GET /metrics|POST /v1/topics/.*/receive)$").findings.keys() == public
 
 
 def test_logged_bodies_hold_no_credentials():
