@@ -19,8 +19,7 @@ enum auth_op {
     AUTH_DROP_SESSION,
     AUTH_ME,
     AUTH_PATCH_ME,
-    AUTH_DELETE_ME,
-    AUTH_PASSWORD,
+    AUTH_PASSWORD = 10, /* 9 is not reused */
     AUTH_PROFILE,
     AUTH_USERS,
     AUTH_ADMINISTER,

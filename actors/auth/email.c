@@ -9,12 +9,10 @@
 #include "actors/auth/links.h"
 #include "actors/auth/notices.h"
 #include "actors/auth/revoke_delegations.h"
-#include "actors/auth/session_lifetime.h"
 #include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/rate_limit.h"
-#include "actors/services/sign_in_policy.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/mail_text.h"
 #include "actors/shared/routed_event.h"
@@ -433,9 +431,6 @@ static enum err put_verify(struct procedure *p)
     st->shared.username = account.username;
     if (p->known >= LINKS_END_SINCE) {
         ASK(password, account.password);
-    }
-    if (account.password.len == 0 && procedure_sign_in_policy(p).reauthenticates_email_change) {
-        TRY(session_require_recent(p));
     }
     bool has_password = FIELD_HAS(put_email_fields, in, struct email_in, password);
     return change_confirm(p, has_password ? &in->password : NULL, "Enter your password to change the address");

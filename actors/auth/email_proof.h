@@ -1,9 +1,9 @@
 /* An address counts for an account only once one person has shown both.
  *
  * A verification link shows only the mailbox. If that were enough, whoever confirms a stranger's email would share the
- * stranger's account, and the reader of a mistyped address could reset its password. So with --defaults 0.8 the request
- * must show the account too: by a session, or by the password. A new password does instead if the account was never
- * used (account_use.h). It revokes all other access, so again one person has both.
+ * stranger's account, and the reader of a mistyped address could reset its password. So the request must show the
+ * account too: by a session, or by the password. A new password does instead if the account was never used
+ * (account_use.h). It revokes all other access, so again one person has both.
  *
  * Invariant: besides this route, only two set `verified`. A provider or directory does at a sign-in to the account that
  * it created (identity_email.c), and an import on the operator's word (imported_access.h). Each way in that trusts an

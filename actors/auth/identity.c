@@ -8,7 +8,6 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
-#include "actors/services/sign_in_policy.h"
 #include "actors/shared/audit_lines.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
@@ -314,7 +313,6 @@ static enum err join_read(struct procedure *p)
     return OK;
 }
 
-/* An account that was made for an identity may have no password yet. */
 static enum err join_verify(struct procedure *p)
 {
     struct join_state *st = p->state;
@@ -322,8 +320,7 @@ static enum err join_verify(struct procedure *p)
     TRY(account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account));
     st->shared.account = p->caller.account;
     FIELD_SET(identity_link_fields, &st->link, struct identity_link, password, arena_copy(p->arena, account.password));
-    st->shared.job.matches = account.password.len == 0;
-    return st->shared.job.matches ? OK : change_verify(p, st->own_password, &account);
+    return change_confirm(p, &st->own_password, NULL);
 }
 
 enum { JOIN_LOOK_UP = 3 }; /* in join_steps */
@@ -432,7 +429,7 @@ static enum err end_check(struct procedure *p)
     struct id me = p->caller.account;
     TRY(find_unlinkable(procedure_rows(p, id_partition(me)), me, in->id, p->arena, &st->key));
     procedure_audit_command(p, "identity_ended", BYTES_NONE, BYTES_NONE);
-    bool ends_sessions = p->known >= SESSION_LIFETIMES_SINCE && procedure_sign_in_policy(p).ends_sessions_with_identity;
+    bool ends_sessions = p->known >= SESSION_LIFETIMES_SINCE;
     procedure_command(p, KIND_AUTH, ends_sessions ? AUTH_DROP_IDENTITY_AND_SESSIONS : AUTH_DROP_IDENTITY,
                       address_of_account(&p->caller.account), in, true);
     return OK;

@@ -123,8 +123,8 @@ static bool may_link_by_email(struct procedure *p)
 static bool looks_up_email(struct procedure *p)
 {
     const struct identity_state *st = p->state;
-    return may_link_by_email(p) || (st->provider == PROVIDER_OIDC && procedure_identities(p)->oidc_links_by_email &&
-                                    email_is_good(name_key(NAME_EMAIL, st->ask.email, p->arena)));
+    return st->provider == PROVIDER_OIDC && procedure_identities(p)->oidc_links_by_email &&
+           email_is_good(name_key(NAME_EMAIL, st->ask.email, p->arena));
 }
 
 static enum err enter_account(struct procedure *p)

@@ -84,14 +84,15 @@ struct delete_in {
     struct bytes password;
 };
 extern const struct field logout_fields[], password_fields[], username_fields[], list_users_fields[],
-    session_id_fields[], delete_fields[], delete_confirmed_fields[];
+    session_id_fields[], delete_confirmed_fields[];
 enum err list_users_query(struct query_context *ctx, const void *in, struct reply *reply);
 extern const struct step logout_steps[], drop_session_steps[], password_steps[], profile_steps[], delete_now_steps[],
-    patch_me_steps[], delete_steps[], delete_confirmed_steps[], finish_delete_steps[];
+    patch_me_steps[], delete_confirmed_steps[], finish_delete_steps[];
 /* Compares a password with the caller's, whose account was just read. */
 enum err change_verify(struct procedure *p, struct bytes password, struct account *out) MUST_USE;
-/* The same, but the session is enough for an account that has no password. `password` is
- * NULL if the request has none. */
+/* The rule for sensitive actions, which a stolen token must not be enough for: the caller gives the account's password,
+ * or has signed in recently if it has none. The next step finds the result in job.matches. `password` is NULL if the
+ * request has none. Errors: ERR_RECENT_SIGN_IN_REQUIRED, ERR_INVALID_FIELDS. */
 enum err change_confirm(struct procedure *p, const struct bytes *password, const char *if_missing) MUST_USE;
 /* Two steps that find the account of a username: then it is in st->account, and its partition was just read. */
 enum err change_find_name(struct procedure *p, struct bytes username);

@@ -9,6 +9,7 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/session.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
 #include "actors/shared/audit_lines.h"
@@ -21,7 +22,6 @@ const struct field password_fields[] = {
     FIELD_NEW_PASSWORD(2, password_in), FIELD_BOOL(3, password_in, revoke_credentials, 0), FIELDS_END};
 const struct field username_fields[] = {
     FIELD_STRING(1, username_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
-const struct field delete_fields[] = {FIELD_BOOL(1, delete_in, keep_messages, FIELD_QUERY), FIELDS_END};
 const struct field delete_confirmed_fields[] = {
     FIELD_BOOL(1, delete_in, keep_messages, 0),
     FIELD_STRING(2, delete_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_IN_BYTES | FIELD_SECRET),
@@ -128,14 +128,12 @@ enum err change_verify(struct procedure *p, struct bytes password, struct accoun
 enum err change_confirm(struct procedure *p, const struct bytes *password, const char *if_missing)
 {
     struct change_state *st = p->state;
-    struct rows *rows = procedure_rows(p, id_partition(p->caller.account));
     struct account account;
-    struct identity identity;
-    TRY(account_find(rows, p->caller.account, &account));
-    st->job.matches = account.password.len == 0 && !id_is_none(p->caller.session) &&
-                      (identity_first(rows, account.id, p->arena, &identity) == OK ||
-                       session_find_unrevoked(rows, account.id, p->caller.session) == OK);
-    if (st->job.matches) {
+    TRY(account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account));
+    st->job.matches = false;
+    if (account.password.len == 0) {
+        TRY(session_require_recent(p));
+        st->job.matches = true;
         st->username = arena_copy(p->arena, account.username);
         return OK;
     }
@@ -480,17 +478,6 @@ static enum err delete_check(struct procedure *p)
     procedure_chain(p, delete_now_steps);
     return OK;
 }
-
-static enum err delete_unconfirmed(struct procedure *p)
-{
-    if (procedure_has_strict_passwords(p)) {
-        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
-                           "Deleting an account needs its password: use POST /v1/users/me/deletion");
-    }
-    return delete_check(p);
-}
-
-const struct step delete_steps[] = {{"check", delete_unconfirmed, false}, {0}};
 
 static enum err delete_verify(struct procedure *p)
 {

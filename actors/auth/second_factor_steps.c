@@ -3,7 +3,6 @@
 #include "actors/auth/access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
-#include "actors/auth/session_lifetime.h"
 #include "actors/services/account_rules.h"
 #include "actors/services/secrets.h"
 #include "actors/shared/audit_lines.h"
@@ -54,17 +53,10 @@ static enum err verify(struct procedure *p)
     TRY(account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account));
     TRY(second_factor_judge(p, &account, in->code, &st->change.code, &st->shared.job.barred));
     st->change.set.has |= field_bit(field_index(factor_change_fields, offsetof(struct factor_change, code)));
-    if (account.password.len == 0) {
-        TRY(session_require_recent(p));
-        TRY(in->code.len > 0 ? second_factor_limit(p, account.id) : OK);
-        st->shared.username = arena_copy(p->arena, account.username);
-        st->shared.job.matches = true;
-        return OK;
-    }
-    if (!FIELD_HAS(begin_factor_fields, in, struct factor_in, password)) {
-        return reply_invalid(p->reply, "/password", "required", "This field is required");
-    }
-    return change_verify(p, in->password, &account);
+    bool has_password = FIELD_HAS(begin_factor_fields, in, struct factor_in, password);
+    TRY(change_confirm(p, has_password ? &in->password : NULL, "This field is required"));
+    bool is_guess_uncounted = account.password.len == 0 && in->code.len > 0; /* else it counts with the password */
+    return is_guess_uncounted ? second_factor_limit(p, account.id) : OK;
 }
 
 static enum err verified(struct procedure *p)

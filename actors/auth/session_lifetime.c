@@ -113,10 +113,9 @@ enum err session_require_recent(struct procedure *p)
 {
     struct session session;
     enum err err = load_own(p, &session);
-    if (err == ERR_NOT_FOUND || (err == OK && session_signed_in_ms(&session) + RECENT_SIGN_IN_MS < p->now_ms)) {
-        return ERR_RECENT_SIGN_IN_REQUIRED;
-    }
-    return err;
+    TRY(err == ERR_NOT_FOUND ? ERR_RECENT_SIGN_IN_REQUIRED : err);
+    bool is_revoked = session.secret.len == 0, is_old = session_signed_in_ms(&session) + RECENT_SIGN_IN_MS < p->now_ms;
+    return is_revoked || is_old ? ERR_RECENT_SIGN_IN_REQUIRED : OK;
 }
 
 /* The default idle lifetime does not apply here: the caller's token shows a use, which earlier releases did not store.

@@ -146,6 +146,9 @@ struct facade {
     unsigned partitions_max; /* as many fit into its ids; 0: any number */
     bool slash_free;         /* /x/ is /x; else GET /x is sent to /x/ if that is a route */
     bool plain;              /* its clients speak another protocol than HTTP (beanstalkd.h): it has no routes */
+    /* Its clients cannot show why a password is refused, or have fixed weak ones. So --password-policy standard does
+     * not judge passwords here. */
+    bool takes_weak_passwords;
     /* Its clients sign requests for this service with an API key (AWS Signature Version 4). NULL: they send tokens. */
     const char *signing_service;
     /* For a protocol that names the action in a header or a parameter: the path of the POST route that serves this GET

@@ -43,13 +43,4 @@ static inline void procedure_new_password(struct procedure *p, struct password_j
     procedure_password(p, job, false);
 }
 
-enum { SERVICE_PASSWORD_POLICY = SERVICE_ID('p', 'w', 'p', 'o') };
-
-static inline bool procedure_has_strict_passwords(struct procedure *p)
-{
-    bool is_strict = false;
-    procedure_ask(p, SERVICE_PASSWORD_POLICY, &is_strict);
-    return is_strict;
-}
-
 #endif

@@ -6,7 +6,7 @@
 
 struct sign_in_policy {
     int64_t idle_ms, max_ms, sso_max_ms; /* of sessions; 0: not set */
-    bool ends_sessions_with_identity, allows_email_codes, reauthenticates_email_change;
+    bool allows_email_codes;
 };
 
 enum { SERVICE_SIGN_IN_POLICY = SERVICE_ID('s', 'i', 'p', 'o') };

@@ -49,10 +49,10 @@ static const struct {
                                   "Open the link in your verification email, then request the reset again.\n"
                                   "If the link asks for the password, open it on a device that is signed in.\n"
                                   "If you have never used the account, it also lets you choose a new one.\n"
-                                  "If somebody else created the account, let the reset revoke all other access.\n"
                                   "If that link has expired, send a new one from a device that is signed in,\n"
                                   "or ask an administrator for a reset link.\n\n"
-                                  "If this is not your account, you can still use the address:\n"
+                                  "If somebody else created the account, do not open that link.\n"
+                                  "To use this address for an account of your own,\n"
                                   "sign up without one, then add and verify it.")},
     [MAIL_ADDRESS_CHANGED] = {"email-changed.txt", NEW_EMAIL,
                               NOTICE("Your email address was changed", "Your account's address is now {{new_email}}.")},

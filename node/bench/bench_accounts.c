@@ -198,16 +198,9 @@ int bench_accounts_refresh(struct bench_accounts *accounts)
     return end;
 }
 
-static int delete_path(struct session *session, const struct bench_account *account, const char *pattern)
+static int send_deletion(struct session *session, struct bench_request request)
 {
-    char path[BENCH_PATH_BYTES];
-    bench_workload_path(pattern, account->resource, path);
-    int status = call(session, (struct bench_request){"DELETE", path, account->token});
-    if (status == 403 && strcmp(path, "/v1/users/me") == 0) { /* --password-policy strict */
-        char body[sizeof account->password + sizeof "{'password':''}"];
-        (void)snprintf(body, sizeof body, "{\"password\":\"%s\"}", account->password);
-        status = call(session, (struct bench_request){"POST", "/v1/users/me/deletion", account->token, body});
-    }
+    int status = call(session, request);
     bool is_gone = status == 404 || (status == 401 && session->is_repeat);
     return bench_is_success(session->response) || is_gone ? END_GOOD : report(session);
 }
@@ -222,9 +215,16 @@ static int remove_account(struct session *session, struct bench_account *account
     }
     int end = has_token ? refresh(session, account) : take_tokens(session, account);
     if (end == END_GOOD && leftover != NULL) {
-        end = delete_path(session, account, leftover);
+        char path[BENCH_PATH_BYTES];
+        bench_workload_path(leftover, account->resource, path);
+        end = send_deletion(session, (struct bench_request){"DELETE", path, account->token});
     }
-    return end == END_GOOD ? delete_path(session, account, "/v1/users/me") : end;
+    if (end != END_GOOD) {
+        return end;
+    }
+    char body[sizeof account->password + sizeof "{'password':''}"];
+    (void)snprintf(body, sizeof body, "{\"password\":\"%s\"}", account->password);
+    return send_deletion(session, (struct bench_request){"POST", "/v1/users/me/deletion", account->token, body});
 }
 
 int bench_accounts_remove(struct bench_accounts *accounts)

@@ -94,15 +94,12 @@ static void print_curl(const struct bench_plan *plan, const struct bench_account
     (void)printf(" '%s%s'", plan->targets[0].url, path);
 }
 
-/* --password-policy strict refuses the DELETE of an account, and early releases have nothing else. */
 static void print_removal(const struct bench_plan *plan, const struct bench_account *account)
 {
     if (plan->workload->leftover != NULL) {
         print_curl(plan, account, plan->workload->leftover);
         (void)puts(" -X DELETE");
     }
-    print_curl(plan, account, "/v1/users/me");
-    (void)puts(" -X DELETE 2>/dev/null ||");
     print_curl(plan, account, "/v1/users/me/deletion");
     (void)printf(" -H 'Content-Type: application/json' -d '{\"password\":\"%s\"}' ||\n"
                  "    { echo 'FAILED: could not remove the account %s'; exit 1; }\n",

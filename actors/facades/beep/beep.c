@@ -116,11 +116,6 @@ static void add_members(struct ask *ask, const char *members, const struct form 
     }
 }
 
-static void add_proof(struct procedure *p, struct ask *ask)
-{
-    add_members(ask, "password,new=newPassword", &((const struct facade_in *)p->in)->form);
-}
-
 static enum err call_ask(struct procedure *p)
 {
     const struct facade_in *in = p->in;
@@ -268,7 +263,7 @@ static const struct facade_route routes[] = {
             .steps = beep_call_steps,
             .scope = OPEN_WITH_SECRET,
             .state_size = sizeof(struct beep_state)},
-     .own = &(const struct beep_call){&auth_kind, AUTH_VERIFY_EMAIL, .members = "token", .prepare = add_proof,
+     .own = &(const struct beep_call){&auth_kind, AUTH_VERIFY_EMAIL, .members = "token,password,new=newPassword",
                                       .said = "Your account has been verified."},
      .optional = true},
     BEEP_OPEN_CALL("/authentication/reset-password", "forgot", &auth_kind, AUTH_FORGOT, .members = "email",
@@ -421,6 +416,7 @@ const struct facade beep_facade = {.name = "beep",
                                    .cookie = "beep.access_token",
                                    .cookie_again = "beep.refresh_token",
                                    .accepts_bearer = true,
+                                   .takes_weak_passwords = true,
                                    .body_max = LIMIT_BODY_BYTES_MAX,
                                    .read_body = read_body,
                                    .web = true,

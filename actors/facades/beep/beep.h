@@ -116,7 +116,8 @@ extern const struct step beep_events_steps[], beep_subscribe_steps[];
 /* beep_users.c, beep_account.c */
 extern const struct step beep_signup_steps[], beep_signin_steps[], beep_refresh_steps[], beep_logout_steps[],
     beep_me_steps[], beep_user_steps[], beep_users_steps[], beep_change_me_steps[], beep_new_code_steps[],
-    beep_take_code_steps[], beep_factor_off_steps[], beep_send_digits_steps[], beep_check_digits_steps[];
+    beep_take_code_steps[], beep_factor_off_steps[], beep_sign_in_again_steps[], beep_send_digits_steps[],
+    beep_check_digits_steps[];
 enum err beep_show_me(struct procedure *p);
 enum err beep_answer_factor(struct procedure *p);
 /* The name under which the key is signed that a code's browser gets. False: it is no code. */

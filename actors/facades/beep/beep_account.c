@@ -3,6 +3,7 @@
 
 #include "actors/auth/email.h"
 #include "actors/auth/login.h"
+#include "actors/auth/session_lifetime.h"
 #include "actors/auth/username.h"
 #include "actors/facades/beep/beep.h"
 #include "actors/services/posts.h"
@@ -94,10 +95,23 @@ enum err beep_answer_factor(struct procedure *p)
     return OK;
 }
 
-/* The client sends neither password nor code: who is signed in turns it off. */
+static enum err off_read(struct procedure *p)
+{
+    procedure_read(p, id_partition(p->caller.account));
+    return OK;
+}
+
+/* The client sends neither password nor code, so a recent sign-in stands for both. It shows no refusal either: only a
+ * 401 without its cookies makes it ask for a sign-in. */
 static enum err off_command(struct procedure *p)
 {
     static const struct end_session none;
+    enum err err = session_require_recent(p);
+    if (err == ERR_RECENT_SIGN_IN_REQUIRED) {
+        procedure_chain(p, beep_sign_in_again_steps);
+        return OK;
+    }
+    TRY(err);
     struct id *me = arena_alloc(p->arena, sizeof *me);
     *me = p->caller.account;
     struct bytes username;
@@ -113,7 +127,8 @@ static enum err off_answer(struct procedure *p)
     return OK;
 }
 
-const struct step beep_factor_off_steps[] = {{"command", off_command, false}, {"answer", off_answer, false}, {0}};
+const struct step beep_factor_off_steps[] = {
+    {"read", off_read, false}, {"command", off_command, false}, {"answer", off_answer, false}, {0}};
 
 /* ---- signing another browser in: that one shows a code and listens to it, this one opens it ---- */
 

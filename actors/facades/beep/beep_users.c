@@ -342,6 +342,14 @@ static enum err logout_answer(struct procedure *p)
 
 const struct step beep_logout_steps[] = {{"ask", logout_ask, false}, {"answer", logout_answer, false}, {0}};
 
+static enum err ask_for_sign_in(struct procedure *p)
+{
+    set_cookies(p, BYTES_NONE, 0);
+    return beep_refuse(p, 401, "E_UNAUTHORIZED_ACCESS", err_title(ERR_RECENT_SIGN_IN_REQUIRED));
+}
+
+const struct step beep_sign_in_again_steps[] = {{"end", logout_ask, false}, {"answer", ask_for_sign_in, false}, {0}};
+
 /* ---- accounts ---- */
 
 static enum err me_ask(struct procedure *p)

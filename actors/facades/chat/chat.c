@@ -451,6 +451,7 @@ const struct facade chat_facade = {.name = "chat",
                                    .body_max = 100 * 1024,
                                    .read_body = read_body,
                                    .slash_free = true,
+                                   .takes_weak_passwords = true,
                                    .partitions_max = FACADE_INT_PARTITIONS,
                                    .routes = routes,
                                    .fail = fail};

@@ -472,5 +472,6 @@ const struct facade minitwit_facade = {.name = "minitwit",
                                        .cookies = {"visitor", "flashes", "session"},
                                        .body_max = LIMIT_BODY_BYTES,
                                        .slash_free = true,
+                                       .takes_weak_passwords = true,
                                        .routes = routes,
                                        .fail = fail};

@@ -603,5 +603,9 @@ static const struct facade_route routes[] = {ENTRY("/users/signup", "signup", ta
                                              WRITE(METHOD_DELETE, "/tasks/{id}", "delete", delete_steps_),
                                              {.op = {.path = NULL}}};
 
-const struct facade tasks_facade = {
-    .name = "tasks", .body_max = 100 * 1024, .slash_free = true, .routes = routes, .fail = fail};
+const struct facade tasks_facade = {.name = "tasks",
+                                    .body_max = 100 * 1024,
+                                    .slash_free = true,
+                                    .takes_weak_passwords = true,
+                                    .routes = routes,
+                                    .fail = fail};

@@ -86,9 +86,7 @@ static void serve_sign_in_policy(struct call *call, void *request)
     *(struct sign_in_policy *)request = (struct sign_in_policy){.idle_ms = config->session_idle_s * 1000,
                                                                 .max_ms = config->session_max_s * 1000,
                                                                 .sso_max_ms = config->sso_session_max_s * 1000,
-                                                                .ends_sessions_with_identity = true,
-                                                                .allows_email_codes = config->email_sign_in,
-                                                                .reauthenticates_email_change = true};
+                                                                .allows_email_codes = config->email_sign_in};
 }
 
 static void serve_refresh_grace(struct call *call, void *request)

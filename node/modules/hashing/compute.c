@@ -67,8 +67,6 @@ struct compute {
     uv_work_t work;
     atomic_bool given_up; /* set while it is on the compute pool: nobody waits any more */
     struct hash_job hash;
-    bool judges; /* a weak password is refused. PEER_HASH cannot ask for that, so this node computes it */
-    struct password_hints hints;
     int64_t began_ms, until_ms, queued_ns; /* queued_ns: on the compute pool */
     double service_ms;                     /* 0: it was not computed here */
     uint64_t ticket;                       /* this worker's; if `origin` is set, the other node's */
@@ -173,10 +171,6 @@ static void run(uv_work_t *work)
     queue_delay_served(&hashing_of(node)->delay, 1, hashes_waiting(), (began_ns - compute->queued_ns) / 1000000,
                        began_ns / 1000000);
     CHECK(pthread_mutex_unlock(&hashing_of(node)->mutex) == 0);
-    if (compute->judges && password_is_weak(bytes_of(hash->password, hash->password_len), &compute->hints)) {
-        hash->err = ERR_INVALID_FIELDS;
-        return;
-    }
     if (nobody) {
         memcpy(hash->phc, hashing_of(node)->dummy_phc, sizeof hash->phc);
     }
@@ -299,7 +293,7 @@ static bool place(struct compute *compute)
     uint64_t candidates[LIMIT_PEERS] = {0};
     unsigned own = (unsigned)atomic_load(&hashing_of(node)->computing);
     for (;;) {
-        size_t len = compute->judges ? 0 : list_candidates(compute, candidates);
+        size_t len = list_candidates(compute, candidates);
         int64_t now = now_ms(worker);
         struct balance_choice choice =
             balance_choose(hashing_of(node)->balance, candidates, len, own, now, &worker->worker.random);
@@ -328,10 +322,6 @@ static struct compute *compute_start(struct node_worker *worker, bool verify, co
                                      compute_done *done, void *data)
 {
     struct compute *compute = compute_new(worker, verify, job->password);
-    compute->judges = !verify && job->choice.pointer != NULL && password_policy_is_strict(worker->node);
-    if (compute->judges) {
-        compute->hints = password_hints_of(&job->choice);
-    }
     memcpy(compute->hash.phc, job->phc, sizeof compute->hash.phc);
     compute->until_ms = compute->began_ms + LIMIT_COMPUTE_MS;
     compute->done = done;
@@ -524,12 +514,19 @@ static void password_done(void *data, const struct hash_job *result, uint64_t by
     job->rehash = result->rehash;
     call->by = by;
     call->hashed = true;
-    if (result->err == ERR_INVALID_FIELDS) {
-        call_resume(call,
-                    reply_invalid(&call->reply, job->choice.pointer, "weak_password", password_advice(job->password)));
+    call_resume(call, judge_guess(asked, result));
+}
+
+static void hash_accepted(struct call *call, struct password_job *job)
+{
+    struct password_call *asked = arena_alloc(call->arena, sizeof *asked);
+    *asked = (struct password_call){.call = call, .job = job};
+    struct compute *compute = compute_start(call->worker, false, job, password_done, asked);
+    if (compute == NULL) {
+        call_resume(call, ERR_OVERLOADED);
         return;
     }
-    call_resume(call, judge_guess(asked, result));
+    call_hold(call, compute, compute_abandon);
 }
 
 static void serve_password(struct call *call, struct password_job *job, bool verify)
@@ -540,6 +537,10 @@ static void serve_password(struct call *call, struct password_job *job, bool ver
     if (job->password.len > LIMIT_PASSWORD_BYTES) {
         call->refused = reply_limit(&call->reply, call->arena, ERR_LIMIT_REACHED,
                                     "A password can have at most %d bytes", LIMIT_PASSWORD_BYTES);
+        return;
+    }
+    if (!verify && password_policy_applies(call, job)) {
+        password_policy_judge(call, job, hash_accepted);
         return;
     }
     struct password_call *asked = arena_alloc(call->arena, sizeof *asked);

@@ -73,7 +73,7 @@ def test_an_address_can_be_verified_after_a_new_password(server):
     ended = verification_link(account)
     own_password(account)
     account.call(204, "POST", "/users/me/email/verification")
-    assert [account.open(ended), account.open(verification_link(account))] == [401, 204]
+    assert [account.open(ended), account.open(verification_link(account, password=NEW_PASSWORD))] == [401, 204]
 
 
 def test_a_link_verifies_only_the_address_that_received_it():

@@ -304,7 +304,8 @@ def used_last(s, path, body):
 @access("verification link", LINK)
 def verification_link(s):
     mail = wait("the verification email", lambda: s.cluster.smtp.messages(s.root.name + "@example.org"))[0]
-    return used_last(s, "/v1/auth/email", {"token": re.search(r"#email=([\w-]+)", mail.get_content())[1]})
+    token = re.search(r"#email=([\w-]+)", mail.get_content())[1]
+    return used_last(s, "/v1/auth/email", {"token": token, "password": PASSWORD})
 
 
 @access("reset link", LINK)

@@ -151,7 +151,7 @@ def test_bots_are_listed_and_marked(node, ada):
 # ---- heirs ----
 
 def bequeath(node, owner):
-    owner.call(204, "DELETE", "/users/me?keep_messages=true")
+    owner.delete_account(keep_messages=True)
     advance(node, seconds=1)  # messages of the inheritance's millisecond are hidden too
 
 

@@ -59,7 +59,7 @@ class Accounts(NodeTest):
             self.expect(rename("ada %d" % i), 200)
         self.expect(rename("one more"), 422, "limit_reached")
         self.expect(rename("countess"), 200)
-        self.expect(user.delete("/v1/users/me"), 204)
+        self.expect(user.delete_account(), 204)
         for name in ("countess", "lady ada", "ada 3"):  # all are free again
             self.node.signup(name)
 
@@ -158,7 +158,7 @@ class Names(NodeTest):
         self.expect(self.node.client().post("/v1/auth/signup", {"username": "Ada", **self.PASSWORD}), 409, "username_taken")
         self.rename(bob, "ADA", status=409, code="username_taken")
         self.rename(ada, "ADA")  # he may go back, and write it otherwise
-        self.expect(ada.delete("/v1/users/me"), 204)
+        self.expect(ada.delete_account(), 204)
         self.node.signup("eva"), self.node.signup("ada")  # both are free
 
     def test_one_of_two_gets_a_name(self):

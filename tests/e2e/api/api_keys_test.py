@@ -108,7 +108,7 @@ def test_no_key_changes_credentials_or_administers(cluster):
     secret = r"/auth/|api-keys|password|second-factor|identities|/email|/username$|/v1/cluster|/v1/bots|/v1/push"
     closed = [(method, path) for method, template, path in operations(ada) if re.search(secret, template)]
     assert len(closed) > 50
-    for method, path in [*closed, ("DELETE", "/v1/users/me")]:
+    for method, path in [*closed, ("POST", "/v1/users/me/deletion")]:
         refusal(key, method, path)
 
 

@@ -33,9 +33,9 @@ class Accounts(NodeTest):
     def test_names_are_unique_without_regard_to_case(self):
         self.node.signup("bob")
         client = self.node.client()
-        body = {"username": "BOB", "email": "other@example.org", "password": "password1"}
+        body = {"username": "BOB", "email": "other@example.org", "password": "gravel otter"}
         self.expect(client.post("/v1/auth/signup", body), 409, "username_taken")
-        body = {"username": "bob2", "email": "BOB@example.org", "password": "password1"}
+        body = {"username": "bob2", "email": "BOB@example.org", "password": "gravel otter"}
         self.expect(client.post("/v1/auth/signup", body), 409, "email_taken")
         # The username of the attempt that failed on its email is free again.
         body["email"] = "bob2@example.org"
@@ -43,7 +43,7 @@ class Accounts(NodeTest):
 
     def test_signup_refuses_bad_fields(self):
         client = self.node.client()
-        good = {"username": "carol", "email": "carol@example.org", "password": "password1"}
+        good = {"username": "carol", "email": "carol@example.org", "password": "gravel otter"}
         for change, pointer in [({"username": ""}, "/username"), ({"username": "a@b"}, "/username"), ({"username": "x" * 65}, "/username"),
                                 ({"email": "nobody"}, "/email"), ({"email": "a@b@c"}, "/email"), ({"password": "short"}, "/password"),
                                 ({"password": "x" * 1025}, "/password"), ({"password": "\u00e4" * 7}, "/password"), ({"admin": True}, "/admin"), ({"username": 7}, "/username")]:
@@ -167,11 +167,11 @@ class Accounts(NodeTest):
     def test_a_password_is_the_same_from_every_keyboard(self):
         def login(password):
             return self.node.client().post("/v1/auth/login", {"login": "gale", "password": password})
-        gale = self.node.signup("gale", "p\u00e4ssword1")
-        for typed in ("p\u00e4ssword1", "pa\u0308ssword1", "p\u00e4\uff53\uff53word1"):
+        gale = self.node.signup("gale", "gr\u00e4ssy otter")
+        for typed in ("gr\u00e4ssy otter", "gra\u0308ssy otter", "gr\u00e4\uff53\uff53y otter"):
             self.expect(login(typed), 200)
-        self.expect(login("passwor\u0308d1"), 401, "invalid_credentials")
-        self.expect(gale.put("/v1/users/me/password", {"old": "pa\u0308ssword1", "new": "\u1112\u1161\u11ab correct horse"}), 204)
+        self.expect(login("grassy o\u0308tter"), 401, "invalid_credentials")
+        self.expect(gale.put("/v1/users/me/password", {"old": "gra\u0308ssy otter", "new": "\u1112\u1161\u11ab correct horse"}), 204)
         self.expect(login("\ud55c correct\u00a0horse"), 200)
 
     def test_a_misspelt_member_and_the_missing_one_are_told_together(self):
@@ -224,13 +224,13 @@ class Accounts(NodeTest):
     def test_password_change_ends_other_sessions(self):
         heidi = self.node.signup("heidi")
         other = self.node.login("heidi")
-        self.expect(heidi.put("/v1/users/me/password", {"old": "wrong", "new": "another one"}), 401, "invalid_credentials")
+        self.expect(heidi.put("/v1/users/me/password", {"old": "wrong", "new": "battery staple"}), 401, "invalid_credentials")
         self.expect(heidi.put("/v1/users/me/password", {"old": "correct horse", "new": "x"}), 422, "invalid_fields")
-        self.expect(heidi.put("/v1/users/me/password", {"old": "correct horse", "new": "another one"}), 204)
+        self.expect(heidi.put("/v1/users/me/password", {"old": "correct horse", "new": "battery staple"}), 204)
         self.expect(heidi.get("/v1/users/me"), 200)
         self.expect(other.get("/v1/users/me"), 401, "unauthorized")
         self.expect(self.node.client().post("/v1/auth/login", {"login": "heidi", "password": "correct horse"}), 401)
-        self.expect(self.node.login("heidi", "another one").get("/v1/users/me"), 200)
+        self.expect(self.node.login("heidi", "battery staple").get("/v1/users/me"), 200)
 
     def test_patch_me_with_etags(self):
         ivan = self.node.signup("ivan")
@@ -248,7 +248,7 @@ class Accounts(NodeTest):
         for i in range(450):
             self.expect(judy.post("/v1/reminders", {"title": "r%d" % i, "public": True}), 201)
         theirs = self.expect(kim.post("/v1/reminders", {"title": "for judy", "assignee": "judy"}), 201).json
-        self.expect(judy.delete("/v1/users/me"), 204)
+        self.expect(judy.delete_account(), 204)
         self.expect(judy.get("/v1/users/me"), 401, "unauthorized")
         self.expect(self.node.client().get("/v1/users/judy"), 404)
         self.assertEqual([r for r in kim.get("/v1/reminders?scope=public&limit=200").json["items"] if r["created_by"] == "judy"], [])
@@ -275,7 +275,7 @@ class Accounts(NodeTest):
         results = []
 
         def attempt(i):
-            body = {"username": "race", "email": "race%d@example.org" % i, "password": "password1"}
+            body = {"username": "race", "email": "race%d@example.org" % i, "password": "gravel otter"}
             results.append(self.node.client().post("/v1/auth/signup", body).status)
         threads = [threading.Thread(target=attempt, args=(i,)) for i in range(16)]
         for t in threads:

@@ -18,7 +18,7 @@ class Caching(FacadeTest):
         asked = 0
         for path, operations in paths.items():
             for method in operations.keys() & {"get", "put", "post", "patch", "delete"}:
-                if path.endswith(("/events", "/stream")) or method == "delete" and path == "/v1/users/me":
+                if path.endswith(("/events", "/stream")):
                     continue
                 target = re.sub(r"\{[^}]*\}", "x", path)
                 for client in (user, self.node.client()):
@@ -86,11 +86,9 @@ class Conditions(NodeTest):
     def test_accounts(self):
         path = "/v1/users/me"
         self.changes(path, self.user.get(path).headers["ETag"], ("PATCH", path, {"first_name": "A"}), ("PATCH", path, {"first_name": None}))
-        self.expect(self.user.delete(path, headers={"If-Match": '"1"'}), 412)
+        self.expect(self.user.post(path + "/deletion", {"password": "correct horse"}, headers={"If-Match": '"1"'}), 412)
         settle(self.node)  # a revocation would be seen everywhere by now
-        tag = self.expect(self.user.get(path), 200).headers["ETag"]
-        self.expect(self.user.delete(path, headers={"If-Match": tag}), 204)
-        self.expect(self.user.get(path), 401)
+        self.expect(self.user.get(path), 200)
 
     def test_the_feed(self):
         path = "/v1/reminders/feed"
@@ -122,8 +120,8 @@ class Conditions(NodeTest):
         session = self.user.get("/v1/auth/sessions").json["items"][0]["id"]
         calls = [("POST", "/v1/auth/login", login), ("POST", "/v1/auth/login", {**login, "password": "wrong"}), ("POST", "/v1/auth/logout", None), ("DELETE", "/v1/auth/sessions/" + session, None),
                  ("POST", "/v1/reminders", {"title": "x"}), ("POST", "/v1/topics/none/messages", {"messages": [{"body": "x"}]}),
-                 ("PUT", "/v1/users/me/password", {"old": "correct horse", "new": "another one"}),
-                 ("PUT", "/v1/users/me/password", {"old": "wrong", "new": "another one"}),
+                 ("PUT", "/v1/users/me/password", {"old": "correct horse", "new": "battery staple"}),
+                 ("PUT", "/v1/users/me/password", {"old": "wrong", "new": "battery staple"}),
                  ("POST", "/v1/topics/none/groups/g/receive", {}), ("POST", "/v1/topics/none/groups/g/seek", {"to": "end"})]
         for method, path, body in calls:
             for headers in ({"If-Match": '"1"'}, {"If-None-Match": "*"}):

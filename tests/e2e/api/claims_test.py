@@ -59,7 +59,7 @@ def test_an_interrupted_change_of_address(site, after):
     assert ok(user.get("/v1/users/me/email"))["email"] == kept
     assert (site.owner(kept), site.owner(freed)) == (user.user["id"], None)
     assert site.takes(freed) and not site.takes(kept)
-    ok(user.delete("/v1/users/me"))
+    ok(user.delete_account())
     assert site.takes(kept)
 
 
@@ -68,7 +68,7 @@ def test_a_deletion_beside_an_open_claim(site):
     request = site.verifying(user, f"{name}@example.net")
     settle(site.node)
     assert site.cutter.cut(*request, after=CLAIMED, by="kill")
-    ok(user.delete("/v1/users/me"))
+    ok(user.delete_account())
     let_alarms_run(site)
     assert site.takes(f"{name}@example.net")
 
@@ -110,14 +110,15 @@ def test_a_refused_identity_and_those_of_a_deleted_account_are_free(site):
     name, user = site.user()
     assert [send(site.linking(user, f"{name}-{n}")).status for n in range(11)] == [201] * 10 + [422]
     assert site.sign_on(f"{name}-10").status == 200
-    ok(user.delete("/v1/users/me"))
+    ok(user.delete_account())
     assert site.sign_on(f"{name}-9").status == 200
 
 
 def test_concurrent_unlinks_leave_a_way_in(site):
     user = single_sign_on(site, "first")
     ok(send(site.linking(user, "second")))
-    requests = [(user, "DELETE", f"{IDENTITIES}/{item['id']}", None) for item in ok(user.get(IDENTITIES))["items"]]
+    first, second = ok(user.get(IDENTITIES))["items"]  # unlinking the first would also end the session
+    requests = [(user, "DELETE", f"{IDENTITIES}/{item['id']}", None) for item in (second, first)]
     assert overlap(site, *requests) == [204, 409]
     assert len(ok(user.get(IDENTITIES))["items"]) == 1
 

@@ -51,10 +51,7 @@ def test_revoking_leaves_an_account_without_a_password_a_way_in(site):
     for login in "first", "second":
         site.directory.add_user(login)
     alan = site.client(site.sign_in_by_ldap("first").json["access_token"])
-    first, = alan.items("/v1/users/me/identities")
     second = expect(alan.post("/v1/users/me/identities/ldap", {"login": "second", "password": "secret"}), 201)
-    expect(alan.delete("/v1/users/me/identities/" + first["id"]), 204)
-    assert alan.post("/v1" + REVOKE, {}).code == "recent_sign_in_required"
     alan = site.client(site.sign_in_by_ldap("second").json["access_token"])
     expect(alan.post("/v1" + REVOKE, {}), 204)
     assert alan.items("/v1/users/me/identities") == [second]
@@ -170,7 +167,6 @@ def test_a_recent_sign_in_stands_for_a_missing_password(site):
     grace = site.client(site.sign_in_by_ldap("grace").json["access_token"])
     advance(site, minutes=11)
     assert grace.post(FACTOR, {}).code == "recent_sign_in_required"
-    expect(grace.put("/v1/users/me/email", {"email": "grace@example.org"}), 204)
     grace = site.client(site.sign_in_by_ldap("grace").json["access_token"])
     code = totp(expect(grace.post(FACTOR, {}), 201)["secret"], now_ms(site) / 1000)
     recovery = expect(grace.post(FACTOR + "/confirm", {"code": code}), 200)["recovery_codes"]

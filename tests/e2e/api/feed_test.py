@@ -152,7 +152,7 @@ class Feed(NodeTest):
     def test_the_account_s_end_is_the_feed_s(self):
         heidi = self.node.signup("heidi")
         url = self.feed_of(heidi)
-        self.expect(heidi.delete("/v1/users/me"), 204)
+        self.expect(heidi.delete_account(), 204)
         self.expect(self.node.client().get(url), 404, "not_found")
 
 

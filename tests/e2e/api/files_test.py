@@ -146,7 +146,7 @@ class Files(FilesTest):
         files = [self.upload(dan, b"%d" % n).json for n in range(3)]
         self.send(dan, files[:1])
         self.assertTrue({f["id"] for f in files} <= on_disk(self.node))
-        self.expect(dan.delete("/v1/users/me"), 204)
+        self.expect(dan.delete_account(), 204)
         wait_until("they are erased", lambda: not {f["id"] for f in files} & on_disk(self.node))
 
 

@@ -237,7 +237,7 @@ def test_feeds_of_lists_are_limited_and_go_with_their_account(ada):
     assert "at most 500" in ada.client.post(f"/v1{extra}/feed").json["detail"]
     ada.call(204, "DELETE", gone + "/feed")
     new_feed(ada, extra)
-    ada.call(204, "DELETE", "/users/me")  # the node's fixture looks for leftovers
+    ada.delete_account()  # the node's fixture looks for leftovers
 
 
 def test_a_public_reminder_hides_its_list(ada, bob, cy):

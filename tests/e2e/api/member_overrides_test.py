@@ -157,7 +157,7 @@ def test_an_admitted_member_keeps_the_history_that_an_heir_does_not_get(server, 
     garden.role(ben, rights=SEND)  # makes Ben the heir
     override(amy, board, cat, allow=VIEW, history=True)
     amy.say(board, "sealed")
-    amy.call(204, "DELETE", "/users/me?keep_messages=true")
+    amy.delete_account(keep_messages=True)
     settle(server)
     assert ben.get(garden.path)["owner"] == ben.name
     assert (ben.texts(board), cat.texts(board)) == ([], ["sealed"])

@@ -184,7 +184,7 @@ class OneMessage(NodeTest):
         dan = self.node.signup("dan")
         theirs, made = self.post("dan's", dan), self.post("hello @dan")
         self.expect(dan.put(self.path(made) + "/reactions/x"), 204)
-        self.expect(dan.delete("/v1/users/me"), 204)
+        self.expect(dan.delete_account(), 204)
         wait_until("dan's reaction is gone", lambda: "reactions" not in self.amy.get(self.path(made)).json)
         self.assertEqual(self.amy.get(self.path(made)).json.get("mentions"), [])
         self.assertNotIn(theirs["id"], self.listed(self.amy, "/v1/timeline/public"))

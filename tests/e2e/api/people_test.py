@@ -114,7 +114,7 @@ class People(NodeTest):
                 answer = client.put(at(other)) if chance.random() < 0.6 else client.delete(at(other))
                 self.assertIn(answer.status, (204, 404, 422), answer.text)  # 404: deleted meanwhile; 422: oneself
             if name in gone:
-                self.expect(client.delete("/v1/users/me"), 204)
+                self.expect(client.delete_account(), 204)
 
         with concurrent.futures.ThreadPoolExecutor(12) as pool:
             list(pool.map(act, names))
@@ -236,7 +236,7 @@ class Friends(NodeTest):
         self.befriend(jon, kim)
         conversation = jon.get("/v1/friends").json["items"][0]["conversation"]
         self.say(kim, conversation)
-        self.expect(kim.delete("/v1/users/me"), 204)
+        self.expect(kim.delete_account(), 204)
         self.becomes(jon, {})
         self.expect(jon.get("/v1/channels/%s/messages" % conversation), 200)  # what jon said there stays
 
@@ -416,13 +416,13 @@ class Communities(NodeTest):
 
     def test_deleted_with_all_messages(self):
         talk = self.fill(self.ben, self.cat)
-        self.expect(self.ben.delete("/v1/users/me"), 204)
+        self.expect(self.ben.delete_account(), 204)
         self.assertEqual(self.texts(self.cat, "/v1/channels/%s/messages" % self.channel), ["somebody else's secret"])
         self.assertEqual(self.texts(self.cat, "/v1/channels/%s/messages" % talk), ["somebody else's answer"])
 
     def test_deleted_and_messages_stay(self):
         talk = self.fill(self.ben, self.cat)
-        self.expect(self.ben.delete("/v1/users/me?keep_messages=true"), 204)
+        self.expect(self.ben.delete_account(keep_messages=True), 204)
         for channel, text in ((self.channel, "a message"), (talk, "a word")):
             kept, = (m for m in self.cat.get("/v1/channels/%s/messages" % channel).json["items"] if m["text"] == text)
             self.assertEqual((kept["author"], kept.get("author_id")), ("deleted", None))
@@ -433,5 +433,5 @@ class Communities(NodeTest):
         role = self.expect(self.ada.post("/v1/spaces/%s/roles" % self.space, {"name": "administrators", "rights": 1}), 201).json["id"]
         for member in (self.cat, self.ben):
             self.expect(self.ada.put("/v1/spaces/%s/members/%s/roles/%s" % (self.space, member.user["id"], role)), 204)
-        self.expect(self.ada.delete("/v1/users/me"), 204)
+        self.expect(self.ada.delete_account(), 204)
         self.assertEqual(self.ben.get("/v1/spaces/" + self.space).json["owner"], self.ben.user["username"])

@@ -10,8 +10,7 @@ from facade import Product
 from harness.client import expect
 from harness.hooks import advance
 
-STRICT = ("--session-idle-s", "20m", "--session-max-s", "1h", "--sso-session-max-s", "30m",
-          "--end-sessions-with-identity", "--reauthenticate-email-change")
+STRICT = ("--session-idle-s", "20m", "--session-max-s", "1h", "--sso-session-max-s", "30m")
 
 
 @pytest.fixture(scope="module")
@@ -68,23 +67,65 @@ def test_use_extends_no_session_beyond_its_total_lifetime(strict):
     assert not refreshes(strict, session)
 
 
-def test_a_session_ends_with_its_identity_only_by_the_setting(strict, usual):
-    for site, status in (strict, 401), (usual, 200):
-        ada = Owner(site, verifies=False)
-        identity, _ = ada.link_identity("unlinked"), ada.link_identity("kept")
-        session, kept = site.sign_in_by_ldap("unlinked").json, site.sign_in_by_ldap("kept").json
-        ada.call(204, "DELETE", "/users/me/identities/" + identity)
-        assert site.status_of(session["access_token"]) == status and refreshes(site, session) == (status == 200)
-        assert refreshes(site, kept) and site.status_of(ada.client.token) == 200
+def test_a_session_ends_with_its_identity(usual):
+    ada = Owner(usual, verifies=False)
+    identity, _ = ada.link_identity("unlinked"), ada.link_identity("kept")
+    session, kept = usual.sign_in_by_ldap("unlinked").json, usual.sign_in_by_ldap("kept").json
+    ada.call(204, "DELETE", "/users/me/identities/" + identity)
+    assert usual.status_of(session["access_token"]) == 401 and not refreshes(usual, session)
+    assert refreshes(usual, kept) and usual.status_of(ada.client.token) == 200
 
 
-def test_a_refresh_is_no_recent_sign_in(strict):
-    strict.directory.add_user("grace")
-    session = strict.sign_in_by_ldap("grace").json
-    for minutes, status in (9, 204), (2, 403):
-        advance(strict, minutes=minutes)
-        assert refreshes(strict, session)
-        expect(strict.client(session["access_token"]).put("/v1/users/me/email", {"email": "g@example.org"}), status)
+@pytest.mark.parametrize("method, path, body, success", [
+    ("PUT", "email", {"email": "g@example.org"}, 204), ("POST", "deletion", {}, 204),
+    ("POST", "credentials/revoke", {}, 204), ("POST", "second-factor", {}, 201),
+    ("POST", "identities/ldap", {"login": "second", "password": "secret"}, 201)])
+def test_without_a_password_a_sensitive_action_needs_a_recent_sign_in(usual, method, path, body, success):
+    """A refresh is none."""
+    name = "grace-" + path.replace("/", "-")
+    for login in {name, body.get("login", name)}:
+        usual.directory.add_user(login)
+    old = usual.sign_in_by_ldap(name).json
+    advance(usual, minutes=2)
+    recent = usual.sign_in_by_ldap(name).json
+    advance(usual, minutes=9)
+    assert refreshes(usual, old)
+    refusal, response = (usual.client(session["access_token"]).request(method, "/v1/users/me/" + path, body)
+                         for session in (old, recent))
+    assert (refusal.status, refusal.code, response.status) == (403, "recent_sign_in_required", success)
+
+
+def by_qr_code(approver):
+    browser = Beep(approver.port)
+    code = expect(browser.get("/authentication/qr-code"), 200)["token"]
+    browser.listen("qr-code/" + code)
+    expect(approver.post("/authentication/qr-code/" + code), 204)
+    key = browser.events.hear("qr-code/" + code)
+    expect(browser.post("/authentication/signin", {"token": code, "passKey": key}), 200)
+    browser.close()
+    return browser
+
+
+def test_beep_asks_an_old_session_to_sign_in_before_it_removes_the_second_factor(usual):
+    ada = Owner(usual, verifies=False)
+    recovery_codes = ada.enrol()
+
+    def sign_in():
+        browser = Beep(usual.beep_port)
+        expect(browser.sign_in(ada.name, PASSWORD, totpToken=recovery_codes.pop()), 200)
+        return browser
+    old = sign_in()
+    advance(usual, minutes=11)
+    expect(old.post("/authentication/refresh"), 200)
+    for browser in by_qr_code(old), old:
+        cookies = dict(browser.cookies)
+        expect(browser.post("/authentication/totp/disable"), 401)
+        assert browser.cookies == {}, "otherwise the client only reloads its page"
+        browser.cookies = cookies
+        expect(browser.get("/users/@me"), 401)
+    assert usual.post("login", login=ada.name, password=PASSWORD).code == "second_factor_required"
+    expect(sign_in().post("/authentication/totp/disable"), 204)
+    new_session(ada)
 
 
 def test_a_displaced_session_loses_its_cookie(usual):

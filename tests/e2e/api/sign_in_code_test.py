@@ -70,7 +70,7 @@ def test_no_response_reveals_who_gets_a_code(site):
     grace = site.client(site.sign_in_by_ldap("grace").json["access_token"])
     token = next_mailed(site.smtp, "grace@example.org", r"#email=([\w-]+)",
                         lambda: grace.put("/v1/users/me/email", {"email": "grace@example.org"}))
-    expect(site.post("email", token=token), 204)
+    expect(grace.post("/v1/auth/email", {"token": token}), 204)
     ada, others = Owner(site), ["nobody@example.org", "grace@example.org", Owner(site, verifies=False).address]
     for address in others:
         expect(site.post("code", email=address), 204)

@@ -268,11 +268,11 @@ class Members(SpacesTest):
         self.assertEqual(len(self.names(self.cat)), 2)
 
     def test_with_an_account_its_memberships_go(self):
-        self.expect(self.cat.delete("/v1/users/me"), 204)
+        self.expect(self.cat.delete_account(), 204)
         self.assertEqual(self.names(), ["ada", "ben"])
         self.role(self.ben, rights=ADMINISTRATOR)
         lonely = self.make(self.ada, "/v1/spaces", name="lonely", public=True)
-        self.expect(self.ada.delete("/v1/users/me"), 204)
+        self.expect(self.ada.delete_account(), 204)
         self.assertEqual(self.names(self.ben), ["ben"])
         self.assertEqual(self.ben.get(self.path).json["rights"], ALL)
         self.expect(self.ben.get("/v1/spaces/" + lonely["id"]), 404)
@@ -475,7 +475,7 @@ class Moderation(SpacesTest):
         self.expect(self.cat.delete(ben), 204)
         self.expect(self.cat.delete(ben), 404)
         self.expect(self.ben.post(self.path + "/join"), 200)
-        self.expect(self.dan.delete("/v1/users/me"), 204)
+        self.expect(self.dan.delete_account(), 204)
         self.assertEqual(self.cat.get(self.path + "/bans").json["items"], [])
 
     def test_the_audit(self):

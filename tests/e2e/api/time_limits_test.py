@@ -159,7 +159,7 @@ def signing_key(site):
 
 def verification(site):
     address = site.session().user["email"]
-    return address, {"token": token(site.mail.wait(address), "email")}
+    return address, {"token": token(site.mail.wait(address), "email"), "password": PASSWORD}
 
 
 @limit(DAY)

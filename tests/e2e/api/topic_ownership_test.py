@@ -138,7 +138,7 @@ def test_a_deleted_giver_leaves_the_receivers_quota_alone(users):
     ada, bob = users
     topic = give(ada, bob, partitions=2)
     tag = bob.get(topic.path).headers["ETag"]
-    assert ada.delete("/v1/users/me").status < 300
+    assert ada.delete_account().status < 300
     wait("the giver is erased", lambda: bob.get(topic.path).headers["ETag"] != tag)
     assert room(bob) == 2
 

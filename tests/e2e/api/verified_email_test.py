@@ -15,7 +15,7 @@ from shared_fixtures import closing_fixture
 from ws import Refused, Socket
 
 FACADES = "beep", "chat", "minitwit", "minitwit-api", "remindme", "sqs", "tasks"
-OPEN = {"logOut", "listSessions", "endSession", "getMe", "deleteMe", "deleteMeWithPassword", "exportMe",
+OPEN = {"logOut", "listSessions", "endSession", "getMe", "deleteMeWithPassword", "exportMe",
         "changePassword", "getEmail", "putEmail", "askVerification", "listApiKeys", "revokeApiKey",
         "listAppPasswords", "endAppPassword", "listIdentities", "endIdentity", "listCredentialTypes",
         "revokeCredentials"}
@@ -37,7 +37,7 @@ def node(smtp):
 
 
 def verify(node, smtp, address):
-    ok(node.client().post("/v1/auth/email", {"token": token(smtp.wait(address), "email")}))
+    ok(node.client().post("/v1/auth/email", {"token": token(smtp.wait(address), "email"), "password": PASSWORD}))
 
 
 @pytest.mark.generated
@@ -71,7 +71,7 @@ def test_a_mistyped_address_is_corrected_and_the_same_token_works(node, smtp):
     ok(node.client(node.root).put("/v1/users/ada/email", {"email": "other@example.org"}))
     advance(node, seconds=2)
     assert ada.get("/v1/reminders").code == "email_unverified"
-    expect(ada.delete("/v1/users/me"), 204)
+    expect(ada.delete_account(), 204)
 
 
 def test_administrators_and_bots_need_no_address(node):

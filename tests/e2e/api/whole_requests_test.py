@@ -66,7 +66,7 @@ class User:
 
 def reset_password(user):
     link = ok(user.admin.post(user.path + "/password-link"))["token"]
-    return user.site.node.client(), "POST", "/v1/auth/password", {"token": link, "new": "another horse"}
+    return user.site.node.client(), "POST", "/v1/auth/password", {"token": link, "new": "battery staple"}
 
 
 def end_other_session(user):
@@ -86,7 +86,7 @@ def end_app_password(user):
 
 
 def change_password(user):
-    return user.own, "PUT", "/v1/users/me/password", {"old": PASSWORD, "new": "another horse"}
+    return user.own, "PUT", "/v1/users/me/password", {"old": PASSWORD, "new": "battery staple"}
 
 
 TOKENS = {"own_token", "other_token", "facade"}

@@ -172,6 +172,15 @@ class RoundRobin(BalanceTest):
         served = sum(values(n, "belfry_balance_served_total")[self.cluster.names[0]] for n in self.nodes[1:])
         self.assertGreaterEqual(served, shares[1] + shares[2])
 
+    def test_a_password_is_judged_first_and_then_hashed_by_any_node(self):
+        client, before = self.nodes[0].client(), values(self.nodes[0], "belfry_balance_sent_total")
+        for number in range(6):
+            for password, status in ("password", 422), ("correct horse", 201):
+                answer = client.post("/v1/auth/signup", {"username": "judged%d" % number, "password": password})
+                self.assertEqual(answer.status, status, answer.text)
+        sent = values(self.nodes[0], "belfry_balance_sent_total")
+        self.assertEqual([sent[name] - before[name] for name in self.cluster.names], [2, 2, 2])
+
     def test_a_login_says_who_compared_the_password(self):
         self.nodes[0].signup("who")
         seen = set()

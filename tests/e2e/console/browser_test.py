@@ -352,7 +352,7 @@ class Cookies(FullBrowserTest):
     def sign_in(self, page, name):
         page.open(self.address("/login/"))
         page.type("[name=username]", name)
-        page.type("[name=password]", "1234")
+        page.type("[name=password]", "correct horse")
         page.arrive(lambda: page.press("Enter"), "signed in")
         page.wait("document.querySelector('#list li')")
         self.assertIn("of " + name, page.js("document.body.innerText"))
@@ -363,7 +363,7 @@ class Cookies(FullBrowserTest):
         people = {}
         for name in ("bob", "ann"):
             people[name] = Product(self.port)
-            self.expect(people[name].post("/api/user-register/", {"username": name, "email": name + "@remind.me", "password": "1234"}), 200)
+            self.expect(people[name].post("/api/user-register/", {"username": name, "email": name + "@remind.me", "password": "correct horse"}), 200)
             made = self.expect(people[name].post("/api/task-create/", {"title": "of " + name, "content": "", "public": False}), 200).json
         paths = ["/api/current-user/", "/api/profile/", "/api/task-list/", "/api/reminder/", "/api/reminder/%d/" % made["id"]]
         page, other = self.page(), self.page()

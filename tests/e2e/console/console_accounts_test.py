@@ -171,7 +171,7 @@ def test_a_mistyped_address_is_corrected_and_verified_and_the_only_administrator
         page.fill(email="ada@example.org", password=PASSWORD)
         page.push("Save")
         token = re.search(r"#email=([\w-]+)", smtp.wait("ada@example.org").get_content())[1]
-        ok(node.client().post("/v1/auth/email", {"token": token}))
+        ok(node.client().post("/v1/auth/email", {"token": token, "password": PASSWORD}))
         page.arrive(lambda: page.js("dispatchEvent(new Event('focus'))"), "the reload")
         page.has("nav")
         page.open("about:blank")

@@ -12,6 +12,7 @@ from credential_site import directory_with_flags
 from harness import free_ports
 from harness.browser import Browser, Page
 from harness.client import ok
+from harness.hooks import advance
 
 pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser"),
               pytest.mark.real_time("it preloads a library that interrupts requests")]
@@ -38,7 +39,7 @@ def site_with(*flags):
 
 @pytest.fixture(scope="module")
 def site():
-    with directory_with_flags() as (directory, ldap), site_with("--defaults", "0.8", *ldap) as site:
+    with directory_with_flags() as (directory, ldap), site_with(*ldap) as site:
         site.directory = directory
         yield site
 
@@ -176,14 +177,24 @@ def test_an_account_that_has_never_signed_in(browser, site, at_beep, fields):
     ok(login(site.node, name, next(iter(fields.values()))))
 
 
-def test_without_the_defaults_no_page_asks(browser):
-    with site_with() as site, contextlib.closing(Visitor(browser, site)) as page:
-        (first, ada), (second, bea) = site.user(), site.user()
-        page.open_link(site.origin, first)
-        page.click("button")
-        page.sees("the address is yours")
-        token = page.open_link(site.beep, second)
-        page.wait(f"location.pathname === '/authentication/verify/{token}'")  # where Beep's client sends this:
-        assert page.js("""token => fetch('/authentication/verify', {method: 'POST', body: JSON.stringify({token}),
-            headers: {'Content-Type': 'application/json'}}).then(response => response.status)""", token) == 200
-        assert is_verified(site, ada.user["id"]) and is_verified(site, bea.user["id"])
+def test_an_account_without_a_password_is_told_to_sign_in_again(browser, site):
+    name = next(site.names)
+    with contextlib.closing(Visitor(browser, site)) as page:
+        def delete_account():
+            page.go("me")
+            page.push("Privacy", ".tabs a")
+            page.push("Delete my account")
+            page.submit()
+        page.visit_provider("Sign in with Acme", name)
+        page.has("nav")
+        advance(site.node, minutes=11)
+        delete_account()
+        page.has("dialog .error", "sign in again")
+        page.push("Cancel")
+        page.push("Security", ".tabs a")
+        page.sign_out()
+        page.visit_provider("Sign in with Acme", name)
+        page.has("nav")
+        delete_account()
+        page.has(".door form")
+    assert site.node.client().get("/v1/users/" + name).status == 404

@@ -100,9 +100,10 @@ class Steps(FacadeTest):
             other = Beep(self.facade_port)
             self.assertEqual(self.expect(other.post("/authentication/refresh"), 200).json, {})  # else the client leaves the page
             mail = self.mails.wait(name + "@example.org")
-            self.expect(other.post("/authentication/verify", {"token": token(mail, "email")}), 200)
+            self.expect(other.post("/authentication/verify", {"token": token(mail, "email")}), 400)
+            self.expect(other.post("/authentication/verify", {"token": token(mail, "email"), "password": PASSWORD}), 200)
         page = self.expect(Beep(self.facade_port).get("/link"), 200)
-        self.assertIn("/authentication/verify/", page.text)  # where the link in the mail leads on to
+        self.assertIn('name="password"', page.text)
 
     def test_06_sign_in(self):
         for client, name in ((self.ada, "ada"), (self.grace, "grace")):

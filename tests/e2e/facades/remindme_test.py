@@ -14,7 +14,7 @@ GONE = {"detail": "Not found."}
 class RemindmeTest(FacadeTest):
     facade = "remindme"
 
-    def register(self, name, password="1234", **kw):
+    def register(self, name, password="correct horse", **kw):
         client = self.product(**kw)
         self.expect(client.post("/api/user-register/", {"username": name, "email": name + "@remind.me", "password": password}), 200)
         return client
@@ -31,7 +31,7 @@ class Users(RemindmeTest):
 
     def test_register_sets_the_cookie(self):
         client = self.product()
-        answer = self.expect(client.post("/api/user-register/", {"username": "ann", "email": "ann@x.org", "password": "p"}), 200)
+        answer = self.expect(client.post("/api/user-register/", {"username": "ann", "email": "ann@x.org", "password": "correct horse"}), 200)
         self.assertEqual(set(answer.json), {"jwt"})
         cookie = answer.headers["Set-Cookie"]
         self.assertTrue(cookie.startswith("jwt=" + answer.json["jwt"] + ";"))
@@ -46,32 +46,32 @@ class Users(RemindmeTest):
 
     def test_register_refuses_as_the_serializer_does(self):
         self.register("ben")
-        for body, expected in (({"username": "BEN", "email": "b2@x.org", "password": "p"}, {"username": ["user with this username already exists."]}),
-                               ({"username": "ben2", "email": "Ben@remind.me", "password": "p"}, {"email": ["user with this email already exists."]}),
-                               ({"email": "b3@x.org", "password": "p"}, {"username": ["This field is required."]}),
-                               ({"username": "b", "password": "p"}, {"email": ["This field is required."]}),
+        for body, expected in (({"username": "BEN", "email": "b2@x.org", "password": "correct horse"}, {"username": ["user with this username already exists."]}),
+                               ({"username": "ben2", "email": "Ben@remind.me", "password": "correct horse"}, {"email": ["user with this email already exists."]}),
+                               ({"email": "b3@x.org", "password": "correct horse"}, {"username": ["This field is required."]}),
+                               ({"username": "b", "password": "correct horse"}, {"email": ["This field is required."]}),
                                ({"username": "b", "email": "b3@x.org"}, {"password": ["This field is required."]}),
                                ({"username": "b", "email": "b3@x.org", "password": ""}, {"password": ["This field may not be blank."]}),
-                               ({"username": "b" * 65, "email": "b3@x.org", "password": "p"}, {"username": ["Ensure this field has no more than 64 characters."]}),
-                               ({"username": "a@b", "email": "b3@x.org", "password": "p"}, {"username": ["A username cannot contain @, /, invisible characters, or leading, trailing or repeated spaces"]}),
-                               ({"username": "Login", "email": "b3@x.org", "password": "p"}, {"username": ["This username is reserved"]}),
-                               ({"username": "a\u0007b", "email": "b3@x.org", "password": "p"}, {"username": ["Enter a valid username."]}),
-                               ({"username": "b", "email": "no email", "password": "p"}, {"email": ["An email address needs one @ with text on both sides, and no invisible characters"]})):
+                               ({"username": "b" * 65, "email": "b3@x.org", "password": "correct horse"}, {"username": ["Ensure this field has no more than 64 characters."]}),
+                               ({"username": "a@b", "email": "b3@x.org", "password": "correct horse"}, {"username": ["A username cannot contain @, /, invisible characters, or leading, trailing or repeated spaces"]}),
+                               ({"username": "Login", "email": "b3@x.org", "password": "correct horse"}, {"username": ["This username is reserved"]}),
+                               ({"username": "a\u0007b", "email": "b3@x.org", "password": "correct horse"}, {"username": ["Enter a valid username."]}),
+                               ({"username": "b", "email": "no email", "password": "correct horse"}, {"email": ["An email address needs one @ with text on both sides, and no invisible characters"]})):
             client = self.product()
             answer = self.expect(client.post("/api/user-register/", body), 400)
             self.assertEqual(answer.json, expected)
             self.assertEqual(client.cookies, {})  # no token for somebody else's account
         # the username of a refused email is free again
-        self.expect(self.product().post("/api/user-register/", {"username": "ben2", "email": "ben2@x.org", "password": "p"}), 200)
+        self.expect(self.product().post("/api/user-register/", {"username": "ben2", "email": "ben2@x.org", "password": "correct horse"}), 200)
 
     def test_login_by_form_and_json(self):
-        self.register("cleo", password="p w+&=%")
+        self.register("cleo", password="gravel w+&=% otter")
         for form in (False, True):
             client = self.product(form=form)
-            answer = self.expect(client.post("/api/user-login/", {"username": "Cleo", "password": "p w+&=%"}), 200)
+            answer = self.expect(client.post("/api/user-login/", {"username": "Cleo", "password": "gravel w+&=% otter"}), 200)
             self.assertEqual(set(answer.json), {"jwt"})
             self.assertEqual(client.get("/api/current-user/").json["username"], "cleo")
-            self.assertEqual(self.expect(client.post("/api/user-login/", {"username": "nobody", "password": "p"}), 403).json, {"detail": "User not found!"})
+            self.assertEqual(self.expect(client.post("/api/user-login/", {"username": "nobody", "password": "correct horse"}), 403).json, {"detail": "User not found!"})
             answer = self.expect(client.post("/api/user-login/", {"username": "cleo", "password": "x"}), 403)
             self.assertEqual(answer.json, {"detail": "Incorrect password!"})
             self.assertIsNone(answer.headers["WWW-Authenticate"])
@@ -97,10 +97,10 @@ class Users(RemindmeTest):
         """A form of another site, as browsers send it: over HTTPS and to localhost with Sec-Fetch-Site, else with Origin alone."""
         dora = self.register("dora")
         own = "http://127.0.0.1:%d" % self.facade_port
-        login, task = {"username": "dora", "password": "1234"}, {"title": "from afar"}
+        login, task = {"username": "dora", "password": "correct horse"}, {"title": "from afar"}
         for headers in ({"Sec-Fetch-Site": "cross-site", "Origin": "https://evil.example"}, {"Sec-Fetch-Site": "cross-site"},
                         {"Origin": "https://evil.example"}, {"Origin": "null"}, {"Origin": "http://127.0.0.1"}, {"Origin": own + ".evil.example"}):
-            for path, body in (("/api/user-login/", login), ("/api/login/", login), ("/api/user-register/", {"username": "x", "email": "x@x.org", "password": "p"}),
+            for path, body in (("/api/user-login/", login), ("/api/login/", login), ("/api/user-register/", {"username": "x", "email": "x@x.org", "password": "correct horse"}),
                                ("/api/user-logout/", {}), ("/api/task-create/", task)):
                 client = self.product(form=True, cookies=dora.cookies)
                 answer = self.expect(client.post(path, body, headers=headers), 403)
@@ -142,7 +142,7 @@ class Users(RemindmeTest):
         self.expect(self.v1("fay").put("/v1/users/me/password", {"old": "correct horse", "new": "battery staple"}), 204)
         self.assertTrue(ended(lambda: fay.get("/api/task-list/").status == 403))
         self.expect(fay.post("/api/user-login/", {"username": "fay", "password": "battery staple"}), 200)
-        self.expect(self.v1("fay", "battery staple").delete("/v1/users/me"), 204)
+        self.expect(self.v1("fay", "battery staple").delete_account("battery staple"), 204)
         self.assertTrue(ended(lambda: fay.get("/api/task-list/").status == 403))
         self.assertEqual(fay.post("/api/user-login/", {"username": "fay", "password": "battery staple"}).json, {"detail": "User not found!"})
 
@@ -151,8 +151,8 @@ class Users(RemindmeTest):
         client = self.product()
         self.expect(client.post("/api/user-login/", {"username": "gus", "password": "correct horse"}), 200)
         self.assertEqual(client.get("/api/current-user/").json["email"], "gus@example.org")
-        self.register("hedy", password="1")
-        self.assertEqual(self.v1("hedy", "1").get("/v1/users/me").json["email"], "hedy@remind.me")
+        self.register("hedy")
+        self.assertEqual(self.v1("hedy").get("/v1/users/me").json["email"], "hedy@remind.me")
         self.expect(self.node.client().post("/v1/auth/signup", {"username": "hedy", "email": "h@x.org", "password": "correct horse"}), 409, "username_taken")
 
 
@@ -239,7 +239,7 @@ class Teams(RemindmeTest):
 
     def test_a_teams_tasks_need_a_token(self):
         team = Product(self.tasks_port)
-        team.token = self.expect(team.post("/users/signup", {"username": "pia", "password": "1234"}), 200).json["token"]
+        team.token = self.expect(team.post("/users/signup", {"username": "pia", "password": "correct horse"}), 200).json["token"]
         self.expect(team.post("/tasks", {"title": "of a team"}), 200)
         una = self.register("una")
         own = self.create(una, "for everybody", public=True)["id"]
@@ -255,13 +255,13 @@ class SecondVersion(RemindmeTest):
     def test_auth_service(self):
         client = self.product()
         self.assertIn("List", self.expect(client.get("/api/overview/"), 200).json)
-        self.expect(client.post("/api/signup/", {"username": "pia", "email": "pia@x.org", "password": "p"}), 200)
+        self.expect(client.post("/api/signup/", {"username": "pia", "email": "pia@x.org", "password": "correct horse"}), 200)
         self.assertEqual(self.expect(client.get("/api/profile/"), 200).json["email"], "pia@x.org")
         self.expect(client.post("/api/logout/"), 200)
         self.expect(client.get("/api/profile/"), 403)
-        self.expect(client.post("/api/login/", {"email": "pia@x.org", "password": "p"}), 200)
+        self.expect(client.post("/api/login/", {"email": "pia@x.org", "password": "correct horse"}), 200)
         self.assertEqual(claims(client.cookies["jwt"])[1]["email"], "pia@x.org")
-        self.assertEqual(self.expect(client.post("/api/login/", {"email": "nobody@x.org", "password": "p"}), 403).json, {"detail": "User not found!"})
+        self.assertEqual(self.expect(client.post("/api/login/", {"email": "nobody@x.org", "password": "correct horse"}), 403).json, {"detail": "User not found!"})
 
     def test_reminder_service(self):
         quin = self.register("quin")
@@ -327,7 +327,7 @@ class Clusters(unittest.TestCase):
         cluster, ports = facade_cluster("remindme")
         with cluster:
             client = Product(ports[0])
-            answer = client.post("/api/user-register/", {"username": "tess", "email": "t@x.org", "password": "1234"})
+            answer = client.post("/api/user-register/", {"username": "tess", "email": "t@x.org", "password": "correct horse"})
             self.assertEqual(answer.status, 200, answer.text)
             made = []
             for port in ports:

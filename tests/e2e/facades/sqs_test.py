@@ -289,7 +289,7 @@ def test_a_name_alone_finds_no_strangers_queue(cluster, how):
     if how == "given":
         expect(eve.v1.patch(eve.topic, {"owner": bob.name}), 200)
     if how == "abandoned":
-        expect(eve.v1.delete("/v1/users/me"), 204)
+        expect(eve.v1.delete_account(), 204)
     settle(cluster)
     assert bob.sqs.list_queues()["QueueUrls"] == [bob.url]
     with refused("QueueAlreadyExists"):

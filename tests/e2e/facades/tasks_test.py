@@ -183,10 +183,10 @@ class Tokens(TasksTest):
     def test_password_change_ends_it(self):
         hal = self.signup("hal")
         v1 = self.v1(hal)
-        self.expect(v1.put("/v1/users/me/password", {"old": "1234", "new": "another one"}), 204)
+        self.expect(v1.put("/v1/users/me/password", {"old": "1234", "new": "battery staple"}), 204)
         self.assertTrue(ended(lambda: hal.get("/tasks").status == 401))
         self.expect(self.product().post("/users/login", {"email": "hal", "password": "1234"}), 401)
-        hal.token = self.expect(self.product().post("/users/login", {"email": "hal", "password": "another one"}), 200).json["token"]
+        hal.token = self.expect(self.product().post("/users/login", {"email": "hal", "password": "battery staple"}), 200).json["token"]
         self.expect(hal.get("/tasks"), 200)
         self.assertFalse(ended(lambda: hal.get("/tasks").status != 200, 0.5 / SLOW))
 
@@ -202,7 +202,7 @@ class Tokens(TasksTest):
     def test_deletion_ends_it_and_its_aliases(self):
         jo, second = self.signup("jo"), self.signup("jo", password="second")
         task = self.expect(jo.post("/tasks", {"title": "gone"}), 200).json
-        self.expect(self.v1(jo).delete("/v1/users/me"), 204)
+        self.expect(self.v1(jo).delete_account("1234"), 204)
         self.assertTrue(ended(lambda: jo.get("/tasks").status == 401))
         self.assertEqual(second.get("/tasks/" + task["_id"]).text, "null")
         self.assertEqual(second.get("/users/" + jo.user["_id"]).text, "null")
@@ -263,7 +263,7 @@ class Deletions(TasksTest):
             return [client.request(*r) for r in (("GET", "/api/current-user/"), ("GET", "/api/task-list/"), ("POST", "/api/task-create/", {"title": "x"}), ("POST", "/api/task-update/1/", {"title": "x"}),
                                                  ("DELETE", "/api/task-delete/1/"), ("GET", "/api/profile/"), ("GET", "/api/reminder/"), ("POST", "/api/create-reminder/", {"title": "x"}))]
         client = self.node.client(token)
-        return [client.request(*r) for r in (("GET", "/v1/users/me"), ("GET", "/v1/reminders"), ("POST", "/v1/reminders", {"title": "x"}), ("DELETE", "/v1/users/me"))]
+        return [client.request(*r) for r in (("GET", "/v1/users/me"), ("GET", "/v1/reminders"), ("POST", "/v1/reminders", {"title": "x"}), ("POST", "/v1/users/me/deletion", {"password": "1234"}))]
 
     def test_no_token_survives(self):
         other = self.signup("witness")
@@ -287,7 +287,7 @@ class Deletions(TasksTest):
             for thread in threads:
                 thread.start()
             self.assertTrue(ended(lambda: len(tokens) > 6, 10))
-            self.expect(v1.delete("/v1/users/me"), 204)
+            self.expect(v1.delete_account("1234"), 204)
             gone.set()
             for thread in threads:
                 thread.join()

@@ -114,7 +114,7 @@ def test_templates_are_reloaded_and_users_text_stays_text(smtp, tmp_path):
         mail = welcome(name, "one@example.org")
         assert (mail["Subject"], mail.get_content_type()) == ("Bienvenue à " + name, "text/plain")
         link = re.fullmatch(re.escape(f"{name} 100%s\n.\n{url}#email=") + r"([\w-]+)\n", text(mail))[1]
-        expect(node.client().post("/v1/auth/email", {"token": link}), 204)
+        expect(node.client().post("/v1/auth/email", {"token": link, "password": PASSWORD}), 204)
         ok(node.client().post("/v1/auth/forgot", {"email": "one@example.org"}))
         assert url + "#password=" in text(smtp.wait("one@example.org", 2))
 

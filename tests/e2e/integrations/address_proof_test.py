@@ -1,4 +1,4 @@
-"""With --defaults 0.8, an address counts for an account only once one person has shown both."""
+"""An address counts for an account only once one person has shown both."""
 import contextlib
 import itertools
 import re
@@ -17,7 +17,6 @@ from mock_issuer import REDIRECT
 
 pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 FLAGS = "--oidc-link-by-email", "--email-sign-in", "--cors-origins", ORIGIN
-STRICT = *FLAGS, "--defaults", "0.8"
 NEW, TOTP_SECRET = "battery staple", "JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP"
 
 
@@ -35,7 +34,7 @@ def site_with(*flags, **options):
 
 @pytest.fixture(scope="module")
 def site():
-    with site_with(*STRICT) as site:
+    with site_with(*FLAGS) as site:
         yield site
 
 
@@ -121,17 +120,6 @@ def test_a_providers_account_asks_for_the_address(site):
     assert "email" not in ok(mal.get("/v1/users/me"))
 
 
-def test_without_the_defaults_the_token_is_enough_and_stays_so():
-    with site_with(*FLAGS) as site:
-        name, user = site.user()
-        assert try_everything(site, name + "@example.org") == [user.user["id"]] * 3
-        for credential in None, "not a token", site.root.token:
-            name, user = site.user()
-            ok(confirm(site, link_to(site, name), site.node.client(credential)))
-        restart(site, "--defaults", "0.8")
-        assert is_verified(site, user.user["id"])
-
-
 def test_what_is_no_proof_leaves_the_link_valid(site):
     name, user = site.user()
     token, key = link_to(site, name), ok(user.post("/v1/api-keys", {"name": "program"}))["key"]
@@ -164,7 +152,7 @@ def test_the_password_is_proof_unless_the_account_is_disabled(site):
 
 
 def test_wrong_passwords_count_as_guesses():
-    with site_with(*STRICT) as site:
+    with site_with(*FLAGS) as site:
         site.node.flags[site.node.flags.index("off")] = "sign-in=10000/60"
         restart(site)
         name, _ = site.user()
@@ -173,7 +161,7 @@ def test_wrong_passwords_count_as_guesses():
         assert login(site.node, name).status == 429
 
 
-@pytest.mark.parametrize("flags", [FLAGS, STRICT], ids=["earlier", "strict"])
+@pytest.mark.parametrize("flags", [FLAGS, FLAGS], ids=["earlier", "strict"])
 @pytest.mark.needs("time")
 def test_only_a_password_counts_as_a_sign_in(flags):
     with site_with(*flags) as site:
@@ -184,7 +172,7 @@ def test_only_a_password_counts_as_a_sign_in(flags):
         assert confirm(site, token, password=NEW).code == "invalid_credentials"
         for proof in {"password": PASSWORD}, {"new": NEW}:
             assert "at most 2 of this kind" in expect(confirm(site, token, **proof), 429)["detail"]
-        response = confirm(site, token, site.node.client(user.token if flags == STRICT else None))
+        response = confirm(site, token, site.node.client(user.token if flags == FLAGS else None))
         assert response.status == 204 and response.headers["RateLimit-Policy"].startswith('"write";')
 
 
@@ -230,7 +218,7 @@ def test_any_use_is_final(site, use):
 
 @pytest.mark.needs("time")
 def test_an_account_that_was_kept_out():
-    with site_with(*STRICT) as site:
+    with site_with(*FLAGS) as site:
         earlier, _ = site.user()
         restart(site, "--require-verified-email")
         (lost, first), (own, second), (waiting, third), (verified, fourth) = (site.user() for _ in range(4))

@@ -1,4 +1,4 @@
-"""The search of support/address_search.py: it passes with --defaults 0.8, and finds the shared accounts without it."""
+"""The search of support/address_search.py finds no account that two people share."""
 import os
 
 import pytest
@@ -17,7 +17,7 @@ def search_at(site):
 
 
 def search(first, count, *flags):
-    with claim_site(flags=(*FLAGS, "--defaults", "0.8", *flags)) as site:
+    with claim_site(flags=(*FLAGS, *flags)) as site:
         run = search_at(site)
         findings = run.run(range(FIRST_SEED + first, FIRST_SEED + first + count))
         print(*sorted(run.outcomes.items()), sep="\n")
@@ -40,10 +40,3 @@ def test_a_thousand_sequences(flags, first):
     for label in "confirm by password", "confirm by a new password", "reset", "revoke":
         assert outcomes[label, 204], label
     assert outcomes["ask for a new account", 200] and outcomes["enter the code", 200] and outcomes["link", 201]
-
-
-def test_it_finds_both_faults_of_a_token_alone():
-    with claim_site(flags=FLAGS) as site:
-        kinds = {finding.kind for finding in search_at(site).run(range(80))}
-    assert "the owner reads another's reminder, after a sign-up" in kinds
-    assert "a stranger reads another's reminder, after a change of address" in kinds

@@ -39,8 +39,7 @@ def status(port, token, method="GET", path="/", **headers):
 
 
 @pytest.mark.needs("browser", "node", "npm")
-@pytest.mark.parametrize("defaults", [(), ("--defaults", "0.8")], ids=["plain", "0.8"])
-def test_the_shops_user_has_one_account_for_password_and_button(tmp_path, defaults):
+def test_the_shops_user_has_one_account_for_password_and_button(tmp_path):
     ports = free_ports(2)
     shop, issuer = (f"http://127.0.0.1:{port}" for port in ports)
     (tmp_path / "shop.py").write_text(parse(GUIDE).files["shop.py"].replace("3000", str(ports[0])))
@@ -51,7 +50,7 @@ def test_the_shops_user_has_one_account_for_password_and_button(tmp_path, defaul
     with contextlib.ExitStack() as stack:
         smtp = stack.enter_context(contextlib.closing(MailServer()))
         node = stack.enter_context(contextlib.closing(Node(
-            *SMALL, *smtp.flags, *flags, *defaults, "--oidc-issuer", issuer, "--oidc-client-id", "belfry",
+            *SMALL, *smtp.flags, *flags, "--oidc-issuer", issuer, "--oidc-client-id", "belfry",
             "--oidc-client-secret-file", str(tmp_path / "secret")))).start()
         stack.enter_context(running(
             tmp_path / "issuer.log", "node", Path(__file__).with_name("identity_provider.mjs"), ports[1],
@@ -71,11 +70,10 @@ def test_the_shops_user_has_one_account_for_password_and_button(tmp_path, defaul
         submit(username="grace", email="grace@example.org", password="correct horse")
         token, = re.findall(r"#email=([\w-]+)", smtp.wait("grace@example.org").get_content())
         page.open(f"{shop}/email?token={token}")
-        if defaults:
-            submit()
-            page.sees("Enter the account's password")
-            page.open(f"{shop}/email?token={token}")
-        submit(**{"password": "correct horse"} if defaults else {})
+        submit()
+        page.sees("Enter the account's password")
+        page.open(f"{shop}/email?token={token}")
+        submit(password="correct horse")
         page.sees("Done")
         page.open(shop + "/signup")
         page.follow("#provider")

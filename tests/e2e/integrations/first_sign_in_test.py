@@ -16,7 +16,7 @@ UNVOUCHED = [{}, {"email_verified": False}]
 
 @pytest.fixture(scope="module")
 def site():
-    with claim_site(flags=(*LINKING, "--defaults", "0.8")) as site:
+    with claim_site(flags=LINKING) as site:
         site.root = administrator(site.node)
         yield site
         settle(site.node)
@@ -78,7 +78,7 @@ def test_a_new_account_does_not_get_around_a_ban(site):
 
 
 def test_without_the_setting_an_address_neither_refuses_nor_moves():
-    with claim_site(flags=("--defaults", "0.8")) as site:
+    with claim_site() as site:
         for more in {}, {"new_account": True}:
             name, user = holder(site, False)
             assert "email" not in ok(press(site, name, {"email_verified": True}, **more))["user"]

@@ -172,7 +172,7 @@ class Oidc(NodeTest):
         mine = solo.get("/v1/users/me/identities").json["items"][0]
         self.expect(solo.delete("/v1/users/me/identities/" + mine["id"]), 409)
         self.expect(self.node.client().post("/v1/auth/login", {"login": "solo", "password": ""}), 401)
-        self.expect(solo.delete("/v1/users/me"), 204)
+        self.expect(solo.delete_account(), 204)
         self.assertNotEqual(self.sign_in("solo")["user"]["id"], made["user"]["id"])  # whoever was deleted begins anew
 
     def test_the_provider_is_down(self):

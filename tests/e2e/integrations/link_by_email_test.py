@@ -110,7 +110,9 @@ def test_a_disabled_account(site):
 def test_an_unverified_sign_up_is_neither_linked_nor_in_the_way(site, disabled):
     name, squatter = site.user()
     ok(site.node.login("root").patch("/v1/users/" + name, {"disabled": disabled}))
-    assert account_of(press(site, name)) != squatter.user["id"]
+    refused(press(site, name), 409, "email_taken")
+    separate = site.node.client().post(SESSION, proof(site, name) | {"new_account": True})
+    assert account_of(separate) != squatter.user["id"]
 
 
 def test_a_free_address_gets_a_new_account(site):
@@ -132,7 +134,11 @@ def test_the_issuer_must_vouch_for_that_very_address(site, monkeypatch, in_token
     in_token, in_userinfo = (claims | {"email": name + "@example.org"} if claims.get("email") is True else claims
                              for claims in (in_token, in_userinfo))
     monkeypatch.setattr(site.issuer, "token_claims", in_token)
-    assert account_of(site.sign_on(name, **in_userinfo)) != user.user["id"]
+    response = site.sign_on(name, **in_userinfo)
+    if in_userinfo.get("email") == "a@example.org":
+        assert account_of(response) != user.user["id"]
+    else:
+        refused(response, 409, "email_taken")
 
 
 @pytest.mark.parametrize("in_token", [(), ("email",), ("email_verified",)])
@@ -258,7 +264,7 @@ def test_a_closed_sign_up():
 
 def test_without_the_setting():
     for flags in [], ["--oidc-link-by-email"]:
-        printed = belfry("serve", "--defaults", "0.7", *flags, "--print-config").stdout
+        printed = belfry("serve", *flags, "--print-config").stdout
         assert ("oidc-link-by-email = true" in printed) == bool(flags)
     with claim_site(flags=("--cors-origins", "*", *CHEAP)) as site:
         name, user = verified(site)

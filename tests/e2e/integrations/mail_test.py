@@ -70,7 +70,7 @@ class Mails(NodeTest):
         cls.server.close()
 
     def verify(self, mail):
-        return self.node.client().post("/v1/auth/email", {"token": token(mail, "email")})
+        return self.node.client().post("/v1/auth/email", {"token": token(mail, "email"), "password": "correct horse"})
 
     def verified(self, name):
         user = self.node.signup(name)
@@ -169,7 +169,7 @@ class Mails(NodeTest):
         self.assertEqual(self.listed(gone)[0]["failure"], "the mail server answered: 550 5.1.1 nobody ?? here")
         wait_until("it is put off", lambda: [mail.get("attempts") for mail in self.listed(later)] == [1], 60)
         self.assertEqual(self.listed(later)[0]["status"], "waiting")
-        self.expect(gone.delete("/v1/users/me"), 204)
+        self.expect(gone.delete_account(), 204)
         self.assertEqual(self.listed(gone), [])
 
 

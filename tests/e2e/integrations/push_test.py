@@ -245,5 +245,5 @@ def test_a_subscription_ends_with_its_session_or_account(node, devices):
     phone.service.default = reply(503)
     phone.remind("waits")
     wait("the failure is noted", phone.failure)
-    phone.call("DELETE", "/users/me")
+    phone.call("POST", "/users/me/deletion", {"password": "correct horse"})
     assert (records(node, "push_subscriptions"), records(node, "push_outbox")) == (before, 0)

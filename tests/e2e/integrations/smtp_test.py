@@ -147,7 +147,7 @@ def test_international_addresses(site):
 def test_titles_arrive_as_they_were_written(site):
     user = site.signup("titles")
     token = re.search(r"#email=([\w-]+)", site.delivered("titles@example.org").get_content())[1]
-    assert site.node.client().post("/v1/auth/email", {"token": token}).status == 204
+    assert user.post("/v1/auth/email", {"token": token}).status == 204
     assert user.patch("/v1/users/me/email", {"reminders": True}).status == 204
     titles = ["=?UTF-8?B?TUFSSw==?=", "x" * 200, "€" * 200]
     due = datetime.datetime.fromtimestamp(now_ms(site.node) / 1000 + 30, datetime.timezone.utc).isoformat()

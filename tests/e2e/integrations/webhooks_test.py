@@ -115,7 +115,7 @@ class Delivery(WebhookTest):
         self.expect(self.owner.get(self.hook), 404)
         self.expect(self.owner.put(self.hook, {"url": receiver.url}), 201)
         other = self.node.signup("publisher%d" % WebhookTest.number)
-        self.expect(self.owner.delete("/v1/users/me"), 204)
+        self.expect(self.owner.delete_account(), 204)
         self.expect(other.post(self.topic + "/messages", {"messages": [{"body": "not for him"}]}), 201)
         settle(self.node)
         self.assertEqual(receiver.requests, [])

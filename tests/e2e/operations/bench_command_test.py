@@ -274,7 +274,7 @@ def test_a_bad_response_ends_the_run(mock, response, status, message):
     mock.on["/v1/reminders"] = lambda: response
     done = bench("write", url(mock), "--connections", "1")
     assert (done.returncode, done.stdout) == (status, "") and message in done.stderr, done.stderr
-    assert mock.tokens("DELETE", "/v1/users/me") == ["first"]
+    assert mock.tokens("POST", "/v1/users/me/deletion") == ["first"]
 
 
 def hint(*urls):
@@ -301,20 +301,20 @@ def test_a_token_is_refreshed_before_it_expires(mock):
     mock.on["/v1/auth/signup"] = lambda: session("first", expires_in=1)
     mock.on["/v1/auth/refresh"] = lambda: session("second")
     measure("write", url(mock), "--rate", "5", *SHORT)
-    assert mock.tokens("DELETE", "/v1/users/me") == ["second", "second"]
+    assert mock.tokens("POST", "/v1/users/me/deletion") == ["second", "second"]
 
 
 def test_a_sign_up_that_timed_out_is_undone_and_removal_waits_out_a_rate_limit(mock):
     mock.on["/v1/auth/signup"] = lambda: (504, {"code": "timeout"})
     mock.on["/v1/auth/login"] = lambda: session("signed-in")
-    mock.on["/v1/users/me"] = iter([(429, {}), (200, {})]).__next__
+    mock.on["/v1/users/me/deletion"] = iter([(429, {}), (200, {})]).__next__
     done = bench("write", url(mock))
     assert done.returncode == 1 and "remain" not in done.stderr
-    assert mock.tokens("DELETE", "/v1/users/me") == ["signed-in", "signed-in"]
+    assert mock.tokens("POST", "/v1/users/me/deletion") == ["signed-in", "signed-in"]
 
 
 def test_accounts_that_cannot_be_removed_are_listed(mock):
-    mock.on["/v1/users/me"] = lambda: b""
+    mock.on["/v1/users/me/deletion"] = lambda: b""
     done = bench("write", url(mock), "--rate", "5", *SHORT)
     assert done.returncode == 3 and "throughput" in done.stdout
     assert re.search(r"belfry accounts delete:\n  bench-\w{8}-1\n  bench-\w{8}-2\n$", done.stderr), done.stderr

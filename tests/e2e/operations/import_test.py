@@ -321,7 +321,7 @@ class Hostile(ImportTest):
         self.assertIn("refused: account 1 (ADA): Another account has this username", self.said)
         self.assertIn("refused: account 2 (other): Another account has this email address", self.said)
         self.assertEqual(self.enter("ada", "correct horse").get("/v1/reminders").json["items"], [])
-        self.expect(self.enter("leaves", "pw leaves").delete("/v1/users/me"), 204)
+        self.expect(self.enter("leaves", "pw leaves").delete_account("pw leaves"), 204)
         # The same ids, of another installation; and who has deleted his account does not get it back.
         self.assertEqual(self.bring("remindme", dumpdata([{"id": 3, "username": "stranger", "password": mine}, users[5]]), status=1), {"account": {"refused": 1, "deleted": 1, "left": 2}})
         theirs = dumpdata([{"id": 3, "username": "stranger", "password": mine}], [{"id": 3, "title": "secret", "created_by": "stranger"}])

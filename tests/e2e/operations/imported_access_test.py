@@ -340,19 +340,11 @@ def test_a_deleted_user_is_disabled_after_their_ban_has_ended(site):
     set_disabled(site, "paroled", False)
     session = ok(login(site.node, "paroled", OLD_PASSWORD))
     for options in ["--dry-run"], []:
-        counts, report = run(site, [line("paroled", deleted_at="2026-03-01T00:00:00Z")], *options)
-        assert counts["unchanged"] == 1 and "stays enabled" in report
+        counts, report = run(site, [line("paroled", deleted_at="2026-03-01T00:00:00Z")], *options, status=1)
+        assert counts["conflict"] == 1 and "stays enabled" in report
     assert [run(site, [{"id": "paroled", "disabled": True}])[0] for _ in range(2)] == [{"updated": 1}, {"unchanged": 1}]
     assert login(site.node, "paroled", OLD_PASSWORD).status == 403
     assert post(site, "refresh", refresh_token=session["refresh_token"]).status == 401
-
-
-def test_an_account_that_stays_enabled_is_a_conflict_with_the_newer_defaults():
-    with claim_site(flags=(*FLAGS, "--defaults", "0.7")) as site:
-        run(site, [line("paroled", disabled=True)])
-        operate(site.node, "accounts", "enable", "paroled")
-        counts, report = run(site, [line("paroled", disabled=True)], status=1)
-        assert counts == {"conflict": 1} and "stays enabled" in report
 
 
 def test_an_import_lifts_only_its_own_ban(site):

@@ -400,7 +400,7 @@ def test_a_name_that_has_passed_to_a_stranger_grants_nothing(site):
     topic.publish(["private"])
     operate(node, "api", "PUT", "/v1/users/renamed/username", '{"new":"robert"}')
     path, target = topic.export(), Topic(site)
-    ok(gone.delete("/v1/users/me"))
+    ok(gone.delete_account())
     stranger = take_name(node, "gone")
     output = target.load(edited(path, consume=["gone", "renamed", "bob"]))
     for text in "not carried: gone in publish", "not carried: gone in consume", "is now robert", "by name: bob":
@@ -467,7 +467,7 @@ def test_a_read_only_copy_keeps_the_time_left_and_the_ids(other, tmp_path):
     deadlines = [datetime.fromisoformat(text).timestamp() * 1000
                  for text in re.findall(r'"(?:deliver|expires)_at":"(.*?)"', path.read_text())]
     assert len(deadlines) == 3 and all(earliest + minute < at < latest + 5 * minute for at in deadlines)
-    ok(leaver.delete("/v1/users/me"))
+    ok(leaver.delete_account())
     take_name(site.node, "leaver")
     assert "not carried: leaver in consume" in target.load(path)
     assert bodies(target.drain("g")) == ["brief"]

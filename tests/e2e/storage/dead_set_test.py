@@ -100,7 +100,7 @@ def before_the_backup(w):
 def in_the_lost_time(w):
     sets, lost, kept = w.sets, w.sets.lost, w.sets.kept
     for user in (w.carl, w.dora, w.erin):
-        ok(user.delete("/v1/users/me"))
+        ok(user.delete_account())
     w.new_erin = sets.signup(name_of(w.erin), kept)
     w.fay = sets.signup(sets.username("fay", kept), lost)
     w.gus = sets.signup(sets.username("gus", lost), kept)
@@ -114,7 +114,7 @@ def in_the_lost_time(w):
     ok(w.hal.put("/v1/users/me/username", {"username": w.hals_name}))
     ok(w.bob.put("/v1/users/me/username", {"username": w.bobs_name}))
     ok(w.bob.delete("/v1/api-keys/" + w.revoked_key["id"]))
-    ok(w.bob.put("/v1/users/me/password", {"old": PASSWORD, "new": "another horse"}))
+    ok(w.bob.put("/v1/users/me/password", {"old": PASSWORD, "new": "battery staple"}))
     ok(w.ada.delete("/v1/files/" + w.erased_file))
     ok(w.bob.put(f"/v1/users/{name_of(w.ada)}/follow"))
     wait("the follow has arrived", lambda: w.ada.items(f"/v1/users/{name_of(w.ada)}/followers"))

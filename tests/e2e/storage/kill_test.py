@@ -41,7 +41,7 @@ class Kill(NodeTest):
                         name = "u%d-%d-%d" % (round_, n, i)
                         with lock:
                             tried[name] = True
-                        answer = self.node.client().post("/v1/auth/signup", {"username": name, "email": name + "@x.org", "password": "password1"})
+                        answer = self.node.client().post("/v1/auth/signup", {"username": name, "email": name + "@x.org", "password": "correct horse"})
                         if answer.status == 201:
                             with lock:
                                 signed[name] = answer.json["user"]["id"]
@@ -102,14 +102,14 @@ class Kill(NodeTest):
         self.assertEqual(count["names"], 2 * count["accounts"], count)
         for name in tried:
             profile = client.get("/v1/users/" + name)
-            login = client.post("/v1/auth/login", {"login": name + "@x.org", "password": "password1"})
+            login = client.post("/v1/auth/login", {"login": name + "@x.org", "password": "correct horse"})
             if name in signed:
                 self.assertEqual((profile.status, login.status), (200, 200), name)
                 self.assertEqual(login.json["user"]["id"], signed[name])
             else:
                 self.assertIn((profile.status, login.status), [(200, 200), (404, 401)], name)
                 if profile.status == 404:  # both names can be had again
-                    again = client.post("/v1/auth/signup", {"username": name, "email": name + "@x.org", "password": "password1"})
+                    again = client.post("/v1/auth/signup", {"username": name, "email": name + "@x.org", "password": "correct horse"})
                     self.assertEqual(again.status, 201, again.text)
 
 

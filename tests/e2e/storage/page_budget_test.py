@@ -198,7 +198,7 @@ def test_all_kinds_of_work_go_on_beside_a_mass_deletion(node):
         check_that_a_lease_ends(ada, topic)
         check_that_the_relay_delivers(ada, bob)
         assert check_that_a_revocation_finishes(ada, topic) == 204
-        ok(bob.delete("/v1/users/me"))
+        ok(bob.delete_account())
         wait("all have fired", lambda: len(ada.items("/v1/reminders?scope=ringing&limit=200")) == 4 * EACH, 60, 2)
         assert records(node, "channel_messages") > 0, "all of this has happened beside the deletion"
         wait("the old events have expired", lambda: records(node, "events") < 5 * EACH, 60, 0.5)
@@ -223,7 +223,7 @@ def test_a_partition_that_is_down_holds_no_budget():
         settle(cluster, 120)
         sets.lose()
         served(sets.node, ada.token, "GET", "/v1/reminders?limit=1&consistency=local")
-        leaver.delete("/v1/users/me")  # it needs every partition, so its alarm tries again and again
+        leaver.delete_account()  # it needs every partition, so its alarm tries again and again
         advance(cluster, minutes=6)
         holder = next(node for node in sets.survivors if records(node, "reminders") >= 5 * EACH)
         wait("all have fired", lambda: records(holder, "events") >= 5 * EACH, 15, 0.5)

@@ -224,7 +224,7 @@ def test_the_usage_agrees_with_the_rows_and_deletions_leave_none():
         for topic in root.items("/v1/topics"):
             ok(root.delete("/v1/topics/" + topic["name"]))
         for user in users.values():
-            ok(user.delete("/v1/users/me"))
+            ok(user.delete_account())
         settle(node)
         assert leftovers.faults(audit.read_rows(node)) == [] and audit.read_usage(node) == {}
 

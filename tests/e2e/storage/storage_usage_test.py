@@ -193,6 +193,6 @@ def test_the_owner_pays_for_a_topic_whose_giver_is_deleted():
         root, ada, _, eve = administrator(node), *map(node.signup, ("ada", "bob", "eve"))
         topic = Topic(ada, owner="bob", publish=["*"])
         topic.publish(LARGE)
-        expect(ada.delete("/v1/users/me"), 204)
+        expect(ada.delete_account(), 204)
         wait("Bob pays", lambda: usage(root).get("bob", {}).get("topic_bytes", 0) >= len(LARGE))
         assert "storage quota" in expect(until_refused(lambda: topic.send(LARGE, by=eve)), 422)["detail"]

@@ -50,7 +50,9 @@ class Account(User):
         return tokens[-1]
 
     def open(self, link: Link) -> int:
-        return self.node.client().post(*link).status
+        response = self.node.client().post(*link)
+        assert "invalid_credentials" not in response.text, "a wrong password says nothing about the link"
+        return response.status
 
     def beep(self, method: str, path: str, body: dict[str, str]) -> None:
         browser = Beep(self.node.beep_port)
@@ -64,8 +66,8 @@ def reset_link(token: str) -> Link:
     return "/v1/auth/password", {"token": token, "new": NEW_PASSWORD}
 
 
-def verification_link(a: Account, address: str = "") -> Link:
-    return "/v1/auth/email", {"token": a.emailed(address or a.address, "email")}
+def verification_link(a: Account, address: str = "", password: str = PASSWORD) -> Link:
+    return "/v1/auth/email", {"token": a.emailed(address or a.address, "email"), "password": password}
 
 
 def new_address_link(a: Account, prefix: str = "pending-") -> Link:

@@ -54,8 +54,8 @@ class User:
     def texts(self, channel: str) -> list[str]:
         return [message["text"] for message in reversed(self.items(f"/channels/{channel}/messages"))]
 
-    def delete_account(self) -> None:
-        self.call(204, "DELETE", "/users/me")
+    def delete_account(self, keep_messages: bool = False) -> None:
+        expect(self.client.delete_account(PASSWORD, keep_messages=keep_messages), 204)
 
 
 def path_of(message: Any) -> str:

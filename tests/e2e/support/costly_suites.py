@@ -14,7 +14,7 @@ SAMPLES = {
     "backup_cut": "a_pause_holds",
     "backup_directory": "a_node_starts_without a_first_start",
     "backup_sharded": "a_backup_under_load",
-    "balance": "a_login_says a_stopped_node a_policy_that",
+    "balance": "a_password_is_judged a_login_says a_stopped_node a_policy_that",
     "beanstalkd": "one_node_says a_tube_is",
     "caching": "another_account reminders",
     "catalog": "a_period_keeps prune_deletes_whole a_lost_set",

@@ -70,7 +70,7 @@ class Owner(Account):
 
     def verify(self) -> None:
         mail = wait("the verification email", lambda: self.site.smtp.messages(self.address))[0]
-        expect(self.site.post("email", token=re.findall(r"#email=([\w-]+)", str(mail.get_payload()))[0]), 204)
+        self.call(204, "POST", "/auth/email", {"token": re.findall(r"#email=([\w-]+)", str(mail.get_payload()))[0]})
 
     def _request(self, path: str, pattern: str) -> str:
         return next_mailed(self.site.smtp, self.address, pattern,

@@ -61,7 +61,7 @@ class TwoSets:
             user = self.node.signup(name)
             if partition_of(user.user["id"]) in partitions:
                 return user
-            ok(user.delete("/v1/users/me"))
+            ok(user.delete_account())
         raise AssertionError(f"no account was placed in {partitions}")
 
 

@@ -97,7 +97,10 @@ def test_changes_behind_the_ledger_are_found_once(traffic):
     api, users, rng = traffic.api, traffic.context.users, random.Random(1)
     for kind in ("accounts", "communities", "files", "messages", "reminders"):
         item = wait(kind, lambda: workload(traffic, kind).create(traffic.context.unique(), rng))
-        api.require(item.owner, "DELETE", "/users/me" if kind == "accounts" else item.path)
+        if kind == "accounts":
+            api.require(item.owner, "POST", "/users/me/deletion", {"password": api.password})
+        else:
+            api.require(item.owner, "DELETE", item.path)
     api.require(users[0], "PUT", f"/users/{users[1].name}/follow")
     for _ in range(2):
         api.require(users[0], "POST", f"/topics/{workload(traffic, 'queue').targets[0]}/messages",

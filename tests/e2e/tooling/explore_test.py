@@ -113,6 +113,14 @@ def test_the_next_reads_see_a_write_except_for_what_the_manual_lists(explore):
 
 
 @pytest.mark.release
+@pytest.mark.timeout(900)
+def test_no_operation_gives_an_account_to_an_old_session(explore):
+    output = explore("--binary", Path(BINARY).with_name("belfry_hooks"), "--seed=1", "--search=old-sessions",
+                     "--keep-going", status=0)
+    assert "2 POST /v1/users/me/deletion\n" in output and "1 beep POST /authentication/totp/disable\n" in output
+
+
+@pytest.mark.release
 @pytest.mark.timeout(1800)
 def test_no_operation_costs_more_beside_ten_times_the_strangers(explore):
     """docs/internals/scale-search.md explains a finding."""

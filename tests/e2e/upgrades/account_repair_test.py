@@ -46,7 +46,7 @@ def test_keys_addresses_and_identities_are_repaired():
         cut(site.linking(leaver, "of-a-deleted-account"), 1)
         cut(site.verifying(mover, "moved@example.net"), 2)
         cut(site.verifying(leaver, "lost@example.net"), 1)
-        ok(leaver.delete("/v1/users/me"))
+        ok(leaver.delete_account())
 
         def symptoms():
             return [node.client(barred_key).get("/v1/users/me").status,

@@ -41,7 +41,7 @@ def test_limits_cover_older_data_and_hold_across_nodes():
         drain(root)
         channels = f"/v1/spaces/{ok(ada.post('/v1/spaces', {'name': 'Garden'}))['id']}/channels"
         ok(ada.post(channels, {"name": "roses", "topic": "x" * 3000}))
-        upgrade_at_once(cluster, "--require-verified-email", "--count-communities")
+        upgrade_at_once(cluster, "--require-verified-email")
         root = cluster.at(0, root)
         assert cluster.at(1, ada).get("/v1/reminders").code == "email_unverified"
         wait("the older channel counts", lambda: any(

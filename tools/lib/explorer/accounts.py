@@ -67,7 +67,7 @@ class Accounts:
             self._delete_half_of(user, "/v1/topics", "name")
             self._delete_half_of(user, "/v1/spaces", "id")
         for user in self.regulars[::2]:
-            self._send(NATIVE, "DELETE", "/v1/users/me", user)
+            self._send(NATIVE, "POST", "/v1/users/me/deletion", user, password=PASSWORD)
 
     def credentials(self, user: User, api: str) -> dict[str, str]:
         """Signs in if necessary. A user who is locked out has none."""

@@ -12,8 +12,8 @@ EXCLUDED = re.compile(r"/cluster/nodes/|POST /v1/cluster/compaction")
 # After a hold, the candidate of a comparison would not upgrade its copy of the release's data.
 EXCLUDED_FROM_COMPARISONS = re.compile(EXCLUDED.pattern + "|POST /v1/cluster/upgrade/hold")
 # These can lock a user out, so they mostly get new accounts.
-LOCKS_OUT = re.compile(r"second-factor|/totp|^(DELETE|PATCH) /v1/users/\{username\}$|^DELETE /v1/users/me$"
-                       r"|/credentials/revoke|/me/deletion$")
+LOCKS_OUT = re.compile(r"second-factor|/totp|^(DELETE|PATCH) /v1/users/\{username\}$|/credentials/revoke"
+                       r"|/me/deletion$")
 # The second user of a context calls these.
 BY_GUEST = re.compile(r"/join|POST .*/invitations/\{|/members/me|/decline|PATCH /invitations/")
 
@@ -76,6 +76,7 @@ PLANS = {
                            Step("PATCH /v1/reminders/{id}", completed=True)]),
     r"/reminders.ics": Plan(["POST /v1/reminders/feed"]),
     r"/second-factor/confirm|/totp/complete": Plan([FACTOR]),
+    r"/totp/disable": Plan(["beep POST /authentication/totp/complete"]),
     r"/second-factor/|^(GET|DELETE) .*/second-factor": Plan([FACTOR + "/confirm"]),
     r"^POST .*\}/api-keys": Plan(["POST /v1/bots"]),
     r"^DELETE .*/identities/": Plan(["POST /v1/users/me/identities/oidc"], [Step("GET /v1/users/me/identities")]),
@@ -106,10 +107,11 @@ PLANS = {
 FIELDS: dict[str, dict[str, Any]] = {
     r"^POST /v1/(auth/signup|auth/administrator|bots|users)$|/me/username": {"username": "{new_name}"},
     r"\}/username$": {"new": "{new_name}"},
-    r"^POST /v1/auth/email": {"token": "{mailed}"},
+    r"^POST /v1/auth/email": {"token": "{mailed}", "password": PASSWORD},
+    r"/authentication/verify$": {"password": PASSWORD, "newPassword": ""},
     r"/auth/(forgot|code)$": {"email": "{own_email}"},
     r"/auth/code/session": {"email": "{own_email}", "code": "{mailed}"},
-    r"/credentials/revoke": {"password": PASSWORD},
+    r"/credentials/revoke|/me/deletion$": {"password": PASSWORD},
     r"/reminders.ics|/verify-reset-password": {"token": "{token}"},
     r"/second-factor/confirm": {"code": "{totp}"},
     r"/second-factor/(disable|recovery-codes)": {"code": "{recovery_code}", "password": PASSWORD},

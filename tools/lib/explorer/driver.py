@@ -11,7 +11,7 @@ import traceback
 from collections.abc import Sequence
 from pathlib import Path
 
-from explorer import dependencies, facades, mocks, tactics
+from explorer import dependencies, facades, mocks, old_sessions, tactics
 from explorer.atomicity import search
 from explorer.comparison.monitor import ComparingMonitor
 from explorer.comparison.pair import Pair
@@ -112,7 +112,8 @@ def explore(job: Job, outcome: Outcome) -> None:
         strays.run(job, outcome)
         return
     if job.search:
-        {"scale": scale_search.run, "freshness": freshness_search.run}.get(job.search, search.run)(job, outcome)
+        searches = {"scale": scale_search.run, "freshness": freshness_search.run, "old-sessions": old_sessions.run}
+        searches.get(job.search, search.run)(job, outcome)
         return
     monitor, lab = start_nodes(job, outcome, partitions=rng.choice([1, 2, 4]))
     if not monitor.lab.checks_invariants:

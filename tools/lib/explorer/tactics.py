@@ -145,7 +145,7 @@ def fill_and_delete(session: Session, operation: Operation) -> None:
     if listing := session.operations.get(operation.name.replace(operation.method, "GET", 1)):
         session.call(session.build(listing, context, is_plain=True), context)
     deletions = [other for other in _applicable(session, context) if other.method == "DELETE" and other.path[-1] == "}"]
-    deletion = rng.choice([*deletions, session.operations["DELETE /v1/users/me"]])
+    deletion = rng.choice([*deletions, session.operations["POST /v1/users/me/deletion"]])
     session.call(session.build(deletion, context), context)
 
 

@@ -110,6 +110,10 @@ class Client:
     def delete(self, path: str, **options: Any) -> Response:
         return self.request("DELETE", path, **options)
 
+    def delete_account(self, password: str = "correct horse", **members: Any) -> Response:
+        """The default is the password of Node.signup."""
+        return self.post("/v1/users/me/deletion", {"password": password, **members})
+
     def items(self, path: str, pages_max: int = 10_000) -> list[Any]:
         """Returns the items of all pages of a list."""
         found, cursor = [], ""

@@ -12,7 +12,7 @@ from harness.cuts import CommandGate
 from rig.simulation.launcher import BINARY, LIBRARY
 
 PARTITIONS = 4
-FLAGS = {"--workers": "1", "--log-level": "info", "--sync-gap-us": "0", "--end-sessions-with-identity": ""}
+FLAGS = {"--workers": "1", "--log-level": "info", "--sync-gap-us": "0"}
 RECOVERY_S = 7  # alarms take over after five seconds
 
 

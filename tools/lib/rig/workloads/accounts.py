@@ -24,7 +24,7 @@ class Accounts(Collection):
         return Item(key, EXISTS, f"/users/{key}", User(key, token=result.json["access_token"])) if result.ok else None
 
     def delete(self, item: Item) -> None:
-        self.write(item.key, None, item.owner, "DELETE", "/users/me")
+        self.write(item.key, None, item.owner, "POST", "/users/me/deletion", {"password": PASSWORD})
 
     def exists(self, name: str) -> bool:
         return self.api.insist(self.users[0], "GET", f"/users/{name}").ok
