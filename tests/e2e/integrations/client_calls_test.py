@@ -144,21 +144,59 @@ def test_exact_bodies_arrive_unchanged_also_on_a_retry(app, node, language):
     assert ok(user.get(f"/v1/topics/{topic}/groups/g"))["depth"] == 0
 
 
-def test_without_that_option_bodies_are_those_of_release_0_2_0(app, mock, language):
+def test_without_that_option_bytes_are_base64_and_large_integers_are_exact(app, mock, language):
     messages = [{"body": "AP8=", "encoding": "base64"}, {"body": 2 ** 60 + 1}]
     server = mock(lambda seen: Reply(body={"ids": ["1"], "messages": messages}))
     shown = app.run(language, [server.url], """
         const belfry = new Belfry({ nodes, key }), place = { topic: "t", group: "g", body: {} };
         const [bytes, large] = (await belfry.api.receiveMessages(place)).messages;
-        show(bytes.body, typeof large.body === "number");
-        await belfry.publish("t", { 0: new Uint8Array([1]) });
+        show(bytes.body, large.body === 2n ** 60n + 1n);
+        await belfry.publish("t", { 0: { 0: large.body } });
         """, """
         belfry = Belfry(nodes, key=key)
         encoded, large = belfry.api.receive_messages("t", "g", {})["messages"]
-        show(encoded["body"], type(large["body"]) is int)
-        belfry.publish("t", {0: {0: 1}})
+        show(encoded["body"], large["body"] == 2 ** 60 + 1)
+        belfry.publish("t", {0: {0: large["body"]}})
         """)
-    assert shown == [["AP8=", True]] and server.seen[-1].body == {"messages": [{"body": {"0": {"0": 1}}}]}
+    assert shown == [["AP8=", True]]
+    assert server.seen[-1].body == {"messages": [{"body": {"0": {"0": 2 ** 60 + 1}}}]}
+
+
+def test_a_refresh_by_the_program_renews_the_clients_own_session(app, mock, language):
+    """This node's tokens count the refreshes. Another user's session is not taken over."""
+    def script(seen):
+        name, count = seen.body["refresh_token"].split()
+        token = f"{name} {int(count) + 1}"
+        return Reply(body={"access_token": f"access {token}", "refresh_token": token, "expires_in": 900})
+    shown = app.run(language, [mock(script).url], """
+        let stored = "own 0";
+        const sessionStore = { load: () => stored, save: token => { stored = token; } }, reported = [];
+        const belfry = new Belfry({ nodes, sessionStore, onSession: session => reported.push(session.refresh_token) });
+        show(await belfry.accessToken(), await belfry.refresh());
+        for (const refresh_token of [stored, "other 0"]) await belfry.api.refreshSession({ body: { refresh_token } });
+        show(await belfry.accessToken(), stored, reported);
+        const plain = new Belfry({ nodes, refreshToken: "plain 0" });
+        await plain.accessToken();
+        await plain.api.refreshSession({ body: { refresh_token: "plain 1" } });
+        show(await plain.accessToken(), await plain.refresh());
+        """, """
+        class Store:
+            token = "own 0"
+            def load(self): return self.token
+            def save(self, token): self.token = token
+        store, reported = Store(), []
+        belfry = Belfry(nodes, session_store=store, on_session=lambda new: reported.append(new["refresh_token"]))
+        show(belfry.access_token(), belfry.refresh())
+        for token in store.token, "other 0":
+            belfry.api.refresh_session({"refresh_token": token})
+        show(belfry.access_token(), store.token, reported)
+        plain = Belfry(nodes, refresh_token="plain 0")
+        plain.access_token()
+        plain.api.refresh_session({"refresh_token": "plain 1"})
+        show(plain.access_token(), plain.refresh())
+        """)
+    assert shown == [["access own 1", "access own 2"], ["access own 3", "own 3", ["own 1", "own 2", "own 3"]],
+                     ["access plain 2", "access plain 3"]]
 
 
 def test_two_tabs_read_their_store_before_each_refresh(app, mock, language):
@@ -304,7 +342,7 @@ def test_a_producer_gets_the_result_and_the_last_progress(app, node, language):
           for (const value of ["too long".repeat(200), 50, 100]) job.reportProgress(value);
           if (job.body === 0) throw new Error("fails");
           return 7;
-        }, { keepResults: true, onError() {} });
+        }, { onError() {} });
         worker.run();
         for (const id of ids) {
           const { state, progress, result } = await belfry.waitForJob(topic, "g", id);
@@ -321,7 +359,7 @@ def test_a_producer_gets_the_result_and_the_last_progress(app, node, language):
             for value in "too long" * 200, 50, 100:
                 current_job().report_progress(value)
             return 7 // job["body"]
-        threading.Thread(target=belfry.worker(topic, "g", handle, keep_results=True).run, daemon=True).start()
+        threading.Thread(target=belfry.worker(topic, "g", handle).run, daemon=True).start()
         for job in (belfry.wait_for_job(topic, "g", id) for id in ids):
             show(job["state"], job.get("progress"), job.get("result"))
         sys.stdout.flush()

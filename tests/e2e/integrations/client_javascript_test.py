@@ -1,4 +1,4 @@
-"""What only the JavaScript client has: its choice between node:http and fetch, and values that JSON does not see."""
+"""What only the JavaScript client has: its choice between node:http and fetch, and what would be lost."""
 import pytest
 
 from clients_support import App
@@ -109,25 +109,43 @@ def test_nothing_is_stored_as_an_empty_object(app, node):
           const belfry = new Belfry({ nodes, key, exactBodies }), { api } = belfry, topic = `t${exactBodies}`;
           await api.putTopic({ topic, body: {} });
           for (const body of [map, new Set([1]), new Blob(["a"]), new DataView(new ArrayBuffer(1)), new Error("e"),
-            Promise.resolve(1), new URLSearchParams("a=b"), exactBodies ? /a/ : new ArrayBuffer(1)]) {
-            await assert.rejects(belfry.publish(topic, body), refused);
+            Promise.resolve(1), new URLSearchParams("a=b"), exactBodies ? /a/ : new ArrayBuffer(1), NaN, -Infinity,
+            new Date(NaN), new Set(), () => 1, Object.assign(new Error("e"), { code: 1 }), new Float64Array(1)]) {
+            for (const sent of [body, { to: [body] }]) await assert.rejects(belfry.publish(topic, sent), refused);
             await assert.rejects(api.putSchedule({ topic, name: "s", body: { message: { body } } }), refused);
           }
           await assert.rejects(belfry.publish(topic, 1, { headers: new Headers(map) }), refused);
+          await assert.rejects(api.createReminder({ body: { title: "t", tags: new Set(["a"]) } }), /tags \\(Set\\)/);
           for (const body of [map, { a: 1 }]) await assert.rejects(api.publishRawMessage({ topic, body }), refused);
           await assert.rejects(api.publishRawMessage({ topic, body: new Uint8Array(3e6) }), { status: 413 });
 
           const id = await belfry.publish(topic, {}, { headers: new Map() }), errors = [];
-          const worker = belfry.worker(topic, "g", job => (job.reportProgress(map), worker.stop(), map),
-            { keepResults: true, onError: error => errors.push(error.name) });
+          const worker = belfry.worker(topic, "g", job => (job.reportProgress([map]), worker.stop(), { map }),
+            { onError: error => errors.push(error.name) });
           await worker.run();
           assert.deepEqual(await api.getJob({ topic, group: "g", id }), { id, state: "done", result_lost: "not_json" });
           assert.deepEqual(errors, ["TypeError", "TypeError"]);
         }
-        for (const body of [new (class Ping {})(), Object.create(null), { id: 1, map }, new Date(), Buffer.from("a"),
-          Object.assign(new Error(), { code: 1 }), Object.assign(new Map(map), { toJSON: () => ({}) }), Object(1)]) {
+        for (const body of [new (class Ping {})(), Object.create(null), { at: [new Date()] }, Buffer.from("a"),
+          { id: undefined, large: 1e19 }, Object.assign(new Map(map), { toJSON: () => ({}) }), Object(1)]) {
           const belfry = new Belfry({ nodes, key }), id = await belfry.publish("tfalse", body);
           const stored = await belfry.api.getMessage({ topic: "tfalse", id });
           assert.equal(JSON.stringify(stored.body), JSON.stringify(body));
         }
         """, "", key=node.signup("ada").token)
+
+
+def test_an_unknown_option_is_refused_by_its_name(app):
+    app.run("js", [], SERVER + """
+        const { Fork } = await import("belfry-client"), typo = { typo: 1 }, { nodes: urls } = belfry;
+        for (const call of [() => new Belfry({ nodes: urls, ...typo }), () => belfry.worker("t", "g", () => {}, typo),
+          () => belfry.worker("t", "g", () => {}).stop(typo), () => new Fork([], typo), () => belfry.events(typo),
+          () => belfry.messages(typo).next(), () => belfry.reply({}, "text", typo), () => belfry.api.getMe({}, typo),
+          () => belfry.waitForJob("t", "g", "1-1", typo), () => belfry.publish("t", 1, {}, typo),
+          () => belfry.accessToken(typo), () => belfry.refresh(typo), () => belfry.signOut(typo),
+          () => belfry.api.redriveDeadLetters({ topic: "t", group: "g", ...typo }),
+          () => belfry.all.listTopics(typo).next()]) {
+          await assert.rejects(async () => call(), { name: "TypeError", message: /has no option typo, only \\w/ });
+        }
+        assert.equal(sockets.length, 0);
+        """, "")

@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import itertools
 import json
+import re
 import ssl
 import subprocess
 import threading
@@ -267,7 +268,7 @@ def test_a_failed_job_is_a_dead_letter_with_its_error(app, node, language):
         worker.run()
         """, new_key(node, user))
     letter, = wait("a dead letter", lambda: user.get(f"/v1/topics/{language}/groups/g/dead-letters").json["items"])
-    assert letter["last_error"].partition("Error: ada")[2].strip("é") == "" and len(letter["last_error"]) > 500
+    assert re.fullmatch(r"\w*Error: adaé{400,}; at .*", letter["last_error"])
 
 
 @each_client

@@ -22,7 +22,7 @@ EACH_CLIENT = pytest.mark.parametrize("client", CLIENTS)
 JS = """
 import { Belfry, Fork } from "belfry-client";
 const { NODES: nodes, API_KEY: key, TOPICS, SLOTS } = process.env, belfry = new Belfry({ nodes, key });
-const values = { large: "x".repeat(17000), bulky: "x".repeat(10000), odd: 1n, refused: "\\ud800", none: undefined };
+const values = { large: "x".repeat(17000), bulky: "x".repeat(10000), odd: NaN, refused: "\\ud800", none: undefined };
 async function handle(job) {
   const { body, step = 0 } = job;
   if (job.parent) return body in values ? values[body] : body;
@@ -31,7 +31,7 @@ async function handle(job) {
   if (job.key === "blocks" && !step) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6000);
   if (step < body.length) return new Fork(body[step]);
 }
-const options = { keepResults: true, concurrency: Number(SLOTS), onError() {} };
+const options = { concurrency: Number(SLOTS), onError() {} };
 const workers = TOPICS.split(",").map(topic => belfry.worker(topic, "g", handle, options));
 process.once("SIGUSR2", () => workers[0].stop());
 process.once("SIGHUP", () => workers[0].stop({ graceMs: 0, deadlineMs: 25000 }));
@@ -50,7 +50,7 @@ async def handle(job):
     os.write(1, f"{job['id']} {step} {read}\\n".encode())
     if job.get("key") == "blocks" and not step: ctypes.PyDLL(None).sleep(6)  # keeps the GIL
     if step < len(body): return Fork(body[step])
-options = dict(keep_results=True, concurrency=int(os.environ["SLOTS"]), on_error=lambda *_: None)
+options = dict(concurrency=int(os.environ["SLOTS"]), on_error=lambda *_: None)
 workers = [belfry.worker(topic, "g", handle, **options) for topic in os.environ["TOPICS"].split(",")]
 signal.signal(signal.SIGUSR2, lambda *_: workers[0].stop())
 signal.signal(signal.SIGHUP, lambda *_: workers[0].stop(grace=0, deadline=25))

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from clients_support import CLIENTS, App, problem
+from clients_support import CLIENTS, App, Reply, problem
 from doc_blocks import FENCE
 from driven_workers import Proxy
 from forks import ForkTopic
@@ -28,7 +28,7 @@ await new Belfry({ nodes, key, exactBodies: true }).worker(topic, "g", async job
   if (job.body === "bytes") return new Fork([{ body: new Uint8Array(3) }], { data: 0 });
   if (job.body === "no JSON") return new Fork([{ body: new Set([1]) }]);
   return Array.isArray(job.body) ? new Fork(job.body, { data: 0, timeoutMs: 60_000 }) : job.body.length;
-}, { keepResults: true, onError() {} }).run();
+}, { onError() {} }).run();
 """
 ASYNCIO = """
 import asyncio, os
@@ -41,7 +41,7 @@ async def handle(job):
     if body == "bytes": return Fork([{"body": bytes(3)}], data=0)
     if body == "no JSON": return Fork([{"body": {1}}])
     return Fork(body, data=0, timeout=60) if isinstance(body, list) else len(body)
-asyncio.run(belfry.worker(os.environ["TOPIC"], "g", handle, keep_results=True, on_error=lambda *_: None).run())
+asyncio.run(belfry.worker(os.environ["TOPIC"], "g", handle, on_error=lambda *_: None).run())
 """
 WORKERS = {"js": JS, "asyncio": ASYNCIO, "python": re.sub(r"Async|async |await |asyncio\.run", "", ASYNCIO)}
 
@@ -66,6 +66,7 @@ def app(tmp_path_factory):
 def topic(request, node, ada, app):
     """It has a worker, behind topic.proxy."""
     topic, name = ForkTopic(ada, max_attempts=1), "forking.mjs" if request.param == "js" else "forking.py"
+    topic.program = name
     (app.folder / name).write_text(WORKERS[request.param])
     with contextlib.closing(Proxy(node)) as topic.proxy:
         with app.running(name, NODES=topic.proxy.url, API_KEY=ada.token, TOPIC=topic.name):
@@ -104,6 +105,17 @@ def test_an_erased_result_is_an_error(ada, topic):
     ids = topic.publish(forgetful.children())
     forgetful.settle("ack", forgetful.take())
     assert "result_retention_ms" in end_of(topic, ids)["last_error"]
+
+
+def test_without_a_retention_a_fork_waits_for_room(node, ada, app, topic):
+    """The worker of `topic` has read its settings already, so this starts another of that kind."""
+    own = ForkTopic(ada, max_attempts=1)
+    refusals = [Reply(409, {"code": "topic_full", "detail": "", "retryable": True})]
+    with contextlib.closing(Proxy(node)) as proxy:
+        proxy.rule = lambda seen: seen.path.endswith("/fork") and refusals and refusals.pop()
+        proxy.rewrite = lambda reply: Reply(reply.status, reply.body | {"retention_ms": 0})
+        with app.running(topic.program, NODES=proxy.url, API_KEY=ada.token, TOPIC=own.name):
+            assert end_of(own, own.publish([]))["state"] == "done" and refusals == []
 
 
 @pytest.mark.parametrize("refusal", [(503, "upgrading"), (404, "not_found")], ids=["upgrade", "older node"])

@@ -110,7 +110,9 @@ def test_a_failure_keeps_its_cause_and_no_credential(scene):
     scene.expect(dead_letters=1)
     text = scene.get("/dead-letters")["items"][0]["last_error"]
     assert re.fullmatch(r"\w*Error: outer é{400,}; caused by \w*Error: inner .*", text)
-    assert text.endswith(" postgres://***@db/x?token=*** ***")
+    causes, frames = text.split("; at ")
+    assert causes.endswith(" postgres://***@db/x?token=*** ***") and len(text.encode()) <= 1024
+    assert re.fullmatch(r"(act \(\S+\), )?handle\w* \(\w+/driven_worker\.(py|mjs):\d+\)", frames)
 
 
 def test_handlers_that_block_do_not_hold_back_acknowledgements_and_extensions(scene, tmp_path):
@@ -224,7 +226,7 @@ def test_a_stop_returns_the_jobs_of_a_lost_response(scene):
 def test_a_handler_that_blocks_past_its_lease_runs_once(scene, kind, tmp_path, options):
     scene.configure(visibility_ms=1000)
     job, = scene.publish("a", "freeze", str(tmp_path / "end"))
-    worker = scene.start(keep_results=True, **options)
+    worker = scene.start(**options)
     worker.expect("started", "a", 1)
     time.sleep(1)  # by the worker's clock
     (tmp_path / "end").touch()
@@ -238,7 +240,7 @@ def test_a_handler_that_blocks_past_its_lease_runs_once(scene, kind, tmp_path, o
 
 
 @pytest.mark.parametrize("options, fields", [
-    ({}, {}), ({"keep_results": True}, {}), ({"keep_results": True}, {"destinations": ["next"]})],
+    ({"keep_results": False}, {}), ({}, {}), ({}, {"destinations": ["next"]})],
     ids=["carried", "late", "slip"])
 def test_a_success_counts_although_the_lease_has_ended(scene, options, fields):
     ok(scene.client.put("/v1/topics/next", {}))
@@ -250,7 +252,7 @@ def test_a_success_counts_although_the_lease_has_ended(scene, options, fields):
     worker.tell("open", "a")
     scene.expect(acked=1)
     assert worker.events("started") == [["a", 1]]
-    assert scene.get(f"/jobs/{job}").get("result") == (7 if options else None)
+    assert scene.get(f"/jobs/{job}").get("result") == (None if options else 7)
     assert {body["visibility_ms"] for body in scene.proxy.bodies("receive")} == {3_600_000}
 
 
@@ -405,7 +407,8 @@ def test_a_handler_fails_a_job_for_good_or_snoozes_it(scene):
         scene.expect(waiting=1, dead_letters=1)
         advance(scene.node, seconds=61)
     letter, = scene.get("/dead-letters")["items"]
-    assert (letter["reason"], letter["attempts"], letter["last_error"]) == ("failed", 1, "PermanentError: no such user")
+    assert (letter["reason"], letter["attempts"]) == ("failed", 1)
+    assert letter["last_error"].startswith("PermanentError: no such user; at ")
 
 
 def test_retries_have_the_topics_jitter(scene):
@@ -420,7 +423,7 @@ def test_retries_have_the_topics_jitter(scene):
 def test_progress_results_and_the_workers_name_are_stored(scene):
     job, = scene.publish("a", "listen", {"rows": 7})
     large, = scene.publish("large", "ok", "x" * 20_000)
-    worker = scene.start(keep_results=True, name="host:1")
+    worker = scene.start(name="host:1")
     worker.expect("started", "a", 1)
     worker.tell("open", "progress a")
     worker.until("it is stored", lambda: scene.get(f"/jobs/{job}").get("progress") == {"rows": 7})
@@ -434,10 +437,21 @@ def test_progress_results_and_the_workers_name_are_stored(scene):
 def test_a_result_that_the_node_refuses_costs_no_job_its_acknowledgement(scene):
     scene.configure(max_attempts=1)
     jobs = [*scene.publish("a b", "ok", 1), *scene.publish("cut", "surrogate"), *scene.publish("c", "ok", 2)]
-    worker = scene.start(keep_results=True, concurrency=4)
+    worker = scene.start(concurrency=4)
     scene.expect(acked=4)
     assert [scene.get(f"/jobs/{job}").get("result") for job in jobs] == [1, 1, None, 2]
     worker.until("it is reported", lambda: "is not stored" in str(worker.events("error")))
+
+
+def test_a_value_that_is_returned_by_accident_is_marked_as_lost_and_reported_once(scene):
+    jobs = scene.publish("a b c", "object")
+    worker = scene.start()
+    scene.expect(acked=3)
+    assert [scene.get(f"/jobs/{job}")["result_lost"] for job in jobs] == ["not_json"] * 3
+    worker.stop()
+    worker.expect("ended", 0)
+    (error,), = worker.events("error")
+    assert error.startswith("TypeError: the job's result is not stored")
 
 
 # ---- what only Python has ----

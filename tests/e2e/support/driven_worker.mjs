@@ -47,7 +47,7 @@ function create({ generation, nodes, key, topic, spy, options }) {
     if (action === "permanent") throw new PermanentError(value);
     if (action === "snooze") throw new Snooze(1000 * value);
     if (action === "inspect") emit("members", Object.keys(job));
-    return action === "surrogate" ? "\ud83d" : value;
+    return action === "surrogate" ? "\ud83d" : action === "object" ? new Response("ok") : value ?? undefined;
   };
   class Spy extends Belfry {
     send(name, input, limits) {

@@ -85,7 +85,7 @@ class Driven:
             raise Snooze(value)
         if action == "inspect":
             self.emit("members", list(job) if type(job) is dict else None)
-        return "\ud83d" if action == "surrogate" else value
+        return {"surrogate": "\ud83d", "object": object()}.get(action, value)
 
     async def run(self) -> None:
         try:

@@ -10,6 +10,7 @@ A job's body names it, and says what its handler does:
     freeze      blocks its thread until the file `value` exists
     raise       fails with `value[0]`, caused by `value[1]` and the API key
     surrogate   returns half of an emoji, as a text that was cut
+    object      returns what is not JSON, as an HTTP response
     permanent, snooze, inspect
 """
 import contextlib

@@ -73,6 +73,7 @@ def schema_types(document: Any) -> str:
 
 def write_javascript(document: Any, folder: Path) -> None:
     table = {one.name: {"method": one.method, "path": one.path, "retry": one.retry, "sends": one.sends,
+                        "query": [parameter["name"] for parameter in one.parameters if parameter["in"] == "query"],
                         "returnsJson": one.returns_json, "paged": one.item is not None} for one in operations(document)}
     rows = "".join(f"  {name}: {json.dumps(row)},\n" for name, row in table.items())
     names, paged = ("".join(f'\n  | "{name}"' for name, row in table.items() if row[wanted])

@@ -1,6 +1,8 @@
-// Refuses values of which nothing would arrive, and converts the queue's documents without loss for exactBodies.
+// Converts documents to and from JSON without loss: a value either arrives, or is refused before it is sent.
 
-const UNSAFE_DIGITS = /\d{16}/, STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const UNSAFE_DIGITS = /(?:^|[:,[])\s*-?\d{16}/, STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const MARK = `${Math.random()}${Math.random()}n`; // begins a string that stands for a number, which JSON would change
+const MARKED = new RegExp(`"${MARK}([^"]*)"`, "g");
 const FETCH_BODIES = /^((Shared)?ArrayBuffer|Blob|File|FormData)$/;
 const LISTS = ["messages", "items", "acks", "children"];
 const CHUNK_BYTES = 8_192, DEPTH_MAX = 64;
@@ -14,21 +16,32 @@ function kindOf(value) {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
-/** Refuses an object whose content JSON does not see: a Map, a Blob, a Promise. An empty collection loses nothing. */
-export function requireVisible(value, name) {
-  if (typeof value !== "object" || value === null || value.toJSON || Array.isArray(value)) return;
-  if (kindOf(value) === "Object" || JSON.stringify(value) !== "{}" || value[Symbol.iterator]?.().next().done) return;
-  throw new TypeError(`${name} (${kindOf(value)}) would be stored as {}: convert it to a JSON value`
-    + (name === "body" ? ", or send a Uint8Array with the option exactBodies" : ""));
+/** Whether JSON would turn the value into null, leave it out, or miss its content: NaN, a Set, a Promise, an Error. */
+function wouldBeLost(value) {
+  if (typeof value === "number") return !Number.isFinite(value);
+  if (typeof value !== "object") return typeof value === "function" || typeof value === "symbol";
+  if (value === null || Array.isArray(value)) return false;
+  const kind = kindOf(value);
+  if (["Object", "Number", "String", "Boolean"].includes(kind) || (kind === "Map" && value.size === 0)) return false;
+  return kind === "Error" || Symbol.iterator in value || Object.keys(value).length === 0;
 }
 
-/** Checks only whole values. A program may well work although a member of a body is lost. */
-export function requireVisibleMessages(document, isExact) {
-  requireVisible(document, "the request");
-  for (const message of messagesOf(document)) {
-    if (!isExact) requireVisible(message?.body, "body");
-    for (const name of ["headers", "result", "progress", "tags", "data"]) requireVisible(message?.[name], name);
+/** A replacer, so it gets what `toJSON` has returned. */
+function checkMember(name, value) {
+  if (typeof value === "bigint") return MARK + value;
+  const isInvalidDate = value === null && kindOf(this[name]) === "Date";
+  if (isInvalidDate || wouldBeLost(value)) {
+    const kind = isInvalidDate || typeof value === "number" ? this[name] : kindOf(value);
+    const place = Array.isArray(this) ? `the item ${name} of a list` : name || "the value";
+    throw new TypeError(`${place} (${kind}) would not arrive: convert it to a JSON value`
+      + (name === "body" ? ", or send a Uint8Array with the option exactBodies" : ""));
   }
+  return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER ? MARK + numberText(value) : value;
+}
+
+function stringify(value) {
+  const text = JSON.stringify(value, checkMember);
+  return text?.includes(MARK) ? text.replace(MARKED, "$1") : text;
 }
 
 /** For a request that takes bytes: fetch would send any other object as "[object Object]". */
@@ -68,7 +81,7 @@ function isPlain(value) {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-/** `place` is the path inside a message's body. Outside of one it is undefined, and the rules of JSON apply. */
+/** `place` is the path inside a message's body. Outside of one it is undefined, and the rules of Json apply. */
 function write(value, place, depth) {
   if (depth > DEPTH_MAX) throw new TypeError("the value is circular, or nested too deeply");
   if (typeof value === "bigint") return String(value);
@@ -77,8 +90,8 @@ function write(value, place, depth) {
   if (Array.isArray(value)) {
     return `[${Array.from(value, (item, at) => write(item, place && `${place}[${at}]`, depth + 1) ?? "null")}]`;
   }
-  if (typeof value === "object" && isPlain(value)) return writeObject(value, place, depth);
-  if (!place) return JSON.stringify(value);
+  if (typeof value === "object" && isPlain(value) && (place || !value.toJSON)) return writeObject(value, place, depth);
+  if (!place) return stringify(value);
   const kind = typeof value === "number" ? value : value?.constructor?.name ?? typeof value;
   throw new TypeError(`${place} (${kind}) would not arrive unchanged: send JSON values, BigInt, or bytes as the body`);
 }
@@ -96,13 +109,15 @@ function writeObject(object, place, depth) {
 /** Node 18 and 20 do not show a number's text to a reviver, so large integers pass through JSON.parse as strings. */
 function parseIntegers(text) {
   if (!UNSAFE_DIGITS.test(text)) return JSON.parse(text);
-  const mark = `${Math.random()}${Math.random()}n`;
   const isLarge = token => /^-?\d{16,}$/.test(token) && !Number.isSafeInteger(Number(token));
-  return JSON.parse(text.replace(STRING_OR_NUMBER, token => isLarge(token) ? `"${mark}${token}"` : token),
-    (_, value) => typeof value === "string" && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value);
+  return JSON.parse(text.replace(STRING_OR_NUMBER, token => isLarge(token) ? `"${MARK}${token}"` : token),
+    (_, value) => typeof value === "string" && value.startsWith(MARK) ? BigInt(value.slice(MARK.length)) : value);
 }
 
-/** Has the two functions of JSON. */
+/** Has the two functions of JSON. An integer that a Number cannot hold safely is a BigInt, in both directions. */
+export const Json = { stringify, parse: parseIntegers };
+
+/** For exactBodies: a message's body may be bytes, and must not change even its type, as a Date would. */
 export const ExactJson = {
   stringify: value => write(value, undefined, 0),
 

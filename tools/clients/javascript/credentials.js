@@ -58,6 +58,29 @@ export class Credentials {
   async accessToken(limits) {
     if (this.#options.key) throw new TypeError("a client with an API key has no access token");
     if (this.#isRenewable && (!this.#token || Date.now() >= this.#renewAt)) await this.#renew(limits);
+    return this.#requireToken();
+  }
+
+  /** A renewal that is under way may have read the account too early, so another one follows it. */
+  async refresh(limits) {
+    if (this.#options.key) throw new TypeError("a client with an API key has no session to refresh");
+    if (this.#renewal) await this.#renew(limits);
+    if (this.#isRenewable) await this.#renew(limits);
+    return this.#requireToken();
+  }
+
+  /** Takes over a session that the program has refreshed, if it is this client's: a used token would end it. */
+  async adopt(used, session) {
+    if (!this.#isRenewable) return;
+    const began = Date.now();
+    await this.#renewal?.catch(() => {}); // its callers get the error
+    await this.#exclusively(async () => {
+      const own = await this.#loadRefreshToken();
+      if (own && [used, session.refresh_token].includes(own)) await this.#install(session, began);
+    });
+  }
+
+  #requireToken() {
     if (!this.#token) throw new BelfryError(401, { code: "unauthorized", detail: "the client is not signed in" });
     return this.#token;
   }
@@ -87,13 +110,21 @@ export class Credentials {
     return locks ? locks.request("belfry-session", action) : action();
   }
 
+  /** An empty store after a session means that another tab has signed out. */
+  async #loadRefreshToken() {
+    const { sessionStore } = this.#options;
+    if (!sessionStore) return this.#refreshToken;
+    return await sessionStore.load() || (this.#token ? undefined : this.#refreshToken);
+  }
+
   async #replaceSession() {
+    this.#refreshToken = await this.#loadRefreshToken();
+    const began = Date.now();
+    await this.#install(await this.#newSession(), began);
+  }
+
+  async #install(session, began) {
     const { sessionStore, onSession } = this.#options;
-    if (sessionStore) {
-      // An empty store after a session means that another tab has signed out.
-      this.#refreshToken = await sessionStore.load() || (this.#token ? undefined : this.#refreshToken);
-    }
-    const began = Date.now(), session = await this.#newSession();
     if (this.#signedOut) return;
     this.#token = session?.access_token;
     this.#refreshToken = session?.refresh_token;

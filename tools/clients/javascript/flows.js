@@ -1,4 +1,5 @@
 // What a handler returns to fork, and how a parent reads its children's results.
+import { OPTIONS, requireKnown } from "./options.js";
 
 const FORK = Symbol.for("belfry.fork"); // registered, since a program may load both the module and the CommonJS build
 const READERS = 8;
@@ -10,13 +11,14 @@ const LOSSES = {
 };
 
 export class Fork {
-  constructor(children = [], { data, timeoutMs } = {}) {
+  constructor(children = [], options = {}) {
+    requireKnown("Fork", options, OPTIONS.fork);
     if (typeof children === "string" || !children?.[Symbol.iterator]) {
       throw new TypeError("Fork needs a list of children, such as [{ topic, body }]");
     }
     this.children = [...children];
-    this.data = data;
-    this.timeoutMs = timeoutMs;
+    this.data = options.data;
+    this.timeoutMs = options.timeoutMs;
   }
 
   get [FORK]() {

@@ -56,7 +56,7 @@ export interface Options extends Omit<Limits, "signal" | "deadlineMs"> {
   sessionStore?: SessionStore;
   /** false: do not send requests straight to the node that leads their topic, channel or account. */
   leaderHints?: boolean;
-  /** Message bodies may be bytes and hold BigInts, in both directions. A value that would change is refused. */
+  /** Message bodies may be bytes, in both directions. A value that would change its type, as a Date, is refused. */
   exactBodies?: boolean;
   /** `reply` tells the replies to a received message apart by their order, not by their text. */
   numberedReplies?: boolean;
@@ -106,7 +106,7 @@ export interface WorkerOptions {
   backoffMaxMs?: number;
   /** A handler that takes longer is cancelled, and its attempt fails. Default: none. */
   jobTimeoutMs?: number;
-  /** Stores what the handler returns, up to 16 KiB of JSON. `api.getJob` shows it. */
+  /** false: discard what the handler returns. By default up to 16 KiB of JSON are stored, which `api.getJob` shows. */
   keepResults?: boolean;
   /** Names the worker in the group's list of consumers. */
   name?: string;
@@ -186,6 +186,8 @@ export class Belfry {
     Promise<{ status: number; headers: Headers; body: Output<Name> }>;
   /** An access token that is valid for at least a minute, for a call to your own backend. */
   accessToken(limits?: Limits): Promise<string>;
+  /** Refreshes the session now, and resolves to an access token with the account's current claims. */
+  refresh(limits?: Limits): Promise<string>;
   /** Ends the session, and forgets the credentials: the client does not sign in again. */
   signOut(limits?: Limits): Promise<void>;
   /** The account's events, each once and in order, through failures of nodes. */

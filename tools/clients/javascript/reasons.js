@@ -1,6 +1,10 @@
-// Turns an error into a text that others may read: with its causes, and without credentials.
+// Turns an error into a text that others may read: with its causes and its place, and without credentials.
 
 const REASON_BYTES = 1_024, ERRORS_MAX = 8, SEPARATOR = "; caused by ", SECRET_LENGTH_MIN = 8;
+const FRAMES_MAX = 5, FRAMES_MARK = "; at ";
+// A line of a stack in V8, or in Firefox and Safari.
+const FRAME = /^(?: +at (?:async )?(?:(.+?) \()?|([^@\s]*)@)(.+):(\d+):\d+\)?$/;
+const FOREIGN_FILE = /^node:|[/\\](belfry-client|clients[/\\]javascript)[/\\]/;
 const NAME = "(?:password|secret|token|api[_-]?key|authorization)";
 const CREDENTIALS = [
   /(\b(?:Bearer|Basic) )(?![a-z]+\.?(?:[\s,:]|$))[\w.~+/=-]{8,}/g,
@@ -36,16 +40,27 @@ export function chainOf(error) {
   return [...chain];
 }
 
-/** The `reason` of a failed job. Long texts are cut, so that each cause keeps its share. */
+/** The innermost frames, and the outermost, which is the handler's. Those of Node and of this client are left out. */
+function framesOf(error) {
+  const stack = typeof error?.stack === "string" ? error.stack.replace(error.message, "") : "";
+  const frames = stack.split("\n").map(line => FRAME.exec(line)).filter(frame => frame && !FOREIGN_FILE.test(frame[3]));
+  frames.splice(FRAMES_MAX - 1, frames.length - FRAMES_MAX);
+  return frames.map(([, name, otherName, file, line]) =>
+    `${name || otherName || "<anonymous>"} (${file.split(/[/\\]/).slice(-2).join("/")}:${line})`).join(", ");
+}
+
+/** The `reason` of a failed job. Long texts are cut, so that each cause and the frames keep their share. */
 export function reasonOf(error, secrets) {
-  const parts = chainOf(error).map(link => ({
-    bytes: new TextEncoder().encode(redacted(textOf(link), secrets).replaceAll("\0", " ")),
+  const chain = chainOf(error), frames = chain.map(framesOf).find(Boolean);
+  const texts = chain.map((link, at) => (at > 0 ? SEPARATOR : "") + textOf(link));
+  const parts = [...texts, ...(frames ? [FRAMES_MARK + frames] : [])].map(text => ({
+    bytes: new TextEncoder().encode(redacted(text, secrets).replaceAll("\0", " ")),
   }));
-  let room = REASON_BYTES - SEPARATOR.length * (parts.length - 1), count = parts.length;
+  let room = REASON_BYTES, count = parts.length;
   for (const part of [...parts].sort((a, b) => a.bytes.length - b.bytes.length)) {
     part.bytes = part.bytes.subarray(0, Math.floor(room / count--));
     room -= part.bytes.length;
   }
   const decode = ({ bytes }) => new TextDecoder().decode(bytes, { stream: true }); // drops a character that is cut
-  return parts.map(decode).join(SEPARATOR) || undefined;
+  return parts.map(decode).join("") || undefined;
 }

@@ -1,4 +1,5 @@
 // Reads Server-Sent Events, and resumes them at another node after a failure.
+import { Json } from "./bodies.js";
 import { BelfryError, refusal, unreachable } from "./errors.js";
 import { Watchdog, backoffMs, jitteredMs, sleep } from "./timing.js";
 
@@ -56,7 +57,7 @@ export async function* events(transport, credentials, { cursor, channels, onCurs
         if ("" in block && transport.nodes.length > 1 && !await isReady(node)) break;
         if (block.event && block.event !== "stream.position") {
           failures = 0;
-          yield { event: block.event, data: JSON.parse(block.data), cursor: block.id };
+          yield { event: block.event, data: Json.parse(block.data), cursor: block.id };
         }
         if (block.id) {
           cursor = block.id;

@@ -1,11 +1,13 @@
 // The queue worker: receives messages, runs a handler for each, extends their leases, and settles them.
 // python/belfry_client/dispatcher.py has the same state machine.
-import { requireVisible } from "./bodies.js";
+import { Json } from "./bodies.js";
 import { BelfryError, isForeign } from "./errors.js";
 import { isFork } from "./flows.js";
 import { ForkSender } from "./fork_sender.js";
-import { Group, isUnsupported } from "./group.js";
+import { Group, POLL_MS, isUnsupported } from "./group.js";
+import { isolation } from "./isolation.js";
 import { HeldJob, isPermanent, isSnooze } from "./job.js";
+import { OPTIONS, requireKnown } from "./options.js";
 import { reasonOf } from "./reasons.js";
 import { jitteredMs, later, requireMs } from "./timing.js";
 
@@ -16,7 +18,8 @@ const ACK_DELAY_MS = 20; // how long an acknowledgement waits for a receive that
 const TURN_MS = 2; // how long handlers may follow each other without a turn of the event loop
 const CLEANUP_MS = 1_000; // how long a cancelled handler may take to end
 const STOP_RESERVE_MS = 2_000; // the end of a stop's deadline, for cleaning up and returning jobs
-const DRAIN_MS = 10_000; // how long a busy worker takes no jobs, to make room for one that must run alone
+const DRAIN_MS = 10_000; // how long a busy process takes no jobs, to make room for one that must run alone
+const TRANSIT_MS = POLL_MS + 1_000; // how long such a job waits for the other workers' polls and acknowledgements
 
 /** Takes a handler, or its result: a wrapper hides that it is a generator. */
 function refuseGenerator(value) {
@@ -28,6 +31,10 @@ function refuseGenerator(value) {
 /** Whether a node has refused the credentials, a permission, or the worker's own settings. */
 function isFatal(error) {
   return error instanceof BelfryError && [401, 403, 422].includes(error.status) && !isForeign(error);
+}
+
+function hasResult(held) {
+  return held.result !== undefined || held.resultLost !== undefined;
 }
 
 /** One run of a worker. Responses, handlers and the timer only change its state; #step then decides what to do. */
@@ -45,9 +52,15 @@ class Dispatcher {
   #running = new Set();
   #acks = []; // finished, and not sent yet
   #acksSince = 0;
-  #hasLateAcks = false;
+  #needsAckRequest = false; // one of them is late, or has a result
+  #reportedLosses = new Set();
   #unconfirmed = new Map(); // by id: the jobs that have succeeded, until a node accepts their acknowledgement
   #isolated; // the running job that must run alone
+  #member = {
+    wake: () => this.#wake(),
+    isBusy: () => this.#waiting.length + this.#running.size > 0,
+    hasJobsInTransit: () => this.#receiving || this.#held.size > this.#running.size,
+  };
 
   #receiving = false;
   #carrying = false; // the receive in flight acknowledges, and so does not wait
@@ -57,6 +70,7 @@ class Dispatcher {
   #steppedAt = 0;
   #receiveAt = 0;
   #drainUntil = 0;
+  #transitUntil = 0;
   #extendAt = 0;
   #sweepAt = Infinity;
   #cancelAt = Infinity;
@@ -86,6 +100,7 @@ class Dispatcher {
     });
     this.#handler = handler;
     this.#options = options;
+    isolation.join(this.#member);
     this.#wake();
   }
 
@@ -119,11 +134,13 @@ class Dispatcher {
     if (now >= this.#extendDue()) this.#spawn(this.#extend());
     if (now >= this.#receiveDue()) this.#spawn(this.#receive());
     if (now >= this.#ackDue()) this.#spawn(this.#acknowledge());
-    if (this.#waiting.length > 0 && !this.#extending) {
+    isolation.notifyOwner(this.#member);
+    if (now >= this.#startDue()) {
       this.#wake();
       this.#spawn(this.#runWaiting(now + TURN_MS));
     } else if (!this.#awake) {
-      const next = Math.min(this.#sweepAt, this.#endAt, this.#extendDue(), this.#receiveDue(), this.#ackDue());
+      const next = Math.min(this.#sweepAt, this.#endAt, this.#extendDue(), this.#receiveDue(), this.#ackDue(),
+        this.#startDue());
       const heartbeatMs = this.#running.size > 0 ? this.#leaseMs / 3 : Infinity;
       this.#timer = later(() => this.#wake(), Math.min(next - now, heartbeatMs));
     }
@@ -138,6 +155,7 @@ class Dispatcher {
       this.#report(new Error(`the stop's deadline left ${this.#held.size} jobs; they return when their leases end`));
     }
     this.#ended = true;
+    isolation.leave(this.#member);
     this.#group.close();
     this.#end();
   }
@@ -154,7 +172,7 @@ class Dispatcher {
 
   /** The acknowledgements that a receive can carry: it takes no results, and no late ones. */
   get #carried() {
-    return this.#client.combinesRequests && !this.#options.keepResults && !this.#hasLateAcks ? this.#acks.length : 0;
+    return this.#client.combinesRequests && !this.#needsAckRequest ? this.#acks.length : 0;
   }
 
   /** A stopping worker retries a failed receive once, to return the jobs that it may have taken. */
@@ -171,7 +189,9 @@ class Dispatcher {
     const busy = this.#held.size - this.#carried;
     if (!this.#mayReceive || this.#receiving || this.#isolated || this.#waiting.length > 0) return Infinity;
     if (busy >= this.#capacity) return Infinity;
-    return this.#stopping ? 0 : Math.max(this.#receiveAt, busy > 0 ? this.#drainUntil : 0);
+    if (this.#stopping) return 0;
+    const drainUntil = this.#drainUntil > 0 && (busy > 0 || isolation.isBusy()) ? this.#drainUntil : 0;
+    return Math.max(this.#receiveAt, drainUntil, isolation.excludesUntil(this.#member));
   }
 
   async #receive() {
@@ -186,6 +206,7 @@ class Dispatcher {
       if (results) this.#acknowledged(acks.splice(0), results);
       if (!this.#ended) this.#take(messages, leaseMs);
     } catch (error) {
+      isolation.release(this.#member);
       if (isFatal(error)) {
         this.#failure = error;
         this.#stopping = true;
@@ -205,7 +226,7 @@ class Dispatcher {
   }
 
   #take(messages, leaseMs) {
-    const now = performance.now(), hasDrained = this.#drainUntil > 0, jobs = [];
+    const now = performance.now(), jobs = [];
     this.#extendAt = Math.min(this.#held.size > 0 ? this.#extendAt : Infinity, now + leaseMs / 3);
     for (const message of messages) {
       const held = new HeldJob(message, now + leaseMs, this.#onProgress, this.#client.api);
@@ -214,10 +235,31 @@ class Dispatcher {
       if (held.attempt === 1) continue;
       for (const earlier of this.#running) if (earlier.id === held.id) earlier.cancel("lease_lost");
     }
-    const needsRoom = jobs[0]?.alone && this.#running.size > 0 && !hasDrained;
-    this.#drainUntil = needsRoom ? now + DRAIN_MS : 0;
-    if (needsRoom || this.#stopping) this.#spawn(this.#giveBack(jobs));
-    else this.#waiting.push(...jobs);
+    this.#admit(jobs, now);
+  }
+
+  /** Lets received jobs start, or gives them back for the sake of a suspect: see isolation.js. */
+  #admit(jobs, now) {
+    const member = this.#member, isSuspect = jobs[0]?.alone, hasDrained = this.#drainUntil > 0;
+    const isExcluded = now < isolation.excludesUntil(member);
+    this.#drainUntil = 0;
+    if (this.#stopping || isExcluded) {
+      isolation.release(member);
+      return this.#spawn(this.#giveBack(jobs));
+    }
+    if (!isSuspect) {
+      isolation.release(member);
+    } else if (isolation.hasOtherOwner(member)) {
+      return this.#spawn(this.#giveBack(jobs, DRAIN_MS)); // the jobs behind it can run meanwhile
+    } else {
+      isolation.claim(member);
+      this.#transitUntil = now + TRANSIT_MS;
+      if (isolation.isBusy() && !hasDrained) {
+        this.#drainUntil = now + DRAIN_MS;
+        return this.#spawn(this.#giveBack(jobs));
+      }
+    }
+    this.#waiting.push(...jobs);
   }
 
   /** A job that has succeeded here, and returns because its lease had ended, is settled without another run. */
@@ -237,10 +279,10 @@ class Dispatcher {
   }
 
   /** Returns jobs that have not started. At an older node that would use an attempt, so they run if there is time. */
-  async #giveBack(jobs) {
+  async #giveBack(jobs, delayMs = 0) {
     if (jobs.length === 0) return;
     try {
-      await this.#group.release(jobs.map(held => held.receipt));
+      await this.#group.release(jobs.map(held => held.receipt), delayMs);
     } catch (error) {
       if (!isUnsupported(error)) throw error;
       if (performance.now() < this.#cancelAt) this.#waiting.push(...jobs.splice(0));
@@ -251,6 +293,12 @@ class Dispatcher {
   }
 
   // ---- running ----
+
+  /** A crash would also cost the jobs that other workers are receiving or settling an attempt. */
+  #startDue() {
+    if (this.#waiting.length === 0 || this.#extending) return Infinity;
+    return this.#waiting[0].alone && isolation.othersHaveJobsInTransit(this.#member) ? this.#transitUntil : 0;
+  }
 
   /** The next handler starts in the same turn only if this one ends at once, so handlers that block do not add up. */
   async #runWaiting(until) {
@@ -266,7 +314,7 @@ class Dispatcher {
     if (held.alone) this.#isolated = held;
     let value, failed = false;
     try {
-      refuseGenerator(value = await this.#handler(held.job));
+      refuseGenerator(value = await this.#handler.call(undefined, held.job));
     } catch (error) {
       [value, failed] = [error, true];
     }
@@ -332,7 +380,7 @@ class Dispatcher {
   }
 
   #fork(held, fork) {
-    const sent = this.#forks.send(held, fork, this.#topic.retention_ms);
+    const sent = this.#forks.send(held, fork, this.#topic.retention_ms || Infinity);
     this.#spawn(sent.then(() => this.#held.delete(held), error => this.#retry(held, error)), held.job);
   }
 
@@ -347,25 +395,29 @@ class Dispatcher {
     this.#settle(held, request());
   }
 
-  /** The job has succeeded, so a result that cannot be stored is reported, and acknowledged as lost. */
+  /** The job has succeeded, so a result that cannot be stored is acknowledged as lost. */
   #keepResult(held, result) {
+    if (result === undefined) return;
     try {
-      requireVisible(result, "the job's result");
       const text = this.#client.json.stringify(result);
-      if (text === undefined && result !== undefined) throw new TypeError("the job's result is not a JSON value");
-      if (new TextEncoder().encode(text).length > RESULT_BYTES) {
-        held.resultLost = "too_large";
-        throw new RangeError(`the job's result has more than ${RESULT_BYTES} bytes, and is not stored`);
-      }
-      held.result = result;
+      if (new TextEncoder().encode(text).length <= RESULT_BYTES) held.result = Json.parse(text); // a copy
+      else this.#loseResult(held, "too_large", new RangeError(`it has more than ${RESULT_BYTES} bytes`));
     } catch (error) {
-      held.resultLost ??= "not_json";
-      this.#report(error, held.job);
+      this.#loseResult(held, "not_json", error);
     }
   }
 
+  /** Reports each kind of loss once: a handler may return something by accident, such as an HTTP response. */
+  #loseResult(held, loss, cause) {
+    held.resultLost = loss;
+    if (this.#reportedLosses.has(loss)) return;
+    this.#reportedLosses.add(loss);
+    const text = `the job's result is not stored: ${cause?.message}. Further jobs only show this as result_lost`;
+    this.#report(new (loss === "too_large" ? RangeError : TypeError)(text, { cause }), held.job);
+  }
+
   #queueAck(held) {
-    this.#hasLateAcks ||= held.isLate;
+    this.#needsAckRequest ||= held.isLate || hasResult(held);
     if (this.#acks.push(held) === 1) this.#acksSince = performance.now();
   }
 
@@ -375,11 +427,10 @@ class Dispatcher {
   }
 
   async #acknowledge() {
-    const acks = this.#acks.splice(0, this.#options.keepResults ? RESULTS_MAX : BATCH_MAX);
-    this.#hasLateAcks &&= this.#acks.length > 0;
+    const acks = this.#acks.splice(0, this.#acks.some(hasResult) ? RESULTS_MAX : BATCH_MAX);
+    this.#needsAckRequest &&= this.#acks.length > 0;
     this.#acking = true;
-    const onRefused = (cause, held) =>
-      this.#report(new Error(`the job's result is not stored: ${cause.message}`, { cause }), held.job);
+    const onRefused = (cause, held) => this.#loseResult(held, "not_json", cause);
     try {
       this.#acknowledged(acks, await this.#group.ack(acks, onRefused));
     } catch (error) {
@@ -486,6 +537,7 @@ export class Worker {
 
   /** `client.combinesRequests` is false if a subclass overrides `send`: it sees acknowledgements as ackMessages. */
   constructor(client, topic, group, handler, options = {}) {
+    requireKnown("worker", options, OPTIONS.worker);
     const { concurrency = 1, onError = (error, job) => console.error(`belfry: ${job?.id ?? topic}:`, error) } = options;
     const { jobTimeoutMs = Infinity, backoffMs, backoffMaxMs } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > BATCH_MAX) {
@@ -494,7 +546,8 @@ export class Worker {
     if (!(jobTimeoutMs > 0)) throw new RangeError("jobTimeoutMs must be above 0; leave it out for no timeout");
     refuseGenerator(handler);
     const settings = { ...options, concurrency, onError, jobTimeoutMs: Number(jobTimeoutMs),
-      backoffMs: backoffMs ?? undefined, backoffMaxMs: backoffMaxMs ?? undefined };
+      keepResults: options.keepResults ?? true, backoffMs: backoffMs ?? undefined,
+      backoffMaxMs: backoffMaxMs ?? undefined };
     this.#start = () => {
       if ([topic, group].some(name => ["", ".", ".."].includes(String(name ?? "")))) {
         throw new TypeError('a worker needs a topic and a group, which cannot be "", "." or ".."');
@@ -517,6 +570,7 @@ export class Worker {
   }
 
   async stop(limits) {
+    requireKnown("stop", limits, OPTIONS.stop);
     const deadlineMs = requireMs("deadlineMs", limits?.deadlineMs ?? Infinity);
     const graceMs = requireMs("graceMs", limits?.graceMs ?? deadlineMs - Math.min(STOP_RESERVE_MS, deadlineMs / 2));
     if (this.#dispatcher) this.#dispatcher.stop(Math.min(graceMs, deadlineMs), deadlineMs);

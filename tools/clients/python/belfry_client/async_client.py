@@ -55,6 +55,9 @@ class AsyncBelfry:
     async def access_token(self) -> str:
         return await self._credentials.access_token()
 
+    async def refresh(self) -> str:
+        return await self._credentials.refresh()
+
     async def sign_out(self) -> None:
         await self._caller.sign_out(self.api.log_out)
 
@@ -106,7 +109,7 @@ class AsyncBelfry:
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], Awaitable[object]], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,
                on_error: Callable[[BaseException, Delivery | None], object] = log_error,
-               job_timeout: float | None = None, keep_results: bool = False, name: str | None = None) -> AsyncWorker:
+               job_timeout: float | None = None, keep_results: bool = True, name: str | None = None) -> AsyncWorker:
         return AsyncWorker(self.send, handler, Settings(
             topic, group, concurrency, visibility, backoff, backoff_max, on_error, job_timeout, keep_results, name,
             self._transport.timeout, self._credentials.secrets, combines_requests=self.send == self.__own_send))

@@ -72,6 +72,7 @@ class Caller:
             fields: Mapping[str, Any] = body if isinstance(body, dict) else parameters or {}
             timeout = self.transport.timeout + float(fields.get("wait_ms") or 0) / 1000
         retry_body = retry_body_of(name, body)
+        refreshed = body.get("refresh_token") if name == "refresh_session" and isinstance(body, dict) else None
         if body is not None:
             own.setdefault("content-type", sends or "application/json")
             if sends == "application/json" and is_queue:
@@ -92,6 +93,8 @@ class Caller:
             response.body = None
         elif returns_json and response.headers.get_content_type().endswith(("/json", "+json")):
             response.body = bodies.decode(response.body, is_queue and self.exact_bodies)
+            if refreshed:
+                await self.credentials.adopt(refreshed, response.body)
         return response
 
     async def _send_with_key(self, name: str, request: Request) -> Response:

@@ -69,6 +69,10 @@ class Belfry:
         """An access token that is valid for at least a minute, for a call to your own backend."""
         return finish(self._credentials.access_token())
 
+    def refresh(self) -> str:
+        """Refreshes the session now, and returns an access token with the account's current claims."""
+        return finish(self._credentials.refresh())
+
     def sign_out(self) -> None:
         """Ends the session, and forgets the credentials: the client does not sign in again."""
         finish(self.__caller.sign_out(self.api.log_out))
@@ -132,14 +136,14 @@ class Belfry:
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], object], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,
                on_error: Callable[[BaseException, Delivery | None], object] = log_error,
-               job_timeout: float | None = None, keep_results: bool = False, name: str | None = None) -> Worker:
+               job_timeout: float | None = None, keep_results: bool = True, name: str | None = None) -> Worker:
         """A job is acknowledged when `handler` returns, and retried later if it raises.
 
         visibility: the lease, which is extended while a handler runs; by default the topic's.
         backoff: the delay after the first failure, which doubles with each attempt; by default the topic's, or 1.
         on_error: gets each failure that the worker outlives.
         job_timeout: a handler that takes longer is cancelled, and its attempt fails.
-        keep_results: stores what the handler returns, up to 16 KiB of JSON.
+        keep_results: False discards what the handler returns. By default up to 16 KiB of JSON are stored.
         name: names the worker in the group's list of consumers.
         """
         return Worker(self.send, handler, Settings(

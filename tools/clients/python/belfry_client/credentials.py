@@ -67,6 +67,24 @@ class Credentials:
             raise TypeError("a client with an API key has no access token")
         if not self._token or time.time() >= self._renew_at:
             await self._renew(self._token)
+        return self._require_token()
+
+    async def refresh(self) -> str:
+        if self._has_key:
+            raise TypeError("a client with an API key has no session to refresh")
+        await self._exclusively(self._replace_session)
+        return self._require_token()
+
+    async def adopt(self, used: str, session: Any) -> None:
+        """Takes over a session that the program has refreshed, if it is this client's: a used token would end it."""
+        async def adopt(shared: SharedToken) -> None:
+            await self._load_refresh_token(shared)
+            if shared.value in (used, session["refresh_token"]):
+                await self._install(shared, session, began)
+        began = time.time()
+        await self._exclusively(adopt)
+
+    def _require_token(self) -> str:
         if not self._token:
             raise BelfryError(401, {"code": "unauthorized", "detail": "the client is not signed in"})
         return self._token
@@ -79,20 +97,31 @@ class Credentials:
         if self._store is not None:
             await self._runtime.resolve(self._store.save(None))
 
-    async def _renew(self, refused: str | None) -> None:
-        """Concurrent requests share one renewal. Processes take turns, and each gets its own access token."""
-        async def renew() -> None:
-            if (shared := self._shared) and self._token == refused:
+    async def _exclusively(self, action: Callable[[SharedToken], Awaitable[None]],
+                           is_needed: Callable[[], bool] = lambda: True) -> None:
+        """Threads and processes take turns. Without a session it does nothing."""
+        async def locked() -> None:
+            if (shared := self._shared) and is_needed():
                 wait = min(self._transport.retry_for + self._transport.timeout, time_left())
                 async with shared.locked(wait, self._runtime.sleep):
-                    await self._replace_session(shared)
-        if not await self._runtime.exclusively(renew):
+                    await action(shared)
+        if not await self._runtime.exclusively(locked):
             raise too_late("the session is still being renewed")
 
-    async def _replace_session(self, shared: SharedToken) -> None:
+    async def _renew(self, refused: str | None) -> None:
+        """Concurrent requests share one renewal. Each process gets its own access token."""
+        await self._exclusively(self._replace_session, lambda: self._token == refused)
+
+    async def _load_refresh_token(self, shared: SharedToken) -> None:
         if self._store is not None:  # an empty store after a session means that another client has signed out
             shared.value = await self._runtime.resolve(self._store.load()) or (None if self._token else shared.value)
-        began, session = time.time(), await self._new_session(shared.value)
+
+    async def _replace_session(self, shared: SharedToken) -> None:
+        await self._load_refresh_token(shared)
+        began = time.time()
+        await self._install(shared, await self._new_session(shared.value), began)
+
+    async def _install(self, shared: SharedToken, session: Any, began: float) -> None:
         if session is None or self._shared is None:
             self._token = None
             return

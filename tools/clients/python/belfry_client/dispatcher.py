@@ -20,7 +20,8 @@ from belfry_client.deadlines import ENDS_AT, require_seconds
 from belfry_client.errors import BelfryError, is_foreign
 from belfry_client.flows import Fork
 from belfry_client.fork_sender import ForkSender, KeptFork
-from belfry_client.group import Group
+from belfry_client.group import POLL_S, Group
+from belfry_client.isolation import ISOLATION, Isolation
 from belfry_client.job import CANCELLATIONS, HeldJob, JobCancelled, PermanentError, RunningJob, Snooze
 from belfry_client.reasons import reason_of
 from belfry_client.transport import Response, jittered
@@ -31,7 +32,8 @@ RESULT_BYTES, RESULTS_MAX = 16384, 100  # a request has at most 2 MiB
 ACK_DELAY_S = 0.02  # how long an acknowledgement waits for a receive that would carry it
 CLEANUP_S = 1  # how long a cancelled handler may take to end
 STOP_RESERVE_S = 2  # the end of a stop's deadline, for cleaning up and returning jobs
-DRAIN_S = 10  # how long a busy worker takes no jobs, to make room for one that must run alone
+DRAIN_S = 10  # how long a busy process takes no jobs, to make room for one that must run alone
+TRANSIT_S = POLL_S + 1  # how long such a job waits for the other workers' polls and acknowledgements
 ABANDONED_MAX = 256  # further handlers that ignore their timeout keep their slots
 Outcome = tuple[Any, bool]  # what a handler returned or raised, and whether it raised
 log = logging.getLogger("belfry_client")
@@ -82,6 +84,7 @@ class Dispatcher:
     _executor: Executor
     _group: Group
     _forks: ForkSender
+    _isolation: Isolation
     _finished: "asyncio.Future[None]"
 
     def __init__(self, settings: Settings) -> None:
@@ -95,7 +98,8 @@ class Dispatcher:
         self._waiting: collections.deque[HeldJob] = collections.deque()  # not started yet
         self.running: dict[HeldJob, None] = {}
         self._acks: list[HeldJob] = []  # finished, and not sent yet
-        self._has_late_acks = False
+        self._needs_ack_request = False  # one of them is late, or has a result
+        self._reported_losses: set[str] = set()
         self._unconfirmed: dict[str, HeldJob] = {}  # those that have succeeded, until a node accepts that
         self._isolated: HeldJob | None = None  # the running job that must run alone
         self._abandoned = 0
@@ -104,7 +108,7 @@ class Dispatcher:
         self._receiving = self._acking = self._extending = False
         self._carrying = False  # the receive in flight acknowledges, and so does not wait
         self._receive_at = self._drain_until = self._extend_at = self._acks_since = -math.inf
-        self._sweep_at = self._stepped_at = -math.inf
+        self._sweep_at = self._stepped_at = self._transit_until = -math.inf
         self._cancel_at = self._end_at = math.inf
 
         self._stopping = self._was_stopped = self._has_retried_at_stop = self._is_awake = self.has_ended = False
@@ -121,6 +125,8 @@ class Dispatcher:
         self._context = contextvars.copy_context()
         self._context.run(ENDS_AT.set, math.inf)
         self._finished = asyncio.get_running_loop().create_future()
+        self._isolation = ISOLATION.get()
+        self._isolation.join(self)
         self._loop = asyncio.get_running_loop()
         self._wake()
         return self._finished
@@ -139,6 +145,15 @@ class Dispatcher:
         """A stop ends the run after a failed one: a signal may arrive while the program waits to try again."""
         if previous._was_stopped and previous._failure:
             self.stop(None, None)
+
+    def wake_from_thread(self) -> None:
+        self._from_thread(self._wake)
+
+    def is_busy(self) -> bool:
+        return bool(self._waiting or self.running)
+
+    def has_jobs_in_transit(self) -> bool:
+        return self._receiving or len(self._held) > len(self.running)
 
     def _from_thread(self, action: Callable[..., None], *arguments: object) -> None:
         with contextlib.suppress(RuntimeError):  # the loop is closed
@@ -168,19 +183,23 @@ class Dispatcher:
         if now >= self._extend_due():
             self._extending, self._extend_at = True, math.inf
             self._spawn(self._extend())
-        if now >= self._receive_due():
-            carried = self._take_acks(self._carried())
-            self._receiving, self._carrying = True, bool(carried)
-            self._has_retried_at_stop = self._stopping and self._group.owes_retry
-            self._spawn(self._receive(carried))
+        with self._isolation.lock:
+            if now >= self._receive_due():
+                carried = self._take_acks(self._carried())
+                self._receiving, self._carrying = True, bool(carried)
+                self._has_retried_at_stop = self._stopping and self._group.owes_retry
+                self._spawn(self._receive(carried))
         if now >= self._ack_due():
             self._acking = True
-            self._spawn(self._acknowledge(self._take_acks(RESULTS_MAX if self._settings.keep_results else BATCH_MAX)))
-        if self._waiting and not self._extending:
-            self._run(self._waiting.popleft(), now)
+            has_results = any(held.has_result for held in self._acks)
+            self._spawn(self._acknowledge(self._take_acks(RESULTS_MAX if has_results else BATCH_MAX)))
+        self._isolation.notify_owner(self)
+        if now >= self._start_due():
+            self._run(self._waiting[0], now)
+            self._waiting.popleft()  # only now, so that other threads see it as waiting or as running
             self._wake()
         elif (due := min(self._sweep_at, self._end_at, self._extend_due(), self._receive_due(), self._ack_due(),
-                         now + self._lease / 3 if self.running else math.inf)) < math.inf:
+                         self._start_due(), now + self._lease / 3 if self.running else math.inf)) < math.inf:
             self._timer = asyncio.get_running_loop().call_later(max(0, due - now), self._wake)
 
     def _spawn(self, work: Coroutine[Any, Any, object], job: Delivery | None = None) -> None:
@@ -202,6 +221,7 @@ class Dispatcher:
         if self._held:
             log.warning("belfry: the stop's deadline left %d jobs; they return when their leases end", len(self._held))
         self.has_ended = True
+        self._isolation.leave(self)
         if self._failure:
             self._finished.set_exception(self._failure)
         else:
@@ -219,8 +239,7 @@ class Dispatcher:
 
     def _carried(self) -> int:
         """The acknowledgements that a receive can carry: it takes no results, and no late ones."""
-        carries = self._settings.combines_requests and not self._settings.keep_results and not self._has_late_acks
-        return len(self._acks) if carries else 0
+        return len(self._acks) if self._settings.combines_requests and not self._needs_ack_request else 0
 
     def _may_receive(self) -> bool:
         """A stopping worker retries a failed receive once, to return the jobs that it may have taken."""
@@ -239,7 +258,8 @@ class Dispatcher:
             return math.inf
         if self._stopping:
             return -math.inf if self._may_receive() else math.inf
-        return max(self._receive_at, self._drain_until) if busy else self._receive_at
+        drains = self._drain_until > -math.inf and (busy or self._isolation.is_busy())
+        return max(self._receive_at, self._drain_until if drains else -math.inf, self._isolation.excludes_until(self))
 
     async def _receive(self, acks: list[HeldJob]) -> None:
         try:
@@ -255,6 +275,7 @@ class Dispatcher:
                 acks = []
             self._take(response["messages"], lease)
         except Exception as error:
+            self._isolation.release(self)
             if not is_fatal(error):
                 retry_after = error.retry_after if isinstance(error, BelfryError) else 0
                 self._receive_at = time.monotonic() + jittered(max(RETRY_S, retry_after))
@@ -275,12 +296,29 @@ class Dispatcher:
                 if earlier.id in repeated:
                     earlier.cancel("lease_lost")
         jobs = [held for held in jobs if not self._reuse_success(held)]
-        needs_room = jobs and jobs[0].alone and self.running and self._drain_until == -math.inf
-        self._drain_until = now + DRAIN_S if needs_room else -math.inf
-        if jobs and (needs_room or self._stopping):
-            self._spawn(self._give_back(jobs))
-        else:
-            self._waiting.extend(jobs)
+        with self._isolation.lock:
+            delay = self._admit(bool(jobs and jobs[0].alone), now)
+            if delay is None:
+                self._waiting.extend(jobs)
+            elif jobs:
+                self._spawn(self._give_back(jobs, delay))
+
+    def _admit(self, is_suspect: bool, now: float) -> int | None:
+        """None if received jobs may start. Otherwise they go back with this delay, for the sake of a suspect."""
+        isolation, has_drained = self._isolation, self._drain_until > -math.inf
+        self._drain_until = -math.inf
+        must_return = self._stopping or now < isolation.excludes_until(self)
+        if must_return or not is_suspect:
+            isolation.release(self)
+            return 0 if must_return else None
+        if isolation.has_other_owner(self):
+            return DRAIN_S  # the jobs behind it can run meanwhile
+        isolation.claim(self)
+        self._transit_until = now + TRANSIT_S
+        if has_drained or not isolation.is_busy():
+            return None
+        self._drain_until = now + DRAIN_S
+        return 0
 
     def _reuse_success(self, held: HeldJob) -> bool:
         """A job that has succeeded here, and returns because its lease had ended, is settled without a run."""
@@ -296,10 +334,10 @@ class Dispatcher:
         self._succeed(held)
         return True
 
-    async def _give_back(self, jobs: list[HeldJob]) -> None:
+    async def _give_back(self, jobs: list[HeldJob], delay: int = 0) -> None:
         """Returns jobs that have not started. At an older node that uses an attempt, so they run if there is time."""
         try:
-            if await self._group.release([held.receipt for held in jobs]):
+            if await self._group.release([held.receipt for held in jobs], delay * 1000):
                 return
             if time.monotonic() < self._cancel_at:
                 self._waiting.extend(jobs)
@@ -310,6 +348,13 @@ class Dispatcher:
             self._forget(jobs)
 
     # ---- running ----
+
+    def _start_due(self) -> float:
+        """A crash would also cost the jobs that other workers are receiving or settling an attempt."""
+        if not self._waiting or self._extending:
+            return math.inf
+        must_wait = self._waiting[0].alone and self._isolation.others_have_jobs_in_transit(self)
+        return self._transit_until if must_wait else -math.inf
 
     def _run(self, held: HeldJob, now: float) -> None:
         def ended(outcome: "asyncio.Future[Outcome]") -> None:
@@ -383,7 +428,7 @@ class Dispatcher:
 
     async def _fork(self, held: HeldJob, fork: KeptFork) -> None:
         try:
-            await self._forks.send(held, fork, self._topic.get("retention_ms", math.inf) / 1000)
+            await self._forks.send(held, fork, (self._topic.get("retention_ms") or math.inf) / 1000)
         except Exception as error:
             await self._put_back(held, error)
         finally:
@@ -411,20 +456,29 @@ class Dispatcher:
         return int(round(min(first * 2 ** min(attempt - 1, 40), most) * jitter))
 
     def _keep_result(self, held: HeldJob, result: object) -> None:
-        """The job has succeeded, so a result that cannot be stored is reported, and acknowledged as lost."""
+        """The job has succeeded, so a result that cannot be stored is acknowledged as lost."""
+        if result is None:
+            return
         try:
-            if len(bodies.encode(result)) > RESULT_BYTES:
-                held.result_lost = "too_large"
-                raise ValueError(f"the job's result has more than {RESULT_BYTES} bytes, and is not stored")
-            held.result = result
+            if len(encoded := bodies.encode(result)) <= RESULT_BYTES:
+                held.result = bodies.decode(encoded, exact=False)  # a copy
+            else:
+                self._lose_result(held, "too_large", ValueError(f"it has more than {RESULT_BYTES} bytes"))
         except Exception as error:
-            held.result_lost = held.result_lost or "not_json"
-            self._spawn(self._report(error, held.job))
+            self._lose_result(held, "not_json", error)
+
+    def _lose_result(self, held: HeldJob, loss: str, cause: Exception) -> None:
+        """Reports each kind of loss once: a handler may return something by accident, such as an HTTP response."""
+        held.result_lost = loss
+        if loss not in self._reported_losses:
+            self._reported_losses.add(loss)
+            text = f"the job's result is not stored: {cause}. Further jobs only show this as result_lost"
+            self._spawn(self._report((TypeError if isinstance(cause, TypeError) else ValueError)(text), held.job))
 
     def _queue_ack(self, held: HeldJob) -> None:
         if not self._acks:
             self._acks_since = time.monotonic()
-        self._has_late_acks |= held.is_late
+        self._needs_ack_request |= held.is_late or held.has_result
         self._acks.append(held)
 
     def _ack_due(self) -> float:
@@ -434,12 +488,12 @@ class Dispatcher:
 
     def _take_acks(self, count: int) -> list[HeldJob]:
         taken, self._acks = self._acks[:count], self._acks[count:]
-        self._has_late_acks &= bool(self._acks)
+        self._needs_ack_request &= bool(self._acks)
         return taken
 
     async def _acknowledge(self, acks: list[HeldJob]) -> None:
         def on_refused(error: BelfryError, held: HeldJob) -> None:
-            self._spawn(self._report(ValueError(f"the job's result is not stored: {error}"), held.job))
+            self._lose_result(held, "not_json", error)
         try:
             self._acknowledged(acks, await self._group.ack(acks, on_refused))
         except BaseException:

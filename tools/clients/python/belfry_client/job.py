@@ -63,6 +63,10 @@ class HeldJob:
         self.is_reporting = False
         self.after_report: Callable[[], None] | None = None
 
+    @property
+    def has_result(self) -> bool:
+        return self.result is not None or self.result_lost is not None
+
     def cancel(self, code: Cause) -> None:
         """Any other cause replaces a lost lease."""
         if code == "lease_lost" and self.has_returned:
