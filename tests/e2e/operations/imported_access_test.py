@@ -394,7 +394,7 @@ def test_the_manuals_remedies_after_a_denial(site):
     assert re.search("get no reset link.*: 1", run(site, [line("asked"), line("trusted", email_verified=True)])[1])
     ok(site.node.login("root").put("/v1/users/asked/email", {"email": "asked@example.org"}))
     token, = re.findall(r"#email=([\w-]+)", site.smtp.wait("asked@example.org").get_content())
-    ok(post(site, "email", token=token))
+    ok(post(site, "email", token=token, password=OLD_PASSWORD))
     assert mailed(site, "forgot", "asked@example.org") and mailed(site, "forgot", "trusted@example.org")
 
 

@@ -108,7 +108,6 @@ FIELDS: dict[str, dict[str, Any]] = {
     r"^POST /v1/(auth/signup|auth/administrator|bots|users)$|/me/username": {"username": "{new_name}"},
     r"\}/username$": {"new": "{new_name}"},
     r"^POST /v1/auth/email": {"token": "{mailed}", "password": PASSWORD},
-    r"/authentication/verify$": {"password": PASSWORD, "newPassword": ""},
     r"/auth/(forgot|code)$": {"email": "{own_email}"},
     r"/auth/code/session": {"email": "{own_email}", "code": "{mailed}"},
     r"/credentials/revoke|/me/deletion$": {"password": PASSWORD},

@@ -87,8 +87,8 @@ OPERATIONS = [
              password=SECRET, totpToken_="{totp}", passKey_=WORD, token_="{token}"),
     *_routes("beep", "POST", "/authentication/refresh /authentication/logout /authentication/qr-code/{token} "
              f"/authentication/totp/disable /users/otp/generate /v1{SERVER}/join /v1/servers/join/{{code}}"),
-    *_routes("beep", "POST", "/authentication/verify /authentication/verify-reset-password", token="{mailed}",
-             newPassword=SECRET),
+    *_routes("beep", "POST", "/authentication/verify", token="{mailed}", password=SECRET),
+    *_routes("beep", "POST", "/authentication/verify-reset-password", token="{mailed}", newPassword=SECRET),
     *_routes("beep", "PATCH", "/authentication/password", oldPassword=SECRET, newPassword=SECRET),
     *_routes("beep", "POST", "/authentication/totp /users/@me/email/update", password=SECRET, newEmail="{email}"),
     *_routes("beep", "POST", "/authentication/totp/complete /users/otp/verify", totp="{totp}", otp="{totp}"),
