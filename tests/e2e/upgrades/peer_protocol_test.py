@@ -20,7 +20,7 @@ from releases import LAST_RELEASE, release_binary
 from ws import Socket
 
 pytestmark = [pytest.mark.needs("history"), pytest.mark.real_time("it calls select(), which is not simulated")]
-PASSWORD = "Secret!123"
+PASSWORD = "Seven damp Lanterns 4 tea!"
 
 
 def has_tcp_port(pid, port):
