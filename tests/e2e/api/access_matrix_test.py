@@ -297,7 +297,8 @@ def sign_in_code(s):
 def used_last(s, path, body):
     """A link changes the account, so it is used once, after all other accesses."""
     def use():
-        return works(s.anybody.post(path, body), 401)
+        response = s.anybody.post(path, body)
+        return "account_disabled" in response.text or works(response, 401)  # that refuses the password, not the link
     return lambda word: word == BEFORE or functools.cache(use)
 
 
