@@ -38,7 +38,7 @@ static const char no_topic[] = "there is no such topic; belfry topics lists them
 static const char no_topic_yet[] =
     "there is no such topic; belfry topics lists them, and belfry topics create adds one";
 static const char topic_settings[] =
-    "Durations and sizes take units, like retention_ms=14d or max_bytes=2GiB. The settings are:\n"
+    "Durations and sizes take units, like visibility_ms=5m or max_bytes=2GiB. The settings are:\n"
     "  Delivery:    visibility_ms, delay_ms, wait_ms, keep_metadata\n"
     "  Retries:     max_attempts, backoff_ms, backoff_max_ms, backoff_jitter_percent, batch_retries,\n"
     "               retry_last_after, tolerate_hanging_jobs\n"
@@ -354,8 +354,8 @@ static const struct command commands[] = {
     {"topics", "", "list the queue's topics", "topics -o json", NULL, LISTED, operator_call, .path = "/v1/topics",
      .columns = topics, .heading = "Queue",
      .overview = "create topics, publish and receive; consumer groups, schedules and dead letters"},
-    {"topics create", "TOPIC [NAME=VALUE]...", "create a topic", "topics create orders owner=shop retention_ms=14d",
-     topic_settings, SHOWN, operator_set, .method = "PUT", .path = "/v1/topics/{}", .creates_only = true,
+    {"topics create", "TOPIC [NAME=VALUE]...", "create a topic", "topics create orders owner=shop", topic_settings,
+     SHOWN, operator_set, .method = "PUT", .path = "/v1/topics/{}", .creates_only = true,
      .conflict = "the topic already exists; belfry topics set changes its settings"},
     {"topics show", "TOPIC", "show a topic's settings and statistics", "topics show orders", NULL, SHOWN, operator_call,
      .method = "GET", .path = "/v1/topics/{}", .missing = no_topic},

@@ -28,7 +28,8 @@
 #define LIMIT_ATTEMPTS 10000
 #define LIMIT_ATTEMPTS_DEFAULT 16
 #define LIMIT_RETENTION_MS (3660LL * 24 * 3600 * 1000)
-#define LIMIT_RETENTION_DEFAULT_MS (7LL * 24 * 3600 * 1000)
+#define LIMIT_RETENTION_MIN_MS 1000                         /* unless it is 0: 422 */
+#define LIMIT_RETENTION_DEFAULT_MS (7LL * 24 * 3600 * 1000) /* of finished messages, if retention_ms is 0 */
 #define LIMIT_TOPIC_MESSAGES 100000000LL /* in a topic's partition: 409 topic_full, or the oldest go */
 #define LIMIT_TOPIC_MESSAGES_DEFAULT 10000000LL
 #define LIMIT_TOPIC_MAX_BYTES 1125899906842624LL /* the largest max_bytes, 1 PiB: 422 */
@@ -84,6 +85,8 @@
 #define LIMIT_FORK_DATA_BYTES 16384     /* 422 */
 #define LIMIT_FORK_RESERVATIONS 256     /* forks whose children are on their way to a partition near a limit: 409 */
 #define LIMIT_FORK_RESERVATION_MS 10000 /* then their room is free again */
+
+#define LIMIT_PARENT_POLL_MS (7LL * 24 * 3600 * 1000) /* then a child's record asks again whether its parent waits */
 
 #define LIMIT_REQUEST_RECORDS 100 /* purges, and seeks, that a topic remembers: the oldest is forgotten */
 

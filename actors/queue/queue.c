@@ -317,10 +317,10 @@ static bool run_due_has_more(struct bytes response)
 static const struct op ops[] = {
     {QUEUE_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_topic", METHOD_PUT, TOPIC,
      "Create a topic, or change its settings", IN(put_in_fields, put_in), STATE, .out = topic_out_fields, .also = 201,
-     .steps = put_topic_steps, .scope = NEEDS_THIS_TOPIC_BOTH},
+     .steps = put_topic_steps, .scope = NEEDS_THIS_TOPIC_BOTH, .values_since = put_in_values_since},
     {QUEUE_PATCH, OP_PROCEDURE, OP_MERGE_PATCH | OP_TAGGED, ROLE_USER, 200, "patch_topic", METHOD_PATCH, TOPIC,
      "Update a topic's settings", IN(patch_in_fields, put_in), STATE, .out = topic_out_fields,
-     .steps = patch_topic_steps, .scope = NEEDS_THIS_TOPIC_BOTH},
+     .steps = patch_topic_steps, .scope = NEEDS_THIS_TOPIC_BOTH, .values_since = put_in_values_since},
     {QUEUE_GET, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "get_topic", METHOD_GET, TOPIC,
      "Get a topic's settings and statistics", IN(topic_in_fields, topic_in), STATE, .out = topic_out_fields,
      .steps = get_topic_steps, .scope = NEEDS_THIS_TOPIC_OBSERVE},
@@ -622,7 +622,15 @@ static enum err export_topic(struct query_context *ctx, struct rows *rows, struc
     (void)value;
     TRY(rows_get(rows, TABLE_TOPIC, rest, out_packed));
     TRY(field_unpack(topic_fields, *out_packed, &topic));
-    return id_eq(topic.owner, ctx->caller.account) ? OK : ERR_NOT_FOUND;
+    if (!id_eq(topic.owner, ctx->caller.account)) {
+        return ERR_NOT_FOUND;
+    }
+    struct buf packed = {0};
+    topic.retention_ms = topic_shown_retention_ms(&topic, ctx->known);
+    field_pack(&packed, topic_fields, &topic);
+    *out_packed = arena_copy(ctx->arena, buf_bytes(&packed));
+    buf_free(&packed);
+    return OK;
 }
 static const struct export_part exports[] = {{"topic", TABLE_TOPIC_USER, topic_fields, export_topic}, {0}};
 

@@ -278,6 +278,7 @@ static void create_topic(struct procedure *p, struct bytes name)
     FIELD_SET(put_in_fields, put, struct put_in, max_attempts,
               bytes_eq(name, CHAT_DELIVERY_TOPIC) ? 0 : LIMIT_CHAT_STAGE_ATTEMPTS);
     FIELD_SET(put_in_fields, put, struct put_in, backoff_max_ms, LIMIT_CHAT_BACKOFF_MS);
+    FIELD_SET(put_in_fields, put, struct put_in, retention_ms, LIMIT_CHAT_RETENTION_MS);
     procedure_operate(p, &queue_kind, kind_op(&queue_kind, QUEUE_PUT), put);
 }
 

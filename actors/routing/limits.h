@@ -14,6 +14,7 @@
 #define LIMIT_CHAT_TOPIC_BYTES (256LL * 1024 * 1024) /* max_bytes of the topics that the pipeline creates */
 #define LIMIT_CHAT_STAGE_ATTEMPTS 16                 /* max_attempts of the stages that it creates, */
 #define LIMIT_CHAT_BACKOFF_MS (600LL * 1000)         /* and their backoff_max_ms */
+#define LIMIT_CHAT_RETENTION_MS (7LL * 86400 * 1000) /* then a dead letter, with its private text, is erased */
 #define LIMIT_CHAT_BATCH 50                          /* messages that the delivery receives at once */
 
 #endif

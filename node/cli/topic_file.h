@@ -1,6 +1,6 @@
 /* `belfry topics export` and `import`. The file has these lines, in this order (tests/fixtures/topics/):
  *
- *   {"belfry_topic":1,"export_id":N,"topic":NAME,"settings":{...},"source":{...}}
+ *   {"belfry_topic":2,"export_id":N,"topic":NAME,"settings":{...},"source":{...}}
  *   {"group":NAME,"settings":{...}}       settings are the body of a PUT
  *   {"group":NAME,"tenant":NAME,"settings":{...}}    after that group's line
  *   {"message":{...}}                     actors/queue/export/exported.h
@@ -15,7 +15,9 @@
 #include "node/base/arena.h"
 #include "node/cli/command.h"
 
-enum { TOPIC_FILE_FORMAT = 1 };
+/* In format 1, a retention_ms of seven days may be the default of the time (topic_names_retention). A cluster whose
+ * upgrade is held still shows it so, and is exported in that format. */
+enum { TOPIC_FILE_FORMAT_FIRST = 1, TOPIC_FILE_FORMAT = 2 };
 
 int operator_topic_export(struct line *line);
 int operator_topic_import(struct line *line);

@@ -2,6 +2,7 @@
 #include <jansson.h>
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/export/repartition.h"
 #include "actors/queue/interface/operations.h"
 #include "actors/queue/reducers/new_topic.h"
@@ -52,7 +53,7 @@ struct importer {
     int64_t export_id, sequence, messages;
     int64_t partitions, source_partitions; /* the second is 0 if the file does not say */
     json_t *groups;                        /* its keys are their names */
-    bool has_ended, scope_by_tenant;
+    bool has_ended, scope_by_tenant, names_retention;
     /* From the second. */
     struct bytes owner, publish, consume; /* present usernames, as JSON; they last as long as the first line */
     struct topic_batches batches;
@@ -82,6 +83,14 @@ static int refuse_fields(struct importer *importer, const struct field_errors *e
     return END_FAILED;
 }
 
+static bool names_retention(int64_t format, const struct put_in *settings)
+{
+    struct topic topic = {0};
+    topic_take_settings(&topic, settings, format > TOPIC_FILE_FORMAT_FIRST ? KEEP_SINCE : KEEP_SINCE - 1);
+    topic_complete(&topic, NULL);
+    return topic_names_retention(&topic);
+}
+
 static enum err check_fields(struct importer *importer, const struct topic_line *line, struct field_errors *errors)
 {
     struct arena *arena = &importer->arena;
@@ -91,6 +100,7 @@ static enum err check_fields(struct importer *importer, const struct topic_line 
         importer->partitions = MAX(settings.partitions, 1);
         importer->source_partitions = line->source.partitions;
         importer->scope_by_tenant = settings.scope_by_tenant;
+        importer->names_retention = names_retention(line->belfry_topic, &settings);
         return OK;
     }
     if (HAS(tenant)) {
@@ -299,7 +309,12 @@ static struct bytes missing_settings(struct importer *importer, const struct fie
         const bool is_owner = strcmp(field->name, "owner") == 0;
         /* A limit or a new owner could erase what an existing topic has. */
         const bool may_add = present.len == 0 && (fields != put_in_fields || bytes_is(existing, "{}"));
-        if (wanted.len > 0 && may_add) {
+        if (strcmp(field->name, "retention_ms") == 0 && !importer->names_retention) {
+            /* A new topic has none anyway. While an upgrade is held, that is shown as in format 1. */
+            if (present.len > 0 && !bytes_is(present, "0") && !bytes_eq(present, wanted)) {
+                note_not_carried(name, field->name, BYTES_LIT("0"));
+            }
+        } else if (wanted.len > 0 && may_add) {
             json_out_raw(body, field->name, resolved_setting(importer, field->name, wanted));
         } else if (wanted.len > 0 && !bytes_eq(wanted, present) && !(is_owner && present.len > 0)) {
             note_not_carried(name, field->name, wanted);

@@ -358,6 +358,9 @@ static struct bytes value_of(struct procedure *p, enum attribute which, const st
     }
     switch (which) {
     case MAX_SIZE: return number_text(p, (int64_t)topic_message_bytes_max(topic));
+    case RETENTION:
+        return number_text(p, topic_keeps_unfinished(topic, p->known) ? attributes[which].max
+                                                                      : topic->retention_ms / attributes[which].unit);
     case FIFO: return BYTES_LIT("true");
     case THROUGHPUT: return bytes_str(choices[bytes_is(tag_value(topic, attributes[which].tag), choices[1])]);
     case MANAGED_SSE: return BYTES_LIT("false");

@@ -142,27 +142,15 @@ static enum err send_copy(struct queue *queue, struct queue_group *group, uint64
                             (struct returned_past){.attempts = dead->attempts, .has_died = true});
 }
 
-static enum err keep_for_retention(struct queue *queue, struct queue_group *group, uint64_t number, struct dead dead)
-{
-    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_DEAD);
-    struct queue_key time = dead_time_key(queue->tid, group->gid, number, &dead);
-    key_u64_add(&key, number);
-    TRY(rows_del(queue->rows, TABLE_QUEUE_TIME, key_of(&time)));
-    dead.until = dead.at + queue->topic.retention_ms;
-    time = dead_time_key(queue->tid, group->gid, number, &dead);
-    queue->moves++;
-    TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&dead, sizeof dead)));
-    return rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE);
-}
-
 enum err dead_letter_move(struct queue *queue, struct queue_group *group, uint64_t number, const struct dead *dead)
 {
     struct dead_letter_topic target;
     struct dead gone;
     enum err err = dead_letter_topic_find(queue->rows, &queue->topic, group->gid, &target);
-    if (err != OK) {
-        return err == ERR_NOT_FOUND ? keep_for_retention(queue, group, number, *dead) : err;
+    if (err == ERR_NOT_FOUND) {
+        return queue_group_keep_dead(queue, group, number, *dead, dead->at + queue->topic.retention_ms);
     }
+    TRY(err);
     TRY(send_copy(queue, group, number, dead, &target));
     TRY(job_note_ending(queue, group, number, JOB_END_MOVED, dead));
     TRY(queue_group_undead(queue, group, number, &gone));

@@ -27,10 +27,24 @@ bool shard_is_foreign(const struct queue *shard, const struct topic *home)
     return shard->topic.created_at != home->created_at && !id_eq(shard->topic.owner, home->owner);
 }
 
+/* Unless the owner's deletion has given the home a retention, and has yet to reach this partition. */
+static bool keeps_its_jobs(const struct queue *shard, const struct topic *wanted)
+{
+    const bool has_lost_its_owner = topic_has_no_users(wanted) && !id_is_none(shard->topic.owner);
+    return topic_keeps_unfinished(&shard->topic, shard->ctx->known) && topic_names_retention(wanted) &&
+           !has_lost_its_owner;
+}
+
 void shard_keep_limits(const struct queue *shard, struct topic *settings)
 {
     const struct topic *own = &shard->topic, wanted = *settings;
     settings->retention_ms = MAX(wanted.retention_ms, own->retention_ms);
+    if (keeps_its_jobs(shard, &wanted)) {
+        settings->retention_ms = own->retention_ms;
+        FIELD_SET(topic_fields, settings, struct topic, is_retention_named, false);
+    } else if (topic_keeps_unfinished(&wanted, shard->ctx->known)) {
+        settings->retention_ms = wanted.retention_ms;
+    }
     settings->idle_group_ms = MAX(wanted.idle_group_ms, own->idle_group_ms);
     if (own->overflow == OVERFLOW_REJECT) {
         settings->overflow = OVERFLOW_REJECT;

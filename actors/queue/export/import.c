@@ -116,6 +116,9 @@ static enum err set_state(struct queue *queue, struct queue_group *group, uint64
         pending.state = PENDING_WAITING;
         pending.flags |= awaits_children ? PENDING_FORKED : 0;
         pending.until = queue->ctx->now_ms + ms_until(queue, job->deliver_at);
+        if (awaits_children && queue->ctx->known >= KEEP_SINCE) { /* its links are gone, so no child will wake it */
+            pending.until = MIN(pending.until, queue->ctx->now_ms + LIMIT_RETENTION_DEFAULT_MS);
+        }
     }
     return queue_group_pend(queue, group, number, &pending);
 }

@@ -67,7 +67,10 @@ static bool is_valid(const struct command_context *ctx, const struct fork_comman
 
 static int64_t timeout_ms(const struct queue *queue, const struct fork_command *in)
 {
-    return in->timeout_ms > 0 ? in->timeout_ms : queue->topic.retention_ms;
+    if (in->timeout_ms > 0) {
+        return in->timeout_ms;
+    }
+    return topic_keeps_unfinished(&queue->topic, queue->ctx->known) ? LIMIT_RETENTION_MS : queue->topic.retention_ms;
 }
 
 /* Settles the receipt as a release until the deadline, and appends the result. A fork without children waits too,

@@ -42,7 +42,7 @@ struct fork_batch {
 struct fork_command {
     struct fieldset set;
     struct bytes group, receipt, batches;
-    int64_t timeout_ms;     /* 0: the topic's retention */
+    int64_t timeout_ms;     /* 0: the topic's named retention, or else the longest one */
     struct fork_state fork; /* without step and delivery */
     bool is_late, is_strict;
     int64_t overdraft; /* for the children, unless their parent has one; 0: they exceed no limit */

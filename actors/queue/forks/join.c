@@ -2,14 +2,27 @@
 #include <stdlib.h>
 
 #include "actors/queue/forks/fork.h"
+#include "actors/queue/forks/result_wait.h"
 #include "node/base/endian.h"
 
-/* Reports for one fork keep their order, because they all point into one list. */
-static int by_link(const void *a, const void *b)
+static bool is_about_record(const struct fork_report *report)
 {
-    const struct bytes x = ((const struct fork_report *)a)->link, y = ((const struct fork_report *)b)->link;
-    const int order = bytes_cmp(x, y);
-    return order != 0 ? order : (x.ptr > y.ptr) - (x.ptr < y.ptr);
+    return FIELD_HAS(fork_report_fields, report, struct fork_report, record);
+}
+
+/* Returns 0 for reports that are taken together. */
+static int compare_subjects(const struct fork_report *x, const struct fork_report *y)
+{
+    const int order = is_about_record(x) - is_about_record(y);
+    return order != 0 ? order : bytes_cmp(x->link, y->link);
+}
+
+/* Reports for one fork keep their order, because they all point into one list. */
+static int by_subject(const void *a, const void *b)
+{
+    const struct fork_report *x = a, *y = b;
+    const int order = compare_subjects(x, y);
+    return order != 0 ? order : (x->link.ptr > y->link.ptr) - (x->link.ptr < y->link.ptr);
 }
 
 static void fill_slots(uint8_t *slots, size_t len, const struct fork_report *report, bool parent_waits)
@@ -100,12 +113,13 @@ enum err fork_reports_take(struct command_context *ctx, struct id account, struc
             return ERR_BAD_REQUEST;
         }
     }
-    qsort(reports, len, sizeof *reports, by_link);
+    qsort(reports, len, sizeof *reports, by_subject);
     for (size_t first = 0, end = 0; first < len; first = end) {
-        while (end < len && bytes_eq(reports[end].link, reports[first].link)) {
+        while (end < len && compare_subjects(&reports[end], &reports[first]) == 0) {
             end++;
         }
-        TRY(join(ctx, reports + first, end - first));
+        TRY(is_about_record(&reports[first]) ? result_wait_take(ctx, reports + first, end - first)
+                                             : join(ctx, reports + first, end - first));
     }
     return OK;
 }

@@ -10,7 +10,7 @@
 void client_answer(struct procedure *p, struct topic_out *out, const struct topic *topic)
 {
     struct buf row = {0};
-    client_settings(out, topic);
+    client_settings(out, topic, p->known);
     reply_struct(p->reply, topic_out_fields, out);
     field_pack(&row, topic_fields, topic);
     p->reply->tag = tag_of(topic->name, buf_bytes(&row));

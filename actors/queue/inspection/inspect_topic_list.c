@@ -109,7 +109,7 @@ static enum err add_topic(struct query_context *ctx, const struct found_topic *f
         TRY(add_state_row(ctx, row, &out));
     }
     TRY(topic_find(ctx->rows(ctx, found->partition), found->name, &topic));
-    client_settings(&out, &topic);
+    client_settings(&out, &topic, ctx->known);
     field_pack(&packed, topic_out_fields, &out);
     reply_item(reply, topic_out_fields, buf_bytes(&packed));
     buf_free(&packed);

@@ -41,6 +41,9 @@ static enum err begin(struct procedure *p, enum put_how how)
         return reply_invalid(p->reply, "/retain_acked", "conflict",
                              "A topic with several partitions requires retain_acked");
     }
+    if (in->retention_ms > 0 && in->retention_ms < LIMIT_RETENTION_MIN_MS) {
+        return reply_invalid(p->reply, "/retention_ms", "out_of_range", "It must be 0, for off, or at least 1000");
+    }
     if (in->tags.len > LIMIT_TOPIC_TAG_BYTES) {
         return reply_invalid(p->reply, "/tags", "too_long", "A topic's tags can have at most 32 KiB together");
     }
@@ -66,12 +69,12 @@ static enum err patch_begin(struct procedure *p)
 #define GIVEN(member) FIELD_HAS(put_in_fields, in, struct put_in, member)
 
 /* What is not given stays as it is, or has its usual value: that the topic's actor knows (topic_complete). */
-static void fill_topic(const struct put_in *in, const struct caller *caller, struct topic *topic)
+static void fill_topic(const struct procedure *p, const struct put_in *in, struct topic *topic)
 {
     SET_TOPIC(name, in->topic);
-    topic_take_settings(topic, in);
-    if (!id_is_none(caller->account)) {
-        SET_TOPIC(owner, caller->account);
+    topic_take_settings(topic, in, p->known);
+    if (!id_is_none(p->caller.account)) {
+        SET_TOPIC(owner, p->caller.account);
     }
 }
 
@@ -233,7 +236,7 @@ static enum err put_resolve(struct procedure *p)
     struct client *st = p->state;
     struct topic *topic = &st->handle.topic;
     struct bytes ids = BYTES_NONE;
-    fill_topic(in, &p->caller, topic);
+    fill_topic(p, in, topic);
     if (GIVEN(publish)) {
         bool all = false;
         TRY(resolve(p, "/publish", in->publish, &ids, &all));
@@ -275,6 +278,7 @@ static enum err find_if_lowers(struct procedure *p)
     }
     topic_complete(&wish, &before);
     st->lowers = wish.retention_ms <= before.retention_ms && wish.max_messages <= before.max_messages &&
+                 (topic_names_retention(&wish) || !topic_names_retention(&before)) &&
                  (before.max_bytes == 0 || (wish.max_bytes > 0 && wish.max_bytes <= before.max_bytes)) &&
                  wish.publish_ids.len + wish.consume_ids.len <= before.publish_ids.len + before.consume_ids.len &&
                  topic_tags(&wish).len <= topic_tags(&before).len;

@@ -59,9 +59,30 @@ const struct field topic_out_fields[] = {
         FIELD_SET(topic_fields, topic, struct topic, name, in->name); \
     }
 
-void topic_take_settings(struct topic *topic, const struct put_in *in)
+static bool turns_retention_off(const struct put_in *in)
+{
+    return FIELD_HAS(put_in_fields, in, struct put_in, retention_ms) && in->retention_ms == 0;
+}
+
+unsigned put_in_values_since(const void *in)
+{
+    return turns_retention_off(in) ? KEEP_SINCE : 1;
+}
+
+void topic_take_settings(struct topic *topic, const struct put_in *in, unsigned known)
 {
     TOPIC_SETTINGS(TAKE)
+    if (turns_retention_off(in)) {
+        topic->retention_ms = LIMIT_RETENTION_DEFAULT_MS;
+    }
+    if (FIELD_HAS(put_in_fields, in, struct put_in, retention_ms) && known >= KEEP_SINCE) {
+        FIELD_SET(topic_fields, topic, struct topic, is_retention_named, in->retention_ms > 0);
+    }
+}
+
+int64_t topic_shown_retention_ms(const struct topic *topic, unsigned known)
+{
+    return topic_keeps_unfinished(topic, known) ? 0 : topic->retention_ms;
 }
 
 #define OUT(member, value) FIELD_SET(topic_out_fields, out, struct topic_out, member, value)
@@ -70,9 +91,10 @@ void topic_take_settings(struct topic *topic, const struct put_in *in)
         OUT(name, topic->name);                           \
     }
 
-void client_settings(struct topic_out *out, const struct topic *topic)
+void client_settings(struct topic_out *out, const struct topic *topic, unsigned known)
 {
     TOPIC_SETTINGS(SHOW)
+    OUT(retention_ms, topic_shown_retention_ms(topic, known));
     OUT(name, topic->name);
     OUT(publish, topic->publish);
     OUT(consume, topic->consume);

@@ -112,6 +112,9 @@ enum err erasure_schedule_retention(struct queue *queue, uint64_t number, int64_
     TRY(queue_save(queue));
     TRY(find_finished_end(queue->rows, queue->tid, number, &finished_end));
     budget_spend(queue->ctx, 4 * (uint64_t)queue->state.groups);
+    if (topic_keeps_unfinished(&queue->topic, queue->ctx->known)) { /* its age ends no job, so all may wait */
+        finished_end = UINT64_MAX;
+    }
     int64_t due_ms = MIN(erasure_time(end_ms), now_ms + queue->topic.retention_ms); /* a message may be yet to come */
     TRY(lower_to_batch_end(queue, number, finished_end, &due_ms));
     return queue_retain_at(queue, MAX(end_ms, due_ms));

@@ -21,6 +21,9 @@ enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_gr
 {
     uint64_t erased = 0;
     TRY(erasure_catch_up(queue, 0, &erased));
+    if (queue->state.groups == 0 && queue->ctx->known >= KEEP_SINCE) { /* it may skip what has waited for it */
+        TRY(queue_look_anew(queue, false));
+    }
     return queue_group_recreate(queue, name, out);
 }
 

@@ -60,7 +60,18 @@ static enum err keep_success(struct queue *queue, struct queue_group *group, uin
     return job_record_put(queue, record);
 }
 
-/* Every erasure in an ordinary topic comes here, so it builds a view only for a job with a result or a reason. */
+/* A parent also reads a child that has no result. With drop_oldest, such a one may still be running. */
+static enum err is_successful_child(struct queue *queue, struct queue_group *group, uint64_t number,
+                                    const struct queue_message *message, const struct job_note *note,
+                                    enum drop_reason reason, bool *out)
+{
+    *out = note->parent.len > 0 && note->end == JOB_END_NONE && queue->ctx->known >= RESULT_WAITS_SINCE &&
+           (note->result.len > 0 || reason != DROP_OVERFLOW);
+    return *out ? queue_group_has_finished(queue, group, number, message, out) : OK;
+}
+
+/* Every erasure in an ordinary topic comes here, so it builds a view only for a child, or a job with a result or a
+ * reason. */
 static enum err keep_for_waiters(struct queue *queue, struct queue_group *group, uint64_t number,
                                  const struct queue_message *message, enum drop_reason reason)
 {
@@ -68,6 +79,11 @@ static enum err keep_for_waiters(struct queue *queue, struct queue_group *group,
     if (UNLIKELY(group->state.note_bytes > 0)) {
         struct job_note note;
         TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
+        bool is_for_parent;
+        TRY(is_successful_child(queue, group, number, message, &note, reason, &is_for_parent));
+        if (is_for_parent) {
+            return keep_record(queue, group, message->id, reason, RECORD_FOR_WAITERS);
+        }
         if (note.result.len > 0 || note.end != JOB_END_NONE) {
             return note.ended_at > since ? keep_record(queue, group, message->id, reason, RECORD_FOR_WAITERS) : OK;
         }

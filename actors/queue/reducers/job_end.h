@@ -7,6 +7,8 @@
  *   without it                 only a success or a move of the last seconds, for the requests that were waiting: a
  *                              record if it has a result or a reason, and otherwise its id (recent_acks.h)
  *
+ * A child that has succeeded always gets a record, which then stays for its parent (forks/result_wait.h).
+ *
  * Invariant: a job has its message or its records, never both. A purge, a forced deletion and a replacement leave none.
  * drop_oldest can erase a running job. Its record is `in_flight` until the worker settles it. */
 #ifndef BELFRY_ACTORS_QUEUE_JOB_END_H

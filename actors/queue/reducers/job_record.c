@@ -3,7 +3,9 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/reducers/message_store.h"
+#include "actors/queue/rows/fork_report.h"
 #include "actors/queue/rows/recent_acks.h"
 #include "actors/queue/rows/row.h"
 
@@ -38,6 +40,9 @@ static int64_t lifetime_ms(const struct topic *topic, int64_t purpose)
     if (purpose == RECORD_FOR_WAITERS) {
         return WAITER_GRACE_MS;
     }
+    if (purpose == RECORD_FOR_PARENT) {
+        return LIMIT_PARENT_POLL_MS;
+    }
     return purpose == RECORD_FOR_CANCEL && topic->result_retention_ms == 0 ? topic->retention_ms
                                                                            : topic->result_retention_ms;
 }
@@ -46,6 +51,12 @@ static enum err decode(struct bytes row, struct job_record *out)
 {
     *out = (struct job_record){0};
     return field_unpack(record_fields, row, out);
+}
+
+bool job_record_is_for_parent(const struct queue *queue, const struct job_record *record)
+{
+    return record->note.parent.len > 0 && record->status == STATUS_DONE && queue->topic.retain_acked &&
+           queue->ctx->known >= RESULT_WAITS_SINCE;
 }
 
 enum err job_record_find(struct queue *queue, uint64_t id, uint32_t gid, struct job_record *out)
@@ -57,7 +68,7 @@ enum err job_record_find(struct queue *queue, uint64_t id, uint32_t gid, struct 
     TRY(row_get_bytes(TOPIC_ROW(queue, &records, id, gid), &row));
     TRY(decode(arena_copy(queue->ctx->arena, row), out));
     const bool has_expired = out->at + lifetime_ms(&queue->topic, out->purpose) <= queue->ctx->now_ms;
-    return has_expired && out->status != STATUS_IN_FLIGHT ? ERR_NOT_FOUND : OK;
+    return has_expired && out->status != STATUS_IN_FLIGHT && !job_record_is_for_parent(queue, out) ? ERR_NOT_FOUND : OK;
 }
 
 enum err job_record_find_running(struct queue *queue, uint64_t number, uint32_t gid, struct job_record *out)
@@ -174,6 +185,29 @@ enum err job_record_erase_of_tenant(struct queue *queue, struct bytes row, uint6
 
 /* ---- expiry ---- */
 
+static enum err ask_parent(struct queue *queue, struct job_record record)
+{
+    const struct child_record child = {
+        .partition = queue->ctx->partition, .tid = (int64_t)queue->tid, .gid = record.gid, .id = record.id};
+    const struct bytes link = arena_copy(queue->ctx->arena, record.note.parent);
+    record.purpose = RECORD_FOR_PARENT;
+    TRY(job_record_put(queue, record));
+    return fork_report_ask_parent(queue->ctx, link, child);
+}
+
+enum err job_record_release(struct queue *queue, uint64_t id, uint32_t gid)
+{
+    struct job_record record;
+    struct bytes row;
+    const enum err err = row_get_bytes(TOPIC_ROW(queue, &records, id, gid), &row);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(decode(row, &record));
+    TRY(record.purpose == RECORD_FOR_PARENT ? erase(queue, row) : OK);
+    return queue->state.ends.records == 0 ? job_records_due_at(queue, 0) : OK;
+}
+
 /* The record of a job that may still be running is renewed. */
 static enum err expire(struct queue *queue, uint64_t id, uint32_t gid)
 {
@@ -182,6 +216,9 @@ static enum err expire(struct queue *queue, uint64_t id, uint32_t gid)
     struct bytes row;
     TRY(row_get_bytes(TOPIC_ROW(queue, &records, id, gid), &row));
     TRY(decode(row, &record));
+    if (job_record_is_for_parent(queue, &record)) {
+        return ask_parent(queue, record);
+    }
     if (record.status != STATUS_IN_FLIGHT || lifetime_ms(&queue->topic, record.purpose) == 0) {
         return erase(queue, row);
     }
@@ -195,7 +232,8 @@ enum err job_records_expire(struct queue *queue, struct queue_key *from, bool *o
     int64_t next = INT64_MAX;
     queue->moves++;
     *out_more = true;
-    for (int purpose = 0; purpose < RECORD_PURPOSES; purpose++) {
+    const int purposes = queue->ctx->known >= RESULT_WAITS_SINCE ? RECORD_PURPOSES : RECORD_FOR_PARENT;
+    for (int purpose = 0; purpose < purposes; purpose++) {
         const struct queue_key prefix = row_key(TOPIC_ROW(queue, &ages, (uint64_t)purpose));
         uint64_t oldest[ROW_KEY_PARTS];
         struct bytes key, value;

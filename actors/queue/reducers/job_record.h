@@ -14,6 +14,7 @@ enum record_purpose {
     RECORD_FOR_SETTING, /* result_retention_ms */
     RECORD_FOR_CANCEL,  /* the same, or retention_ms without that setting */
     RECORD_FOR_WAITERS, /* WAITER_GRACE_MS. It is not charged, and only a request that was waiting sees it */
+    RECORD_FOR_PARENT,  /* until the parent has finished (forks/result_wait.h). Since RESULT_WAITS_SINCE */
     RECORD_PURPOSES
 };
 enum { RECORD_ALL_GROUPS = 0 }; /* the gid for a job that no group has met: it was delayed, or there was no group */
@@ -33,6 +34,11 @@ enum err job_record_find(struct queue *queue, uint64_t id, uint32_t gid, struct 
 enum err job_record_find_running(struct queue *queue, uint64_t number, uint32_t gid, struct job_record *out) MUST_USE;
 /* Stores or replaces it, with the current time. Its bytes may borrow from rows. */
 enum err job_record_put(struct queue *queue, struct job_record record) MUST_USE;
+
+/* Whether it is that of a child that has succeeded, and so stays for the parent, whatever its purpose. */
+bool job_record_is_for_parent(const struct queue *queue, const struct job_record *record);
+/* The parent has finished. Erases the record, if there is one that has asked. */
+enum err job_record_release(struct queue *queue, uint64_t id, uint32_t gid) MUST_USE;
 
 /* Erases the records of the first job with an id from `from` to before `end`. Errors: ERR_NOT_FOUND, there is none. */
 enum err job_records_erase_next(struct queue *queue, uint64_t from, uint64_t end) MUST_USE;

@@ -163,7 +163,8 @@ static enum err view_erased(struct queue *queue, const struct queue_group *group
     struct job_record record;
     enum err err = group != NULL ? job_record_find(queue, id, group->gid, &record) : ERR_NOT_FOUND;
     TRY(err == ERR_NOT_FOUND ? job_record_find(queue, id, RECORD_ALL_GROUPS, &record) : err);
-    return record.purpose == RECORD_FOR_WAITERS ? ERR_NOT_FOUND : view_record(queue, group, &record, out);
+    const bool is_hidden = record.purpose == RECORD_FOR_WAITERS && !job_record_is_for_parent(queue, &record);
+    return is_hidden ? ERR_NOT_FOUND : view_record(queue, group, &record, out);
 }
 
 static enum err view_recent(struct queue *queue, const struct queue_group *group, uint64_t id, struct job_view *out)

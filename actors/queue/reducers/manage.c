@@ -169,7 +169,10 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
         TRY(ctx->known >= TOPIC_TRANSFER_SINCE ? erase_children(queue, OWNERS_DELEGATIONS) : OK);
     }
     TRY(erasure_prepare_settings(queue, topic));
-    TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
+    if (topic->retention_ms != queue->topic.retention_ms ||
+        topic_keeps_unfinished(topic, ctx->known) != topic_keeps_unfinished(&queue->topic, ctx->known)) {
+        TRY(queue_look_anew(queue, true));
+    }
     TRY(queue->state.ends.records > 0 ? job_records_due_at(queue, ctx->now_ms) : OK); /* their time may be shorter */
     if (ctx->known >= DEDUP_USAGE_SINCE && topic->dedup_window_ms < queue->topic.dedup_window_ms &&
         queue->state.dedups > 0) {
@@ -249,6 +252,16 @@ static enum err store_at_home(struct command_context *ctx, struct queue *before,
     return in->group.len > 0 ? control_reduce(ctx, &group, reply) : OK;
 }
 
+/* Without this field, a change of other settings could change what topic_names_retention infers. `before` is NULL for a
+ * new topic. */
+static void inherit_retention_naming(const struct command_context *ctx, struct topic *topic, const struct topic *before)
+{
+    if (ctx->known >= KEEP_SINCE && !TOPIC_GIVEN(topic, retention_ms)) {
+        FIELD_SET(topic_fields, topic, struct topic, is_retention_named,
+                  before != NULL && topic_names_retention(before));
+    }
+}
+
 static enum err put_new(struct command_context *ctx, const struct put_topic *in, struct topic *topic,
                         struct reply *reply)
 {
@@ -256,6 +269,7 @@ static enum err put_new(struct command_context *ctx, const struct put_topic *in,
     if (!from_home) {
         TRY(may_take_name(ctx));
         topic_choose_payer(ctx, NULL, in, topic);
+        inherit_retention_naming(ctx, topic, NULL);
     }
     if (!from_home && in->how == PUT_ANY && ctx->known >= TOPIC_DEFAULTS_SINCE) {
         new_topic_add_defaults(topic);
@@ -297,6 +311,7 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
         !bytes_eq(in->tags_before, topic_tags(&queue.topic))) {
         return ERR_CONFLICT;
     }
+    inherit_retention_naming(ctx, &topic, &queue.topic);
     topic_complete(&topic, &queue.topic);
     if (topic.partitions != queue.topic.partitions ||
         (!topic.retain_acked && (queue.state.groups > 1 || topic.partitions > 1))) {
@@ -383,6 +398,18 @@ static enum err without(struct command_context *ctx, struct bytes *ids, struct b
     return OK;
 }
 
+/* Deleting an account is a request to erase its data. Nobody is left to finish the jobs of a topic that only it could
+ * use, so they expire. */
+static enum err name_retention_if_unused(struct queue *queue)
+{
+    if (!topic_has_no_users(&queue->topic) || !topic_keeps_unfinished(&queue->topic, queue->ctx->known)) {
+        return OK;
+    }
+    FIELD_SET(topic_fields, &queue->topic, struct topic, is_retention_named, true);
+    TRY(queue_look_anew(queue, true));
+    return queue_save(queue);
+}
+
 enum err queue_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)
 {
     const struct id nobody = {{0}};
@@ -406,6 +433,7 @@ enum err queue_forget(struct command_context *ctx, struct id account, unsigned l
             queue.topic.owner = nobody;
             topic_set_payer(&queue.topic, nobody);
             TRY(erase_children(&queue, OWNERS_DELEGATIONS));
+            TRY(name_retention_if_unused(&queue));
         }
         TRY(write_topic(ctx, &queue.topic, NULL));
         (*out_erased)++;

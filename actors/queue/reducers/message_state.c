@@ -1,5 +1,7 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
 #include "actors/queue/reducers/message_state.h"
+#include <sys/param.h>
+
 #include "actors/features.h"
 #include "actors/queue/control/move_back.h"
 #include "actors/queue/reducers/parked_runs.h"
@@ -378,6 +380,19 @@ enum err queue_group_put_dead(struct queue *queue, struct queue_group *group, ui
     return dead->order != 0 ? rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&buried), BYTES_NONE) : OK;
 }
 
+enum err queue_group_keep_dead(struct queue *queue, struct queue_group *group, uint64_t number, struct dead dead,
+                               int64_t until)
+{
+    const struct queue_key key = number_key(queue, group, ROW_DEAD, number);
+    struct queue_key time = dead_time_key(queue->tid, group->gid, number, &dead);
+    TRY(rows_del(queue->rows, TABLE_QUEUE_TIME, key_of(&time)));
+    dead.until = until;
+    time = dead_time_key(queue->tid, group->gid, number, &dead);
+    queue->moves++;
+    TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&dead, sizeof dead)));
+    return rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE);
+}
+
 enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct taken taken, enum death reason)
 {
     TRY(leave_flight(queue, group, &taken));
@@ -437,7 +452,7 @@ static enum err requeue(struct queue *queue, struct queue_group *group, struct t
                               .flags = retry_goes_last(queue, group, &taken, max_attempts) ? PENDING_GOES_LAST : 0};
     group->state.timeouts += crash;
     TRY(job_stats_note(queue, group, taken.number, &message, why, delay_ms));
-    /* Without max_attempts, only retention ends a message that always fails. */
+    /* Without max_attempts, only a named retention ends a message that always fails. */
     TRY(why == JOB_EVENT_NOTHING || max_attempts > 0 ? renewal_start(queue, group, taken.number, delay_ms) : OK);
     TRY(pend_again(queue, group, taken.number, pending));
     return renewal_review(queue, taken.number);
@@ -463,7 +478,10 @@ static enum err finish(struct queue *queue, struct queue_group *group, struct ta
     TRY(group->state.last_errors > 0 ? last_error_forget(queue, group, taken.number) : OK);
     TRY(queue_group_release(queue, group, taken.number, taken.key_hash));
     if (queue->topic.retain_acked) {
-        return taken.marked ? queue_let_go(queue, taken.number) : OK;
+        /* A move has no delivery, so it marks nothing. */
+        const bool was_passed_over =
+            taken.number < MAX(queue->state.aged, queue->state.swept) && queue->ctx->known >= KEEP_SINCE;
+        return taken.marked || was_passed_over ? queue_let_go(queue, taken.number) : OK;
     }
     enum err err = queue_erase(queue, taken.number);
     return err == ERR_NOT_FOUND ? OK : err; /* retention was faster */

@@ -39,6 +39,9 @@ enum err queue_group_give_back(struct queue *queue, struct queue_group *group, s
 /* Writes and counts a dead letter as it is given; its key stays busy. */
 enum err queue_group_put_dead(struct queue *queue, struct queue_group *group, uint64_t number,
                               const struct dead *dead) MUST_USE;
+/* Moves a dead letter's TIME_DEAD. */
+enum err queue_group_keep_dead(struct queue *queue, struct queue_group *group, uint64_t number, struct dead dead,
+                               int64_t until) MUST_USE;
 /* From flight to the dead letters. */
 enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct taken taken,
                           enum death reason) MUST_USE;

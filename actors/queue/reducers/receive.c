@@ -506,7 +506,7 @@ static enum err deliver(struct pick *pick, uint64_t consumer, struct received *o
     }
     *out = (struct received){.smallest = delivery.smallest, .id = delivery.id, .gid = pick->group->gid};
     TRY(pick->group->state.control.rate_limit > 0 ? throttle_count(queue, pick->group, pick->len) : OK);
-    bool is_aged = renewal_is_needed(queue, delivery.smallest);
+    bool is_aged = delivery.smallest < queue->state.aged && queue->ctx->known >= RETENTION_RENEWAL_SINCE;
     TRY(is_aged || delivery.smallest < queue->state.swept ? delivery_mark(queue, pick->group, &delivery) : OK);
     return delivery_put_new(queue, pick->group, &delivery);
 }

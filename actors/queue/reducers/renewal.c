@@ -8,14 +8,19 @@
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/key_hold.h"
 
+static bool renews(const struct queue *queue)
+{
+    return queue->ctx->known >= RETENTION_RENEWAL_SINCE && !topic_keeps_unfinished(&queue->topic, queue->ctx->known);
+}
+
 bool renewal_is_needed(const struct queue *queue, uint64_t number)
 {
-    return number < queue->state.aged && queue->ctx->known >= RETENTION_RENEWAL_SINCE;
+    return number < queue->state.aged && renews(queue);
 }
 
 enum err renewal_start(struct queue *queue, struct queue_group *group, uint64_t number, int64_t delay_ms)
 {
-    if (delay_ms <= 0 || queue->ctx->known < RETENTION_RENEWAL_SINCE) {
+    if (delay_ms <= 0 || !renews(queue)) {
         return OK;
     }
     budget_spend(queue->ctx, 3);
@@ -31,7 +36,7 @@ enum err renewal_cover_wait(struct queue *queue, struct queue_group *group, uint
 {
     struct pending pending;
     struct job_note note;
-    if (group->state.waiting == 0) {
+    if (group->state.waiting == 0 || !renews(queue)) {
         return OK;
     }
     budget_spend(queue->ctx, 1);

@@ -1,5 +1,6 @@
 /* A group that postpones a job renews its retention, which then counts from the end of the delay. The job's note holds
- * the new end. It gets a time only once the message has outlived the topic's own retention. */
+ * the new end. It gets a time only once the message has outlived the topic's own retention. A topic without a
+ * named retention needs none of this, and writes no such note. */
 #ifndef BELFRY_ACTORS_QUEUE_RENEWAL_H
 #define BELFRY_ACTORS_QUEUE_RENEWAL_H
 

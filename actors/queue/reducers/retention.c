@@ -1,6 +1,11 @@
-/* Which messages may go. What a group is through with is kept for others and for replays; when there is no room, when a
- * message has expired or retention is over, it goes as soon as nobody has anything to do with it, whatever stands
- * before it. */
+/* Decides which messages may be erased. A finished message is kept for new groups and replays, until it is old, has
+ * expired, or its room is needed. It then goes whatever stands before it, so an unfinished job pins only itself.
+ *
+ * Invariant: an unfinished job is erased only on request, or by a setting that the user has named. Without a named
+ * retention, `aged` passes over it, and queue_let_go erases it when its last group finishes it.
+ *
+ * Before KEEP_SINCE every topic had a retention, and an idle group lost messages in a full topic. Old log entries still
+ * need that code. */
 #include "actors/queue/reducers/retention.h"
 #include "actors/features.h"
 #include "actors/queue/activity/survey.h"
@@ -83,6 +88,9 @@ static uint64_t backlog_of(const struct topic_state *topic, const struct queue_g
 static bool is_quiet(const struct queue *queue, const struct queue_group *group)
 {
     const struct queue_group_state *state = &group->state;
+    if (queue->ctx->known >= KEEP_SINCE) {
+        return false;
+    }
     int64_t now = queue->ctx->now_ms;
     uint64_t backlog = backlog_of(&queue->state, state);
     if (queue->ctx->known < RETENTION_RENEWAL_SINCE) {
@@ -116,6 +124,9 @@ static bool is_reprieved(const struct queue *queue, const struct queue_group_sta
 /* A group that nobody reads gives way to those that are read. Without a survey, any other one may be read. */
 static bool gives_way(const struct queue *queue, const struct queue_group *group)
 {
+    if (queue->ctx->known >= KEEP_SINCE) {
+        return false;
+    }
     const struct queue_group *other = queue->groups;
     while (other != NULL && is_quiet(queue, other)) {
         other = other->next;
@@ -162,6 +173,12 @@ static struct reason reason_of(const struct queue *queue, uint64_t number, const
                            .room = number < queue->state.swept};
 }
 
+/* Whether its age also ends it for the groups that have not finished it. */
+static bool is_too_old(const struct queue *queue, const struct reason *reason)
+{
+    return reason->old && !topic_keeps_unfinished(&queue->topic, queue->ctx->known);
+}
+
 static bool holds(const struct queue *queue, const struct queue_group *group, enum claim claim,
                   const struct reason *reason)
 {
@@ -172,7 +189,7 @@ static bool holds(const struct queue *queue, const struct queue_group *group, en
     case CLAIM_UNTAKEN:
     case CLAIM_PENDING: break;
     }
-    return !reason->old && !reason->expired && !(reason->room && gives_way(queue, group));
+    return !is_too_old(queue, reason) && !reason->expired && !(reason->room && gives_way(queue, group));
 }
 
 struct verdict {
@@ -184,11 +201,15 @@ static enum err judge(struct queue *queue, uint64_t number, const struct queue_m
                       const struct reason *reason, struct verdict *out)
 {
     *out = (struct verdict){.free = true};
+    if (queue->groups == NULL && queue->ctx->known >= KEEP_SINCE) { /* it waits for the first group */
+        out->free = reason->expired || is_too_old(queue, reason);
+        out->lost = !reason->expired;
+    }
     for (struct queue_group *group = queue->groups; group != NULL && out->free; group = group->next) {
         enum claim claim;
         TRY(claim_of(queue, group, number, message, &claim));
         bool is_renewed = false;
-        if (reason->old && !reason->expired &&
+        if (is_too_old(queue, reason) && !reason->expired &&
             (claim == CLAIM_PENDING || (claim == CLAIM_UNTAKEN && renewal_may_be_successor(queue, message)))) {
             TRY(renewal_cover_successor(queue, group, number, message));
             TRY(renewal_keeps(queue, group, number, &is_renewed));
@@ -412,11 +433,15 @@ enum err queue_age(struct queue *queue, uint64_t number, bool *out_kept)
     TRY(queue_all_groups(queue));
     TRY(queue->ctx->known >= RETENTION_RENEWAL_SINCE ? prepare_aging(queue, number) : OK);
     TRY(queue_message_load(queue, number, &message));
-    TRY(judge(queue, number, &message, &(struct reason){.old = true}, &verdict));
+    const bool counts_only_losses = queue->ctx->known >= KEEP_SINCE;
+    const struct reason reason = {.old = true,
+                                  .expired = counts_only_losses && queue_message_has_expired(queue, &message)};
+    TRY(judge(queue, number, &message, &reason, &verdict));
     *out_kept = !verdict.free;
     if (verdict.free) {
         TRY(leave_place(queue, number));
-        return queue_drop(queue, number, DROP_RETENTION);
+        return counts_only_losses ? erase(queue, number, &message, &reason, &verdict)
+                                  : queue_drop(queue, number, DROP_RETENTION);
     }
     queue->state.aged = number + 1;
     queue->changed = true;

@@ -15,7 +15,7 @@ struct reclaim_goal {
 /* Erases, from the oldest on, what all groups are through with, up to the goal. Of the others each is looked at once;
  * it goes when it is through with. */
 enum err queue_reclaim(struct queue *queue, struct reclaim_goal goal) MUST_USE;
-/* One bounded step of a sweep up to that number, in which idle groups keep their messages too. */
+/* One bounded step of a sweep up to that number, which erases only finished messages. */
 enum err queue_erase_finished(struct queue *queue, uint64_t end, bool *out_more) MUST_USE;
 /* Is there anything left that it could find? */
 bool queue_may_reclaim(const struct queue *queue);
@@ -39,9 +39,9 @@ bool queue_group_lacks_consumers(const struct topic *topic, const struct topic_s
                                  const struct queue_group_state *state, int64_t now_ms);
 /* Its time to live is over. Errors: ERR_NOT_FOUND. */
 enum err queue_expire(struct queue *queue, uint64_t number) MUST_USE;
-/* Retention is over: it is erased, unless it waits for a person. *out_kept: it does. */
+/* It has reached the age of retention_ms. *out_kept: it is unfinished, and may stay. */
 enum err queue_age(struct queue *queue, uint64_t number, bool *out_kept) MUST_USE;
-/* A group ends, or retention is another one: what was kept for somebody alone is looked at anew. */
+/* Judges all messages again that a sweep has kept: a group has ended, the first has begun, or `retention` changed. */
 enum err queue_look_anew(struct queue *queue, bool retention) MUST_USE;
 
 /* It got or settled something. */

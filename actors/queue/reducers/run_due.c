@@ -225,6 +225,11 @@ static enum err burial_ends(struct due_run *run, struct bytes rest)
     if (dead_letter_is_moving(&dead)) {
         return must(dead_letter_move(queue, group, number, &dead));
     }
+    /* Without a named retention the time comes back every week, in case there is one by then. */
+    const int64_t since = topic_keeps_unfinished(&queue->topic, run->ctx->known) ? run->ctx->now_ms : dead.at;
+    if (run->ctx->known >= KEEP_SINCE && since + queue->topic.retention_ms > run->ctx->now_ms) {
+        return must(queue_group_keep_dead(queue, group, number, dead, since + queue->topic.retention_ms));
+    }
     TRY(job_note_ending(queue, group, number, JOB_END_DEAD, &dead));
     TRY(queue_group_undead(queue, group, number, &dead));
     drops_count(group, DROP_DEAD_LETTER_RETENTION);

@@ -9,11 +9,19 @@ enum {
     DRAFT_CHILDREN_MAX = 100,
     PROGRESS_LINGER_MS = 100,
     SEND_UNITS = 4,
-    JOIN_UNITS = 60 /* at the parent: reading and writing the largest note, and waking the job */
+    RECORD_UNITS = 20, /* at the target: opening the topic, and finding a job or erasing the largest record */
+    JOIN_UNITS = 60    /* at the parent: reading and writing the largest note, and waking the job */
 };
 
-const struct field fork_report_fields[] = {FIELD_BLOB(1, fork_report, link, 0), FIELD_BLOB(2, fork_report, indexes, 0),
-                                           FIELD_BLOB(3, fork_report, slots, 0), FIELDS_END};
+static const struct field child_record_fields[] = {
+    FIELD_INT(1, child_record, partition, 1, ID_PARTITION_MAX, 0), FIELD_INT(2, child_record, tid, 0, INT64_MAX, 0),
+    FIELD_INT(3, child_record, gid, 0, UINT32_MAX, 0), FIELD_INT(4, child_record, id, 0, INT64_MAX, 0), FIELDS_END};
+const struct field fork_report_fields[] = {
+    FIELD_BLOB(1, fork_report, link, 0),
+    FIELD_BLOB(2, fork_report, indexes, 0),
+    FIELD_BLOB(3, fork_report, slots, 0),
+    {FIELD_AT(TYPE_OBJECT, 4, fork_report, record, 0), .sub = child_record_fields, .since = RESULT_WAITS_SINCE},
+    FIELDS_END};
 
 struct fork_report_draft {
     struct bytes link;
@@ -41,6 +49,33 @@ static enum err send_report(struct command_context *ctx, struct bytes link, stru
         relay_report(ctx, (unsigned)parent.partition, PARCEL_FORK_REPORTS, buf_bytes(&item), JOIN_UNITS, linger_ms);
     buf_free(&item);
     return err;
+}
+
+static enum err send_about_record(struct command_context *ctx, int64_t partition, struct bytes link,
+                                  struct child_record record)
+{
+    struct fork_report report = {0};
+    struct buf item = {0};
+    record.set.has = field_bit(ARRAY_LEN(child_record_fields) - 1) - 1;
+    FIELD_SET(fork_report_fields, &report, struct fork_report, link, link);
+    FIELD_SET(fork_report_fields, &report, struct fork_report, record, record);
+    field_objects_add(&item, fork_report_fields, &report);
+    budget_spend(ctx, SEND_UNITS);
+    enum err err = relay_report(ctx, (unsigned)partition, PARCEL_FORK_REPORTS, buf_bytes(&item), RECORD_UNITS, 0);
+    buf_free(&item);
+    return err;
+}
+
+enum err fork_report_ask_parent(struct command_context *ctx, struct bytes link, struct child_record record)
+{
+    struct fork_link parent = {0};
+    TRY(field_unpack(fork_link_fields, link, &parent));
+    return send_about_record(ctx, parent.partition, link, record);
+}
+
+enum err fork_report_release(struct command_context *ctx, struct child_record record)
+{
+    return send_about_record(ctx, record.partition, BYTES_NONE, record);
 }
 
 /* While a sibling is next in line, a report cannot wake the parent and only updates its progress. */

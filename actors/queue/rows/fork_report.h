@@ -11,11 +11,19 @@
 enum { PARCEL_FORK_CHILDREN = 202, PARCEL_FORK_REPORTS = 203 }; /* never reused */
 enum { FORK_INDEX_BYTES = 2 };                                  /* a child's position in its fork, little-endian */
 
+/* Names the record of a child whose message is erased (forks/result_wait.h). */
+struct child_record {
+    struct fieldset set;
+    int64_t partition, tid, gid, id;
+};
+
 /* An item of PARCEL_FORK_REPORTS. */
 struct fork_report {
     struct fieldset set;
     struct bytes link;           /* a packed struct fork_link */
     struct bytes indexes, slots; /* one of each for each child; the slots lack their targets */
+    /* Instead of those two, since RESULT_WAITS_SINCE: with a link, a question to the parent; without, its answer. */
+    struct child_record record;
 };
 extern const struct field fork_report_fields[];
 
@@ -29,6 +37,10 @@ enum err fork_report_erasure(struct queue *queue, struct queue_group *group, uin
 enum err fork_report_redrive(struct queue *queue, struct queue_group *group, uint64_t number) MUST_USE;
 /* Reports children that were not stored. */
 enum err fork_report_undeliverable(struct command_context *ctx, struct bytes link, struct bytes indexes) MUST_USE;
+/* Asks the parent's partition whether the record is still needed. */
+enum err fork_report_ask_parent(struct command_context *ctx, struct bytes link, struct child_record record) MUST_USE;
+/* Answers that it is not. */
+enum err fork_report_release(struct command_context *ctx, struct child_record record) MUST_USE;
 /* A part of queue_save. */
 enum err fork_report_save(struct queue *queue) MUST_USE;
 

@@ -32,8 +32,31 @@ const struct field topic_fields[] = {
     TOPIC_SETTINGS_BYTES(STORED) TOPIC_SETTINGS_JITTER(STORED) TOPIC_SETTINGS_LATEST(STORED)
     {FIELD_AT(TYPE_INT, 27, topic, published_when_given, FIELD_HIDDEN), .max = INT64_MAX, .since = GIFT_IN_USE_SINCE},
     {FIELD_AT(TYPE_INT, 28, topic, version, FIELD_HIDDEN), .max = INT64_MAX, .since = TOPIC_VERSIONS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 70, topic, is_retention_named, FIELD_HIDDEN), .since = KEEP_SINCE},
     FIELDS_END};
 /* clang-format on */
+
+/* Rows from before KEEP_SINCE do not say. The default's value then counts as not named, so the upgrade protects those
+ * topics without a migration. But an SQS queue, which is known by its settings, always has a retention. */
+bool topic_names_retention(const struct topic *topic)
+{
+    if (FIELD_HAS(topic_fields, topic, struct topic, is_retention_named)) {
+        return topic->is_retention_named;
+    }
+    const bool is_sqs_queue = topic->batch_retries && topic->keep_metadata && !topic->retain_acked;
+    return topic->retention_ms != LIMIT_RETENTION_DEFAULT_MS || is_sqs_queue;
+}
+
+bool topic_keeps_unfinished(const struct topic *topic, unsigned known)
+{
+    return known >= KEEP_SINCE && !topic_names_retention(topic);
+}
+
+bool topic_has_no_users(const struct topic *topic)
+{
+    return id_is_none(topic->owner) && topic->publish_ids.len + topic->consume_ids.len == 0 && !topic->publish_all &&
+           !topic->consume_all;
+}
 
 static bool holds(struct bytes ids, struct id account)
 {
@@ -240,6 +263,10 @@ void topic_complete(struct topic *topic, const struct topic *as_it_is)
 {
     static const struct topic usual = {TOPIC_SETTINGS(DEFAULT)};
     const struct topic *from = as_it_is != NULL ? as_it_is : &usual;
+    if (!FIELD_HAS(topic_fields, topic, struct topic, retention_ms) &&
+        FIELD_HAS(topic_fields, from, struct topic, is_retention_named)) {
+        COMPLETE(is_retention_named);
+    }
     TOPIC_SETTINGS(COMPLETE_SETTING)
     COMPLETE(publish);
     COMPLETE(publish_ids);
@@ -259,7 +286,7 @@ bool topic_is_same(const struct topic *a, const struct topic *b)
     bool is_same = bytes_eq(a->publish_ids, b->publish_ids) && bytes_eq(a->consume_ids, b->consume_ids) &&
                    a->publish_all == b->publish_all && a->consume_all == b->consume_all && id_eq(a->owner, b->owner);
     TOPIC_SETTINGS(COMPARE)
-    return is_same;
+    return is_same && topic_names_retention(a) == topic_names_retention(b);
 }
 
 void state_row_add(struct buf *row, const void *state, size_t size, struct bytes name)

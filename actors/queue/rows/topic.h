@@ -39,8 +39,15 @@ struct topic {
     struct id giver;              /* none: that account was deleted */
     int64_t published_when_given; /* topic_state.published of this partition */
     int64_t version;              /* of the settings, if the topic has copies (copies/copy.h); else 0 */
+    bool is_retention_named;      /* may be missing: call topic_names_retention */
 };
 extern const struct field topic_fields[];
+/* Whether the user has set retention_ms. If not, it is LIMIT_RETENTION_DEFAULT_MS here, and 0 in responses. */
+bool topic_names_retention(const struct topic *topic);
+/* Whether unfinished jobs outlast retention_ms, which then only erases finished messages. */
+bool topic_keeps_unfinished(const struct topic *topic, unsigned known);
+/* Whether only administrators may use it. */
+bool topic_has_no_users(const struct topic *topic);
 /* An empty map is one byte. */
 static inline struct bytes topic_tags(const struct topic *topic)
 {
@@ -123,7 +130,7 @@ struct topic_state {
     uint32_t groups, next_gid;
     uint64_t ordinal; /* of the topic in its partition, never given twice: job.h */
     /* Messages with smaller numbers are kept for somebody who has to do with them, and go as soon as nobody has
-     * (retention.c): swept: there was no room; aged: retention is over for them, and only what a person is to see to is
+     * (retention.c): swept: there was no room; aged: they are older than retention_ms, and only unfinished ones are
      * left. */
     uint64_t swept, aged;
     int64_t swept_at; /* when that sweep began at the oldest */

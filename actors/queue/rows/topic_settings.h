@@ -20,7 +20,7 @@
 #define TOPIC_SETTINGS_FIRST(X)                                                                                   \
     X(visibility_ms, INT, ALWAYS, LIMIT_VISIBILITY_DEFAULT_MS, 0, 2, 2, 2, .max = LIMIT_VISIBILITY_MS)            \
     X(max_attempts, INT, ALWAYS, LIMIT_ATTEMPTS_DEFAULT, 0, 3, 3, 3, .max = LIMIT_ATTEMPTS) /* 0: no limit */     \
-    X(retention_ms, INT, ALWAYS, LIMIT_RETENTION_DEFAULT_MS, 0, 4, 4, 4, .min = 1000, .max = LIMIT_RETENTION_MS)  \
+    X(retention_ms, INT, ALWAYS, LIMIT_RETENTION_DEFAULT_MS, 0, 4, 4, 4, .max = LIMIT_RETENTION_MS)               \
     X(max_messages, INT, ALWAYS, LIMIT_TOPIC_MESSAGES_DEFAULT, 0, 5, 5, 5, .min = 1, .max = LIMIT_TOPIC_MESSAGES) \
     X(overflow, ENUM, ALWAYS, OVERFLOW_REJECT, 0, 6, 6, 6, .choices = topic_overflows)                            \
     X(dedup_window_ms, INT, ALWAYS, LIMIT_DEDUP_DEFAULT_MS, 0, 7, 7, 7, .max = LIMIT_DEDUP_MS)                    \
