@@ -1,6 +1,7 @@
 /* Compares the rows with the ledger after each command. */
 #include "tests/queue_ledger/ledger.h"
 
+#include "actors/features.h"
 #include "actors/queue/control/message_move.h"
 
 void require(struct ledger *ledger, bool holds, enum fault fault, const struct job *job)
@@ -16,7 +17,8 @@ void require(struct ledger *ledger, bool holds, enum fault fault, const struct j
                                         [FAULT_MOVE_ENDED] = "a move has ended before its messages have moved",
                                         [FAULT_SIGNAL] = "an extension is wrong about a cancellation",
                                         [FAULT_VIEW] = "a view shows a wrong state",
-                                        [FAULT_STUCK] = "a working consumer does not get a job"};
+                                        [FAULT_STUCK] = "a working consumer does not get a job",
+                                        [FAULT_LEAKED] = "a finished message stays below `aged`"};
     ledger->faults |= holds ? 0 : BIT(fault);
     if (!holds && !ledger->expects_faults) {
         fail_msg("%s (topic %d, id %llu)", texts[fault], job != NULL ? job->topic : -1,
@@ -105,12 +107,15 @@ static uint64_t allowed_causes(const struct ledger *ledger, const struct job *jo
         return causes | BIT(DROP_UNCOUNTED);
     }
     causes |= topic->overflow == OVERFLOW_DROP_OLDEST && job->is_erased ? BIT(DROP_OVERFLOW) : 0;
-    causes |= entry->place == DEAD && now >= entry->dead_until ? BIT(DROP_DEAD_LETTER_RETENTION) : 0;
+    const bool has_retention = ledger->known < KEEP_SINCE || topic->is_retention_named;
+    causes |= has_retention && entry->place == DEAD && now >= entry->dead_until ? BIT(DROP_DEAD_LETTER_RETENTION) : 0;
     if (entry->place == DEAD || entry->is_redriven) {
         return causes;
     }
     causes |= job->expires_at > 0 && now >= job->expires_at ? BIT(DROP_AS_EXPIRED) : 0;
-    causes |= now >= MAX(job->available_at + topic->retention_ms, entry->promised_until) ? BIT(DROP_RETENTION) : 0;
+    if (has_retention && now >= MAX(job->available_at + topic->retention_ms, entry->promised_until)) {
+        causes |= BIT(DROP_RETENTION);
+    }
     return causes | (ledger->groups[job->topic][g].may_be_idle ? BIT(DROP_IDLE_GROUP) : 0);
 }
 
@@ -174,10 +179,14 @@ static void audit_job(struct ledger *ledger, struct queue *queue, struct view vi
         job->available_at = found.message.available_at;
         job->expires_at = found.message.expires_at;
     }
-    job->is_settled = job->is_erased;
+    bool is_closed = true;
     for (int g = 0; g < GROUPS; g++) {
         audit_entry(ledger, queue, &views[g], job, g, was_erased);
-        job->is_settled = job->is_settled && job->entries[g].place == CLOSED;
+        is_closed = is_closed && job->entries[g].place == CLOSED;
+    }
+    job->is_settled = job->is_erased && is_closed;
+    if (is_closed && !job->is_erased && queue->state.groups > 0) { /* no sweep would come back to it */
+        require(ledger, job->number >= queue->state.aged, FAULT_LEAKED, job);
     }
 }
 
@@ -216,7 +225,8 @@ static void audit_topic(struct ledger *ledger, int topic)
     assert_int_equal(queue_open(&queue, &ctx, ctx.key), OK);
     ledger->settings[topic] = queue.topic;
     for (int g = 0; g < GROUPS; g++) {
-        groups[g].may_be_idle |= ledger->now_ms >= groups[g].received_at + queue.topic.idle_group_ms;
+        groups[g].may_be_idle |=
+            ledger->known < KEEP_SINCE && ledger->now_ms >= groups[g].received_at + queue.topic.idle_group_ms;
         if (groups[g].state.paused_until != 0) {
             groups[g].touched_at = ledger->now_ms;
         }

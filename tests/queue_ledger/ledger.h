@@ -26,7 +26,9 @@
     X(TENANT) X(TENANT_MAX_IN_FLIGHT) X(TENANT_RATE_LIMIT) X(SUCCESSOR) X(INTERRUPT) \
     X(KEY_BATCHES) X(DEATH_AT_RECEIVE) X(REPEATED_RECEIVE) X(LATE_EXTENSION) X(PURGE_LEASES) \
     /* Since command version 5. */ \
-    X(RESULTS) X(CANCEL_JOB)
+    X(RESULTS) X(CANCEL_JOB) \
+    /* Since command version 9. */ \
+    X(KEEP)
 /* clang-format on */
 #define FEATURE_CONSTANT(name) F_##name,
 enum feature { FEATURES(FEATURE_CONSTANT) FEATURE_COUNT };
@@ -43,7 +45,8 @@ enum fault {
     FAULT_MOVE_ENDED,
     FAULT_SIGNAL,
     FAULT_VIEW,
-    FAULT_STUCK
+    FAULT_STUCK,
+    FAULT_LEAKED
 };
 
 enum { WORK, DEAD_LETTERS, TOPICS };
@@ -78,7 +81,7 @@ struct ledger_group {
     uint32_t gid; /* 0: it does not exist */
     struct queue_group_state state;
     int64_t counts[CAUSES];
-    bool may_be_idle;
+    bool may_be_idle;                /* and lose messages for that */
     int64_t received_at, touched_at; /* touched: the last event that may count as activity */
 };
 /* What a worker has got. */

@@ -159,9 +159,9 @@ static int name_failed_episode(void **state)
 
 static void test_every_job_is_accounted_for_with_every_pair_of_features(void **state)
 {
-    /* The limit of undeliverable dead letters is beyond an episode, and no job forks. */
-    const uint64_t all_causes =
-        BIT(CAUSES) - 1 - BIT(DROP_UNCOUNTED) - BIT(DROP_UNDELIVERABLE_LIMIT) - BIT(DROP_UNDELIVERABLE_CHILD);
+    /* The limit of undeliverable dead letters is beyond an episode, no job forks, and no group gives way. */
+    const uint64_t all_causes = BIT(CAUSES) - 1 - BIT(DROP_UNCOUNTED) - BIT(DROP_UNDELIVERABLE_LIMIT) -
+                                BIT(DROP_UNDELIVERABLE_CHILD) - BIT(DROP_IDLE_GROUP);
     const uint64_t first = test_seed(__func__) * 1000000;
     const char *only = getenv("EPISODE");
     uint64_t partners[FEATURE_COUNT] = {0}, causes = 0, wanted = 0;
@@ -199,6 +199,7 @@ static void test_every_job_is_accounted_for_with_every_pair_of_features(void **s
 static void test_combinations_that_have_failed(void **state)
 {
     const uint64_t combinations[] = {BIT(F_RETENTION) | BIT(F_LATE_EXTENSION) | BIT(F_SNOOZE),
+                                     BIT(F_RETENTION) | BIT(F_KEEP) | BIT(F_FAIL) | BIT(F_MOVE),
                                      BIT(F_TENANT) | BIT(F_TENANT_MAX_IN_FLIGHT) | BIT(F_BY_ID),
                                      BIT(F_KEY) | BIT(F_KEY_BATCHES) | BIT(F_FAIL) | BIT(F_MOVE) | BIT(F_SECOND_GROUP)};
     (void)state;

@@ -1,6 +1,7 @@
 /* Changes settings, and manages groups and jobs, as a topic's owner does. */
 #include "tests/queue_ledger/ledger.h"
 
+#include "actors/features.h"
 #include "actors/queue/control/cancel.h"
 #include "actors/queue/control/control.h"
 #include "actors/queue/control/message_move.h"
@@ -26,6 +27,9 @@ void step_settings(struct ledger *ledger, int topic)
     SETTING(visibility_ms, 200 + draw(ledger, 1500));
     SETTING(dedup_window_ms, 500);
     SETTING(retention_ms, applies(ledger, F_RETENTION, 1) ? 1000 + draw(ledger, 2000) : LIMIT_RETENTION_MS);
+    if (ledger->known >= KEEP_SINCE) { /* a request cannot shorten the age of finished messages, but a row can */
+        SETTING(is_retention_named, !applies(ledger, F_KEEP, 2));
+    }
     SETTING(max_messages, applies(ledger, F_MAX_MESSAGES, 1) ? 3 + draw(ledger, 15) : JOBS_MAX);
     SETTING(max_bytes, applies(ledger, F_MAX_BYTES, 1) ? 600 + draw(ledger, 2000) : 0);
     bool is_bounded = wish.max_messages < JOBS_MAX || wish.max_bytes > 0;

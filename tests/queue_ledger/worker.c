@@ -130,7 +130,8 @@ static bool settle(struct ledger *ledger, struct lease *lease, enum settle_verb 
     if (verb == SETTLE_EXTEND_LATE) {
         end_leases(ledger, lease->group); /* it may have changed another worker's */
     }
-    if (is_ok && ms > 0 && (verb == SETTLE_RELEASE || (verb == SETTLE_NACK && topic->max_attempts > 0))) {
+    if (is_ok && ms > 0 && topic_names_retention(topic) &&
+        (verb == SETTLE_RELEASE || (verb == SETTLE_NACK && topic->max_attempts > 0))) {
         entry->promised_until = ledger->now_ms + ms + topic->retention_ms;
     }
     audit(ledger);

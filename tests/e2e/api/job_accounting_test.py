@@ -88,19 +88,6 @@ def test_a_group_says_which_rules_dropped_its_jobs(node, ada):
     assert dropped_by(node, topic) == dict.fromkeys(rules, 1)
 
 
-def test_a_full_topic_drops_for_an_idle_group_but_not_for_one_that_snoozes(node, ada):
-    topic = Topic(ada, max_messages=1, idle_group_ms=HOUR_MS)
-    topic.publish("job")
-    topic.finish(1, "other")
-    topic.settle("release", topic.take(), delay_ms=4 * HOUR_MS)
-    for _ in range(2):
-        later(node, hours=2)
-        expect(topic.send("next"), 409)
-    later(node, hours=2)
-    topic.publish("next")
-    assert dropped_by(node, topic) == {"idle_group": 1}
-
-
 # ---- unique ids ----
 
 @pytest.mark.parametrize("spare", ["unused", "idle"])

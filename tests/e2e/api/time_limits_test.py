@@ -350,6 +350,13 @@ def back_off(site, attempts=1, **nack):
 
 
 @limit(7 * DAY)
+def finished_message(site):
+    topic = site.topic()
+    topic.publish("m")
+    topic.finish(1)
+    return lambda: bool(topic.get("/messages")["items"])
+
+
 @limit(HOUR, retention_ms=1000 * HOUR)
 @limit(MINUTE, message={"ttl_ms": 1000 * MINUTE})
 def retention(site, message=None, **settings):
@@ -360,7 +367,7 @@ def retention(site, message=None, **settings):
 
 @limit(7 * DAY)
 def dead_letter(site):
-    topic = site.topic()
+    topic = site.topic(retention_ms=7000 * DAY)
     topic.publish("m")
     site.pass_time(DAY)
     topic.settle("fail", topic.take())
@@ -379,15 +386,6 @@ def dedup_id(site, **settings):
 def idempotency_key_of_a_publish(site, **settings):
     topic = site.topic(**settings)
     return repeats(lambda: topic.publish("m", key="k"))
-
-
-@limit(DAY)
-def idle_group_keeps_a_topic_full(site):
-    topic = site.topic(max_messages=1)
-    topic.receive("idle")
-    topic.publish("m")
-    topic.finish(1)
-    return lambda: not works(topic.send("more"), 409)
 
 
 @limit(HOUR)

@@ -133,6 +133,7 @@ def test_the_topics_of_the_chat_pipeline_do_not_retry_for_days(node):
     for name, attempts in ("spam", 16), ("chat-pipeline.delivery", 0):
         topic = json.loads(operate(node, "topics", "show", name, "-o", "json"))
         assert (topic["max_attempts"], topic["backoff_max_ms"]) == (attempts, 600_000)
+        assert topic["retention_ms"] == 7 * 86_400_000
 
 
 def test_the_first_topic_of_a_new_cluster_gets_the_defaults():

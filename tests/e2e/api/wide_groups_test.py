@@ -61,83 +61,25 @@ def pass_hour(node):
     settle(node)
 
 
-def fill_home(node, ada, tenants, state, **settings):
-    """For an hour the home has had three messages that only b owes. Elsewhere b is "running", "settled" or "idle"."""
-    topic = wide(ada, max_messages=3, **settings)
-    held = hold_elsewhere(topic, tenants)
-    topic.publish(1, 2, 3, tenant=tenants[0])
-    topic.finish(3, "a")
-    if state == "idle":
-        topic.settle("ack", held, "b")
-    pass_hour(node)
-    if state == "settled":
-        topic.settle("ack", held, "b")
-    return topic
-
-
-def dropped(topic):
-    return topic.get("/groups/b").get("dropped_by", {})
-
-
 # ---- full topics ----
 
-@pytest.mark.parametrize("state", ["running", "settled"])
-def test_a_group_that_works_elsewhere_is_not_idle(node, ada, tenants, state):
-    topic = fill_home(node, ada, tenants, state)
-    assert (topic.send(4, tenant=tenants[0]).status, dropped(topic)) == (409, {})
-
-
-def test_a_group_that_is_idle_everywhere_gives_way(node, ada, tenants):
-    topic = fill_home(node, ada, tenants, "idle")
-    ids = topic.publish(4, tenant=tenants[0], key="once")
-    assert (topic.publish(4, tenant=tenants[0], key="once"), dropped(topic)) == (ids, {"idle_group": 3})
-
-
-@pytest.mark.parametrize("remedy", ["work", "pause", "raise"])
-def test_a_group_that_was_idle_loses_nothing_after_a_remedy(node, ada, tenants, remedy):
-    topic = fill_home(node, ada, tenants, "idle")
-    topic.publish(4, 5, 6, tenant=tenants[0])
+@pytest.mark.parametrize("pressure", ["publish", "lowered limit", "forwarded message"])
+def test_an_idle_group_loses_nothing(node, ada, tenants, pressure):
+    topic = wide(ada, max_messages=3)
+    topic.publish(1, 2, 3, tenant=tenants[0])
     topic.finish(3, "a")
-    if remedy == "work":
-        topic.publish("urgent", tenant=tenants[3], priority=0)
-        assert topic.take(group="b")["body"] == "urgent"
-    elif remedy == "pause":
-        expect(ada.post(topic.path + "/groups/b/pause", {}), 204)
-    else:
-        expect(ada.patch(topic.path, {"idle_group_ms": 2 * HOUR_MS}), 200)
-    assert (topic.send(7, tenant=tenants[0]).status, dropped(topic)) == (409, {"idle_group": 3})
-    if remedy == "raise":
-        pass_hour(node)
-        assert (topic.send(7, tenant=tenants[0]).status, dropped(topic)) == (201, {"idle_group": 6})
-
-
-@pytest.mark.parametrize("state, lost", [("running", {}), ("idle", {"idle_group": 2})])
-def test_a_lowered_limit_erases_only_what_idle_groups_owe(node, ada, tenants, state, lost):
-    topic = fill_home(node, ada, tenants, state)
-    expect(ada.patch(topic.path, {"max_messages": 1}), 200)
-    settle(node)
-    assert dropped(topic) == lost
-
-
-@pytest.mark.parametrize("state, lost, refused", [("running", {}, 1), ("idle", {"idle_group": 2}, 0)])
-def test_forwarded_messages_displace_only_what_idle_groups_owe(node, ada, tenants, state, lost, refused):
-    """The first one is stored above the limit, before its partition knows."""
-    topic, source = fill_home(node, ada, tenants, state), Topic(ada)
-    for body in (4, 5):
-        source.publish(body, tenant=tenants[0], destinations=[topic.name])
-        source.finish(1)
-        settle(node)
-    assert (dropped(topic), source.get("/groups/g")["dead_letters"]) == (lost, refused)
-
-
-def test_a_publish_that_erases_in_several_commands_keeps_its_survey(node, ada, tenants):
-    topic = wide(ada, max_bytes=400_000)
-    for _ in range(3):
-        topic.publish(*range(1000), tenant=tenants[0])
-    topic.finish(3000, "a")
     pass_hour(node)
-    topic.publish("x" * 399_000, tenant=tenants[0])
-    assert dropped(topic)["idle_group"] > 2990
+    if pressure == "publish":
+        expect(topic.send(4, tenant=tenants[0]), 409)
+    elif pressure == "lowered limit":
+        expect(ada.patch(topic.path, {"max_messages": 1}), 200)
+    else:
+        source = Topic(ada)
+        source.publish(4, tenant=tenants[0], destinations=[topic.name])
+        source.finish(1)
+    settle(node)
+    shown = topic.get("/groups/b")
+    assert (shown["depth"], shown["dropped"], shown["held_by"]) == (3, 0, "no_consumer")
 
 
 # ---- unique ids ----

@@ -158,7 +158,7 @@ class OneNode(Work):
         wait_until("the settings are saved", lambda: api().get("/v1/topics/mails").json["max_attempts"] == 1)
         topic = api().get("/v1/topics/mails").json
         self.assertEqual((topic["visibility_ms"], sorted(topic["consume"]), topic["retention_ms"]),
-                         (2500, ["owner", "reader"], 7 * 86400000))
+                         (2500, ["owner", "reader"], 0))
         self.tab(page, "retained")
         self.create(page, "publish", body="hello")
         self.shows(page, ".bodies pre", ["hello"])

@@ -359,6 +359,14 @@ def test_a_late_heartbeat_does_not_extend_the_retention(server, hidden_s):
     assert queue.after(300).counts() == [0, 0]
 
 
+@pytest.mark.parametrize("settings, attributes, shown, left", [
+    (None, {}, "345600", 0), (None, {"MessageRetentionPeriod": "604800"}, "604800", 0), ({}, {}, "1209600", 1)])
+def test_only_a_queue_that_sqs_has_created_has_a_retention(server, settings, attributes, shown, left):
+    queue = Queue(server, settings=settings, **attributes).send("x")
+    assert queue.call("get_queue_attributes", AttributeNames=["All"])["Attributes"]["MessageRetentionPeriod"] == shown
+    assert queue.after(15 * 86400).counts() == [left, 0]
+
+
 def test_an_earlier_handle_changes_the_current_timeout(server):
     queue = Queue(server).send("x y z")
     queue.receive()

@@ -10,7 +10,7 @@ import threading
 
 import pytest
 
-from clients_support import BLOCKS, CLIENTS, EXTENSIONS, JOB_QUEUE, PROGRAMS, ROOT, App, Mock, Reply, problem
+from clients_support import BLOCKS, CLIENTS, EXTENSIONS, PROGRAMS, ROOT, App, Mock, Reply, problem
 from harness import Cluster, settings, wait
 from harness.browser import Browser
 from harness.cli import operate
@@ -176,7 +176,7 @@ def test_the_guide_schedules_a_job_and_waits_for_a_result(app, node):
 
 def test_the_asyncio_worker_of_the_guide_works_and_stops(app, node):
     user = node.signup("mailer")
-    assert user.put("/v1/topics/emails", JOB_QUEUE).status == 201
+    assert user.put("/v1/topics/emails", {}).status == 201
     assert user.post("/v1/topics/emails/messages", {"messages": [{"body": "ada@example.org"}]}).status == 201
     with app.running("async_worker.py", NODES=url(node), API_KEY=new_key(node, user, "topics:read:emails")) as program:
         wait("it is sent", lambda: app.printed("async_worker.py") == ["sent to ada@example.org"])
@@ -190,7 +190,7 @@ def test_a_handler_of_the_guide_can_end_the_processes_that_it_forks(app, node, n
     """The signal follows the fork immediately, as it can when a multiprocessing.Pool ends."""
     topic = name.removesuffix(".py")
     user, path = node.signup(f"forking_{topic}"), f"/v1/topics/{topic}"
-    assert user.put(path, JOB_QUEUE).status == 201
+    assert user.put(path, {}).status == 201
     assert user.post(path + "/messages", {"messages": [{"body": "ada@example.org"}] * 5}).status == 201
     code = PROGRAMS[name].replace('"emails"', repr(topic)).replace("concurrency=32, ", "")
     (app.folder / "forking.py").write_text(code.replace("def send(job):", """def send(job):

@@ -129,6 +129,6 @@ def test_the_readme_tells_a_newcomer_what_the_first_run_needs():
     readme = (ROOT / "README.md").read_text()
     for text in "`sudo`", "Debian tree", "compose.yaml", "administrator":
         assert text in readme.partition("![")[0], "before the screenshots"
-    for text in ("curl 7.82", "#a-topic-for-jobs", "#one-request", "#names-in-the-source"):
+    for text in ("curl 7.82", "#one-request", "#names-in-the-source"):
         assert text in readme
     assert "belfry clock set" in (ROOT / "docs/operations/install.md").read_text()

@@ -100,7 +100,10 @@ def content(path):
             members["jobs"].sort(key=lambda job: job["group"])
         return {name: value[:10] if name in ("deliver_at", "expires_at", "died_at") else value
                 for name, value in members.items() if name not in ("id", "export_id", "topic", "owner", "source")}
-    return [json.loads(line, object_hook=strip, parse_float=str) for line in path.read_bytes().splitlines()]
+    lines = [json.loads(line, object_hook=strip, parse_float=str) for line in path.read_bytes().splitlines()]
+    if lines[0].pop("belfry_topic") == 1 and lines[0]["settings"]["retention_ms"] == 7 * DAY:  # the default then
+        lines[0]["settings"]["retention_ms"] = 0
+    return lines
 
 
 def edited(path, keep=None, **changes):
@@ -270,7 +273,7 @@ def test_another_topic_of_that_name_gets_nothing(site):
     (lambda text: text[:-30], "not one whole JSON object"),
     (lambda text: text + text, "after the end"),
     (lambda text: text.decode().encode("utf-16"), "UTF-16"),
-    (lambda text: text.replace(b'"belfry_topic":1', b'"belfry_topic":2,"more":1'), "newer release"),
+    (lambda text: text.replace(b'"belfry_topic":1', b'"belfry_topic":3,"more":1'), "newer release"),
     (lambda text: text.replace(b'"sequence":3', b'"sequence":2'), "line 6: the line is repeated"),
     (lambda text: text.replace(b'"attempts"', b'"tries"'), "/tries"),
     (lambda text: text.replace(b'"billing","state"', b'"Billing","state"'), "line 4: a job names a group"),

@@ -20,9 +20,7 @@ from harness import settings
 from harness.settings import ROOT
 
 WORKER_GUIDE = (ROOT / "docs/guides/workers.md").read_text()
-JOB_QUEUE = json.loads(WORKER_GUIDE.partition("PUT /v1/topics/emails")[2].partition("```")[0])
-_, GUIDES = split_sections((ROOT / "docs/guides/clients.md").read_text() + WORKER_GUIDE,
-                           (*WALKTHROUGHS, "A topic for jobs"))
+_, GUIDES = split_sections((ROOT / "docs/guides/clients.md").read_text() + WORKER_GUIDE, WALKTHROUGHS)
 BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```\n", GUIDES, re.M | re.S)
 PROGRAMS = {code.split()[1]: code for language, code in BLOCKS if language != "sh"}  # by the name in the first line
 INSTALL_CLONE, INSTALL_PACKAGES = (code for language, code in BLOCKS if language == "sh")

@@ -12,6 +12,7 @@ from releases import release_binary
 from upgrading import upgrade_node
 
 pytestmark = pytest.mark.needs("history")
+WEEK_MS = 7 * 86_400_000
 
 
 @pytest.fixture
@@ -22,13 +23,33 @@ def node():
 
 def test_a_topic_keeps_its_settings(node):
     ada = node.signup("ada")
-    before = expect(ada.put("/v1/topics/old", {"partitions": 2}), 201)
+    before = expect(ada.put("/v1/topics/old", {"partitions": 2}), 201) | {"retention_ms": 0}
     ada = upgrade_node(node).client(ada.token)
     assert expect(ada.put("/v1/topics/new", {}), 201)["max_attempts"] == 25
     assert expect(ada.put("/v1/topics/old", {}), 200) == before
     changed = expect(ada.put("/v1/topics/old", {"visibility_ms": 5000}), 200)
     assert changed == before | {"visibility_ms": 5000, "updated_at": changed["updated_at"]}
     assert changed["max_attempts"] == 16 and not {"backoff_ms", "scope_by_tenant", "retry_last_after"} & set(changed)
+
+
+def test_only_a_retention_that_nobody_can_have_named_ends_with_the_upgrade(node, tmp_path):
+    ada = node.signup("ada")
+    like_sqs = {"retain_acked": False, "batch_retries": True, "keep_metadata": True}
+    topics = [ForkTopic(ada, **settings) for settings in ({}, {"retention_ms": WEEK_MS + 1}, like_sqs)]
+    operate(node, "upgrade", "hold")
+    node.stop()
+    node.binary = None
+    node.start()
+    ada = node.client(ada.token)
+    assert expect(ada.get(topics[0].path), 200)["retention_ms"] == WEEK_MS
+    assert expect(ada.patch(topics[1].path, {"retention_ms": 0}), 503)["code"] == "upgrading"
+    operate(node, "topics", "export", topics[0].name, str(tmp_path / "held"))
+    assert (tmp_path / "held").read_text().startswith('{"belfry_topic":1,')
+    operate(node, "upgrade", "finish")
+    wait("the upgrade ends", lambda: not node.metric("belfry_upgrade_pending"))
+    for change in {}, {"keep_metadata": False}, like_sqs:
+        shown = [expect(ada.put(topic.path, change), 200)["retention_ms"] for topic in topics]
+        assert shown == [0, WEEK_MS + 1, WEEK_MS]
 
 
 def test_a_parent_that_waits_returns_with_its_children(node):

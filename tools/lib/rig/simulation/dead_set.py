@@ -188,9 +188,9 @@ def dead_set_idle_group(stage: Stage) -> None:
     check_nothing_is_lost()
     topic.request(first, 200, "POST", "/groups/slow/ack", {"receipts": [held["receipt"]]})
     time.sleep(1.5)
-    topic.request(first, 201, "POST", "/messages", plain)
-    dropped = topic.request(first, 200, "GET", "/groups/slow").get("dropped_by")
-    check(dropped == {"idle_group": 1}, f"the group that is idle everywhere has lost {dropped}")
+    topic.request(first, 409, "POST", "/messages", plain)
+    topic.request(first, 200, "PATCH", "", {"max_messages": 2})
+    check(topic.request(first, 201, "POST", "/messages", unique)["ids"] != ids, "an idle group holds the unique id")
 
 
 @scenario(SHAPE)

@@ -2,7 +2,7 @@
 
 A group owes a message from its publication until the group acknowledges it. The topic may erase an owed message only
 with an excuse: a documented cause that applied at some moment of the current step. Excuses end with the step's audit,
-so a group that was idle once cannot lose messages later.
+so a topic that had drop_oldest once cannot lose messages later.
 """
 import time
 from collections import defaultdict
@@ -87,20 +87,20 @@ class Ledger:
         since = max([group.touched_at, *(self.stored[number].available_at for number in group.owed)])
         return not group.is_paused and at - since > idle_s + CLOCK_SLACK_S
 
+    # ---- full topics ----
+
     def excuse_if_full(self, new_ids: Sequence[str] = (), refused: int = 0) -> None:
-        """Call it before anything that could end an excuse, such as a group's work or a change of the settings.
+        """Call it before anything that could end an excuse, such as a new group or a change of the settings.
 
         The arguments describe a publish that is not recorded yet. Its refused messages may be for any partition.
         """
-        working = [group for group in self.groups.values() if not self.may_be_idle(group)]
         for partition, numbers in self.by_partition(self.stored).items():
             incoming = refused + sum(partition_of(message_id) == partition for message_id in new_ids)
             excess = len(numbers) + incoming - self.settings["max_messages"]
             if excess < 0:
                 continue
             self.crowded.update(numbers)
-            self.excuse({number for number in set(numbers).difference(*(group.owed for group in working))
-                         if len(self.debtors(number)) < len(self.groups)})
+            self.excuse(self.finished().intersection(numbers))
             if self.settings["overflow"] == "drop_oldest":
                 self.excuse(set(numbers[:excess]))
 
@@ -147,12 +147,9 @@ class Ledger:
             require(nobody_finished or others_skipped or any(may_hold),
                     "unique id held", f"no working group owes {unique_id}")
 
-    def explains_refusal(self, count: int, began: float, ignoring_idle: bool) -> bool:
+    def explains_refusal(self, count: int) -> bool:
         """A topic that refuses `count` messages must have a partition full of messages that it may not erase."""
-        ignoring_idle &= not all(group.owed and self.may_be_idle(group) for group in self.groups.values())
-        holders = [group for group in self.groups.values() if not (ignoring_idle and self.must_be_idle(group, began))]
-        held = [number for number in self.stored
-                if any(number in group.owed for group in holders) or len(self.debtors(number)) == len(self.groups)]
+        held = set(self.stored) - self.finished()
         fullest = max(map(len, self.by_partition(held).values()), default=0)
         return bool(self.settings["overflow"] == "reject" and fullest + count > self.settings["max_messages"])
 
@@ -170,8 +167,6 @@ class Ledger:
         group.owed = set(self.stored) - group.skipped
 
     def record_work(self, group: Group, began: float) -> None:
-        if self.may_be_idle(group):
-            self.excuse_if_full()
         group.worked_at, group.touched_at = max(group.worked_at, began), time.monotonic()
 
     def record_delivery(self, group: Group, number: int, began: float) -> None:

@@ -3,10 +3,12 @@ import contextlib
 import random
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 
 from rig.lab import OPERATOR, Lab
 from rig.real.network import DRILL_ADDRESS
 from rig.simulation import world
+from rig.simulation.healing.search import OLD_BINARY
 from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, Job, Verdict
 from rig.simulation.queue_model import group_limits
@@ -17,6 +19,7 @@ from rig.simulation.queue_model.graphs import workload as graphs
 from rig.simulation.queue_model.jobs.workers import WORKERS
 from rig.simulation.queue_model.jobs.workload import run_workload
 from rig.simulation.queue_model.ledger import Violation, require
+from rig.simulation.queue_model.months import workload as months
 from rig.simulation.queue_model.topic import Topic
 from rig.simulation.queue_model.trees.workload import run_trees
 from rig.simulation.queue_model.webhook_server import serve_webhooks
@@ -24,7 +27,7 @@ from rig.simulation.queue_model.webhook_server import serve_webhooks
 PARTITIONS = 8
 STEPS = 60
 ADMIN = "model-admin"
-KINDS = [*WORKERS, *ACTIONS, group_limits.KIND, "trees", graphs.KIND]
+KINDS = [*WORKERS, *ACTIONS, group_limits.KIND, "trees", graphs.KIND, months.KIND]
 FLAGS = ("--limits", "off", "--partitions", str(PARTITIONS), "--workers", "1", "--log-segment-mib", "4",
          "--election-timeout-ms", "1000", "--heartbeat-ms", "250", "--webhook-allow", DRILL_ADDRESS)
 
@@ -32,7 +35,10 @@ FLAGS = ("--limits", "off", "--partitions", str(PARTITIONS), "--workers", "1", "
 def start_cluster(job: Job) -> Lab:
     nodes = job.nodes or random.Random(f"{job.seed} shape").choice((1, 1, 3, 3, 6))
     print(f"seed {job.seed}: {nodes} nodes")
-    lab = SimulatedLab(BINARY, [*FLAGS, *(job.flags or "").split()], None, False, job.seed)
+    if job.old_binary:
+        Path(OLD_BINARY).symlink_to(job.old_binary)
+    lab = SimulatedLab(OLD_BINARY if job.old_binary else BINARY, [*FLAGS, *(job.flags or "").split()], None,
+                       False, job.seed)
     lab.serves_sqs = True
     lab.found(nodes)
     if nodes > 1:
@@ -73,6 +79,8 @@ def run_history(topic: Topic, seed: int, names: Sequence[str]) -> None:
 def run(job: Job) -> Verdict:
     lab, figures, failures = start_cluster(job), Counter[str](), []
     kinds = job.only.split(",") if job.only else KINDS
+    if job.old_binary:  # no other part upgrades
+        kinds = [months.KIND]
     serve_webhooks()
 
     @contextlib.contextmanager
@@ -107,4 +115,8 @@ def run(job: Job) -> Verdict:
         chance = random.Random(f"{job.seed} graphs")
         with checked_topic(graphs.KIND, chance.choice((1, 1, PARTITIONS))) as topic:
             graphs.run_graph(topic, chance)
+    if months.KIND in kinds:
+        chance = random.Random(f"{job.seed} months")
+        with checked_topic(months.KIND, chance.choice((1, PARTITIONS))) as topic:
+            months.run_months(topic, chance, upgrades=bool(job.old_binary))
     return Verdict(world.digest(), "\n".join(failures) or None, dict(figures))

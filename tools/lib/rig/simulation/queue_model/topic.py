@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 
 from harness import Client, Response
 from rig.lab import Lab
-from rig.simulation.queue_model.ledger import CLOCK_SLACK_S, Json, Ledger, Message, require
+from rig.simulation.queue_model.ledger import Json, Ledger, Message, require
 
 TIMEOUT_S = 30
 
@@ -30,6 +30,12 @@ class Topic:
         self.clients = [Client(node.port, token, node.host, TIMEOUT_S) for node in lab.members]
         self.background: dict[str, BackgroundConsumer] = {}  # by group
         self._routes, self._numbers = random.Random(name), itertools.count()
+
+    def sibling(self, suffix: str, partitions: int) -> "Topic":
+        """Another topic, which shares this one's connections."""
+        topic = Topic(self.lab, self.token, f"{self.name}-{suffix}", partitions, self.figures)
+        topic.clients = self.clients
+        return topic
 
     def any_client(self) -> Client:
         return self._routes.choice(self.clients)
@@ -54,17 +60,16 @@ class Topic:
         self.ledger = Ledger(self.call("PUT", "", {"partitions": self.partitions, "max_attempts": 0, **settings}))
         self.background.clear()
 
-    def publish(self, batch: Sequence[Json], attempt: int = 0) -> None:
-        """Takes each message's fields. Each partition may refuse once before it notices that a group is idle."""
+    def publish(self, batch: Sequence[Json]) -> None:
+        """Takes each message's fields."""
         messages, began = [Message(next(self._numbers), fields) for fields in batch], time.monotonic()
         response = self.request("POST", "/messages?outcomes=true",
                                 {"messages": [{"body": message.number, **message.fields} for message in messages]})
-        body, must_retry = response.json, False
+        body = response.json
         if response.status == 409 and body["code"] == "topic_full":
             self.figures["refused publishes"] += 1
-            require(self.ledger.explains_refusal(len(messages), began, ignoring_idle=attempt >= self.partitions),
-                    "refused", f"{len(messages)} messages, although working groups fill no partition")
-            must_retry = not self.ledger.explains_refusal(len(messages), began, ignoring_idle=True)
+            require(self.ledger.explains_refusal(len(messages)),
+                    "refused", f"{len(messages)} messages, although unfinished jobs fill no partition")
             results = [(messages[item["index"]], item["id"], item["outcome"]) for item in body.get("accepted", [])]
         else:
             require(response.status == 201, "failed", f"a publish: {response.status} {response.text}")
@@ -77,9 +82,6 @@ class Topic:
             self.figures[f"{outcome} messages"] += 1
         self.ledger.excuse_if_full()
         self.catch_up()
-        if must_retry:
-            time.sleep(self.ledger.settings["idle_group_ms"] / 1000 / 8 + CLOCK_SLACK_S)
-            self.publish([message.fields for message in messages if not message.id], attempt + 1)
 
     def catch_up(self) -> None:
         for consumer in self.background.values():

@@ -1,0 +1,104 @@
+"""Plays random steps on topics without settings, and lets days pass between them."""
+import random
+import time
+from collections.abc import Callable
+
+from rig.lab import Lab
+from rig.scenarios.replicas import read_replicas
+from rig.simulation import world
+from rig.simulation.launcher import BINARY
+from rig.simulation.queue_model.ledger import require
+from rig.simulation.queue_model.months.flows import Flows
+from rig.simulation.queue_model.months.jobs import Jobs
+from rig.simulation.queue_model.months.ledger import DAY_S
+from rig.simulation.queue_model.topic import Topic
+
+KIND = "months"
+ROUNDS, STEPS = 8, 5
+GAPS_DAYS = (1.25, 3.25, 8.25, 30.25)
+LONGEST_DELAY_DAYS = 21
+
+
+class Months:
+    def __init__(self, model: Topic, chance: random.Random) -> None:
+        self.model, self.chance = model, chance
+        key = model.any_client().post("/v1/api-keys", {"name": "months"}).json["key"]  # a session would expire
+        model.token = key
+        for client in model.clients:
+            client.token = key
+        self.jobs = Jobs(model, model.sibling("dead", 1), chance)
+        self.flows = Flows(model.sibling("parents", 1), model.sibling("children", model.partitions), chance)
+
+    def trim_children(self) -> None:
+        self.flows.children.call("POST", "/trim")
+
+    def finish_children(self) -> None:
+        self.flows.work(self.chance.randint(1, 3))
+
+    def play(self, with_flows: bool = True) -> None:
+        jobs, flows = self.jobs, self.flows
+        steps: dict[Callable[[], None], int] = {jobs.publish: 6, jobs.consume: 9, jobs.pause: 1, jobs.change_group: 2,
+                                                jobs.settle_dead_letters: 1, jobs.move: 1, jobs.trim: 1}
+        if with_flows:
+            steps |= {flows.begin: 2, self.finish_children: 3, flows.resume: 1, self.trim_children: 1}
+        for step in self.chance.choices(list(steps), list(steps.values()), k=STEPS):
+            print(world.timestamp(), step.__name__)
+            step()
+            jobs.audit()
+
+    def pass_days(self, days: float) -> None:
+        """Idle nodes would take too long to simulate. Their machines stay on, so the time counts for the cluster."""
+        lab = self.model.lab
+        print(f"{days} days pass")
+        self.model.disconnect()
+        self.compare_replicas()
+        time.sleep(days * DAY_S)
+        lab.start(*lab.members)
+        lab.wait_writable(lab.members[0])
+        self.jobs.audit()
+        self.flows.audit()
+        self.model.figures["days"] += int(days)
+
+    def compare_replicas(self) -> None:
+        """It kills all nodes."""
+        for partition, copies in read_replicas(self.model.lab, ["--invariants"]).items():
+            if len(copies) > 1 and len({applied for applied, _ in copies.values()}) == 1:
+                require(len(set(copies.values())) == 1, "replicas", f"partition {partition}: {copies}")
+                self.model.figures["replicas compared"] += len(copies)
+
+    def upgrade(self, lab: Lab) -> None:
+        """It takes less than a day, since the old rules hold until it is finished. They give a fork a timeout."""
+        self.play(with_flows=False)
+        lab.members[0].command("upgrade", "hold")
+        for node in self.chance.sample(lab.members, len(lab.members)):
+            self.model.disconnect()
+            node.stop()
+            node.binary = BINARY
+            lab.start(node)
+            lab.wait_writable(node)
+            self.play(with_flows=False)
+        self.pass_days(0.25)
+        lab.members[0].command("upgrade", "finish")
+        lab.wait("all features are on", lambda: not any(node.metric("belfry_upgrade_pending") for node in lab.members))
+        self.model.figures["upgrades"] += 1
+
+    def finish(self) -> None:
+        """Once all work is done, nothing may be left two weeks later."""
+        self.pass_days(LONGEST_DELAY_DAYS)
+        self.jobs.drain()
+        self.flows.work(sum(len(flow.running) for flow in self.flows.open.values()))
+        self.flows.resume()
+        for _ in range(2):
+            self.pass_days(8.25)
+        self.flows.check_nothing_is_left()
+
+
+def run_months(topic: Topic, chance: random.Random, upgrades: bool) -> None:
+    """All sessions expire, so it is the last part of a run."""
+    months = Months(topic, chance)
+    if upgrades:
+        months.upgrade(topic.lab)
+    for _ in range(ROUNDS):
+        months.play()
+        months.pass_days(chance.choice(GAPS_DAYS))
+    months.finish()
