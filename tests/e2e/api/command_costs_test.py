@@ -176,7 +176,7 @@ def test_a_batch_of_receipts_takes_steps_and_keeps_each_result(node, ada):
     topic = Topic(ada)
     topic.publish("nacked", "x" * MB)
     small, large = topic.receive(max=2)
-    topic.settle("nack", small)
+    topic.settle("nack", small, delay_ms=0)
     receipts = [large["receipt"], large["receipt"], small["receipt"]] * 75
     response = expect(ada.post(topic.path + "/groups/g/ack", {"receipts": receipts}), 200)
     assert response["results"] == ["ok", "ok", "gone"] * 75

@@ -6,7 +6,7 @@ import pytest
 from clients_support import App
 from forks import ForkTopic, states
 from harness import Node
-from harness.client import ok
+from harness.client import expect, ok
 from harness.hooks import settle
 
 pytestmark = pytest.mark.needs("time")
@@ -64,21 +64,24 @@ def test_interleaved_reports_write_each_parents_slots_once_in_a_command(node, ad
 
 
 def test_children_count_toward_the_size_of_a_receive(node, ada):
-    albums, full = ForkTopic(ada), ForkTopic(ada, "x" * 200, max_bytes=1)
+    albums, photos = ForkTopic(ada), ForkTopic(ada, "x" * 200)
     albums.publish(*range(5))
     for parent in albums.receive(max=5):
-        albums.fork(parent, full.children(1000))
+        albums.fork(parent, photos.children(1000))
+    settle(node)
+    ok(ada.delete(photos.path))
     settle(node)
     assert [len(albums.receive(max=5)) for _ in range(2)] == [3, 2]
 
 
 def test_an_arrival_in_a_full_topic_with_100_groups_takes_several_commands(node, ada):
-    albums, photos = ForkTopic(ada), ForkTopic(ada, max_messages=50, overflow="drop_oldest", tenant_max_backlog=1000)
+    albums, photos = ForkTopic(ada), ForkTopic(ada, max_messages=200, overflow="drop_oldest", tenant_max_backlog=1000)
     for number in range(99):
         ok(ada.put(f"{photos.path}/groups/g{number}", {}))
+    photos.publish(*range(200))
     albums.fork(albums.begin(), [child | {"tenant": f"t{child['body']}"} for child in photos.children(200)])
     settle(node)
-    assert photos.get()["published"] == 200
+    assert photos.get()["published"] == 400
     assert_within_budget(node)
 
 
@@ -100,12 +103,14 @@ def test_one_slot_finishes_a_tree_of_100_000_jobs(node, ada, tmp_path):
     assert_within_budget(node)
 
 
-def test_an_arrival_finds_finished_jobs_behind_many_unfinished_ones(node, ada):
+def test_a_repeated_fork_finds_finished_jobs_behind_many_unfinished_ones(node, ada):
     albums, photos = ForkTopic(ada), ForkTopic(ada, max_messages=4000)
     for verb in "fail", "fail", "fail", "ack":
         photos.publish(*range(1000))
         ok(ada.post(f"{photos.group}/{verb}", {"receipts": [job["receipt"] for job in photos.receive(max=1000)]}))
-    parent = albums.fork(albums.begin(), photos.children(10))
+    expect(albums.try_fork(parent := albums.begin(), photos.children(10)), 409)  # the search goes on after it
+    settle(node)
+    albums.fork(parent, photos.children(10))
     settle(node)
     assert albums.state(parent)["children"] == {"total": 10, "done": 0, "failed": 0}
     photos.finish(10)

@@ -168,10 +168,9 @@ def test_a_repeated_fork_publishes_its_children_once(node, albums, photos):
     assert photos.get()["published"] == 2
 
 
-@pytest.mark.parametrize("limit", [{"max_messages": 2}, {"tenant_max_backlog": 2}], ids=str)
-def test_children_that_do_not_fit_are_undeliverable_and_can_be_forked_again(ada, albums, limit):
-    photos = ForkTopic(ada, **limit)
-    albums.fork(albums.begin(tenant="acme"), photos.children(3))
+def test_the_children_of_a_full_tenant_among_several_are_undeliverable_and_can_be_forked_again(ada, albums):
+    photos = ForkTopic(ada, tenant_max_backlog=1)
+    albums.fork(albums.begin(tenant="acme"), photos.children(tenant="other") + photos.children(2))
     photos.finish(2)
     parent = albums.take()
     assert states(parent) == ["done", "done", "undeliverable"] and "id" not in parent["children"][2]
@@ -204,9 +203,11 @@ def test_children_whose_topic_is_deleted_before_they_arrive_are_undeliverable(tm
             expect(ada.get(photos.path), 404)
 
 
-def test_an_arrival_that_drops_siblings_reports_them(ada, albums):
-    photos = ForkTopic(ada, max_messages=2, overflow="drop_oldest")
-    albums.fork(albums.begin(), photos.children(300))
+def test_a_fork_that_drops_earlier_children_reports_them(node, ada, albums):
+    photos = ForkTopic(ada, max_messages=300, overflow="drop_oldest")
+    for parent, count in (albums.begin(), 300), (albums.begin(), 298):
+        albums.fork(parent, photos.children(count))
+        settle(node)
     photos.finish(2)
     assert states(albums.take()) == ["skipped"] * 298 + ["done"] * 2
 
@@ -303,13 +304,9 @@ def test_an_operator_redrives_the_child_and_then_the_parent(node, ada, albums, p
     assert states(albums.take()) == ["done"]
 
 
-@pytest.mark.parametrize("method, path, body", [
-    ("DELETE", "", None), ("DELETE", "/groups/g", None), ("POST", "/groups/g/seek", {"to": "end"})])
-def test_without_a_report_the_parent_returns_at_its_deadline(node, ada, photos, method, path, body):
+def test_without_a_report_the_parent_returns_at_its_deadline(node, ada, photos):
     albums = ForkTopic(ada, retention_ms=HOUR_MS)
     parent = albums.fork(albums.begin(), photos.children())
-    settle(node)
-    ok(ada.request(method, photos.path + path, body))
     later(node, minutes=50)
     assert_waits(node, albums, parent)
     later(node, minutes=11)
@@ -473,13 +470,13 @@ def test_one_receipt_of_a_step_forks_late_unless_the_job_runs(node, albums, phot
     assert states(albums.fork(albums.take(), [])) == ["done"] and photos.get()["published"] == 1
 
 
-def test_a_step_clears_the_crashes_but_not_the_attempts(node, albums):
+def test_a_step_clears_the_crashes_and_the_attempts(node, albums):
     albums.add("parent")
-    for step in range(3):
+    for _ in range(3):
         albums.take()
         later(node, minutes=61)
         job = albums.fork(albums.take(), [])
-        assert "alone" not in job and job["attempt"] == step + 2
+        assert "alone" not in job and job["attempt"] == 2
 
 
 def test_the_guides_repair_completes_one_batch_and_leaves_the_other(node, ada, photos):

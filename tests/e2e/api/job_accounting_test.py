@@ -127,7 +127,8 @@ def test_a_postponed_job_outlasts_retention_which_then_begins_again(node, ada, v
 
 
 def test_retention_still_ends_endless_retries(node, ada):
-    topic = Topic(ada, retention_ms=3 * HOUR_MS, max_attempts=0, backoff_ms=2 * HOUR_MS)
+    topic = Topic(ada, retention_ms=3 * HOUR_MS, max_attempts=0, backoff_ms=2 * HOUR_MS, backoff_max_ms=2 * HOUR_MS,
+                  backoff_jitter_percent=0)
     topic.publish("poison")
     for _ in range(4):
         topic.settle("nack", topic.take())
@@ -143,7 +144,7 @@ def test_a_job_that_runs_beyond_retention_can_still_go_on_fail_or_snooze(node, a
     topic.settle("ack", done)
     topic.settle("fail", failed)
     topic.settle("release", snoozed, delay_ms=HOUR_MS)
-    topic.settle("nack", retried)
+    topic.settle("nack", retried, delay_ms=0)
     assert bodies(topic.get("/messages")["items"]) == ["failed", "snoozed"]
     assert (following.take()["body"], dropped_by(node, topic)) == ("done", {"retention": 1})
 
@@ -224,7 +225,7 @@ def test_an_undeliverable_dead_letter_keeps_its_past_and_outlasts_retention(node
     dead.publish("fills it")
     put_group(topic, dead_letter_topic=dead.name)
     job, _, _ = topic.publish("with reason", "without", "slip", destinations=["missing"])
-    topic.settle("nack", topic.take())
+    topic.settle("nack", topic.take(), delay_ms=0)
     topic.settle("fail", topic.take(), reason="no such photo")
     topic.settle("fail", topic.take())
     topic.finish(1)

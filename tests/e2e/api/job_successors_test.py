@@ -171,7 +171,8 @@ def test_replacements_cannot_grow_beyond_the_quota():
 
 
 def test_each_group_runs_an_id_one_at_a_time_and_ends_with_the_newest_body(node, ada):
-    topic, newest, seen, held = Topic(ada, max_attempts=0, visibility_ms=12 * HOUR_MS), {}, {}, {}
+    """An id is shared by all tenants here, so a job also moves between them."""
+    topic, newest, seen, held = Topic(ada, max_attempts=0, visibility_ms=12 * HOUR_MS, scope_by_tenant=False), {}, {}, {}
     options = [{}, {}, {}, {"priority": 1}, {"priority": 5000}, {"delay_ms": HOUR_MS}, {"ttl_ms": 9 * HOUR_MS},
                {"tenant": "x"}, {"tenant": "x"}, {"tenant": "y"}]
     for step in range(300):
@@ -245,7 +246,7 @@ def test_a_wait_outlasts_a_replacement_and_a_retry_and_returns_the_result(node, 
     assert topic.get(f"/groups/g/jobs/{job}?wait_ms=1")["finished"] is False
     with waiting(node, ada, topic, job) as response:
         trigger(topic, "new")
-        topic.settle("nack", topic.take())
+        topic.settle("nack", topic.take(), delay_ms=0)
         topic.publish(*range(8))
         acks = [{"receipt": held["receipt"], "result": held["body"]} for held in topic.receive(max=count)]
         expect(ada.post(topic.path + "/groups/g/ack", {"acks": acks}), 200)

@@ -14,7 +14,7 @@ def publish(topic, body, rest=""):
 
 
 def test_numbers_of_any_size_keep_their_text(node):
-    topic = Topic(node.signup("ada"))
+    topic = Topic(node.signup("ada"), backoff_ms=0)
     for body in WIDE:
         expect(publish(topic, body), 201)
         for verb in ("nack", "ack"):

@@ -118,8 +118,8 @@ def test_retries_and_delayed_jobs_wait_for_their_tenants_turn(node, ada):
     assert order(drain(topic)) == "a1 b1 a2 b2 a3"
 
 
-def test_a_key_keeps_its_order_across_tenants(ada):
-    topic = Topic(ada)
+def test_a_key_keeps_its_order_across_tenants_without_their_scope(ada):
+    topic = Topic(ada, scope_by_tenant=False)
     publish(topic, "a1 a2 b1 -1 a3", key="k")
     for body in "a1 a2 b1 -1 a3".split():
         message, = drain(topic)
@@ -161,7 +161,7 @@ def test_a_rate_limit_counts_retries_and_outlives_the_tenants_jobs(node, ada):
     group = put_group(topic, tenant_rate_limit=2, tenant_rate_window_ms=HOUR_MS)
     assert (group["tenant_rate_limit"], group["tenant_rate_window_ms"]) == (2, HOUR_MS)
     publish(topic, "a1")
-    topic.settle("nack", topic.take())
+    topic.settle("nack", topic.take(), delay_ms=0)
     topic.finish(1)
     held, *_ = publish(topic, "a2 a3 a4 b1")
     other, = drain(topic)
@@ -210,7 +210,7 @@ def test_limits_are_exact_in_a_wide_topic(node, ada):
     topic, source = Topic(ada, partitions=3), Topic(ada)
     put_group(topic, tenant_max_in_flight=2)
     for n in range(3):
-        ids = [publish(topic, tenant, unique_id="u", **({"key": f"{tenant}{n}"} if n else {}))[0]
+        ids = [publish(topic, tenant, unique_id=f"u{n}", **({"key": f"{tenant}{n}"} if n else {}))[0]
                for tenant in "abcdef"]
         assert len(set(ids)) == 6 and len({job.split("-")[0] for job in ids}) > 1
     publish(source, "a b c d e f", destinations=[topic.name])

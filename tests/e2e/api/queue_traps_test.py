@@ -45,14 +45,14 @@ def bob(node):
     return node.signup("bob")
 
 
-def test_back_off_is_off_unless_set(ada):
-    topic = Topic(ada)
-    assert "backoff_ms" not in topic.get()
+def test_back_off_can_be_turned_off_and_on(ada):
+    topic = Topic(ada, backoff_ms=0)
+    assert topic.get()["backoff_ms"] == 0
     topic.publish("job")
     topic.settle("nack", topic.take())
     assert topic.get("/groups/g")["depth"] == 1
     shown = expect(ada.patch(topic.path, {"backoff_ms": 600_000}), 200)
-    assert (shown["backoff_ms"], shown["backoff_max_ms"]) == (600_000, 600_000)
+    assert (shown["backoff_ms"], shown["backoff_max_ms"]) == (600_000, 24 * HOUR_MS)
     assert expect(ada.put(topic.path, {"max_attempts": 9}), 200)["backoff_ms"] == 600_000
     topic.settle("nack", topic.take(), delay_ms=0)
     topic.settle("nack", topic.take())
@@ -188,7 +188,7 @@ def test_a_key_that_may_publish_may_cancel(node, ada):
 def test_a_put_that_changes_nothing_succeeds_for_a_user(ada, bob, permission):
     topic = Topic(ada, partitions=2, **{permission: ["bob"]})
     before = topic.get()
-    for body in ({}, {"visibility_ms": HOUR_MS, "backoff_ms": 0, "owner": "ada"}, before):
+    for body in ({}, {"visibility_ms": HOUR_MS, "delay_ms": 0, "owner": "ada"}, before):
         assert expect(bob.put(topic.path, body), 200)["updated_at"] == before["updated_at"]
     for body in ({"max_attempts": 1}, {"owner": "bob"}, {"backoff_ms": 5}):
         assert "owner" in expect(bob.put(topic.path, body), 403)["detail"]

@@ -61,7 +61,7 @@ def test_a_hanging_job_is_isolated_only_on_its_last_attempt(owner):
 @pytest.mark.usefixtures("tolerant")
 def test_a_job_that_crashes_its_consumer_costs_another_only_two_attempts(owner):
     publish(owner, "crashes", "good")
-    for attempt in range(1, ATTEMPTS + 1):
+    for attempt in 1, 2, 3:  # and then it goes last
         with stream(owner) as messages:
             take(messages, "crashes", attempt)
             time.sleep(1)
@@ -91,7 +91,8 @@ def test_a_suspect_stays_isolated_when_it_freezes_the_restarted_consumer(owner):
     assert [letter["body"] for letter in owner.items(GROUP + "/dead-letters")] == ["freezes"]
 
 
-def test_by_default_a_frozen_consumer_uses_up_the_attempts_of_one_message_at_a_time(owner):
+def test_without_tolerance_a_frozen_consumer_uses_up_the_attempts_of_one_message_at_a_time(owner):
+    expect(owner.patch(TOPIC, {"retry_last_after": 0}), 200)
     publish(owner, "first", "second")
     with stream(owner) as messages:
         for attempt in 1, 2:

@@ -341,7 +341,7 @@ def delay(site, dated=False, **fields):
 @limit(10 * MINUTE, attempts=3)
 @limit(HOUR, delay_ms=1000 * HOUR)
 def back_off(site, attempts=1, **nack):
-    topic = site.topic(backoff_ms=4000 * MINUTE)
+    topic = site.topic(backoff_ms=4000 * MINUTE, backoff_max_ms=10_000 * MINUTE, backoff_jitter_percent=0)
     topic.publish("m")
     for _ in range(attempts - 1):
         topic.settle("nack", topic.take(), delay_ms=0)

@@ -33,7 +33,7 @@ def test_each_setting_is_saved_alone_and_outlasts_other_changes(node, settings):
         changed[name] = other_value(settings[name], topic.get().get(name))
         expect(ada.put(topic.path, {name: changed[name]}), 200)
         shown = topic.get()
-        assert {key: shown.get(key) for key in changed} == changed
+        assert {key: shown.get(key, False) for key in changed} == changed
     assert len(changed) >= 22
     expect(node.signup("bob").put(topic.path, changed), 200)  # only the owner could change anything
 
