@@ -231,9 +231,9 @@ def test_a_purged_parent_stops_waiting_for_room(ada, proxy, workers, client):
 
 
 @EACH_CLIENT
-def test_parents_that_fill_their_topic_fail_with_the_limits_name(ada, workers, client):
+def test_parents_whose_children_can_never_fit_fail_with_the_limits_name(ada, workers, client):
     topic = ForkTopic(ada, max_attempts=1, max_messages=5)
-    ids = topic.publish(*[[batch(topic, "a")]] * 5)
+    ids = topic.publish(*[[batch(topic, *"abcdef")]] * 5)
     workers.start(client, topic, slots=5)
     for job in ids:
         assert "max_messages allows 5" in topic.get(f"/groups/g/jobs/{job}?wait_ms=25000")["last_error"]

@@ -96,6 +96,8 @@ def bodies(jobs):
 def content(path):
     """Without what an import changes. Times that go by the cluster's clock may be off by milliseconds."""
     def strip(members):
+        if (members.get("backoff_ms"), members.get("backoff_max_ms")) == (0, 600_000):  # what their absence means
+            del members["backoff_ms"], members["backoff_max_ms"]
         if "jobs" in members:
             members["jobs"].sort(key=lambda job: job["group"])
         return {name: value[:10] if name in ("deliver_at", "expires_at", "died_at") else value

@@ -69,7 +69,8 @@ class Site:
         return self.call("POST", TOPIC + "/groups/g/receive", {"max": 100, "visibility_ms": 600000})["messages"]
 
     def settle(self, verb, receipts):
-        return self.call("POST", f"{TOPIC}/groups/g/{verb}", {"receipts": receipts})["results"]
+        retry = {"delay_ms": 0} if verb == "nack" else {}
+        return self.call("POST", f"{TOPIC}/groups/g/{verb}", {"receipts": receipts} | retry)["results"]
 
     def beanstalkd(self, tube, command):
         """The first line of the response."""

@@ -551,11 +551,12 @@ class Judge:
                     self.say("a key's message after its next", key, name, before, after)
 
     def check_answers(self, topic, key):
-        """What one answer holds is in order: priority, then number; what was delayed got its place later."""
+        """What one answer holds is in order: priority, then number; what was delayed got its place later, and so
+        did what has returned from its third attempt."""
         answers = collections.defaultdict(list)
         for d in self.load.deliveries[key]:
             p = self.by_body.get(d.body)
-            if p is not None and "delay_ms" not in p.message and "deliver_at" not in p.message:
+            if p is not None and "delay_ms" not in p.message and "deliver_at" not in p.message and d.attempt <= 3:
                 answers[d.place[0], d.began].append((d.place[1], 1024 if d.priority is None else d.priority, number_of(d.id)))
         for all_ in answers.values():
             order = [a[1:] for a in sorted(all_)]
