@@ -78,9 +78,9 @@ def test_an_arrival_in_a_full_topic_with_100_groups_takes_several_commands(node,
     albums, photos = ForkTopic(ada), ForkTopic(ada, max_messages=200, overflow="drop_oldest", tenant_max_backlog=1000)
     for number in range(99):
         ok(ada.put(f"{photos.path}/groups/g{number}", {}))
-    photos.publish(*range(200))
-    albums.fork(albums.begin(), [child | {"tenant": f"t{child['body']}"} for child in photos.children(200)])
-    settle(node)
+    for parent in albums.begin(), albums.begin():
+        albums.fork(parent, [child | {"tenant": f"t{child['body']}"} for child in photos.children(200)])
+        settle(node)
     assert photos.get()["published"] == 400
     assert_within_budget(node)
 

@@ -166,8 +166,9 @@ def test_each_group_gets_its_unfinished_jobs(site, partitions):
         topic.post("/messages", messages=[{"body": n, **dict(random.sample(list(extras.items()), n % 4))}])
     for group, rounds in zip("abc", (70, 40, 1)):
         for _ in range(rounds):
-            verb, members = random.choice([("ack", {}), ("nack", {"reason": "no"}), ("nack", {"delay_ms": DAY}),
-                                           ("fail", {"reason": "bad"}), ("extend", {"visibility_ms": DAY // 2})])
+            verb, members = random.choice([("ack", {}), ("nack", {"reason": "no", "delay_ms": 0}),
+                                           ("nack", {"delay_ms": DAY}), ("fail", {"reason": "bad"}),
+                                           ("extend", {"visibility_ms": DAY // 2})])
             if jobs := topic.receive(group, 1):
                 topic.end(group, verb, jobs, **members)
                 held[group] += jobs * (verb == "extend")
