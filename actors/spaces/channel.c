@@ -295,6 +295,7 @@ static enum err send_create(struct procedure *p)
     struct address address;
     TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
     *in = *(const struct channel_in *)p->in;
+    TRY(spaces_check_name(p, in->name));
     SPACE_QUOTA_SEND(channel_create_fields, in, struct channel_in, p, QUOTA_SPACE_CHANNELS);
     if (in->overrides.len == 0) {
         FIELD_CLEAR(channel_create_fields, in, struct channel_in, overrides);
@@ -316,6 +317,7 @@ static enum err created(struct procedure *p)
 
 static enum err send_patch(struct procedure *p)
 {
+    TRY(spaces_check_name(p, ((const struct channel_in *)p->in)->name));
     return spaces_send(p, CHANNEL_PATCH);
 }
 

@@ -334,6 +334,7 @@ static enum err create_send(struct procedure *p)
     struct bytes seed = bytes_of(st->seed, sizeof st->seed);
     struct address address;
     TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
+    TRY(spaces_check_name(p, ((const struct channel_webhook_in *)p->in)->name));
     p->services->random(p, st->seed, sizeof st->seed);
     struct buf key = {0};
     (void)make_key(p, 0, seed, &key); /* there is always a first secret */
@@ -348,6 +349,7 @@ static enum err create_send(struct procedure *p)
 
 static enum err send_patch(struct procedure *p)
 {
+    TRY(spaces_check_name(p, ((const struct channel_webhook_in *)p->in)->name));
     return spaces_send(p, CHANNEL_WEBHOOK_PATCH);
 }
 

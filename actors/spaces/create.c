@@ -57,6 +57,7 @@ static enum err send_create(struct procedure *p)
     struct address address;
     TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &address));
     st->in = *(const struct space_in *)p->in;
+    TRY(spaces_check_name(p, st->in.name));
     if (p->known >= SPREAD_SPACES_SINCE) {
         TRY(spread(p, &address.partition));
     } else if (st->other != 0 && find_response(p, st->other) == OK) {

@@ -8,6 +8,8 @@
 
 /* A step: sends the command to the partition that the id names, with the operation's input. Errors: ERR_NOT_FOUND. */
 enum err spaces_send(struct procedure *p, enum spaces_op op) MUST_USE;
+/* In a step, for the `name` of a request. Errors: ERR_INVALID_FIELDS, it has only spaces. */
+enum err spaces_check_name(struct procedure *p, struct bytes name) MUST_USE;
 /* struct op.address */
 enum err spaces_address(const struct caller *caller, const void *in, struct arena *arena, unsigned partitions,
                         struct address *out);

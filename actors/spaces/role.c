@@ -383,11 +383,13 @@ enum err role_erase_holder(struct rows *rows, struct arena *arena, struct id spa
 
 static enum err send_create(struct procedure *p)
 {
+    TRY(spaces_check_name(p, ((const struct space_role_in *)p->in)->name));
     return spaces_send(p, ROLE_CREATE);
 }
 
 static enum err send_patch(struct procedure *p)
 {
+    TRY(spaces_check_name(p, ((const struct space_role_in *)p->in)->name));
     return spaces_send(p, ROLE_PATCH);
 }
 

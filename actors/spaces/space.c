@@ -66,11 +66,24 @@ enum err space_answer(struct rows *rows, struct arena *arena, struct id id, cons
     return OK;
 }
 
+/* Errors: ERR_FORBIDDEN, the account is banned, so it must not be offered to join. */
+static enum err check_not_banned(struct rows *rows, struct id space, struct id account)
+{
+    struct id_pair key = id_pair(space, account);
+    struct bytes value;
+    enum err err = rows_get(rows, TABLE_SPACE_BAN, id_pair_bytes(&key), &value);
+    if (err == OK) {
+        return ERR_FORBIDDEN;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 enum err space_answer_invited(struct rows *rows, struct arena *arena, struct id id, const struct caller *caller,
                               struct reply *reply)
 {
     struct space space = {0};
     uint64_t tag;
+    TRY(check_not_banned(rows, id, caller->account));
     TRY(load_shown(rows, arena, id, caller, true, &space, &tag));
     reply_struct(reply, space_fields, &space);
     return OK;
@@ -135,6 +148,11 @@ static bool want_found(void *raw, const struct page_row *row, struct bytes *out_
 {
     struct discover *discover = raw;
     struct space space = {0};
+    enum err err = check_not_banned(row->rows, row->id, discover->ctx->caller.account);
+    if (err != OK) {
+        *out_err = err == ERR_FORBIDDEN ? OK : err;
+        return false;
+    }
     *out_err = record_load(row->rows, NULL, TABLE_SPACE, id_bytes(&row->id), space_fields, &space);
     return *out_err == OK && (discover->needle.len == 0 || fits(discover, &space)) &&
            want_space(discover->ctx, row, out_packed, out_err);
@@ -344,8 +362,20 @@ enum err spaces_send(struct procedure *p, enum spaces_op op)
     return OK;
 }
 
+enum err spaces_check_name(struct procedure *p, struct bytes name)
+{
+    struct buf folded = {0};
+    bool is_blank = name.len > 0 && text_fold(name, &folded); /* folding turns all kinds of spaces into one */
+    for (size_t i = 0; is_blank && i < folded.len; i++) {
+        is_blank = folded.ptr[i] == ' ';
+    }
+    buf_free(&folded);
+    return is_blank ? reply_invalid(p->reply, "/name", "blank", "A name cannot consist only of spaces") : OK;
+}
+
 static enum err send_patch(struct procedure *p)
 {
+    TRY(spaces_check_name(p, ((const struct space_in *)p->in)->name));
     return spaces_send(p, SPACE_PATCH);
 }
 
