@@ -68,6 +68,9 @@ const WORDS = {
 
   // the door
   lead: ["Reminders, conversations and communities, on your own servers.", "Rappels, conversations et communautés, sur vos propres serveurs."],
+  sessionRevoked: ["You were signed out: this session was revoked, the password was changed, or the account was disabled or deleted.",
+    "Session fermée : elle a été révoquée, le mot de passe a changé, ou le compte a été désactivé ou supprimé."],
+  sessionEnded: ["Your session has expired, or was revoked. Sign in again.", "Votre session a expiré, ou a été révoquée. Reconnectez-vous."],
   leadInvited: ["You have been invited. Create an account to join.", "Vous avez reçu une invitation. Créez un compte pour l’accepter."],
   leadMembers: ["This link is for users who have an account.", "Ce lien est pour les utilisateurs qui ont un compte."],
   claimEmail: ["Not your account? Sign up without the address, then add and verify it.",
@@ -122,6 +125,10 @@ const WORDS = {
   in1Hour: ["In an hour", "Dans une heure"],
   tomorrowMorning: ["Tomorrow", "Demain"],
   inAWeek: ["In a week", "Dans une semaine"],
+  what: ["Title", "Titre"],
+  day: ["Date", "Date"],
+  repeat: ["Repeat", "Répéter"],
+  assignTo: ["Assign to", "Attribuer à"],
   note: ["Note", "Note"],
   never: ["Never", "Jamais"],
   repeats: ["repeats", "se répète"],
@@ -259,6 +266,7 @@ const WORDS = {
   fileCount: ["{n} file|{n} files", "{n} fichier|{n} fichiers"],
   noStrangers: ["This user does not accept new chats from you.",
     "Cet utilisateur n’accepte pas de nouvelle discussion avec vous."],
+  nobodyElse: ["No other members", "Aucun autre membre"],
   leaveGroup: ["Leave group", "Quitter le groupe"],
   leaveGroupText: ["You lose access to this chat and its messages.",
     "Vous perdez l’accès à cette discussion et à ses messages."],
@@ -315,6 +323,7 @@ const WORDS = {
   invite: ["Invite", "Inviter"],
   invitation: ["Share this invitation link.", "Partagez ce lien d’invitation."],
   noInvitation: ["This invitation is no longer valid.", "Cette invitation n’est plus valable."],
+  youAreBanned: ["You are banned from this community.", "Vous êtes banni de cette communauté."],
   newChannel: ["New channel", "Nouveau canal"],
   noChannels: ["Choose a channel.", "Choisissez un canal."],
   editChannel: ["Edit channel", "Modifier le canal"],
@@ -379,7 +388,6 @@ const PROBLEMS = {
   space_full: ["This community has reached its quota. An administrator can raise it.",
     "Cette communauté a atteint son quota. Un administrateur peut l’augmenter."],
   limit_reached: ["A limit has been reached.", "Une limite est atteinte."],
-  invalid_fields: ["Some fields are not valid.", "Certains champs ne sont pas valides."],
   upgrading: ["This is unavailable until all nodes are upgraded.", "Indisponible tant que tous les nœuds ne sont pas à jour."],
   disk_full: ["The server’s disk is full. Contact an administrator.", "Le disque du serveur est plein. Contactez un administrateur."],
   // of single fields
@@ -389,6 +397,11 @@ const PROBLEMS = {
   not_a_username: ["A username cannot contain @ or /.", "Un nom d’utilisateur ne peut contenir ni @ ni /."],
   reserved_username: ["This username is reserved.", "Ce nom d’utilisateur est réservé."],
   weak_password: ["This is easy to guess. Use several unrelated words.", "C’est facile à deviner. Utilisez plusieurs mots sans rapport."],
+  invalid_value: ["This value is not valid.", "Cette valeur n’est pas valide."],
+  blank: ["Spaces alone are not a name.", "Des espaces seuls ne forment pas un nom."],
+  no_such_user: ["User not found.", "Utilisateur introuvable."],
+  oneself: ["This is your own account.", "C’est votre propre compte."],
+  not_a_member: ["This user is not a member.", "Cet utilisateur n’est pas membre."],
   not_an_email: ["Enter a valid email address.", "Saisissez une adresse e-mail valide."],
 }
 
@@ -409,7 +422,7 @@ let conjunction // made when it is needed: the first format of a page is slow, a
 /** "Ada, Bob and Eve" */
 export const list = names => (conjunction ??= new Intl.ListFormat(locale, { type: "conjunction" })).format(names)
 
-const DETAILED = ["forbidden", "limit_reached", "space_full", "too_large", "too_long"]
+const DETAILED = ["forbidden", "limit_reached", "space_full", "too_large", "too_long", "invalid_value", "no_such_user", "not_a_member"]
 
 /** The text for a code. The server's detail names a limit's number or a refusal's cause, but exists only in English. */
 function inWords(code, { detail, title }) {
@@ -418,10 +431,22 @@ function inWords(code, { detail, title }) {
   return language === "en" ? detail : `${text} (${detail})`
 }
 
-/** A refused call in words. */
+/* The texts that name the members of requests, where a text has another key than its member. */
+const LABELS = { title: "what", content: "note", due_at: "day", recurrence: "repeat", assignee: "assignTo", list: "inList",
+  time_zone: "seriesZone", alert_before_ms: "earlyAlert", status: "reminderStatus", public: "publicReminders",
+  text: "talk", usernames: "people", new: "newPassword", q: "search", name: "name", username: "username",
+  email: "email", password: "password", code: "code", nickname: "nickname", steps: "steps" }
+
+/** What forms call a member of a request, once its texts are loaded. */
+export const labelOf = name => knows(LABELS[name]) ? say(LABELS[name]) : name
+
+const fieldOf = error => error.pointer.replace(/^[/?]/, "")
+const causeOf = error => inWords(PROBLEMS[error.code] ? error.code : "invalid_value", error)
+
+/** A refused call in words: its cause, or each refused field with its own. */
 export function explain(problem) {
-  const [first] = problem.errors ?? []
-  if (PROBLEMS[first?.code]) return inWords(first.code, first)
+  const colon = language === "fr" ? " : " : ": "
+  if (problem.errors?.length > 0) return problem.errors.map(one => labelOf(fieldOf(one)) + colon + causeOf(one)).join(" · ")
   const code = problem.retryable && problem.status >= 500 && !["disk_full", "upgrading"].includes(problem.code) ? "unreachable" : problem.code
   return PROBLEMS[code] ? inWords(code, problem) : problem.message
 }
@@ -430,6 +455,11 @@ export function explain(problem) {
 export function explainField(problem, name) {
   const error = problem?.errors?.find(one => one.pointer === "/" + name)
   if (!error) return null
-  if (error.code === "too_short" && (name === "password" || name === "new")) return say("passwordHint")
-  return PROBLEMS[error.code] ? inWords(error.code, error) : error.detail
+  return error.code === "too_short" && (name === "password" || name === "new") ? say("passwordHint") : causeOf(error)
+}
+
+/** The part of a refusal that the fields with these names do not show; null: there is none. */
+export function explainRest(problem, names) {
+  const errors = problem?.errors?.filter(one => !names.includes(fieldOf(one)))
+  return !problem || errors?.length === 0 ? null : explain(errors ? { errors } : problem)
 }

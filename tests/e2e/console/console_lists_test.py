@@ -261,6 +261,7 @@ def test_a_shared_list_shows_its_members_counts_and_for_whom_it_rings(owner, mem
     member.push("Close", "dialog button")
     member.choose(".heading", "Calendar feed")
     member.push("Revoke")
+    member.push("Revoke", "dialog .danger")
     member.lacks("dialog", "Revoke")
     assert member.user.request("GET", f"/lists/{shared}/feed").status == 404
 

@@ -123,6 +123,9 @@ DATES = [
     ("1 Jan 00:00", "2059-01-01T00:00", "", "no year"), ("Mar 4 5pm", "2059-03-04T17:00", "", "no year"),
     ("4-Mar", "2059-03-04", "", "no year"), ("4 févr. à 9h", "2059-02-04T09:00", "", "no year"),
     ("Jan 4 10:00", "2059-01-04T10:00", "", "no year"), ("3 May", "2059-05-03", "", "no year"),
+    ("04. Jun", "2059-06-04", "", "no year"), ("04. Mar", "2059-03-04", "", "no year"),
+    ("4.Jun.2047", "2047-06-04", "", ""), ("04. Jun 47", "2047-06-04", "", ""),
+    ("04. Jun 10:00", "2059-06-04T10:00", "", "no year"), ("4. June 2047 17:30", "2047-06-04T17:30", "", ""),
     ("Jan-04", "2059-01-04", "", "no year"), ("24/03/99", "1999-03-24", "", ""), ("24-Mar-99", "1999-03-24", "", ""),
     ("4 Jan 2059 at 5", "2059-01-04T17:00", "", "taken as 17:00"), ("4 Jan 2059 at 5 pm", "2059-01-04T17:00", "", ""),
     ("every day at 5", "2059-01-06T17:00", "FREQ=DAILY", "taken as 17:00"),
@@ -521,7 +524,7 @@ def test_refusals_are_named_and_the_others_go_on(console, ada):
     text = calendar("SUMMARY:First", "SUMMARY:Rule|DUE:20590704|RRULE:FREQ=SOMETIMES", "SUMMARY:Spoilt")
     report = console.store(ada, text, spoils="Spoilt")
     rule, spoilt = (one["remarks"][0] for one in report["remarked"])
-    assert "rule was refused" in rule and "Not imported (title:" in spoilt
+    assert "rule was refused" in rule and "Not imported (Title:" in spoilt
     assert [(one["title"], one["content"]) for one in stored(ada)] == [("First", ""), ("Rule", "RRULE:FREQ=SOMETIMES")]
     assert console.store(ada, text)["total"] == 1
 
@@ -572,6 +575,34 @@ def test_what_0_7_0_has_imported_does_not_arrive_twice(console, ada, tmp_path):
 def test_a_shared_list_of_that_name_gets_nothing(console, ada):
     shared = ada.share(ListUser(console.node))
     assert console.store(ada, calendar("SUMMARY:Secret", head="X-WR-CALNAME:Shopping|"))["list"] != shared
+
+
+@pytest.mark.parametrize("fate, place", [("shared", None), ("renamed", "in the list “Flat”"),
+                                         ("deleted", "without a list")])
+def test_tasks_are_recognised_whatever_became_of_their_list(console, ada, fate, place):
+    text = todoist(task("Rent", AT_TEN), task("Bins"))
+    path = "/lists/" + console.store(ada, text)["list"]
+    if fate == "shared":
+        ada.call(200, "PUT", f"{path}/members/{ListUser(console.node).name}")
+    elif fate == "renamed":
+        ada.call(200, "PATCH", path, {"name": "Flat"})
+    else:
+        ada.call(204, "DELETE", path)
+        settle(console.node)
+    lists = ada.call(200, "GET", "/lists")["items"]
+    for one in console.store(ada, text)["plan"][0]["reminders"]:
+        assert one["isPresent"] and (place in one["remarks"][0] if place else not one["isSimilar"])
+    assert (len(stored(ada)), ada.call(200, "GET", "/lists")["items"]) == (2, lists)
+
+
+def test_a_file_that_was_saved_again_adds_nothing(console, ada):
+    rows = [task("Call", "tomorrow"), task("Tax", "every year"), task("Rent", "4 Jun"), task("Vet", "4 Oct")]
+    assert console.store(ada, todoist(*rows))["stored"] == 4
+    again = file_of(todoist(*rows[:2], task("Rent", "04. Jun"), task("Vet", "04. Okt"), delimiter=";"))
+    again["lastModified"] += 3 * 86_400_000
+    report = console("import", ada.client.token, [again], {})
+    assert (report["total"], [one["isSimilar"] for one in report["plan"][0]["reminders"]]) == (
+        0, [True, True, False, True])
 
 
 def test_a_quota_stops_it(console, ada):

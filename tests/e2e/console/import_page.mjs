@@ -29,8 +29,9 @@ const actions = {
       return response
     }
     await signIn(token)
-    const plan = await app.planImport((await Promise.all(files.map(read))).map(file => ({ ...file, addsSimilar })))
-    const report = await app.runImport(plan, ({ stored }) => stored === stopAt && stop.abort(), stop.signal)
+    const plan = app.planImport(await Promise.all(files.map(read)), await app.readStored())
+    const choices = new Map(addsSimilar ? plan.flatMap(list => list.reminders).map(({ body }) => [body, true]) : [])
+    const report = await app.runImport(plan, choices, ({ stored }) => stored === stopAt && stop.abort(), stop.signal)
     globalThis.fetch = fetch
     return { ...report, plan }
   },

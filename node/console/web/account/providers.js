@@ -65,7 +65,7 @@ export function Providers({ all, invitation, onTaken }) {
     ${NEEDS_INVITATION.includes(refusal.code) ? html`<${Field} name="invitation" label=${say("signupCode")} error=${explain(refusal)}
       autocomplete="off" autocapitalize="none" spellcheck=${false} required />` : html`
     <${Field} name="second_factor_code" label=${say("code")} hint=${say("codeHint")} error=${refusal.code === "invalid_code" ? explain(refusal) : null}
-      autocomplete="one-time-code" inputmode="numeric" required />`}
+      autocomplete="one-time-code" autocapitalize="none" spellcheck=${false} required />`}
     <button>${say("signInBy", { name })}</button></form>` : html`
     <p class="buttons"><button type="button" class="second" onClick=${() => leaveFor({ invitation }).catch(complain)}>${say("signInBy", { name })}</button></p>`)
 }

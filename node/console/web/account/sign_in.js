@@ -1,14 +1,15 @@
 /* Who has no session yet. */
 import { html, useEffect, useState } from "../preact.js"
-import { LEFT, call, enter } from "../net/api.js"
+import { ENDED, LEFT, call, enter } from "../net/api.js"
 import { Bell } from "../ui/icons.js"
 import { Field, complain, isDeliverable, tell, useOptions, useSubmit } from "../ui/parts.js"
 import { Providers, useProviders } from "./providers.js"
 import { go, route } from "../ui/route.js"
-import { explain, explainField, say } from "../words.js"
+import { explain, explainField, explainRest, knows, say } from "../words.js"
 
 /** Refusals that mean one field. */
 const FIELD_OF = { username_taken: "username", email_taken: "email", invalid_code: "code", invitation_required: "invitation", invalid_invitation: "invitation" }
+const FIELDS = ["username", "email", "login", "password", "code", "invitation"]
 const INVITED = /^#\/(talks\/with|spaces\/join)\// // addresses that friends give each other
 const SIGNUP_LINK = /^#\/spaces\/join\/([\w-]{43})$/ // the code of an invitation for existing users is shorter
 const NEEDS_CODE = ["second_factor_required", "invalid_code"]
@@ -25,7 +26,7 @@ function useForm(action, slips = () => []) {
     .then(() => email && !isDeliverable(email) && tell(say("undeliverable")))
     .catch(refusal => { throw Object.assign(refusal, { next: { errors: slips({ ...fields, email }) } }) }))
   const wrong = name => explainField(problem, name) ?? (problem && FIELD_OF[problem.code] === name ? explain(problem) : explainField(problem?.next, name))
-  const general = problem && !problem.errors && !FIELD_OF[problem.code] && problem.code !== "second_factor_required" && explain(problem)
+  const general = problem && !FIELD_OF[problem.code] && problem.code !== "second_factor_required" && explainRest(problem, FIELDS)
   useEffect(() => { if (problem) document.querySelector("[aria-invalid], [name=code], [name=password]")?.focus() }, [problem])
   return { busy, problem, submit, wrong, alert: general && html`<p class="error" role="alert">${general}</p>` }
 }
@@ -59,7 +60,7 @@ function SignIn({ directory }) {
     <${Field} name="password" type="password" label=${say("password")} error=${wrong("password")} autocomplete="current-password" required />
     ${directory && html`<label class="choice"><input type="checkbox" name="ldap" checked /> ${say("passwordOf", directory)}</label>`}
     ${needsCode && html`<${Field} name="code" label=${say("code")} error=${wrong("code")} hint=${say("codeHint")}
-      autocomplete="one-time-code" inputmode="numeric" required />`}
+      autocomplete="one-time-code" autocapitalize="none" spellcheck=${false} required />`}
     ${alert}
     <button disabled=${busy}>${say("signIn")}</button>
   </form>`
@@ -93,13 +94,14 @@ export function Door() {
   const providers = useProviders(), directory = providers.find(({ provider }) => provider === "ldap")
   const isNew = wantsNew && !isClosed, linked = SIGNUP_LINK.exec(location.hash)?.[1]
   const lead = !INVITED.test(location.hash) ? "lead" : isClosed || signup === "invite" && !linked ? "leadMembers" : "leadInvited"
+  const ended = localStorage.getItem(ENDED)
   const other = event => {
     event.preventDefault()
     setNew(!isNew)
   }
   return html`<main class="door">
     <h1><${Bell} />belfry</h1>
-    <p class="lead">${say(lead)}</p>
+    ${knows(ended) ? html`<p class="lead" role="alert">${say(ended)}</p>` : html`<p class="lead">${say(lead)}</p>`}
     ${byCode ? html`<${byCode.View} back=${() => setByCode(null)} />` : forgot ? html`<${Forgot} mails=${mails} back=${() => setForgot(false)} />` : html`
       <h2>${say(isNew ? "signUp" : "signIn")}</h2>
       ${isNew ? html`<${SignUp} key=${invitation ?? linked} invitation=${invitation ?? linked} mails=${mails} needsEmail=${needsEmail} />` : html`<${SignIn} directory=${directory} />

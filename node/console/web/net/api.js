@@ -113,6 +113,8 @@ async function patiently(work, mayRepeat = problem => problem.retryable && probl
 
 /** In localStorage: somebody has signed out here, or his session has ended. */
 export const LEFT = "belfry.left"
+/** In localStorage, until the next sign-in: why the session has ended, if the user did not end it here. */
+export const ENDED = "belfry.ended"
 /** In localStorage: the user whose drafts and outbox this browser has. Only the id outlasts an expired session. */
 const OWNER = "belfry.user"
 let renewing = null, revoking = null, endings = 0, reloadsAsked = 0
@@ -131,6 +133,7 @@ user.hear(() => setOwner(user.get()))
 export const keeper = () => holder() ?? owner()?.id ?? user.get()?.id ?? (hasSession() ? null : "")
 
 function identify(found) {
+  localStorage.removeItem(ENDED)
   if (!verified.get() || user.get()?.id !== found.id) user.set(found)
   verified.set(true)
 }
@@ -148,7 +151,7 @@ function keep(refresh_token) {
     remember(`${Date.now() + session.expires_in * 1000}.${session.user.id}`, MONTH_S)
     identify(session.user)
   }, problem => {
-    if (problem.status === 401) endSession()
+    if (problem.status === 401) endSession(Date.now() < until() ? "sessionRevoked" : "sessionEnded")
     throw problem
   }).finally(() => { renewing = null })
   return renewing
@@ -160,8 +163,11 @@ export function forget() {
   endSession()
 }
 
-/** Nobody is signed in here any more. */
-function endSession() {
+/** Nobody is signed in here any more. reason: the key of a text, unless the user has left. */
+function endSession(reason) {
+  const isTold = reason && (hasSession() || user.get()) // else the session was over already
+  if (!reason) localStorage.removeItem(ENDED)
+  else if (isTold) localStorage.setItem(ENDED, reason)
   endings++
   remember(0, 0)
   setOwner(owner() && { id: owner().id })
@@ -264,6 +270,10 @@ addEventListener("storage", ({ key }) => {
 
 /** One call of /v1 for the user. Throws a Problem. mayRepeat(problem) replaces the rule for retries. Other options: signal, timeoutMs, keepalive, reviver, onHeaders. */
 export const call = (method, path, ...more) => method === "GET" ? offline.read(path, request(method, path, ...more)) : request(method, path, ...more)
+
+let checking = null
+/** Finds out why the event stream is down: sets `reached`, and ends the session if a node refuses it. */
+export const checkConnection = () => checking ??= request("GET", "/users/me").catch(() => {}).finally(() => { checking = null })
 
 async function request(method, path, body, headers, { mayRepeat, ...options } = {}) {
   const key = method === "POST" ? { "Idempotency-Key": newKey() } : {}, account = user.get()?.id

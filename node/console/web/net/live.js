@@ -1,10 +1,13 @@
 /* What happens while the page is open: one WebSocket for all event streams that the page listens to. If the connection
- * breaks, the next one goes on behind the last event that came, at whatever node answers: no event is missing or doubled. */
-import { Problem, elsewhere, failover, reached, renew, until, user } from "./api.js"
+ * breaks, the next one goes on behind the last event that came, at whatever node answers: no event is missing or doubled.
+ * A browser does not say why a handshake has failed. So a page without a socket asks by HTTP, and is then in one of
+ * three states: connected again, marked as unreached, or signed out. It never looks live when it is not. */
+import { Problem, checkConnection, elsewhere, failover, reached, renew, until, user } from "./api.js"
 
 const sources = new Map() // the path of a stream: {id, after: its last cursor, listeners}
 const FIRST_WAIT_MS = 300, LONGEST_WAIT_MS = 10000
 const BEAT_MS = 25000, ANSWER_MS = 10000, OPEN_MS = 15000
+const UNAUTHORIZED = 4401 // a close code
 const BEGINS = /\.|cursor=/ // a path that says from where on it wants events
 let lastId = 0, socket = null, heardAt = 0, wait = FIRST_WAIT_MS, again = 0, connecting = false
 const HAND_OVER_MS = 55000 // so long before its token ends a socket with a call gives way to a new one
@@ -42,6 +45,7 @@ async function connect() {
   own.onopen = async () => {
     clearTimeout(opening)
     wait = FIRST_WAIT_MS
+    if (user.get() && !reached.get()) checkConnection()
     beat()
     for (const path of sources.keys()) subscribe(path)
     call = await attendant?.("socket.new")
@@ -49,6 +53,7 @@ async function connect() {
   }
   own.onmessage = ({ data }) => {
     heardAt = Date.now()
+    own.hasResponded = true
     const said = JSON.parse(data)
     if (said.source === "calls" && said.event === "call.people") {
       arrived.add(said.data.channel)
@@ -58,7 +63,7 @@ async function connect() {
     else if (asked.has(said.id)) settle(said.id, said.error)
     else if (own === socket) hear(said)
   }
-  own.onclose = () => lose(own)
+  own.onclose = ({ code }) => lose(own, code)
 }
 
 function settle(id, error) {
@@ -67,11 +72,12 @@ function settle(id, error) {
   error ? failed(new Problem(error)) : done()
 }
 
-function lose(own) {
+function lose(own, code) {
   for (const [id, one] of asked) if (one.socket === own) settle(id, { code: "unreachable" })
   if (own !== socket) return
   socket = null
   failover.look()
+  if (user.get() && (!own.hasResponded || code === UNAUTHORIZED)) checkConnection()
   later()
 }
 

@@ -3,10 +3,10 @@ import { html } from "../preact.js"
 import { dueInWords, dueOf, repeatInWords } from "../ui/dates.js"
 import { listOf } from "../reminders/lists.js"
 import { discard, retry, update } from "./outbox.js"
-import { say } from "../words.js"
+import { labelOf, say } from "../words.js"
 import "./outbox_words.js"
 import "../reminders/reminder_words.js"
-import { alertInWords, labelOf } from "../reminders/reminder_text.js"
+import { alertInWords } from "../reminders/reminder_text.js"
 
 const TEXTS = ["text", "title", "content"], SCHEDULE = ["due_at", "recurrence", "time_zone", "whole_series"]
 const IN_WORDS = { due_at: due_at => dueInWords(dueOf({ due_at })), recurrence: repeatInWords,

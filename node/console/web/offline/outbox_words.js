@@ -6,7 +6,6 @@ learn({
   outboxEmpty: ["Everything has been sent.", "Tout a été envoyé."],
   stillWaiting: ["Waiting to be sent", "En attente d’envoi"],
   inDraft: ["Attached to a draft", "Joint à un brouillon"],
-  conflictText: ["Message", "Message"],
   conflictTheirs: ["saved version", "version enregistrée"],
   conflictMine: ["your version", "votre version"],
   conflictSeen: ["as you saw it", "version que vous avez vue"],

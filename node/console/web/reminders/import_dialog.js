@@ -3,7 +3,7 @@ import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js
 import { user } from "../net/api.js"
 import { openDialog } from "../ui/dialog.js"
 import { NAME_MAX, readFile } from "./import_file.js"
-import { missingOf, planImport, runImport } from "./import_send.js"
+import { isWanted, planImport, readStored, runImport, wantedOf } from "./import_send.js"
 import { checkCount } from "./import_tasks.js"
 import { dress } from "../ui/later.js"
 import { Field, Unreached, Waiting, tellSoon } from "../ui/parts.js"
@@ -16,58 +16,64 @@ const styled = dress("import.css")
 
 const Failure = ({ problem }) => problem && html`<p class="error" role="alert" dir="auto">${explain(problem)}</p>`
 
-/** Its rows are drawn only while it is open. */
-function Group({ title, reminders, startsOpen = false, children }) {
+/** Its rows are drawn only while it is open. With choose(tasks, whether they are wanted), each has a checkbox. */
+function Group({ title, reminders, startsOpen = false, choices, choose, children }) {
   const [isOpen, setOpen] = useState(startsOpen)
-  const row = ({ body, remarks }) => html`<li><div><p dir="auto">${body.title}</p>
-    <p class="when"><${When} reminder=${body} />
-      ${body.steps && html`<span>${say("importSteps", { n: body.steps.length })}</span>`}</p>
-    ${remarks.map(text => html`<p class="hint">${text}</p>`)}</div></li>`
+  const row = task => {
+    const { body } = task, wanted = choose && isWanted(task, choices)
+    const remarks = wanted && task.isPresent ? task.ownRemarks : task.remarks
+    return html`<li><div>${choose ? html`<label class="choice"><input type="checkbox" checked=${wanted}
+          onChange=${({ target }) => choose([task], target.checked)} /><bdi>${body.title}</bdi></label>`
+        : html`<p dir="auto">${body.title}</p>`}
+      <p class="when"><${When} reminder=${body} />
+        ${body.steps && html`<span>${say("importSteps", { n: body.steps.length })}</span>`}</p>
+      ${remarks.map(text => html`<p class="hint">${text}</p>`)}</div></li>`
+  }
   return reminders.length > 0 && html`<details open=${isOpen} onToggle=${({ target }) => setOpen(target.open)}>
     <summary>${say(title, { n: reminders.length })}</summary>${children}
     ${isOpen && html`<ul class="found">${reminders.map(row)}</ul>`}</details>`
 }
 
-function Plan({ plan, addsSimilar, setAddsSimilar }) {
+function Plan({ plan, ...choice }) {
   const all = plan.flatMap(list => list.reminders), similar = all.filter(one => one.isSimilar)
-  const missing = missingOf(plan).filter(one => !one.isSimilar)
-  const present = all.filter(one => one.isPresent && !one.isSimilar)
+  const missing = all.filter(one => !one.isPresent), present = all.filter(one => one.isPresent && !one.isSimilar)
   const changed = missing.filter(one => one.remarks.length > 0), same = missing.filter(one => one.remarks.length === 0)
-  return html`${plan.map(list => list.id && html`<p class="hint">${say("importExistingList", list)}</p>`)}
-    <${Group} title="importChanged" reminders=${changed} startsOpen />
-    <${Group} title="importSimilar" reminders=${similar} startsOpen><p class="hint">${say("importSimilarHint")}</p>
-      <label class="choice"><input type="checkbox" name="similar" checked=${addsSimilar}
-        onChange=${({ target }) => setAddsSimilar(target.checked)} />${say("importAddSimilar")}</label><//>
+  const hint = list => list.id ? say("importExistingList", list) : list.isShared && say("importSharedList", list)
+  return html`${plan.map(hint).map(text => text && html`<p class="hint">${text}</p>`)}
+    <${Group} title="importChanged" reminders=${changed} startsOpen ...${choice} />
+    <${Group} title="importSimilar" reminders=${similar} startsOpen ...${choice}>
+      <p class="hint">${say("importSimilarHint")}</p>
+      <label class="choice"><input type="checkbox" name="similar"
+        checked=${similar.every(one => isWanted(one, choice.choices))}
+        onChange=${({ target }) => choice.choose(similar, target.checked)} />${say("importAddSimilar")}</label><//>
     <${Group} title="importPresent" reminders=${present} startsOpen />
-    <${Group} title="importUnchanged" reminders=${same} startsOpen=${same.length === all.length} />`
+    <${Group} title="importUnchanged" reminders=${same} startsOpen=${same.length === all.length} ...${choice} />`
 }
 
 function Preview({ chosen, start, close }) {
-  const [files, setFiles] = useState(chosen), [{ plan, problem, planned }, setState] = useState({})
+  const [files, setFiles] = useState(chosen), [{ plan, planned }, setPlan] = useState({})
+  const [{ stored, problem }, setStored] = useState({}), [choices, setChoices] = useState(new Map())
+  useEffect(() => { readStored().then(stored => setStored({ stored }), problem => setStored({ problem })) }, [])
   useEffect(() => {
-    let isCurrent = true
-    const load = () => planImport(files).then(plan => ({ plan, planned: files }), problem => ({ problem }))
-      .then(next => isCurrent && setState(next))
-    const timer = setTimeout(load, files === chosen ? 0 : TYPING_PAUSE_MS)
-    return () => {
-      isCurrent = false
-      clearTimeout(timer)
-    }
-  }, [files])
+    if (!stored) return
+    const timer = setTimeout(() => setPlan({ plan: planImport(files, stored), planned: files }),
+      files === chosen ? 0 : TYPING_PAUSE_MS)
+    return () => clearTimeout(timer)
+  }, [files, stored])
   const field = file => html`<${Field} name="name" label=${say("importListFor", { name: file.source })} required
       pattern=".*\\S.*" maxlength=${NAME_MAX} autocomplete="off" dir="auto" value=${file.name}
       onInput=${({ target }) => setFiles(files.map(one => one === file ? { ...file, name: target.value } : one))} />
     ${file.remarks.slice(0, FILE_REMARKS_MAX).map(text => html`<p class="hint">${text}</p>`)}
     ${file.remarks.length > FILE_REMARKS_MAX &&
       html`<p class="hint">${say("importMoreRows", { n: file.remarks.length - FILE_REMARKS_MAX })}</p>`}`
-  const n = plan && missingOf(plan).length
-  const setAddsSimilar = addsSimilar => setFiles(files.map(file => ({ ...file, addsSimilar })))
+  const n = plan && wantedOf(plan, choices).length
+  const choose = (tasks, wanted) => setChoices(new Map([...choices, ...tasks.map(({ body }) => [body, wanted])]))
   const submit = event => {
     event.preventDefault()
-    start(files, n)
+    start({ files, choices, total: n })
   }
   return html`<form onSubmit=${submit}>${files.map(field)}<${Failure} problem=${problem} />
-    ${plan ? html`<${Plan} plan=${plan} addsSimilar=${files[0].addsSimilar} setAddsSimilar=${setAddsSimilar} />`
+    ${plan ? html`<${Plan} plan=${plan} choices=${choices} choose=${choose} />`
       : !problem && html`<${Waiting} />`}
     <p class="buttons">${plan && html`<button disabled=${n === 0 || planned !== files}>
         ${say(n > 0 ? "importStart" : "importNothing", { n })}</button>`}
@@ -75,7 +81,7 @@ function Preview({ chosen, start, close }) {
 }
 
 /** Imports while it is shown. It plans again, because the preview may be old. */
-function Progress({ files, total, close }) {
+function Progress({ files, choices, total, close }) {
   const [report, setReport] = useState({ total, stored: 0, remarked: [] }), button = useRef()
   useLayoutEffect(() => {
     const closed = new AbortController(), { signal } = closed, account = user.get().id
@@ -85,7 +91,8 @@ function Progress({ files, total, close }) {
       shownAt = Date.now()
       setReport(next)
     }
-    planImport(files).then(plan => runImport(plan, show, signal), problem => ({ ...report, problem })).then(last => {
+    const run = stored => runImport(planImport(files, stored), choices, show, signal)
+    readStored().then(run, problem => ({ ...report, problem })).then(last => {
       if (!signal.aborted) setReport({ ...last, hasEnded: true })
       else if (user.get()?.id === account) tellSoon(say("importStopped", last))
     })
@@ -116,7 +123,7 @@ async function readAll(chosen) {
 }
 
 function Import({ close }) {
-  const [{ isReading, files, problem, total }, setState] = useState({}), turn = useRef(0)
+  const [{ isReading, files, choices, problem, total }, setState] = useState({}), turn = useRef(0)
   const choose = async ({ target }) => {
     const own = ++turn.current
     setState({ isReading: true })
@@ -125,12 +132,12 @@ function Import({ close }) {
     if (next.problem) target.value = "" // or choosing the corrected file would be no change
     setState(next)
   }
-  if (total) return html`<div class="import"><${Progress} files=${files} total=${total} close=${close} /></div>`
+  if (total) return html`<div class="import"><${Progress} ...${{ files, choices, total, close }} /></div>`
   return html`<div class="import"><${Field} type="file" multiple accept=".ics,.ical,.csv,.tsv,.txt" onChange=${choose}
       label=${say("importFiles")} hint=${!files && say("importHint")} />
     <${Failure} problem=${problem} />${isReading && html`<${Waiting} />`}
     ${files?.length > 0 && html`<${Preview} key=${turn.current} chosen=${files} close=${close}
-      start=${(files, total) => setState({ files, total })} />`}</div>`
+      start=${setState} />`}</div>`
 }
 
 export const offerImport = () => styled.then(() => openDialog(say("importTasks"), Import, {}))

@@ -1,4 +1,4 @@
-/* Finds the tasks of a file that a list already has, so that a second import adds no duplicate in silence.
+/* Finds the tasks of a file that the user already has, so that a second import adds no duplicate in silence.
  * The same task does not always give the same reminder: the user may have edited it, and belfry 0.7.0 wrote other
  * notes, kept a title's Markdown, and read fewer dates. So tasks are matched in rounds, from the surest to the least
  * sure, and a stored reminder stands for one task only. */
@@ -30,6 +30,8 @@ const titlesOf = ({ body, writtenTitle }) => [body.title, writtenTitle]
 
 const exactKey = one => keyOf(one.title, one.content ?? "", scheduleOf(one))
 const datedKey = one => keyOf(one.title, scheduleOf(one))
+const titleKey = one => keyOf(one.title)
+const titleKeys = task => titlesOf(task).map(title => keyOf(title))
 
 /* [the result, the key of a stored reminder, the keys of a task] */
 const ROUNDS = [
@@ -37,37 +39,52 @@ const ROUNDS = [
   ["similar", datedKey, task =>
     titlesOf(task).flatMap(title => bodiesOf(task).map(one => datedKey({ ...one, title })))],
   ["similar", datedKey, task => titlesOf(task).map(title => datedKey({ title }))],
-  ["namesake", one => keyOf(one.title), task => titlesOf(task).map(title => keyOf(title))],
+  ["similar", titleKey, task => task.hasLooseDate ? titleKeys(task) : []],
+  ["namesake", titleKey, titleKeys],
 ]
 
-/** The result of each task that has a match. They are matched in the order of sending. */
-function matchesOf(tasks, stored) {
-  const matches = new Map(), unmatched = new Set(stored)
-  for (const [result, keyOfStored, keysOfTask] of ROUNDS) {
-    const byKey = new Map([...unmatched].map(one => [keyOfStored(one), []]))
-    for (const one of unmatched) byKey.get(keyOfStored(one)).push(one)
+/** Adds to `matches` a {result, found} for each task that has none yet and finds one. Takes these reminders out of
+ * `unmatched`. Tasks are matched in the order of sending. */
+function match(tasks, candidates, rounds, matches, unmatched) {
+  for (const [result, keyOfStored, keysOfTask] of rounds) {
+    const byKey = new Map()
+    for (const one of candidates.filter(one => unmatched.has(one))) {
+      const key = keyOfStored(one)
+      if (!byKey.has(key)) byKey.set(key, [])
+      byKey.get(key).push(one)
+    }
     for (const task of tasks.filter(one => !matches.has(one)).reverse()) {
       const found = keysOfTask(task).map(key => byKey.get(key)).find(all => all?.length > 0)?.pop()
-      if (unmatched.delete(found)) matches.set(task, result)
+      if (unmatched.delete(found)) matches.set(task, { result, found })
     }
   }
-  return matches
 }
 
-/** Sets `isPresent` for what is skipped. `isSimilar`: only the note differs, or the stored one has no date. Such a task
- * is skipped unless it has `addsSimilar`. A task that shares only its title with a reminder gets a remark. */
-export function compare(tasks, stored) {
-  const matches = matchesOf(tasks, stored), plain = text => plainTitle(text).title
-  const stepKey = (title, text) => keyOf(plain(title), plain(text))
-  const steps = new Set(stored.flatMap(({ title, steps = [] }) => steps.map(({ text }) => stepKey(title, text))))
-  const stepTexts = new Set(stored.flatMap(({ steps = [] }) => steps.map(({ text }) => keyOf(plain(text)))))
-  return tasks.map(task => {
-    const { body, remarks, isSubtask, addsSimilar } = task
-    const match = matches.get(task) ?? (isSubtask && stepTexts.has(keyOf(plain(body.title))) && "namesake")
-    const isSimilar = match === "similar"
-    if (match === "namesake") return { ...task, isPresent: false, remarks: [say("importSameTitle"), ...remarks] }
-    if (!match || isSimilar && addsSimilar) return { ...task, isPresent: false, isSimilar }
-    const lacking = body.steps?.filter(({ text }) => !steps.has(stepKey(body.title, text))) ?? []
-    return { ...task, isPresent: true, isSimilar, remarks: lacking.map(step => say("importSkippedStep", step)) }
+const plain = text => keyOf(plainTitle(text).title)
+const stepsOf = ({ steps = [] }) => steps.map(({ text }) => plain(text))
+
+/** groups: [{tasks, own: the reminders of the lists that have their name}]. stored: all reminders of the user.
+ * A task is looked for in its own lists first, and then anywhere: its list may have been renamed or deleted.
+ * Returns each group's tasks, with `isPresent` if they have a match. `isSimilar`: the match is not certain, because
+ * its note or date differs, or because it is elsewhere, as placeOf(reminder) says. A task that shares only its title
+ * with a reminder of its list gets a remark. */
+export function compare(groups, stored, placeOf) {
+  const matches = new Map(), unmatched = new Set(stored), sure = ROUNDS.slice(0, -1)
+  for (const { tasks, own } of groups) match(tasks, own, sure, matches, unmatched)
+  const inOwn = new Set(matches.keys())
+  match(groups.flatMap(group => group.tasks), stored, sure, matches, unmatched)
+  return groups.map(({ tasks, own }) => {
+    match(tasks, own, ROUNDS.slice(-1), matches, unmatched)
+    const ownSteps = new Set(own.flatMap(stepsOf))
+    return tasks.map(task => {
+      const { body, remarks, isSubtask } = task, { result, found } = matches.get(task) ?? {}
+      if (!found || result === "namesake") {
+        const isNamesake = found || isSubtask && ownSteps.has(plain(body.title))
+        return { ...task, isPresent: false, remarks: isNamesake ? [say("importSameTitle"), ...remarks] : remarks }
+      }
+      const steps = stepsOf(found), lacking = body.steps?.filter(({ text }) => !steps.includes(plain(text))) ?? []
+      return { ...task, isPresent: true, isSimilar: result === "similar" || !inOwn.has(task), ownRemarks: remarks,
+        remarks: [...inOwn.has(task) ? [] : [placeOf(found)], ...lacking.map(step => say("importSkippedStep", step))] }
+    })
   })
 }

@@ -1,32 +1,45 @@
 /* Stores imported reminders, each exactly once.
  * They bypass the outbox, which is too small, and would hold up the user's own changes. Within a run, an idempotency
- * key makes a repeated request harmless. Between runs, as after a closed tab, the list itself is the record: a plan
- * leaves out what the user's private list of that name already has (import_matches.js). */
+ * key makes a repeated request harmless. Between runs, as after a closed tab, the reminders themselves are the record:
+ * a plan leaves out what the user already has (import_matches.js). */
 import { backOff, call, newKey } from "../net/api.js"
 import { allOf } from "../chat/unread.js"
 import { compare, withoutRule } from "./import_matches.js"
 import { oneLine } from "./quick_text.js"
-import { explain, say } from "../words.js"
+import { explain, explainField, say } from "../words.js"
 
 const OUTAGE_MS_MAX = 120000, RETRY_MS = 1000, TIMEOUT_MS = 15000
 
-/** [{name, id?: of the list if it exists, reminders}] for what readFile() returned. Files of one name share a list.
- * A file may have `addsSimilar`, as compare() describes it. */
-export async function planImport(files) {
-  const own = (await allOf("/lists?limit=200")).filter(one => one.role === "owner" && !one.members?.length), plan = []
-  const nameOf = one => oneLine(one.name).normalize()
-  for (const name of new Set(files.map(nameOf))) {
-    // With `list` first, no offline copy stands in for the response (copies.js).
-    const id = own.find(one => nameOf(one) === name)?.id
-    const stored = id ? await allOf(`/reminders?list=${id}&limit=200`) : []
-    const reminders = files.filter(file => nameOf(file) === name)
-      .flatMap(({ reminders, addsSimilar }) => reminders.map(one => ({ ...one, addsSimilar })))
-    plan.push({ name, id, reminders: compare(reminders, stored) })
+/** {lists, reminders}: the user's own, and those of the lists that they have joined. */
+export async function readStored() {
+  const lists = (await allOf("/lists?limit=200")).filter(one => one.role !== "invited"), reminders = []
+  for (const source of ["scope=mine", ...lists.filter(one => one.role === "member").map(one => "list=" + one.id)]) {
+    // With the source first, no offline copy stands in for the response (copies.js).
+    reminders.push(await allOf(`/reminders?${source}&limit=200`))
   }
-  return plan
+  return { lists, reminders: [...new Map(reminders.flat().map(one => [one.id, one])).values()] }
 }
 
-export const missingOf = plan => plan.flatMap(list => list.reminders).filter(one => !one.isPresent)
+/** [{name, id?, isShared, reminders}] for what readFile() and readStored() returned. Files of one name share a list.
+ * id: of the private list of that name, if there is one. A shared one gets nothing, because others would read it. */
+export function planImport(files, { lists, reminders }) {
+  const nameOf = one => oneLine(one.name).normalize()
+  const groups = [...new Set(files.map(nameOf))].map(name => {
+    const named = lists.filter(one => nameOf(one) === name)
+    const id = named.find(one => one.role === "owner" && !one.members?.length)?.id
+    return { target: { name, id, isShared: !id && named.length > 0 },
+      tasks: files.filter(file => nameOf(file) === name).flatMap(file => file.reminders),
+      own: reminders.filter(one => named.some(list => list.id === one.list)) }
+  })
+  const placeOf = ({ list }) => list ? say("importInList", lists.find(one => one.id === list)) : say("importInNoList")
+  return compare(groups, reminders, placeOf).map((tasks, i) => ({ ...groups[i].target, reminders: tasks }))
+}
+
+/** choices: by a task's body, whether the user wants it. Without a choice, they want what is not present. */
+export const isWanted = ({ body, isPresent, isSimilar }, choices) =>
+  (!isPresent || isSimilar) && (choices.get(body) ?? !isPresent)
+
+export const wantedOf = (plan, choices) => plan.flatMap(list => list.reminders).filter(one => isWanted(one, choices))
 
 /** It sends no `entered_at`, so a time that has passed does not ring. */
 async function post(path, body, signal) {
@@ -49,25 +62,25 @@ async function store(body, signal) {
     await post("/reminders", body, signal)
     return { isStored: true }
   } catch (problem) {
-    const [{ pointer, detail } = {}] = problem.errors ?? [], reason = detail ?? explain(problem)
+    const [{ pointer } = {}] = problem.errors ?? []
     if (pointer === "/list" || !pointer && problem.status !== 413) throw problem
     if (pointer === "/recurrence" && body.recurrence) {
-      return { remark: say("importRuleRefused", { reason }), ...await store(withoutRule(body), signal) }
+      return { remark: say("importRuleRefused", { reason: explainField(problem, "recurrence") }),
+        ...await store(withoutRule(body), signal) }
     }
-    const field = pointer ? pointer.slice(1) + ": " : ""
-    return { isStored: false, remark: say("importRefused", { reason: field + reason }) }
+    return { isStored: false, remark: say("importRefused", { reason: explain(problem) }) }
   }
 }
 
 /** Returns {total, stored, list: the first one's id, remarked: [{body, remarks}], problem?: why it stopped}, and calls
  * onProgress() with the same after each reminder. Views show the newest first, so the last row goes first. */
-export async function runImport(plan, onProgress, signal) {
-  const report = { total: missingOf(plan).length, stored: 0, remarked: [] }
+export async function runImport(plan, choices, onProgress, signal) {
+  const report = { total: wantedOf(plan, choices).length, stored: 0, remarked: [] }
   try {
-    for (const target of plan.filter(one => one.reminders.length > 0)) {
+    for (const target of plan.filter(one => wantedOf([one], choices).length > 0)) {
       const list = target.id ?? (await post("/lists", { name: target.name }, signal)).id
       report.list ??= list
-      for (const { body } of missingOf([target]).reverse()) {
+      for (const { body } of wantedOf([target], choices).reverse()) {
         const { isStored, remark } = await store({ ...body, list }, signal)
         if (isStored) report.stored++
         if (remark) report.remarked.unshift({ body: { title: body.title }, remarks: [remark] })

@@ -16,8 +16,8 @@ export function checkCount(n) {
   if (n > TASKS_MAX) throw new Error(say("importTooMany", { n, max: TASKS_MAX }))
 }
 
-/** A reader may also set `parent`, a task, which need not be imported itself; `section`; and `written`, the title as
- * the file has it. */
+/** A reader may also set `parent`, a task, which need not be imported itself; `section`; `written`, the title as
+ * the file has it; and `hasLooseDate`, if another copy of the file may give it another date. */
 export class Task {
   labels = []
   links = [] // addresses that the title had
@@ -69,13 +69,13 @@ function reminderOf(task, steps) {
   if (parent) task.remark("importOwnReminder", { title: excerpt(parent.title) })
   if (new TextEncoder().encode(content).length > NOTE_BYTES_MAX) throw new Error(say("importLongNote", { title }))
   return { body: { title, ...content && { content }, ...task.fields, ...steps.length > 0 && { steps } },
-    remarks: [...new Set(task.remarks)], isSubtask: Boolean(parent),
+    remarks: [...new Set(task.remarks)], isSubtask: Boolean(parent), hasLooseDate: task.hasLooseDate,
     writtenTitle: titleAndNote(textOf({ ...task, title: oneLine(task.written ?? task.title) })).title }
 }
 
-/** [{body, remarks, isSubtask, writtenTitle}], in the order of the tasks. A subtask that is only a title becomes a step
- * of its nearest ancestor that is a reminder, whose note gets its links. It may stand before its parent, and parents
- * may form a cycle. */
+/** [{body, remarks, isSubtask, hasLooseDate, writtenTitle}], in the order of the tasks.
+ * A subtask that is only a title becomes a step of its nearest ancestor that is a reminder, whose note gets its links.
+ * It may stand before its parent, and parents may form a cycle. */
 export function remindersOf(tasks) {
   const unvisited = new Set(tasks), holders = new Map(), steps = new Map()
   const visit = task => {

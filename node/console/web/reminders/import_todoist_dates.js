@@ -28,6 +28,8 @@ const fullYear = year => year?.padStart(4, year < 70 ? "20" : "19")
 const FRENCH_MONTHS = { jan: "janvier", fev: "fevrier", avr: "avril", jui: "juillet" }
 const REWRITES = [
   // How spreadsheets spell dates and times.
+  [/(?<![\d:.])(\d\d?)\. ?([a-z]{3,})\.?(?:(?: |(?<=\.))(\d\d$|\d{4}))?/i,
+    (_, day, month, year) => `${day} ${month}${year ? " " + fullYear(year) : ""}`],
   [pattern(`^(${MONTH}|mar)\\.?[-/](\\d\\d?)\\b`), "$2-$1"],
   [/(?<=\d\w{0,2}[ /-])mar\b\.?|\bmar\.?(?= \d\d?(?:st|nd|rd|th)?\b(?!:))/gi, "march"],
   [/\b(janv|fevr?|avr|juil)\b\.?/gi, (_, name) => FRENCH_MONTHS[name.slice(0, 3).toLowerCase()]],
@@ -133,6 +135,7 @@ function translated(text, language) {
 export function readDate(task, { DATE, DATE_LANG, TIMEZONE = zone }, { savedAt, order }, label = "DATE") {
   const written = `${label}: ${DATE}`, known = ianaZone(TIMEZONE), timeZone = known ?? zone
   const [, offset] = TIMESTAMP.exec(DATE) ?? []
+  task.hasLooseDate = true // until it is read, and known not to depend on savedAt
   if (DATE.length > PHRASE_MAX) return task.keepInNote(written, "importNotUnderstood")
   const plain = translated(DATE, DATE_LANG)?.normalize("NFKC").replace(/[éû]/gi, letter => letter.normalize("NFD")[0])
   if (!plain) return task.keepInNote(written, "importOtherLanguage")
@@ -145,6 +148,7 @@ export function readDate(task, { DATE, DATE_LANG, TIMEZONE = zone }, { savedAt, 
   const namesZone = found.time_zone || pattern(`\\b${ZONE}$`).test(named)
   const { due_at, recurrence, time_zone = timeZone } = namesZone ? found : inZone(found, timeZone, named)
   task.fields = { due_at: exact ?? due_at, time_zone, ...recurrence && { recurrence } }
+  task.hasLooseDate = Boolean(found.remark)
   if (found.remark) {
     const values = { text: DATE, day: savedAt.toLocaleDateString(locale, { dateStyle: "long", timeZone }) }
     if (found.remark === FROM_SAVING) task.remarkOnFile(FROM_SAVING, values)

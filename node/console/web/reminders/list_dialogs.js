@@ -106,18 +106,20 @@ function Members({ id }) {
 
 export const showMembers = list => openDialog(list.name, Members, { id: list.id })
 
-function Feed({ path, close }) {
-  const [existing, absent, reload] = useLoaded(path), [address, setAddress] = useState(null)
-  const [isCreating, refusal, create] =
-    useSubmit(async () => setAddress(new URL((await call("POST", path)).url, location.origin).href))
-  const [isRevoking, problem, revoke] = useSubmit(() => call("DELETE", path).then(reload))
+function Feed({ list, close }) {
+  const path = `/lists/${storedId(list.id)}/feed`, [existing, absent] = useLoaded(path)
+  const [address, setAddress] = useState(null)
+  const createLink = async () => new URL((await call("POST", path)).url, location.origin).href
+  const [isCreating, refusal, create] = useSubmit(() => createLink().then(setAddress))
+  const revoke = () => confirmFirst({ title: say("listFeedRevoke"), text: say("listFeedRevokeText", list),
+    done: say("ended"), act: () => call("DELETE", path) })
   if (address) return html`<${Share} address=${address} text=${say("listFeedHint")} close=${close} />`
   if (!existing && !absent) return html`<${Waiting} />`
   return html`<p>${say("listFeedHint")}</p>${existing && html`<p>${say("listFeedExists")}</p>`}
-    ${(refusal ?? problem) && html`<p class="error" role="alert">${explain(refusal ?? problem)}</p>`}
+    ${refusal && html`<p class="error" role="alert">${explain(refusal)}</p>`}
     <div class="buttons"><form onSubmit=${create}><button disabled=${isCreating}>${say("listFeedNew")}</button></form>
-      ${existing && html`<form onSubmit=${revoke}>
-        <button class="second" disabled=${isRevoking}>${say("listFeedRevoke")}</button></form>`}</div>`
+      ${existing && html`<button type="button" class="second" onClick=${revoke}>${say("listFeedRevoke")}</button>`}
+    </div>`
 }
 
-export const showFeed = list => openDialog(say("calendar"), Feed, { path: `/lists/${storedId(list.id)}/feed` })
+export const showFeed = list => openDialog(say("calendar"), Feed, { list })

@@ -59,6 +59,9 @@ const marked = (text, spans = []) => [
   text.slice(spans.at(-1)?.end ?? 0),
 ]
 
+/** Is set when something else has written the field's draft. */
+export const typedAgain = store(null)
+
 /** defaults: the members that the open view gives a new reminder. */
 export function QuickEntry({ defaults }) {
   const [text, setShown] = useState(() => draftOf("reminder")),
@@ -80,6 +83,7 @@ export function QuickEntry({ defaults }) {
     setTakesOffer(false)
   }
   useEffect(() => void (text && loadParser()), [Boolean(text)])
+  useEffect(() => typedAgain.hear(() => setShown(draftOf("reminder"))), [])
   const takeOffer = () => {
     setTakesOffer(true)
     field.current.focus()

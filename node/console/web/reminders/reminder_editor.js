@@ -9,12 +9,12 @@ import { Field, tell, useSubmit } from "../ui/parts.js"
 import { claimOf, relationOf, usersOf } from "./relation.js"
 import { attempt, offerUndo, restoreSnooze, unsnooze, withAudience } from "./reminder_actions.js"
 import { changesOf, fieldsOf, inverseOf, previewOf, restartedCount, ruleOn, sharedMembersOf, zoneOf } from "./reminder_changes.js"
-import { about, alertInWords, labelOf } from "./reminder_text.js"
+import { about, alertInWords } from "./reminder_text.js"
 import { EDIT_DRAFT, changeReminder, outcomeOf, storedId } from "./reminder_writes.js"
 import { RepeatForm } from "./repeat_form.js"
 import { repeatOf, ruleOf } from "./repeat_rule.js"
 import { showOutbox } from "../offline/unsent.js"
-import { explain, explainField, list, locale, say } from "../words.js"
+import { explainField, explainRest, labelOf, list, locale, say } from "../words.js"
 import "./reminder_words.js"
 
 const RULES = ["FREQ=DAILY", "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR", "FREQ=WEEKLY", "FREQ=WEEKLY;INTERVAL=2", "FREQ=MONTHLY", "FREQ=YEARLY"]
@@ -161,6 +161,7 @@ export function View({ reminder: opened, close: leave }) {
   const rules = reminder.recurrence && !RULES.includes(reminder.recurrence) ? [reminder.recurrence, ...RULES] : RULES
   useEffect(() => { if (!first.reminder) form.current.elements.title.focus() }, []) // a draft opens by itself
   const key = event => event.key === "Escape" && close()
+  const refusal = explainRest(problem, ["due_at", ...[...form.current?.querySelectorAll(".field [name]") ?? []].map(one => one.name)])
   return html`<form ref=${form} onSubmit=${submit} onInput=${() => setFields(read())} onKeyDown=${key} novalidate>
     <${Field} name="title" label=${say("what")} defaultValue=${initial.title} error=${explainField(problem, "title")} />
     <div class="row">
@@ -193,7 +194,7 @@ export function View({ reminder: opened, close: leave }) {
     <${Field} as="textarea" name="content" label=${say("note")} rows="3" dir="auto" defaultValue=${initial.content} error=${explainField(problem, "content")} />
     <label class="choice"><input type="checkbox" name="public" defaultChecked=${initial.public} disabled=${movesByCopy || Boolean(otherOwnerOf(reminder.list))} /> ${say("publicReminder")}</label>
     ${!isAuthor && html`<p class="hint" dir="auto">${withAudience(say("addedBy", author), reminder)}</p>`}
-    ${problem && !problem.errors && html`<p class="error" role="alert">${explain(problem)}</p>`}
+    ${refusal && html`<p class="error" role="alert">${refusal}</p>`}
     <p class="buttons"><button disabled=${busy}>${say("save")}</button>
       <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p>
   </form>`

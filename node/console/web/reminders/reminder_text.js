@@ -1,17 +1,11 @@
 /* A reminder's text in the list: what a search finds in it, and the links in its note. */
 import { html } from "../preact.js"
-import { knows, locale, say } from "../words.js"
+import { locale, say } from "../words.js"
 
 const LINKS_MAX = 3
 const URLS = /https?:\/\/(?:[^\s<>"()]|\([^\s<>"()]*\))+/g
 
-const LABELS = { text: "conflictText", title: "what", content: "note", due_at: "day", recurrence: "repeat",
-  time_zone: "seriesZone", assignee: "assignTo", status: "reminderStatus", public: "publicReminders", list: "inList",
-  alert_before_ms: "earlyAlert" }
 const UNITS = Object.entries({ week: 604800000, day: 86400000, hour: 3600000, minute: 60000, second: 1000 })
-
-/** What the editor calls a member of a reminder, once its texts are loaded. */
-export const labelOf = name => knows(LABELS[name]) ? say(LABELS[name]) : name
 
 export const about = ({ title }, text) => `${title.replace(/^(.{50}).{2,}/su, "$1…")} · ${text}`
 

@@ -2,10 +2,7 @@
 import { learn } from "../words.js"
 
 const WORDS = {
-  what: ["Title", "Titre"],
-  day: ["Date", "Date"],
   time: ["Time", "Heure"],
-  repeat: ["Repeat", "Répéter"],
   seriesZone: ["Time zone of the series", "Fuseau horaire de la série"],
   reminderStatus: ["Status", "État"],
   reminderStatus_todo: ["To do", "À faire"],
@@ -33,7 +30,6 @@ const WORDS = {
   repeatEndsAfter: ["After a count", "Après un nombre"],
   repeatCount: ["Occurrences", "Occurrences"],
   repeatUntil: ["Last day", "Dernier jour"],
-  assignTo: ["Assign to", "Attribuer à"],
   incompleteDate: ["Complete or clear the date and time.", "Complétez ou effacez la date et l’heure."],
   changeSeries: ["Change a repeating reminder", "Modifier un rappel récurrent"],
   whichOccurrences: ["Move only this occurrence, or all from now on?",
@@ -84,6 +80,8 @@ const WORDS = {
     "Un agenda peut s’abonner à un lien. Quiconque l’a peut lire cette liste tant que vous en faites partie."],
   listFeedExists: ["You have a link already. A new one revokes it.", "Vous avez déjà un lien. Un nouveau le révoque."],
   listFeedNew: ["Create a link", "Créer un lien"],
+  listFeedRevokeText: ["Calendar apps that have your link to “{name}” stop getting its reminders.",
+    "Les agendas qui ont votre lien vers « {name} » ne recevront plus ses rappels."],
   listFeedRevoke: ["Revoke the link", "Révoquer le lien"],
   membersMay: ["Members add, edit, complete and delete the list’s reminders.",
     "Les membres ajoutent, modifient, terminent et suppriment les rappels de la liste."],

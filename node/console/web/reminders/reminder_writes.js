@@ -4,11 +4,10 @@ import { checkSeen, isSame, isTooNew, membersOf, readAndWrite } from "../offline
 import { renameDrafts } from "../offline/drafts.js"
 import { discard, enqueue, entryOf, kinds, onSent, outbox, request, update } from "../offline/outbox.js"
 import { complain, tell } from "../ui/parts.js"
-import { labelOf } from "./reminder_text.js"
 import { route } from "../ui/route.js"
 import { store } from "../ui/store.js"
 import { attributed, enqueueGuarded, refusesInverse } from "./undo_guard.js"
-import { list, say } from "../words.js"
+import { labelOf, list, say } from "../words.js"
 
 const SKEW_MS = 60000
 /** With a reminder's id, the name of its editor's draft: the JSON of {reminder, fields, rule, custom}. */
@@ -147,12 +146,14 @@ export const createReminder = (body, typed = body.title) => enqueue(entryFor(typ
 const essentialsOf = reminder => ["title", "content", reminder.recurrence ? "recurrence" : "due_at"]
 
 /** An entry for the outbox. `expected` has the members that the list shows while it waits. An edit depends on the
- * members that it changes; finishing and deleting depend on the texts and the time. */
+ * members that it changes; finishing and deleting depend on the texts and the time. `shown` is the reminder as the user
+ * saw it: for a view that has not loaded it, and for the editor after a refusal. */
 export function changeOf(reminder, method, action, body, expected = body, more) {
   const names = !expected.isGone && !expected.completed ? Object.keys(expected) : essentialsOf(reminder)
   return entryFor([body?.title ?? reminder.title, body?.content].filter(Boolean).join("\n"), {
     method, path: pathOf(reminder.id) + action, body, expected, seen: membersOf(reminder, names),
-    reminder: storedId(reminder.id), amends: reminder.isNew && reminder.id, ...more,
+    reminder: storedId(reminder.id), amends: reminder.isNew && reminder.id,
+    shown: (method === "PATCH" || "completed" in expected) && { ...reminder, isNew: false, isTicked: false }, ...more,
   })
 }
 
@@ -242,6 +243,10 @@ export function withUnsent(reminders) {
       Date.parse(one.created_at) > tried_at - SKEW_MS
     const effects = step ? { steps: withStep(all.get(reminder)?.steps ?? [], step) }
       : body?.due_at !== undefined && { snoozed_until: null, updated_at: created_at }
+    // Open and completed reminders are loaded apart, and this one changes sides.
+    if (entry.shown && "completed" in expected && !all.has(reminder) && !entryOf(entry.amends)) {
+      all.set(reminder, { ...entry.shown, id: reminder })
+    }
     if (all.has(reminder)) {
       all.set(reminder, { ...all.get(reminder), ...effects, ...expected, ...expected?.assignee && { assignee_id: null },
         isUnsent: true })

@@ -78,7 +78,7 @@ function useReminders(view, completed, typed) {
   // The rows of the last search stay until those of the next have come.
   if (!loaded.current || follower.current.hasLoaded(sources[0])) loaded.current = follower.current
   const pages = loaded.current, isLoaded = (isReached ? view.sources : [sources[0]]).every(source => pages?.hasLoaded(source))
-  const found = useWithUnsent(pages?.get()).filter(one => words && !one.isNew || contains(one, typed))
+  const found = useWithUnsent(pages?.get()).filter(one => words && !one.isUnsent || contains(one, typed))
   // A draft stays within reach, even if its reminder is gone.
   const drafts = typed ? [] : draftsLike(EDIT_DRAFT).map(text => JSON.parse(text).reminder)
   const shown = [...new Map([...found, ...drafts, ...edited.use(), ...ticked.use()].map(one => [keyOf(one), one])).values()]
