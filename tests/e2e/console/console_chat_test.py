@@ -174,10 +174,11 @@ def test_what_can_be_done_with_a_message(tab, ada, bob):
     page.has("dialog li", ada.name)
     page.check()
     page.push("Remove all reactions")
+    page.has("dialog", "loses its 2 reactions")
+    page.submit()
     page.lacks(".reactions button")
     assert not bob.call("GET", path).get("reactions")
 
-    page.push("", "dialog > button")
     page.lacks("dialog")
     page.js("navigator.clipboard.writeText = async text => { window.copied = text }; 0")
     page.choose(".message", "Copy link")
@@ -277,11 +278,11 @@ def test_an_owner_sets_up_channels(tab, ada, bob):
     assert ada.node.client().post("/" + url.split("/", 3)[3], {"text": "build done"}).status < 300
     page.has(".message", "build done")
     page.push("Delete", "dialog button")
-    page.lacks(".webhooks li")
+    page.has("dialog", "its URL stops working")
+    page.submit()
+    page.lacks("dialog")
     assert ada.call("GET", path + "/webhooks")["items"] == []
 
-    page.push("", "dialog > button")
-    page.lacks("dialog")
     page.push("Invite")
     page.fill(hours="24", uses="3")
     page.check()

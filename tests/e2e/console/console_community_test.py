@@ -65,6 +65,7 @@ def test_inviting_and_joining(tab, ada, bob):
     page.has(".received li", "Choir")
     page.check("main")
     page.push("Decline", ".received li:first-child button")
+    page.submit()
     page.lacks(".received li", "Chess")
     page.push("Join", ".received button")
     page.has("aside h1", "Choir")

@@ -7,7 +7,6 @@ learn({
   accountTab_privacy: ["Privacy", "Confidentialité"],
   accountTab_security: ["Security", "Sécurité"],
   accountTab_apps: ["Apps", "Applications"],
-  unblock: ["Unblock", "Débloquer"],
   blockedPeople: ["Blocked users", "Utilisateurs bloqués"],
   myPosts: ["my posts", "mes messages"],
   firstName: ["First name", "Prénom"],

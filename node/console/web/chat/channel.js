@@ -4,7 +4,7 @@ import { openLater } from "../ui/dialog.js"
 import { Icon } from "../ui/icons.js"
 import { later } from "../ui/later.js"
 import { Menu } from "../ui/parts.js"
-import { to } from "../ui/route.js"
+import { revisits, to } from "../ui/route.js"
 import { say } from "../words.js"
 
 /** The menu item for the notification level of a chat, a channel or a community; space: that of the latter two. */
@@ -13,16 +13,21 @@ export const levelAction = (id, space) => [say("notifyOrMute"), () => openLater(
 export const Thread = later(() => import("./thread.js").then(({ Thread }) => ({ View: Thread })))
 export const Found = later(() => import("./found.js"))
 
+/* A search is kept in its entry of the browser's history, so that Back returns to it. */
+const keptSearch = () => history.state?.search
+const keepSearch = search => history.replaceState(search ? { search } : null, "")
+
 /** first: what to search for at once. */
 export function Search({ path, address, close, first = "" }) {
-  const [asked, ask] = useState(first), field = useRef()
+  const [asked, ask] = useState(keptSearch() ?? first), field = useRef()
   useEffect(() => field.current.focus(), [])
   const search = event => {
     event.preventDefault()
     ask(field.current.value.trim())
+    keepSearch(field.current.value.trim())
   }
   return html`<form class="search" role="search" onSubmit=${search} onKeyDown=${event => event.key === "Escape" && close?.()}>
-      <input ref=${field} type="search" defaultValue=${first} dir="auto" aria-label=${say("search")} placeholder=${say("search")} maxlength="200" enterkeyhint="search" />
+      <input ref=${field} type="search" defaultValue=${asked} dir="auto" aria-label=${say("search")} placeholder=${say("search")} maxlength="200" enterkeyhint="search" />
       <button class="second">${say("find")}</button></form>
     ${!asked && html`<p class="hint">${say("searchHint")}</p>`}
     ${asked && html`<${Found} key=${asked} path=${path + "/search?limit=30"} query=${asked} address=${address} empty=${say("nothingFound")} />`}`
@@ -30,9 +35,14 @@ export function Search({ path, address, close, first = "" }) {
 
 /** place: of the channel, for to(); back: where one comes from; space: whose channels are searched, too; the rest is for Thread. */
 export function Channel({ channel, place, back, title, about, space, around, actions = [], ...rest }) {
-  const [panel, setPanel] = useState(null)
+  const [panel, showPanel] = useState(null)
+  const setPanel = name => {
+    keepSearch(null)
+    showPanel(name)
+  }
   const address = message => to(...(space ? ["spaces", space] : ["talks"]), message.channel, message.id), close = () => setPanel(null)
-  useEffect(close, [around])
+  useEffect(() => showPanel(keptSearch() ? "search" : null), [around])
+  useEffect(() => revisits.hear(close), [])
   const toggle = (name, icon, text) => html`<button type="button" class="quiet" aria-label=${say(text)} title=${say(text)} aria-pressed=${String(panel === name)}
     onClick=${() => setPanel(panel === name ? null : name)}><${Icon} name=${icon} /></button>`
   return html`<section class="pane">

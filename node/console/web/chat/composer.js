@@ -110,7 +110,7 @@ function pastedFiles(clipboard) {
 }
 
 /** handle: gets {focus, reply(message), rewrite(an entry of the outbox)}. editLast: the user wants to change their last message. */
-export function Composer({ channel, handle, wrote, people, editLast }) {
+export function Composer({ channel, handle, wrote, people, editLast, mayAttach }) {
   const [text, setText] = useState(() => draftOf(channel)), [answers, setAnswers] = useState(() => JSON.parse(draftOf("reply." + channel) || null))
   const field = useRef(), said = useRef(0), files = outbox.use() && draftFiles(channel)
   const answer = quoted => {
@@ -159,7 +159,7 @@ export function Composer({ channel, handle, wrote, people, editLast }) {
   }
   const paste = event => {
     const pasted = pastedFiles(event.clipboardData)
-    if (pasted.length === 0) return
+    if (pasted.length === 0 || !mayAttach) return
     event.preventDefault()
     attach(channel, pasted)
   }
@@ -170,8 +170,8 @@ export function Composer({ channel, handle, wrote, people, editLast }) {
     ${answers && html`<p class="answers"><${Icon} name="back" /><${Name}>${answers.author}<//>: <bdi><${Preview} text=${answers.text} /></bdi>
       <button type="button" class="quiet" aria-label=${say("cancel")} onClick=${stopAnswering}><${Icon} name="close" /></button></p>`}
     ${files.length > 0 && html`<${Attached} files=${files} isDraft=${true} />`}
-    <label class="quiet button" title=${say("attach")}><${Icon} name="picture" /><span class="hidden">${say("attach")}</span>
-      <input type="file" class="hidden" multiple onChange=${event => { attach(channel, event.target.files); event.target.value = "" }} /></label>
+    ${mayAttach && html`<label class="quiet button" title=${say("attach")}><${Icon} name="picture" /><span class="hidden">${say("attach")}</span>
+      <input type="file" class="hidden" multiple onChange=${event => { attach(channel, event.target.files); event.target.value = "" }} /></label>`}
     ${textarea}
     <button type="button" class="quiet emoji" aria-label=${say("emoji")} title=${say("emoji")}
       onClick=${() => openLater(import("./message_dialogs.js"), "pickEmoji", emoji => insert(field.current, write, emoji))}><${Icon} name="smile" /></button>

@@ -5,6 +5,7 @@ import { listen } from "../net/live.js"
 import { Message } from "./message.js"
 import { Empty, Name, Waiting } from "../ui/parts.js"
 import { useList } from "../ui/paged_list.js"
+import { goTo } from "../ui/route.js"
 import { nextPage, parseQuery } from "./search.js"
 import { matcher } from "./search_marks.js"
 import { title } from "./talks.js"
@@ -61,10 +62,14 @@ export function View({ path, query, pinsOf, address, empty }) {
     const filter = query && parseQuery(query).unknownDay
     return html`<${Empty} title=${filter ? say("unknownDay", { filter }) : empty} />`
   }
-  const row = message => html`<li key=${message.id}>
+  const jump = message => ({ target }) => { // not if the user acts on the message, or selects its text
+    const isControl = target.closest("a, button, form, summary, audio, video, [role=menu], [role=button]")
+    if (target.isConnected && !isControl && getSelection().isCollapsed) goTo(address(message))
+  }
+  const row = message => html`<li key=${message.id} onClick=${jump(message)}>
     <a class="day" href=${address(message)} title=${say("show")}>
       <p><${Place} message=${message} />${dayInWords(new Date(message.created_at))}</p></a>
     <${Message} message=${{ ...message, mark }} first=${true}
       tools=${{ put, drop, space: channelOf(message.channel)?.space }} /></li>`
-  return html`<ol class="posts">${list.map(row)}</ol>${more}`
+  return html`<ol class="posts results">${list.map(row)}</ol>${more}`
 }

@@ -1,6 +1,7 @@
 /* Friends, and requests in both directions. */
 import { html, useEffect, useState } from "../preact.js"
 import { call } from "../net/api.js"
+import { confirmFirst } from "../ui/dialog.js"
 import { listen } from "../net/live.js"
 import { NameField } from "../ui/name_field.js"
 import { Empty, Face, Name, Waiting, complain, useSubmit } from "../ui/parts.js"
@@ -14,12 +15,14 @@ const pathOf = name => "/friends/" + encodeURIComponent(name)
 function Contact({ contact: { id, username, state }, again }) {
   const button = (text, act) => html`<button type="button" class="second" onClick=${act}>${say(text)}</button>`
   const change = method => () => call(method, pathOf(username)).then(again, complain)
+  const end = (title, text) => button(title, () => confirmFirst({ title: say(title),
+    text: say(text, { name: username }), act: () => call("DELETE", pathOf(username)).then(again) }))
   const talk = () => call("POST", "/direct", { usernames: [username] }).then(made => go("talks", made.id), complain)
   return html`<li><${Face} name=${username} id=${id} />
     <div><a href=${to("home", username)}><${Name}>${username}<//></a></div>
-    ${state === "asks_you" && [button("acceptFriend", change("PUT")), button("declineFriend", change("DELETE"))]}
+    ${state === "asks_you" && [button("acceptFriend", change("PUT")), end("declineFriend", "declineFriendText")]}
     ${state === "asked" && button("cancel", change("DELETE"))}
-    ${state === "friend" && [button("talk", talk), button("removeIt", change("DELETE"))]}</li>`
+    ${state === "friend" && [button("talk", talk), end("removeIt", "removeFriendText")]}</li>`
 }
 
 export function View() {

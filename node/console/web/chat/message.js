@@ -81,8 +81,8 @@ function actionsOf(message, path, tools, edit) {
   const open = (name, ...more) => () => openLater(import("./message_dialogs.js"), name, ...more)
   const link = location.origin + "/" + (tools.address?.(message.id) ?? to("spaces", "at", message.channel, message.id))
   return [
-    ...EMOJI.map(emoji => [emoji, () => react(path, emoji, tools)]),
-    [say("moreEmoji"), open("pickEmoji", emoji => react(path, emoji, tools))],
+    ...(tools.mayReact === false ? [] : [...EMOJI.map(emoji => [emoji, () => react(path, emoji, tools)]),
+      [say("moreEmoji"), open("pickEmoji", emoji => react(path, emoji, tools))]]),
     ...(message.reactions?.length ? [[say("reactions"), open("showReactors", path, tools.manages || message.channel === user.get().id)]] : []),
     ...(tools.reply ? [[say("reply"), () => tools.reply(message)]] : []),
     ...(mine ? [[say("edit"), edit]] : []),
@@ -135,7 +135,7 @@ function LinkPreview({ message }) {
   return module && html`<${module.LinkPreview} message=${message} />`
 }
 
-/** tools: {put, drop, isLive} of the list that it is in, and what the user may do there: {reply, pins, manages, unreadFrom}, and address(message): where one is shown;
+/** tools: {put, drop, isLive} of the list that it is in, and what the user may do there: {reply, pins, manages, mayReact, unreadFrom}, and address(message): where one is shown;
  * space: its community; people(start), focus() and rewrite(entry): those of its composer. */
 export function Message({ message, first, answered, found, tools }) {
   const { entry } = message, waits = !message.id, mine = message.author_id === user.get().id

@@ -2,7 +2,7 @@
 import { html, useEffect, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { dueInWords, later as daysLater, zone } from "../ui/dates.js"
-import { DialogForm, openDialog } from "../ui/dialog.js"
+import { DialogForm, confirmFirst, openDialog } from "../ui/dialog.js"
 import { later } from "../ui/later.js"
 import { Face, Name, Waiting, tell } from "../ui/parts.js"
 import { useRefresh } from "../ui/paged_list.js"
@@ -24,16 +24,20 @@ function Reactors({ path, moderates }) {
   const load = () => allOf(path + "/reactions?limit=200").then(setAll, setProblem)
   useEffect(() => { load() }, [])
   useRefresh(() => allOf(path + "/reactions?limit=200").then(setAll))
-  const remove = filter => () => call("DELETE", path + "/reactions" + filter).then(load, setProblem)
+  const remove = (title, text, filter = "") => () =>
+    confirmFirst({ title, text, act: () => call("DELETE", path + "/reactions" + filter) })
+  const removeOne = (emoji, account, name = say("deletedUser")) =>
+    remove(say("removeIt"), say("removeReactionText", { emoji, name }), "?" + new URLSearchParams({ emoji, account }))
+  const removeAll = remove(say("removeReactions"), say("removeReactionsText", { n: all?.length }))
   const row = ({ emoji, account, username }) => html`<li key=${emoji + account}>
     <${Face} name=${username ?? "?"} id=${account} /><div><${Name}>${username ?? say("deletedUser")}<//></div>
     <${Name}>${emoji}<//>${moderates && html`<button type="button" class="second"
-      onClick=${remove("?" + new URLSearchParams({ emoji, account }))}>${say("removeIt")}</button>`}</li>`
+      onClick=${removeOne(emoji, account, username)}>${say("removeIt")}</button>`}</li>`
   return html`${problem && html`<p class="error" role="alert">${explain(problem)}</p>`}
     ${!all ? !problem && html`<${Waiting} />` : all.length === 0 ? html`<p class="hint">${say("noReactions")}</p>`
       : html`<ul class="found">${all.map(row)}</ul>`}
     ${moderates && all?.length > 0 && html`<p class="buttons">
-      <button type="button" class="second bad" onClick=${remove("")}>${say("removeReactions")}</button></p>`}`
+      <button type="button" class="second bad" onClick=${removeAll}>${say("removeReactions")}</button></p>`}`
 }
 
 export const showReactors = (path, moderates) => openDialog(say("reactions"), Reactors, { path, moderates })

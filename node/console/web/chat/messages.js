@@ -39,6 +39,10 @@ const withMessages = (now, messages) => ({ ...now, known: merge(now.known ?? [],
 /** Of the part of the channel that is not loaded. */
 const isBeyond = ({ known, older, newer }, { id }) => older && id < known[0]?.id || newer && id > known.at(-1)?.id
 
+/** With a message as an event has it. A change of the part that is not loaded is left to that part's page. */
+const withChange = (now, { message, isGone }) => isGone ? { ...now, known: now.known.filter(({ id }) => id !== message.id) }
+  : isBeyond(now, message) ? now : withMessages(now, [message])
+
 /** Without the messages before the one id and behind the other. They can be loaded again. */
 function within(now, first, last) {
   const from = Math.max(0, now.known.findIndex(({ id }) => id === first)), to = now.known.findIndex(({ id }) => id === last) + 1 || now.known.length
@@ -72,14 +76,17 @@ function useCopy(channel, { known, newer, isCopy, problem }, setState) {
 
 const goOn = cursor => cursor ? "&cursor=" + encodeURIComponent(cursor) : null
 
-/** around: a message to begin at; without it, one begins at the first unread message, or else with the newest.
- * {known: oldest first, at: the `around` that this list belongs to, start: the unread message that it begins at, firstUnread: when the channel was opened,
+/** around: a message to begin at, again with each `visit`; without it, one begins at the first unread message, or else with the newest.
+ * {known: oldest first, at, visit: the `around` and the `visit` that this list belongs to, start: the unread message that it begins at, firstUnread: when the channel was opened,
  * isCopy: it is not from the server, waiting: messages in the outbox, older, newer: load more, or null,
  * newest: goes on at the end, keep(first, last): forgets what is beyond these ids, put, drop, problem}. */
-export function useMessages(channel, around) {
+export function useMessages(channel, around, visit) {
   // older, newer: how to ask for the next page on that side. stream: {position}, from where on the changes are heard.
   // Each list that is loaded has a stream of its own, also at the same position: an event may have overtaken the list.
   const [state, setState] = useState({ known: null }), turn = useRef(0), isOpening = useRef(true)
+  // By id, for each page that is on its way: the changes that have come meanwhile. The page may be older than they are.
+  const overtaking = useRef(new Set()).current, latest = useRef()
+  latest.current = state
   const path = `/channels/${channel}/messages?limit=${PAGE}`
 
   const put = message => setState(now => withMessages(now, [message]))
@@ -89,20 +96,29 @@ export function useMessages(channel, around) {
   /** The state with the page around a message, or the newest one. */
   const fetchPage = async around => {
     const { items, next_cursor, position } = await call("GET", path + (around ? "&around=" + around : ""))
-    const known = [...items].reverse(), end = around ? { newer: "&after=" + (known.at(-1)?.id ?? around) } : { stream: { position } }
-    return { known, older: goOn(next_cursor), ...end }
+    const known = [...items].reverse(), newer = around ? "&after=" + (known.at(-1)?.id ?? around) : null
+    return { known, older: goOn(next_cursor), newer, stream: { position } }
+  }
+  /** The part that is loaded, as it is now. The view stays where it is. */
+  const fetchAgain = async ({ known, at, start, visit }) => {
+    let page = await fetchPage(known[0].id)
+    while (page.newer && page.known.at(-1)?.id < known.at(-1).id) {
+      const { items, next_cursor } = await call("GET", path + page.newer)
+      page = { ...withMessages(page, items), newer: goOn(next_cursor) }
+    }
+    return { ...page, at, start, visit }
   }
   const open = async around => {
-    if (around || !isOpening.current) return { ...await fetchPage(around), at: around }
+    if (around || !isOpening.current) return { ...await fetchPage(around), at: around, visit }
     const read = call("GET", `/channels/${channel}/read?first_unread=true`).catch(() => ({})) // then it opens at the end
     const [last, { first_unread: start }] = await Promise.all([fetchPage(), read])
     const page = start && last.older && start < last.known[0]?.id ? await fetchPage(start) : last
     return isOpening.current && start ? { ...page, start, firstUnread: start } : last
   }
-  const load = async around => {
+  const load = async (read = open) => {
     for (const mine = ++turn.current; mine === turn.current;) {
       try {
-        const next = await open(around)
+        const next = await read()
         if (mine !== turn.current) return
         isOpening.current = false
         return setState(({ firstUnread }) => ({ firstUnread, ...next }))
@@ -117,23 +133,27 @@ export function useMessages(channel, around) {
     if (state.newer) load()
   }
   useEffect(() => {
-    load(around)
+    load(() => open(around))
     return () => { turn.current++ }
-  }, [channel, around])
+  }, [channel, around, around && visit])
   useEffect(() => onSent((entry, message) => entry.lane === channel && setState(now => withSent(now, message))), [channel])
   useCopy(channel, state, setState)
   useEffect(() => state.stream && listen(`events?channels=${channel}.${state.stream.position}`, (event, message) => {
-    if (event === "stream.gap") load()
-    else if (message.channel !== channel) return
-    else if (event === "message.deleted") drop(message.id)
-    else if (event.startsWith("message.")) setState(now => isBeyond(now, message) ? now : withMessages(now, [message]))
+    const now = latest.current
+    if (event === "stream.gap") return load(now.newer && now.known.length > 0 ? () => fetchAgain(now) : open)
+    if (!event.startsWith("message.") || message.channel !== channel) return
+    const change = { message, isGone: event === "message.deleted" }
+    overtaking.forEach(changes => changes.set(message.id, change))
+    setState(now => withChange(now, change))
   }), [channel, state.stream])
 
   /** A page is taken only if the list still ends where it did; else there would be a hole. */
   const more = side => state[side] && (async () => {
-    const { items, next_cursor, position } = await call("GET", path + state[side])
-    setState(now => now[side] !== state[side] ? now
-      : { ...withMessages(now, items), [side]: goOn(next_cursor), ...(side === "newer" && !next_cursor && { stream: { position } }) })
+    const changes = new Map()
+    overtaking.add(changes)
+    const { items, next_cursor } = await call("GET", path + state[side]).finally(() => overtaking.delete(changes))
+    setState(now => now[side] !== state[side] || now.stream !== state.stream ? now
+      : [...changes.values()].reduce(withChange, { ...withMessages(now, items), [side]: goOn(next_cursor) }))
   })
 
   const queued = useWaiting(channel), { known } = state

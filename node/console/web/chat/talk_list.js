@@ -1,5 +1,5 @@
 /* Keeps the list of conversations, with their last messages and their order, current from events. */
-import { call, user } from "../net/api.js"
+import { call, reached, user } from "../net/api.js"
 import { plain } from "./text.js"
 import { coalesced, talks } from "./unread.js"
 
@@ -7,11 +7,13 @@ export const TALKS_PATH = "/direct?sort=last_message&limit=200"
 const PREVIEW_CHARS = 140 // as in the server's list
 let isLoading = false
 
+/** Resolves to true if the list has all conversations, as a node has them now. */
 export const loadTalks = coalesced(async () => {
   const owner = user.get().id
   isLoading = true
-  const { items } = await call("GET", TALKS_PATH).finally(() => { isLoading = false })
+  const { items, next_cursor } = await call("GET", TALKS_PATH).finally(() => { isLoading = false })
   if (owner === user.get()?.id) talks.set(items)
+  return !next_cursor && reached.get()
 })
 
 export const talkOf = id => talks.get()?.find(talk => talk.id === id)

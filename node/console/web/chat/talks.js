@@ -13,7 +13,7 @@ import { Offer } from "../notifications/ring.js"
 import { go, to } from "../ui/route.js"
 import { Preview } from "./text.js"
 import { usePresence } from "./presence.js"
-import { loadTalks } from "./talk_list.js"
+import { loadTalks, talkOf } from "./talk_list.js"
 import { today } from "../ui/today.js"
 import { Count, talks } from "./unread.js"
 import { explain, list, say } from "../words.js"
@@ -23,7 +23,7 @@ const WITH = "with"
 const NAMED = 40 // so many users of the latest chats are listed by their full names, which take a request each
 
 const others = talk => talk.members.filter(member => member.id !== user.get().id)
-export const title = talk => list(others(talk).map(member => member.username)) || user.get().username
+export const title = talk => list(others(talk).map(member => member.username)) || say("nobodyElse")
 
 function Begin() {
   const [busy, problem, submit] = useSubmit(async ({ names }, form) => {
@@ -35,7 +35,7 @@ function Begin() {
   })
   return html`<form class="begin" onSubmit=${submit}>
     <${NameField} name="names" label=${say("talkTo")} placeholder=${say("talkToExample")}
-      error=${problem && (problem.status === 404 || problem.errors ? say("noSuchFriend") : problem.code === "forbidden" ? say("noStrangers") : explain(problem))} />
+      error=${problem && (problem.status === 404 || problem.errors?.[0].code === "no_such_user" ? say("noSuchFriend") : problem.code === "forbidden" ? say("noStrangers") : explain(problem))} />
     <button disabled=${busy}>${say("begin")}</button>
   </form>`
 }
@@ -53,19 +53,30 @@ function List({ all, at }) {
   return html`<ul class="choices chats">${all.map(talk => {
     const last = talk.last_message, when = last && new Date(last.created_at), name = list(others(talk).map(nameOf)) || title(talk)
     return html`<li key=${talk.id}><a href=${to("talks", talk.id)} aria-current=${talk.id === at ? "true" : null}>
-      <${Face} name=${name} id=${others(talk).length > 1 ? null : (others(talk)[0] ?? user.get()).id} /><${Name}>${name}<//>
+      <${Face} name=${name} id=${others(talk).length === 1 ? others(talk)[0].id : null} /><${Name}>${name}<//>
       ${last && html`<time datetime=${last.created_at} title=${inFull(when)}>${past(when)}</time><small>${previewOf(talk, nameOf)}</small>`}
       <${Count} of=${one => one.channel === talk.id} /></a></li>`
   })}</ul>`
 }
 
+/** Loads the list again if it lacks this chat. If it still does, the user has blocked the others, and cannot write. */
+function useMayWrite(id, isUnlisted) {
+  const [isBlocked, setBlocked] = useState(false)
+  useEffect(() => {
+    setBlocked(false)
+    if (isUnlisted) loadTalks().then(isComplete => setBlocked(isComplete && !talkOf(id)))
+  }, [isUnlisted])
+  return !isBlocked
+}
+
 function Talk({ id, talk, around }) {
+  const mayWrite = useMayWrite(id, Boolean(talks.get()) && !talk)
   const isOnline = [...usePresence(id, talk && others(talk)).values()].includes("online"), back = to("talks")
   const names = useDisplayNames(talk ? others(talk) : [])
   const people = async start => (await Promise.all(others(talk).map(one => withNames(one)))).filter(one => isNamed(one, start))
   const leave = () => confirmFirst({ title: say("leaveGroup"), text: say("leaveGroupText"),
     act: () => call("DELETE", `/spaces/${id}/members/me`).then(loadTalks).then(() => go("talks")) })
-  return html`<${Channel} channel=${{ id }} place=${["talks", id]} back=${back} around=${around} pins=${true} people=${talk && people}
+  return html`<${Channel} channel=${{ id }} place=${["talks", id]} back=${back} around=${around} pins=${true} mayWrite=${mayWrite} people=${talk && people}
     actions=${talk?.group ? [[say("leaveGroup"), leave]] : []}
     title=${talk && html`<${Name}>${list(names) || title(talk)}<//>`} about=${isOnline && html`<span class="online">${say("online")}</span>`} />`
 }
@@ -103,7 +114,6 @@ function Panel({ id, text }) {
 
 export function Talks({ at: [id, around] }) {
   const all = talks.use()
-  useEffect(() => { if (id && !PANELS.has(id) && all?.every(talk => talk.id !== id)) loadTalks() }, [id])
   return html`<div class=${"panes" + (id ? " chosen" : "")}>
     <aside>
       <h1>${say("talks")}</h1>

@@ -11,7 +11,7 @@ import { Message, haveOneAuthor } from "./message.js"
 import { keyOf, placeOf, useMessages } from "./messages.js"
 import { useDisplayNames } from "./names.js"
 import { Empty, Waiting, complain } from "../ui/parts.js"
-import { go, to } from "../ui/route.js"
+import { go, revisits, to } from "../ui/route.js"
 import { lastSeen } from "./sending.js"
 import { today } from "../ui/today.js"
 import { markRead, markUnread, setReading } from "./unread.js"
@@ -127,11 +127,11 @@ function usePartlyRead(channel, last) {
 }
 
 /** channel: {id, space?, rights?}; place: where it is shown, for to(); around: a message to begin at; people(start): who can be named here. */
-export function Thread({ channel, place, around, mayWrite = true, pins, people }) {
-  const { known, at, start, firstUnread, isCopy, waiting, older, newer, newest, keep, put, drop, problem } = useMessages(channel.id, around)
+export function Thread({ channel, place, around, mayWrite = true, mayReact = mayWrite, mayAttach = mayWrite, pins, people }) {
+  const { known, at, visit, start, firstUnread, isCopy, waiting, older, newer, newest, keep, put, drop, problem } = useMessages(channel.id, around, revisits.use())
   const all = useMemo(() => known || waiting.length > 0 ? [...known ?? [], ...waiting] : null, [known, waiting]), keys = useMemo(() => all?.map(keyOf) ?? [], [all])
   const [over, drops] = useDrop(files => attach(channel.id, files)), composer = useRef(), begin = at ?? start
-  const list = useLongList(keys, begin && keys[placeOf(known, begin)], begin, !!newer)
+  const list = useLongList(keys, begin && keys[placeOf(known, begin)], [begin, visit], !!newer)
   const manages = (channel.rights & MANAGES) !== 0
   const held = useReadMark(channel.id, known, list.atEnd && !newer && !isCopy)
   // Sending scrolls to the end.
@@ -144,8 +144,8 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
     held.current = true
     markUnread(message).catch(complain)
   }
-  const tools = useMemo(() => ({ put, drop, isLive: true, manages, unreadFrom, people, pins: pins || manages, space: channel.space, address: id => to(...place, id),
-    ...(mayWrite && { reply: message => composer.current.reply(message), rewrite: entry => composer.current.rewrite(entry), focus: () => composer.current.focus() }) }), [channel.id, manages, mayWrite, !people])
+  const tools = useMemo(() => ({ put, drop, isLive: true, manages, mayReact, unreadFrom, people, pins: pins || manages, space: channel.space, address: id => to(...place, id),
+    ...(mayWrite && { reply: message => composer.current.reply(message), rewrite: entry => composer.current.rewrite(entry), focus: () => composer.current.focus() }) }), [channel.id, manages, mayWrite, mayReact, !people])
   const rows = useRows(known ?? [], all ?? [], keys, list, at, firstUnread, tools)
   useMore(list, keys.length, older, newer)
   useBound(list, known, keep)
@@ -159,12 +159,13 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
     toNewest()
   }
   const editLast = () => {
+    if (newer || !list.atEnd) return false // the last of the drawn rows need not be the user's last message
     const own = list.box.current.querySelectorAll(".message.mine")
     own[own.length - 1]?.dispatchEvent(new Event("edit"))
     return own.length > 0
   }
   if (problem) return html`<${Empty} title=${explain(problem)} />`
-  return html`<div class=${over ? "thread over" : "thread"} ...${mayWrite ? drops : {}}>
+  return html`<div class=${over ? "thread over" : "thread"} ...${mayWrite && mayAttach ? drops : {}}>
     <div class="messages" ref=${list.box} tabindex="0" role="log" aria-label=${say("messages")}>
       ${!all ? html`<${Waiting} />` : all.length === 0 ? html`<${Empty} title=${say(channel.history_hidden ? "historyHidden" : "noMessages")}>
           ${!channel.history_hidden && html`<p>${say("noMessagesNext")}</p>`}<//>`
@@ -172,7 +173,7 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
     </div>
     ${all?.length > 0 && (!list.atEnd || newer) && html`<button type="button" class="newest second" onClick=${toNewest}>${say("toNewest")}</button>`}
     <${Typing} channel=${channel.id} space=${channel.space} />
-    ${mayWrite ? html`<${Composer} key=${channel.id} channel=${channel.id} handle=${composer} wrote=${wrote} people=${people} editLast=${editLast} />`
+    ${mayWrite ? html`<${Composer} key=${channel.id} channel=${channel.id} handle=${composer} wrote=${wrote} people=${people} editLast=${editLast} mayAttach=${mayAttach} />`
       : html`<p class="hint">${say("readOnly")}</p>`}
   </div>`
 }

@@ -127,7 +127,8 @@ function Webhooks({ channel }) {
   })
   const row = one => html`<${Webhook} key=${one.id} webhook=${one}
     takeOver=${() => call("PATCH", `${path}/${one.id}`, { take_over: true }).then(again, setRefusal)}
-    remove=${() => call("DELETE", `${path}/${one.id}`).then(again, setRefusal)} />`
+    remove=${() => confirmFirst({ title: say("delete"), text: say("deleteChannelWebhookText", one),
+      done: say("deleted"), act: () => call("DELETE", `${path}/${one.id}`) })} />`
   return html`<p class="hint">${say("channelWebhooksHint")}</p>
     ${all ? html`<ul class="found webhooks">${all.items.map(row)}</ul>` : !unloaded && html`<${Waiting} />`}
     ${(unloaded ?? refusal) && html`<p class="error" role="alert">${explain(unloaded ?? refusal)}</p>`}

@@ -24,7 +24,7 @@ function InviteUser({ space }) {
     setSent((await call("POST", `/spaces/${space.id}/invitations`, { username })).invitee)
     form.reset()
   })
-  const error = problem?.errors ? say("noSuchUser")
+  const error = problem?.errors?.[0].code === "no_such_user" ? say("noSuchUser")
     : problem?.status === 409 ? say("alreadyMember") : problem && explain(problem)
   return html`<form class="begin invitee" onSubmit=${submit}>
       <${NameField} name="invitee" label=${say("inviteUser")} error=${error} />

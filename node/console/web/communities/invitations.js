@@ -1,6 +1,7 @@
 /* The invitations to communities that the user has received. */
 import { html, useEffect } from "../preact.js"
 import { call } from "../net/api.js"
+import { confirmFirst } from "../ui/dialog.js"
 import { listen } from "../net/live.js"
 import { Face, Name, complain, tell } from "../ui/parts.js"
 import { useList } from "../ui/paged_list.js"
@@ -18,11 +19,13 @@ export function View() {
   const row = ({ id, space, name, by, members }) => {
     const path = `/spaces/${space}/invitations/${id}`
     const accept = () => call("POST", path).then(() => go("spaces", space), refused).then(again)
+    const decline = () => confirmFirst({ title: say("declineFriend"), text: say("declineInvitationText", { name }),
+      act: () => call("DELETE", path).catch(refused).then(() => again()) })
     return html`<li key=${id}><${Face} name=${name} id=${space} />
       <div><${Name}>${name}<//>
         <p class="hint"><bdi>${say("invitedBy", { name: by })}</bdi> · ${say("memberCount", { n: members })}</p></div>
       <button type="button" onClick=${accept}>${say("join")}</button>
-      <button type="button" class="second" onClick=${() => call("DELETE", path).catch(refused).then(again)}>
+      <button type="button" class="second" onClick=${decline}>
         ${say("declineFriend")}</button></li>`
   }
   return page?.items.length > 0 && html`<section class="received"><h2>${say("invitations")}</h2>

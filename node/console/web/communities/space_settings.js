@@ -60,9 +60,10 @@ function Roles({ space }) {
 }
 
 /** A list whose entries can only be ended: invitations, bans. */
-function Ends({ path, title, hint, name, end }) {
+function Ends({ path, title, hint, name, end, text }) {
   const [all, , again, more] = useList(path + "?limit=200")
-  const remove = one => call("DELETE", `${path}/${one.id}`).then(() => tell(say("ended")), complain).then(again)
+  const remove = one => confirmFirst({ title: end, text, children: html`<div>${name(one)}</div>`, done: say("ended"),
+    act: () => call("DELETE", `${path}/${one.id}`).then(() => again()) })
   return html`<section class="card"><h2>${title}</h2>${!all ? html`<${Waiting} />` : all.items.length === 0 && !more ? html`<p class="hint">${hint}</p>` : html`
     <ul class="found">${all.items.map(one => html`<li key=${one.id}><div>${name(one)}</div><button type="button" class="second" onClick=${() => remove(one)}>${end}</button></li>`)}</ul>${more}`}</section>`
 }
@@ -74,9 +75,9 @@ export function View({ space, again }) {
   const path = "/spaces/" + space.id
   return html`${may(space, CHANGE) && html`<${About} space=${space} again=${again} />`}
     ${may(space, MANAGE_ROLES) && html`<${Roles} space=${space.id} />`}
-    ${may(space, INVITE) && html`<${Ends} path=${path + "/invitations"} title=${say("invitations")} hint=${say("noInvitations")} end=${say("end")}
+    ${may(space, INVITE) && html`<${Ends} path=${path + "/invitations"} title=${say("invitations")} hint=${say("noInvitations")} end=${say("end")} text=${say("revokeInvitationText")}
       name=${one => html`${one.invitee ? html`<${Name}>${one.invitee}<//>` : say("invitationUsed", { n: one.uses, when: past(new Date(one.created_at)) })}<p class="hint">${limitsOf(one)}</p>`} />`}
-    ${may(space, THROW_OUT) && html`<${Ends} path=${path + "/bans"} title=${say("bans")} hint=${say("noBans")} end=${say("letIn")}
+    ${may(space, THROW_OUT) && html`<${Ends} path=${path + "/bans"} title=${say("bans")} hint=${say("noBans")} end=${say("letIn")} text=${say("liftBanText")}
       name=${one => html`<${Name}>${one.username}<//><p class="hint" dir="auto">${one.reason}</p>`} />`}
     ${space.owner === user.get().username && html`<section class="card"><h2>${say("ownership")}</h2><${OwnerButtons} space=${space} done=${again} /></section>`}`
 }

@@ -10,7 +10,7 @@ import { listen } from "../net/live.js"
 import { onSent } from "../offline/outbox.js"
 import { Empty, Face, Field, Menu, Name, Waiting, complain, useLoaded, useSubmit } from "../ui/parts.js"
 import { useList } from "../ui/paged_list.js"
-import { ALL, CHANGE, CHANNELS, INVITE, MANAGE_ROLES, OWN_NICKNAME, THROW_OUT, WEBHOOKS, WRITE, isPrivate, may } from "./permissions.js"
+import { ALL, ATTACH, CHANGE, CHANNELS, INVITE, MANAGE_ROLES, OWN_NICKNAME, REACT, THROW_OUT, WEBHOOKS, WRITE, isPrivate, may } from "./permissions.js"
 import { go, to } from "../ui/route.js"
 import { Count, communities, requests } from "../chat/unread.js"
 import { explain, say } from "../words.js"
@@ -61,7 +61,7 @@ function All() {
 function Invitation({ code }) {
   const path = "/invitations/" + encodeURIComponent(code), [space, problem] = useLoaded(path)
   const join = () => call("POST", path).then(joined => go("spaces", joined.id), complain)
-  if (problem) return html`<${Empty} title=${problem.status === 404 ? say("noInvitation") : explain(problem)} />`
+  if (problem) return html`<${Empty} title=${problem.status === 404 ? say("noInvitation") : problem.code === "forbidden" ? say("youAreBanned") : explain(problem)} />`
   return !space ? html`<${Waiting} />` : html`<div class="column"><div class="card"><h1><${Name}>${space.name}<//></h1>
     <p dir="auto">${space.description}</p><p>${say("memberCount", { n: space.members })}</p><button type="button" onClick=${join}>${say("join")}</button></div></div>`
 }
@@ -70,9 +70,12 @@ function Invitation({ code }) {
 function Lead({ channel, message }) {
   const [problem, setProblem] = useState(null), path = "/channels/" + encodeURIComponent(channel)
   const find = async () => {
-    const { type, space } = await call("GET", path), rest = [channel, message].filter(Boolean)
-    if (type === "wall") return to("home", (await call("GET", `${path}/messages/${encodeURIComponent(message)}`)).author)
-    return type === "direct" ? to("talks", ...rest) : to("spaces", space, ...rest)
+    const rest = [channel, message].filter(Boolean)
+    const found = await call("GET", path).catch(problem => problem.status === 404 ? null : Promise.reject(problem))
+    if (found) return to("spaces", found.space, ...rest)
+    // Conversations and walls have only messages. A wall has the id of their author.
+    const { items: [near] } = await call("GET", `${path}/messages?limit=1`)
+    return near?.author_id === channel ? to("home", near.author, ...rest.slice(1)) : to("talks", ...rest)
   }
   useEffect(() => {
     const from = location.hash
@@ -149,7 +152,8 @@ function Space({ id, at, around }) {
         <div class="panel whole"><${Panel} space=${space} again=${again} /></div></section>`
       : channel?.type === "voice" ? html`<${Voice} key=${channel.id} channel=${channel} back=${to("spaces", id)} actions=${channelActions(channel, folders, again)} />`
       : channel ? html`<${Channel} key=${channel.id + channel.history_hidden} channel=${channel} place=${["spaces", id, channel.id]} back=${to("spaces", id)} space=${id} around=${around} people=${people}
-          mayWrite=${may(channel, WRITE)} title=${html`# <${Name}>${channel.name}<//>`} about=${html`<bdi title=${channel.topic}>${channel.topic}</bdi>`} actions=${channelActions(channel, folders, again)} />`
+          mayWrite=${may(channel, WRITE)} mayReact=${may(channel, REACT)} mayAttach=${may(channel, ATTACH)}
+          title=${html`# <${Name}>${channel.name}<//>`} about=${html`<bdi title=${channel.topic}>${channel.topic}</bdi>`} actions=${channelActions(channel, folders, again)} />`
         : html`<section class="pane"><${Empty} title=${say("noChannels")}>${back}<//></section>`}
   </div>`
 }

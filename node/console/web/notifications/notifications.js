@@ -4,7 +4,8 @@ import { editQuietHours } from "../account/account_menu.js"
 import { call } from "../net/api.js"
 import { past } from "../ui/dates.js"
 import { DurationField, untilOf, withEnd } from "../ui/duration_field.js"
-import { complain, useSubmit } from "../ui/parts.js"
+import { useSubmit } from "../ui/parts.js"
+import { confirmFirst } from "../ui/dialog.js"
 import { useList } from "../ui/paged_list.js"
 import { subscription } from "./push.js"
 import { ReminderNotifications } from "../reminders/reminder_settings.js"
@@ -50,7 +51,9 @@ function Devices() {
     setAsked(target.checked)
     choose(target.checked).then(() => again()).finally(() => setAsked(null))
   }
-  const remove = one => call("DELETE", "/push/subscriptions/" + one.id).then(() => again(), complain)
+  const remove = one => confirmFirst({ title: say("pushRemove"),
+    text: say("pushRemoveText", { name: new URL(one.endpoint).hostname, when: past(new Date(one.created_at)) }),
+    act: () => call("DELETE", "/push/subscriptions/" + one.id).then(() => again()) })
   const others = asked === null && !(isOn && own === null) && all?.items.filter(one => one.id !== own?.id) || []
   return html`<section class="card notifications"><h2>${say("pushTitle")}</h2>
     <label class="choice"><input type="checkbox" role="switch" checked=${asked ?? isOn} onChange=${toggle}

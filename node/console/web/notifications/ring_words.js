@@ -27,6 +27,8 @@ learn({
     "Ce navigateur n’a pas de notifications. Sur un iPhone ou un iPad, ajoutez belfry à l’écran d’accueil."],
   pushOthers: ["Other devices", "Autres appareils"],
   pushSince: ["Subscribed: {when}", "Abonnement : {when}"],
+  pushRemoveText: ["The device at {name} (added: {when}) gets no more notifications.",
+    "L’appareil chez {name} (ajout : {when}) ne recevra plus de notifications."],
   pushRemove: ["Remove", "Retirer"],
   quietOff: ["Pauses notifications on all your devices. Unread counts continue.",
     "Suspend les notifications sur tous vos appareils. Les compteurs de messages non lus continuent."],

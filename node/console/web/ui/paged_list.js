@@ -8,7 +8,7 @@ import { say } from "../words.js"
 
 const REFRESH_MS = 15000, EMPTY_PAGES_MAX = 20
 
-const readPage = (path, cursor) =>
+export const readPage = (path, cursor) =>
   call("GET", cursor ? `${path}${path.includes("?") ? "&" : "?"}cursor=${encodeURIComponent(cursor)}` : path)
 
 /** The first `count` pages as one. A filter can leave a page empty, which then does not count. */

@@ -14,4 +14,14 @@ export const route = store(read())
 addEventListener("hashchange", () => route.set(read()))
 
 export const to = (...parts) => "#/" + parts.map(encodeURIComponent).join("/")
-export const go = (...parts) => { location.hash = to(...parts) }
+
+/** Counts the links that were followed to the present address, which the browser ignores. */
+export const revisits = store(0)
+const visit = hash => hash === location.hash && revisits.set(revisits.get() + 1)
+addEventListener("click", ({ target }) => visit(target.closest?.("a")?.getAttribute("href")))
+
+export function goTo(hash) {
+  visit(hash)
+  location.hash = hash
+}
+export const go = (...parts) => goTo(to(...parts))
