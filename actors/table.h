@@ -16,6 +16,8 @@ struct row_usage {
     struct id payer;
     uint64_t bytes;
     int64_t cost; /* of the further rows that were read */
+    /* Of a topic's row in USAGE_TOPICS: its id, and an estimate of what a trim for space would erase. */
+    uint64_t tid, finished_bytes;
 };
 
 static inline int64_t row_usage_cost(struct bytes value)

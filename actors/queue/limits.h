@@ -58,7 +58,7 @@
 #define LIMIT_CREDIT_DEFAULT 10           /* messages on their way to a subscriber */
 #define LIMIT_CREDIT_TRIES 100
 #define LIMIT_DESTINATIONS 16          /* topics that a message goes on to: 422 */
-#define LIMIT_RETURNED 10000           /* dead letters of a group that came back: the oldest goes */
+#define LIMIT_RETURNED 10000           /* of a group, before RETURNED_KEPT_SINCE (rows/returned.h) */
 #define LIMIT_SLIPS 100                /* messages that go on with one command */
 #define LIMIT_WEBHOOK_POSTS 10         /* of one webhook at the same time */
 #define LIMIT_WEBHOOK_LEASE_MS 20000LL /* longer than LIMIT_POST_MS, and what belongs to it */

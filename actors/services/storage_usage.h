@@ -17,9 +17,17 @@ enum usage_category {
     USAGE_CATEGORIES
 };
 
+/* A topic's part in one partition. */
+struct topic_size {
+    unsigned partition;
+    uint64_t tid;
+    int64_t bytes;
+};
+
 struct account_usage {
     struct id account; /* none: data without an owner */
     int64_t total, bytes[USAGE_CATEGORIES];
+    struct topic_size largest; /* bytes 0: none is known */
     bool is_refused;
 };
 

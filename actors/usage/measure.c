@@ -2,6 +2,9 @@
 #include "actors/usage/measure.h"
 
 #include "actors/auth/auth.h"
+#include "actors/features.h"
+#include "actors/shared/topic_name.h"
+#include "node/base/endian.h"
 #include "node/base/walk.h"
 #include "node/codec/field_list.h"
 
@@ -10,9 +13,18 @@ enum { SLICE_COST_MAX = 2000 };
 const struct field measure_in_fields[] = {FIELD_INT(1, measure_in, partition, 1, ID_PARTITION_MAX, 0),
                                           FIELD_INT(2, measure_in, category, 0, USAGE_CATEGORIES - 1, 0),
                                           FIELD_BLOB(3, measure_in, from, LIMIT_KEY_BYTES),
-                                          FIELD_INT(4, measure_in, table, 0, TABLE_LAST, 0), FIELDS_END};
+                                          FIELD_INT(4, measure_in, table, 0, TABLE_LAST, 0),
+                                          {FIELD_AT(TYPE_BYTES, 5, measure_in, skipped, FIELD_HIDDEN),
+                                           .max = MEASURE_SKIPPED_MAX * sizeof(uint64_t), .since = KEEP_SINCE},
+                                          FIELDS_END};
 const struct field usage_sum_fields[] = {FIELD_ID(1, usage_sum, account, 0),
-                                         FIELD_INT(2, usage_sum, bytes, 0, INT64_MAX, 0), FIELDS_END};
+                                         FIELD_INT(2, usage_sum, bytes, 0, INT64_MAX, 0),
+                                         FIELD_INT(3, usage_sum, largest_tid, 0, INT64_MAX, 0),
+                                         FIELD_INT(4, usage_sum, largest_bytes, 0, INT64_MAX, 0),
+                                         FIELD_INT(5, usage_sum, finished_tid, 0, INT64_MAX, 0),
+                                         FIELD_INT(6, usage_sum, finished_bytes, 0, INT64_MAX, 0),
+                                         FIELD_BLOB(7, usage_sum, finished_topic, LIMIT_TOPIC_BYTES),
+                                         FIELDS_END};
 const struct field usage_slice_fields[] = {
     FIELD_OBJECTS(1, usage_slice, sums, usage_sum_fields, struct usage_sum, 0, SLICE_COST_MAX, 0),
     FIELD_BLOB(2, usage_slice, next, LIMIT_KEY_BYTES),
@@ -25,6 +37,8 @@ struct scan {
     struct rows *rows;
     struct arena *arena;
     enum usage_category category;
+    bool reports_topics;
+    struct bytes skipped;
     int64_t cost;
     struct usage_sum last; /* consecutive rows of one account share a sum */
     struct buf sums;
@@ -35,16 +49,44 @@ static void flush(struct scan *scan)
     if (scan->last.bytes > 0) {
         field_objects_add(&scan->sums, usage_sum_fields, &scan->last);
     }
-    scan->last.bytes = 0;
+    scan->last = (struct usage_sum){0};
 }
 
-static void add(struct scan *scan, struct id account, uint64_t bytes)
+#define SUM_SET(member, value) FIELD_SET(usage_sum_fields, &scan->last, struct usage_sum, member, value)
+
+static bool is_skipped(const struct scan *scan, uint64_t tid)
 {
-    if (!id_eq(account, scan->last.account)) {
+    for (size_t at = 0; at + sizeof tid <= scan->skipped.len; at += sizeof tid) {
+        if (get_le(scan->skipped.ptr + at, sizeof tid) == tid) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_topic(struct scan *scan, const struct row_usage *row)
+{
+    if ((int64_t)row->bytes > scan->last.largest_bytes) {
+        SUM_SET(largest_tid, (int64_t)row->tid);
+        SUM_SET(largest_bytes, (int64_t)row->bytes);
+    }
+    if ((int64_t)row->finished_bytes > scan->last.finished_bytes && !is_skipped(scan, row->tid)) {
+        SUM_SET(finished_tid, (int64_t)row->tid);
+        SUM_SET(finished_bytes, (int64_t)row->finished_bytes);
+        SUM_SET(finished_topic, arena_copy(scan->arena, row->key));
+    }
+}
+
+static void add(struct scan *scan, const struct row_usage *row)
+{
+    if (!id_eq(row->payer, scan->last.account)) {
         flush(scan);
     }
-    FIELD_SET(usage_sum_fields, &scan->last, struct usage_sum, account, account);
-    FIELD_SET(usage_sum_fields, &scan->last, struct usage_sum, bytes, scan->last.bytes + (int64_t)bytes);
+    SUM_SET(account, row->payer);
+    SUM_SET(bytes, scan->last.bytes + (int64_t)row->bytes);
+    if (row->tid != 0 && scan->reports_topics) {
+        add_topic(scan, row);
+    }
 }
 
 /* The category's table with the lowest id from `first` on, or NULL. */
@@ -89,7 +131,7 @@ static enum err scan_table(struct scan *scan, const struct table *table, struct 
         struct row_usage row = {.rows = scan->rows, .category = scan->category, .key = key, .value = value};
         TRY(table->payer.measure(&row));
         scan->cost += row_usage_cost(value) + row.cost;
-        add(scan, row.payer, row.bytes);
+        add(scan, &row);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -124,7 +166,9 @@ enum err measure_query(struct query_context *ctx, const void *raw, struct reply 
     const struct measure_in *in = raw;
     struct scan scan = {.rows = ctx->rows(ctx, (unsigned)in->partition),
                         .arena = ctx->arena,
-                        .category = (enum usage_category)in->category};
+                        .category = (enum usage_category)in->category,
+                        .reports_topics = ctx->known >= KEEP_SINCE,
+                        .skipped = in->skipped};
     struct usage_slice slice = {0};
     TRY(in->category >= 0 && in->category < USAGE_CATEGORIES && in->from.len <= LIMIT_KEY_BYTES ? OK : ERR_BAD_REQUEST);
     enum err err = scan_slice(&scan, in, &slice);

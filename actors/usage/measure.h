@@ -4,16 +4,23 @@
 
 #include "actors/services/storage_usage.h"
 
+enum { MEASURE_SKIPPED_MAX = 64 };
+
 struct measure_in {
     struct fieldset set;
     int64_t partition, category;
-    struct bytes from; /* the first key */
-    int64_t table;     /* of that key; missing for the category's first table, as in release 0.3.0 */
+    struct bytes from;    /* the first key */
+    int64_t table;        /* of that key; missing for the category's first table, as in release 0.3.0 */
+    struct bytes skipped; /* ids of topics whose finished messages are of no interest; eight bytes each */
 };
 struct usage_sum {
     struct fieldset set;
     struct id account;
     int64_t bytes;
+    /* Of these rows, the largest topic, and the one with the most bytes that a trim for space would erase. */
+    int64_t largest_tid, largest_bytes;
+    int64_t finished_tid, finished_bytes;
+    struct bytes finished_topic;
 };
 struct usage_slice {
     struct fieldset set;

@@ -203,6 +203,7 @@ static const struct {
                MEMBER(topic_state, ordered_keys),
                MEMBER(topic_state, ordered_keys_at),
                MEMBER(topic_state, reserved_until),
+               MEMBER(topic_state, keys_kept_until),
                MEMBER(queue_group_state, tenant_control),
                MEMBER(tenant_control, order),
                MEMBER(tenant_control, load),

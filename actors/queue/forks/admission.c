@@ -7,6 +7,7 @@
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job_view.h"
 #include "actors/queue/rows/fork_reservation.h"
+#include "actors/queue/rows/returned.h"
 #include "actors/queue/tenants/tenant_backlog.h"
 
 enum { VIEW_UNITS = 8 };
@@ -216,7 +217,9 @@ static enum err admit_to_topic(struct queue *queue, const struct fork_demand *de
                                struct buf *continuation)
 {
     struct reserved_room reserved;
+    struct returned_size returned;
     struct shortage shortage, beyond;
+    TRY(returned_room_taken(queue, &returned));
     admitted->is_near_limit |= !is_far_from_limits(demand, &queue->topic, &queue->state);
     enum err err = make_room(queue, demand, continuation);
     if (err != ERR_TOPIC_FULL) {
@@ -224,8 +227,8 @@ static enum err admit_to_topic(struct queue *queue, const struct fork_demand *de
     }
     TRY(fork_reservations_sum(queue, 0, &reserved));
     struct room room = room_of(&queue->state);
-    room.count += (uint64_t)reserved.count;
-    room.bytes += (uint64_t)reserved.bytes;
+    room.count += (uint64_t)(reserved.count + returned.count);
+    room.bytes += (uint64_t)(reserved.bytes + returned.bytes);
     if (!find_shortage(demand, &queue->topic, room, &shortage)) {
         return err;
     }

@@ -2,6 +2,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_OPERATIONS_H
 #define BELFRY_ACTORS_QUEUE_OPERATIONS_H
 
+#include "actors/queue/control/trim.h"
 #include "actors/queue/inspection/fork_view.h"
 #include "actors/queue/procedures/request.h"
 #include "actors/queue/procedures/topic_body.h"

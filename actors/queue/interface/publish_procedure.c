@@ -3,6 +3,7 @@
 
 #include "actors/features.h"
 #include "actors/queue/activity/survey.h"
+#include "actors/queue/interface/room_refusal.h"
 #include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/publish_digest.h"
@@ -11,7 +12,7 @@
 #include "actors/queue/reducers/publish_settings.h"
 #include "actors/services/storage_usage.h"
 
-enum { PUBLISH_SURVEY, PUBLISH_SEND, PUBLISH_SENT, PUBLISH_END };
+enum { PUBLISH_SURVEY, PUBLISH_SEND, PUBLISH_SENT, PUBLISH_EXPLAIN, PUBLISH_END };
 
 static unsigned keyed_form(struct procedure *p, const struct publish_request *request)
 {
@@ -169,6 +170,12 @@ static enum err publish_survey(struct procedure *p)
     return survey_take(p, &st->request.handle->topic, &st->survey);
 }
 
+static const struct id *payer_of(const struct procedure *p)
+{
+    const struct topic_handle *handle = ((const struct queue_publish *)p->state)->request.handle;
+    return handle->has_accepted ? &p->caller.account : topic_storage_payer(&handle->topic);
+}
+
 /* Sends the next shard its messages. */
 static enum err publish_send(struct procedure *p)
 {
@@ -180,7 +187,7 @@ static enum err publish_send(struct procedure *p)
     for (; st->shard < handle->shards; st->shard++) {
         const struct bytes item = join_items(p);
         if (item.len > 0) {
-            p->payer = handle->has_accepted ? &p->caller.account : topic_storage_payer(&handle->topic);
+            p->payer = payer_of(p);
             const struct address address = topic_address(p, handle, st->shard);
             if (st->survey.len > 0) {
                 procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_PUBLISH_SURVEYED, address, with_survey(p, item));
@@ -200,7 +207,7 @@ static bool lacks_storage(const struct procedure *p)
 }
 
 /* A request that could never fit is too large, so that clients do not retry it. */
-static enum err refuse_bytes(struct procedure *p)
+static enum err check_could_fit(struct procedure *p)
 {
     const struct queue_publish *st = p->state;
     const struct topic *topic = &st->request.handle->topic;
@@ -211,35 +218,33 @@ static enum err refuse_bytes(struct procedure *p)
                      ? publish_long_bytes(st->messages[i].item) - sizeof(struct publish_head)
                      : 0;
     }
-    if (bytes > (size_t)topic->max_bytes) {
+    if (topic->max_bytes > 0 && bytes > (size_t)topic->max_bytes) {
         return reply_limit(p->reply, p->arena, ERR_TOO_LARGE,
                            "The messages take %zu bytes, but the topic's max_bytes is %lld: send less, or raise it",
                            bytes, (long long)topic->max_bytes);
     }
-    return reply_limit(p->reply, p->arena, ERR_TOPIC_FULL,
-                       "The topic can hold at most %lld bytes and %lld messages per partition: consume some, or raise "
-                       "max_bytes or max_messages",
-                       (long long)topic->max_bytes, (long long)topic->max_messages);
+    return OK;
 }
 
 /* Names the limit behind a failed publish, which a coalesced command cannot do itself. */
 static enum err publish_refuse(struct procedure *p)
 {
     const struct queue_publish *st = p->state;
-    if ((p->err == ERR_TOPIC_FULL || p->err == ERR_LIMIT_REACHED) && !lacks_storage(p) && p->answer.body.len > 0) {
-        return reply_limit(p->reply, p->arena, p->err, "%.*s", (int)p->answer.body.len,
-                           (const char *)p->answer.body.ptr);
+    const struct topic *topic = &st->request.handle->topic;
+    const struct bytes refusal = buf_bytes(&p->answer.body);
+    struct room_holder holder;
+    TRY(p->err == ERR_TOPIC_FULL ? check_could_fit(p) : OK);
+    if (p->err == ERR_TOPIC_FULL && room_holder_read(refusal, &holder)) {
+        return room_refuse_full_topic(p, topic, &holder);
     }
-    if (p->err == ERR_TOPIC_FULL && st->request.handle->topic.max_bytes > 0) {
-        return refuse_bytes(p);
+    if ((p->err == ERR_TOPIC_FULL || p->err == ERR_LIMIT_REACHED) && refusal.len > 0) {
+        return reply_limit(p->reply, p->arena, p->err, "%.*s", (int)refusal.len, (const char *)refusal.ptr);
     }
-    if (p->err == ERR_TOPIC_FULL) {
-        return reply_limit(
-            p->reply, p->arena, p->err,
-            "The topic can hold at most %lld messages per partition: consume some, or raise max_messages",
-            (long long)st->request.handle->topic.max_messages);
+    if (p->err == ERR_TOPIC_FULL) { /* before KEEP_SINCE */
+        return reply_limit(p->reply, p->arena, p->err,
+                           "The topic is full: consume some, or raise max_messages or max_bytes");
     }
-    if (p->err == ERR_LIMIT_REACHED && !lacks_storage(p)) {
+    if (p->err == ERR_LIMIT_REACHED) {
         return reply_limit(p->reply, p->arena, p->err, "A topic's messages can have at most %d different priorities",
                            LIMIT_PRIORITIES);
     }
@@ -258,6 +263,12 @@ static enum err publish_sent(struct procedure *p)
         p->reply->code = p->reply->detail = NULL;
         procedure_refresh_usage(p, 1U << USAGE_TOPICS | 1U << USAGE_TOPIC_EXTRAS);
         procedure_goto(p, PUBLISH_SEND);
+        return OK;
+    }
+    if (lacks_storage(p)) {
+        st->storage_refusal = p->err;
+        st->storage_detail = p->reply->detail;
+        p->reply->code = p->reply->detail = NULL;
         return OK;
     }
     if (p->err == SURVEY_NEEDED && st->survey.len == 0) {
@@ -300,15 +311,25 @@ static enum err publish_sent(struct procedure *p)
         run.count--;
     }
     st->shard++;
-    if (st->shard < st->request.handle->shards) {
-        procedure_goto(p, PUBLISH_SEND);
-    }
+    procedure_goto(p, st->shard < st->request.handle->shards ? PUBLISH_SEND : PUBLISH_END);
     return OK;
+}
+
+/* A step of its own, because it may run again to fetch rows. */
+static enum err publish_explain(struct procedure *p)
+{
+    const struct queue_publish *st = p->state;
+    const char *detail = st->storage_detail;
+    TRY(room_explain_storage(p, *payer_of(p), &detail));
+    p->reply->code = err_code(st->storage_refusal);
+    p->reply->detail = detail;
+    return st->storage_refusal;
 }
 
 static const struct step steps[] = {[PUBLISH_SURVEY] = {"survey", publish_survey, false},
                                     [PUBLISH_SEND] = {"send", publish_send, false},
                                     [PUBLISH_SENT] = {"sent", publish_sent, true},
+                                    [PUBLISH_EXPLAIN] = {"explain", publish_explain, false},
                                     [PUBLISH_END] = {0}};
 
 enum err queue_publish(struct procedure *p, struct queue_publish *publish)

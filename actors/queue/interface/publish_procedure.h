@@ -38,6 +38,8 @@ struct queue_publish {
     struct bytes survey;   /* empty until a shard has asked for one (activity/survey.h) */
     bool needs_stamp;      /* reducers/publish_settings.h */
     bool has_refreshed_usage;
+    enum err storage_refusal; /* for the quota or the disk */
+    const char *storage_detail;
 };
 
 void queue_publish_init(struct procedure *p, struct queue_publish *publish, const struct publish_request *request);

@@ -7,6 +7,7 @@
 #include "actors/queue/reducers/message_store.h"
 #include "actors/queue/reducers/retention.h"
 #include "actors/queue/rows/fork_reservation.h"
+#include "actors/queue/rows/returned.h"
 
 static uint64_t above(uint64_t value, uint64_t max)
 {
@@ -197,10 +198,23 @@ static enum err add_reserved(struct queue *queue, struct room_need *need)
     return OK;
 }
 
+static enum err add_returned(struct queue *queue, struct room_need *need)
+{
+    struct returned_size returned;
+    if (need->count == 0 && need->bytes == 0) {
+        return OK;
+    }
+    TRY(returned_room_taken(queue, &returned));
+    need->count += (uint64_t)returned.count;
+    need->bytes += (uint64_t)returned.bytes;
+    return OK;
+}
+
 enum err queue_make_room(struct queue *queue, struct room_need need, struct buf *continuation)
 {
     struct room_progress progress = {0};
     TRY(UNLIKELY(fork_reservations_may_exist(queue)) ? add_reserved(queue, &need) : OK);
+    TRY(UNLIKELY(queue->state.returned_bytes > 0) ? add_returned(queue, &need) : OK);
     if (!queue->may_defer) {
         return make_room_now(queue, need);
     }

@@ -136,25 +136,67 @@ enum err dedup_put_key(struct queue *queue, const struct dedup_slot *slot, struc
 
 /* ---- expiry ---- */
 
+int64_t dedup_key_end(const struct queue *queue, int64_t at)
+{
+    return MAX(at + queue->topic.dedup_window_ms, queue->state.keys_kept_until);
+}
+
+void dedup_keep_keys(struct queue *queue, int64_t next_window_ms)
+{
+    if (queue->ctx->known >= KEY_GRACE_SINCE && queue->state.dedups > 0 &&
+        next_window_ms < MIN(queue->topic.dedup_window_ms, LIMIT_PUBLISH_KEY_MS)) {
+        queue->state.keys_kept_until = queue->ctx->now_ms + LIMIT_PUBLISH_KEY_MS;
+        queue->changed = true;
+    }
+}
+
+static struct queue_key row_key_of(const struct queue *queue, struct bytes time)
+{
+    const size_t name_at = NAME_AT + sizeof(int64_t);
+    struct queue_key row = queue_key(queue->tid, ROW_DEDUP);
+    key_bytes_add(&row, bytes_of(time.ptr + name_at, time.len - name_at));
+    return row;
+}
+
+/* Only the row of an Idempotency-Key has more than a struct dedup_row, and is kept longer. */
+static enum err find_timed_end(const struct queue *queue, struct bytes time, int64_t *out)
+{
+    const int64_t at = (int64_t)key_read_u64(time.ptr + NAME_AT);
+    *out = at + queue->topic.dedup_window_ms;
+    if (*out < queue->state.keys_kept_until) {
+        const struct queue_key key = row_key_of(queue, time);
+        struct bytes value;
+        TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value));
+        if (value.len > sizeof(struct dedup_row)) {
+            *out = dedup_key_end(queue, at);
+        }
+    }
+    return OK;
+}
+
 static enum err advance(struct dedup_expiry *expiry, struct dedup_head *head)
 {
     struct bytes name, value;
+    int64_t at;
     const enum err err = walk_next(&head->walk, &name, &value);
     if (err != OK) {
         head->end_ms = INT64_MAX;
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    if (head == &expiry->ordered) {
-        TRY(read_date(value, &head->end_ms));
-    } else {
-        head->end_ms = (int64_t)key_read_u64(name.ptr);
+    if (head == &expiry->timed) {
+        return find_timed_end(expiry->queue, walk_key(&head->walk), &head->end_ms);
     }
-    head->end_ms += expiry->queue->topic.dedup_window_ms;
+    TRY(read_date(value, &at));
+    head->end_ms = dedup_key_end(expiry->queue, at);
     return OK;
 }
 
 enum err dedup_expiry_begin(struct queue *queue, struct dedup_expiry *out)
 {
+    if (queue->state.keys_kept_until != 0 && queue->state.keys_kept_until <= queue->ctx->now_ms) {
+        queue->state.keys_kept_until = 0; /* the row of the state is shorter without it */
+        queue->changed = true;
+    }
     out->queue = queue;
     out->timed.walk = queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_DEDUP_TIME));
     out->ordered.walk = queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_ORDERED_KEY));
@@ -174,9 +216,7 @@ bool dedup_expiry_is_due(const struct dedup_expiry *expiry)
 
 static enum err erase_both_rows(struct queue *queue, struct bytes time)
 {
-    const size_t name_at = NAME_AT + sizeof(int64_t);
-    struct queue_key row = queue_key(queue->tid, ROW_DEDUP);
-    key_bytes_add(&row, bytes_of(time.ptr + name_at, time.len - name_at));
+    const struct queue_key row = row_key_of(queue, time);
     queue->state.dedups--;
     TRY(rows_del(queue->rows, TABLE_QUEUE, time));
     return rows_del(queue->rows, TABLE_QUEUE, key_of(&row));

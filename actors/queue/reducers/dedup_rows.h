@@ -14,6 +14,13 @@
 #include "actors/queue/rows/group.h"
 #include "actors/shared/ordered_key.h"
 
+/* When an Idempotency-Key of that date expires. */
+int64_t dedup_key_end(const struct queue *queue, int64_t at);
+/* A key is dated so that it outlasts LIMIT_PUBLISH_KEY_MS under the window of its time. A shorter window would end it
+ * while its producer may still retry, so such a change keeps all keys for that long. The rows of ids behind a key wait
+ * for it, but their lookup compares the time itself. */
+void dedup_keep_keys(struct queue *queue, int64_t next_window_ms);
+
 /* Stores or replaces a ROW_DEDUP. Every value begins with a struct dedup_row. */
 enum err dedup_put(struct queue *queue, struct bytes key, struct bytes value) MUST_USE;
 

@@ -13,6 +13,7 @@
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/batched_erasure.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/dedup_rows.h"
 #include "actors/queue/reducers/job_record.h"
 #include "actors/queue/reducers/new_topic.h"
 #include "actors/queue/reducers/ownership.h"
@@ -174,6 +175,7 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
         TRY(queue_look_anew(queue, true));
     }
     TRY(queue->state.ends.records > 0 ? job_records_due_at(queue, ctx->now_ms) : OK); /* their time may be shorter */
+    dedup_keep_keys(queue, topic->dedup_window_ms);
     if (ctx->known >= DEDUP_USAGE_SINCE && topic->dedup_window_ms < queue->topic.dedup_window_ms &&
         queue->state.dedups > 0) {
         TRY(queue_dedup_at(queue, ctx->now_ms));
@@ -321,6 +323,11 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
     }
     if (from_home) {
         return change_topic(ctx, &queue, &topic, reply);
+    }
+    if (ctx->known >= KEY_GRACE_SINCE && topic.partitions > 1 && topic.dedup_by_body != queue.topic.dedup_by_body) {
+        return context_limit(ctx, ERR_CONFLICT,
+                             "dedup_by_body cannot change in a topic with several partitions: a retried publish would "
+                             "go to another one, and be stored again");
     }
     TRY(withdrawal_check_unsealed(&queue));
     struct id owner = id_is_none(in->owner) ? queue.topic.owner : in->owner;

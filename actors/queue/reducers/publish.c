@@ -14,6 +14,7 @@
 #include "actors/queue/reducers/successor.h"
 #include "actors/queue/reducers/unique.h"
 #include "actors/queue/reducers/unique_hold.h"
+#include "actors/queue/rows/room_holder.h"
 #include "actors/queue/tenants/tenant_backlog.h"
 
 /* ---- deduplication ---- */
@@ -332,6 +333,9 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
         return SURVEY_NEEDED;
     }
     const enum err room = queue_make_room(queue, need.room, out);
+    if (UNLIKELY(room == ERR_TOPIC_FULL) && queue->may_defer && queue->ctx->known >= KEEP_SINCE) {
+        TRY(room_holder_report(queue));
+    }
     TRY(room == ERR_TOPIC_FULL && queue->ignores_size_limits ? OK : room);
     while (publish_next(&all, &head, &message)) {
         struct id_run one = {.count = 1};

@@ -50,7 +50,7 @@ static enum err find_first_answer(struct queue *queue, struct answer_row *answer
         return err == ERR_NOT_FOUND ? OK : err;
     }
     memcpy(&row, value.ptr, sizeof row);
-    if (row.at + queue->topic.dedup_window_ms <= queue->ctx->now_ms) {
+    if (dedup_key_end(queue, row.at) <= queue->ctx->now_ms) {
         return OK;
     }
     *out = bytes_of(value.ptr + head, value.len - head);

@@ -119,7 +119,7 @@ static bool is_full(struct queue *queue, size_t bytes)
 static enum err keep_returned(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image,
                               struct returned_past past)
 {
-    if (group->state.returned >= LIMIT_RETURNED && queue->ctx->known >= RETURNED_END_SINCE) {
+    if (returned_is_at_limit(queue, group) && queue->ctx->known >= RETURNED_END_SINCE) {
         const struct queue_key prefix = queue_group_key(queue->tid, group->gid, ROW_RETURNED);
         struct bytes key, row;
         TRY(queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &prefix, prefix.len, &key, &row));

@@ -120,6 +120,32 @@ struct bytes returned_last_error(struct bytes row)
     return own.len > 0 || dead.crashes >= ARRAY_LEN(causes) ? own : bytes_str(causes[dead.crashes]);
 }
 
+bool returned_is_at_limit(const struct queue *queue, const struct queue_group *group)
+{
+    const struct topic *topic = &queue->topic;
+    if (queue->ctx->known < RETURNED_KEPT_SINCE) {
+        return group->state.returned >= LIMIT_RETURNED;
+    }
+    return topic->overflow == OVERFLOW_DROP_OLDEST && group->state.returned > 0 &&
+           (group->state.returned >= (uint64_t)topic->max_messages ||
+            (topic->max_bytes > 0 && queue->state.returned_bytes >= (uint64_t)topic->max_bytes));
+}
+
+enum err returned_room_taken(struct queue *queue, struct returned_size *out)
+{
+    *out = (struct returned_size){0};
+    if (queue->state.returned_bytes == 0 || queue->ctx->known < RETURNED_KEPT_SINCE ||
+        queue->topic.overflow == OVERFLOW_DROP_OLDEST) {
+        return OK;
+    }
+    TRY(queue_all_groups(queue));
+    for (const struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        out->count += (int64_t)group->state.returned;
+    }
+    out->bytes = (int64_t)queue->state.returned_bytes;
+    return OK;
+}
+
 enum err returned_put(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image,
                       struct returned_past past)
 {
@@ -134,7 +160,7 @@ enum err returned_put(struct queue *queue, struct queue_group *group, uint64_t n
     struct queue_key key = returned_key(queue, group, number);
     struct buf row = {0};
     struct bytes before;
-    if (group->state.returned >= LIMIT_RETURNED) {
+    if (returned_is_at_limit(queue, group)) {
         TRY(drop_oldest(queue, group));
     }
     enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &before);

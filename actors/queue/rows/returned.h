@@ -24,7 +24,11 @@ struct returned_past {
 };
 /* The last_error of a stored row: the consumer's, or else the cause. */
 struct bytes returned_last_error(struct bytes row);
-/* Drops the oldest if the group has LIMIT_RETURNED. */
+/* A return is never refused. So these rows take room from later publishes, or else, with drop_oldest, they have as much
+ * room again as the topic's limits allow. Before RETURNED_KEPT_SINCE a group had LIMIT_RETURNED of them. */
+bool returned_is_at_limit(const struct queue *queue, const struct queue_group *group);
+enum err returned_room_taken(struct queue *queue, struct returned_size *out) MUST_USE;
+/* Drops the oldest if the group is at its limit. */
 enum err returned_put(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image,
                       struct returned_past past) MUST_USE;
 /* `row` is the stored value. */

@@ -323,8 +323,11 @@ enum err topic_state_find(struct rows *rows, uint64_t tid, struct topic_state *o
 
 static size_t stored_size(const struct topic_state *state)
 {
-    if (state->reserved_until != 0) {
+    if (state->keys_kept_until != 0) {
         return sizeof *state;
+    }
+    if (state->reserved_until != 0) {
+        return offsetof(struct topic_state, keys_kept_until);
     }
     if (state->ordered_keys != 0) {
         return offsetof(struct topic_state, reserved_until);

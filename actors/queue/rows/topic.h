@@ -153,6 +153,8 @@ struct topic_state {
     int64_t ordered_keys_at; /* none of them has a later dedup_row.at */
     /* Since command version 8. */
     int64_t reserved_until; /* no ROW_FORK_RESERVATION lasts longer; 0: there is none */
+    /* Since command version 9. */
+    int64_t keys_kept_until; /* no Idempotency-Key expires before then (dedup_rows.h); 0: the window alone decides */
 };
 
 /* ---- keys ---- */

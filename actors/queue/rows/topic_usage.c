@@ -3,6 +3,7 @@
 #include "actors/queue/rows/topic_usage.h"
 
 #include "actors/queue/rows/returned.h"
+#include "actors/queue/rows/room_holder.h"
 
 #pragma GCC diagnostic error "-Wswitch"
 
@@ -221,6 +222,18 @@ static enum err add_groups(struct row_usage *usage, uint64_t tid)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static enum err measure_finished(struct row_usage *row, const struct topic *topic, const struct topic_state *state)
+{
+    struct room_holder holder;
+    row->tid = (uint64_t)topic->tid;
+    if (state->retained == 0 || topic_names_retention(topic)) {
+        return OK;
+    }
+    TRY(room_holder_find(row->rows, row->tid, state, &holder));
+    row->finished_bytes = state->bytes / state->retained * room_holder_finished_max(&holder, state);
+    return OK;
+}
+
 enum err topic_measure(struct row_usage *row)
 {
     struct topic topic = {0};
@@ -239,6 +252,7 @@ enum err topic_measure(struct row_usage *row)
         }
     }
     TRY(add_dedups(row, tid, &state));
+    TRY(row->category == USAGE_TOPICS ? measure_finished(row, &topic, &state) : OK);
     return add_groups(row, tid);
 }
 

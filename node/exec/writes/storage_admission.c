@@ -18,13 +18,13 @@
 enum {
     MIB = 1 << 20,
     ROOM_MULTIPLE = 8,
+    TRIM_MULTIPLE = ROOM_MULTIPLE / 2,
     OVERDRAFT_DIVISOR = 8,
     OVERDRAFT_BYTES_MIN = MIB,
     SMALL_ACCOUNT_BYTES = MIB /* only a full disk refuses a smaller one */
 };
 
-static const char dedup_advice[] = ". Lower a topic's dedup_window_ms to free its dedup_bytes; "
-                                   "below 120000 it also forgets recent Idempotency-Keys";
+static const char dedup_advice[] = ". Lower a topic's dedup_window_ms to free its dedup_bytes";
 static const char result_advice[] = ". If a topic shows result_bytes, lower its result_retention_ms";
 
 struct usage_growth {
@@ -66,6 +66,14 @@ static int64_t space_left(const struct storage_admission *admission, const struc
     int64_t disk = share_left(usage->total, room->disk, spent.disk);
     int64_t state = share_left(usage->total - usage->bytes[USAGE_FILES], room->state, spent.state);
     return category == USAGE_FILES ? disk : MIN(disk, state);
+}
+
+bool storage_needs_trim(const struct storage_admission *admission, const struct account_usage *usage,
+                        unsigned partition)
+{
+    const struct storage_room *room = &admission->rooms[partition];
+    return usage->total / TRIM_MULTIPLE > room->disk ||
+           (usage->total - usage->bytes[USAGE_FILES]) / TRIM_MULTIPLE > room->state;
 }
 
 /* Data without an owner, and the tubes of beanstalkd, have no quota. */
@@ -139,7 +147,7 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
         return reply_limit(
             p->reply, p->arena, ERR_DISK_FULL,
             "%s is among the largest, and the disk is nearly full: delete data, or ask the operator for more space. "
-            "Topics keep finished jobs, which belfry topics trim erases",
+            "A topic that names a retention_ms keeps finished jobs, which belfry topics trim erases",
             whose);
     }
     *admitted += growth.bytes;

@@ -40,6 +40,9 @@ static inline bool storage_is_limited(const struct node *node)
  * storage_is_limited. `in` and `size` are as for op_growth.bytes. */
 bool storage_admit(struct call *call, unsigned partition, uint8_t kind, uint8_t op, const void *in,
                    size_t size) MUST_USE;
+/* Whether the account's finished messages must give way, so that it is not refused. Hold the mutex. */
+bool storage_needs_trim(const struct storage_admission *admission, const struct account_usage *usage,
+                        unsigned partition);
 /* The command of call->storage_charge is no longer in flight. */
 void storage_release(struct call *call);
 

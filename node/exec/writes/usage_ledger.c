@@ -79,7 +79,7 @@ struct ledger_entry *ledger_entry(struct usage_ledger *ledger, struct id account
 
 struct account_usage ledger_usage(const struct ledger_entry *entry)
 {
-    struct account_usage usage = {.account = entry->account};
+    struct account_usage usage = {.account = entry->account, .largest = entry->largest};
     for (size_t i = 0; i < USAGE_CATEGORIES; i++) {
         usage.bytes[i] = entry->of[i].measured + entry->of[i].admitted;
         usage.total += usage.bytes[i];
@@ -109,6 +109,10 @@ void ledger_end_pass(struct usage_ledger *ledger, enum usage_category category, 
                                          .admitted = counts->admitted - counts->covered,
                                          .in_flight = counts->in_flight,
                                          .unreachable = unreachable};
+        if (category == USAGE_TOPICS) {
+            entry->largest = entry->largest_found;
+            entry->largest_found.bytes = 0;
+        }
     }
     ledger->was_incomplete[category] = !is_complete;
 }

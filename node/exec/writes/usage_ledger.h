@@ -17,6 +17,7 @@ struct ledger_entry {
         int64_t in_flight;         /* the part of `admitted` that a pass may not find yet */
         int64_t unreachable;       /* the part of `measured` that was last seen in partitions that are down */
     } of[USAGE_CATEGORIES];
+    struct topic_size largest, largest_found; /* by the last pass over USAGE_TOPICS, and by the running one */
 };
 
 struct usage_ledger {

@@ -1,1 +1,1 @@
-belfry_module(USES node/exec)
+belfry_module(USES actors/queue node/exec)

@@ -10,6 +10,7 @@
 #include "node/core/upgrade.h"
 #include "node/exec/call.h"
 #include "node/exec/writes/storage_admission.h"
+#include "node/modules/storage_usage/auto_trim.h"
 #include "node/time/stamp.h"
 
 extern struct module storage_usage_module;
@@ -50,20 +51,45 @@ struct usage_waiter {
     unsigned ticks;
 };
 
+struct storage_usage {
+    struct meter meters[USAGE_CATEGORIES];
+    struct auto_trim trim;
+};
+
 static struct meter *meters_of(const struct node *node)
 {
-    return module_state(node, &storage_usage_module);
+    return ((struct storage_usage *)module_state(node, &storage_usage_module))->meters;
+}
+
+static struct auto_trim *trim_of(const struct node *node)
+{
+    return &((struct storage_usage *)module_state(node, &storage_usage_module))->trim;
 }
 
 /* ---- passes ---- */
 
-static void add_sums(struct meter *meter, struct usage_ledger *ledger, struct bytes sums)
+static void add_sum(const struct meter *meter, struct storage_admission *admission, const struct usage_sum *sum)
+{
+    struct ledger_entry *entry = ledger_entry(&admission->ledger, sum->account);
+    entry->of[meter->category].found += sum->bytes;
+    if (sum->largest_bytes > entry->largest_found.bytes) {
+        entry->largest_found = (struct topic_size){meter->partition, (uint64_t)sum->largest_tid, sum->largest_bytes};
+    }
+    if (sum->finished_bytes > 0) {
+        const struct account_usage usage = ledger_usage(entry);
+        if (storage_needs_trim(admission, &usage, meter->partition)) {
+            auto_trim_offer(trim_of(meter->worker->node), meter->partition, sum);
+        }
+    }
+}
+
+static void add_sums(const struct meter *meter, struct storage_admission *admission, struct bytes sums)
 {
     struct bytes packed;
     while (field_objects_next(&sums, &packed)) {
         struct usage_sum sum = {0};
         if (field_unpack(usage_sum_fields, packed, &sum) == OK) {
-            ledger_entry(ledger, sum.account)->of[meter->category].found += sum.bytes;
+            add_sum(meter, admission, &sum);
         }
     }
 }
@@ -90,19 +116,23 @@ static void on_slice(struct call *call)
     }
     meter->debt += SLICE_COST + slice.cost;
     meter->accounts += slice.accounts;
-    meter->partition += slice.next.len == 0;
     meter->table = slice.next_table;
     meter->from.len = 0;
     buf_add_bytes(&meter->from, slice.next);
     CHECK(pthread_mutex_lock(&admission->mutex) == 0);
-    add_sums(meter, &admission->ledger, slice.sums);
-    if (meter->partition > call->worker->node->data_partitions) {
+    add_sums(meter, admission, slice.sums);
+    meter->partition += slice.next.len == 0;
+    const bool has_ended = meter->partition > call->worker->node->data_partitions;
+    if (has_ended) {
         end_pass(meter, admission);
     } else {
         worker_timer(&call->worker->worker, &meter->next, 0);
     }
     CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
     reply_close(&call->reply);
+    if (has_ended && meter->category == USAGE_TOPICS) {
+        auto_trim_end_pass(trim_of(call->worker->node), call->worker);
+    }
 }
 
 #define IN_SET(member, value) FIELD_SET(measure_in_fields, &meter->in, struct measure_in, member, value)
@@ -118,6 +148,10 @@ static void start_slice(struct timer *timer)
     IN_SET(partition, meter->partition);
     IN_SET(category, meter->category);
     IN_SET(from, buf_bytes(&meter->from));
+    const struct bytes skipped = auto_trim_skipped(trim_of(meter->worker->node), meter->partition, &meter->arena);
+    if (skipped.len > 0 && meter->category == USAGE_TOPICS) {
+        IN_SET(skipped, skipped);
+    }
     meter->call = (struct call){.worker = meter->worker,
                                 .kind = &usage_kind,
                                 .op = kind_op(&usage_kind, USAGE_MEASURE),
@@ -175,16 +209,20 @@ static void stop_passes(struct node_worker *worker)
         call_abandon(&meter->call);
         meter->begun++; /* it never ends, so no other begins */
     }
+    if (worker == worker->node->workers) {
+        call_abandon(&trim_of(worker->node)->call);
+    }
 }
 
 static void destroy(void *state)
 {
-    struct meter *meters = state;
+    struct storage_usage *usage = state;
     for (unsigned i = 0; i < USAGE_CATEGORIES; i++) {
-        arena_close(&meters[i].arena);
-        buf_free(&meters[i].from);
+        arena_close(&usage->meters[i].arena);
+        buf_free(&usage->meters[i].from);
     }
-    free(meters);
+    arena_close(&usage->trim.arena);
+    free(usage);
 }
 
 /* ---- procedures that wait for a pass ---- */
@@ -249,7 +287,7 @@ static void wake_waiters(struct node_worker *worker)
 
 static const struct module_service services[] = {{SERVICE_USAGE_REFRESH, serve_refresh, false}, {0}};
 
-struct module storage_usage_module = {.size = USAGE_CATEGORIES * sizeof(struct meter),
+struct module storage_usage_module = {.size = sizeof(struct storage_usage),
                                       .destroy = destroy,
                                       .worker_create = waiters_new,
                                       .worker_stop = stop_passes,
