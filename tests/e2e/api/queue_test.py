@@ -262,7 +262,7 @@ class Order(QueueTest):
         queue.settle("ack", first[:1])
         second = queue.take(max=10)
         self.assertEqual(bodies(second), ["a1"])
-        queue.settle("nack", first[1:])
+        queue.settle("nack", first[1:], delay_ms=0)
         self.assertEqual(bodies(queue.take(max=10)), ["b0"])
 
     def test_priorities_and_keys(self):
@@ -343,7 +343,7 @@ class DeadLetters(QueueTest):
         self.assertEqual(bodies(queue.take()), ["precious"])
 
     def test_after_the_last_attempt_they_are_kept_listed_redriven_and_purged(self):
-        queue = self.queue(max_attempts=2)
+        queue = self.queue(max_attempts=2, backoff_ms=0)
         queue.publish("a", "b", "c")
         for attempt in (1, 2):
             messages = queue.take(max=10)
