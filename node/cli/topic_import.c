@@ -324,9 +324,9 @@ static struct bytes missing_settings(struct importer *importer, const struct fie
     return buf_bytes(body);
 }
 
-#define WRITE_IF_OMITTED(name, ...)                                                                 \
-    if (json_member(settings, #name).len == 0) {                                                    \
-        _Generic(topic.name, bool: json_out_bool, default: json_out_int)(&omitted, #name, topic.name); \
+#define WRITE_IF_OMITTED(name, ...)                                                                      \
+    if (json_member(settings, #name).len == 0) {                                                         \
+        _Generic(topic.name, bool : json_out_bool, default : json_out_int)(&omitted, #name, topic.name); \
     }
 
 /* An export leaves out the settings that are off, and a new topic's defaults must not turn them on. Returns those that
@@ -336,7 +336,8 @@ static struct bytes omitted_settings(struct arena *arena, struct bytes settings)
     struct topic topic = {0};
     struct buf omitted = {0};
     topic_complete(&topic, NULL);
-    topic.backoff_max_ms = topic_backoff_max_ms(&(struct topic){.backoff_ms = topic_json_number(settings, "backoff_ms")});
+    topic.backoff_ms = topic_json_number(settings, "backoff_ms");
+    topic.backoff_max_ms = topic_backoff_max_ms(&topic);
     buf_add_char(&omitted, '{');
     NEW_TOPIC_DEFAULTS(WRITE_IF_OMITTED)
     buf_add_char(&omitted, '}');

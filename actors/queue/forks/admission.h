@@ -2,8 +2,8 @@
  * partition that is near a limit to admit them. That erases finished messages, as a publish does. A refused fork waits
  * (ERR_TOPIC_FULL), unless that could last for ever (ERR_LIMIT_REACHED).
  *
- * Since FORK_PROGRESS_SINCE the demand names a reservation (rows/fork_reservation.h), and overdraft.h decides what happens at
- * a limit. Invariant: such forks take a topic or a tenant to at most twice its limit.
+ * Since FORK_PROGRESS_SINCE the demand names a reservation (rows/fork_reservation.h), and overdraft.h decides what
+ * happens at a limit. Invariant: such forks take a topic or a tenant to at most twice its limit.
  *
  * Earlier demands reserve nothing, so children that are on their way together can exceed a limit. In a job's
  * own topic, the room may be taken by jobs that all wait to fork. There a job waits only while a child is unfinished,

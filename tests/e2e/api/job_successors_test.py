@@ -172,7 +172,8 @@ def test_replacements_cannot_grow_beyond_the_quota():
 
 def test_each_group_runs_an_id_one_at_a_time_and_ends_with_the_newest_body(node, ada):
     """An id is shared by all tenants here, so a job also moves between them."""
-    topic, newest, seen, held = Topic(ada, max_attempts=0, visibility_ms=12 * HOUR_MS, scope_by_tenant=False), {}, {}, {}
+    topic = Topic(ada, max_attempts=0, visibility_ms=12 * HOUR_MS, scope_by_tenant=False)
+    newest, seen, held = {}, {}, {}
     options = [{}, {}, {}, {"priority": 1}, {"priority": 5000}, {"delay_ms": HOUR_MS}, {"ttl_ms": 9 * HOUR_MS},
                {"tenant": "x"}, {"tenant": "x"}, {"tenant": "y"}]
     for step in range(300):
