@@ -154,7 +154,15 @@ def test_a_listener_must_hear_exactly_the_history():
 def test_the_queue_model_accounts_for_every_message(simulate, seed, nodes):
     done = simulate(f"--search queue --seed {seed} --nodes {nodes}")
     assert (done.returncode, "120 steps" in done.stdout, "5 workloads" in done.stdout) == (0, True, True)
-    assert "5 trees" in done.stdout and " flows" in done.stdout
+    assert "5 trees" in done.stdout and " flows" in done.stdout and " days" in done.stdout
+
+
+@pytest.mark.needs("history")
+def test_release_0_8_0_loses_jobs_within_months_and_an_upgrade_protects_them(simulate):
+    released = release_binary("0.8.0")
+    assert "; lost: " in simulate("--search queue --only months --seed 1 --nodes 1", released).stdout
+    done = simulate(f"--search queue --seed 1 --nodes 1 --old-binary {shlex.quote(str(released))}")
+    assert (done.returncode, "1 upgrades" in done.stdout) == (0, True)
 
 
 def test_every_flow_of_a_random_graph_ends(simulate):
