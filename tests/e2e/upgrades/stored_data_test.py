@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import re
+import shutil
 import struct
 import tarfile
 import time
@@ -14,11 +15,14 @@ from pathlib import Path
 import pytest
 
 from belfry import Node, wait_until
+from chains import Place, titles
 from events import Stream
 from harness import preload
 from harness.cli import belfry, operate
+from make_lineage import has_tail
 from make_sharded import settled_layout, sharded_cluster, write_round
-from releases import READERS, all_fixtures, fixture_folders, read_directory
+from releases import COMMITS, READERS, all_fixtures, fixture_folders, read_directory
+from replay import Replay
 from restored_rows import check_restored_rows
 from scenario import totp
 
@@ -235,3 +239,41 @@ def test_a_sharded_cluster_opens(folder):
         for node in cluster.nodes:
             assert operate(node, "verify").startswith("whole\n")
             assert not re.findall(r'.*(?:"level":"error"|damage|is corrupt|a corrupt ).*', node.log_text())
+
+
+# ---- the directory that has passed through every release ----
+
+each_lineage = pytest.mark.parametrize("folder", fixture_folders("lineage"), ids=lambda folder: folder.name)
+
+
+def check_lineage(node, recorded):
+    operate(node.start("--secret-file", node.dir + "/cluster.key"), "clock", "set")
+    clients = resume_sessions(node, recorded)
+    check_reads(clients, recorded)
+    ok(clients["ada"].post("/v1/topics/lineage/messages", {"messages": [{"body": "today"}]}), 201)
+    node.stop()
+    assert operate(node, "verify", "--invariants").startswith("whole\n")
+    assert not re.findall(r'.*(?:"level":"error"|damage|is corrupt|a corrupt ).*', node.log_text())
+
+
+@each_lineage
+def test_a_directory_that_ran_every_release_opens_and_replays(folder):
+    with contextlib.closing(Node()) as node:
+        shutil.unpack_archive(folder / "files.tar.xz", node.dir)
+        assert has_tail(node)
+        replay = Replay(Path(node.data), 255)
+        assert replay.rows("stored") and replay.differences() == []
+        check_lineage(node, json.loads((folder / "recorded.json").read_text()))
+
+
+@pytest.mark.release
+@each_lineage
+def test_the_backups_of_that_directory_restore_what_each_release_wrote(folder, tmp_path):
+    """A restore of increments compares the set hashes after each, so it also checks the old reducers."""
+    shutil.unpack_archive(folder / "files.tar.xz", tmp_path)
+    points = json.loads((folder / "recorded.json").read_text())["points"]
+    releases = list(COMMITS)[:list(COMMITS).index(folder.name) + 1]
+    assert {title.split()[0] for title in points[-1]["titles"]} == set(releases)
+    for point in points:
+        with Place(tmp_path).restored(*point["options"]) as node:
+            assert sorted(titles(node, node.login("bob"))) == point["titles"]
