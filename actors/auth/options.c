@@ -1,15 +1,16 @@
-/* Tells clients whether this node sends email, whether it is private, and who can sign up. */
+/* Tells clients whether this node sends email, whether it is private, and who can sign up or create topics. */
 #include "actors/auth/options.h"
 
 #include "actors/auth/sign_in_code.h"
 #include "actors/services/account_rules.h"
 #include "actors/services/posts.h"
+#include "actors/shared/quota.h"
 
 struct auth_options {
     struct fieldset set;
     bool email_delivery, requires_verified_email, private;
     int signup;
-    bool email_sign_in;
+    bool email_sign_in, restricts_topics;
 };
 
 static const char *const signup_modes[] = {
@@ -20,6 +21,7 @@ const struct field auth_options_fields[] = {FIELD_BOOL(1, auth_options, email_de
                                             FIELD_ENUM(3, auth_options, signup, signup_modes, FIELD_REQUIRED),
                                             FIELD_BOOL(8, auth_options, requires_verified_email, 0),
                                             FIELD_BOOL(10, auth_options, email_sign_in, 0),
+                                            FIELD_BOOL(11, auth_options, restricts_topics, 0),
                                             FIELDS_NAMED("AuthOptions")};
 
 static enum err answer(struct procedure *p)
@@ -33,6 +35,9 @@ static enum err answer(struct procedure *p)
     }
     if (sign_in_codes_are_offered(p)) {
         FIELD_SET(auth_options_fields, &out, struct auth_options, email_sign_in, true);
+    }
+    if (p->quotas != NULL && p->quotas->topic_creators != TOPIC_CREATORS_ALL) {
+        FIELD_SET(auth_options_fields, &out, struct auth_options, restricts_topics, true);
     }
     reply_struct(p->reply, auth_options_fields, &out);
     return OK;

@@ -278,8 +278,21 @@ const struct field dead_in_fields[] = {FIELD_STRING(1, dead_in, topic, 1, LIMIT_
                                        FIELD_INT(4, dead_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
                                        FIELD_TENANT(5, dead_in, FIELD_QUERY),
                                        FIELDS_END};
-static const struct field purge_tenant_fields[] = {FIELD_STRING(1, purge_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                                   FIELD_TENANT(2, purge_in, FIELD_REQUIRED), FIELDS_END};
+#define IF_PUBLISHED(tag, type) FIELD_INT(tag, type, if_published, 0, INT64_MAX, FIELD_QUERY)
+const struct field purge_topic_fields[] = {FIELD_STRING(1, purge_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                           IF_PUBLISHED(3, purge_in), FIELDS_END};
+const struct field purge_tenant_fields[] = {FIELD_STRING(1, purge_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                            FIELD_TENANT(2, purge_in, FIELD_REQUIRED), IF_PUBLISHED(3, purge_in),
+                                            FIELDS_END};
+const struct field delete_topic_fields[] = {FIELD_STRING(1, queue_erase_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                            IF_PUBLISHED(3, queue_erase_in), FIELDS_END};
+const struct field delete_group_fields[] = {FIELD_STRING(1, queue_erase_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                            FIELD_STRING(2, queue_erase_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                            IF_PUBLISHED(3, queue_erase_in), FIELDS_END};
+const struct field delete_dead_letters_fields[] = {
+    FIELD_STRING(1, queue_erase_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_STRING(2, queue_erase_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_INT(4, queue_erase_in, if_died, 0, INT64_MAX, FIELD_QUERY), FIELDS_END};
 const struct field redrive_in_fields[] = {FIELD_STRING(1, redrive_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_STRING(2, redrive_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_LIST(3, redrive_in, ids, 1, LIMIT_BATCH, 0),
@@ -288,7 +301,9 @@ static const char *const seeks[] = {"start", "end", "time", NULL};
 const struct field seek_in_fields[] = {FIELD_STRING(1, seek_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                        FIELD_STRING(2, seek_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                        FIELD_ENUM(3, seek_in, to, seeks, FIELD_REQUIRED),
-                                       FIELD_TIME(4, seek_in, time, 0), FIELDS_END};
+                                       FIELD_TIME(4, seek_in, time, 0),
+                                       IF_PUBLISHED(5, seek_in),
+                                       FIELDS_END};
 const struct field list_topics_fields[] = {
     FIELD_INT(1, list_topics, limit, 1, LIMIT_PAGE, FIELD_QUERY),
     FIELD_CURSOR(2, list_topics),
@@ -343,8 +358,8 @@ static const struct op ops[] = {
      .state_size = sizeof(struct import_state), .out = import_result_fields, .steps = topic_import_steps,
      .body_max = LIMIT_BODY_BYTES_MAX, .since = TOPIC_IMPORT_SINCE, .scope = NEEDS_SESSION},
     {QUEUE_DELETE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_topic", METHOD_DELETE, TOPIC,
-     "Delete a topic with its messages and groups", IN(topic_in_fields, topic_in), STATE, .steps = delete_topic_steps,
-     .scope = NEEDS_THIS_TOPIC_BOTH},
+     "Delete a topic with its messages and groups", IN(delete_topic_fields, queue_erase_in), STATE,
+     .steps = delete_topic_steps, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_PUBLISH, OP_PROCEDURE, 0, ROLE_USER, 201, "publish_messages", METHOD_POST, TOPIC "/messages",
      "Publish messages, all or none", IN(publish_in_fields, publish_in), .state_size = sizeof(struct publish_state),
      .out = ids_out_fields, .steps = publish_steps, .body_max = LIMIT_PUBLISH_BYTES,
@@ -367,7 +382,7 @@ static const struct op ops[] = {
      .state_size = sizeof(struct trim_state), .out = trimmed_fields, .steps = trim_steps,
      .completion = COMPLETION_PARTIAL, .since = 3, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_TOPIC_PURGE, OP_PROCEDURE, 0, ROLE_USER, 200, "purge_topic", METHOD_POST, TOPIC "/purge",
-     "Erase all messages of a topic", IN(topic_in_fields, purge_in), .state_size = sizeof(struct purge_state),
+     "Erase all messages of a topic", IN(purge_topic_fields, purge_in), .state_size = sizeof(struct purge_state),
      .out = topic_purged_fields, .steps = purge_topic_steps, .take_idempotency_key = purge_take_key, .since = 3,
      .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_MOVE, OP_PROCEDURE, 0, ROLE_USER, 201, "start_move", METHOD_POST, TOPIC "/moves",
@@ -441,7 +456,7 @@ static const struct op ops[] = {
      .state_size = sizeof(struct cancel_state), .out = job_cancellation_fields, .steps = cancel_job_steps,
      .since = JOB_ENDS_SINCE, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_GROUP_DELETE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_group", METHOD_DELETE, GROUP,
-     "Delete a consumer group", IN(queue_group_in_fields, queue_group_in), STATE, .steps = delete_group_steps,
+     "Delete a consumer group", IN(delete_group_fields, queue_erase_in), STATE, .steps = delete_group_steps,
      .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_RECEIVE, OP_PROCEDURE, OP_DELIVERS, ROLE_USER, 200, "receive_messages", METHOD_POST, GROUP "/receive",
      "Receive messages, with optional long polling", IN(receive_in_fields, receive_in),
@@ -487,7 +502,7 @@ static const struct op ops[] = {
      "Redrive dead letters for redelivery", IN(redrive_in_fields, redrive_in), STATE, .out = dead_done_fields,
      .steps = redrive_steps, .completion = COMPLETION_PARTIAL, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_PURGE, OP_PROCEDURE, 0, ROLE_USER, 200, "delete_dead_letters", METHOD_DELETE, GROUP "/dead-letters",
-     "Delete dead letters", IN(queue_group_in_fields, queue_group_in), STATE, .out = dead_done_fields,
+     "Delete dead letters", IN(delete_dead_letters_fields, queue_erase_in), STATE, .out = dead_done_fields,
      .steps = purge_steps, .completion = COMPLETION_PARTIAL, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_DEAD_DELETE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_dead_letter", METHOD_DELETE,
      GROUP "/dead-letters/{id}", "Delete one dead letter", IN(dead_letter_in_fields, dead_letter_in), STATE,

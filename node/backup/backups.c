@@ -81,6 +81,7 @@ struct backups {
     size_t foreign;     /* backups in the catalog that are not known to be this cluster's */
     struct increments_branch branch;
     struct buf listed; /* of struct stored_out, for field_objects_next */
+    int64_t listed_ms; /* when that was read, by the wall clock; 0: never */
 };
 
 static struct backup_where where(const struct backups *backups)
@@ -170,6 +171,7 @@ static void publish_catalog(struct backups *backups)
     size_t listed = 0;
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     backups->listed.len = 0;
+    backups->listed_ms = clock_wall_ms(clock_system());
     for (size_t i = backups->catalog.len; i > 0 && listed < LISTED_MAX; i--) {
         const struct backup_entry *entry = &backups->catalog.entries[i - 1];
         if (!id_eq(entry->label.cluster, backups->cluster)) {
@@ -833,7 +835,7 @@ struct backups_out {
     struct fieldset set;
     bool running;
     struct run_out last, drill;
-    int64_t newest_at, foreign_backups;
+    int64_t newest_at, foreign_backups, listed_at;
     struct bytes stored;
     struct increments_status increments;
 };
@@ -845,6 +847,7 @@ const struct field backups_fields[] = {
     FIELD_INT(5, backups_out, foreign_backups, 0, INT64_MAX, 0),
     FIELD_OBJECTS(6, backups_out, stored, stored_fields, struct stored_out, 0, LISTED_MAX, 0),
     FIELD_OBJECT(7, backups_out, increments, increments_status_fields, 0),
+    FIELD_TIME(8, backups_out, listed_at, 0),
     FIELDS_NAMED("Backups")};
 
 /* `required`: how many fields of its table are always there. */
@@ -887,6 +890,9 @@ void backups_pack(struct backups *backups, struct buf *out)
     }
     if (backups->listed.len > 0) {
         FIELD_SET(backups_fields, &answer, struct backups_out, stored, buf_bytes(&backups->listed));
+    }
+    if (backups->listed_ms > 0) {
+        FIELD_SET(backups_fields, &answer, struct backups_out, listed_at, backups->listed_ms);
     }
     char error[BACKUP_SAID_BYTES];
     if (increments_status(backups->node, &answer.increments, error)) {

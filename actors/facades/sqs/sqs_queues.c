@@ -362,7 +362,7 @@ const struct step sqs_untag_steps[] = {CHANGE_STEPS, {0}};
 static enum err purge(struct procedure *p)
 {
     struct purge_in *in = arena_zalloc(p->arena, sizeof *in);
-    FIELD_SET(topic_in_fields, in, struct purge_in, topic, sqs_queue_in(p)->topic);
+    FIELD_SET(purge_topic_fields, in, struct purge_in, topic, sqs_queue_in(p)->topic);
     in->group = sqs_queue_in(p)->group;
     sqs_operate(p, QUEUE_TOPIC_PURGE, in);
     return OK;
@@ -370,7 +370,9 @@ static enum err purge(struct procedure *p)
 
 static enum err remove_topic(struct procedure *p)
 {
-    sqs_operate(p, QUEUE_DELETE, sqs_queue_in(p));
+    struct queue_erase_in *in = arena_zalloc(p->arena, sizeof *in);
+    FIELD_SET(delete_topic_fields, in, struct queue_erase_in, topic, sqs_queue_in(p)->topic);
+    sqs_operate(p, QUEUE_DELETE, in);
     return OK;
 }
 

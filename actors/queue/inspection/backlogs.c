@@ -1,8 +1,11 @@
 /* All queues of a cluster for its operators: what waits in each group, and for how long, the longest first. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
+#include <sys/param.h>
 
 #include "actors/hint.h"
+#include "actors/queue/inspection/holds.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 #include "node/base/text.h"
@@ -16,6 +19,8 @@ struct backlog {
     struct bytes topic;
     int64_t depth, in_flight, waiting, dead_letters, oldest_age_ms, published, delivered, acked;
     struct bytes group; /* missing: nobody has received anything of the topic yet */
+    bool paused;
+    int held_by; /* enum hold; shown only for a pause or a webhook */
 };
 const struct field backlog_fields[] = {FIELD_STRING(1, backlog, topic, 0, 0, FIELD_REQUIRED),
                                        FIELD_INT(2, backlog, depth, 0, INT64_MAX, FIELD_REQUIRED),
@@ -27,6 +32,8 @@ const struct field backlog_fields[] = {FIELD_STRING(1, backlog, topic, 0, 0, FIE
                                        FIELD_INT(8, backlog, delivered, 0, INT64_MAX, FIELD_REQUIRED),
                                        FIELD_INT(9, backlog, acked, 0, INT64_MAX, FIELD_REQUIRED),
                                        FIELD_STRING(10, backlog, group, 0, 0, 0),
+                                       FIELD_BOOL(11, backlog, paused, 0),
+                                       FIELD_ENUM(12, backlog, held_by, hold_names, 0),
                                        FIELDS_NAMED("Backlog")};
 
 /* A group, with the numbers of all partitions of its topic. group "": the topic has none. */
@@ -73,7 +80,7 @@ static struct row *row_of(struct survey *survey, struct bytes topic, struct byte
         }
     }
     struct row *row = &survey->groups[survey->groups_len++];
-    *row = (struct row){0};
+    *row = (struct row){.sum.held_by = HOLD_NONE};
     (void)snprintf(row->topic, sizeof row->topic, "%.*s", (int)topic.len, (const char *)topic.ptr);
     (void)snprintf(row->group, sizeof row->group, "%.*s", (int)group.len, (const char *)group.ptr);
     return row;
@@ -114,7 +121,12 @@ static enum err look_at_shard(struct survey *survey, struct rows *rows, struct b
         TRY(value.len == sizeof gid ? OK : ERR_CORRUPT);
         memcpy(&gid, value.ptr, sizeof gid);
         TRY(queue_group_find(rows, (uint64_t)topic.tid, gid, &g, &ignored));
-        TRY(add(survey, rows, (uint64_t)topic.tid, gid, &state, &g, row_of(survey, name, group)));
+        struct row *row = row_of(survey, name, group);
+        enum hold hold;
+        TRY(add(survey, rows, (uint64_t)topic.tid, gid, &state, &g, row));
+        TRY(hold_find(rows, (struct hold_subject){&topic, &state, &g, group}, survey->ctx->now_ms, &hold));
+        row->sum.held_by = MIN(row->sum.held_by, (int)hold);
+        row->sum.paused |= g.control.is_paused || g.paused_until > survey->ctx->now_ms;
     }
     if (state.groups == 0) {
         const struct queue_group_state none = {.cursor = state.first};
@@ -125,8 +137,20 @@ static enum err look_at_shard(struct survey *survey, struct rows *rows, struct b
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static enum err look_at_topic(struct survey *survey, unsigned home, struct bytes name, unsigned shards)
+static enum err widen_hold(struct survey *survey, const struct topic *topic, struct row *row)
 {
+    const struct hold_scope scope = {topic, bytes_str(row->group), false, row->sum.depth == 0};
+    enum hold hold = (enum hold)row->sum.held_by;
+    if (row->group[0] != 0 && row->sum.depth + row->sum.waiting > 0) {
+        TRY(hold_widen_locally(survey->ctx, scope, &hold));
+    }
+    row->sum.held_by = (int)hold;
+    return OK;
+}
+
+static enum err look_at_topic(struct survey *survey, unsigned home, struct bytes name, const struct topic *topic)
+{
+    const unsigned shards = (unsigned)topic->partitions;
     survey->groups_len = 0;
     survey->published = 0;
     for (unsigned shard = 0; shard < shards; shard++) {
@@ -149,10 +173,22 @@ static enum err look_at_topic(struct survey *survey, unsigned home, struct bytes
         if (survey->best_len == 2 * survey->wanted) {
             cut(survey);
         }
+        TRY(widen_hold(survey, topic, row));
         row->sum.published = survey->published;
         survey->best[survey->best_len++] = *row;
     }
     return OK;
+}
+
+/* Whatever the case of their letters. Names are ASCII. */
+static bool has_part(struct bytes name, struct bytes part)
+{
+    for (size_t at = 0; at + part.len <= name.len; at++) {
+        if (part.len == 0 || strncasecmp((const char *)name.ptr + at, (const char *)part.ptr, part.len) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static enum err look_at_partition(struct survey *survey, unsigned partition, struct bytes part)
@@ -162,12 +198,11 @@ static enum err look_at_partition(struct survey *survey, unsigned partition, str
     enum err err;
     while ((err = walk_next(&walk, &name, &value)) == OK) {
         struct topic topic = {0};
-        bool wanted = part.len == 0 || (name.len >= part.len && memmem(name.ptr, name.len, part.ptr, part.len) != NULL);
-        if (!wanted || partition_of_name(name, survey->ctx->partitions) != partition) {
+        if (!has_part(name, part) || partition_of_name(name, survey->ctx->partitions) != partition) {
             continue;
         }
         TRY(field_unpack(topic_fields, value, &topic));
-        TRY(look_at_topic(survey, partition, name, (unsigned)topic.partitions));
+        TRY(look_at_topic(survey, partition, name, &topic));
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -180,6 +215,12 @@ static void answer(const struct row *row, struct reply *reply)
     out.set.has = field_bit(9) - 1;
     if (row->group[0] != 0) {
         FIELD_SET(backlog_fields, &out, struct backlog, group, bytes_str(row->group));
+    }
+    if (row->sum.paused) {
+        FIELD_SET(backlog_fields, &out, struct backlog, paused, true);
+    }
+    if (row->sum.held_by <= HOLD_WEBHOOK_BACKOFF) {
+        FIELD_SET(backlog_fields, &out, struct backlog, held_by, row->sum.held_by);
     }
     field_pack(&packed, backlog_fields, &out);
     reply_item(reply, backlog_fields, buf_bytes(&packed));

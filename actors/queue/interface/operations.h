@@ -26,8 +26,17 @@ struct purge_in {
     struct fieldset set;
     struct bytes topic, tenant;
     struct bytes group; /* not in requests: this group also loses its leases of the erased messages */
+    int64_t if_published;
     struct publish_key idempotency;
 };
+/* Deletes a topic, a group or its dead letters. */
+struct queue_erase_in {
+    struct fieldset set;
+    struct bytes topic, group;
+    int64_t if_published, if_died;
+};
+extern const struct field purge_topic_fields[], purge_tenant_fields[], delete_topic_fields[], delete_group_fields[],
+    delete_dead_letters_fields[];
 struct put_group_in {
     struct fieldset set;
     struct bytes topic, group, dead_letter_topic;
@@ -163,7 +172,7 @@ struct seek_in {
     struct fieldset set;
     struct bytes topic, group;
     int to;
-    int64_t time;
+    int64_t time, if_published;
     struct publish_key idempotency;
 };
 struct queue_groups_in {

@@ -6,6 +6,7 @@
 #include "actors/queue/interface/operations.h"
 #include "actors/queue/interface/topic_handle.h"
 #include "actors/queue/interface/topic_sync.h"
+#include "actors/queue/procedures/erase_condition.h"
 #include "actors/queue/procedures/json.h"
 #include "actors/queue/procedures/topic_defaults.h"
 
@@ -23,6 +24,7 @@ struct client {
     bool lowers;         /* the topic exists, and the request raises none of its limits */
     bool may_not_create; /* a PUT is sent as PUT_CHANGE */
     struct dead_ask dead;
+    struct erase_condition condition;
     struct queue_group_ask ask;
     struct topic_sync sync;
     struct no_input none;

@@ -158,10 +158,23 @@ static enum err begin(struct procedure *p, enum queue_group_verb verb, int64_t a
     const struct queue_group_in *in = p->in;
     struct client *st = p->state;
     TRY(client_require_all(p, st->handle.shards));
+    TRY(erase_condition_check(p));
     ASK(group, in->group);
     ASK(verb, (int64_t)verb);
     ASK(at, at);
     procedure_chain(p, p->known >= TOPIC_VERSIONS_SINCE ? home_steps : legacy_steps);
+    return OK;
+}
+
+static enum err delete_read(struct procedure *p)
+{
+    ERASE_CONDITION_READ(p, delete_group_fields, struct queue_erase_in, if_published, ERASE_IF_PUBLISHED);
+    return OK;
+}
+
+static enum err seek_read(struct procedure *p)
+{
+    ERASE_CONDITION_READ(p, seek_in_fields, struct seek_in, if_published, ERASE_IF_PUBLISHED);
     return OK;
 }
 
@@ -184,5 +197,7 @@ static enum err seek_begin(struct procedure *p)
     return begin(p, verbs[in->to], given && in->time > 0 ? in->time : 0);
 }
 
-const struct step delete_group_steps[] = {{"find", client_find_to_manage, false}, {"begin", delete_begin, false}, {0}};
-const struct step seek_steps[] = {{"find", client_find_to_consume, false}, {"begin", seek_begin, false}, {0}};
+const struct step delete_group_steps[] = {
+    {"find", client_find_to_manage, false}, {"condition", delete_read, false}, {"begin", delete_begin, false}, {0}};
+const struct step seek_steps[] = {
+    {"find", client_find_to_consume, false}, {"condition", seek_read, false}, {"begin", seek_begin, false}, {0}};

@@ -415,7 +415,7 @@ const struct step patch_topic_steps[] = PUT_STEPS(patch_begin);
 
 /* ---- what goes to all partitions of a topic ---- */
 
-enum { EACH_SEND = 1, DELETE_SEAL = 3, DELETE_UNSEAL = 5, DELETE_SEND }; /* rows */
+enum { EACH_SEND = 1, DELETE_SEAL = 4, DELETE_UNSEAL = 6, DELETE_SEND }; /* rows */
 
 /* The next partition, from that row on; true: there is one. */
 static bool each_next(struct procedure *p, unsigned row)
@@ -449,10 +449,17 @@ static enum err delete_found(struct procedure *p)
     return OK;
 }
 
+static enum err delete_read(struct procedure *p)
+{
+    ERASE_CONDITION_READ(p, delete_topic_fields, struct queue_erase_in, if_published, ERASE_IF_PUBLISHED);
+    return OK;
+}
+
 /* A withdrawal that is bound to fail seals nothing, so it cannot disturb the topic's users. */
 static enum err delete_check(struct procedure *p)
 {
     const struct client *st = p->state;
+    TRY(erase_condition_check(p));
     for (unsigned shard = 0; shard < st->handle.shards && withdraws_wide_topic(p); shard++) {
         struct rows *rows = procedure_rows(p, client_partition(p, shard));
         struct topic topic;
@@ -540,6 +547,7 @@ static enum err delete_sent(struct procedure *p)
 
 const struct step delete_topic_steps[] = {{"find", client_find_fresh, false},
                                           {"found", delete_found, false},
+                                          {"condition", delete_read, false},
                                           {"check", delete_check, false},
                                           [DELETE_SEAL] = {"seal", delete_seal, false},
                                           {"sealed", delete_sealed, true},
@@ -665,11 +673,20 @@ const struct step redrive_steps[] = {{"find", client_find_to_consume, false},
                                      {"sent", redrive_sent, true},
                                      {"answer", dead_answer, false},
                                      {0}};
-const struct step purge_steps[] = {{"find", client_find_to_consume, false},
-                                   {"send", purge_send, false},
-                                   {"sent", purge_sent, true},
-                                   {"answer", dead_answer, false},
-                                   {0}};
+static const struct step purge_checked_steps[] = {{"check", erase_condition_check, false},
+                                                  [EACH_SEND] = {"send", purge_send, false},
+                                                  {"sent", purge_sent, true},
+                                                  {"answer", dead_answer, false},
+                                                  {0}};
+
+static enum err purge_read(struct procedure *p)
+{
+    ERASE_CONDITION_READ(p, delete_dead_letters_fields, struct queue_erase_in, if_died, ERASE_IF_DIED);
+    procedure_chain(p, purge_checked_steps);
+    return OK;
+}
+
+const struct step purge_steps[] = {{"find", client_find_to_consume, false}, {"condition", purge_read, false}, {0}};
 
 static enum err delete_dead_letter_send(struct procedure *p)
 {

@@ -54,7 +54,7 @@ static const struct step legacy_steps[] = {
 
 /* ---- the request ---- */
 
-enum { PURGE_FIND, PURGE_BEGIN, PURGE_SENT, PURGE_READ, PURGE_INSPECT };
+enum { PURGE_FIND, PURGE_CONDITION, PURGE_BEGIN, PURGE_SENT, PURGE_READ, PURGE_INSPECT };
 #define REQUEST_SET(member, value) FIELD_SET(purge_request_fields, &st->request, struct purge_request, member, value)
 
 static enum err send_request(struct procedure *p)
@@ -80,10 +80,19 @@ static enum err begin_for_tenant(struct procedure *p)
     return send_request(p);
 }
 
+static enum err read_condition(struct procedure *p)
+{
+    const struct purge_in *in = p->in;
+    const struct field *fields = in->tenant.len > 0 ? purge_tenant_fields : purge_topic_fields;
+    ERASE_CONDITION_READ(p, fields, struct purge_in, if_published, ERASE_IF_PUBLISHED);
+    return OK;
+}
+
 static enum err begin(struct procedure *p)
 {
     const struct purge_in *in = p->in;
     struct purge_state *st = p->state;
+    TRY(erase_condition_check(p));
     if (in->tenant.len > 0) {
         return begin_for_tenant(p);
     }
@@ -148,6 +157,7 @@ static enum err inspect(struct procedure *p)
 }
 
 const struct step purge_topic_steps[] = {[PURGE_FIND] = {"find", client_find_to_manage, false},
+                                         [PURGE_CONDITION] = {"condition", read_condition, false},
                                          [PURGE_BEGIN] = {"begin", begin, false},
                                          [PURGE_SENT] = {"sent", sent, false},
                                          [PURGE_READ] = {"read", read_shard, false},
