@@ -352,6 +352,7 @@ def test_account_settings_and_friends(tab, server, ada, bob):
     page.arrive(lambda: page.call("Page.reload"), "the reload")
     page.wait("document.querySelector('.picture img')?.naturalWidth === 256")
     page.push("Remove", ".picture button")
+    page.submit()
     bob.until("/pictures/" + ada.id, lambda pictures: pictures == {})
 
     page.go("me/notifications")

@@ -119,9 +119,10 @@ class Operator(BrowserTest):
         page.look(width=1200, height=900)
         page.click(".accounts button.what")
         page.click(".about .buttons button")
+        page.click("dialog .danger")
         page.sees("can no longer sign in")
         self.expect(eve.get("/v1/users/me"), 401)
-        page.click(".news button")  # undo
+        page.click(".about .buttons button")
         page.wait("!document.querySelector('.badge.late')")
 
     def test_a_drill_restarts_the_node_and_keeps_every_write(self):

@@ -456,9 +456,9 @@ class Console(BrowserTest):
         wait_until("it is off", lambda: not stored()[0]["enabled"])
         page.wait("!document.querySelector('.programs :checked')")
         self.push(page, "Delete")
-        page.wait("!document.querySelector('.programs [type=checkbox]') && (undo => undo && (undo.click(), true))(document.querySelector('.news button:not(.quiet)'))")
-        page.wait("document.querySelector('.programs [type=checkbox]')")
-        self.assertEqual([(one["event"], one["source"]) for one in stored()], [("incoming", source)])
+        page.click("dialog .danger")
+        page.wait("!document.querySelector('.programs [type=checkbox]')")
+        self.assertEqual(stored(), [])
 
     def test_the_first_view_is_small_and_kept(self):
         page = self.page(width=1100, height=800)

@@ -147,7 +147,7 @@ class OneNode(Work):
         wait_until("it is declined", lambda: api().get("/v1/reminders?scope=assigned").json["items"] == [])
 
     def test_an_owner_who_is_no_administrator_manages_a_topic(self):
-        self.expect_errors("status of (404 .*/webhook|412)")
+        self.expect_errors("status of (404 .*/(webhook|hooked)|412)")
         self.node.signup("reader")
         page, api = self.enter(self.node, "owner")
         self.go(page, "me/topics", "[name=new-topic]")
@@ -178,6 +178,7 @@ class OneNode(Work):
         self.look(page, "group-settings")
         self.assertEqual(page.wait("document.querySelector('.webhook [name=url]')?.value"), url)
         page.js("document.querySelector('.webhook .bad').click()")
+        page.click("dialog .danger")
         wait_until("the webhook is deleted", lambda: api().get("/v1/topics/mails/groups/hooked/webhook").status == 404)
         self.go(page, "me/topics", "table a[href='#/me/topics/mails']")
         self.create(page, "new-topic", topic="mails")
@@ -219,7 +220,7 @@ class OneNode(Work):
 
         def confirm(selector):
             page.click(selector)
-            self.send(page, "dialog form")
+            page.click("dialog .danger")
             page.wait("!document.querySelector('dialog form')")
 
         self.tab(page, "jobs-dead")
@@ -332,7 +333,7 @@ class OneNode(Work):
         self.assertEqual(self.expect(api().get(group + "/tenant-settings"), 200).json["items"],
                          [{"tenant": "<b>acme", "paused": True, "max_in_flight": 5}])
         page.click(".tenant .removal button")
-        self.send(page, "dialog form")
+        page.click("dialog .danger")
         page.wait("!document.querySelector('dialog form')")
         self.shows(page, ".tenant .bodies pre", [])
         page.click(".tenant button")
@@ -380,7 +381,7 @@ class OneNode(Work):
         page.sees("No job is available")
 
     def test_an_owner_manages_schedules(self):
-        self.expect_errors("status of (404|422) .*/schedules/nightly")
+        self.expect_errors("status of (412|422) .*/schedules/")
         page, api = self.enter(self.node, "planner")
         path = "/v1/topics/plans/schedules/"
         self.expect(api().put("/v1/topics/plans", {}), 201)
@@ -442,14 +443,15 @@ class OneNode(Work):
         page.press("Escape")
         self.look(page, "operate-invitations")
         page.click("td button")
+        page.click("dialog .danger")
         page.sees("No active invitations.")
         self.assertEqual(api().get("/v1/auth/invitations").json["items"], [])
         self.go(page, "operate/communities", "table")
         self.shows(page, "tbody th, tbody td:nth-child(3)", ["Secret garden", "private"])
         self.look(page, "operate-communities")
         page.click("td button")
-        page.sees("Delete permanently?")
-        page.click("td button")
+        page.sees("1 member", "dialog")
+        page.click("dialog .danger")
         page.sees("No communities.")
         self.assertEqual(api().get("/v1/cluster/spaces").json["items"], [])
         page.js("""outage => {

@@ -34,7 +34,8 @@ export function AutoReply() {
     setNow(await call("PUT", path, { text, enabled: true }))
     tell(say("saved"))
   })
-  const turnOff = () => call("DELETE", path).then(() => setNow({}), complain), isOn = now?.text && now.enabled !== false
+  const turnOff = () => call("PUT", path, { text: now.text, enabled: false }).then(setNow, complain)
+  const isOn = now?.text && now.enabled !== false
   return html`<form class="card auto-reply" onSubmit=${submit}><h2>${say("autoReply")}</h2>
     ${!now ? html`<${Waiting} />` : html`<p class="hint">${say(isOn ? "autoReplyOn" : "autoReplyOff")}</p>
       <${Field} as="textarea" name="text" rows="2" dir="auto" label=${say("autoReplyText")} required

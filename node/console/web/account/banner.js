@@ -1,6 +1,7 @@
 /* The wide image above a user's profile. */
 import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
+import { confirmFirst } from "../ui/dialog.js"
 import { complain, tell, useLoaded } from "../ui/parts.js"
 import { cropped } from "../ui/picture_field.js"
 import { say } from "../words.js"
@@ -26,7 +27,8 @@ export function View({ id, isEditable }) {
     setBusy(true)
     upload(original).catch(complain).finally(() => setBusy(false))
   }
-  const remove = () => call("DELETE", "/files/" + file).then(again, complain)
+  const remove = () => confirmFirst({ title: say("removeBanner"), text: say("removeBannerText"),
+    act: () => call("DELETE", "/files/" + file).then(() => again()) })
   return html`${file && html`<img class="banner" alt="" src=${chosen ?? `/v1/pictures/${id}/banner`} />`}
     ${isEditable && html`<p class="buttons banner">
       <label class="second button">${say(busy ? "sending" : "chooseBanner")}

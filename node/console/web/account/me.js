@@ -87,18 +87,25 @@ function Sessions() {
   const load = () => call("GET", "/auth/sessions").then(({ items }) => setSessions(items), complain)
   useRefresh(() => call("GET", "/auth/sessions").then(({ items }) => setSessions(items)))
   useEffect(() => { load() }, [])
-  const end = session => call("DELETE", "/auth/sessions/" + session.id).then(load, complain)
+  const end = session => confirmFirst({ title: say("end"), done: say("ended"),
+    text: html`${say("endSessionText")} <${SessionName} session=${session} />`,
+    act: () => call("DELETE", "/auth/sessions/" + session.id).then(load) })
+  const endAll = () => confirmFirst({ title: say("signOutEverywhere"), text: say("endAllSessionsText"),
+    act: async () => signOut(true) })
   return html`<section class="card"><h2>${say("sessions")}</h2>
     ${!sessions ? html`<${Waiting} />` : html`<ul class="sessions">${sessions.map(session => html`<li key=${session.id}>
       <${SessionName} session=${session} /><time datetime=${session.used_at} title=${inFull(new Date(session.used_at))}>${say("lastUsed", { when: past(new Date(session.used_at)) })}</time>
       ${!session.current && html`<button type="button" class="second" onClick=${() => end(session)}>${say("end")}</button>`}</li>`)}</ul>`}
     <p class="buttons"><button type="button" onClick=${() => signOut(false)}>${say("signOut")}</button>
-      <button type="button" class="second" onClick=${() => signOut(true)}>${say("signOutEverywhere")}</button></p></section>`
+      <button type="button" class="second" onClick=${endAll}>${say("signOutEverywhere")}</button></p></section>`
 }
 
 function Calendar() {
   const [address, setAddress] = useState(null)
-  const make = () => call("POST", "/reminders/feed").then(feed => setAddress(new URL(feed.url, location.origin).href), complain)
+  const post = headers => call("POST", "/reminders/feed", undefined, headers)
+    .then(feed => setAddress(new URL(feed.url, location.origin).href))
+  const make = () => post({ "If-None-Match": "*" }).catch(problem => problem.status !== 412 ? complain(problem)
+    : confirmFirst({ title: say("makeAddress"), text: say("replaceFeedText"), act: () => post() }))
   return html`<section class="card"><h2>${say("calendar")}</h2><p class="hint">${say("calendarHint")}</p>
     ${address ? html`<input readonly value=${address} aria-label=${say("calendar")} onFocus=${event => event.target.select()} />`
       : html`<button type="button" class="second" onClick=${make}>${say("makeAddress")}</button>`}</section>`

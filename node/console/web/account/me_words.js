@@ -60,4 +60,11 @@ learn({
     "Pour les applications sans authentification à deux facteurs."],
   newAppPassword: ["New app password", "Nouveau mot de passe d’application"],
   appName: ["App name", "Nom de l’application"],
+  deleteAppPasswordText: ["The app password {name} stops working.",
+    "Le mot de passe d’application {name} ne fonctionnera plus."],
+  endSessionText: ["This device is signed out:", "Cet appareil sera déconnecté :"],
+  endAllSessionsText: ["All your devices are signed out, also this one.",
+    "Tous vos appareils seront déconnectés, celui-ci compris."],
+  replaceFeedText: ["You already have a calendar link. A new one replaces it, and the old one stops working.",
+    "Vous avez déjà un lien de calendrier. Le nouveau le remplacera, et l’ancien ne fonctionnera plus."],
 })

@@ -1,8 +1,9 @@
 /* One's own programs (docs/reference/user-scripts.md): which there are, their texts, a test run, and what they logged. */
 import "./scripts_words.js"
 import { html, useRef, useState } from "../preact.js"
-import { call } from "../net/api.js"
+import { Problem, call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
+import { confirmFirst } from "../ui/dialog.js"
 import { dress } from "../ui/later.js"
 import { Empty, Field, Waiting, complain, tell, useLoaded, useSubmit } from "../ui/parts.js"
 import { useList } from "../ui/paged_list.js"
@@ -48,7 +49,12 @@ function Trial({ event, source }) {
 function Editor({ event, script, again }) {
   const [source, setSource] = useState(script?.source ?? ""), chooser = useRef(), { uses, example } = EVENTS.get(event)
   const [busy, problem, submit] = useSubmit(async ({ groups }) => {
-    await call("PUT", `${PATH}/${event}`, { source, enabled: script?.enabled ?? true, groups: groups && true })
+    const body = { source, enabled: script?.enabled ?? true, groups: groups && true }
+    await call("PUT", `${PATH}/${event}`, body, script ? {} : { "If-None-Match": "*" }).catch(async refusal => {
+      if (refusal.status !== 412) throw refusal
+      await again()
+      throw new Problem({ detail: say("programExists") })
+    })
     await again()
     tell(say("saved"))
   })
@@ -76,7 +82,8 @@ function Editor({ event, script, again }) {
 function Program({ event, script, again }) {
   const path = `${PATH}/${event}`, title = "program-" + event
   const put = enabled => call("PUT", path, { source: script.source, enabled, groups: script.groups }).catch(complain).then(() => again())
-  const remove = () => call("DELETE", path).then(() => again()).then(() => tell(say("deleted"), () => put(script.enabled)), complain)
+  const remove = () => confirmFirst({ title: say("delete"), text: say("deleteProgramText", { name: say("program_" + event) }),
+    done: say("deleted"), act: () => call("DELETE", path).then(() => again()) })
   return html`<section class="card" aria-labelledby=${title}><header><h2 id=${title}>${say("program_" + event)}</h2>
       ${script && html`<label class="choice"><input type="checkbox" checked=${script.enabled} onChange=${({ target }) => put(target.checked)} /> ${say("programOn")}</label>`}</header>
     <p class="hint">${script ? say("programChanged", { when: past(new Date(script.updated_at)) }) : say("noProgram")}</p>

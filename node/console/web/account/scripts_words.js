@@ -32,4 +32,7 @@ learn({
   programRuns: ["Logs and errors", "Journaux et erreurs"],
   noProgramRuns: ["No logs or errors yet.", "Aucun journal ni erreur pour l’instant."],
   programRunsAgain: ["Refresh", "Actualiser"],
+  deleteProgramText: ["The script “{name}” is deleted.", "Le script « {name} » sera supprimé."],
+  programExists: ["You have written this script elsewhere meanwhile. Save again to replace it.",
+    "Vous avez écrit ce script ailleurs entre-temps. Enregistrez de nouveau pour le remplacer."],
 })

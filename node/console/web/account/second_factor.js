@@ -2,6 +2,7 @@
 import { html, useEffect, useState } from "../preact.js"
 import { call, user } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
+import { confirmFirst } from "../ui/dialog.js"
 import { Field, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
 import { useRefresh } from "../ui/paged_list.js"
 import { explain, explainField, say } from "../words.js"
@@ -98,10 +99,8 @@ export function AppPasswords() {
     setAdding(false)
     load()
   }
-  const remove = one => {
-    setAll(all.filter(other => other !== one))
-    tell(say("deleted"), load, () => call("DELETE", `${path}/${one.id}`).then(load, complain))
-  }
+  const remove = one => confirmFirst({ title: say("delete"), text: say("deleteAppPasswordText", one), done: say("deleted"),
+    act: () => call("DELETE", `${path}/${one.id}`).then(load) })
   return html`<section class="card"><h2>${say("appPasswords")}</h2><p class="hint">${say("appPasswordsHint")}</p>
     <ul class="sessions">${all?.map(one => html`<li key=${one.id}><bdi>${one.name}</bdi>
       <time datetime=${one.created_at} title=${inFull(new Date(one.created_at))}>${past(new Date(one.created_at))}</time>

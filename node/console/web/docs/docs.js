@@ -3,6 +3,7 @@ import { html, render, useEffect, useRef, useState } from "../preact.js"
 import { resume, user } from "../net/api.js"
 import { Call, Method, Prose } from "./docs_call.js"
 import { errorsOf, groupsOf } from "./docs_shape.js"
+import { Dialogs } from "../ui/dialog.js"
 import { Bell, Icon } from "../ui/icons.js"
 import { go, route, to } from "../ui/route.js"
 
@@ -86,4 +87,4 @@ function Page() {
   </div>`
 }
 
-render(html`<${Page} />`, document.querySelector("#page"))
+render(html`<${Page} /><${Dialogs} />`, document.querySelector("#page"))

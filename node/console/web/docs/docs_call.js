@@ -2,7 +2,9 @@
 import { html, useRef, useState } from "../preact.js"
 import { call as ask, user } from "../net/api.js"
 import { example, inWords, meaningOf } from "./docs_shape.js"
-import { asScript, asShell, requestOf, sendIt } from "./docs_request.js"
+import { asScript, asShell, erases, isReadable, requestOf, sendIt } from "./docs_request.js"
+import { confirmFirst } from "../ui/dialog.js"
+import { keepDigits } from "../ui/exact_json.js"
 import { to } from "../ui/route.js"
 import { store } from "../ui/store.js"
 
@@ -52,14 +54,18 @@ function Parameters({ call, values, write }) {
   })
 }
 
-function Body({ call, text, write }) {
-  const add = (name, field) => write(JSON.stringify({ ...JSON.parse(text || "{}"), [name]: example(field, name) }, null, 2))
-  let known = null
+/** null: the text is no object, to which a member could be added. */
+function membersOf(text) {
   try {
-    known = JSON.parse(text || "{}")
+    return /^\s*(\{|$)/.test(text) && isReadable(text) ? JSON.parse(text.trim() || "{}", keepDigits) : null
   } catch {
-    // while somebody types
+    return null // while somebody types
   }
+}
+
+function Body({ call, text, write }) {
+  const known = membersOf(text)
+  const add = (name, field) => write(JSON.stringify({ ...known, [name]: example(field, name) }, null, 2))
   return html`<section><h2 id="body">Body</h2>
     <textarea aria-labelledby="body" class="code" rows=${Math.min(16, text.split("\n").length + 1)} spellcheck=${false} value=${text} onInput=${event => write(event.target.value)}></textarea>
     <p class="hint">At most ${call.maxBytes.toLocaleString("en")} bytes.</p>
@@ -149,10 +155,15 @@ export function Call({ call }) {
     if (inPath.some(one => one.name === name)) typed.set(placeOf(call, name), value)
     setValues(all => ({ ...all, [name]: value }))
   }
-  const submit = async event => {
-    event.preventDefault()
+  const run = async () => {
     await send(request)
     if (me) ask("GET", "/users/me").catch(() => {}) // it may have ended the session
+  }
+  const submit = event => {
+    event.preventDefault()
+    if (!erases(call)) return run()
+    confirmFirst({ title: call.summary, button: "Send", act: async () => void run(),
+      text: `This sends ${request.method} ${request.address}, which may not be possible to undo.` })
   }
   return html`<form class="call" onSubmit=${submit}>
     <div><h1>${call.summary}</h1>

@@ -1,5 +1,6 @@
 /* A request as the form describes it: in a shell, in JavaScript, and sent from here. */
 import { renew } from "../net/api.js"
+import { keepDigits, mayRound } from "../ui/exact_json.js"
 
 /** values: what stands in the form, by parameter; body: text. */
 export function requestOf(call, values, body) {
@@ -12,6 +13,12 @@ export function requestOf(call, values, body) {
     body: hasBody ? body : undefined, isRaw: call.isRaw, answers: call.answers[0],
   }
 }
+
+/** Whether this browser can parse the text and write it again with the same numbers. */
+export const isReadable = text => Boolean(JSON.rawJSON) || !mayRound(text)
+
+/** Whether the call may erase something. */
+export const erases = ({ method, path }) => method === "DELETE" || /\/(seek|purge|purge-tenant|trim|deletion|revoke)$/.test(path)
 
 // ---- as text ----
 
@@ -31,7 +38,7 @@ const indent = (text, by) => text.replaceAll("\n", "\n" + by)
 
 function bodyInScript({ body, isRaw }) {
   try {
-    if (!isRaw) return `JSON.stringify(${indent(JSON.stringify(JSON.parse(body), null, 2), "  ")})`
+    if (!isRaw && !mayRound(body)) return `JSON.stringify(${indent(JSON.stringify(JSON.parse(body), null, 2), "  ")})`
   } catch {
     // it is not finished, or wrong on purpose
   }
@@ -58,7 +65,7 @@ const SHOWN = 100000 // characters of an answer
 
 function pretty(text, type) {
   try {
-    return type.endsWith("json") ? JSON.stringify(JSON.parse(text), null, 2) : text
+    return type.endsWith("json") && isReadable(text) ? JSON.stringify(JSON.parse(text, keepDigits), null, 2) : text
   } catch {
     return text // lines of JSON, or cut off
   }

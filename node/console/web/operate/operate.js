@@ -3,6 +3,7 @@
 import "./operate_words.js"
 import { html, useEffect } from "../preact.js"
 import { call } from "../net/api.js"
+import { ignoreSecondClick } from "../ui/dialog.js"
 import { dress } from "../ui/later.js"
 import { Accounts } from "./operate_accounts.js"
 import { Cluster } from "./operate_cluster.js"
@@ -46,7 +47,7 @@ function Alarm() {
 
 function Operate({ at: [view, ...rest] }) {
   const [known, , View] = VIEWS.find(([part]) => part === view) ?? VIEWS[0]
-  return html`<div class="column operators"><h1 class="hidden">${say("operate")}</h1>
+  return html`<div class="column operators" onClickCapture=${ignoreSecondClick}><h1 class="hidden">${say("operate")}</h1>
     <div class="row tabs" role="navigation" aria-label=${say("operate")}>${VIEWS.map(([part, title]) => html`
       <a key=${title} href=${part ? to("operate", part) : to("operate")} aria-current=${part === known ? "page" : null}>${say(title)}</a>`)}</div>
     <${View} at=${rest} /></div>`

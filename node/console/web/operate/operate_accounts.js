@@ -3,6 +3,8 @@ import { html, useEffect, useRef, useState } from "../preact.js"
 import { call, random, user } from "../net/api.js"
 import { ApiKeys } from "../account/api_keys.js"
 import { inFull, past } from "../ui/dates.js"
+import { confirmFirst } from "../ui/dialog.js"
+import { some } from "./operate_erase.js"
 import { Create, FormButtons } from "./operate_create.js"
 import { EventRoute } from "./operate_event_route.js"
 import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
@@ -18,12 +20,18 @@ const pathOf = account => "/users/" + encodeURIComponent(account.username)
 
 // ---- one account ----
 
+const countOf = async path => (await call("GET", path)).items.length
+const sessionsOf = async account => account.bot ? [] : some("someSessions", await countOf(pathOf(account) + "/sessions"))
+const accessOf = async account =>
+  ({ goes: [...await sessionsOf(account), ...some("someKeys", await countOf(pathOf(account) + "/api-keys"))] })
+
 function Sessions({ account }) {
   const [sessions, setSessions] = useState(null), path = pathOf(account) + "/sessions"
   const load = () => call("GET", path).then(({ items }) => setSessions(items), complain)
   useEffect(() => { load() }, [])
   useRefresh(() => call("GET", path).then(({ items }) => setSessions(items)))
-  const end = () => call("DELETE", path).then(load, complain)
+  const end = () => confirmFirst({ title: say("signOutEverywhere"), text: say("endSessionsText", { name: account.username }),
+    count: async () => ({ goes: await sessionsOf(account) }), act: () => call("DELETE", path).then(load) })
   return html`<h2>${say("signedInAt")}</h2>${!sessions ? html`<${Waiting} />` : sessions.length === 0 ? html`<p class="hint">${say("nowhere")}</p>` : html`
     <ul class="sessions">${sessions.map(one => html`<li key=${one.id}><${SessionName} session=${one} /><time title=${inFull(new Date(one.used_at))}>${say("lastUsed", { when: past(new Date(one.used_at)) })}</time></li>`)}</ul>
     <button type="button" class="second" onClick=${end}>${say("signOutEverywhere")}</button>`}`
@@ -80,21 +88,24 @@ function OnlyAdminWarning() {
 
 function About({ account, change, drop }) {
   const isMe = account.id === user.get().id, name = account.username, path = pathOf(account)
-  const patch = (fields, text, back) => call("PATCH", path, fields).then(changed => {
-    change(changed)
-    if (text) tell(text, () => patch(back))
-  }, complain)
-  const role = role => patch({ role }, say(role === "admin" ? "isAdmin" : "isNoAdmin", { name }), { role: account.role })
-  const disable = disabled => patch({ disabled }, say(disabled ? "isDisabled" : "isEnabled", { name }), { disabled: !disabled })
-  const noFactor = () => tell(say("factorRemoved", { name }), () => {}, () => call("DELETE", path + "/second-factor").then(() => change({ ...account, second_factor: false }), complain))
-  const remove = () => tell(say("accountDeleted", { name }), () => {}, () => call("DELETE", path).then(drop, complain))
+  const patch = fields => call("PATCH", path, fields).then(change)
+  const role = role => patch({ role }).then(() => tell(say(role === "admin" ? "isAdmin" : "isNoAdmin", { name }),
+    () => patch({ role: account.role }).catch(complain)), complain)
+  const enable = () => patch({ disabled: false }).then(() => tell(say("isEnabled", { name })), complain)
+  const disable = () => confirmFirst({ title: say("disable"), text: say("disableText", { name }),
+    count: () => accessOf(account), done: say("isDisabled", { name }), act: () => patch({ disabled: true }) })
+  const noFactor = () => confirmFirst({ title: say("removeFactor"), text: say("removeFactorText", { name }),
+    done: say("factorRemoved", { name }),
+    act: () => call("DELETE", path + "/second-factor").then(() => change({ ...account, second_factor: false })) })
+  const remove = () => confirmFirst({ title: say("deleteAccount"), text: say("deleteAccountText", { name }),
+    count: () => accessOf(account), done: say("wasDeleted", { name }), act: () => call("DELETE", path).then(drop) })
   return html`<div class="about">${isMe && html`<${OnlyAdminWarning} />`}
-    <div class="buttons">${!isMe && html`<button type="button" class="second" onClick=${() => disable(!account.disabled)}>${say(account.disabled ? "enable" : "disable")}</button>
+    <div class="buttons">${!isMe && html`<button type="button" class="second" onClick=${account.disabled ? enable : disable}>${say(account.disabled ? "enable" : "disable")}</button>
       <button type="button" class="second" onClick=${() => role(account.role === "admin" ? "user" : "admin")}>${say(account.role === "admin" ? "makeUser" : "makeAdmin")}</button>
       ${account.second_factor && html`<button type="button" class="second" onClick=${noFactor}>${say("removeFactor")}</button>`}
       <button type="button" class="second" onClick=${remove}>${say("deleteAccount")}</button>`}
       ${!account.bot && html`<${PasswordLink} account=${account} />`}</div>
-    ${!account.bot && html`<${Sessions} account=${account} />`}
+    ${!account.bot && html`<${Sessions} key=${`${account.disabled} ${account.role}`} account=${account} />`}
     <h2>${say("apiKeys")}</h2><${ApiKeys} key=${account.disabled} path=${path + "/api-keys"} owner=${account} creates=${account.bot && !account.disabled} />
     <p><a href=${to("operate", "logs", "user=" + account.id)}>${say("whatTheyDid")}</a></p></div>`
 }

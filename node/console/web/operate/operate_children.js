@@ -1,7 +1,8 @@
 /* The dead children of one job, and the button that redrives only them and their dead descendants. */
 import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
-import { Refusal, pathOf } from "./operate_topic.js"
+import { pathOf } from "./operate_parts.js"
+import { Refusal } from "./operate_topic.js"
 import { tell, useSubmit } from "../ui/parts.js"
 import { say } from "../words.js"
 

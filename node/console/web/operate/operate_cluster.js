@@ -1,7 +1,8 @@
 /* The cluster at a glance: what is wrong, its nodes, how busy they were, what waits and what failed. */
-import { html, useEffect, useState } from "../preact.js"
+import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
+import { confirmFirst } from "../ui/dialog.js"
 import { Backlogs, Totals, useBacklogs } from "./operate_backlogs.js"
 import { Layout, Weights, hasLayout } from "./operate_layout.js"
 import { Lines, bySort } from "./operate_logs.js"
@@ -12,29 +13,31 @@ import { to } from "../ui/route.js"
 import { Text } from "../chat/text.js"
 import { explain, locale, say } from "../words.js"
 
-const LOOK_MS = 5000, BACKUPS_SHOWN = 5, ERRORS_SHOWN = 4
+const LOOK_MS = 5000, BACKUP_LOOK_MS = 2000, BACKUPS_SHOWN = 5, ERRORS_SHOWN = 4
 
 // ---- nodes ----
 
-/** What an operator does to a node. It cannot be taken back that a node was removed, so it happens when nobody has undone it. */
-const order = (node, again) => {
+/** What an operator does to a node. */
+const order = (node, others, again) => {
   const path = "/cluster/nodes/" + node.id, name = nameOf(node)
   const drain = on => call(on ? "POST" : "DELETE", path + "/drain").then(() => {
     again()
     if (on) tell(say("drained", { name }), () => drain(false))
   }, complain)
+  const remove = () => confirmFirst({ title: say("removeNode"), done: say("nodeRemoved", { name }),
+    text: say("removeNodeText", { name, n: others }), act: () => call("DELETE", path).then(again) })
   return [
     node.draining ? [say("takePart"), () => drain(false)]
       : [say("drain"), () => drain(true)],
     [say("restart"), () => call("POST", path + "/restart").then(() => tell(say("restarted", { name })), problem =>
       problem.status === 409 ? tell(say("othersMissing")) : complain(problem))],
-    [say("removeNode"), () => tell(say("nodeRemoved", { name }), () => {}, () => call("DELETE", path).then(again, complain))],
+    [say("removeNode"), remove],
   ]
 }
 
 const clockIn = ahead => ahead === undefined ? "?" : Math.abs(ahead) < 100 ? say("right") : say(ahead > 0 ? "ahead" : "behind", { span: span(Math.abs(ahead)) })
 
-function Node({ node, n, ahead, again, isLaidOut }) {
+function Node({ node, n, others, ahead, again, isLaidOut }) {
   const live = node.state === "lost" ? {} : node // an unreachable node's last report is not its present state
   const number = (value, show = count) => html`<td class="number extra">${value === undefined ? "?" : show(value)}</td>`
   return html`<tr>
@@ -44,7 +47,7 @@ function Node({ node, n, ahead, again, isLaidOut }) {
     ${number(live.leads)}${number(live.lag)}${number(live.cpu_percent, percent => count(percent) + " %")}
     ${number(live.memory_bytes, bytes)}${number(live.disk_free_bytes, bytes)}<td class="number extra">${clockIn(live === node ? ahead : undefined)}</td>
     <td class="extra"><time title=${live.since && inFull(new Date(live.since))}>${live.since ? past(new Date(live.since)) : "?"}</time></td><td class="extra">${node.version}</td>
-    <td><${Menu} icon="more" label=${say("moreAbout", { name: nameOf(node) })} actions=${order(node, again)} /></td></tr>`
+    <td><${Menu} icon="more" label=${say("moreAbout", { name: nameOf(node) })} actions=${order(node, others, again)} /></td></tr>`
 }
 
 function Nodes({ nodes, again, isLaidOut }) {
@@ -52,7 +55,7 @@ function Nodes({ nodes, again, isLaidOut }) {
   const number = text => [text, "number extra"], ahead = id => clock?.nodes.find(one => one.id === id)?.ahead_ms
   return html`<${Table} label=${say("nodes")} look="node-table" heads=${[[say("node")], [say("state")], number(say("leads")), number(say("lag")),
     number(say("cpu")), number(say("memory")), number(say("diskFree")), number(say("clock")), [say("runsSince"), "extra"], [say("version"), "extra"], null]}>
-    ${nodes.map((node, n) => html`<${Node} key=${node.id} node=${node} n=${n} ahead=${ahead(node.id)} again=${again} isLaidOut=${isLaidOut} />`)}<//>`
+    ${nodes.map((node, n) => html`<${Node} key=${node.id} node=${node} n=${n} others=${nodes.length - 1} ahead=${ahead(node.id)} again=${again} isLaidOut=${isLaidOut} />`)}<//>`
 }
 
 // ---- what else an operator wants to know ----
@@ -82,14 +85,8 @@ function Increments({ restorable_from, restorable_until, age_ms, interval_s, err
 }
 
 function Backup() {
-  const [state, setState] = useState(null)
-  const ask = method => call(method, "/cluster/backup").then(setState, complain)
-  useEffect(() => { ask("GET") }, [])
-  useEffect(() => {
-    if (!state?.running && !state?.increments) return
-    const timer = setTimeout(() => ask("GET"), state.running ? 1000 : LOOK_MS)
-    return () => clearTimeout(timer)
-  }, [state])
+  const [state, , again] = useFresh("/cluster/backup", BACKUP_LOOK_MS)
+  const backUp = () => call("POST", "/cluster/backup").then(again, complain)
   const last = state?.last, stored = state?.stored ?? [], [showsAll, setShowsAll] = useState(false)
   const line = ({ name, made_at, bytes: size, manual, partial }) => html`<li key=${name}><p title=${name}>
     ${made_at ? html`<time>${inFull(new Date(made_at))}</time>` : html`<bdi>${name}</bdi>`} · ${bytes(size)}
@@ -99,9 +96,10 @@ function Backup() {
       : last && !last.ok ? html`<p class="error">${say("backupFailed")} <bdi>${last.detail}</bdi></p>`
         : stored.length === 0 && html`<p>${last ? say("lastBackup", { when: past(new Date(last.finished_at)), size: bytes(last.bytes) }) : say("noBackupYet")}</p>`}
     ${state.increments && html`<${Increments} ...${state.increments} />`}
+    <p class="hint">${state.listed_at ? say("backupsListed", { when: inFull(new Date(state.listed_at)) }) : say("backupsUnlisted")}</p>
     <ul class="lines">${stored.slice(0, showsAll ? undefined : BACKUPS_SHOWN).map(line)}</ul>
     ${!showsAll && stored.length > BACKUPS_SHOWN && html`<p><button type="button" class="quiet wide" onClick=${() => setShowsAll(true)}>${say("showAll")}</button></p>`}
-    <button type="button" class="second" disabled=${state.running} onClick=${() => ask("POST")}>${say("backUp")}</button></section>`
+    <button type="button" class="second" disabled=${state.running} onClick=${backUp}>${say("backUp")}</button></section>`
 }
 
 /** Nothing, while all mails go out. */
@@ -122,9 +120,12 @@ function Availability() {
       ${to ? say("outageFor", { span: span(new Date(to) - new Date(from)) }) : html`<b class="late">${say("goesOn")}</b>`}${" · "}<small>${say("outageCause")} <bdi lang="en">${reason}</bdi></small></p></li>`)}</ul></section>`
 }
 
-function Banner({ cluster: { advice, nodes } }) {
-  return html`<div class=${"banner " + (advice ? "bad" : "good")} role="status">${advice ? html`<div lang="en"><${Text} message=${{ text: advice }} whole=${true} /></div>`
-    : say("allWell", { n: nodes.length })}</div>`
+function Banner({ cluster: { advice, nodes, failures_tolerated } }) {
+  const isFragile = failures_tolerated === 0 && nodes.length > 1
+  const n = nodes.filter(node => node.state === "up").length
+  return html`<div class=${"banner " + (advice || isFragile ? "bad" : "good")} role="status">
+    ${advice && html`<div lang="en"><${Text} message=${{ text: advice }} whole=${true} /></div>`}
+    ${isFragile ? say("nextFailureStops", { n }) : !advice && say("allWell", { n })}</div>`
 }
 
 /** States that are normal during a rolling change, and a mistake if they last. */

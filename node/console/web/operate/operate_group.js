@@ -1,19 +1,19 @@
 /* The page of a consumer group. */
 import { html, useState } from "../preact.js"
-import { call } from "../net/api.js"
 import { past } from "../ui/dates.js"
+import { deleteGroup, purgeGroup } from "./operate_erase.js"
 import { GroupCharts } from "./operate_group_charts.js"
 import { DeadLetters, Messages } from "./operate_job_lists.js"
 import { Consumers, FindJob, GroupSettings, LOOK_MS, PauseButton } from "./operate_jobs.js"
-import { Figure, Outdated, count, useFresh } from "./operate_parts.js"
+import { Figure, Outdated, count, pathOf, useFresh } from "./operate_parts.js"
 import { Reasons } from "./operate_reasons.js"
-import { STATES, Tiles, titleOf } from "./operate_states.js"
+import { STATES, Tiles, hasJobs, titleOf } from "./operate_states.js"
 import { Tabs } from "./operate_tabs.js"
 import { TakeJob } from "./operate_take.js"
 import { Tenant } from "./operate_tenant.js"
 import { TenantSettingsList, Tenants } from "./operate_tenants.js"
-import { GroupWebhook, pathOf } from "./operate_topic.js"
-import { Empty, Waiting, complain, tell } from "../ui/parts.js"
+import { GroupWebhook } from "./operate_webhook.js"
+import { Empty, Waiting } from "../ui/parts.js"
 import { explain, say } from "../words.js"
 
 function jobTabs(topic, group, delayed, again) {
@@ -28,20 +28,16 @@ function jobTabs(topic, group, delayed, again) {
     ofState("waiting", { fallback: ofTopic("/delayed-messages?group=" + encodeURIComponent(name), waiting) }),
     { name: "delayed", title: say("delayedJobs"), total: delayed, show: () => ofTopic("/delayed-messages", delayed) },
     { name: "dead", title: titleOf("dead"), total: dead_letters, isLate: dead_letters > 0,
-      show: () => html`<${DeadLetters} path=${pathOf(topic, name)} total=${dead_letters} again=${again} />` },
+      show: () => html`<${DeadLetters} topic=${topic} group=${name} total=${dead_letters} again=${again} />` },
     ofState("done", { version: acked, empty: "noDoneJobs" }),
   ].map(tab => ({ ...tab, name: "jobs-" + tab.name }))
 }
 
-function Removal({ path, group, again, gone }) {
-  const seek = () => call("POST", path + "/seek", { to: "end" }).then(again, complain)
-  const remove = () => call("DELETE", path).then(gone, complain)
-  return html`<p class="buttons removal">
-    <button type="button" class="second" disabled=${group.depth === 0}
-      onClick=${() => tell(say("purged"), () => {}, seek)}>${say("purge")}</button>
-    <button type="button" class="second bad" onClick=${() => tell(say("groupDeleted"), () => {}, remove)}>
-      ${say("deleteGroup")}</button></p>`
-}
+const Removal = ({ topic, group, again, gone }) => html`<p class="buttons removal">
+  <button type="button" class="second" disabled=${!hasJobs(group)}
+    onClick=${() => purgeGroup(topic, group.group, again)}>${say("purge")}</button>
+  <button type="button" class="second bad" onClick=${() => deleteGroup(topic, group.group, gone)}>
+    ${say("deleteGroup")}</button></p>`
 
 export function Group({ topic, name, gone }) {
   const path = pathOf(topic, name), [group, problem, readGroup] = useFresh(path, LOOK_MS)
@@ -58,7 +54,8 @@ export function Group({ topic, name, gone }) {
   const tabs = [...jobTabs(topic, group, delayed, again), {
     name: "setup", title: say("settings"), form: !isUpgrading && html`<${GroupSettings} ...${shared} />`,
     show: () => html`${!isUpgrading && html`<${TenantSettingsList} path=${path} choose=${choose} />`}
-      <${GroupWebhook} topic=${topic} group=${name} /><${Removal} ...${shared} gone=${gone} />`,
+      <${GroupWebhook} topic=${topic} group=${name} />
+      <${Removal} topic=${topic} ...${shared} gone=${gone} />`,
   }]
   return html`${problem ? html`<${Outdated} problem=${problem} />`
       : html`<${Reasons} group=${group} delayed=${delayed} />`}

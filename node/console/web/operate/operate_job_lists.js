@@ -3,13 +3,15 @@ import { html, useEffect, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { confirmFirst } from "../ui/dialog.js"
 import { DeadChildren } from "./operate_children.js"
+import { deleteDeadLetters } from "./operate_erase.js"
 import { JobState, LOOK_MS } from "./operate_jobs.js"
 import { Message, getExact } from "./operate_message.js"
-import { pathOf } from "./operate_topic.js"
+import { pathOf } from "./operate_parts.js"
 import { Waiting, complain, tell } from "../ui/parts.js"
 import { explain, say } from "../words.js"
 
 const SHOWN = 20, EMPTY_PAGES_MAX = 10
+const REDRIVE_MAX = 100000 // in one request
 
 /** A page may be empty and still have a next one. */
 async function readPage(path, cursor) {
@@ -81,24 +83,25 @@ function DeadLetter({ path, message, children }) {
     ${children}</span><//>`
 }
 
-export function DeadLetters({ path, total, filter, again }) {
-  const list = path + "/dead-letters"
-  const redrive = (body, n, remove) => call("POST", list + "/redrive", body).then(() => {
+export function DeadLetters({ topic, group, total, filter, again }) {
+  const path = pathOf(topic, group), list = path + "/dead-letters"
+  const redrive = (body, remove) => call("POST", list + "/redrive", body).then(({ count: n }) => {
     remove?.()
     again()
     tell(say("redriven", { n }))
   }, complain)
-  const dropAll = () => tell(say("deadDropped"), () => {}, () => call("DELETE", list).then(again, complain))
+  const dropAll = () => deleteDeadLetters(topic, group, again)
   const drop = (id, remove) => confirmFirst({ title: say("dropOneDead"), text: say("dropOneDeadText", { id }),
     act: () => call("DELETE", `${list}/${id}`).then(remove).then(again) })
   const row = (message, remove) => html`<${DeadLetter} key=${message.id} path=${path} message=${message}>
-    <button type="button" class="quiet" onClick=${() => redrive({ ids: [message.id] }, 1, remove)}>
+    <button type="button" class="quiet" onClick=${() => redrive({ ids: [message.id] }, remove)}>
       ${say("redrive")}</button>
     <button type="button" class="quiet drop" onClick=${() => drop(message.id, remove)}>${say("eraseOne")}</button>
   <//>`
   if (filter) return html`<${List} path=${`${list}?${filter}`} version=${total} row=${row} />`
   return total === 0 ? html`<p class="hint">${say("noJobsHere")}</p>` : html`<p class="buttons">
-      <button type="button" onClick=${() => redrive({ max: total }, total)}>${say("redriveAll")}</button>
+      <button type="button" onClick=${() => redrive({ max: Math.min(total, REDRIVE_MAX) })}>
+        ${say("redriveAll")}</button>
       <button type="button" class="second" onClick=${dropAll}>${say("dropDead")}</button></p>
     <${List} path=${list} version=${total} row=${row} />`
 }

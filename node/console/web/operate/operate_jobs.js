@@ -3,7 +3,7 @@ import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
 import { DeadChildren } from "./operate_children.js"
-import { FormButtons } from "./operate_create.js"
+import { FormButtons, changeOnly, createOnly } from "./operate_create.js"
 import { ForkSummary, Format, asText, getExact } from "./operate_message.js"
 import { Table, count } from "./operate_parts.js"
 import { headsOf } from "./operate_states.js"
@@ -57,7 +57,7 @@ export function GroupSettings({ path, group, again }) {
       dead_letter_topic: fields.dead_letter_topic.trim(),
       tenant_order: fields.tenant_order,
     }
-    await call("PUT", path, Object.fromEntries(Object.entries(wanted).filter(([name, value]) => value !== shown[name])))
+    await changeOnly(path, Object.fromEntries(Object.entries(wanted).filter(([name, value]) => value !== shown[name])))
     setShown(wanted)
     again()
     tell(say("saved"))
@@ -78,15 +78,15 @@ export function GroupSettings({ path, group, again }) {
 
 export function NewGroup({ pathOf, again, close }) {
   const [busy, problem, submit] = useSubmit(async ({ name, start }) => {
-    await call("PUT", pathOf(name.trim()), { start })
+    await createOnly(pathOf(name.trim()), { start })
     close()
     again()
   })
   return html`<form class="new-group" onSubmit=${submit}>
-    <${Name} name="name" label=${say("name")} required pattern=".*[^\\s.].*" />
+    <${Name} name="name" label=${say("name")} required pattern=".*[^\\s.].*" error=${explainField(problem, "name")} />
       <${Field} as="select" name="start" label=${say("groupStart")}><option value="start">${say("atOldest")}</option>
         <option value="end">${say("atEnd")}</option><//>
-    <${Refusal} problem=${problem} /><${FormButtons} busy=${busy} close=${close} /></form>`
+    <${Refusal} problem=${problem} fields=${["name"]} /><${FormButtons} busy=${busy} close=${close} /></form>`
 }
 
 const Detail = ({ name, value }) =>

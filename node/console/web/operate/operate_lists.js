@@ -2,9 +2,11 @@
 import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
+import { confirmFirst } from "../ui/dialog.js"
+import { some } from "./operate_erase.js"
 import { Create, FormButtons } from "./operate_create.js"
 import { Table, count, usePages } from "./operate_parts.js"
-import { Empty, Field, Share, complain, tell, useSubmit } from "../ui/parts.js"
+import { Empty, Field, Share, useSubmit } from "../ui/parts.js"
 import { explain, explainField, say } from "../words.js"
 
 const DAY_MS = 86400000
@@ -32,8 +34,9 @@ function NewInvitation({ change, close }) {
 
 export function Invitations() {
   const { items, footer, change } = usePages("/auth/invitations")
-  const revoke = ({ id }) =>
-    call("DELETE", "/auth/invitations/" + id).then(() => change(all => all.filter(one => one.id !== id)), complain)
+  const revoke = ({ id, note, max_uses, uses, created_at }) => confirmFirst({ title: say("end"), done: say("ended"),
+    text: say("revokeSignupText", { name: note || inFull(new Date(created_at)), n: max_uses - uses }),
+    act: () => call("DELETE", "/auth/invitations/" + id).then(() => change(all => all.filter(one => one.id !== id))) })
   return html`<div class="section-head"><p class="hint">${say("signupInvitationsHint")}</p>
       <${Create} isMain name="new-invitation" title=${say("newSignupLink")}
         Form=${NewInvitation} change=${change} /></div>
@@ -54,13 +57,10 @@ export function Invitations() {
 }
 
 export function Communities() {
-  const { items, footer, change } = usePages("/cluster/spaces"),
-    [sure, setSure] = useState(null)
-  const remove = ({ id, name }) =>
-    call("DELETE", "/cluster/spaces/" + id).then(() => {
-      change(all => all.filter(one => one.id !== id))
-      tell(say("communityRemoved", { name }))
-    }, complain)
+  const { items, footer, change } = usePages("/cluster/spaces")
+  const remove = ({ id, name, members }) => confirmFirst({ title: say("delete"), done: say("wasDeleted", { name }),
+    text: say("eraseCommunityText", { name }), count: async () => ({ goes: some("someMembers", members) }),
+    act: () => call("DELETE", "/cluster/spaces/" + id).then(() => change(all => all.filter(one => one.id !== id))) })
   return html`${
     items?.length === 0
       ? html`<${Empty} title=${say("noCommunities")}><p>${say("noCommunitiesWhy")}</p><//>`
@@ -73,9 +73,7 @@ export function Communities() {
           <td class="number">${count(one.members)}</td>
         <td>${say(one.public ? "accessPublic" : "accessPrivate")}</td><td class="extra">
           <${When} at=${one.created_at} /></td>
-        <td><button type="button" class=${sure === one.id ? "quiet late" : "quiet"} onBlur=${() => setSure(null)}
-          onClick=${event => (sure === one.id && event.detail < 2 ? remove(one) : setSure(one.id))}>
-          ${say(sure === one.id ? "reallyDeleteCommunity" : "delete")}</button></td></tr>`,
+        <td><button type="button" class="quiet" onClick=${() => remove(one)}>${say("delete")}</button></td></tr>`,
       )}<//>`
   }${footer}`
 }

@@ -104,7 +104,7 @@ export function Logs({ at: [query = ""] }) {
     text ? go("operate", "logs", text) : go("operate", "logs")
   }
   return html`<form class="search" role="search" onSubmit=${search}>
-      <input name="q" key=${query} value=${query} class="code" aria-label=${say("searchLogs")} placeholder=${say("searchLogs")} spellcheck=${false} autocapitalize="none" maxlength="1000" />
+      <input name="q" key=${query} defaultValue=${query} class="code" aria-label=${say("searchLogs")} placeholder=${say("searchLogs")} spellcheck=${false} autocapitalize="none" maxlength="1000" />
       <select aria-label=${say("sinceWhen")} value=${since} onChange=${event => setSince(event.target.value)}>${SINCE.map(value => html`
         <option value=${value} selected=${value === since}>${say("since_" + value)}</option>`)}</select>
       <button>${say("search")}</button>

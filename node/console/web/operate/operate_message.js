@@ -1,15 +1,11 @@
 /* Shows a message of the queue, with the numbers in its body as they were sent. */
-import { html, useState } from "../preact.js"
+import { html, useRef, useState } from "../preact.js"
 import { Problem, call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
+import { keepDigits, mayRound } from "../ui/exact_json.js"
 import { say } from "../words.js"
 
 const LONG = 300
-
-/** For JSON.parse: a number that a double would change keeps its text, which JSON.stringify writes again. Browsers
- * without JSON.rawJSON round it. */
-export const keepDigits = (key, value, context) =>
-  typeof value === "number" && JSON.rawJSON && String(value) !== context.source ? JSON.rawJSON(context.source) : value
 
 export const getExact = path => call("GET", path, undefined, {}, { reviver: keepDigits })
 
@@ -34,9 +30,18 @@ export function contentOf({ body, format }) {
   }
 }
 
+/** The format follows what is typed, until the user chooses one: [the body's onInput, the format's onChange]. */
+export function useFormatGuess(isGiven = false) {
+  const isChosen = useRef(isGiven)
+  const guess = ({ target: { form, value } }) => {
+    if (!isChosen.current) form.elements.format.value = /^\s*[[{]/.test(value) ? "json" : "text"
+  }
+  return [guess, () => { isChosen.current = true }]
+}
+
 /** Throws if this browser's JSON.parse may have rounded a number in the body. */
 export function checkDigits(body) {
-  if (!JSON.rawJSON && /[[:,]-?[\d.]{16}|\de\+/.test(JSON.stringify([body]))) {
+  if (!JSON.rawJSON && mayRound(JSON.stringify([body]))) {
     throw invalid("message/body", "wouldRound")
   }
 }

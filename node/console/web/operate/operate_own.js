@@ -3,24 +3,27 @@
 import "./operate_words.js"
 import { html } from "../preact.js"
 import { user } from "../net/api.js"
+import { ignoreSecondClick } from "../ui/dialog.js"
 import { dress } from "../ui/later.js"
 import { Table, count, usePages } from "./operate_parts.js"
-import { Queues } from "./operate_queues.js"
-import { NewTopic } from "./operate_topic.js"
+import { Queues, thenGo } from "./operate_queues.js"
+import { NewTopic, useMayCreateTopics } from "./operate_topic.js"
 import { Empty } from "../ui/parts.js"
-import { go, route, to } from "../ui/route.js"
+import { route, to } from "../ui/route.js"
 import { say } from "../words.js"
 
 await dress("operate.css")
 
 function Own() {
   const { items, footer } = usePages("/topics"),
-    { id, role } = user.get()
+    { id, role } = user.get(),
+    mayCreate = useMayCreateTopics()
   const mayOpen = topic => role === "admin" || topic.owner === id // the list also has topics that name the user
-  return html`<div class="search"><${NewTopic} open=${name => go("me", "topics", name)} /></div>
+  return html`${mayCreate ? html`<div class="search"><${NewTopic} open=${thenGo()} /></div>`
+      : mayCreate === false && html`<p class="hint">${say("topicsRestricted")}</p>`}
     ${
       items?.length === 0
-        ? html`<${Empty} title=${say("noTopics")}><p>${say("noTopicsNext")}</p><//>`
+        ? html`<${Empty} title=${say("noTopics")}>${mayCreate && html`<p>${say("noTopicsNext")}</p>`}<//>`
         : items &&
           html`<${Table} label=${say("ownTopics")} heads=${[[say("topic")], [say("ownedBy")], [say("kept"), "number"]]}>
       ${items.map(
@@ -34,6 +37,6 @@ function Own() {
 
 export function View() {
   const at = route.use().slice(2)
-  return html`<div class="column operators"><h1>${say("ownTopics")}</h1>
+  return html`<div class="column operators" onClickCapture=${ignoreSecondClick}><h1>${say("ownTopics")}</h1>
     ${at.length > 0 ? html`<${Queues} at=${at} />` : html`<${Own} />`}</div>`
 }

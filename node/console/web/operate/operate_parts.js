@@ -4,6 +4,9 @@ import { Waiting } from "../ui/parts.js"
 import { moreButton, readPages, useList } from "../ui/paged_list.js"
 import { explain, locale, say } from "../words.js"
 
+export const pathOf = (topic, group) =>
+  `/topics/${encodeURIComponent(topic)}` + (group ? `/groups/${encodeURIComponent(group)}` : "")
+
 /** What a path gives, asked for again while somebody looks: [content, problem, again, the button for a further page]. */
 export function useFresh(path, everyMs, get = readPages) {
   const [state, setState] = useState({}), asking = useRef(null), wanted = useMemo(() => ({ pages: 1 }), [path])
@@ -45,8 +48,14 @@ const inUnits = units => value => {
   const [size, format] = units.findLast(([size]) => value >= size) ?? units[0]
   return format.format(value / size)
 }
+const TIMES = [["millisecond", 1], ["second", 1000], ["minute", 60000], ["hour", 3600000], ["day", 86400000]]
 /** "12 min", of milliseconds. */
-export const span = inUnits(units([["millisecond", 1], ["second", 1000], ["minute", 60000], ["hour", 3600000], ["day", 86400000]]))
+export const span = inUnits(units(TIMES))
+/** "105 min": a setting is not rounded. */
+export function exactSpan(ms) {
+  const [unit, size] = TIMES.findLast(([, size]) => ms % size === 0)
+  return (ms / size).toLocaleString(locale, { style: "unit", unit, unitDisplay: "short" })
+}
 /** "1.5 GB" */
 export const bytes = inUnits(units([["byte", 1], ["kilobyte", 1e3], ["megabyte", 1e6], ["gigabyte", 1e9], ["terabyte", 1e12]]))
 

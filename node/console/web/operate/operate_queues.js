@@ -1,17 +1,17 @@
 /* Queues: what waits in each group and for how long, and the page of a topic. */
 import { html, useRef, useState } from "../preact.js"
-import { call } from "../net/api.js"
-import { confirmFirst } from "../ui/dialog.js"
 import { ChatPipeline } from "./operate_chat_pipeline.js"
 import { Create } from "./operate_create.js"
+import { purgeTopic } from "./operate_erase.js"
 import { Group } from "./operate_group.js"
 import { Messages } from "./operate_job_lists.js"
 import { LOOK_MS, NewGroup } from "./operate_jobs.js"
-import { Figure, Outdated, Table, count, span, useFresh } from "./operate_parts.js"
+import { Figure, Outdated, Table, count, pathOf, span, useFresh } from "./operate_parts.js"
 import { Schedules } from "./operate_schedules.js"
-import { Cells, STATES, Summary, headsOf, isLate } from "./operate_states.js"
+import { Cells, STATES, Stoppage, Summary, headsOf, isLate } from "./operate_states.js"
 import { Tabs } from "./operate_tabs.js"
-import { NewTopic, NewWebhook, Publish, Settings, pathOf } from "./operate_topic.js"
+import { NewTopic, Publish, Settings } from "./operate_topic.js"
+import { NewWebhook } from "./operate_webhook.js"
 import { Empty, Waiting } from "../ui/parts.js"
 import { go, route, to } from "../ui/route.js"
 import { explain, say } from "../words.js"
@@ -19,6 +19,12 @@ import { explain, say } from "../words.js"
 /** Owners of topics have these views under Account (operate_own.js). */
 const base = () => route.get()[0] === "me" ? ["me", "topics"] : ["operate", "queues"]
 const addressOf = ({ topic, group }) => to(...base(), ...[topic, group].filter(Boolean))
+
+/** For after a request, which may be slow: it goes nowhere if the user has left the page meanwhile. */
+export function thenGo() {
+  const here = location.hash
+  return (...parts) => { if (location.hash === here) go(...base(), ...parts) }
+}
 
 // ---- all of them ----
 
@@ -38,7 +44,8 @@ function Groups({ items, rate }) {
   const heads = [[say("topic")], [say("group")], ...headsOf(states), [say("oldest"), "number"], extra(say("comesIn")), extra(say("isDone"))]
   const row = one => html`<tr key=${addressOf(one)}>
     <th scope="row"><a href=${addressOf({ topic: one.topic })}><bdi>${one.topic}</bdi></a></th>
-    <td>${one.group ? html`<a href=${addressOf(one)}><bdi>${one.group}</bdi></a>` : html`<span class="hint">${say("nobodyReads")}</span>`}</td>
+    <td>${one.group ? html`<a href=${addressOf(one)}><bdi>${one.group}</bdi></a>` : html`<span class="hint">${say("nobodyReads")}</span>`}
+      <${Stoppage} group=${one} /></td>
     <${Cells} of=${one} states=${states} />
     <td data-label=${say("oldest")} class=${"number " + (isLate(one) ? "late" : one.oldest_age_ms ? "" : "zero")}>${one.oldest_age_ms > 0 ? span(one.oldest_age_ms) : "–"}</td>
     <td class="number extra">${rate(one, "published")}</td><td class="number extra">${rate(one, "acked")}</td></tr>`
@@ -49,7 +56,7 @@ function All() {
   const [part, setPart] = useState("")
   const [page, problem, , more] = useFresh("/cluster/queues?limit=200" + (part && "&topic=" + encodeURIComponent(part)), LOOK_MS), rate = useRates(page?.items)
   return html`<div class="search"><input type="search" aria-label=${say("findTopic")} placeholder=${say("findTopic")} value=${part} maxlength="200" spellcheck=${false} autocapitalize="none" onInput=${event => setPart(event.target.value)} />
-      <${NewTopic} open=${name => go(...base(), name)} /></div>
+      <${NewTopic} open=${thenGo()} /></div>
     ${page && html`<${Outdated} problem=${problem} />`}
     ${!page ? problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : html`<${Waiting} />`
       : page.items.length > 0 ? html`<${Groups} items=${page.items} rate=${rate} />${more}`
@@ -77,19 +84,19 @@ function TopicGroups({ topic, groups: [page, problem, again, more] }) {
 
 function Topic({ name }) {
   const [topic, problem, again] = useFresh(pathOf(name), LOOK_MS), groups = useFresh(pathOf(name) + "/groups", LOOK_MS), [, , lookAtGroups] = groups
-  const [sent, setSent] = useState(0)
+  const [sent, setSent] = useState(0), leave = thenGo()
   const published = () => {
     again()
     lookAtGroups()
     setSent(n => n + 1)
   }
   if (!topic) return html`<${Head} topic=${name} />${problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`}`
-  const purge = () => confirmFirst({ title: say("eraseAll"), text: say("eraseAllText"), act: () => call("POST", pathOf(name) + "/purge").then(published) })
+  const purge = () => purgeTopic(name, published)
   const list = (path, total, empty) => html`<${Messages} key=${sent} topic=${name} list=${path} version=${total} again=${again} empty=${empty} />`
   const tabs = [
     { name: "retained", title: say("topicMessages"), total: topic.messages, show: () => list("/messages", topic.messages, "noMessagesKept") },
     { name: "jobs-delayed", title: say("delayedJobs"), total: topic.delayed, show: () => list("/delayed-messages", topic.delayed, "noDelayedMessages") },
-    { name: "setup", title: say("settings"), form: html`<${Settings} topic=${topic} again=${again} gone=${() => go(...base())} />
+    { name: "setup", title: say("settings"), form: html`<${Settings} topic=${topic} again=${again} gone=${() => leave()} />
       <p class="buttons removal"><button type="button" class="second erase-all" disabled=${topic.messages + topic.delayed === 0} onClick=${purge}>${say("eraseAll")}</button></p>` },
   ]
   return html`<${Head} topic=${name}><${Create} isMain name="publish" title=${say("testMessage")} Form=${Publish} topic=${name} published=${published} /><//>
@@ -100,6 +107,7 @@ function Topic({ name }) {
 }
 
 export function Queues({ at: [topic, group] }) {
+  const leave = thenGo()
   return !topic ? html`<${All} />` : !group ? html`<${Topic} key=${topic} name=${topic} />`
-    : html`<${Head} topic=${topic} group=${group} /><${Group} key=${topic + "/" + group} topic=${topic} name=${group} gone=${() => go(...base())} />`
+    : html`<${Head} topic=${topic} group=${group} /><${Group} key=${topic + "/" + group} topic=${topic} name=${group} gone=${() => leave()} />`
 }

@@ -2,7 +2,7 @@
 import { html } from "../preact.js"
 import { past } from "../ui/dates.js"
 import { isPaused } from "./operate_jobs.js"
-import { count, span } from "./operate_parts.js"
+import { count, exactSpan } from "./operate_parts.js"
 import { LATE_MS, isLate } from "./operate_states.js"
 import { say } from "../words.js"
 
@@ -28,7 +28,7 @@ function limitsOf(group, prefix) {
   const [inFlight, rate, windowMs] = ["max_in_flight", "rate_limit", "rate_window_ms"].map(name => group[prefix + name])
   return [
     inFlight && say("limitedInFlight", { count: count(inFlight) }),
-    rate && say("limitedRate", { count: count(rate), span: span(windowMs) }),
+    rate && say("limitedRate", { count: count(rate), span: exactSpan(windowMs) }),
   ].filter(Boolean).join(" · ")
 }
 

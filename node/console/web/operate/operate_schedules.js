@@ -3,11 +3,11 @@ import { html, useEffect, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { dueInWords, inFull, zone } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
-import { Create, FormButtons } from "./operate_create.js"
+import { Create, FormButtons, changeOnly, createOnly } from "./operate_create.js"
 import { LOOK_MS } from "./operate_jobs.js"
-import { FORMATS, asText, checkDigits, contentOf, formatOf, getExact, invalid } from "./operate_message.js"
-import { count, span, useFresh } from "./operate_parts.js"
-import { Name, Refusal, pathOf } from "./operate_topic.js"
+import { FORMATS, asText, checkDigits, contentOf, formatOf, getExact, useFormatGuess } from "./operate_message.js"
+import { count, exactSpan, pathOf, useFresh } from "./operate_parts.js"
+import { Name, Refusal } from "./operate_topic.js"
 import { Field, complain, tell, useSubmit } from "../ui/parts.js"
 import { route, to } from "../ui/route.js"
 import { explain, explainField, say } from "../words.js"
@@ -21,10 +21,10 @@ const NEW = { cron: "", time_zone: zone, message: { body: "" } }
 const pathTo = (topic, name) => `${pathOf(topic)}/schedules/${encodeURIComponent(name)}`
 
 /** A PUT replaces all settings, so send them all. */
-async function put(path, schedule) {
+async function put(send, path, schedule) {
   checkDigits(schedule.message.body)
   const names = [...TIMINGS, ...OPTIONS, "message", "paused"]
-  await call("PUT", path, Object.fromEntries(names.map(name => [name, schedule[name]])))
+  await send(path, Object.fromEntries(names.map(name => [name, schedule[name]])))
 }
 
 /** `stored` with the form's fields. What the form does not have, such as headers, stays. */
@@ -46,7 +46,7 @@ function withFields(stored, fields) {
 function ScheduleForm({ schedule: current, save, cancel }) {
   const [schedule] = useState(current),
     [kind, setKind] = useState(TIMINGS.find(name => name in schedule))
-  const [busy, problem, submit] = useSubmit(save)
+  const [busy, problem, submit] = useSubmit(save), [guess, choose] = useFormatGuess(Boolean(schedule.name))
   const error = name => explainField(problem, name)
   const choice = (name, label, values, chosen, more) => html`<${Field} as="select" name=${name} label=${say(label)}
     error=${error(name)} ...${more}>${values.map(
@@ -74,10 +74,10 @@ function ScheduleForm({ schedule: current, save, cancel }) {
       ${text("ends_at", "scheduleEnd", { placeholder })}
       ${choice("overlap", "scheduleOverlap", overlaps, schedule.overlap)}
       ${choice("missed", "scheduleMissed", missed, schedule.missed)}
-      ${choice("format", "bodyFormat", formats, formatOf(schedule.message))}
+      ${choice("format", "bodyFormat", formats, formatOf(schedule.message), { onChange: choose })}
       ${text("key", "keyIfWanted", { defaultValue: schedule.message.key, error: error("message/key") })}</div>
     <${Name} as="textarea" name="body" rows="3" label=${say("messageBody")} error=${error("message/body")}
-      defaultValue=${asText(schedule.message.body)} />
+      defaultValue=${asText(schedule.message.body)} onInput=${guess} />
     <${Refusal} problem=${problem} fields=${[kind, ...OPTIONS, "name", "message/body", "message/key"]} />
     <${FormButtons} busy=${busy} text=${say(schedule.name ? "save" : "create")} close=${cancel} /></form>`
 }
@@ -87,14 +87,14 @@ const Run = ({ label, at }) =>
   html`<small>${say(label)} <time title=${inFull(new Date(at))}>${dueInWords({ at: new Date(at) })}</time></small>`
 
 const timingOf = ({ every_ms, cron, recurrence, time_zone }) =>
-  every_ms ? say("scheduleEvery", { span: span(every_ms) }) : `${cron ?? recurrence} (${time_zone ?? "UTC"})`
+  every_ms ? say("scheduleEvery", { span: exactSpan(every_ms) }) : `${cron ?? recurrence} (${time_zone ?? "UTC"})`
 
 function Schedule({ schedule, changed }) {
   const { topic, name, paused, next_at, last_at, published, skipped, dropped, failure, blocked_by } = schedule
   const [isEditing, setEditing] = useState(false),
     path = pathTo(topic, name)
-  // Reads it first: the list may be out of date, and a PUT would bring back a deleted schedule.
-  const change = async how => put(path, how(await getExact(path))).then(changed)
+  // Reads it first: the list may be out of date.
+  const change = async how => put(changeOnly, path, how(await getExact(path))).then(changed)
   const save = async fields => {
     await change(stored => withFields(stored, fields))
     setEditing(false)
@@ -149,11 +149,7 @@ const More = props => useList(props)[0]
 
 function NewSchedule({ topic, changed, close }) {
   const create = async fields => {
-    const path = pathTo(topic, fields.name.trim()),
-      schedule = withFields(NEW, fields)
-    const existing = await call("GET", path).catch(refusal => refusal.status !== 404 && Promise.reject(refusal))
-    if (existing) throw invalid("name", "scheduleExists")
-    await put(path, schedule)
+    await put(createOnly, pathTo(topic, fields.name.trim()), withFields(NEW, fields))
     close()
     changed()
   }

@@ -16,10 +16,17 @@ export const hasJobs = group => Object.values(STATES).some(member => group[membe
 
 const toneOf = (state, n) => !(n > 0) ? "zero" : state === "dead" ? "late" : ""
 
+/** Why the group gets no jobs, if an operator must act: a pause, or its webhook. */
+function stoppageOf({ paused, paused_until, held_by }) {
+  if (paused || paused_until) return say("isPaused")
+  return held_by?.startsWith("webhook_") && say("at_" + held_by)
+}
+export const Stoppage = ({ group }) => stoppageOf(group) && html` <b class="badge late">${stoppageOf(group)}</b>`
+
 /** "26 ready · 5 waiting · oldest 2 min" */
 export function Summary({ group }) {
   const parts = [
-    group.paused && [say("isPaused"), "late"],
+    stoppageOf(group) && [stoppageOf(group), "late"],
     ...Object.entries(STATES).map(([state, member]) => group[member] > 0 &&
       [say("some_" + state, { n: group[member], count: count(group[member]) }), toneOf(state, group[member])]),
     group.depth > 0 && group.oldest_age_ms > 0 &&

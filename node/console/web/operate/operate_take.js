@@ -1,7 +1,8 @@
 /* Lets the user receive a group's next job, and acknowledge, fail, snooze or return it. */
 import { html, useLayoutEffect, useRef, useState } from "../preact.js"
 import { call } from "../net/api.js"
-import { Message, keepDigits } from "./operate_message.js"
+import { keepDigits } from "../ui/exact_json.js"
+import { Message } from "./operate_message.js"
 import { span } from "./operate_parts.js"
 import { Refusal } from "./operate_topic.js"
 import { Field, complain, tell, useSubmit } from "../ui/parts.js"

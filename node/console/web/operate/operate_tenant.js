@@ -1,13 +1,13 @@
 /* One tenant in a group: its jobs, its own limits, its pause, and erasing its jobs. */
 import { html, useEffect, useRef, useState } from "../preact.js"
 import { call } from "../net/api.js"
-import { confirmFirst } from "../ui/dialog.js"
+import { purgeTenant } from "./operate_erase.js"
 import { DeadLetters, Messages } from "./operate_job_lists.js"
 import { LOOK_MS, PauseButton, isPaused } from "./operate_jobs.js"
-import { useFresh } from "./operate_parts.js"
+import { pathOf, useFresh } from "./operate_parts.js"
 import { STATES, titleOf } from "./operate_states.js"
 import { Tabs } from "./operate_tabs.js"
-import { Refusal, pathOf } from "./operate_topic.js"
+import { Refusal } from "./operate_topic.js"
 import { Field, tell, useSubmit } from "../ui/parts.js"
 import { explain, explainField, say } from "../words.js"
 
@@ -46,7 +46,7 @@ function jobTabs({ topic, group, filter, again }, counts) {
     { name: "delayed", title: say("delayedJobs"),
       show: () => html`<${Messages} ...${shared} list=${"/delayed-messages?" + filter} />` },
     { name: "dead", title: titleOf("dead"),
-      show: () => html`<${DeadLetters} path=${pathOf(topic, group)} filter=${filter} again=${again} />` },
+      show: () => html`<${DeadLetters} topic=${topic} group=${group} filter=${filter} again=${again} />` },
     ofState("done"),
   ].map(tab => ({ ...tab, name: "jobs-" + tab.name }))
 }
@@ -60,9 +60,7 @@ export function Tenant({ topic, group, tenant, changed, close }) {
   const settings = own?.items[0] ?? {}, counts = listed && { depth: 0, in_flight: 0, waiting: 0, ...listed.items[0] }
   const hold = isPaused(settings) ? "tenant_paused" : counts?.held_by
   const again = () => Promise.all([readSettings(), readCounts(), changed()])
-  const purge = () => confirmFirst({ title: say("purgeTenant"), text: say("purgeTenantText", { tenant }),
-    act: () => call("POST", pathOf(topic) + "/purge-tenant", { tenant })
-      .then(again).then(() => setPurges(purges + 1)) })
+  const purge = () => purgeTenant(topic, tenant, () => again().then(() => setPurges(purges + 1)))
   return html`<div class="tenant"><div class="group-head">
       <h2 ref=${heading} tabindex="-1">${say("tenant")} <bdi>${tenant}</bdi></h2>
       <p class="buttons"><button type="button" class="second" onClick=${close}>${say("allTenants")}</button>

@@ -1,5 +1,6 @@
 /* Modal dialogs, one at a time. */
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js"
+import { user } from "../net/api.js"
 import { Icon } from "./icons.js"
 import { Unloaded, Waiting, complain, tell, useSubmit } from "./parts.js"
 import { route } from "./route.js"
@@ -8,7 +9,16 @@ import { explain, say } from "../words.js"
 
 const shown = store(null)
 let serial = 0
-route.hear(() => shown.get() && shown.set(null))
+const drop = () => shown.get() && shown.set(null)
+route.hear(drop)
+user.hear(() => user.get() || drop()) // the next user must not see it
+
+/** For onClickCapture. The second click of a double click must not press what the first has put under the pointer. */
+export function ignoreSecondClick(event) {
+  if (event.detail < 2 || !event.target.closest("button")) return
+  event.preventDefault()
+  event.stopPropagation()
+}
 
 /** Shows <View close ...props /> under a title. */
 export const openDialog = (title, View, props) => shown.set({ key: ++serial, title, View, props })
@@ -23,7 +33,8 @@ function Dialog({ title, View, props }) {
   const box = useRef()
   useLayoutEffect(() => box.current.showModal(), [])
   const close = () => box.current?.close()
-  return html`<dialog class="modal" ref=${box} aria-labelledby="dialog-title"
+  return html`<dialog class="modal" ref=${box} aria-labelledby="dialog-title" onClickCapture=${ignoreSecondClick}
+      onKeyDown=${event => event.repeat && event.key === "Enter" && event.preventDefault()}
       onClose=${() => shown.get()?.props === props && shown.set(null)}>
     <h2 id="dialog-title" dir="auto">${title}</h2><${View} close=${close} ...${props} />
     <button type="button" class="quiet" aria-label=${say("close")} onClick=${close}><${Icon} name="close" /></button>
@@ -35,9 +46,6 @@ export function Dialogs() {
   return now && html`<${Dialog} ...${now} />`
 }
 
-/** A double click on a control must not also press the button that its dialog puts under the pointer. */
-const firstClick = act => event => event.detail > 1 ? event.preventDefault() : act?.()
-
 /** A form in a dialog. Once act(fields, form) has succeeded it closes, unless it `stays`; a failure is shown, also if
  * the dialog was closed meanwhile. With `waits` it cannot be sent yet. */
 export function DialogForm({ act, button, danger, stays, waits, close, children }) {
@@ -46,8 +54,8 @@ export function DialogForm({ act, button, danger, stays, waits, close, children 
   return html`<form onSubmit=${submit}>${children}
     ${problem && html`<p class="error" role="alert">${explain(problem)}</p>`}
     <p class="buttons">
-      <button class=${danger ? "danger" : ""} disabled=${busy || waits} onClick=${firstClick()}>${button}</button>
-      <button type="button" class="second" onClick=${firstClick(close)}>${say("cancel")}</button></p></form>`
+      <button class=${danger ? "danger" : ""} disabled=${busy || waits}>${button}</button>
+      <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p></form>`
 }
 
 function Confirmation({ text, count, act, done, children, ...form }) {
@@ -58,9 +66,9 @@ function Confirmation({ text, count, act, done, children, ...form }) {
     if (count && refusal.status === 412) await recount(true)
     throw refusal
   })
-  // Without a field, the text gets the focus: a key that is still down must not confirm.
+  // Without a field, the text gets the focus: a second Enter must not confirm.
   return html`<${DialogForm} danger act=${confirm} waits=${count && !counted} ...${form}>
-    <p dir="auto" tabindex=${children ? null : -1} autofocus=${!children}>${text}</p>
+    <p dir="auto" class="question" tabindex=${children ? null : -1} autofocus=${!children}>${text}</p>
     ${problem ? html`<p class="error" role="alert">${explain(problem)}</p>`
       : count && !counted ? html`<${Waiting} />`
       : counted?.goes.length > 0 && html`<ul class="goes">${counted.goes.map(line => html`<li>${line}</li>`)}</ul>`}
@@ -72,4 +80,5 @@ function Confirmation({ text, count, act, done, children, ...form }) {
  *   count(isRepeat)       optional; resolves to {goes: a line for each count of what goes, fields: further inputs, …}
  *   act(fields, counted)  sends the request, with a condition from `counted`. After a 412 the dialog counts again
  *   done                  is said once act() has succeeded */
-export const confirmFirst = ({ title, button = title, ...props }) => openDialog(title, Confirmation, { button, ...props })
+export const confirmFirst = ({ title, button = title, ...props }) =>
+  openDialog(title, Confirmation, { button, ...props })

@@ -155,7 +155,7 @@ function end(event) {
   finish?.(event?.type === "pagehide")
 }
 addEventListener("pagehide", end)
-user.hear(() => !user.get() && news.get()?.undo && end()) // the next user must neither read nor undo it
+user.hear(() => !user.get() && news.get() && end()) // the next user must neither read nor undo it
 
 /** Shows a sentence for a while. With undo() there is a way back. What cannot be taken back is done by finish(), when the
  * sentence has gone and the user has not undone it; it is told whether the page is closing. */

@@ -1,9 +1,11 @@
 /* Chooses or removes the picture of an account or a community. */
 import { html, useState } from "../preact.js"
-import { call } from "../net/api.js"
+import { Problem, call } from "../net/api.js"
+import { confirmFirst } from "./dialog.js"
 import { Face, complain, pictures, setPicture, tell } from "./parts.js"
 import { say } from "../words.js"
 import "../chat/chat_words.js"
+import "./picture_words.js"
 
 const SIDE_PX = 256
 
@@ -35,8 +37,10 @@ export function PictureField({ id, name, kind }) {
     setBusy(true)
     upload(file).catch(complain).finally(() => setBusy(false))
   }
-  const remove = () => call("DELETE", "/files/" + now.file).then(() => setPicture(id, null),
-    problem => problem.status === 404 ? tell(say("notYourPicture")) : complain(problem))
+  const refused = problem =>
+    Promise.reject(problem.status === 404 ? new Problem({ detail: say("notYourPicture") }) : problem)
+  const remove = () => confirmFirst({ title: say("removeIt"), text: say("removePictureText", { name }),
+    act: () => call("DELETE", "/files/" + now.file).then(() => setPicture(id, null), refused) })
   return html`<p class="buttons picture"><${Face} name=${name} id=${id} />
     <label class="second button">${say(busy ? "sending" : "choosePicture")}
       <input type="file" class="hidden" accept="image/*" disabled=${busy} onChange=${choose} /></label>
