@@ -87,6 +87,8 @@ def compare(old, new, where, shifts):
                 shifts[kind].append((parse_time(new[name]) - parse_time(value)).total_seconds())
             elif name == "oldest_age_ms":
                 assert new[name] >= value, where
+            elif name == "retention_ms" and value == 7 * 86_400_000:  # the default ends when the upgrade does
+                assert new[name] in (value, 0), where
             elif name == "bytes":
                 assert new[name] == value + MESSAGE_HEAD_GROWTH * old["messages"], where
             else:

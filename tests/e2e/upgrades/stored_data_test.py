@@ -29,9 +29,10 @@ from scenario import totp
 YEAR_S = 365 * 24 * 3600
 # The queue stores these in the cluster's time, which stands still while no node runs, and shows them as dates. So they
 # move by the downtime, and an age grows. Every other recorded member must come back as it was.
-QUEUE_TIMES = re.compile(r"/v1/topics/\w+/(groups.*\.(created_at|active_at|oldest_at|died_at|paused_until)"
+QUEUE_TIMES = re.compile(r"/v1/topics/[\w-]+/(groups.*\.(created_at|active_at|oldest_at|died_at|paused_until)"
                          r"|messages .*\.expires_at)")
 QUEUE_AGE = ".oldest_age_ms"
+WEEK_MS = 7 * 86_400_000
 
 each_release = pytest.mark.parametrize("fixture", all_fixtures(), ids=lambda fixture: fixture.release)
 
@@ -70,6 +71,7 @@ def resume_sessions(node, recorded):
 
 def check_reads(clients, recorded):
     problems, shifts = [], []
+    had_default_retention = '"retention_ms": 0' not in json.dumps(recorded["responses"])  # before 0.9.0
     for read in recorded["responses"]:
         response, where = clients[read["user"]].get(read["path"]), f"{read['path']} as {read['user']} "
         assert response.status == 200, where + response.text
@@ -77,6 +79,8 @@ def check_reads(clients, recorded):
             assert hashlib.sha256(response.body).hexdigest() == read["sha256"], where
             continue
         for place, then, now in differences(read["json"], response.json, where):
+            if had_default_retention and place.endswith(".retention_ms") and (then, now) == (WEEK_MS, 0):
+                continue
             if QUEUE_TIMES.fullmatch(place):
                 shifts.append(datetime.fromisoformat(now) - datetime.fromisoformat(then))
             elif not (place.endswith(QUEUE_AGE) and now > then):
