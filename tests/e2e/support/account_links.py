@@ -50,7 +50,10 @@ class Account(User):
         return tokens[-1]
 
     def open(self, link: Link) -> int:
-        response = self.node.client().post(*link)
+        path, body = link
+        if self.node.binary:  # a release before 0.8.0 refuses that member
+            body = {name: value for name, value in body.items() if name != "password"}
+        response = self.node.client().post(path, body)
         assert "invalid_credentials" not in response.text, "a wrong password says nothing about the link"
         return response.status
 

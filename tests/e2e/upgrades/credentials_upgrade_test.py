@@ -28,9 +28,8 @@ def test_older_credentials_can_be_revoked_once_the_upgrade_is_finished():
         cluster.wait_upgraded()
         first, _, last = cluster.nodes
         ada = User(first)
-        post(first, 204, "email", password=PASSWORD,
-             token=next_mailed(smtp, ADDRESS, r"#email=([\w-]+)", lambda: ada.call(
-                 204, "PUT", "/users/me/email", {"email": ADDRESS, "password": PASSWORD})))
+        post(first, 204, "email", token=next_mailed(smtp, ADDRESS, r"#email=([\w-]+)", lambda: ada.call(
+            204, "PUT", "/users/me/email", {"email": ADDRESS, "password": PASSWORD})))
         key = ada.call(201, "POST", "/api-keys", {"name": "job"})["key"]
         webhooks = f"/channels/{Community(ada).general}/webhooks"
         ada.call(201, "POST", webhooks, {"name": "ci"})
