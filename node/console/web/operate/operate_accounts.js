@@ -7,6 +7,7 @@ import { confirmFirst } from "../ui/dialog.js"
 import { some } from "./operate_erase.js"
 import { Create, FormButtons } from "./operate_create.js"
 import { EventRoute } from "./operate_event_route.js"
+import { Refusal } from "./operate_topic.js"
 import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
 import { readPages, useRefresh } from "../ui/paged_list.js"
 import { go, to } from "../ui/route.js"
@@ -65,7 +66,7 @@ function NewAccount({ add, close }) {
   return link ? html`<${Link} link=${link} close=${close} />` : html`<form onSubmit=${submit} novalidate>
     <${Field} name="username" label=${say("username")} error=${wrong("username")} autocomplete="off" autocapitalize="none" spellcheck=${false} required />
     <${Field} name="email" type="email" label=${say("emailIfWanted")} error=${wrong("email")} autocomplete="off" />
-    ${problem && !problem.errors && !problem.code.endsWith("_taken") && html`<p class="error" role="alert">${explain(problem)}</p>`}
+    ${!problem?.code?.endsWith("_taken") && html`<${Refusal} problem=${problem} fields=${["username", "email"]} />`}
     <${FormButtons} busy=${busy} text=${say("makeAccount")} close=${close} /></form>`
 }
 

@@ -6,8 +6,9 @@ import { confirmFirst } from "../ui/dialog.js"
 import { some } from "./operate_erase.js"
 import { Create, FormButtons } from "./operate_create.js"
 import { Table, count, usePages } from "./operate_parts.js"
+import { Refusal } from "./operate_topic.js"
 import { Empty, Field, Share, useSubmit } from "../ui/parts.js"
-import { explain, explainField, say } from "../words.js"
+import { explainField, say } from "../words.js"
 
 const DAY_MS = 86400000
 const When = ({ at }) => html`<time title=${inFull(new Date(at))}>${past(new Date(at))}</time>`
@@ -28,7 +29,7 @@ function NewInvitation({ change, close }) {
     <${Field} name="note" label=${say("note")} autocomplete="off" error=${explainField(problem, "note")} />
     <div class="row"><${Field} name="uses" type="number" min="1" required defaultValue="1" label=${say("signupUses")} />
       <${Field} name="days" type="number" min="1" required defaultValue="7" label=${say("signupDays")} /></div>
-    ${problem && html`<p class="error" role="alert">${problem.errors?.[0]?.detail ?? explain(problem)}</p>`}
+    <${Refusal} problem=${problem} fields=${["note"]} />
     <${FormButtons} busy=${busy} text=${say("makeSignupLink")} close=${close} /></form>`
 }
 

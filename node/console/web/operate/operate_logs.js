@@ -112,7 +112,7 @@ export function Logs({ at: [query = ""] }) {
     <p class="examples">${EXAMPLES.map(example => html`<a class="code" href=${to("operate", "logs", example)}>${example}</a> `)}</p>
     ${!query && html`<p class="hint">${say("ownLinesHidden")} <a href=${to("operate", "logs", "level>=debug")}>${say("allLines")}</a></p>`}
     ${silent?.length > 0 && html`<p class="error">${say("silentNodes", { n: silent.length })}</p>`}
-    ${problem ? html`<p class="error" role="alert">${problem.errors?.[0]?.detail ?? explain(problem)}</p>` : !lines ? html`<${Waiting} />`
+    ${problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : !lines ? html`<${Waiting} />`
       : lines.length === 0 && !cursor ? html`<${Empty} title=${say("noLines")}><p>${say("noLinesNext")}</p><//>`
         : html`<ol class="lines entries">${lines.map(({ line, key }) => html`<${Entry} key=${key} line=${line} />`)}</ol>
           ${cursor && html`<button type="button" class="second" onClick=${more}>${say("earlierLines")}</button>`}`}`

@@ -7,7 +7,7 @@ import { deleteTopic } from "./operate_erase.js"
 import { FORMATS, checkDigits, contentOf, invalid, useFormatGuess } from "./operate_message.js"
 import { count, exactSpan, pathOf } from "./operate_parts.js"
 import { Field, tell, useLoaded, useSubmit } from "../ui/parts.js"
-import { explain, explainField, say } from "../words.js"
+import { explainField, explainRest, say } from "../words.js"
 
 /* [setting, text, milliseconds of the unit that the form shows] */
 const NUMBERS = [
@@ -30,11 +30,11 @@ const PERMISSIONS = [
   ["consume", "mayConsume"],
 ]
 
-/** In the server's words, which name the setting and the cause. */
-export const Refusal = ({ problem, fields = [] }) =>
-  problem &&
-  !fields.some(name => explainField(problem, name)) &&
-  html`<p class="error" role="alert">${problem.errors?.[0]?.detail ?? explain(problem)}</p>`
+/** What the form's `fields` do not show. */
+export function Refusal({ problem, fields = [] }) {
+  const text = explainRest(problem, fields)
+  return text && html`<p class="error" role="alert">${text}</p>`
+}
 
 export const Name = props => html`<${Field} autocomplete="off" autocapitalize="none" spellcheck=${false} ...${props} />`
 
