@@ -151,12 +151,15 @@ const struct field receive_in_fields[] = {
     FIELD_STRING(7, receive_in, consumer, 1, LIMIT_CONSUMER_NAME_BYTES, FIELD_IN_BYTES),
     FIELD_STRING(8, receive_in, receive_id, 1, LIMIT_RECEIVE_ID_BYTES, FIELD_IN_BYTES),
     FIELD_BOOL(9, receive_in, retry, 0),
+    FIELD_ENUM(10, receive_in, start, group_starts, 0),
     FIELDS_END};
 const struct field subscribe_in_fields[] = {
     FIELD_STRING(1, subscribe_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
     FIELD_STRING(2, subscribe_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
     FIELD_INT(3, subscribe_in, credit, 1, LIMIT_RECEIVE, FIELD_QUERY),
-    FIELD_INT(4, subscribe_in, visibility_ms, 0, LIMIT_VISIBILITY_MS, FIELD_QUERY), FIELDS_END};
+    FIELD_INT(4, subscribe_in, visibility_ms, 0, LIMIT_VISIBILITY_MS, FIELD_QUERY),
+    FIELD_ENUM(5, subscribe_in, start, group_starts, FIELD_QUERY),
+    FIELDS_END};
 /* A message as it is kept; what is delivered or dead says more. */
 #define SHOWN_FIELDS                                                                                                \
     FIELD_STRING(1, queue_message_out, id, 0, 0, FIELD_REQUIRED),                                                   \
@@ -461,7 +464,7 @@ static const struct op ops[] = {
     {QUEUE_RECEIVE, OP_PROCEDURE, OP_DELIVERS, ROLE_USER, 200, "receive_messages", METHOD_POST, GROUP "/receive",
      "Receive messages, with optional long polling", IN(receive_in_fields, receive_in),
      .state_size = sizeof(struct receive_state), .out = queue_messages_out_fields, .steps = receive_steps,
-     .scope = NEEDS_THIS_TOPIC_READ},
+     .scope = NEEDS_THIS_TOPIC_READ, .values_since = receive_values_since},
     {QUEUE_ACK, OP_PROCEDURE, OP_SETTLES, ROLE_USER, 200, "ack_messages", METHOD_POST, GROUP "/ack",
      "Acknowledge messages (ack)", IN(ack_in_fields, settle_in), .state_size = sizeof(struct settle_state),
      .out = results_out_fields, .steps = ack_steps, .scope = NEEDS_THIS_TOPIC_READ, .values_since = ack_values_since},
@@ -513,7 +516,8 @@ static const struct op ops[] = {
     {QUEUE_SUBSCRIBE, OP_STREAM, OP_DELIVERS, ROLE_USER, 200, "stream_messages", METHOD_GET, GROUP "/stream",
      "Subscribe to messages (text/event-stream)", IN(subscribe_in_fields, subscribe_in),
      .state_size = sizeof(struct subscribe_state), .steps = subscribe_steps, .watches = subscribe_watches,
-     .line = subscribe_line, .left = QUEUE_LEFT, .scope = NEEDS_THIS_TOPIC_READ},
+     .line = subscribe_line, .left = QUEUE_LEFT, .scope = NEEDS_THIS_TOPIC_READ,
+     .values_since = subscribe_values_since},
     {QUEUE_WEBHOOK_PUT, OP_PROCEDURE, OP_TAGGED | OP_SECRET, ROLE_USER, 200, "put_webhook", METHOD_PUT,
      GROUP "/webhook", "Create or update a consumer group's webhook", IN(webhook_in_fields, webhook_in),
      .state_size = sizeof(struct webhook_state), .out = webhook_fields, .also = 201, .steps = put_webhook_steps,
@@ -530,7 +534,7 @@ static const struct op ops[] = {
     {QUEUE_DIVIDE, OP_PROCEDURE, .name = "divide_limits", .state_size = sizeof(struct control_state),
      .steps = divide_steps, .since = 3},
     {QUEUE_LEFT, OP_PROCEDURE, .name = "left", IN(subscribe_in_fields, subscribe_in),
-     .state_size = sizeof(struct subscribe_state), .steps = left_steps},
+     .state_size = sizeof(struct subscribe_state), .steps = left_steps, .values_since = subscribe_values_since},
     {QUEUE_RUN_DUE, OP_PROCEDURE, .name = "ring", .state_size = sizeof(struct bytes), .steps = run_due_steps},
     {QUEUE_RUN_DUE_DATES, OP_PROCEDURE, .name = "ring_dates", .steps = run_due_dates_steps},
     {QUEUE_DO_PUT, OP_COMMAND, .name = "do_put", IN(put_topic_fields, put_topic), .out = topic_fields,

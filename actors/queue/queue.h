@@ -148,8 +148,11 @@ enum receive_option {
     RECEIVE_THIRD_RETRY_LAST = 32, /* the same, from its third attempt on */
     RECEIVE_REPORTS_BURIALS = 64,  /* sets received.has_buried */
     /* Since NAMED_RECEIVE_SINCE (named_receive.h). */
-    RECEIVE_NAMED = 128,   /* `consumer` is the name of the request. It takes none of the options above */
-    RECEIVE_RECOVERS = 256 /* with RECEIVE_NAMED: this is a retry */
+    RECEIVE_NAMED = 128,    /* `consumer` is the name of the request. It takes none of the options above */
+    RECEIVE_RECOVERS = 256, /* with RECEIVE_NAMED: this is a retry */
+    /* Since GROUP_START_SINCE: which missing groups it leaves to the procedure (interface/group_start.h). */
+    RECEIVE_CREATES_ONLY_FIRST = 512,
+    RECEIVE_CREATES_NONE = 1024
 };
 /* DO_RECEIVE: this, the consumer's name if any, then the group's name. The answer: struct received. */
 struct receive_ask {

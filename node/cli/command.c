@@ -41,6 +41,7 @@ static const struct {
     [OPTION_FAIL] = {"--fail", "REASON", NULL, "make the messages dead letters, and do not acknowledge them"},
     [OPTION_RELEASE] = {"--release", "MS", NULL,
                         "return the messages after this delay, like 500 or 5m, without using an attempt"},
+    [OPTION_START] = {"--start", "WHERE", NULL, "where a new group begins: start (the oldest message) or end"},
     [OPTION_ERASE] = {"--erase", NULL, NULL, "erase all messages, delayed ones and dead letters too"},
     [OPTION_SIGNING] = {"--signing", NULL, NULL,
                         "also create an access key id and a secret access key, for SQS clients"},

@@ -1,4 +1,4 @@
-/* belfry topics job: shows a job's state, and can wait for its end. */
+/* The commands for one job: they show its state, wait for its end, or cancel it. */
 #include <jansson.h>
 #include <stdio.h>
 #include <sys/param.h>
@@ -49,4 +49,44 @@ int operator_job(struct line *line)
         return END_FAILED;
     }
     return end;
+}
+
+static void print_cancellation(const struct line *line, const char *state)
+{
+    (void)printf("%s: job %s is cancelled\n", line->words[0], line->words[1]);
+    if (strcmp(state, "in_flight") == 0) {
+        (void)puts("It was running, so its worker may have done the work. A new job with its key or unique id waits\n"
+                   "until that worker or its lease ends. If the worker is dead, end the lease with: belfry topics "
+                   "remove TOPIC ID");
+    } else if (strcmp(state, "done") == 0 || strcmp(state, "dead") == 0 || strcmp(state, "moved") == 0) {
+        (void)printf("That was too late for at least one group, in which it is %s.\n", state);
+    }
+}
+
+int operator_cancel(struct line *line)
+{
+    struct buf path = {0}, question = {0}, response = {0};
+    operator_fill(&question, line->command->question, line, false);
+    const bool is_sure = operator_is_sure(line, (const char *)question.ptr);
+    buf_free(&question);
+    if (!is_sure) {
+        return END_FAILED;
+    }
+    operator_fill(&path, line->command->path, line, true);
+    const int status = operator_insist(line, TRIES, "POST", (const char *)path.ptr, BYTES_NONE, &response);
+    buf_free(&path);
+    json_t *result = status == 200 ? json_loadb((const char *)response.ptr, response.len, 0, NULL) : NULL;
+    const char *state = json_string_value(json_object_get(result, "state"));
+    const bool is_too_late = state != NULL && !json_is_true(json_object_get(result, "cancelled"));
+    if (is_too_late) {
+        (void)fprintf(stderr, "belfry: too late: job %s is %s, and nothing has changed\n", line->words[1], state);
+    } else if (state != NULL && !line->json) {
+        print_cancellation(line, state);
+    }
+    if (state != NULL && !line->json) {
+        response.len = 0;
+    }
+    json_decref(result);
+    const int end = operator_answer(line, status, &response, line->command->missing);
+    return is_too_late ? END_FAILED : end;
 }

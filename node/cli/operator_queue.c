@@ -160,6 +160,9 @@ static json_t *poll_group(struct line *line, int64_t wait_ms, struct buf *answer
         if (line->options[OPTION_WAIT] != NULL) { /* otherwise the topic's wait_ms applies */
             json_out_int(&body, "wait_ms", MIN(wait_ms, POLL_MS));
         }
+        if (line->options[OPTION_START] != NULL) {
+            json_out_str(&body, "start", line->options[OPTION_START]);
+        }
         buf_add_char(&body, '}');
         json_decref(page);
         answer->len = 0;

@@ -2,6 +2,7 @@
 #include "actors/features.h"
 #include "actors/queue/forks/fork.h"
 #include "actors/queue/rows/fork_reservation.h"
+#include "actors/queue/rows/last_error.h"
 #include "node/base/endian.h"
 
 struct arrival {
@@ -9,6 +10,7 @@ struct arrival {
     struct caller publisher;
     struct queue queue;
     struct queue_group *group;
+    uint64_t budget_start;
 };
 
 /* The request has checked all this, but the topic may have changed since. Errors: ERR_NOT_FOUND. */
@@ -56,6 +58,43 @@ static enum err store(struct arrival *arrival, struct bytes messages, struct byt
     return OK;
 }
 
+/* The group must first take the tenant's backlog. If that needs more than a budget, the child stays an ordinary job. */
+static enum err make_dead_letter(struct arrival *arrival, uint64_t number)
+{
+    struct queue *queue = &arrival->queue;
+    struct queue_message message;
+    struct pending pending;
+    bool has_more;
+    TRY(queue_message_load(queue, number, &message));
+    TRY(receive_up_to(queue, arrival->group, number, &message, arrival->budget_start, &has_more));
+    enum err err = queue_group_pending(queue, arrival->group, number, &pending);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(queue_group_unpend(queue, arrival->group, number, &pending));
+    TRY(last_error_put(queue, arrival->group, number,
+                       BYTES_LIT("The job has not run: its tenant's backlog was full when its parent forked")));
+    const struct taken taken = {.number = number, .key_hash = pending.key_hash, .priority = pending.priority};
+    return queue_group_add_dead(queue, arrival->group, taken, DEATH_FAILED);
+}
+
+/* A child that only its tenant's limit refuses becomes a dead letter: that is no backlog, and can be redriven. */
+static enum err store_one(struct arrival *arrival, struct bytes message, struct bytes index)
+{
+    struct queue *queue = &arrival->queue;
+    enum err err = store(arrival, message, index);
+    if (!queue_is_refusal(err) || queue->ignores_tenant_limits || queue->ctx->known < TENANT_CHILD_SINCE) {
+        return err;
+    }
+    const uint64_t number = queue->state.next;
+    queue->ignores_tenant_limits = true;
+    err = store(arrival, message, index);
+    queue->ignores_tenant_limits = false;
+    TRY(err);
+    err = make_dead_letter(arrival, number);
+    return queue_is_refusal(err) ? ERR_CORRUPT : err; /* the child is stored */
+}
+
 /* After a refusal of the whole batch: the topic, or one tenant, may have room for some. */
 static enum err store_each(struct arrival *arrival)
 {
@@ -70,7 +109,7 @@ static enum err store_each(struct arrival *arrival)
         if (!publish_next(&rest, &head, &message)) {
             return ERR_CORRUPT;
         }
-        enum err err = store(arrival, bytes_of(before.ptr, before.len - rest.len), index);
+        enum err err = store_one(arrival, bytes_of(before.ptr, before.len - rest.len), index);
         if (queue_is_refusal(err)) {
             memcpy(refused + refused_len, index.ptr, index.len);
             refused_len += index.len;
@@ -96,7 +135,7 @@ static enum err release_reservation(struct arrival *arrival, const struct fork_l
 
 enum err fork_children_take(struct command_context *ctx, struct id account, struct bytes data)
 {
-    struct arrival arrival = {0};
+    struct arrival arrival = {.budget_start = ctx->spent};
     const struct fork_batch *batch = &arrival.batch;
     (void)account;
     TRY(field_unpack(fork_batch_fields, data, &arrival.batch));

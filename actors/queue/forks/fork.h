@@ -18,7 +18,8 @@
  *   - The parent's next step begins with all its attempts.
  *
  * Since FORK_PROGRESS_SINCE a fork also reserves its room, and may exceed a limit (overdraft.h). If its children have
- * several tenants, the arrival checks their backlogs instead of the admission. */
+ * several tenants, the arrival checks their backlogs instead of the admission, and makes a full tenant's
+ * children dead letters. */
 #ifndef BELFRY_ACTORS_QUEUE_FORK_H
 #define BELFRY_ACTORS_QUEUE_FORK_H
 

@@ -104,6 +104,7 @@ struct receive_in {
     int64_t max, wait_ms, visibility_ms;
     struct bytes ack, consumer, receive_id;
     bool retry;
+    int start;
 };
 struct queue_message_out { /* for the description of the API; answers are written by json.c */
     struct fieldset set;
@@ -127,6 +128,7 @@ struct subscribe_in {
     struct fieldset set;
     struct bytes topic, group;
     int64_t credit, visibility_ms;
+    int start;
 };
 struct settle_in {
     struct fieldset set;

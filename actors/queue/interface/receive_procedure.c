@@ -80,6 +80,14 @@ static uint64_t consumer_of(const struct receive_request *request)
     return is_repeatable(request) ? consumer_of_attempt(request->attempt) : request->subscriber;
 }
 
+static unsigned start_option(enum group_start start)
+{
+    if (start == GROUP_START_UNNAMED) {
+        return RECEIVE_CREATES_ONLY_FIRST;
+    }
+    return start == GROUP_START_END ? RECEIVE_CREATES_NONE : 0;
+}
+
 /* The item of DO_RECEIVE, or that of DO_ACK_RECEIVE. */
 static struct bytes make_item(struct procedure *p, bool with_acks)
 {
@@ -87,7 +95,7 @@ static struct bytes make_item(struct procedure *p, bool with_acks)
     const struct receive_request *request = &st->request;
     struct buf item = {0};
     struct receive_ask ask = {.max = (uint16_t)(st->max > 0 ? st->max : request->max),
-                              .options = (uint16_t)request->options,
+                              .options = (uint16_t)(request->options | start_option(request->start)),
                               .name_len = (uint16_t)request->consumer_name.len,
                               .retry_wait_ms = request->retry_wait_ms,
                               .visibility_ms = request->visibility_ms,
@@ -161,7 +169,8 @@ static enum err sync_group(struct procedure *p)
     struct queue_receive *st = p->state;
     const struct topic_handle *handle = st->request.handle;
     procedure_goto(p, RECEIVE_ASK);
-    return topic_sync_group(p, &st->sync, handle, st->request.group, topic_partition(p, handle, st->shard));
+    return topic_sync_group_from(p, &st->sync, handle, st->request.group, topic_partition(p, handle, st->shard),
+                                 st->request.start);
 }
 
 /* A group must exist in all shards before its first delivery, or the others might erase what it has yet to get. So a
@@ -725,6 +734,9 @@ enum err queue_receive(struct procedure *p, struct queue_receive *receive, const
     }
     if (is_retry(request)) {
         receive->request.wait_ms = 0;
+    }
+    if (p->known < GROUP_START_SINCE) {
+        receive->request.start = GROUP_START_OLDEST;
     }
     if (p->known < NAMED_RECEIVE_SINCE) {
         receive->request.options &= RECEIVE_NAMED - 1;

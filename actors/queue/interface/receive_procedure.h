@@ -20,6 +20,7 @@ struct receive_request {
     uint32_t max;
     int64_t visibility_ms; /* or VISIBILITY_OF_TOPIC */
     /* Optional. */
+    enum group_start start;
     enum receive_search search;
     unsigned shard;
     bool was_woken; /* by the caller's own watch: the outcome goes to procedure_report_wake */
@@ -72,7 +73,7 @@ struct receive_plan {
 enum err topic_open_to_receive(struct procedure *p, struct topic_handle *handle,
                                const struct receive_plan *plan) MUST_USE;
 /* Ends a step (procedure_call). The next one reads the lease with queue_each_delivered. Errors, among others:
- * ERR_LIMIT_REACHED, the topic can have no further group. */
+ * ERR_LIMIT_REACHED, the topic can have no further group; ERR_CONFLICT, as in group_start.h. */
 enum err queue_receive(struct procedure *p, struct queue_receive *receive,
                        const struct receive_request *request) MUST_USE;
 /* How many unsettled messages a subscriber has in a shard, as far as this replica knows; 0 if the shard is skipped. */

@@ -5,7 +5,7 @@
 #include "actors/queue/control/control.h"
 #include "actors/shared/follow_up.h"
 
-enum { SYNC_READ_SHARD, SYNC_ADD_GROUP, SYNC_READ_HOME, SYNC_DELIVER };
+enum { SYNC_READ_SHARD, SYNC_FIND_GROUP, SYNC_ADD_GROUP, SYNC_READ_HOME, SYNC_DELIVER };
 
 static enum err read_shard(struct procedure *p)
 {
@@ -14,7 +14,7 @@ static enum err read_shard(struct procedure *p)
     return OK;
 }
 
-static enum err add_group(struct procedure *p)
+static enum err find_group(struct procedure *p)
 {
     const struct topic_sync *st = p->state;
     struct rows *rows = procedure_rows(p, st->partition);
@@ -26,11 +26,25 @@ static enum err add_group(struct procedure *p)
         err = queue_group_find_gid(rows, (uint64_t)topic.tid, st->group, &gid);
     }
     if (err != ERR_NOT_FOUND) {
+        procedure_goto(p, SYNC_READ_HOME);
         return err;
     }
+    if (st->start == GROUP_START_UNNAMED) {
+        topic_read_shards(p, st->handle);
+    }
+    return OK;
+}
+
+static enum err add_group(struct procedure *p)
+{
+    const struct topic_sync *st = p->state;
+    TRY(st->start == GROUP_START_UNNAMED ? group_start_check(p, st->handle, st->group) : OK);
     struct control_ask *ask = arena_zalloc(p->arena, sizeof *ask);
     FIELD_SET(control_ask_fields, ask, struct control_ask, verb, CONTROL_CHANGE);
     FIELD_SET(control_ask_fields, ask, struct control_ask, group, st->group);
+    if (st->start == GROUP_START_END) {
+        FIELD_SET(control_ask_fields, ask, struct control_ask, at_end, true);
+    }
     procedure_command(p, KIND_QUEUE, QUEUE_DO_ADD_GROUP, topic_address(p, st->handle, 0), ask, false);
     return OK;
 }
@@ -63,11 +77,10 @@ static enum err deliver(struct procedure *p)
     return OK;
 }
 
-static const struct step steps[] = {[SYNC_READ_SHARD] = {"read_shard", read_shard, false},
-                                    [SYNC_ADD_GROUP] = {"add_group", add_group, false},
-                                    [SYNC_READ_HOME] = {"read_home", read_home, true},
-                                    [SYNC_DELIVER] = {"deliver", deliver, false},
-                                    {0}};
+static const struct step steps[] = {
+    [SYNC_READ_SHARD] = {"read_shard", read_shard, false}, [SYNC_FIND_GROUP] = {"find_group", find_group, false},
+    [SYNC_ADD_GROUP] = {"add_group", add_group, false},    [SYNC_READ_HOME] = {"read_home", read_home, true},
+    [SYNC_DELIVER] = {"deliver", deliver, false},          {0}};
 
 enum err topic_sync(struct procedure *p, struct topic_sync *sync, const struct topic_handle *handle, unsigned shards)
 {
@@ -78,6 +91,12 @@ enum err topic_sync(struct procedure *p, struct topic_sync *sync, const struct t
 enum err topic_sync_group(struct procedure *p, struct topic_sync *sync, const struct topic_handle *handle,
                           struct bytes group, unsigned partition)
 {
-    *sync = (struct topic_sync){.handle = handle, .group = group, .partition = partition};
+    return topic_sync_group_from(p, sync, handle, group, partition, GROUP_START_OLDEST);
+}
+
+enum err topic_sync_group_from(struct procedure *p, struct topic_sync *sync, const struct topic_handle *handle,
+                               struct bytes group, unsigned partition, enum group_start start)
+{
+    *sync = (struct topic_sync){.handle = handle, .group = group, .start = start, .partition = partition};
     return procedure_call(p, &sync->frame, steps, SYNC_READ_SHARD, sync);
 }

@@ -3,13 +3,14 @@
 #ifndef BELFRY_ACTORS_QUEUE_TOPIC_SYNC_H
 #define BELFRY_ACTORS_QUEUE_TOPIC_SYNC_H
 
-#include "actors/queue/interface/topic_handle.h"
+#include "actors/queue/interface/group_start.h"
 
 /* A private part of the caller's state. */
 struct topic_sync {
     struct procedure_frame frame;
     const struct topic_handle *handle;
     struct bytes group;
+    enum group_start start;
     unsigned partition, shard, shards;
 };
 
@@ -20,5 +21,9 @@ enum err topic_sync(struct procedure *p, struct topic_sync *sync, const struct t
  * settings. Errors, among others: ERR_LIMIT_REACHED, the topic can have no further group. */
 enum err topic_sync_group(struct procedure *p, struct topic_sync *sync, const struct topic_handle *handle,
                           struct bytes group, unsigned partition) MUST_USE;
+/* The same with another start than the oldest message. GROUP_START_UNNAMED needs the settings, and can end with
+ * ERR_CONFLICT. */
+enum err topic_sync_group_from(struct procedure *p, struct topic_sync *sync, const struct topic_handle *handle,
+                               struct bytes group, unsigned partition, enum group_start start) MUST_USE;
 
 #endif

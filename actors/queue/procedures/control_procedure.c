@@ -19,12 +19,11 @@ enum {
     TURN_MS = 1000 /* a limit below the number of partitions stays with each for so long */
 };
 
-static const char *const starts[] = {"start", "end", NULL};
 #define NAME_QUERY (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)
 const struct field put_group_in_fields[] = {
     FIELD_STRING(1, put_group_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
     FIELD_STRING(2, put_group_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-    FIELD_ENUM(3, put_group_in, start, starts, 0),
+    FIELD_ENUM(3, put_group_in, start, group_starts, 0),
     FIELD_BOOL(4, put_group_in, paused, 0),
     FIELD_INT(5, put_group_in, max_in_flight, 0, LIMIT_GROUP_LIMIT, 0),
     FIELD_INT(6, put_group_in, rate_limit, 0, LIMIT_GROUP_LIMIT, 0),

@@ -384,6 +384,7 @@ static enum err receive_call(struct procedure *p)
                                       .visibility_ms =
                                           RECEIVE_HAS(visibility_ms) ? in->visibility_ms : VISIBILITY_OF_TOPIC,
                                       .wait_ms = RECEIVE_HAS(wait_ms) ? in->wait_ms : handle->topic.wait_ms,
+                                      .start = RECEIVE_HAS(start) ? (enum group_start)in->start : GROUP_START_UNNAMED,
                                       .consumer_name = in->consumer};
     if (!topic_name_is_good(in->group)) {
         return reply_invalid(p->reply, "group", "not_a_name",

@@ -1,7 +1,8 @@
-/* Looks into the inputs of the operations that publish and acknowledge. */
+/* Looks into the inputs of the operations that publish, receive and acknowledge. */
 #include "actors/queue/procedures/request.h"
 
 #include "actors/features.h"
+#include "actors/queue/interface/group_start.h"
 #include "actors/queue/interface/operations.h"
 #include "actors/shared/ordered_key.h"
 #include "node/codec/field_any.h"
@@ -21,6 +22,22 @@ unsigned ack_values_since(const void *in)
 {
     const struct settle_in *settle = in;
     return version_of_bodies(ack_in_fields, offsetof(struct settle_in, acks), settle->acks);
+}
+
+/* Earlier versions begin each new group at the oldest message, so that start needs no upgrade. */
+static unsigned version_of_start(int start)
+{
+    return start == GROUP_START_END ? GROUP_START_SINCE : 1;
+}
+
+unsigned receive_values_since(const void *in)
+{
+    return version_of_start(((const struct receive_in *)in)->start);
+}
+
+unsigned subscribe_values_since(const void *in)
+{
+    return version_of_start(((const struct subscribe_in *)in)->start);
 }
 
 void publish_key_init(struct publish_key *out, const struct idempotency_key *key)

@@ -8,6 +8,8 @@
 /* For op.values_since: the first version accepts only strings as message bodies. */
 unsigned publish_values_since(const void *in);
 unsigned ack_values_since(const void *in);
+unsigned receive_values_since(const void *in);
+unsigned subscribe_values_since(const void *in);
 
 /* The Idempotency-Key of a publish. The topic keeps it with its deduplication ids, so an account may use any number. */
 struct publish_key {

@@ -4,6 +4,7 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
@@ -20,7 +21,7 @@ struct bytes subscribe_line(const void *in)
     return ((const struct subscribe_in *)in)->group;
 }
 
-enum { SUBSCRIBE_FIND, SUBSCRIBE_BEGIN, SUBSCRIBE_RECEIVE, SUBSCRIBE_DELIVER };
+enum { SUBSCRIBE_FIND, SUBSCRIBE_BEGIN, SUBSCRIBE_OPENED, SUBSCRIBE_RECEIVE, SUBSCRIBE_DELIVER };
 enum { LEFT_FIND, LEFT_BEGIN, LEFT_SEND, LEFT_SENT, LEFT_WAIT, LEFT_WAITED };
 enum { LEFT_ROUNDS = 2, LEFT_AGAIN_MS = 1000 };
 
@@ -49,6 +50,33 @@ static enum err end_empty(struct procedure *p)
     return procedure_done(p);
 }
 
+static enum group_start start_of(const struct subscribe_in *in)
+{
+    return FIELD_HAS(subscribe_in_fields, in, struct subscribe_in, start) ? (enum group_start)in->start
+                                                                          : GROUP_START_UNNAMED;
+}
+
+/* Before the response begins: later nobody could be refused, and the topic's end would have moved. */
+static enum err open_group(struct procedure *p)
+{
+    const struct subscribe_in *in = p->in;
+    struct subscribe_state *st = p->state;
+    struct rows *rows = procedure_rows(p, st->handle.home);
+    const uint64_t tid = (uint64_t)st->handle.topic.tid;
+    struct topic_state topic;
+    struct bytes name;
+    uint32_t gid;
+    HINT(rows, PROBE_GROUP, .topic = in->topic, .group = in->group);
+    TRY(topic_state_find(rows, tid, &topic, &name));
+    enum err err = queue_group_find_gid(rows, tid, in->group, &gid);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (err == OK || p->known < GROUP_START_SINCE || (topic.groups == 0 && start_of(in) != GROUP_START_END)) {
+        return procedure_done(p);
+    }
+    procedure_goto(p, SUBSCRIBE_OPENED);
+    return topic_sync_group_from(p, &st->sync, &st->handle, in->group, st->handle.home, start_of(in));
+}
+
 /* Counting the credit reads all shards, so a turn for some of them first checks those. */
 static enum err subscribe_begin(struct procedure *p)
 {
@@ -69,7 +97,8 @@ static enum err subscribe_begin(struct procedure *p)
     if (p->stream != 0 && topic_is_spread(p, &st->handle)) {
         topic_read_shards(p, &st->handle);
     }
-    return p->stream == 0 ? procedure_done(p) : OK;
+    procedure_goto(p, SUBSCRIBE_RECEIVE);
+    return p->stream == 0 ? open_group(p) : OK;
 }
 
 /* How many more may be on their way, and whether there are any. */
@@ -108,6 +137,7 @@ static enum err subscribe_receive(struct procedure *p)
                                             .group = in->group,
                                             .max = max,
                                             .visibility_ms = given ? in->visibility_ms : VISIBILITY_OF_TOPIC,
+                                            .start = start_of(in),
                                             .search = SEARCH_REPLICA,
                                             .subscriber = p->stream};
     return queue_receive(p, &st->receive, &request);
@@ -127,6 +157,7 @@ static enum err subscribe_deliver(struct procedure *p)
 
 const struct step subscribe_steps[] = {[SUBSCRIBE_FIND] = {"find", subscribe_find, false},
                                        [SUBSCRIBE_BEGIN] = {"begin", subscribe_begin, false},
+                                       [SUBSCRIBE_OPENED] = {"opened", procedure_done, false},
                                        [SUBSCRIBE_RECEIVE] = {"receive", subscribe_receive, false},
                                        [SUBSCRIBE_DELIVER] = {"deliver", subscribe_deliver, false},
                                        {0}};

@@ -7,6 +7,7 @@
 struct subscribe_state {
     struct topic_handle handle;
     struct queue_receive receive;
+    struct topic_sync sync;
     uint64_t skipped; /* partitions that were down when the steps began */
     /* When the client is gone. */
     struct left_ask left_ask;

@@ -19,6 +19,7 @@
 #include "actors/queue/reducers/retention.h"
 #include "actors/queue/reducers/retry_order.h"
 #include "actors/queue/rows/pending_row.h"
+#include "node/base/text.h"
 
 bool queue_message_is_out_of_order(const struct queue_message *message)
 {
@@ -427,6 +428,23 @@ enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, st
     return queue_group_release(queue, group, taken.number, taken.key_hash);
 }
 
+/* No consumer gives a reason for such a death. That of an earlier attempt follows, as far as it fits. */
+static enum err note_lease_end(struct queue *queue, struct queue_group *group, uint64_t number)
+{
+    struct bytes earlier;
+    struct buf text = {0};
+    TRY(last_error_find(queue->rows, queue->tid, group->gid, number, &earlier));
+    buf_add_lit(&text, "The lease ended: the worker has crashed, hung or lost its connection");
+    if (earlier.len > 0) {
+        buf_add_lit(&text, ". An earlier attempt failed with: ");
+        earlier.len = MIN(earlier.len, LIMIT_NACK_REASON_BYTES - text.len);
+        buf_add(&text, earlier.ptr, text_utf8_prefix(earlier));
+    }
+    enum err err = last_error_put(queue, group, number, buf_bytes(&text));
+    buf_free(&text);
+    return err;
+}
+
 static enum err requeue(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,
                         enum job_event why, bool may_die)
 {
@@ -436,6 +454,8 @@ static enum err requeue(struct queue *queue, struct queue_group *group, struct t
     bool crash = why == JOB_EVENT_TIMEOUT;
     const int64_t max_attempts = err == OK ? message_max_attempts(&queue->topic, &message) : 0;
     if (err == ERR_NOT_FOUND || (may_die && max_attempts > 0 && taken.attempts >= max_attempts)) {
+        TRY(err == OK && crash && queue->ctx->known >= LEASE_ERROR_SINCE ? note_lease_end(queue, group, taken.number)
+                                                                         : OK);
         return queue_group_bury(queue, group, taken, DEATH_ATTEMPTS);
     }
     TRY(leave_flight(queue, group, &taken));

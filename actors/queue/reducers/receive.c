@@ -511,6 +511,16 @@ static enum err deliver(struct pick *pick, uint64_t consumer, struct received *o
     return delivery_put_new(queue, pick->group, &delivery);
 }
 
+/* Removes the options that say whether the receive may create its group, and returns that. */
+static bool take_may_create(const struct queue *queue, struct receive_ask *ask)
+{
+    const unsigned known =
+        queue->ctx->known >= GROUP_START_SINCE ? RECEIVE_CREATES_ONLY_FIRST | RECEIVE_CREATES_NONE : 0;
+    const unsigned options = ask->options & known;
+    ask->options &= (uint16_t)~known;
+    return options == 0 || (options == RECEIVE_CREATES_ONLY_FIRST && queue->state.groups == 0);
+}
+
 static enum err receive(struct queue *queue, const struct caller *caller, struct receive_ask ask, struct bytes consumer,
                         struct bytes group, struct received *out)
 {
@@ -519,6 +529,7 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
     if (!topic_allows(&queue->topic, caller, USE_CONSUME)) {
         return ERR_FORBIDDEN;
     }
+    const bool may_create = take_may_create(queue, &ask);
     TRY(ask.options == 0 || queue->ctx->known >= SQS_DELIVERY_SINCE ? OK : ERR_BAD_REQUEST);
     TRY((ask.options < RECEIVE_RETRY_LAST && ask.retry_wait_ms == 0) || queue->ctx->known >= JOB_PROGRESS_SINCE
             ? OK
@@ -527,7 +538,8 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
         (queue->ctx->known < NAMED_RECEIVE_SINCE || (ask.options & ~RECEIVE_RECOVERS) != RECEIVE_NAMED)) {
         return ERR_BAD_REQUEST;
     }
-    enum err found = queue_group_for(queue, group, &pick.group);
+    enum err found =
+        may_create ? queue_group_for(queue, group, &pick.group) : queue_group_named(queue, group, &pick.group);
     if (found != OK) {
         out->more = true; /* with gid 0: the procedure creates the group at the home, and asks again */
         return found == ERR_NOT_FOUND ? OK : found;

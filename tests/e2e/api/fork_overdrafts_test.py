@@ -4,7 +4,7 @@ import contextlib
 import pytest
 
 from forks import ForkTopic, states
-from harness import Node
+from harness import Node, wait
 from harness.cli import operate
 from harness.client import expect, ok
 from harness.hooks import advance, settle
@@ -144,8 +144,31 @@ def test_a_full_tenant_stops_no_other_tenants_children(node, ada, partitions):
     customers.publish(1, 2, 3, tenant="t7")
     nightly.fork(nightly.begin(), [customers.children(tenant=f"t{number}")[0] for number in range(50)])
     customers.finish(49)
-    assert states(nightly.take()) == ["done"] * 7 + ["undeliverable"] + ["done"] * 42
-    assert customers.get("/groups/g")["dropped_by"]["undeliverable_child"] == 1
+    parent = nightly.take()
+    assert states(parent) == ["done"] * 7 + ["dead"] + ["done"] * 42 and "dropped_by" not in customers.get("/groups/g")
+    letter, = customers.get("/groups/g/dead-letters")["items"]
+    assert (letter["tenant"], letter["attempts"]) == ("t7", 0) and "backlog was full" in letter["last_error"]
+    assert customers.receive() == [] and customers.send(4, tenant="t7").status == 409
+
+    nightly.settle("fail", parent)
+    ok(ada.post(customers.group + "/resume", {"tenant": "t7"}))
+    customers.finish(3)
+    operate(getattr(node, "holder", node), "topics", "redrive-children", nightly.name, "g", parent["id"])
+    customers.finish(1)
+    wait("the parent knows", lambda: nightly.state(parent)["children"] == {"total": 50, "done": 50, "failed": 0})
+
+
+def test_a_full_tenants_children_leave_the_order_of_its_keys_alone(node, ada):
+    nightly, customers = ForkTopic(ada), ForkTopic(ada, tenant_max_backlog=2)
+    for body in "first", "second":
+        customers.add(body, tenant="full", key="k")
+    running = customers.take()
+    children = [*customers.children(tenant="full", key="k") * 2, *customers.children(tenant="other")]
+    nightly.fork(nightly.begin(), children)
+    customers.settle("ack", customers.take())
+    assert states(nightly.take()) == ["dead", "dead", "done"] and customers.receive() == []
+    customers.settle("ack", running)
+    assert customers.take()["body"] == "second"
 
 
 def test_the_limits_of_the_topic_still_hold_for_several_tenants(ada):

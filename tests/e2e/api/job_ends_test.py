@@ -265,6 +265,22 @@ def test_a_cancellation_shows_in_a_group_whose_workers_have_not_started(node, ad
     assert cancel(topic, job) == (True, "cancelled", {"h": "cancelled"})
 
 
+@pytest.mark.parametrize("state", ["done", "dead"])
+def test_the_command_cancel_says_that_it_was_too_late(node, ada, state):
+    topic, holder = Topic(ada), getattr(node, "holder", node)
+    job, later = topic.publish("job", "later")
+    if state == "done":
+        succeed(topic, topic.take(), result=1)
+    else:
+        topic.settle("fail", topic.take())
+    before = topic.get(f"/groups/g/jobs/{job}")
+    refused = belfry("topics", "cancel", topic.name, job, "--data", holder.data, status=1)
+    assert f"too late: job {job} is {state}" in refused.stderr and refused.stdout == ""
+    assert topic.get(f"/groups/g/jobs/{job}") == before
+    assert operate(holder, "topics", "cancel", topic.name, later).strip() == f"{topic.name}: job {later} is cancelled"
+    assert end(topic, later) == "cancelled"
+
+
 def test_a_cancellation_leaves_a_finished_job_its_result(node, ada):
     topic = Topic(ada)
     job, = topic.publish("job")

@@ -152,9 +152,11 @@ def test_a_dead_letter_has_the_last_reason(node, ada):
     topic.settle("nack", message, reason='no "database"\n  at line 3')
     topic.settle("extend", topic.take(), visibility_ms=1)
     dead, = wait("the lease ends", lambda: topic.get("/groups/g/dead-letters")["items"])
-    assert (dead["reason"], dead["last_error"]) == ("attempts", 'no "database"\n  at line 3')
+    assert (dead["reason"], dead["last_error"]) == ("attempts", (
+        "The lease ended: the worker has crashed, hung or lost its connection. "
+        'An earlier attempt failed with: no "database"\n  at line 3'))
     head, row = operate(node, "topics", "dead", topic.name, "g").splitlines()
-    assert "LAST-ERROR" in head and "database" in row and "ada" in row
+    assert "LAST-ERROR" in head and "The lease ended" in row and "ada" in row
     expect(ada.post(topic.path + "/groups/g/dead-letters/redrive", {}), 200)
     for _ in range(3):
         topic.settle("nack", topic.take())

@@ -148,7 +148,8 @@ def begin_by_receive_with_an_old_receipt(node, topic):
 
 
 def begin_by_stream(node, topic):
-    with contextlib.closing(Stream(node.port, topic.owner.token, "?credit=1", path=topic.group + "/stream")) as stream:
+    query = "?credit=1&start=start"
+    with contextlib.closing(Stream(node.port, topic.owner.token, query, path=topic.group + "/stream")) as stream:
         assert stream.next().name == "message"
 
 

@@ -91,7 +91,7 @@ class SameWords(FacadeTest):
             self.assertEqual(b.put(b"back")[0], "INSERTED")
             b.say("use mine")
             self.assertEqual(b.put(b"no")[0], "INTERNAL_ERROR")
-        got = user.post("/v1/topics/for.all/groups/g/receive", {"max": 9}).json["messages"]
+        got = user.post("/v1/topics/for.all/groups/g/receive", {"max": 9, "start": "start"}).json["messages"]
         self.assertEqual([m["body"] for m in got], ["from HTTP", "YmFjaw=="])
 
     def test_a_job_that_comes_to_the_same_worker_again_is_its(self):

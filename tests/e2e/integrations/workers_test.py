@@ -395,6 +395,18 @@ def test_a_worker_outlives_each_response_of_a_proxy(scene, status, action):
     assert replies == [] and scene.worker.events("ended") == []
 
 
+def test_a_worker_with_a_misspelt_group_waits_unless_it_has_a_start(scene):
+    scene.publish("old")
+    finished, = ok(scene.client.post(scene.path + "/groups/other/receive", {}))["messages"]
+    ok(scene.client.post(scene.path + "/groups/other/ack", {"receipts": [finished["receipt"]]}))
+    worker = scene.start()
+    worker.until("it is reported", lambda: '"other"' in "".join(error for error, in worker.events("error")))
+    assert worker.events("started") == worker.events("ended") == []
+    worker.stop()
+    worker.expect("ended", 0)
+    scene.start(start="start").expect("started", "old", 1)
+
+
 # ---- control of jobs ----
 
 def test_a_handler_fails_a_job_for_good_or_snoozes_it(scene):

@@ -81,7 +81,7 @@ def test_bodies_are_printed_as_published(node):
     user = publish(node, *BODIES)
     received = user.post("/v1/topics/t/groups/dead/receive", {"max": 50}).json["messages"]
     user.post("/v1/topics/t/groups/dead/nack", {"receipts": [message["receipt"] for message in received]})
-    for command in ("topics peek t --limit 50", "peek t --limit 50", "topics receive t {} --max 50",
+    for command in ("topics peek t --limit 50", "peek t --limit 50", "topics receive t {} --max 50 --start start",
                     "topics dead t dead"):
         head, *rows = printed(*command.format("table").split(), "--data", node.data).splitlines()
         cells = [row[head.index("BODY"):].split("  ")[0] for row in rows]

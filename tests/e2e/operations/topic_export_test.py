@@ -61,7 +61,8 @@ class Topic:
         self.post("/messages", messages=[{"body": body} for body in bodies])
 
     def receive(self, group, count=1000):
-        return self.post(f"/groups/{group}/receive", max=count, visibility_ms=DAY // 2)["messages"]
+        further = {} if group == "g" else {"start": "start"}
+        return self.post(f"/groups/{group}/receive", max=count, visibility_ms=DAY // 2, **further)["messages"]
 
     def end(self, group, verb, jobs, **members):
         self.post(f"/groups/{group}/{verb}", receipts=[job["receipt"] for job in jobs], **members)

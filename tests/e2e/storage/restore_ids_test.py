@@ -257,5 +257,5 @@ def test_a_restore_a_day_later_changes_no_timestamp(site, receiver):
                                "FAKETIME_DONT_FAKE_MONOTONIC=1"])
     wait("it is tomorrow", lambda: is_tomorrow(site.call("POST", "/v1/reminders", {"title": "t"})["created_at"]))
     assert timestamps(len(receiver.requests) + 1) == pytest.approx(before, abs=60)  # dates slew by milliseconds
-    site.call("POST", TOPIC + "/groups/new/receive", {})
+    site.call("POST", TOPIC + "/groups/new/receive", {"start": "start"})
     assert is_tomorrow(site.call("GET", TOPIC + "/groups/new")["created_at"])

@@ -24,6 +24,7 @@ export class Group {
   #api;
   #place;
   #name;
+  #start;
   #newId;
   #receiveId; // of the receive that has had no response yet
   #unnamedUntil = 0;
@@ -32,11 +33,12 @@ export class Group {
   #closed = false;
 
   /** All requests go through `api`, and so through a subclass's `send`. */
-  constructor({ api, uniqueKey }, topic, group, name) {
+  constructor({ api, uniqueKey }, topic, group, { name, start }) {
     this.#api = api;
     this.#newId = uniqueKey;
     this.#place = { topic, group };
     this.#name = name;
+    this.#start = start;
   }
 
   /** Aborts the requests in flight, and refuses new ones. */
@@ -89,6 +91,7 @@ export class Group {
     const body = { max, wait_ms: receipts.length > 0 || this.owesRetry ? 0 : POLL_MS, visibility_ms: leaseMs };
     if (receipts.length > 0) body.ack = receipts;
     if (this.#name) body.consumer = this.#name;
+    if (this.#start) body.start = this.#start;
     if (this.owesRetry) body.retry = true;
     if (performance.now() >= this.#unnamedUntil) body.receive_id = this.#receiveId ??= this.#newId();
     try {

@@ -109,6 +109,8 @@ export interface WorkerOptions {
   keepResults?: boolean;
   /** Names the worker in the group's list of consumers. */
   name?: string;
+  /** Where the group begins if it is new. Required if it would repeat jobs that another group has finished. */
+  start?: "start" | "end";
   /** Gets each failure that the worker outlives. Default: console.error. */
   onError?: (error: unknown, job?: Job) => void;
 }

@@ -95,7 +95,6 @@ export type OperationName =
   | "makeUser"
   | "getMe"
   | "patchMe"
-  | "deleteMe"
   | "listAppPasswords"
   | "makeAppPassword"
   | "getAutoReply"

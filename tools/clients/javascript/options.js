@@ -9,7 +9,7 @@ export const OPTIONS = {
   waitForJob: ["waitMs", "own", ...LIMITS],
   stream: ["cursor", "channels", "onCursor", "idleMs", "signal"],
   worker: ["concurrency", "visibilityMs", "backoffMs", "backoffMaxMs", "jobTimeoutMs", "keepResults", "name",
-    "onError"],
+    "start", "onError"],
   stop: ["deadlineMs", "graceMs"],
   fork: ["data", "timeoutMs"],
 };

@@ -276,6 +276,8 @@ export interface components {
       /** @description At most 128 bytes in UTF-8 */
       receive_id?: string;
       retry?: boolean;
+      /** @enum {string} */
+      start?: "start" | "end";
     };
     ReleaseMessagesBody: {
       receipts: string[];
@@ -505,6 +507,7 @@ export interface components {
       signup: "open" | "invite" | "closed";
       requires_verified_email?: boolean;
       email_sign_in?: boolean;
+      restricts_topics?: boolean;
     };
     Provider: {
       /** @enum {string} */
@@ -719,6 +722,8 @@ export interface components {
       foreign_backups?: number;
       stored?: components["schemas"]["StoredBackup"][];
       increments?: components["schemas"]["BackupIncrements"];
+      /** Format: date-time */
+      listed_at?: string;
     };
     Backup: {
       file: string;
@@ -883,6 +888,9 @@ export interface components {
       /** Format: int64 */
       acked: number;
       group?: string;
+      paused?: boolean;
+      /** @enum {string} */
+      held_by?: "paused" | "webhook_disabled" | "webhook_paused" | "webhook_backoff" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
     };
     BacklogPage: {
       items: components["schemas"]["Backlog"][];
@@ -2939,11 +2947,11 @@ export interface components {
     TopicSettings: {
       /** @description How long a lease lasts: a message that is not settled in this time is delivered again. Default: 30 s. */
       visibility_ms?: number;
-      /** @description How many deliveries a message gets before it becomes a dead letter; 0 is unlimited. Default: 16. */
+      /** @description How many deliveries a message gets before it becomes a dead letter; 0 is unlimited. Default: 25. */
       max_attempts?: number;
       /**
        * Format: int64
-       * @description Older messages are erased, acknowledged or not, unless they are running or postponed. Default: 7 days.
+       * @description With a value, from a second on, messages of that age are erased even if they are unfinished. Default: 0 (off).
        */
       retention_ms?: number;
       /** @description With so many messages the topic is full, and makes room by erasing those that all groups have finished. Default: 10 million. */
@@ -2959,7 +2967,7 @@ export interface components {
       retain_acked?: boolean;
       /**
        * Format: int64
-       * @description A group that ignores its backlog for this long is idle, and loses messages when the topic is full. Default: 1 day.
+       * @description A group that ignores its backlog for this long is idle, and blocks no `unique_id`. Default: 1 day.
        */
       idle_group_ms?: number;
       /** @description Spreads the topic over so many partitions, so that several nodes share its work; it cannot change. Default: 1. */
@@ -2973,11 +2981,11 @@ export interface components {
        * @description The topic is also full when its messages, delayed ones too, have this size (body, key, headers and 88 bytes each); a larger request gets 413. Default: 0 (off).
        */
       max_bytes?: number;
-      /** @description Shortens each back-off randomly by up to this share, so that jobs which failed together return at different times. Default: 0. */
+      /** @description Shortens each back-off randomly by up to this share, so that jobs which failed together return at different times. Default: 20. */
       backoff_jitter_percent?: number;
-      /** @description The delay after a `nack` without `delay_ms`, which doubles with each attempt. Default: 0 (off), or 1 s with the recommended defaults. */
+      /** @description The delay after a `nack` without `delay_ms`, which doubles with each attempt; 0 retries at once. Default: 1 s. */
       backoff_ms?: number;
-      /** @description The longest delay to which `backoff_ms` grows; responses show both only once one is set. Default: 10 minutes, or `backoff_ms` if that is longer. */
+      /** @description The longest delay to which `backoff_ms` grows. Default: 1 day. */
       backoff_max_ms?: number;
       /** @description A username: creates the topic for that user, or transfers it to them. Default: the creator. */
       owner?: string | null;
@@ -3004,7 +3012,7 @@ export interface components {
       };
       /** @description The most unfinished messages that one tenant may have; a further publish gets 409 `topic_full`. Default: 0 (off). */
       tenant_max_backlog?: number;
-      /** @description Each tenant has its own values of `key`, `dedup_id` and `unique_id`, so that one tenant's job cannot block or replace another's. Default: false, or true with the recommended defaults. */
+      /** @description Each tenant has its own values of `key`, `dedup_id` and `unique_id`, so that one tenant's job cannot block or replace another's. Default: true. */
       scope_by_tenant?: boolean;
       /** @description How many schedules the topic may have, up to 10,000; 0 means 1,000. Default: 0. */
       max_schedules?: number;
@@ -3013,7 +3021,7 @@ export interface components {
        * @description A job's state and result outlast its message for this time. Default: 0 (off).
        */
       result_retention_ms?: number;
-      /** @description After so many attempts, a message that returns goes behind the waiting ones. Default: 0 (off), or 3 with the recommended defaults. */
+      /** @description After so many attempts, a message that returns goes behind the waiting ones. Default: 3. */
       retry_last_after?: number;
       /** @description With `true`, a stream keeps delivering beside a job that hangs. Default: false. */
       tolerate_hanging_jobs?: boolean;
@@ -3034,11 +3042,11 @@ export interface components {
     TopicPatch: {
       /** @description How long a lease lasts: a message that is not settled in this time is delivered again. Default: 30 s. */
       visibility_ms?: number;
-      /** @description How many deliveries a message gets before it becomes a dead letter; 0 is unlimited. Default: 16. */
+      /** @description How many deliveries a message gets before it becomes a dead letter; 0 is unlimited. Default: 25. */
       max_attempts?: number;
       /**
        * Format: int64
-       * @description Older messages are erased, acknowledged or not, unless they are running or postponed. Default: 7 days.
+       * @description With a value, from a second on, messages of that age are erased even if they are unfinished. Default: 0 (off).
        */
       retention_ms?: number;
       /** @description With so many messages the topic is full, and makes room by erasing those that all groups have finished. Default: 10 million. */
@@ -3054,7 +3062,7 @@ export interface components {
       retain_acked?: boolean;
       /**
        * Format: int64
-       * @description A group that ignores its backlog for this long is idle, and loses messages when the topic is full. Default: 1 day.
+       * @description A group that ignores its backlog for this long is idle, and blocks no `unique_id`. Default: 1 day.
        */
       idle_group_ms?: number;
       /** @description Spreads the topic over so many partitions, so that several nodes share its work; it cannot change. Default: 1. */
@@ -3068,11 +3076,11 @@ export interface components {
        * @description The topic is also full when its messages, delayed ones too, have this size (body, key, headers and 88 bytes each); a larger request gets 413. Default: 0 (off).
        */
       max_bytes?: number;
-      /** @description Shortens each back-off randomly by up to this share, so that jobs which failed together return at different times. Default: 0. */
+      /** @description Shortens each back-off randomly by up to this share, so that jobs which failed together return at different times. Default: 20. */
       backoff_jitter_percent?: number;
-      /** @description The delay after a `nack` without `delay_ms`, which doubles with each attempt. Default: 0 (off), or 1 s with the recommended defaults. */
+      /** @description The delay after a `nack` without `delay_ms`, which doubles with each attempt; 0 retries at once. Default: 1 s. */
       backoff_ms?: number;
-      /** @description The longest delay to which `backoff_ms` grows; responses show both only once one is set. Default: 10 minutes, or `backoff_ms` if that is longer. */
+      /** @description The longest delay to which `backoff_ms` grows. Default: 1 day. */
       backoff_max_ms?: number;
       /** @description A username: creates the topic for that user, or transfers it to them. Default: the creator. */
       owner?: string;
@@ -3099,7 +3107,7 @@ export interface components {
       };
       /** @description The most unfinished messages that one tenant may have; a further publish gets 409 `topic_full`. Default: 0 (off). */
       tenant_max_backlog?: number;
-      /** @description Each tenant has its own values of `key`, `dedup_id` and `unique_id`, so that one tenant's job cannot block or replace another's. Default: false, or true with the recommended defaults. */
+      /** @description Each tenant has its own values of `key`, `dedup_id` and `unique_id`, so that one tenant's job cannot block or replace another's. Default: true. */
       scope_by_tenant?: boolean;
       /** @description How many schedules the topic may have, up to 10,000; 0 means 1,000. Default: 0. */
       max_schedules?: number;
@@ -3108,7 +3116,7 @@ export interface components {
        * @description A job's state and result outlast its message for this time. Default: 0 (off).
        */
       result_retention_ms?: number;
-      /** @description After so many attempts, a message that returns goes behind the waiting ones. Default: 0 (off), or 3 with the recommended defaults. */
+      /** @description After so many attempts, a message that returns goes behind the waiting ones. Default: 3. */
       retry_last_after?: number;
       /** @description With `true`, a stream keeps delivering beside a job that hangs. Default: false. */
       tolerate_hanging_jobs?: boolean;
@@ -4941,7 +4949,8 @@ export interface operations {
       content: {
         /**
          * @example {
-         *     "token": "TOKEN_FROM_THE_LINK"
+         *     "token": "TOKEN_FROM_THE_LINK",
+         *     "password": "correct horse"
          *   }
          */
         "application/json": components["schemas"]["VerifyEmailBody"];
@@ -6043,7 +6052,7 @@ export interface operations {
     parameters: {
       query?: {
         /**
-         * @description Part of a topic's name
+         * @description Part of a topic's name, in upper or lower case
          * @example photos
          */
         topic?: string;
@@ -7800,8 +7809,13 @@ export interface operations {
            *     {
            *       "name": "photos",
            *       "visibility_ms": 30000,
-           *       "max_attempts": 16,
-           *       "retention_ms": 604800000,
+           *       "max_attempts": 25,
+           *       "retention_ms": 0,
+           *       "backoff_ms": 1000,
+           *       "backoff_max_ms": 86400000,
+           *       "backoff_jitter_percent": 20,
+           *       "retry_last_after": 3,
+           *       "scope_by_tenant": true,
            *       "max_messages": 10000000,
            *       "overflow": "reject",
            *       "dedup_window_ms": 120000,
@@ -7992,32 +8006,6 @@ export interface operations {
            */
           "application/json": components["schemas"]["Account"];
         };
-      };
-    };
-  };
-  deleteMe: {
-    parameters: {
-      query?: {
-        /**
-         * @description Keep your messages in others' channels, without your name
-         * @example true
-         */
-        keep_messages?: boolean;
-      };
-      header?: {
-        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
-        "If-Match"?: components["parameters"]["IfMatch"];
-        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
-        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
-      };
-      path?: never;
-      cookie?: never;
-    };
-    requestBody?: never;
-    responses: {
-      /** @description No Content */
-      204: {
-        content?: never;
       };
     };
   };
@@ -12283,8 +12271,13 @@ export interface operations {
            * @example {
            *     "name": "photos",
            *     "visibility_ms": 30000,
-           *     "max_attempts": 16,
-           *     "retention_ms": 604800000,
+           *     "max_attempts": 25,
+           *     "retention_ms": 0,
+           *     "backoff_ms": 1000,
+           *     "backoff_max_ms": 86400000,
+           *     "backoff_jitter_percent": 20,
+           *     "retry_last_after": 3,
+           *     "scope_by_tenant": true,
            *     "max_messages": 10000000,
            *     "overflow": "reject",
            *     "dedup_window_ms": 120000,
@@ -12325,7 +12318,7 @@ export interface operations {
         /**
          * @example {
          *     "visibility_ms": 30000,
-         *     "max_attempts": 16,
+         *     "max_attempts": 10,
          *     "consume": [
          *     "bob"
          *     ]
@@ -12342,8 +12335,13 @@ export interface operations {
            * @example {
            *     "name": "photos",
            *     "visibility_ms": 30000,
-           *     "max_attempts": 16,
-           *     "retention_ms": 604800000,
+           *     "max_attempts": 25,
+           *     "retention_ms": 0,
+           *     "backoff_ms": 1000,
+           *     "backoff_max_ms": 86400000,
+           *     "backoff_jitter_percent": 20,
+           *     "retry_last_after": 3,
+           *     "scope_by_tenant": true,
            *     "max_messages": 10000000,
            *     "overflow": "reject",
            *     "dedup_window_ms": 120000,
@@ -12369,8 +12367,13 @@ export interface operations {
            * @example {
            *     "name": "photos",
            *     "visibility_ms": 30000,
-           *     "max_attempts": 16,
-           *     "retention_ms": 604800000,
+           *     "max_attempts": 25,
+           *     "retention_ms": 0,
+           *     "backoff_ms": 1000,
+           *     "backoff_max_ms": 86400000,
+           *     "backoff_jitter_percent": 20,
+           *     "retry_last_after": 3,
+           *     "scope_by_tenant": true,
            *     "max_messages": 10000000,
            *     "overflow": "reject",
            *     "dedup_window_ms": 120000,
@@ -12393,7 +12396,10 @@ export interface operations {
   };
   deleteTopic: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Refuses the request unless the topic's `published` is still this, also if it is a repeat */
+        if_published?: number;
+      };
       header?: {
         /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
         "If-Match"?: components["parameters"]["IfMatch"];
@@ -12453,8 +12459,13 @@ export interface operations {
            * @example {
            *     "name": "photos",
            *     "visibility_ms": 30000,
-           *     "max_attempts": 16,
-           *     "retention_ms": 604800000,
+           *     "max_attempts": 25,
+           *     "retention_ms": 0,
+           *     "backoff_ms": 1000,
+           *     "backoff_max_ms": 86400000,
+           *     "backoff_jitter_percent": 20,
+           *     "retry_last_after": 3,
+           *     "scope_by_tenant": true,
            *     "max_messages": 10000000,
            *     "overflow": "reject",
            *     "dedup_window_ms": 120000,
@@ -12800,7 +12811,10 @@ export interface operations {
   };
   purgeTopic: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Refuses the request unless the topic's `published` is still this, also if it is a repeat */
+        if_published?: number;
+      };
       header?: {
         /** @description A retry with the same key and body gets the same response and changes nothing */
         "Idempotency-Key"?: components["parameters"]["PublishKey"];
@@ -12828,7 +12842,10 @@ export interface operations {
   };
   purgeTenant: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Refuses the request unless the topic's `published` is still this, also if it is a repeat */
+        if_published?: number;
+      };
       header?: {
         /** @description A retry with the same key and body gets the same response and changes nothing */
         "Idempotency-Key"?: components["parameters"]["PublishKey"];
@@ -14880,7 +14897,10 @@ export interface operations {
   };
   deleteGroup: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Refuses the request unless the topic's `published` is still this, also if it is a repeat */
+        if_published?: number;
+      };
       header?: never;
       path: {
         /** @example photos */
@@ -15019,7 +15039,7 @@ export interface operations {
            *       "id": "3-42",
            *       "body": "resize photo 7",
            *       "published_at": "2030-01-30T09:00:00.000Z",
-           *       "attempts": 16,
+           *       "attempts": 25,
            *       "reason": "attempts",
            *       "died_at": "2030-01-31T09:00:00.000Z"
            *     }
@@ -15034,7 +15054,10 @@ export interface operations {
   };
   deleteDeadLetters: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Refuses the request unless the group's `died` is still this */
+        if_died?: number;
+      };
       header?: never;
       path: {
         /** @example photos */
@@ -15497,7 +15520,10 @@ export interface operations {
   };
   seekGroup: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Refuses the request unless the topic's `published` is still this, also if it is a repeat */
+        if_published?: number;
+      };
       header?: {
         /** @description A retry with the same key and body gets the same response and changes nothing */
         "Idempotency-Key"?: components["parameters"]["PublishKey"];
@@ -15537,6 +15563,8 @@ export interface operations {
          */
         credit?: number;
         visibility_ms?: number;
+        /** @description Where the group begins if this request creates it: at the oldest message, or at the end */
+        start?: "start" | "end";
       };
       header?: never;
       path: {

@@ -552,7 +552,7 @@ export class Worker {
       if ([topic, group].some(name => ["", ".", ".."].includes(String(name ?? "")))) {
         throw new TypeError('a worker needs a topic and a group, which cannot be "", "." or ".."');
       }
-      return new Dispatcher(client, new Group(client, topic, group, options.name), handler, settings);
+      return new Dispatcher(client, new Group(client, topic, group, options), handler, settings);
     };
   }
 

@@ -186,6 +186,7 @@ ReceiveMessagesBody = TypedDict('ReceiveMessagesBody', {
     'consumer': NotRequired['str'],
     'receive_id': NotRequired['str'],
     'retry': NotRequired['bool'],
+    'start': NotRequired["Literal['start', 'end']"],
 })
 ReleaseMessagesBody = TypedDict('ReleaseMessagesBody', {
     'receipts': 'list[str]',
@@ -354,6 +355,7 @@ AuthOptions = TypedDict('AuthOptions', {
     'signup': "Literal['open', 'invite', 'closed']",
     'requires_verified_email': NotRequired['bool'],
     'email_sign_in': NotRequired['bool'],
+    'restricts_topics': NotRequired['bool'],
 })
 Provider = TypedDict('Provider', {
     'provider': "Literal['oidc', 'ldap']",
@@ -506,6 +508,7 @@ Backups = TypedDict('Backups', {
     'foreign_backups': NotRequired['int'],
     'stored': NotRequired['list[StoredBackup]'],
     'increments': NotRequired['BackupIncrements'],
+    'listed_at': NotRequired['str'],
 })
 Backup = TypedDict('Backup', {
     'file': 'str',
@@ -626,6 +629,8 @@ Backlog = TypedDict('Backlog', {
     'delivered': 'int',
     'acked': 'int',
     'group': NotRequired['str'],
+    'paused': NotRequired['bool'],
+    'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'webhook_paused', 'webhook_backoff', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
 })
 BacklogPage = TypedDict('BacklogPage', {
     'items': 'list[Backlog]',
@@ -3334,7 +3339,6 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'make_user': ('POST', '/v1/users', 'once', 'application/json', True),
     'get_me': ('GET', '/v1/users/me', 'safe', None, True),
     'patch_me': ('PATCH', '/v1/users/me', 'edit', 'application/json', True),
-    'delete_me': ('DELETE', '/v1/users/me', 'delete', None, False),
     'list_app_passwords': ('GET', '/v1/users/me/app-passwords', 'safe', None, True),
     'make_app_password': ('POST', '/v1/users/me/app-passwords', 'once', 'application/json', True),
     'get_auto_reply': ('GET', '/v1/users/me/auto-reply', 'safe', None, True),
@@ -3962,10 +3966,6 @@ class Api:
         'Update your account (PATCH /v1/users/me)'
         return cast('Account', self._call('patch_me', {}, body, headers))
 
-    def delete_me(self, *, keep_messages: bool | None = None, headers: Mapping[str, str] | None = None) -> None:
-        'Delete your account and all its data (DELETE /v1/users/me)'
-        self._call('delete_me', {'keep_messages': keep_messages}, None, headers)
-
     def list_app_passwords(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AppPasswordPage:
         'List app passwords (GET /v1/users/me/app-passwords)'
         return cast('AppPasswordPage', self._call('list_app_passwords', {'consistency': consistency}, None, headers))
@@ -3991,7 +3991,7 @@ class Api:
         self._call('revoke_credentials', {}, body, headers)
 
     def delete_me_with_password(self, body: AccountDeletion | None = None, *, headers: Mapping[str, str] | None = None) -> None:
-        'Delete your account after a password check (POST /v1/users/me/deletion)'
+        'Delete your account and all its data (POST /v1/users/me/deletion)'
         self._call('delete_me_with_password', {}, body, headers)
 
     def get_do_not_disturb(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DoNotDisturb:
@@ -4458,9 +4458,9 @@ class Api:
         "Update a topic's settings (PATCH /v1/topics/{topic})"
         return cast('Topic', self._call('patch_topic', {'topic': topic}, body, headers))
 
-    def delete_topic(self, topic: str, *, headers: Mapping[str, str] | None = None) -> None:
+    def delete_topic(self, topic: str, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> None:
         'Delete a topic with its messages and groups (DELETE /v1/topics/{topic})'
-        self._call('delete_topic', {'topic': topic}, None, headers)
+        self._call('delete_topic', {'topic': topic, 'if_published': if_published}, None, headers)
 
     def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DelayedMessagePage:
         'List delayed messages (GET /v1/topics/{topic}/delayed-messages)'
@@ -4490,13 +4490,13 @@ class Api:
         "Move a group's messages to another topic (POST /v1/topics/{topic}/moves)"
         return cast('MessageMove', self._call('start_move', {'topic': topic}, body, headers))
 
-    def purge_topic(self, topic: str, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
+    def purge_topic(self, topic: str, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> TopicPurged:
         'Erase all messages of a topic (POST /v1/topics/{topic}/purge)'
-        return cast('TopicPurged', self._call('purge_topic', {'topic': topic}, None, headers))
+        return cast('TopicPurged', self._call('purge_topic', {'topic': topic, 'if_published': if_published}, None, headers))
 
-    def purge_tenant(self, topic: str, body: PurgeTenantBody, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
+    def purge_tenant(self, topic: str, body: PurgeTenantBody, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> TopicPurged:
         'Erase all messages of one tenant (POST /v1/topics/{topic}/purge-tenant)'
-        return cast('TopicPurged', self._call('purge_tenant', {'topic': topic}, body, headers))
+        return cast('TopicPurged', self._call('purge_tenant', {'topic': topic, 'if_published': if_published}, body, headers))
 
     def list_schedules(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SchedulePage:
         "List a topic's schedules (GET /v1/topics/{topic}/schedules)"
@@ -4730,9 +4730,9 @@ class Api:
         'Create a consumer group, or change its settings (PUT /v1/topics/{topic}/groups/{group})'
         return cast('Group', self._call('put_group', {'topic': topic, 'group': group}, body, headers))
 
-    def delete_group(self, topic: str, group: str, *, headers: Mapping[str, str] | None = None) -> None:
+    def delete_group(self, topic: str, group: str, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> None:
         'Delete a consumer group (DELETE /v1/topics/{topic}/groups/{group})'
-        self._call('delete_group', {'topic': topic, 'group': group}, None, headers)
+        self._call('delete_group', {'topic': topic, 'group': group, 'if_published': if_published}, None, headers)
 
     def ack_messages(self, topic: str, group: str, body: AckMessagesBody | None = None, *, headers: Mapping[str, str] | None = None) -> Settled:
         'Acknowledge messages (ack) (POST /v1/topics/{topic}/groups/{group}/ack)'
@@ -4746,9 +4746,9 @@ class Api:
         'List dead letters (GET /v1/topics/{topic}/groups/{group}/dead-letters)'
         return cast('DeadLetterPage', self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
-    def delete_dead_letters(self, topic: str, group: str, *, headers: Mapping[str, str] | None = None) -> DeadLettersDone:
+    def delete_dead_letters(self, topic: str, group: str, *, if_died: int | None = None, headers: Mapping[str, str] | None = None) -> DeadLettersDone:
         'Delete dead letters (DELETE /v1/topics/{topic}/groups/{group}/dead-letters)'
-        return cast('DeadLettersDone', self._call('delete_dead_letters', {'topic': topic, 'group': group}, None, headers))
+        return cast('DeadLettersDone', self._call('delete_dead_letters', {'topic': topic, 'group': group, 'if_died': if_died}, None, headers))
 
     def redrive_dead_letters(self, topic: str, group: str, body: RedriveDeadLettersBody | None = None, *, headers: Mapping[str, str] | None = None) -> DeadLettersDone:
         'Redrive dead letters for redelivery (POST /v1/topics/{topic}/groups/{group}/dead-letters/redrive)'
@@ -4794,9 +4794,9 @@ class Api:
         'Resume a consumer group (POST /v1/topics/{topic}/groups/{group}/resume)'
         self._call('resume_group', {'topic': topic, 'group': group}, body, headers)
 
-    def seek_group(self, topic: str, group: str, body: SeekGroupBody, *, headers: Mapping[str, str] | None = None) -> None:
+    def seek_group(self, topic: str, group: str, body: SeekGroupBody, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> None:
         'Seek a consumer group to another position (POST /v1/topics/{topic}/groups/{group}/seek)'
-        self._call('seek_group', {'topic': topic, 'group': group}, body, headers)
+        self._call('seek_group', {'topic': topic, 'group': group, 'if_published': if_published}, body, headers)
 
     def list_tenant_settings(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TenantSettingsPage:
         'List the tenants with their own settings (GET /v1/topics/{topic}/groups/{group}/tenant-settings)'
@@ -5564,10 +5564,6 @@ class AsyncApi:
         'Update your account (PATCH /v1/users/me)'
         return cast('Account', await self._call('patch_me', {}, body, headers))
 
-    async def delete_me(self, *, keep_messages: bool | None = None, headers: Mapping[str, str] | None = None) -> None:
-        'Delete your account and all its data (DELETE /v1/users/me)'
-        await self._call('delete_me', {'keep_messages': keep_messages}, None, headers)
-
     async def list_app_passwords(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AppPasswordPage:
         'List app passwords (GET /v1/users/me/app-passwords)'
         return cast('AppPasswordPage', await self._call('list_app_passwords', {'consistency': consistency}, None, headers))
@@ -5593,7 +5589,7 @@ class AsyncApi:
         await self._call('revoke_credentials', {}, body, headers)
 
     async def delete_me_with_password(self, body: AccountDeletion | None = None, *, headers: Mapping[str, str] | None = None) -> None:
-        'Delete your account after a password check (POST /v1/users/me/deletion)'
+        'Delete your account and all its data (POST /v1/users/me/deletion)'
         await self._call('delete_me_with_password', {}, body, headers)
 
     async def get_do_not_disturb(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DoNotDisturb:
@@ -6060,9 +6056,9 @@ class AsyncApi:
         "Update a topic's settings (PATCH /v1/topics/{topic})"
         return cast('Topic', await self._call('patch_topic', {'topic': topic}, body, headers))
 
-    async def delete_topic(self, topic: str, *, headers: Mapping[str, str] | None = None) -> None:
+    async def delete_topic(self, topic: str, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> None:
         'Delete a topic with its messages and groups (DELETE /v1/topics/{topic})'
-        await self._call('delete_topic', {'topic': topic}, None, headers)
+        await self._call('delete_topic', {'topic': topic, 'if_published': if_published}, None, headers)
 
     async def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, tenant: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DelayedMessagePage:
         'List delayed messages (GET /v1/topics/{topic}/delayed-messages)'
@@ -6092,13 +6088,13 @@ class AsyncApi:
         "Move a group's messages to another topic (POST /v1/topics/{topic}/moves)"
         return cast('MessageMove', await self._call('start_move', {'topic': topic}, body, headers))
 
-    async def purge_topic(self, topic: str, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
+    async def purge_topic(self, topic: str, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> TopicPurged:
         'Erase all messages of a topic (POST /v1/topics/{topic}/purge)'
-        return cast('TopicPurged', await self._call('purge_topic', {'topic': topic}, None, headers))
+        return cast('TopicPurged', await self._call('purge_topic', {'topic': topic, 'if_published': if_published}, None, headers))
 
-    async def purge_tenant(self, topic: str, body: PurgeTenantBody, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
+    async def purge_tenant(self, topic: str, body: PurgeTenantBody, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> TopicPurged:
         'Erase all messages of one tenant (POST /v1/topics/{topic}/purge-tenant)'
-        return cast('TopicPurged', await self._call('purge_tenant', {'topic': topic}, body, headers))
+        return cast('TopicPurged', await self._call('purge_tenant', {'topic': topic, 'if_published': if_published}, body, headers))
 
     async def list_schedules(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SchedulePage:
         "List a topic's schedules (GET /v1/topics/{topic}/schedules)"
@@ -6332,9 +6328,9 @@ class AsyncApi:
         'Create a consumer group, or change its settings (PUT /v1/topics/{topic}/groups/{group})'
         return cast('Group', await self._call('put_group', {'topic': topic, 'group': group}, body, headers))
 
-    async def delete_group(self, topic: str, group: str, *, headers: Mapping[str, str] | None = None) -> None:
+    async def delete_group(self, topic: str, group: str, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> None:
         'Delete a consumer group (DELETE /v1/topics/{topic}/groups/{group})'
-        await self._call('delete_group', {'topic': topic, 'group': group}, None, headers)
+        await self._call('delete_group', {'topic': topic, 'group': group, 'if_published': if_published}, None, headers)
 
     async def ack_messages(self, topic: str, group: str, body: AckMessagesBody | None = None, *, headers: Mapping[str, str] | None = None) -> Settled:
         'Acknowledge messages (ack) (POST /v1/topics/{topic}/groups/{group}/ack)'
@@ -6348,9 +6344,9 @@ class AsyncApi:
         'List dead letters (GET /v1/topics/{topic}/groups/{group}/dead-letters)'
         return cast('DeadLetterPage', await self._call('list_dead_letters', {'topic': topic, 'group': group, 'cursor': cursor, 'limit': limit, 'tenant': tenant, 'consistency': consistency}, None, headers))
 
-    async def delete_dead_letters(self, topic: str, group: str, *, headers: Mapping[str, str] | None = None) -> DeadLettersDone:
+    async def delete_dead_letters(self, topic: str, group: str, *, if_died: int | None = None, headers: Mapping[str, str] | None = None) -> DeadLettersDone:
         'Delete dead letters (DELETE /v1/topics/{topic}/groups/{group}/dead-letters)'
-        return cast('DeadLettersDone', await self._call('delete_dead_letters', {'topic': topic, 'group': group}, None, headers))
+        return cast('DeadLettersDone', await self._call('delete_dead_letters', {'topic': topic, 'group': group, 'if_died': if_died}, None, headers))
 
     async def redrive_dead_letters(self, topic: str, group: str, body: RedriveDeadLettersBody | None = None, *, headers: Mapping[str, str] | None = None) -> DeadLettersDone:
         'Redrive dead letters for redelivery (POST /v1/topics/{topic}/groups/{group}/dead-letters/redrive)'
@@ -6396,9 +6392,9 @@ class AsyncApi:
         'Resume a consumer group (POST /v1/topics/{topic}/groups/{group}/resume)'
         await self._call('resume_group', {'topic': topic, 'group': group}, body, headers)
 
-    async def seek_group(self, topic: str, group: str, body: SeekGroupBody, *, headers: Mapping[str, str] | None = None) -> None:
+    async def seek_group(self, topic: str, group: str, body: SeekGroupBody, *, if_published: int | None = None, headers: Mapping[str, str] | None = None) -> None:
         'Seek a consumer group to another position (POST /v1/topics/{topic}/groups/{group}/seek)'
-        await self._call('seek_group', {'topic': topic, 'group': group}, body, headers)
+        await self._call('seek_group', {'topic': topic, 'group': group, 'if_published': if_published}, body, headers)
 
     async def list_tenant_settings(self, topic: str, group: str, *, tenant: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TenantSettingsPage:
         'List the tenants with their own settings (GET /v1/topics/{topic}/groups/{group}/tenant-settings)'

@@ -3,7 +3,7 @@ import contextlib
 import math
 import ssl
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Mapping, Sequence
-from typing import Any
+from typing import Any, Literal
 
 from belfry_client.api import AsyncApi, AsyncLists, ChannelMessage, Delivery, JobState, Session
 from belfry_client.async_runtime import AsyncRuntime
@@ -109,7 +109,9 @@ class AsyncBelfry:
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], Awaitable[object]], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,
                on_error: Callable[[BaseException, Delivery | None], object] = log_error,
-               job_timeout: float | None = None, keep_results: bool = True, name: str | None = None) -> AsyncWorker:
+               job_timeout: float | None = None, keep_results: bool = True, name: str | None = None,
+               start: Literal["start", "end"] | None = None) -> AsyncWorker:
         return AsyncWorker(self.send, handler, Settings(
             topic, group, concurrency, visibility, backoff, backoff_max, on_error, job_timeout, keep_results, name,
-            self._transport.timeout, self._credentials.secrets, combines_requests=self.send == self.__own_send))
+            start, self._transport.timeout, self._credentials.secrets,
+            combines_requests=self.send == self.__own_send))

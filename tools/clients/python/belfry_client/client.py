@@ -3,7 +3,7 @@ import contextlib
 import math
 import ssl
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, Literal
 
 from belfry_client.api import Api, ChannelMessage, Delivery, JobState, Lists, Session
 from belfry_client.blocking_runtime import BlockingRuntime
@@ -136,7 +136,8 @@ class Belfry:
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], object], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,
                on_error: Callable[[BaseException, Delivery | None], object] = log_error,
-               job_timeout: float | None = None, keep_results: bool = True, name: str | None = None) -> Worker:
+               job_timeout: float | None = None, keep_results: bool = True, name: str | None = None,
+               start: Literal["start", "end"] | None = None) -> Worker:
         """A job is acknowledged when `handler` returns, and retried later if it raises.
 
         visibility: the lease, which is extended while a handler runs; by default the topic's.
@@ -145,7 +146,9 @@ class Belfry:
         job_timeout: a handler that takes longer is cancelled, and its attempt fails.
         keep_results: False discards what the handler returns. By default up to 16 KiB of JSON are stored.
         name: names the worker in the group's list of consumers.
+        start: where the group begins if it is new. Required if it would repeat jobs that another group has finished.
         """
         return Worker(self.send, handler, Settings(
             topic, group, concurrency, visibility, backoff, backoff_max, on_error, job_timeout, keep_results, name,
-            self._transport.timeout, self._credentials.secrets, combines_requests=self.send == self.__own_send))
+            start, self._transport.timeout, self._credentials.secrets,
+            combines_requests=self.send == self.__own_send))

@@ -60,6 +60,7 @@ class Settings:
     job_timeout: float | None
     keep_results: bool
     name: str | None
+    start: str | None
     request_timeout: float
     secrets: Callable[[], list[str | None]]
     combines_requests: bool  # False for a client that overrides `send`: it sees each acknowledgement as ack_messages
@@ -119,7 +120,8 @@ class Dispatcher:
         settings = self._settings
         if {settings.topic, settings.group} & {None, "", ".", ".."}:
             raise ValueError('a worker needs a topic and a group, which cannot be "", "." or ".."')
-        self._executor, self._group = executor, Group(executor.send, settings.topic, settings.group, settings.name)
+        self._executor = executor
+        self._group = Group(executor.send, settings.topic, settings.group, settings.name, settings.start)
         self._forks = ForkSender(self._group, self._report, self._wake, self._may_wait,
                                  lambda: self._cancel_at < math.inf)
         self._context = contextvars.copy_context()

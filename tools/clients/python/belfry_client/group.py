@@ -36,8 +36,9 @@ def ack_of(held: HeldJob, names_loss: bool) -> dict[str, object]:
 class Group:
     """All requests go through the client's `send`, with the arguments that it has had since release 0.2.0."""
 
-    def __init__(self, send: Callable[..., Awaitable[Response]], topic: str, group: str, name: str | None) -> None:
-        self._send, self._topic, self._group, self._name = send, topic, group, name
+    def __init__(self, send: Callable[..., Awaitable[Response]], topic: str, group: str, name: str | None,
+                 start: str | None) -> None:
+        self._send, self._topic, self._group, self._name, self._start = send, topic, group, name, start
         self._receive_id: str | None = None  # of the receive that has had no response yet
         self._unnamed_until = -math.inf
 
@@ -82,6 +83,8 @@ class Group:
             body["ack"] = receipts
         if self._name:
             body["consumer"] = self._name
+        if self._start:
+            body["start"] = self._start
         if self.owes_retry:
             body["retry"] = True
         if time.monotonic() >= self._unnamed_until:

@@ -115,12 +115,13 @@ class WideTopic:
         return int(ids[0].split("-")[0])
 
     def receive(self, node: Machine, group: str = "g", **options: int) -> list[Any]:
-        return list(self.request(node, 200, "POST", f"/groups/{group}/receive", {"max": 100, **options})["messages"])
+        body = {"max": 100, "start": "start", **options}
+        return list(self.request(node, 200, "POST", f"/groups/{group}/receive", body)["messages"])
 
     def streams(self, node: Machine) -> bool:
         """Whether a new group's subscription gets a message."""
         with contextlib.closing(http.client.HTTPConnection(node.host, node.port, timeout=5)) as connection:
-            connection.request("GET", f"/v1{self.path}/groups/{node.name}/stream",
+            connection.request("GET", f"/v1{self.path}/groups/{node.name}/stream?start=start",
                                headers={"Authorization": f"Bearer {self.owner.token}"})
             with contextlib.suppress(TimeoutError):
                 return any(line.startswith(b"event: message") for line in connection.getresponse())

@@ -33,6 +33,12 @@ class Consumer:
         self.group = self.ledger.begin_group(name)
         self.group.has_asked = True
 
+    def require_start_is_needed(self) -> None:
+        """After a 409, which a held upgrade never sends. The request is then repeated with `start`."""
+        self.topic.figures["new groups that needed a start"] += 1
+        require(self.topic.request("GET", self.path).status == 404 and len(self.ledger.groups) > 1, "failed",
+                f"group {self.group.name} is refused, although it is not a further one")
+
     def record_deliveries(self, deliveries: Sequence[Json], began: float) -> None:
         self.topic.figures[f"deliveries to a {type(self).__name__.lower()}"] += len(deliveries)
         self.group.touched_at = time.monotonic()
@@ -69,7 +75,13 @@ class Receiver(Consumer):
         began = time.monotonic()
         if ack:
             options["ack"] = [delivery["receipt"] for delivery in ack]
-        response = self.topic.call("POST", f"{self.path}/receive", {"max": count, **options})
+        path, body = f"{self.path}/receive", {"max": count, **options}
+        if (first := self.topic.request("POST", path, body)).status == 409:
+            self.require_start_is_needed()
+            response = self.topic.call("POST", path, body | {"start": "start"})
+        else:
+            require(first.status == 200, "failed", f"POST {path}: {first.status} {first.text}")
+            response = first.json
         if ack:
             self.record_results("ack", ack, response["results"], began)
         self.record_deliveries(response["messages"], began)
@@ -83,13 +95,16 @@ class Receiver(Consumer):
 
 
 class Stream(Consumer):
-    def take(self, count: int, credit: int) -> None:
+    def take(self, count: int, credit: int, query: str = "") -> None:
         """Acknowledges up to `count` messages, and disconnects."""
         node, began = self.topic.any_client(), time.monotonic()
         with contextlib.closing(http.client.HTTPConnection(node.host, node.port, timeout=DELIVERY_S)) as connection:
-            connection.request("GET", f"{self.topic.path}{self.path}/stream?credit={credit}",
+            connection.request("GET", f"{self.topic.path}{self.path}/stream?credit={credit}{query}",
                                headers={"Authorization": f"Bearer {self.topic.token}"})
             with connection.getresponse() as response:
+                if response.status == 409 and not query:
+                    self.require_start_is_needed()
+                    return self.take(count, credit, "&start=start")
                 require(response.status == 200, "failed", f"a stream: {response.status}")
                 for _ in range(min(count, len(self.due()))):
                     delivery = self._next(response)
