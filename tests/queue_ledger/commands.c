@@ -58,7 +58,7 @@ struct bytes run_item(struct ledger *ledger, uint8_t op, int topic, struct buf *
     assert_true(err == OK || err == ERR_TOPIC_FULL || err == ERR_LIMIT_REACHED);
     buf_free(&items);
     buf_free(item);
-    return part;
+    return err == OK ? part : BYTES_NONE;
 }
 
 /* Commands of one move let the audit see each place that a job passes. */
