@@ -196,7 +196,7 @@ def test_a_channel_is_live_at_an_old_message_and_a_search_leads_there(page, ada,
 
     # A deletion overtakes the page that has its message.
     page.js("holds = '/messages?'")
-    scroll = "(box => box.scrollTop += 400)(document.querySelector('.messages'))"
+    scroll = "[...document.querySelectorAll('.messages .message')].at(-1).scrollIntoView({block: 'end'})"
     page.wait(f"({scroll}, window.release)")
     for message in rest[40:260:20]:
         ada.call("DELETE", path + message)
