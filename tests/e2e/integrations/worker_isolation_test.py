@@ -98,6 +98,7 @@ def test_a_crash_costs_the_job_of_another_workers_poll_no_attempt(node, app, kin
     with contextlib.closing(Suspects(node, app, kind, f"crash_{kind}")) as suspects:
         with suspects.running("poison", "long") as process:
             assert process.wait(60 * settings.SLOW) == 9
+        assert len(suspects.proxy.bodies("release")) == 1, "it crashed while the other poll was under way"
         advance(node, hours=2)
         wait("the culprit is dead", lambda: suspects.job("poison")["state"] == "dead")
         assert suspects.job("long")["state"] == "ready" and app.printed(suspects.program) == []
