@@ -140,7 +140,7 @@ COUNTS = [
     (groups, 100, "limit_reached", "at most 100 groups"),
     (sole_group, 1, "limit_reached", "without retain_acked can have at most 1 group"),
     (topic_webhooks, 100, "limit_reached", "A topic can have at most 100 webhooks"),
-    (topic_messages, 3, "topic_full", "at most 3 messages"),
+    (topic_messages, 3, "topic_full", "raise max_messages (3)"),
     (priorities, 1, "limit_reached", "at most 1000 different priorities"),
     (file_bytes, 3, "limit_reached", "quota is 3 MiB of files"),
 ]

@@ -72,13 +72,14 @@ def test_drop_oldest_keeps_as_many_undeliverable_jobs_as_messages(node, ada):
 def test_the_refusal_names_the_group_with_the_most_jobs(ada):
     topic = Topic(ada, max_messages=4)
     topic.publish(*"abcd")
-    assert refusal(topic) == ("The topic is full: it has 4 jobs, and nobody has received yet. Start a worker, purge the "
-                              "topic, or raise max_messages (4)")
+    assert refusal(topic) == ("The topic is full: it has 4 jobs, and nobody has received yet. Start a worker, purge "
+                              "the topic, or raise max_messages (4)")
     expect(ada.put(topic.path + "/groups/shipping", {}), 201)
     topic.settle("fail", topic.receive("shiping")[0], "shiping")
     topic.finish(4, "shipping")
-    assert refusal(topic) == ('The topic is full: the group "shiping" has 4 unfinished jobs, 1 of them dead letters. Run '
-                              'its workers, redrive or delete its dead letters, delete the group, or raise max_messages (4)')
+    assert refusal(topic) == (
+        'The topic is full: the group "shiping" has 4 unfinished jobs, 1 of them dead letters. Run its workers, '
+        'redrive or delete its dead letters, delete the group, or raise max_messages (4)')
     expect(ada.delete(topic.path + "/groups/shiping"), 204)
     topic.publish(*"abcd", delay_ms=3_600_000)
     assert "4 of its jobs are delayed" in refusal(topic)

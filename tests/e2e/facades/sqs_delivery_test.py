@@ -132,7 +132,8 @@ def test_a_batch_beside_v1(server):
     group = queue.topic + "/groups/sqs"
     expect(server.v1.put(group, {"max_in_flight": 3}), 200)
     assert queue.receive() == "a1 a2 a3"
-    expect(server.v1.post(group + "/nack", {"receipts": [queue.seen["a2"]["ReceiptHandle"]], "delay_ms": 1200_000}), 200)
+    nack = {"receipts": [queue.seen["a2"]["ReceiptHandle"]], "delay_ms": 1200_000}
+    expect(server.v1.post(group + "/nack", nack), 200)
     assert queue.after(601).receive(VisibilityTimeout=0) == "a1"
     queue.after(600)
     assert [one["body"] for one in expect(server.v1.post(group + "/receive", {"max": 9}), 200)["messages"]] == ["a1"]
@@ -267,7 +268,8 @@ def test_a_fifo_group_that_returns_goes_last(server):
     assert consume(Queue(server, fifo=True).send("X1 X2 a1 b1"), 7) == "X1 a1 b1 X1 X1 X1 X1"
 
 
-@pytest.mark.parametrize("settings, order", [({}, "XXXYY"), ({"retry_last_after": 0}, "XXXXX"), ({"retry_last_after": 2}, "XXYYX")])
+@pytest.mark.parametrize("settings, order", [({}, "XXXYY"), ({"retry_last_after": 0}, "XXXXX"),
+                                             ({"retry_last_after": 2}, "XXYYX")])
 @pytest.mark.parametrize("delay_ms", [0, 60_000])
 def test_v1_follows_the_topics_retry_last_after(server, settings, order, delay_ms):
     queue = Queue(server, settings=settings).send("X Y")
