@@ -28,7 +28,8 @@ static void describe_group(const struct room_holder *holder, bool is_named, stru
     }
     buf_add_str(out, holder->dead == holder->jobs ? ". Redrive" : holder->dead > 0 ? ". Run its workers, redrive" : "");
     buf_add_str(out, holder->dead > 0 ? " or delete its dead letters" : ". Run its workers");
-    buf_add_lit(out, ", delete the group");
+    /* A topic without groups keeps all its messages, so deleting the last one frees nothing. */
+    buf_add_str(out, holder->groups > 1 ? ", delete the group" : ", purge the topic");
 }
 
 /* Writes the cause and the remedies, to which the caller adds a last one. */

@@ -3,10 +3,13 @@
 
 #include <sys/param.h>
 
-const struct field room_holder_fields[] = {
-    FIELD_BLOB(1, room_holder, group, LIMIT_TOPIC_BYTES), FIELD_INT(2, room_holder, jobs, 0, INT64_MAX, 0),
-    FIELD_INT(3, room_holder, dead, 0, INT64_MAX, 0),     FIELD_INT(4, room_holder, undeliverable, 0, INT64_MAX, 0),
-    FIELD_INT(5, room_holder, delayed, 0, INT64_MAX, 0),  FIELDS_END};
+const struct field room_holder_fields[] = {FIELD_BLOB(1, room_holder, group, LIMIT_TOPIC_BYTES),
+                                           FIELD_INT(2, room_holder, jobs, 0, INT64_MAX, 0),
+                                           FIELD_INT(3, room_holder, dead, 0, INT64_MAX, 0),
+                                           FIELD_INT(4, room_holder, undeliverable, 0, INT64_MAX, 0),
+                                           FIELD_INT(5, room_holder, delayed, 0, INT64_MAX, 0),
+                                           FIELD_INT(6, room_holder, groups, 0, INT64_MAX, 0),
+                                           FIELDS_END};
 #define SET(member, value) FIELD_SET(room_holder_fields, holder, struct room_holder, member, value)
 
 static void begin(struct room_holder *holder, const struct topic_state *state)
@@ -14,6 +17,7 @@ static void begin(struct room_holder *holder, const struct topic_state *state)
     *holder = (struct room_holder){0};
     SET(jobs, (int64_t)state->retained);
     SET(delayed, (int64_t)state->delayed);
+    SET(groups, (int64_t)state->groups);
 }
 
 static void consider(struct room_holder *holder, const struct topic_state *state, struct bytes name,

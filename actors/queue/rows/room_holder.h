@@ -10,6 +10,7 @@ struct room_holder {
     struct bytes group;                /* with the most unfinished jobs; empty: the topic has no group */
     int64_t jobs, dead, undeliverable; /* of that group; each is a part of the one before */
     int64_t delayed;                   /* of the topic; no part of `jobs` */
+    int64_t groups;                    /* of the topic */
 };
 extern const struct field room_holder_fields[];
 

@@ -85,6 +85,15 @@ def test_the_refusal_names_the_group_with_the_most_jobs(ada):
     assert "4 of its jobs are delayed" in refusal(topic)
 
 
+def test_the_refusal_does_not_advise_deleting_the_last_group(ada):
+    topic = Topic(ada, max_messages=2)
+    topic.publish(*"ab")
+    topic.take()
+    assert refusal(topic).endswith("Run its workers, purge the topic, or raise max_messages (2)")
+    expect(ada.post(topic.path + "/purge"), 200)
+    topic.publish(*"cd")
+
+
 def test_only_a_caller_who_may_list_groups_learns_the_name(node, ada):
     topic = Topic(ada, "t" * 200, max_messages=1, publish=["*"])
     topic.publish("x")
