@@ -1,6 +1,8 @@
 /* Trims the topics of accounts that are about to be refused for lack of space. */
 #include "node/modules/storage_usage/auto_trim.h"
 
+#include <sys/param.h>
+
 #include "actors/features.h"
 #include "node/base/clock.h"
 #include "node/base/endian.h"
@@ -10,6 +12,9 @@
 enum {
     SKIP_MS = 60000,
     RETRY_MS = 5000,
+    REST_MULTIPLE = 4,        /* of the time that a trim took */
+    REST_BYTES_PER_MS = 1024, /* each of these that it has freed shortens the rest */
+    REST_MS_MAX = 30000,
     TRIMMED_BYTES_MIN = 16 << 10 /* less is not worth a command and a log line */
 };
 
@@ -62,18 +67,21 @@ static void on_trimmed(struct call *call)
     struct trim_step trimmed = {0};
     const enum err err =
         call->err != OK ? call->err : field_unpack(trimmed_fields, buf_bytes(&call->reply.body), &trimmed);
+    const int64_t now = now_ms(), took_ms = now - trim->began_ms;
     struct log_line line =
         log_begin(node->log, LOG_INFO, err == OK ? "trimmed a topic for space" : "cannot trim a topic for space");
     log_str(&line, "topic", trim->in.topic);
     if (err == OK) {
         log_int(&line, "count", trimmed.count);
         log_int(&line, "bytes", trimmed.bytes);
+        log_int(&line, "duration_ms", took_ms);
+        trim->rests_until_ms = now + MIN(REST_MULTIPLE * took_ms - trimmed.bytes / REST_BYTES_PER_MS, REST_MS_MAX);
     } else {
         log_word(&line, "error", bytes_str(err_code(err)));
     }
     log_end(&line);
     if (trimmed.bytes < TRIMMED_BYTES_MIN) { /* if another node was faster, that one goes on */
-        const int64_t until_ms = now_ms() + (err == OK ? SKIP_MS : RETRY_MS);
+        const int64_t until_ms = now + (err == OK ? SKIP_MS : RETRY_MS);
         *find_free_skip(trim) = (struct skipped_topic){trim->running.finished, until_ms};
     }
     trim->running.finished.bytes = 0;
@@ -86,10 +94,12 @@ void auto_trim_end_pass(struct auto_trim *trim, struct node_worker *worker)
     const struct trim_candidate best = trim->best;
     trim->best.finished.bytes = 0;
     if (best.finished.bytes == 0 || trim->running.finished.bytes != 0 || find_free_skip(trim) == NULL ||
-        upgrade_version(worker->node) < KEEP_SINCE || worker->node->config.read_only) {
+        now_ms() < trim->rests_until_ms || upgrade_version(worker->node) < KEEP_SINCE ||
+        worker->node->config.read_only) {
         return;
     }
     trim->running = best;
+    trim->began_ms = now_ms();
     trim->in = (struct topic_in){0};
     FIELD_SET(topic_in_fields, &trim->in, struct topic_in, topic, bytes_of(trim->running.name, best.name_len));
     arena_reset(&trim->arena);

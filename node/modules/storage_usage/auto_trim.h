@@ -4,7 +4,10 @@
  *
  * Each pass over USAGE_TOPICS offers candidates, and its end starts at most one trim, whose end asks for the next pass.
  * Invariant: only the trim procedure erases, so no unfinished job goes. A topic that names a retention is no candidate.
- * The counters only bound what is finished, so a trim may find nothing; that topic is then skipped for a minute. */
+ * The counters only bound what is finished, so a trim may find nothing; that topic is then skipped for a minute.
+ *
+ * A trim walks over all unfinished jobs before the finished ones. Behind a long backlog it is slow and frees little,
+ * and one would follow the other for as long as jobs finish. So the node rests after such a trim. */
 #ifndef BELFRY_MODULES_AUTO_TRIM_H
 #define BELFRY_MODULES_AUTO_TRIM_H
 
@@ -25,6 +28,7 @@ struct auto_trim {
         struct topic_size topic;
         int64_t until_ms;
     } skipped[MEASURE_SKIPPED_MAX];
+    int64_t began_ms, rests_until_ms;
     struct topic_in in;
     struct arena arena;
     struct call call;

@@ -1,5 +1,6 @@
 """What holds the room of a full topic or account, what the producer is told, and what gives way."""
 import contextlib
+import json
 import time
 
 import pytest
@@ -167,6 +168,24 @@ def test_a_fruitless_trim_is_not_repeated_and_hides_no_other_topic():
         pass_through(jobs, 24)
         trims = [line for line in node.log_text().splitlines() if "a topic for space" in line and split.name in line]
         assert 1 <= len(trims) <= 3 and split.get()["messages"] == 256
+
+
+@pytest.mark.soak
+@pytest.mark.release
+@pytest.mark.needs("time")
+def test_trims_behind_a_long_backlog_do_not_follow_each_other():
+    with contextlib.closing(Node("--partitions", "1", "--limits", "off", "--state-quota-mib", "96")) as node:
+        ada = node.start().signup("ada")
+        jobs, ballast = Topic(ada), Topic(ada)
+        for priority in [5000] * 200 + [0] * 16:
+            jobs.publish(*"x" * 1000, priority=priority)
+        wait("the disk is nearly full", lambda: ballast.send("x" * (MIB // 2)).status == 507, 60, 0.01)
+        began = time.monotonic()
+        for _ in range(80):
+            jobs.finish(200)
+            time.sleep(0.1)  # the workers' pace
+        trims = [json.loads(line) for line in node.log_text().splitlines() if "trimmed a topic for space" in line]
+        assert len(trims) > 1 and sum(trim["duration_ms"] for trim in trims[:-1]) < (time.monotonic() - began) * 300
 
 
 # ---- a retry is stored once ----
