@@ -42,6 +42,13 @@ class StartPage(FullBrowserTest):
             page.back()
             self.assertEqual(page.js("location.pathname"), "/start")
 
+    def test_a_busy_tab_has_ended_once_it_is_closed(self):
+        busy = self.browser.page(self.address())
+        busy.js("void setTimeout(() => { for (const until = Date.now() + 300; Date.now() < until;); })")
+        busy.close()
+        targets = self.browser.call("Target.getTargets")["targetInfos"]
+        self.assertNotIn(busy.target, [one["targetId"] for one in targets])
+
     def test_a_click_follows_an_element_that_moves(self):
         page = self.page(self.address())
         for moment in ("pointermove", "pointerdown"):

@@ -87,6 +87,7 @@ class Browser:
         self.dir = tempfile.mkdtemp(prefix="belfry-browser-")
         self.errors = []
         self.pages = {}  # by session
+        self.destroyed = set()  # targets
         self.answers = {}
         self.last_id = 0
         self.rest = b""
@@ -104,6 +105,7 @@ class Browser:
             os.close(fd)
         try:
             self.version = self.call("Browser.getVersion")["product"]
+            self.call("Target.setDiscoverTargets", discover=True, filter=[{"type": "page"}])
         except BaseException:
             self.close()
             raise
@@ -148,6 +150,8 @@ class Browser:
     def handle(self, message):
         if "id" in message:
             self.answers[message["id"]] = message
+        elif message["method"] == "Target.targetDestroyed":
+            self.destroyed.add(message["params"]["targetId"])
         elif message.get("sessionId") in self.pages:
             self.pages[message["sessionId"]].handle(message["method"], message["params"])
 
@@ -327,5 +331,7 @@ class Page:
             f.write(base64.b64decode(data))
 
     def close(self):
+        """Waits for the tab's end: a busy one runs on after the command, and may write the next tab's cookies."""
         self.browser.call("Target.closeTarget", targetId=self.target)
         del self.browser.pages[self.session]
+        self.browser.until(lambda: self.target in self.browser.destroyed, "the tab's end")
