@@ -178,7 +178,7 @@ class Console(BrowserTest):
         self.expect_errors("status of 40[19]")
         ann = self.cluster.nodes[0].signup("ann")
         app = App(ann.post("/v1/users/me/second-factor", {"password": "correct horse"}).json["secret"])
-        self.expect(ann.post("/v1/users/me/second-factor/confirm", {"code": app.code()}), 200)
+        confirmed = self.expect(ann.post("/v1/users/me/second-factor/confirm", {"code": app.code()}), 200)
         page = self.stranger()
         page.click("main p a")  # she has an account
         page.type("[name=login]", "ann")
@@ -188,7 +188,8 @@ class Console(BrowserTest):
         page.type("[name=code]", app.wrong())
         page.press("Enter")
         page.sees("The code is incorrect or has expired.")
-        page.type("[name=code]", app.code())
+        self.assertEqual(page.js("document.querySelector('[name=code]').inputMode"), "")  # recovery codes have letters
+        page.type("[name=code]", confirmed.json["recovery_codes"][0])
         page.press("Enter")
         page.sees("No reminders.")
 
