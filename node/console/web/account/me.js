@@ -18,7 +18,7 @@ import { AppPasswords, Proof, SecondFactor } from "./second_factor.js"
 import { Identities } from "./identities.js"
 import { RevokeAccess } from "./revoke_access.js"
 import { SessionName } from "./session_name.js"
-import { explain, explainField, language, say, speak } from "../words.js"
+import { explainField, explainRest, language, say, speak } from "../words.js"
 import "./me_words.js"
 
 const LANGUAGES = { en: "English", fr: "Français" }
@@ -34,6 +34,7 @@ function Profile() {
       .filter(([name, text]) => text !== (me[name] ?? "")).map(([name, text]) => [name, text || null]))))
     tell(say("saved"))
   })
+  const rest = explainRest(problem, ["first_name", "last_name", "status", "biography"])
   return html`<form class="card" onSubmit=${submit}><h2>${say("profile")}</h2>
     <p class="hint"><bdi>${me.username}</bdi> · <a href=${to("home", me.username)}>${say("myPosts")}</a></p>
     <${PictureField} id=${me.id} name=${me.username} kind="profile" /><${Banner} id=${me.id} isEditable />
@@ -41,7 +42,7 @@ function Profile() {
       <${Field} name="last_name" label=${say("lastName")} defaultValue=${me.last_name ?? ""} autocomplete="family-name" error=${explainField(problem, "last_name")} /></div>
     <${Field} name="status" label=${say("ownStatus")} defaultValue=${me.status ?? ""} maxlength="100" dir="auto" error=${explainField(problem, "status")} />
     <${Field} as="textarea" name="biography" label=${say("biography")} defaultValue=${me.biography ?? ""} maxlength="500" rows="3" dir="auto" error=${explainField(problem, "biography")} />
-    ${problem && !problem.errors && html`<p class="error" role="alert">${explain(problem)}</p>`}
+    ${rest && html`<p class="error" role="alert">${rest}</p>`}
     <p class="buttons"><button disabled=${busy}>${say("save")}</button>
       <button type="button" class="second" onClick=${changeUsername}>${say("changeUsername")}</button></p></form>`
 }
@@ -73,12 +74,13 @@ function Password() {
     form.reset()
     tell(say("passwordChanged"))
   })
+  const rest = problem?.code !== "invalid_credentials" && explainRest(problem, ["old", "new"])
   return html`<form class="card" onSubmit=${submit}><h2>${say("password")}</h2>
     <input type="hidden" name="username" autocomplete="username" value=${user.get().username} />
     <div class="row"><${Field} name="old" type="password" label=${say("oldPassword")} autocomplete="current-password" required
         error=${problem?.code === "invalid_credentials" ? say("wrongPassword") : explainField(problem, "old")} />
       <${Field} name="new" type="password" label=${say("newPassword")} autocomplete="new-password" required error=${explainField(problem, "new")} /></div>
-    ${problem && !problem.errors && problem.code !== "invalid_credentials" && html`<p class="error" role="alert">${explain(problem)}</p>`}
+    ${rest && html`<p class="error" role="alert">${rest}</p>`}
     <button disabled=${busy}>${say("change")}</button></form>`
 }
 

@@ -5,7 +5,7 @@ import { inFull, past } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
 import { Field, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
 import { useRefresh } from "../ui/paged_list.js"
-import { explain, explainField, say } from "../words.js"
+import { explain, explainField, explainRest, say } from "../words.js"
 import "./me_words.js"
 
 const PATH = "/users/me/second-factor"
@@ -23,12 +23,13 @@ export function Proof({ act, code, button, close, children, optional }) {
   const [busy, problem, submit] = useSubmit(act)
   const wrong = name => problem?.code === { password: "invalid_credentials", code: "invalid_code" }[name]
     ? say(name === "password" ? "wrongPassword" : "wrongCode") : explainField(problem, name)
-  const isOther = problem && !wrong("password") && !wrong("code") && !problem.errors
+  const shown = code ? ["password", "code"] : ["password"]
+  const rest = (problem?.errors || !shown.some(wrong)) && explainRest(problem, shown)
   return html`<form class="proof" onSubmit=${submit}>${children}
     <input type="hidden" name="username" autocomplete="username" value=${user.get().username} />
     <div class="row"><${Field} name="password" type="password" label=${say("password")} autocomplete="current-password" required=${!optional} hint=${optional && say("passwordIfAny")} error=${wrong("password")} />
       ${code && html`<${Field} name="code" label=${say("code")} hint=${say("codeHint")} autocomplete="one-time-code" required error=${wrong("code")} />`}</div>
-    ${isOther && html`<p class="error" role="alert">${explain(problem)}</p>`}
+    ${rest && html`<p class="error" role="alert">${rest}</p>`}
     <p class="buttons"><button disabled=${busy}>${button}</button><button type="button" class="second" onClick=${close}>${say("cancel")}</button></p></form>`
 }
 

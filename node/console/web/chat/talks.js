@@ -75,7 +75,7 @@ function Talk({ id, talk, around }) {
   const names = useDisplayNames(talk ? others(talk) : [])
   const people = async start => (await Promise.all(others(talk).map(one => withNames(one)))).filter(one => isNamed(one, start))
   const leave = () => confirmFirst({ title: say("leaveGroup"), text: say("leaveGroupText"),
-    act: () => call("DELETE", `/spaces/${id}/members/me`).then(loadTalks).then(() => go("talks")) })
+    act: () => call("DELETE", `/spaces/${id}/members/me`).then(loadTalks), leadsTo: ["talks"] })
   return html`<${Channel} channel=${{ id }} place=${["talks", id]} back=${back} around=${around} pins=${true} mayWrite=${mayWrite} people=${talk && people}
     actions=${talk?.group ? [[say("leaveGroup"), leave]] : []}
     title=${talk && html`<${Name}>${list(names) || title(talk)}<//>`} about=${isOnline && html`<span class="online">${say("online")}</span>`} />`

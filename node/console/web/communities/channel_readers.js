@@ -7,7 +7,6 @@ import { Face, Name, Waiting, tell } from "../ui/parts.js"
 import { useList } from "../ui/paged_list.js"
 import { VIEW } from "./permissions.js"
 import { usePresence } from "../chat/presence.js"
-import { go } from "../ui/route.js"
 import { communities } from "../chat/unread.js"
 import { explain, list, say } from "../words.js"
 import "./community_words.js"
@@ -41,9 +40,8 @@ export function leaveChannel(channel, done) {
   const act = async () => {
     if (!(allow & VIEW) || (await put(deny)).permissions) await put(deny | VIEW)
     await done()
-    go("spaces", channel.space)
   }
-  confirmFirst({ title: say("leave"), text: say("leaveChannelText", channel), act })
+  confirmFirst({ title: say("leave"), text: say("leaveChannelText", channel), act, leadsTo: ["spaces", channel.space] })
 }
 
 /** The member whose name the text begins with. A name may have spaces and dots, so the longest one wins. */

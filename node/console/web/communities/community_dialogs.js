@@ -5,7 +5,7 @@ import { DialogForm, confirmFirst, openDialog } from "../ui/dialog.js"
 import { NameField } from "../ui/name_field.js"
 import { forgetNames } from "../chat/names.js"
 import { Field, Share, complain, tell, useOptions, useSubmit } from "../ui/parts.js"
-import { go, to } from "../ui/route.js"
+import { to } from "../ui/route.js"
 import { allOf } from "../chat/unread.js"
 import { explain, say } from "../words.js"
 import "./community_words.js"
@@ -87,8 +87,8 @@ export const deleteCommunity = ({ id, name }) => confirmFirst({
   act: async typed => {
     if (typed.name.trim() !== name.trim()) throw new Error(say("notItsName"))
     await call("DELETE", "/spaces/" + id)
-    go("spaces")
   },
+  leadsTo: ["spaces"],
 })
 
 export function handOver(space, done) {
@@ -121,6 +121,6 @@ export function leave(space, done) {
   if (space.owner === user.get().username) return openDialog(say("leave"), OwnerStays, { space, done })
   confirmFirst({
     title: say("leave"), text: say(space.public ? "leavePublic" : "leavePrivate", space), done: say("left"),
-    act: () => call("DELETE", `/spaces/${space.id}/members/me`).then(() => go("spaces")),
+    act: () => call("DELETE", `/spaces/${space.id}/members/me`), leadsTo: ["spaces"],
   })
 }

@@ -12,6 +12,8 @@ learn({
   stopRoute: ["Stop routing", "Arrêter l’acheminement"],
   stoppingRoute: ["Events that still wait for the topic are dropped.",
     "Les événements qui attendent encore le topic seront perdus."],
+  routeChanged: ["Somebody else has changed the route, so nothing was done. The form now shows their change.",
+    "Quelqu’un a modifié l’acheminement : rien n’a été fait. Le formulaire montre maintenant sa modification."],
   routeStopped: ["Events are no longer routed.", "Les événements ne sont plus acheminés."],
   routeCounts: ["Published: {published}, waiting: {waiting}, dropped: {dropped}.",
     "Publiés : {published}, en attente : {waiting}, perdus : {dropped}."],

@@ -13,17 +13,17 @@ import { Tabs } from "./operate_tabs.js"
 import { NewTopic, Publish, Settings } from "./operate_topic.js"
 import { NewWebhook } from "./operate_webhook.js"
 import { Empty, Waiting } from "../ui/parts.js"
-import { go, route, to } from "../ui/route.js"
+import { goLater, route, to } from "../ui/route.js"
 import { explain, say } from "../words.js"
 
 /** Owners of topics have these views under Account (operate_own.js). */
 const base = () => route.get()[0] === "me" ? ["me", "topics"] : ["operate", "queues"]
 const addressOf = ({ topic, group }) => to(...base(), ...[topic, group].filter(Boolean))
 
-/** For after a request, which may be slow: it goes nowhere if the user has left the page meanwhile. */
+/** goLater() within the queues. */
 export function thenGo() {
-  const here = location.hash
-  return (...parts) => { if (location.hash === here) go(...base(), ...parts) }
+  const go = goLater()
+  return (...parts) => go(...base(), ...parts)
 }
 
 // ---- all of them ----

@@ -57,11 +57,11 @@ function Silenced({ list, leaver }) {
 
 export const deleteList = list => confirmFirst({ title: say("deleteList"), text: say("deleteListText", list),
   children: list.members?.length > 0 && html`<${Silenced} list=${list} />`,
-  act: () => write(list, "DELETE", "", { isGone: true }).then(() => go("reminders")) })
+  act: () => write(list, "DELETE", "", { isGone: true }), leadsTo: ["reminders"] })
 
 export const leaveList = list => confirmFirst({ title: say("leaveList"), text: say("leaveListText", list),
   children: html`<${Silenced} list=${list} leaver=${user.get().id} />`,
-  act: () => leave(list).then(() => go("reminders")) })
+  act: () => leave(list), leadsTo: ["reminders"] })
 
 function Invitation({ list, close }) {
   const [isJoining, refusal, join] = useSubmit(async () => {

@@ -3,7 +3,7 @@ import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js
 import { user } from "../net/api.js"
 import { Icon } from "./icons.js"
 import { Unloaded, Waiting, complain, tell, useSubmit } from "./parts.js"
-import { route } from "./route.js"
+import { goLater, route } from "./route.js"
 import { store } from "./store.js"
 import { explain, say } from "../words.js"
 
@@ -58,11 +58,16 @@ export function DialogForm({ act, button, danger, stays, waits, close, children 
       <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p></form>`
 }
 
-function Confirmation({ text, count, act, done, children, ...form }) {
+function Confirmation({ text, count, act, done, leadsTo, children, ...form }) {
+  const [go] = useState(goLater)
   const [{ counted, problem }, setState] = useState({})
   const recount = isRepeat => count(isRepeat).then(counted => setState({ counted }), problem => setState({ problem }))
   useEffect(() => { if (count) recount(false) }, [])
-  const confirm = fields => act(fields, counted).then(() => done && tell(done), async refusal => {
+  const succeed = () => {
+    if (done) tell(done)
+    if (leadsTo) go(...leadsTo)
+  }
+  const confirm = fields => act(fields, counted).then(succeed, async refusal => {
     if (count && refusal.status === 412) await recount(true)
     throw refusal
   })
@@ -79,6 +84,7 @@ function Confirmation({ text, count, act, done, children, ...form }) {
  *   text                  names the object
  *   count(isRepeat)       optional; resolves to {goes: a line for each count of what goes, fields: further inputs, …}
  *   act(fields, counted)  sends the request, with a condition from `counted`. After a 412 the dialog counts again
- *   done                  is said once act() has succeeded */
+ *   done                  is said once act() has succeeded
+ *   leadsTo               optional; the place to go to then, unless the user has left the page */
 export const confirmFirst = ({ title, button = title, ...props }) =>
   openDialog(title, Confirmation, { button, ...props })

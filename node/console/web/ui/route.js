@@ -25,3 +25,9 @@ export function goTo(hash) {
   location.hash = hash
 }
 export const go = (...parts) => goTo(to(...parts))
+
+/** go() for after a request, which may be slow: it goes nowhere if the user has left this page meanwhile. */
+export function goLater() {
+  const here = location.hash
+  return (...parts) => { if (location.hash === here) go(...parts) }
+}
