@@ -8,10 +8,11 @@ import pytest
 from authenticator import App
 from chains import Place
 from console_users import PASSWORD, Tab, User
-from erasing_controls import GUARD, PASSED_OVER, PRESS_ALL, click_at, double_click, erasures
+from erasing_controls import (GUARD, PASSED_OVER, PRESS_ALL, Confirmations, arrive, confirms_nothing, double_click,
+                              erasures)
 from fake_s3 import FakeS3
 from harness import Node, free_ports
-from harness.browser import AIM, Browser
+from harness.browser import Browser
 from harness.cli import operate
 from mail_server import MailServer
 from shared_fixtures import closing_fixture
@@ -20,6 +21,13 @@ from webhook_receiver import Receiver
 pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
 HOUR_MS = 3600000
+PICTURE = bytes.fromhex("47494638396101000100800000000000ffffff21f90401000000002c00000000010001000002024401003b")
+PUSH_KEYS = {"p256dh": "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4",
+             "auth": "BTBZMqHH6r4Tts7J_aSIgg"}  # RFC 8291's example; nothing is pushed
+# The node has no identity provider, so the page is told of a linked identity.
+LINKED = """{ const real = fetch, identity = {id: "1", name: "Acme", created_at: new Date()}
+    window.fetch = async (url, init) => url.endsWith("/users/me/identities") ? Response.json({items: [identity]})
+        : real(url, init) }"""
 
 browser = closing_fixture(Browser)
 smtp = closing_fixture(lambda: MailServer(lambda to: "550 no such user" if to.startswith("nobody") else None))
@@ -130,39 +138,123 @@ def views(node, root, receiver):
     root.call("DELETE", "/cluster/event-route")
 
 
-def test_each_control_asks_first_and_a_double_click_or_a_reload_confirms_nothing(page, views):
-    def arrive(view, clicks, signs):
-        page.go(view)
-        for selector in clicks:
-            page.push("", selector)
-        for selector in signs:
-            page.has(selector)
+def menu(place):
+    return place + " .menu > button"
 
-    def use(control):
-        if control.startswith("menu:"):
-            page.push("", "main .menu > button")
-        double_click(page, control.removeprefix("menu:"))
-        page.has("dialog .danger:enabled")
 
-    for *place, controls in views:
-        page.js("sessionStorage.sent = ''")
-        arrive(*place)
-        assert page.js(PRESS_ALL, PASSED_OVER) == controls, place
-        assert erasures(page) == [], place
-        page.js("sessionStorage.sent = ''")
-        for control in controls:
-            use(control)
-            x, y = page.js(AIM, "dialog .danger")
-            page.js("endAim()")
-            click_at(page, x, y, 2)  # as if the dialog had put its button under the pointer
-            page.js("document.querySelector('dialog .danger').focus()")
-            page.call("Input.dispatchKeyEvent", type="keyDown", key="Enter", text="\r", autoRepeat=True)  # a held key
-            page.has("dialog .danger:enabled")
-            page.reload()
-            assert page.js("sessionStorage.sent") == "", control
-            arrive(*place)
-        page.go("me")
-        page.lacks(".operators")
+def account_views(node, root):
+    for kind in "profile", "banner":
+        path = f"/v1/files?name=me.gif&picture={kind}&channel={root.id}"
+        assert node.client(root.token).post(path, PICTURE, raw=True).status == 201
+    root.call("POST", "/push/subscriptions", {"endpoint": "https://push.invalid/other", "keys": PUSH_KEYS})
+    root.call("POST", "/users/me/app-passwords", {"name": "mail", "password": PASSWORD})
+    root.call("POST", "/reminders/feed")
+
+    def link(page):
+        page.js(LINKED)
+        page.go("me/security")
+    return [
+        ("me", [], ["Remove", "Remove the banner"]),
+        ("me/notifications", [], ["Remove"]),
+        ("me/privacy", [], ["Delete my account"]),
+        ("me/apps", [], ["Delete", "Create link"]),
+        ("me/privacy", [link], ["Unlink"]),
+    ]
+
+
+def chat_views(root, friend, asker):
+    for user in friend, asker:
+        user.call("PUT", "/friends/" + root.name)
+    root.call("PUT", "/friends/" + friend.name)
+    group = root.chat(friend, asker)
+    post = root.call("POST", "/users/me/posts", {"text": "ripe"})["id"]
+    friend.call("PUT", f"/channels/{root.id}/messages/{post}/reactions/%F0%9F%8E%89")
+    wall = "home/" + root.name
+    return [
+        ("talks/friends", [], ["Decline", "Remove"]),
+        ("talks/" + group, [lambda page: page.has(".pane header", friend.name), menu(".tools")], ["Leave group"]),
+        (wall, [menu(".message")], ["Delete"]),
+        (wall, [lambda page: page.choose(".message", "Reactions")], ["Remove", "Remove all reactions"]),
+    ]
+
+
+def community_views(root, member, stranger):
+    own, channel = root.community(member)
+    root.call("POST", f"/spaces/{own}/roles", {"name": "keepers"})
+    root.call("POST", f"/spaces/{own}/invitations", {})
+    root.call("PUT", f"/spaces/{own}/bans/{stranger.id}", {})
+    root.call("POST", f"/channels/{channel}/webhooks", {"name": "weather"})
+    joined, _ = member.community(root)
+    readers = [{"role": joined, "deny": 0x40}, {"role": root.id, "allow": 0x40, "member": True}]
+    private = member.call("POST", f"/spaces/{joined}/channels", {"name": "shed", "overrides": readers})["id"]
+    stranger.call("POST", f"/spaces/{stranger.community()[0]}/invitations", {"username": root.name})
+    return [
+        ("spaces", [], ["Decline"]),
+        (f"spaces/{own}/settings", [], ["Delete", "Revoke", "Unban", "Transfer ownership", "Delete community"]),
+        (f"spaces/{own}/members", [menu(f".found li:has([href$={member.name}])")], ["Remove", "Ban"]),
+        (f"spaces/{own}/{channel}", [menu(".tools")], ["Delete channel"]),
+        (f"spaces/{own}/{channel}", [lambda page: page.choose(".tools", "Webhooks")], ["Delete"]),
+        (f"spaces/{joined}/{private}", [menu(".tools")], ["Leave channel"]),
+        (f"spaces/{joined}/{private}", [menu("aside header")], ["Leave"]),
+    ]
+
+
+def list_views(root, other):
+    def shared(owner, member):
+        path = "/lists/" + owner.call("POST", "/lists", {"name": "Of " + owner.name})["id"]
+        for user in owner, member:
+            user.call("PUT", f"{path}/members/{member.name}")
+        return path
+    own, joined = shared(root, other), shared(other, root)
+    root.call("POST", own + "/feed")
+    own, joined = (path.replace("/lists", "reminders/list") for path in (own, joined))
+    settings = "main [aria-haspopup=menu][aria-label=Settings]"
+
+    def choose(text):
+        return [settings, lambda page: page.push(text, "[role=menuitem]")]
+    return [(own, [settings], ["Delete list"]), (joined, [settings], ["Leave list"]),
+            (own, choose("Share"), ["Remove"]), (own, choose("Calendar feed"), ["Revoke the link"])]
+
+
+@pytest.fixture
+def further_views(node, root):
+    """(view, the steps there, controls that erase) where not every button can be pressed."""
+    bob, eve = User(node, "bob"), User(node, "eve")
+    return [*account_views(node, root), *chat_views(root, bob, eve), *community_views(root, bob, eve),
+            *list_views(root, bob),
+            ("operate/queues/all", [".page-tabs [name=setup]", lambda page: page.fill(retention_ms="1")], ["Save"])]
+
+
+def test_each_control_asks_first_and_a_double_click_or_a_reload_confirms_nothing(node, root, page, views,
+                                                                                 further_views):
+    with Confirmations(page) as confirmations:
+        for view, clicks, signs, controls in views:
+            steps = [*clicks, *(operator.methodcaller("has", sign) for sign in signs)]
+            page.js("sessionStorage.sent = ''")
+            arrive(page, view, steps)
+            assert page.js(PRESS_ALL, PASSED_OVER) == controls, view
+            assert erasures(page) == [], view
+            page.go("me")
+            page.lacks(".operators")
+            for control in controls:
+                opening = [menu("main")] if control.startswith("menu:") else []
+                confirms_nothing(page, view, steps + opening, control.removeprefix("menu:"))
+        for view, steps, controls in further_views:
+            for control in controls:
+                confirms_nothing(page, view, steps, control)
+
+        page.go("talks/" + root.chat(User(node, "reader")))
+        page.send("refused by the guard")
+        page.has(".refused")
+        confirms_nothing(page, "me", [lambda page: page.has(".unsent")], "Sign out")
+        page.push("", ".unsent button")
+        page.push("Discard")
+        page.lacks(".unsent")
+
+        page.open(f"http://127.0.0.1:{node.port}/docs")
+        confirms_nothing(page, "deleteTopic", [lambda page: page.fill(topic="all")], "Send as " + root.name)
+        page.open(f"http://127.0.0.1:{node.port}/")
+        assert confirmations.unreached() == []
 
 
 def test_purge_names_all_that_goes_and_spares_a_later_job(page, root):
@@ -205,15 +297,74 @@ def test_dead_letters_go_as_counted_and_notices_have_the_responses_count(page, r
     assert counts() == [2, 1, 0]
 
 
+def confirm_slowly(page, **fields):
+    """The request waits for release()."""
+    page.js("""{ const real = fetch; delete window.release
+        window.fetch = (url, init) => init?.method !== "DELETE" ? real(url, init)
+            : new Promise(done => { window.fetch = real; window.release = () => done(real(url, init)) }) }""")
+    page.submit(**fields)
+    page.wait("'release' in window")
+
+
+def test_a_deleted_community_is_left_only_by_a_user_who_is_still_there(page, root):
+    for stays in True, False:
+        page.go(f"spaces/{root.community()[0]}/settings")
+        page.push("Delete community")
+        confirm_slowly(page, name="Garden")
+        if not stays:
+            arrive(page, "me/privacy", [])
+        page.js("release()")
+        page.has(".news", "Deleted")
+        assert page.js("location.hash") == ("#/spaces" if stays else "#/me/privacy")
+        page.push("", ".news [aria-label=Close]")
+        page.lacks(".news p")
+
+
+def test_the_event_routes_form_keeps_a_route_that_somebody_else_has_set(page, root):
+    path = "/cluster/event-route"
+    for topic in "mine", "theirs":
+        root.call("PUT", "/topics/" + topic, {})
+    arrive(page, "operate/accounts", [".event-route summary"])
+    page.fill(route_topic="mine")
+    root.call("PUT", path, {"topic": "theirs"})
+    page.push("Route events")
+    page.has(".event-route .error", "Somebody else has changed the route")
+    assert page.js("document.querySelector('[name=route_topic]').value") == root.call("GET", path)["topic"] == "theirs"
+    page.push("Stop routing")
+    root.call("PUT", path, {"topic": "theirs", "events": ["reminder.fired"]})
+    page.submit()
+    page.has("dialog .error", "Somebody else has changed the route")
+    page.push("Cancel", "dialog button")
+    page.lacks("dialog")
+    page.fill(route_topic="mine")
+    page.push("Route events")
+    root.until(path, lambda route: (route["topic"], route["events"]) == ("mine", ["reminder.fired"]))
+    root.call("DELETE", path)
+
+
+def test_the_accounts_forms_name_a_refused_field_that_they_do_not_mark(page):
+    page.go("me/profile")
+    page.push("Change", "section.card button")
+    page.fill(email="a" * 300 + "@example.org", password=PASSWORD)
+    page.push("Save", ".proof button")
+    page.has(".proof [role=alert]", "Email")
+    page.js("""{ const real = window.realFetch = fetch
+        const problem = {status: 422, errors: [{pointer: "/other", code: "too_long", detail: "Too long"}]}
+        window.fetch = async (url, init) => /PUT|PATCH/.test(init?.method) ? Response.json(problem, problem)
+            : real(url, init) }""")
+    for view, fields in ("profile", {"status": "away"}), ("security", {"old": PASSWORD, "new": PASSWORD}):
+        page.go("me/" + view)
+        page.fill(**fields)
+        page.push("", "form.card button:not([type])")
+        page.has("form.card [role=alert]", "other: ")
+    page.js("void (window.fetch = realFetch)")
+
+
 def test_a_slow_deletion_does_not_take_the_user_from_another_page(page, root):
     plant(root, "slow")
     show(page, "operate/queues/slow/g", "setup")
     page.push("Delete group")
-    page.js("""{ const real = fetch
-        window.fetch = (url, init) => init?.method !== "DELETE" ? real(url, init)
-            : new Promise(done => { window.fetch = real; window.release = () => done(real(url, init)) }) }""")
-    page.submit()
-    page.wait("'release' in window")
+    confirm_slowly(page)
     page.go("operate/queues/slow")
     page.push("New schedule")
     page.fill(name="tides", kind="every_ms", timing="6300", body='{"a": 1}')
