@@ -145,6 +145,7 @@ struct discover_in {
     struct fieldset set;
     int64_t limit;
     struct bytes cursor, q;
+    bool joinable;
 };
 extern const struct field discover_fields[];
 

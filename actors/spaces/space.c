@@ -24,9 +24,10 @@ const struct field space_patch_fields[] = {FIELD_ID(1, space_in, id, FIELD_QUERY
 const struct field space_ask_fields[] = {FIELD_ID(1, space_ask, id, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
 const struct field list_spaces_fields[] = {FIELD_INT(1, list_spaces_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
                                            FIELD_CURSOR(2, list_spaces_in), FIELDS_END};
-const struct field discover_fields[] = {
-    FIELD_INT(1, discover_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELD_CURSOR(2, discover_in),
-    FIELD_STRING(3, discover_in, q, 1, LIMIT_SPACE_NAME_CHARS, FIELD_QUERY), FIELDS_END};
+const struct field discover_fields[] = {FIELD_INT(1, discover_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
+                                        FIELD_CURSOR(2, discover_in),
+                                        FIELD_STRING(3, discover_in, q, 1, LIMIT_SPACE_NAME_CHARS, FIELD_QUERY),
+                                        FIELD_BOOL(4, discover_in, joinable, FIELD_QUERY), FIELDS_END};
 
 enum {
     EVERYBODY_RIGHTS = RIGHT_VIEW | RIGHT_SEND | RIGHT_ATTACH | RIGHT_REACT | RIGHT_CHANGE_NICKNAME,
@@ -133,6 +134,7 @@ enum err space_wants_emoji(struct rows *rows, struct id id, bool *out)
 
 struct discover {
     struct query_context *ctx;
+    bool wants_joinable;
     struct buf needle, hay;
 };
 
@@ -148,7 +150,7 @@ static bool want_found(void *raw, const struct page_row *row, struct bytes *out_
 {
     struct discover *discover = raw;
     struct space space = {0};
-    enum err err = check_not_banned(row->rows, row->id, discover->ctx->caller.account);
+    enum err err = discover->wants_joinable ? check_not_banned(row->rows, row->id, discover->ctx->caller.account) : OK;
     if (err != OK) {
         *out_err = err == ERR_FORBIDDEN ? OK : err;
         return false;
@@ -161,7 +163,7 @@ static bool want_found(void *raw, const struct page_row *row, struct bytes *out_
 enum err space_discover_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct discover_in *in = raw;
-    struct discover discover = {.ctx = ctx};
+    struct discover discover = {.ctx = ctx, .wants_joinable = in->joinable};
     struct page page;
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     page_add_all(&page, TABLE_SPACE_PUBLIC, BYTES_NONE);

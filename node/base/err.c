@@ -56,7 +56,7 @@ static const char *const details[ERR_COUNT] = {
     [ERR_TIMEOUT] = "The request timed out. A write may still take effect: check before you repeat it",
     [ERR_DISK_FULL] =
         "The disk is full or the state quota is reached: delete data, or ask the operator for more space. "
-        "Topics keep finished jobs, which belfry topics trim erases",
+        "A topic that names a retention_ms keeps finished jobs, which belfry topics trim erases",
     [ERR_IO] = "I/O error: try another node, and check this node's log and disk",
     [ERR_CORRUPT] = "Stored data is corrupt: try another node, and check this node's log",
     [ERR_QUARANTINED] = "The node is quarantined because its data is corrupt: try another node. It serves only reads "

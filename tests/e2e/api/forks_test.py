@@ -168,13 +168,13 @@ def test_a_repeated_fork_publishes_its_children_once(node, albums, photos):
     assert photos.get()["published"] == 2
 
 
-def test_the_children_of_a_full_tenant_among_several_are_undeliverable_and_can_be_forked_again(ada, albums):
+def test_the_children_of_a_full_tenant_among_several_are_dead_letters_and_can_be_forked_again(ada, albums):
     photos = ForkTopic(ada, tenant_max_backlog=1)
     albums.fork(albums.begin(tenant="acme"), photos.children(tenant="other") + photos.children(2))
     photos.finish(2)
     parent = albums.take()
-    assert states(parent) == ["done", "done", "undeliverable"] and "id" not in parent["children"][2]
-    assert photos.get("/groups/g")["dropped_by"] == {"undeliverable_child": 1}
+    assert states(parent) == ["done", "done", "dead"] and "id" in parent["children"][2]
+    assert (photos.get("/groups/g")["dead_letters"], photos.get("/groups/g")["dropped"]) == (1, 0)
     albums.fork(parent, photos.children())
     photos.finish(1)
     assert states(albums.take()) == ["done"]

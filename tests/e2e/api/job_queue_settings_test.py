@@ -7,7 +7,7 @@ from topics import Topic
 
 def test_a_disk_full_of_finished_jobs_names_the_cure():
     with contextlib.closing(Node("--partitions", "1", "--workers", "1", "--state-quota-mib", "8")) as node:
-        topic = Topic(node.start().signup("ada"))
+        topic = Topic(node.start().signup("ada"), retention_ms=86_400_000)
 
         def refusal():
             response = topic.send("x" * 500_000)

@@ -30,7 +30,7 @@ def test_max_bytes_erases_finished_messages_and_refuses_the_rest(node):
     delayed, = topic.publish(BODY, delay_ms=HOUR_MS)
     first = topic.publish(BODY, dedup_id="first")
     topic.publish(BODY)
-    assert "3000 bytes" in expect(topic.send("x"), 409)["detail"]
+    assert "max_bytes (3000)" in expect(topic.send("x"), 409)["detail"]
     assert topic.publish(BODY, dedup_id="first") == first
     expect(ada.delete(f"{topic.path}/messages/{delayed}"), 204)
     topic.publish(BODY)

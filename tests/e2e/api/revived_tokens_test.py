@@ -19,7 +19,7 @@ def test_a_demoted_administrator_does_not_regain_the_role_by_changing_their_pass
 
     renewed = ok(node.client().post("/v1/auth/refresh", {"refresh_token": session["refresh_token"]}))
     new = node.client(renewed["access_token"])
-    for before, after in ((PASSWORD, "another horse"), ("another horse", "a third horse")):
+    for before, after in ((PASSWORD, "another horse, stapled"), ("another horse, stapled", "a third horse, unstapled")):
         ok(new.put("/v1/users/me/password", {"old": before, "new": after}))
         assert (old.get("/v1/users").status, new.get("/v1/users").status) == (401, 403)
 

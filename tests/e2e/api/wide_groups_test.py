@@ -189,7 +189,7 @@ def test_a_refused_batch_names_its_accepted_messages(ada, tenants):
     problem = expect(send(topic, batch, headers=key), 409)
     stored = {message["body"]: message["id"] for message in topic.get("/messages")["items"]}
     assert problem["accepted"] == [{"index": n, "id": stored[n], "outcome": "stored"} for n in range(4, 8)]
-    assert problem["detail"].startswith('4 of the 8 messages were accepted, see "accepted". The topic can hold')
+    assert problem["detail"].startswith('4 of the 8 messages were accepted, see "accepted". The topic is full')
     assert (problem["code"], len(stored)) == ("topic_full", 5)
     assert "accepted" not in expect(send(topic, batch), 409)
     expect(ada.patch(topic.path, {"max_messages": 2}), 200)

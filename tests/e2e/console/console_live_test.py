@@ -282,7 +282,8 @@ def test_refusals_name_their_cause_and_no_form_is_offered_in_vain(node, page, ad
     page.lacks("[role=menuitem].short, .composer [type=file]")
     code = bob.call("POST", f"/spaces/{space}/invitations", {})["code"]
     bob.call("PUT", f"/spaces/{space}/bans/{ada.id}", {})
-    offered = [space in [one["id"] for one in user.call("GET", "/spaces/discover")["items"]] for user in (ada, bob)]
+    offered = [space in [one["id"] for one in user.call("GET", "/spaces/discover?joinable=true")["items"]]
+               for user in (ada, bob)]
     assert offered == [False, True]
     page.go("spaces/join/" + code)
     page.has("main .empty", "You are banned")

@@ -110,7 +110,8 @@ def test_nothing_is_stored_as_an_empty_object(app, node):
           await api.putTopic({ topic, body: {} });
           for (const body of [map, new Set([1]), new Blob(["a"]), new DataView(new ArrayBuffer(1)), new Error("e"),
             Promise.resolve(1), new URLSearchParams("a=b"), exactBodies ? /a/ : new ArrayBuffer(1), NaN, -Infinity,
-            new Date(NaN), new Set(), () => 1, Object.assign(new Error("e"), { code: 1 }), new Float64Array(1)]) {
+            new Date(NaN), new Set(), () => 1, Object.assign(new Error("e"), { code: 1 }), new Float64Array(1),
+            new Number(NaN), new (class { #cents = 1; get cents() { return this.#cents; } })()]) {
             for (const sent of [body, { to: [body] }]) await assert.rejects(belfry.publish(topic, sent), refused);
             await assert.rejects(api.putSchedule({ topic, name: "s", body: { message: { body } } }), refused);
           }

@@ -367,7 +367,7 @@ def test_the_quota_error_names_the_setting_that_frees_results():
         topic = Topic(node.signup("ada"))
         fill_quota(node, lambda _: topic.send(LARGE))
         detail = expect(topic.send(LARGE), 422)["detail"]
-        assert "lower its result_retention_ms" in detail and detail.endswith("recent Idempotency-Keys")
+        assert "lower its result_retention_ms" in detail and "to free its dedup_bytes" in detail
 
 
 def test_communities_are_shown_and_count_for_their_owner():

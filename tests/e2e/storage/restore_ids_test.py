@@ -66,7 +66,8 @@ class Site:
         return self.call("POST", topic + "/messages", {"messages": [{"body": body}]})["ids"][0]
 
     def receive(self):
-        return self.call("POST", TOPIC + "/groups/g/receive", {"max": 100, "visibility_ms": 600000})["messages"]
+        body = {"max": 100, "visibility_ms": 600000, "start": "start"}
+        return self.call("POST", TOPIC + "/groups/g/receive", body)["messages"]
 
     def settle(self, verb, receipts):
         retry = {"delay_ms": 0} if verb == "nack" else {}

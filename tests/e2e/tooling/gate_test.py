@@ -138,7 +138,7 @@ def run_planted(folder, suite, *options):
     for name in ("conftest.py", "pytest.ini"):
         shutil.copy(E2E / name, folder)
     env = {key: value for key, value in os.environ.items() if not key.startswith("PYTEST_")}
-    env.update(PYTHONPATH=str(E2E / "support"), BELFRY=os.path.abspath(BINARY),
+    env.update(PYTHONPATH=f"{E2E}/support:{E2E.parent}/fixtures", BELFRY=os.path.abspath(BINARY),
                BELFRY_FAILURE_LOGS=str(folder / "logs"), TEST_TIMES_LOG=str(folder / "planted.times"))
     done = subprocess.run([sys.executable, "-m", "pytest", "-p", "no:cacheprovider", *options, "planted_test.py"],
                           cwd=folder, env=env, capture_output=True, text=True)

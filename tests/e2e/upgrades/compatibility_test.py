@@ -146,7 +146,8 @@ def test_cluster_as_a_table(admin):
 
 
 def test_last_is_null_before_the_first_backup(admin):
-    assert admin.get("/v1/cluster/backup").text == '{"running":false,"last":null}'
+    status = admin.get("/v1/cluster/backup").json
+    assert (status["running"], status["last"]) == (False, None)
     assert admin.post("/v1/cluster/backup").status == 202
     assert wait_until("the backup", lambda: admin.get("/v1/cluster/backup").json["last"])["ok"] is True
 

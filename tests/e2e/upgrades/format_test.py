@@ -79,10 +79,11 @@ def test_recycled_segments_are_written_in_format_2(node):
 
 
 @pytest.mark.parametrize("folder", fixture_folders("recycled"), ids=lambda folder: folder.name)
-def test_a_log_that_has_wrapped_opens(node, folder):
+def test_a_log_that_has_wrapped_opens(node, folder, tmp_path):
     with tarfile.open(folder / "files.tar.xz") as archive:
         archive.extractall(node.dir)
-    directory = format2.read_directory(Path(node.data))
+        archive.extractall(tmp_path, [one for one in archive if one.name != "data/state/applied"])  # a hint, not data
+    directory = format2.read_directory(tmp_path / "data")
     assert directory.recycled_segments > 1 and directory.stale_bytes > 0 and any(Path(node.data).glob("log/*.free"))
     assert directory.last_entries[1] > directory.checkpoint[1] + 30
     assert operate(node, "verify").startswith("whole\n")

@@ -22,7 +22,9 @@ function wouldBeLost(value) {
   if (typeof value !== "object") return typeof value === "function" || typeof value === "symbol";
   if (value === null || Array.isArray(value)) return false;
   const kind = kindOf(value);
-  if (["Object", "Number", "String", "Boolean"].includes(kind) || (kind === "Map" && value.size === 0)) return false;
+  if (kind === "Number") return !Number.isFinite(Number(value));
+  if (kind === "Object") return !isPlain(value) && Object.keys(value).length === 0; // its fields are all private
+  if (["String", "Boolean"].includes(kind) || (kind === "Map" && value.size === 0)) return false;
   return kind === "Error" || Symbol.iterator in value || Object.keys(value).length === 0;
 }
 

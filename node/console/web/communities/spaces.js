@@ -24,7 +24,7 @@ function Found({ space }) {
 }
 
 function Discover({ own }) {
-  const [asked, ask] = useState(""), [found, , , more] = useList("/spaces/discover?limit=20" + (asked && "&q=" + encodeURIComponent(asked)))
+  const [asked, ask] = useState(""), [found, , , more] = useList("/spaces/discover?joinable=true&limit=20" + (asked && "&q=" + encodeURIComponent(asked)))
   const list = found?.items.filter(space => !own.some(one => one.id === space.id))
   if (!asked && !list?.length && !more) return null
   return html`<section><h2>${say("discover")}</h2>
