@@ -11,7 +11,7 @@ from console_users import PASSWORD, Tab, User
 from erasing_controls import (GUARD, PASSED_OVER, PRESS_ALL, Confirmations, arrive, confirms_nothing, double_click,
                               erasures)
 from fake_s3 import FakeS3
-from harness import Node, free_ports
+from harness import Node, free_ports, wait
 from harness.browser import Browser
 from harness.cli import operate
 from mail_server import MailServer
@@ -395,6 +395,34 @@ def test_an_account_is_disabled_and_deleted_at_the_confirmation_and_undo_restore
     page.submit()
     page.has(".news", "was deleted")
     assert root.request("GET", "/users/" + user.name).status == 404
+
+
+def test_a_stranger_who_has_taken_a_deleted_accounts_name_is_not_deleted(node, page, root):
+    name = User(node, "gone").name
+    page.go("operate/accounts/" + name)
+    page.push(name, ".accounts .what")
+    page.push("Delete", ".about button")
+    page.has("dialog .danger:enabled")
+    root.call("DELETE", "/users/" + name)
+    signup = {"username": name, "password": PASSWORD}
+    wait("the name is free", lambda: node.client().post("/v1/auth/signup", signup).status == 201)
+    page.submit()
+    page.has("dialog .error", "now belongs to another one")
+    assert root.request("GET", "/users/" + name).status == 200
+
+
+def test_a_lists_new_calendar_link_revokes_another_only_after_a_warning(page, root):
+    list_id = root.call("POST", "/lists", {"name": "Trip"})["id"]
+    page.go("reminders/list/" + list_id)
+    page.choose(".heading", "Calendar feed")
+    page.has("dialog form")
+    other = root.call("POST", f"/lists/{list_id}/feed")["url"].partition("/v1")[2]
+    page.submit()
+    page.has("dialog", "You have a link already")
+    assert root.request("GET", other).status == 200
+    page.submit()
+    page.has("dialog input[readonly]")
+    assert root.request("GET", other).status == 404
 
 
 def test_a_shorter_retention_asks_first_and_the_form_has_the_topics_values(page, root):

@@ -1,6 +1,6 @@
 /* Accounts: find one, and help or stop whoever has it. */
 import { html, useEffect, useRef, useState } from "../preact.js"
-import { call, random, user } from "../net/api.js"
+import { Problem, call, random, user } from "../net/api.js"
 import { ApiKeys } from "../account/api_keys.js"
 import { inFull, past } from "../ui/dates.js"
 import { confirmFirst } from "../ui/dialog.js"
@@ -21,6 +21,13 @@ const pathOf = account => "/users/" + encodeURIComponent(account.username)
 
 // ---- one account ----
 
+/** The API names an account by its username, which a stranger may have taken if it was deleted since it was listed. */
+async function callFor(account, method, suffix = "", body) {
+  const now = await call("GET", pathOf(account)).catch(problem => problem.status === 404 ? account : Promise.reject(problem))
+  if (now.id !== account.id) throw new Problem({ detail: say("otherAccount", { name: account.username }) })
+  return call(method, pathOf(account) + suffix, body)
+}
+
 const countOf = async path => (await call("GET", path)).items.length
 const sessionsOf = async account => account.bot ? [] : some("someSessions", await countOf(pathOf(account) + "/sessions"))
 const accessOf = async account =>
@@ -32,7 +39,7 @@ function Sessions({ account }) {
   useEffect(() => { load() }, [])
   useRefresh(() => call("GET", path).then(({ items }) => setSessions(items)))
   const end = () => confirmFirst({ title: say("signOutEverywhere"), text: say("endSessionsText", { name: account.username }),
-    count: async () => ({ goes: await sessionsOf(account) }), act: () => call("DELETE", path).then(load) })
+    count: async () => ({ goes: await sessionsOf(account) }), act: () => callFor(account, "DELETE", "/sessions").then(load) })
   return html`<h2>${say("signedInAt")}</h2>${!sessions ? html`<${Waiting} />` : sessions.length === 0 ? html`<p class="hint">${say("nowhere")}</p>` : html`
     <ul class="sessions">${sessions.map(one => html`<li key=${one.id}><${SessionName} session=${one} /><time title=${inFull(new Date(one.used_at))}>${say("lastUsed", { when: past(new Date(one.used_at)) })}</time></li>`)}</ul>
     <button type="button" class="second" onClick=${end}>${say("signOutEverywhere")}</button>`}`
@@ -40,7 +47,7 @@ function Sessions({ account }) {
 
 /** Its address is one that users reach, while operators may have another. */
 async function makeLink(account) {
-  const { public_url = location.origin } = await call("GET", "/cluster"), { token } = await call("POST", pathOf(account) + "/password-link")
+  const { public_url = location.origin } = await call("GET", "/cluster"), { token } = await callFor(account, "POST", "/password-link")
   return `${public_url}/link#password=${token}`
 }
 
@@ -89,7 +96,7 @@ function OnlyAdminWarning() {
 
 function About({ account, change, drop }) {
   const isMe = account.id === user.get().id, name = account.username, path = pathOf(account)
-  const patch = fields => call("PATCH", path, fields).then(change)
+  const patch = fields => callFor(account, "PATCH", "", fields).then(change)
   const role = role => patch({ role }).then(() => tell(say(role === "admin" ? "isAdmin" : "isNoAdmin", { name }),
     () => patch({ role: account.role }).catch(complain)), complain)
   const enable = () => patch({ disabled: false }).then(() => tell(say("isEnabled", { name })), complain)
@@ -97,9 +104,9 @@ function About({ account, change, drop }) {
     count: () => accessOf(account), done: say("isDisabled", { name }), act: () => patch({ disabled: true }) })
   const noFactor = () => confirmFirst({ title: say("removeFactor"), text: say("removeFactorText", { name }),
     done: say("factorRemoved", { name }),
-    act: () => call("DELETE", path + "/second-factor").then(() => change({ ...account, second_factor: false })) })
+    act: () => callFor(account, "DELETE", "/second-factor").then(() => change({ ...account, second_factor: false })) })
   const remove = () => confirmFirst({ title: say("deleteAccount"), text: say("deleteAccountText", { name }),
-    count: () => accessOf(account), done: say("wasDeleted", { name }), act: () => call("DELETE", path).then(drop) })
+    count: () => accessOf(account), done: say("wasDeleted", { name }), act: () => callFor(account, "DELETE").then(drop) })
   return html`<div class="about">${isMe && html`<${OnlyAdminWarning} />`}
     <div class="buttons">${!isMe && html`<button type="button" class="second" onClick=${account.disabled ? enable : disable}>${say(account.disabled ? "enable" : "disable")}</button>
       <button type="button" class="second" onClick=${() => role(account.role === "admin" ? "user" : "admin")}>${say(account.role === "admin" ? "makeUser" : "makeAdmin")}</button>

@@ -532,6 +532,8 @@ const WORDS = {
   factorRemoved: ["Two-factor authentication is off for {name}.", "L’authentification à deux facteurs est désactivée pour {name}."],
   disableText: ["{name} cannot sign in until you enable the account again. Its sessions and API keys end for good.",
     "{name} ne pourra plus se connecter avant sa réactivation. Ses sessions et ses clés d’API prendront fin définitivement."],
+  otherAccount: ["This account has been deleted. The name {name} now belongs to another one.",
+    "Ce compte a été supprimé. Le nom {name} appartient maintenant à un autre."],
   deleteAccountText: ["The account {name} is deleted, with all its data.", "Le compte {name} sera supprimé, avec toutes ses données."],
   endSessionsText: ["{name} is signed out on every device.", "{name} sera déconnecté sur tous ses appareils."],
   someSessions: ["{count} session|{count} sessions", "{count} session|{count} sessions"],

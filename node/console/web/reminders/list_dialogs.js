@@ -107,10 +107,12 @@ function Members({ id }) {
 export const showMembers = list => openDialog(list.name, Members, { id: list.id })
 
 function Feed({ list, close }) {
-  const path = `/lists/${storedId(list.id)}/feed`, [existing, absent] = useLoaded(path)
+  const path = `/lists/${storedId(list.id)}/feed`, [existing, absent, again] = useLoaded(path)
   const [address, setAddress] = useState(null)
-  const createLink = async () => new URL((await call("POST", path)).url, location.origin).href
-  const [isCreating, refusal, create] = useSubmit(() => createLink().then(setAddress))
+  const [isCreating, refusal, create] = useSubmit(() => // it revokes a link only after it has said so
+    call("POST", path, undefined, existing ? {} : { "If-None-Match": "*" }).then(
+      ({ url }) => setAddress(new URL(url, location.origin).href),
+      problem => problem.status === 412 ? again() : Promise.reject(problem)))
   const revoke = () => confirmFirst({ title: say("listFeedRevoke"), text: say("listFeedRevokeText", list),
     done: say("ended"), act: () => call("DELETE", path) })
   if (address) return html`<${Share} address=${address} text=${say("listFeedHint")} close=${close} />`
