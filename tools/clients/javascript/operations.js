@@ -87,7 +87,7 @@ export const operations = {
   searchMessages: {"method": "GET", "path": "/v1/search", "retry": "safe", "sends": null, "query": ["q", "limit", "cursor", "time_zone", "consistency"], "returnsJson": true, "paged": true},
   listSpaces: {"method": "GET", "path": "/v1/spaces", "retry": "safe", "sends": null, "query": ["limit", "cursor", "consistency"], "returnsJson": true, "paged": true},
   createSpace: {"method": "POST", "path": "/v1/spaces", "retry": "key", "sends": "application/json", "query": [], "returnsJson": true, "paged": false},
-  discoverSpaces: {"method": "GET", "path": "/v1/spaces/discover", "retry": "safe", "sends": null, "query": ["limit", "cursor", "q", "consistency"], "returnsJson": true, "paged": true},
+  discoverSpaces: {"method": "GET", "path": "/v1/spaces/discover", "retry": "safe", "sends": null, "query": ["limit", "cursor", "q", "joinable", "consistency"], "returnsJson": true, "paged": true},
   listTimeline: {"method": "GET", "path": "/v1/timeline", "retry": "safe", "sends": null, "query": ["limit", "cursor", "consistency"], "returnsJson": true, "paged": true},
   listPublicPosts: {"method": "GET", "path": "/v1/timeline/public", "retry": "safe", "sends": null, "query": ["limit", "cursor", "consistency"], "returnsJson": true, "paged": true},
   listTopics: {"method": "GET", "path": "/v1/topics", "retry": "safe", "sends": null, "query": ["limit", "cursor", "given", "prefix", "consistency"], "returnsJson": true, "paged": true},

@@ -7659,6 +7659,8 @@ export interface operations {
         cursor?: string;
         /** @example tomato */
         q?: string;
+        /** @description Leave out the communities that have banned you. */
+        joinable?: boolean;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };

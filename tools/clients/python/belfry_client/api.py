@@ -3930,9 +3930,9 @@ class Api:
         'Create a community (POST /v1/spaces)'
         return cast('Space', self._call('create_space', {}, body, headers))
 
-    def discover_spaces(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SpacePage:
+    def discover_spaces(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, joinable: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SpacePage:
         'List public communities, newest first; q searches names and descriptions (GET /v1/spaces/discover)'
-        return cast('SpacePage', self._call('discover_spaces', {'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
+        return cast('SpacePage', self._call('discover_spaces', {'limit': limit, 'cursor': cursor, 'q': q, 'joinable': joinable, 'consistency': consistency}, None, headers))
 
     def list_timeline(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         'Get your timeline: your posts and those of users you follow, newest first (GET /v1/timeline)'
@@ -5005,9 +5005,9 @@ class Lists:
         'List your communities, newest first (GET /v1/spaces)'
         return cast('Iterator[Space]', self._call('list_spaces', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def discover_spaces(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Space]:
+    def discover_spaces(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, joinable: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Space]:
         'List public communities, newest first; q searches names and descriptions (GET /v1/spaces/discover)'
-        return cast('Iterator[Space]', self._call('discover_spaces', {'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
+        return cast('Iterator[Space]', self._call('discover_spaces', {'limit': limit, 'cursor': cursor, 'q': q, 'joinable': joinable, 'consistency': consistency}, None, headers))
 
     def list_timeline(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ChannelMessage]:
         'Get your timeline: your posts and those of users you follow, newest first (GET /v1/timeline)'
@@ -5528,9 +5528,9 @@ class AsyncApi:
         'Create a community (POST /v1/spaces)'
         return cast('Space', await self._call('create_space', {}, body, headers))
 
-    async def discover_spaces(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SpacePage:
+    async def discover_spaces(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, joinable: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SpacePage:
         'List public communities, newest first; q searches names and descriptions (GET /v1/spaces/discover)'
-        return cast('SpacePage', await self._call('discover_spaces', {'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
+        return cast('SpacePage', await self._call('discover_spaces', {'limit': limit, 'cursor': cursor, 'q': q, 'joinable': joinable, 'consistency': consistency}, None, headers))
 
     async def list_timeline(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         'Get your timeline: your posts and those of users you follow, newest first (GET /v1/timeline)'
@@ -6603,9 +6603,9 @@ class AsyncLists:
         'List your communities, newest first (GET /v1/spaces)'
         return cast('AsyncIterator[Space]', self._call('list_spaces', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def discover_spaces(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Space]:
+    def discover_spaces(self, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, joinable: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Space]:
         'List public communities, newest first; q searches names and descriptions (GET /v1/spaces/discover)'
-        return cast('AsyncIterator[Space]', self._call('discover_spaces', {'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[Space]', self._call('discover_spaces', {'limit': limit, 'cursor': cursor, 'q': q, 'joinable': joinable, 'consistency': consistency}, None, headers))
 
     def list_timeline(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ChannelMessage]:
         'Get your timeline: your posts and those of users you follow, newest first (GET /v1/timeline)'
