@@ -16,6 +16,11 @@ function kindOf(value) {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
+/** JSON does not call those of a class, which show its private fields. */
+function hasGetters(value) {
+  return Object.values(Object.getOwnPropertyDescriptors(Object.getPrototypeOf(value))).some(member => member.get);
+}
+
 /** Whether JSON would turn the value into null, leave it out, or miss its content: NaN, a Set, a Promise, an Error. */
 function wouldBeLost(value) {
   if (typeof value === "number") return !Number.isFinite(value);
@@ -23,7 +28,7 @@ function wouldBeLost(value) {
   if (value === null || Array.isArray(value)) return false;
   const kind = kindOf(value);
   if (kind === "Number") return !Number.isFinite(Number(value));
-  if (kind === "Object") return !isPlain(value) && Object.keys(value).length === 0; // its fields are all private
+  if (kind === "Object") return !isPlain(value) && Object.keys(value).length === 0 && hasGetters(value);
   if (["String", "Boolean"].includes(kind) || (kind === "Map" && value.size === 0)) return false;
   return kind === "Error" || Symbol.iterator in value || Object.keys(value).length === 0;
 }
