@@ -365,7 +365,7 @@ def test_an_import_lifts_only_its_own_ban(site):
                 continue
             lines.append({"id": name, "disabled": True} if step == "M" else line(name, disabled=step == "B"))
             if is_banned_there[history] and (step, bans[history]) in (("B", ""), ("U", "administrator")):
-                conflicts += step == "U"
+                conflicts += 1
                 continue
             is_banned_there[history] = step != "U"
             if bans[history] != "administrator":
