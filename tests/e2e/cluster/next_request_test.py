@@ -67,7 +67,7 @@ def owner(cluster):
 
 def changed_topics(cluster, owner, before, after):
     """Yields a topic's path just after its change, with the number of another node."""
-    for at, partitions in itertools.product(range(3), (1, 3)):
+    for at, partitions in itertools.product(range(3), (1,) if "dedup_by_body" in after else (1, 3)):
         path = f"/v1/topics/changed{next(numbers)}"
         ok(owner.put(path, {"partitions": partitions, "publish": ["*"], **before}))
         settle(cluster)

@@ -37,7 +37,7 @@ def fill_reminders(node, chance):
     listed = ok(owner.post("/v1/lists", {"name": "Large"}))["id"]
     add_reminders(owner, MANY, list=listed)
     add_reminders(node.signup("leaver"), MANY)
-    return [("lister", "/v1/lists/" + listed), ("leaver", "/v1/users/me")]
+    return [("lister", "/v1/lists/" + listed), ("leaver", None)]
 
 
 def fill_queue(node, root, chance):
@@ -69,7 +69,7 @@ def fill_chat(node):
 
 
 def fill(node):
-    """Returns the users and paths of what is deleted later."""
+    """Returns the users and paths of what is deleted later. None stands for the account."""
     chance = random.Random(1)
     node.signup("root")
     operate(node, "admin", "root")
@@ -96,7 +96,7 @@ def age(node, *environment):
     assert records(node, "events") >= ACCOUNTS * EACH
     return_after(days=1)
     for user, path in doomed:
-        ok(node.login(user).delete(path))
+        ok(node.login(user).delete(path) if path else node.login(user).delete_account())
     return_after(days=6)
     return_after(days=22)
     settle(node, 600)

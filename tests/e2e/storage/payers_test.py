@@ -354,7 +354,7 @@ def test_deduplication_ids_that_fill_the_quota_are_shown_named_and_can_be_freed(
         assert shown["dedup_bytes"] == stored(node, ada) > 900_000
         assert ada.items("/v1/topics") == [shown]
         detail = expect(publish_and_finish(batches), 422)["detail"]
-        assert "dedup_bytes" in detail and detail.endswith("below 120000 it also forgets recent Idempotency-Keys")
+        assert detail.endswith("dedup_window_ms to free its dedup_bytes")
         advance(node, minutes=3)
         ok(ada.put(topic.path, shown | {"dedup_window_ms": 120_000}))
         settle(node)
