@@ -1,4 +1,4 @@
-"""A Celery application whose tasks append to the file DONE. As a program: `sqs_celery.py few|fifo|COUNT` sends tasks."""
+"""A Celery application whose tasks append to the file DONE. `sqs_celery.py few|fifo|COUNT` sends tasks."""
 import os
 import sys
 import time

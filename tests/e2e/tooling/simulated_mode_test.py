@@ -99,7 +99,7 @@ def run(tmp_path_factory):
     for name in ("conftest.py", "pytest.ini"):
         shutil.copy(ROOT / "tests/e2e" / name, folder)
     (folder / "tools").symlink_to(ROOT / "tools")
-    env = {"PATH": os.defpath, "PYTHONPATH": f"{ROOT}/tests/e2e/support:{ROOT}/tools/lib",
+    env = {"PATH": os.defpath, "PYTHONPATH": f"{ROOT}/tests/e2e/support:{ROOT}/tests/fixtures:{ROOT}/tools/lib",
            "BELFRY": os.path.abspath(BINARY), "BELFRY_FAILURE_LOGS": str(folder / "logs"),
            "PYTEST_ADDOPTS": "-p no:cacheprovider -rA -v"}
     return lambda line: subprocess.run(line, shell=True, cwd=folder, env=env, capture_output=True, text=True).stdout
