@@ -259,6 +259,7 @@ def test_a_childs_first_end_counts(node, ada, albums, again):
 def test_moving_a_redriven_child_is_no_success(node, ada, albums, photos):
     albums.fork(albums.begin(), photos.children())
     photos.settle("fail", photos.take())
+    settle(node)  # a parent that is still waiting would wait for the redriven child
     ok(ada.post(photos.group + "/dead-letters/redrive", {}))
     ok(ada.post(photos.path + "/moves", {"group": "g", "to": (elsewhere := ForkTopic(ada)).name}))
     elsewhere.take()

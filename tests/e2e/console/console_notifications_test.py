@@ -127,7 +127,7 @@ class Worker:
                         data=json.dumps(payload))
 
     def targets(self, kind):
-        return [one["targetId"] for one in self.browser.call("Target.getTargets")["targetInfos"]
+        return [one["targetId"] for one in self.browser.call("Target.getTargets", filter=[{}])["targetInfos"]
                 if one["type"] == kind and one["url"].startswith(self.origin)]
 
     def js(self, text):
