@@ -15,6 +15,7 @@ from shared_fixtures import closing_fixture
 pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser", "npm")]
 
 # While `isCut`, the page reaches no node. A response whose path has `holds` in it waits for release().
+# onEvent(text) runs just before the console gets an event.
 NETWORK = """{
     const {fetch, WebSocket} = window, sockets = []
     window.fetch = async (path, init) => {
@@ -26,6 +27,7 @@ NETWORK = """{
     window.WebSocket = class extends WebSocket {
         constructor(...given) {
             sockets.push(super(...given))
+            this.addEventListener("message", event => window.onEvent?.(event.data))
             if (window.isCut) this.close()
         }
     }
@@ -200,10 +202,13 @@ def test_a_channel_is_live_at_an_old_message_and_a_search_leads_there(page, ada,
     page.wait(f"({scroll}, window.release)")
     for message in rest[40:260:20]:
         ada.call("DELETE", path + message)
+    # The list is drawn again between a scroll and the browser's report of it, and must not undo the scroll.
+    page.js("""(...parts) => { onEvent = text => {
+        if (parts.every(part => text.includes(part))) document.querySelector('.messages').scrollTop = 0
+    } }""", f"channels={channel}.", needle)
     ada.call("PUT", f"{path}{needle}/reactions/x")
-    page.js("document.querySelector('.messages').scrollTop = 0")
     page.has(".found .reactions", "x")
-    page.js("holds = null; release()")
+    page.js("holds = onEvent = null; release()")
     seen = """(seen => (document.querySelectorAll('.messages .message').forEach(one =>
         seen.add(/line \\d+/.exec(one.innerText)?.[0])), seen))(window.seen ??= new Set())"""
     page.wait(f"({scroll}, {seen}.has('line 261'))")

@@ -59,7 +59,25 @@ export function useLongList(keys, first, turn, isPartial) {
   const box = useRef(), heights = useRef(null), [, draw] = useState(), [atEnd, setAtEnd] = useState(true), count = keys.length
   const place = useRef({ atEnd: true }) // {atEnd, index, key, top}: the first row that can be seen, and how far below the edge of the box it begins
   const begun = useRef(null), shown = useRef(), size = useRef(), wantsEnd = useRef(false)
+  const knownTop = useRef() // of the box when `place` was last right
   heights.current ??= measures()
+
+  /** The first row that can be seen; in an empty row, the one that would be there. */
+  const look = () => {
+    const { keys, from } = shown.current, list = box.current.firstElementChild, edge = box.current.getBoundingClientRect().top
+    const rows = [...list.children].slice(1, -1), at = rows.findIndex(row => row.getBoundingClientRect().bottom > edge)
+    const { scrollTop, clientHeight, scrollHeight } = box.current
+    const isEnd = scrollHeight - scrollTop - clientHeight < NEAR_PX
+    if (at >= 0 && rows[at].getBoundingClientRect().top < edge + clientHeight) {
+      return { atEnd: isEnd, index: from + at, key: keys[from + at], top: rows[at].getBoundingClientRect().top - edge }
+    }
+    const index = heights.current.at(keys, scrollTop)
+    return { atEnd: isEnd, index, key: keys[index], top: 0 }
+  }
+
+  // The browser reports a scroll only with the next frame. If rows are drawn before that, settle() must not undo it.
+  const hasScrolled = shown.current?.keys.length > 0 && box.current && box.current.scrollTop !== knownTop.current
+  if (hasScrolled && size.current === sizeOf(box.current)) place.current = look()
   if (count > 0 && begun.current !== String(turn)) {
     begun.current = String(turn)
     wantsEnd.current = false
@@ -75,8 +93,7 @@ export function useLongList(keys, first, turn, isPartial) {
   const from = startOf(middle, span, count), to = Math.min(count, from + 3 * span)
   shown.current = { keys, from, to, span, isPartial }
 
-  /** Puts the rows where the user saw them last. */
-  const settle = () => {
+  const placeRows = () => {
     const { keys, from, to } = shown.current, { atEnd, key, top } = place.current, list = box.current?.firstElementChild
     if (!list || keys.length === 0 || list.children.length !== to - from + 2) return
     size.current = sizeOf(box.current)
@@ -98,18 +115,10 @@ export function useLongList(keys, first, turn, isPartial) {
     above.style.height = (fits ? height : wanted) + "px"
     if (!fits) box.current.scrollTop += moved()
   }
-
-  /** The first row that can be seen; in an empty row, the one that would be there. */
-  const look = () => {
-    const { keys, from } = shown.current, list = box.current.firstElementChild, edge = box.current.getBoundingClientRect().top
-    const rows = [...list.children].slice(1, -1), at = rows.findIndex(row => row.getBoundingClientRect().bottom > edge)
-    const { scrollTop, clientHeight, scrollHeight } = box.current
-    const isEnd = scrollHeight - scrollTop - clientHeight < NEAR_PX
-    if (at >= 0 && rows[at].getBoundingClientRect().top < edge + clientHeight) {
-      return { atEnd: isEnd, index: from + at, key: keys[from + at], top: rows[at].getBoundingClientRect().top - edge }
-    }
-    const index = heights.current.at(keys, scrollTop)
-    return { atEnd: isEnd, index, key: keys[index], top: 0 }
+  /** Puts the rows where the user saw them last. */
+  const settle = () => {
+    placeRows()
+    knownTop.current = box.current?.scrollTop
   }
 
   useLayoutEffect(settle)
@@ -122,6 +131,7 @@ export function useLongList(keys, first, turn, isPartial) {
     const scroll = () => {
       if (size.current !== sizeOf(box.current)) return settle() // the browser has scrolled because the window has another size
       place.current = look()
+      knownTop.current = box.current.scrollTop
       const { from, span, keys } = shown.current, { index, atEnd } = place.current, last = keys.length - 3 * span
       const next = startOf(index, span, keys.length)
       setAtEnd(atEnd)
@@ -141,6 +151,7 @@ export function useLongList(keys, first, turn, isPartial) {
 
   const follow = () => {
     place.current = { atEnd: true }
+    knownTop.current = box.current?.scrollTop
     setAtEnd(true)
     draw({})
   }
