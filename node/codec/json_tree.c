@@ -83,14 +83,14 @@ bool json_tree_parse(struct json_tree *tree, struct bytes text, struct arena *ar
     values_arena = &tree->strings; /* so the result must never go to json_decref */
     json_t *json = json_parse(text, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &why);
     values_arena = NULL;
-    if (json == NULL) {
+    if (json == NULL && json_error_code(&why) != json_error_stack_overflow) {
         char detail[256];
         tree->has_overflow = json_error_code(&why) == json_error_numeric_overflow;
         (void)snprintf(detail, sizeof detail, "line %d, column %d: %s", why.line, why.column, why.text);
         *out_detail = (const char *)arena_copy(arena, bytes_of(detail, text_utf8_prefix(bytes_str(detail)))).ptr;
         return false;
     }
-    if (!add_value(tree, json, LIMIT_JSON_DEPTH)) {
+    if (json == NULL || !add_value(tree, json, LIMIT_JSON_DEPTH)) {
         _Static_assert(LIMIT_JSON_DEPTH == 32, "the detail names it");
         *out_detail = "The JSON is nested too deeply: at most 32 levels";
         return false;

@@ -69,6 +69,8 @@ REQUESTS = {
                         "bad_request", "An Idempotency-Key must have 1 to 255 bytes"),
     "json depth": ("POST", "/v1/reminders", JSON, b'{"title":' + b"[" * 33 + b"]" * 33 + b"}", 400, "invalid_json",
                    "nested too deeply: at most 32 levels"),
+    "json depth beyond the parser's": ("POST", "/v1/reminders", JSON, b'{"title":' + b"[" * 5000 + b"]" * 5000 + b"}",
+                                       400, "invalid_json", "nested too deeply: at most 32 levels"),
     "name in a path": ("PUT", "/v1/topics/" + "t" * 201, JSON, b"{}", 422, "invalid_fields",
                        "too long: at most 200 bytes"),
     "message header": ("POST", "/v1/topics/limits/messages", JSON, message(headers={"h": "x" * 4097}), 422,
