@@ -199,6 +199,7 @@ static enum flow_next request_submit(struct flow *flow)
     call->arena = &request->arena;
     call->in = request->in;
     call->sent = request->sent;
+    call->is_for_client = true;
     call->remote = bytes_str(request->client.text);
     if (route->op->type == OP_PROCEDURE && id_is_none(request->caller.account)) { /* it may sign in */
         call->user_agent = arena_copy(&request->arena, http_header(request->http, "user-agent"));

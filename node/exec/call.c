@@ -112,16 +112,10 @@ static void detach(struct call *call)
     reply_close(&call->procedure.answer);
 }
 
-/* Alarms and other background work have no address, no facade and no account. */
-static bool is_for_client(const struct call *call)
-{
-    return call->errand == NULL && (call->remote.len > 0 || call->facade != NULL || !id_is_none(call->caller.account));
-}
-
 static void finish(struct call *call, enum err err)
 {
     CHECK(call->under_way);
-    if (call->has_written && err == OK && is_for_client(call)) {
+    if (call->has_written && err == OK && call->is_for_client) {
         write_marks_note(call->worker->node);
     }
     detach(call);
@@ -953,6 +947,7 @@ static struct call *ask_for_operation(struct call *call, const struct kind *kind
     inner->local = call->local;
     inner->uncached = call->uncached || call->has_barrier;
     inner->facade = call->facade;
+    inner->is_for_client = call->is_for_client;
     inner->claims = call->claims;
     inner->ticket = call->ticket;
     inner->outer = procedure;

@@ -51,6 +51,7 @@ struct call {
     bool local;                       /* read this replica as it is, without asking whether it is up to date */
     bool stays;                       /* a query that another node has sent here: it travels no further */
     bool is_handed_over;              /* a long query of another node, for which this replica is fresh enough */
+    bool is_for_client;               /* a client has caused it, not a timer: its writes count in write_marks.h */
     bool is_alarm;                    /* its background commands wait for the page budget */
     struct bytes idem_key, idem_body; /* as in struct idempotency_key; empty: no Idempotency-Key */
     const struct errand_in *errand;   /* of a background job: what it points to is undone with a step; else NULL */

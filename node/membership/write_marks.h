@@ -10,7 +10,7 @@
 #include "cluster/link.h"
 #include "node/core/module.h"
 
-/* A client's write has succeeded. Any thread. */
+/* A call that is marked `is_for_client` has written. Any thread. */
 void write_marks_note(struct node *node);
 /* Fills in the `writes` of this node's hello. Any thread. */
 void write_marks_tell(struct node *node, struct link_hello *own);

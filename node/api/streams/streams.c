@@ -379,6 +379,7 @@ static void leave(struct stream_source *source)
                                 .arena = &leave->arena,
                                 .in = leave->in.value,
                                 .cursor = source->cursor,
+                                .is_for_client = true,
                                 .done = has_left};
     list_add_tail(&worker->streams->left, &leave->link);
     call_start(&leave->call);
@@ -739,6 +740,7 @@ static void run_steps(struct stream_source *source)
                                 .arena = &steps->arena,
                                 .in = source->in.value,
                                 .cursor = source->cursor,
+                                .is_for_client = true,
                                 .done = called};
     if (steps->member.line == NULL) {
         join_line(source);

@@ -294,6 +294,7 @@ static void start_call(struct tube_conn *conn, const struct op *op)
                                .in = &conn->in,
                                .ticket = conn->ticket.state == TICKET_NONE ? NULL : &conn->ticket,
                                .left = conn->left || conn->conn == NULL,
+                               .is_for_client = true,
                                .done = call_done};
     conn->calling = true;
     call_start(&conn->call);

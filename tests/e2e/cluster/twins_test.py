@@ -2,12 +2,18 @@
 import contextlib
 import shutil
 import time
+from pathlib import Path
 
 import pytest
 
-from chains import SMALL, remind, titles
+from beanstalk_connection import Beanstalk
+from chains import SMALL, remind, time_text, titles
+from events import Stream
 from harness import Cluster, Node, free_ports, wait
 from harness.cli import succeeds
+from harness.client import ok
+from harness.hooks import advance, now_ms, settle
+from ws import Socket
 
 ADA = {"username": "ada", "email": "ada@example.org", "password": "correct horse"}
 
@@ -73,6 +79,58 @@ def test_an_original_that_has_rebooted_beats_a_clone_without_writes(twins):
     original.launch()
     await_refusal(clone, original)
     assert titles(original, user) == {"since the copy"}
+
+
+def test_a_clone_whose_timers_have_fired_yields_to_its_original():
+    with Cluster(2, *SMALL, start=False) as cluster:
+        original, clone = cluster.nodes
+        user = start_alone(original).signup("ada")
+        ok(user.post("/v1/reminders", {"title": "due", "due_at": time_text(now_ms(original) / 1000 + 300)}))
+        ok(user.put("/v1/topics/t", {}))
+        ok(user.put("/v1/topics/t/groups/g", {}))
+        ok(user.post("/v1/topics/t/messages", {"messages": [{"body": "delayed", "delay_ms": 300_000}]}))
+        ok(user.put("/v1/topics/t/schedules/tick", {"every_ms": 300_000, "message": {"body": "tick"}}))
+        original.stop()
+        shutil.copytree(original.data, clone.data)
+        remind(start_alone(original).client(user.token), "since the copy")
+        original.stop()
+        advance(clone.start(), minutes=6)
+        settle(clone)
+        assert ok(clone.client(user.token).get("/v1/topics/t"))["messages"] == 2  # the schedule has published
+        wait("the clone has a lead", lambda: time.time() > clone.metric("process_start_time_seconds") + 1)
+        original.launch()
+        await_refusal(clone, original)
+        assert titles(original, user) == {"due", "since the copy"}
+
+
+def test_writes_count_wherever_a_client_enters():
+    port, = free_ports(1)
+    with contextlib.closing(Node(*SMALL, "--listen", f"127.0.0.1:{port},facade=beanstalkd")) as node:
+        marks = Path(node.data, "history", "writes")
+
+        @contextlib.contextmanager
+        def counted(entrance):
+            node.stop()  # saves the marks
+            before = marks.read_bytes()
+            node.start()
+            yield
+            wait(f"a write by {entrance} counts", lambda: marks.read_bytes() != before)
+        user = node.start().signup("ada")
+        with counted("HTTP"):
+            user = node.client(user.token)
+            ok(user.put("/v1/topics/t", {}))
+            ok(user.put("/v1/topics/t/groups/g", {}))
+            ok(user.post("/v1/topics/t/messages", {"messages": [{"body": "job"}]}))
+        with counted("a WebSocket"), contextlib.closing(Socket(node.port, token=user.token)) as socket:
+            socket.call("POST", "/v1/reminders", {"title": "t"})
+        with counted("a stream"), contextlib.closing(
+                Stream(node.port, user.token, "?credit=1", path="/v1/topics/t/groups/g/stream")) as stream:
+            wait("it has the lease", lambda: ok(node.client(user.token).get("/v1/topics/t/groups/g"))["in_flight"] == 1)
+            assert stream.status == 200
+        with counted("beanstalkd"), Beanstalk(port) as tube:
+            tube.put(b"job")
+        with counted("the operator"):
+            succeeds("topics", "set", "t", "max_attempts=3", "--data", node.data)
 
 
 def test_a_twin_with_other_writes_keeps_them(twins, tmp_path):
