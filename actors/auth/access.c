@@ -26,13 +26,6 @@ static struct revoke of_tokens(struct id account, struct id except)
     return in;
 }
 
-static struct revoke of_all(struct id account, struct id except, unsigned known)
-{
-    struct revoke in = of_tokens(account, except);
-    revoke_include_api_keys(&in, known);
-    return in;
-}
-
 static enum err send_follow_up(struct command_context *ctx, struct revoke in)
 {
     return ctx->known >= FOLLOW_UPS_SINCE ? follow_up_send(ctx, KIND_SYSTEM, SYSTEM_REVOKE, system_address, &in) : OK;
@@ -50,36 +43,14 @@ enum err access_revoke_tokens(struct command_context *ctx, struct id account, st
 
 enum err access_revoke_all(struct command_context *ctx, struct id account, struct id except)
 {
-    return send_follow_up(ctx, of_all(account, except, ctx->known));
-}
-
-static void send_command(struct procedure *p, struct revoke in)
-{
-    if (p->known < FOLLOW_UPS_SINCE) {
-        struct revoke *kept = arena_alloc(p->arena, sizeof *kept);
-        *kept = in;
-        procedure_command(p, KIND_SYSTEM, SYSTEM_REVOKE, system_address, kept, false);
-    }
-}
-
-void legacy_revoke_session(struct procedure *p, struct id session)
-{
-    send_command(p, of_session(session));
-}
-
-void legacy_revoke_tokens(struct procedure *p, struct id account, struct id except)
-{
-    send_command(p, of_tokens(account, except));
-}
-
-void legacy_revoke_all(struct procedure *p, struct id account)
-{
-    send_command(p, of_all(account, (struct id){{0}}, p->known));
+    struct revoke in = of_tokens(account, except);
+    SET(&in, deletes_api_keys, true);
+    return send_follow_up(ctx, in);
 }
 
 bool access_awaits_revocations(struct procedure *p, struct id account, bool *has_waited)
 {
-    if (*has_waited || p->known < FOLLOW_UPS_SINCE || id_is_none(account) ||
+    if (*has_waited || id_is_none(account) ||
         !follow_ups_are_pending(procedure_rows(p, id_partition(account)), system_address.partition)) {
         return false;
     }

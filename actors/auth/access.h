@@ -18,11 +18,6 @@ enum err access_revoke_all(struct command_context *ctx, struct id account, struc
 
 /* ---- in procedures ---- */
 
-/* The same, as commands of their own, while an upgrade is held. From FOLLOW_UPS_SINCE on they do nothing. */
-void legacy_revoke_session(struct procedure *p, struct id session);
-void legacy_revoke_tokens(struct procedure *p, struct id account, struct id except);
-void legacy_revoke_all(struct procedure *p, struct id account);
-
 /* For a step that has just read the account's partition. Returns true if revocations wait there: then they are applied
  * before the next step, and the procedure must take its stamp again. `*has_waited` lets that happen only once. */
 bool access_awaits_revocations(struct procedure *p, struct id account, bool *has_waited);

@@ -2,7 +2,6 @@
 #include "actors/auth/account_use.h"
 
 #include "actors/auth/email.h"
-#include "actors/features.h"
 #include "actors/services/account_rules.h"
 #include "actors/shared/packed_row.h"
 
@@ -10,7 +9,7 @@ const struct field sign_in_note_fields[] = {FIELD_BOOL(1, sign_in_note, requires
 
 bool account_use_requires_verification(struct procedure *p)
 {
-    return p->known >= ACCOUNT_USE_SINCE && procedure_account_rules(p).requires_verified_email;
+    return procedure_account_rules(p).requires_verified_email;
 }
 
 bool account_is_unused(const struct account *account, bool requires_verification)

@@ -1,12 +1,10 @@
 #include "actors/auth/administer.h"
 
-#include "actors/auth/access.h"
 #include "actors/auth/account_etag.h"
 #include "actors/auth/credential_routes.h"
 #include "actors/auth/imported_access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
-#include "actors/features.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/limits.h"
@@ -28,13 +26,11 @@ static enum err name_step(struct procedure *p)
     return change_find_name(p, ((const struct username_in *)p->in)->username);
 }
 
-static enum err revoke_step(struct procedure *p)
+static enum err require_account(struct procedure *p)
 {
-    struct change_state *st = p->state;
+    const struct change_state *st = p->state;
     struct account account = {0};
-    TRY(account_find(procedure_rows(p, id_partition(st->account)), st->account, &account));
-    legacy_revoke_tokens(p, st->account, (struct id){{0}});
-    return OK;
+    return account_find(procedure_rows(p, id_partition(st->account)), st->account, &account);
 }
 
 /* ---- role, disabled ---- */
@@ -73,10 +69,7 @@ static enum err administer_check(struct procedure *p)
     if (FIELD_HAS(administer_fields, in, struct administer_in, disabled)) {
         FIELD_SET(account_change_fields, &st->change, struct account_change, disabled, in->disabled);
     }
-    if (p->known < FOLLOW_UPS_SINCE) {
-        procedure_check(p, KIND_AUTH, AUTH_CHANGE, address_of_account(&st->account), &st->change);
-    }
-    return OK;
+    return require_account(p);
 }
 
 static enum err administer_change(struct procedure *p)
@@ -93,27 +86,16 @@ static enum err administer_change(struct procedure *p)
     return OK;
 }
 
-/* The answer of the change is the operation's. Tokens are revoked once more: a facade's login that read the account
- * before the change carries a time from before now. */
-static enum err administer_revoke_again(struct procedure *p)
+static enum err administer_answer(struct procedure *p)
 {
     struct change_state *st = p->state;
     account_reply(p->reply, account_fields, buf_bytes(&p->answer.body), &st->account);
-    if (st->change.disabled) {
-        legacy_revoke_all(p, st->account);
-    } else {
-        legacy_revoke_tokens(p, st->account, (struct id){{0}});
-    }
     return OK;
 }
 
-const struct step administer_steps[] = {{"name", administer_name, false},
-                                        {"account", change_find_account, false},
-                                        {"check", administer_check, false},
-                                        {"revoke", revoke_step, false},
-                                        {"change", administer_change, false},
-                                        {"revoke_again", administer_revoke_again, false},
-                                        {0}};
+const struct step administer_steps[] = {{"name", administer_name, false},     {"account", change_find_account, false},
+                                        {"check", administer_check, false},   {"change", administer_change, false},
+                                        {"answer", administer_answer, false}, {0}};
 
 /* ---- deleting, and sessions ---- */
 
@@ -147,7 +129,7 @@ static enum err sessions_end(struct procedure *p)
 
 const struct step end_user_sessions_steps[] = {{"name", name_step, false},
                                                {"account", change_find_account, false},
-                                               {"revoke", revoke_step, false},
+                                               {"check", require_account, false},
                                                {"end", sessions_end, false},
                                                {0}};
 
@@ -199,7 +181,6 @@ static enum err use_read(struct procedure *p)
     const struct use_link_in *in = p->in;
     struct administer_state *st = p->state;
     size_t len;
-    TRY(in->revoke_credentials && p->known < CREDENTIALS_SINCE ? ERR_UPGRADING : OK);
     _Static_assert(sizeof st->link == 48, "a link has no padding");
     if (!text_base64url_decode(in->token, (uint8_t *)&st->link, sizeof st->link, &len) || len != sizeof st->link ||
         !id_is_placed(st->link.account, p->partitions)) {
@@ -271,18 +252,6 @@ static enum err use_set(struct procedure *p)
     return OK;
 }
 
-/* Only now, since only now the link is known to be good. The sessions are gone already. */
-static enum err use_revoke(struct procedure *p)
-{
-    struct administer_state *st = p->state;
-    legacy_revoke_tokens(p, st->shared.account, (struct id){{0}});
-    return OK;
-}
-
-const struct step use_link_steps[] = {{"read", use_read, false},
-                                      {"address", use_read_address, false},
-                                      {"hash", use_hash, false},
-                                      {"set", use_set, false},
-                                      {"revoke", use_revoke, false},
-                                      {"finish", credentials_finish_revoking, false},
-                                      {0}};
+const struct step use_link_steps[] = {
+    {"read", use_read, false}, {"address", use_read_address, false},           {"hash", use_hash, false},
+    {"set", use_set, false},   {"finish", credentials_finish_revoking, false}, {0}};

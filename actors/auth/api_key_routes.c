@@ -7,7 +7,6 @@
 #include "actors/auth/email.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/session_lifetime.h"
-#include "actors/features.h"
 #include "actors/services/secrets.h"
 #include "actors/services/tokens.h"
 #include "actors/shared/audit_lines.h"
@@ -90,9 +89,6 @@ static enum err check_scopes(struct procedure *p, struct bytes packed)
         }
         if (scope.access == SCOPE_OBSERVE) {
             API_KEY_COMMAND_SET(&((struct api_key_state *)p->state)->command, observes, true);
-        }
-        if (scope.area == SCOPE_CLAIMS && p->known < TOKEN_CLAIMS_SINCE) {
-            return ERR_UPGRADING;
         }
         if (scope.area == SCOPE_ACCOUNTS || scope.area == SCOPE_CLAIMS) {
             API_KEY_COMMAND_SET(&((struct api_key_state *)p->state)->command, administers, true);
@@ -221,7 +217,7 @@ static enum err put_key(struct procedure *p)
     TRY(backdate_if_session_ended(p));
     struct email email;
     TRY(email_read(procedure_rows(p, id_partition(account.id)), account.id, p->arena, &email));
-    if (email.verified && p->known >= CREDENTIALS_SINCE) {
+    if (email.verified) {
         API_KEY_COMMAND_SET(&st->command, notice, credentials[CREDENTIAL_API_KEY].notice);
     }
     p->services->random(p, &chance, sizeof chance);

@@ -166,7 +166,7 @@ const struct step make_app_password_steps[] = {{"read", read_me, false},
 /* ---- ending one. Its app has a token that belongs to no session, so all such tokens of the account end: the other
  * apps sign in again, and sessions refresh theirs ---- */
 
-static enum err end_revoke(struct procedure *p)
+static enum err end_find(struct procedure *p)
 {
     struct app_password_state *st = p->state;
     struct id_pair key = id_pair(p->caller.account, ((const struct session_id_in *)p->in)->id);
@@ -175,7 +175,6 @@ static enum err end_revoke(struct procedure *p)
     TRY(rows_get(procedure_rows(p, id_partition(p->caller.account)), TABLE_APP_PASSWORD, id_pair_bytes(&key), &value));
     TRY(field_unpack(app_password_fields, value, &row));
     st->text = arena_copy(p->arena, row.name);
-    legacy_revoke_tokens(p, p->caller.account, p->caller.session);
     return OK;
 }
 
@@ -186,15 +185,5 @@ static enum err end_drop(struct procedure *p)
     return OK;
 }
 
-/* Once more: a login that read the row before carries a time from before now. */
-static enum err end_revoke_again(struct procedure *p)
-{
-    legacy_revoke_tokens(p, p->caller.account, p->caller.session);
-    return OK;
-}
-
-const struct step end_app_password_steps[] = {{"read", read_me, false},
-                                              {"revoke", end_revoke, false},
-                                              {"drop", end_drop, false},
-                                              {"revoke_again", end_revoke_again, false},
-                                              {0}};
+const struct step end_app_password_steps[] = {
+    {"read", read_me, false}, {"find", end_find, false}, {"drop", end_drop, false}, {0}};

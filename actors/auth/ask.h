@@ -204,14 +204,12 @@ struct session_id_in {
 /* What procedures that change an account keep between their steps. */
 struct change_state {
     struct id account;
-    struct session_id_in id;
-    struct bytes username, email, key;
+    struct bytes username, key;
     struct bytes alias_username, alias_email; /* keys */
     struct alias_in alias;
     struct password_job job;
     struct set_password set_password;
     struct account_change change;
-    struct name_in name_in;
     struct end_session end;
     struct auth_forget forget;
     unsigned partition;

@@ -491,18 +491,8 @@ static const struct export_part exports[] = {{"account", TABLE_ACCOUNT, account_
                                              {"identity", TABLE_IDENTITY, identity_fields},
                                              {0}};
 
-static enum err legacy_reseal(struct procedure *p, const struct resealed_row *row)
-{
-    const struct second_factor *factor = row->record;
-    struct factor_reseal *in = arena_zalloc(p->arena, sizeof *in);
-    FIELD_SET(factor_reseal_fields, in, struct factor_reseal, old, row->old);
-    FIELD_SET(factor_reseal_fields, in, struct factor_reseal, fresh, factor->secret);
-    procedure_command(p, KIND_AUTH, AUTH_RESEAL_FACTOR, (struct address){row->partition, row->key}, in, false);
-    return OK;
-}
-
 static const struct sealed_field sealed[] = {
-    {SEALED_FIELD("second_factors", TABLE_SECOND_FACTOR, second_factor, secret), .legacy_reseal = legacy_reseal}, {0}};
+    {SEALED_FIELD("second_factors", TABLE_SECOND_FACTOR, second_factor, secret)}, {0}};
 
 const struct kind auth_kind = {.id = KIND_AUTH,
                                .name = "auth",

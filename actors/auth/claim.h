@@ -75,8 +75,6 @@ struct claim {
 enum err claim_run(struct procedure *p, struct claim *claim) MUST_USE;
 /* Before the next step: the name has the account's verdict, and no claim up to this epoch can complete. */
 void claim_settle(struct procedure *p, struct id account, struct bytes key, int64_t epoch, bool is_signup);
-/* Before CLAIM_CHECKS_SINCE a procedure itself frees a name that its account has given up. Later this does nothing. */
-void claim_legacy_free(struct procedure *p, struct id account, struct bytes key);
 
 /* The alarm. Its state is a struct claim. */
 extern const struct step settle_name_steps[];

@@ -3,7 +3,6 @@
 #include "actors/auth/claim.h"
 #include "actors/auth/email.h"
 #include "actors/auth/limits.h"
-#include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/shared/steps.h"
 #include "node/base/walk.h"
@@ -12,26 +11,6 @@ enum {
     ATTEMPTS_MAX = 32, /* each repeat means that another change of the account's names has ended; then 503 */
     PASSED_MAX = 1000  /* open claims that the alarm passes over, because their account's partition is down */
 };
-
-static bool is_legacy(const struct procedure *p)
-{
-    return p->known < CLAIM_CHECKS_SINCE;
-}
-
-static void send_legacy(struct procedure *p, uint8_t op, const struct claim *claim)
-{
-    struct name_in *in = arena_zalloc(p->arena, sizeof *in);
-    FIELD_SET(name_in_fields, in, struct name_in, account, claim->account);
-    FIELD_SET(name_in_fields, in, struct name_in, verified, claim->verified);
-    procedure_command(p, KIND_AUTH, op, address_of_name(claim->key, p->partitions), in, false);
-}
-
-void claim_legacy_free(struct procedure *p, struct id account, struct bytes key)
-{
-    if (is_legacy(p) && key.len > 0) {
-        send_legacy(p, AUTH_FREE_NAME, &(struct claim){.account = account, .key = key});
-    }
-}
 
 void claim_settle(struct procedure *p, struct id account, struct bytes key, int64_t epoch, bool is_signup)
 {
@@ -57,10 +36,6 @@ static enum err read_account(struct procedure *p)
 static enum err open_claim(struct procedure *p)
 {
     struct claim *claim = p->state;
-    if (is_legacy(p)) {
-        send_legacy(p, AUTH_CLAIM_EMAIL, claim);
-        return OK;
-    }
     struct claim_in *in = arena_zalloc(p->arena, sizeof *in);
     TRY(claim_epoch(procedure_rows(p, id_partition(claim->account)), claim->account, &claim->epoch));
     FIELD_SET(claim_in_fields, in, struct claim_in, account, claim->account);
@@ -91,25 +66,11 @@ static enum err decided(struct procedure *p)
     return read_account(p);
 }
 
-/* Another request may have given the account the same name, as when a link is opened twice. */
-static enum err undo_legacy(struct procedure *p, const struct claim *claim, struct rows *rows)
-{
-    bool is_held;
-    TRY(claim_is_held(rows, claim->account, claim->key, p->arena, &is_held));
-    if (!is_held) {
-        claim_legacy_free(p, claim->account, claim->key);
-    }
-    return OK;
-}
-
 static enum err undo_or_repeat(struct procedure *p)
 {
     struct claim *claim = p->state;
     struct rows *rows = procedure_rows(p, id_partition(claim->account));
     int64_t epoch;
-    if (is_legacy(p)) {
-        return undo_legacy(p, claim, rows);
-    }
     TRY(claim_epoch(rows, claim->account, &epoch));
     if (claim->refusal == ERR_OVERLOADED && epoch != claim->epoch && ++claim->attempts < ATTEMPTS_MAX) {
         procedure_goto(p, STEP_OPEN);
@@ -160,7 +121,6 @@ static enum err find_overdue(struct procedure *p, struct claim *claim, struct na
 
 static enum err ask_account(struct procedure *p)
 {
-    static const struct auth_forget nothing;
     struct claim *claim = p->state;
     struct name name;
     enum err err = find_overdue(p, claim, &name);
@@ -168,25 +128,8 @@ static enum err ask_account(struct procedure *p)
         return procedure_done(p);
     }
     TRY(err);
-    if (is_legacy(p)) {
-        TRY(id_is_none(name.claimant) ? OK : ERR_UPGRADING); /* this node has yet to hear of the new version */
-        procedure_command(p, KIND_AUTH, AUTH_SETTLE, address_of_account(&claim->account), &nothing, false);
-    } else {
-        claim_settle(p, claim->account, claim->key, name.epoch, id_is_none(name.claimant));
-    }
+    claim_settle(p, claim->account, claim->key, name.epoch, id_is_none(name.claimant));
     return OK;
 }
 
-/* Without verdicts, a reservation holds if its account exists. */
-static enum err close_legacy(struct procedure *p)
-{
-    struct auth_settled settled = {0};
-    if (is_legacy(p)) {
-        TRY(field_unpack(auth_settled_fields, buf_bytes(&p->answer.body), &settled));
-        send_legacy(p, settled.live ? AUTH_CONFIRM_NAME : AUTH_FREE_NAME, p->state);
-    }
-    return OK;
-}
-
-const struct step settle_name_steps[] = {
-    {"read", step_read_alarm_partition, false}, {"ask", ask_account, false}, {"close", close_legacy, false}, {0}};
+const struct step settle_name_steps[] = {{"read", step_read_alarm_partition, false}, {"ask", ask_account, false}, {0}};

@@ -326,9 +326,7 @@ struct bytes email_make_link(struct procedure *p, struct id account, enum mail_t
     if (type == MAIL_PASSWORD) {
         struct put_link *put = arena_zalloc(p->arena, sizeof *put);
         FIELD_SET(put_link_fields, put, struct put_link, link, kept);
-        if (p->known >= LINKS_END_SINCE) {
-            FIELD_SET(put_link_fields, put, struct put_link, recipient, recipient);
-        }
+        FIELD_SET(put_link_fields, put, struct put_link, recipient, recipient);
         procedure_command(p, KIND_AUTH, AUTH_PUT_LINK, address_of_account(owner), put, false);
     } else {
         struct email_ask *ask = arena_zalloc(p->arena, sizeof *ask);
@@ -348,9 +346,7 @@ struct bytes email_make_link(struct procedure *p, struct id account, enum mail_t
 void email_send_set(struct procedure *p, const struct claim *claim, struct email_ask *ask, bool main)
 {
     FIELD_SET(email_ask_fields, ask, struct email_ask, verb, EMAIL_SET);
-    if (p->known >= CLAIM_CHECKS_SINCE) {
-        FIELD_SET(email_ask_fields, ask, struct email_ask, epoch, claim->epoch);
-    }
+    FIELD_SET(email_ask_fields, ask, struct email_ask, epoch, claim->epoch);
     uint8_t op = ask->new_password.len > 0 ? AUTH_RECOVER_BY_EMAIL : AUTH_CHANGE_EMAIL;
     procedure_command(p, KIND_AUTH, op, address_of_account(&claim->account), ask, main);
 }
@@ -374,19 +370,6 @@ static enum err take_claim(struct procedure *p)
     return claim_run(p, &st->claim);
 }
 
-/* The account may have changed since it was read, so the command's reply decides what is freed. */
-static enum err take_legacy_free(struct procedure *p)
-{
-    struct email_state *st = p->state;
-    struct email_out old = {.email = st->old};
-    TRY(p->answer.body.len > 0 ? field_unpack(email_out_fields, buf_bytes(&p->answer.body), &old) : OK);
-    struct bytes key = name_key(NAME_EMAIL, old.email, p->arena);
-    if (!bytes_eq(key, st->shared.key)) {
-        claim_legacy_free(p, st->shared.account, key);
-    }
-    return OK;
-}
-
 static enum err take_finish(struct procedure *p)
 {
     const struct email_state *st = p->state;
@@ -396,8 +379,7 @@ static enum err take_finish(struct procedure *p)
     return OK;
 }
 
-const struct step email_take_steps[] = {
-    {"claim", take_claim, false}, {"free", take_legacy_free, false}, {"finish", take_finish, false}, {0}};
+const struct step email_take_steps[] = {{"claim", take_claim, false}, {"finish", take_finish, false}, {0}};
 
 /* ---- PUT /v1/users/me/email ---- */
 
@@ -427,11 +409,8 @@ static enum err put_verify(struct procedure *p)
     struct rows *rows = procedure_rows(p, id_partition(p->caller.account));
     struct account account;
     TRY(load_account(rows, p->caller.account, p->arena, &account));
-    st->old = account.email;
     st->shared.username = account.username;
-    if (p->known >= LINKS_END_SINCE) {
-        ASK(password, account.password);
-    }
+    ASK(password, account.password);
     bool has_password = FIELD_HAS(put_email_fields, in, struct email_in, password);
     return change_confirm(p, has_password ? &in->password : NULL, "Enter your password to change the address");
 }
@@ -475,7 +454,6 @@ static enum err of_change(struct procedure *p)
     if (email.verified && bytes_eq(account.email, st->ask.email) && !p->conditional) {
         return procedure_done(p); /* without an audit line */
     }
-    st->old = account.email;
     ASK(verifies, procedure_mail_sender(p) != NULL);
     procedure_chain(p, email_take_steps);
     return OK;
@@ -628,7 +606,7 @@ static enum err answer_mail(struct procedure *p)
     struct email_to to;
     enum mail_type type = st->request.ptr[0] == CODE_REQUEST ? MAIL_SIGN_IN_CODE : MAIL_PASSWORD;
     enum err err = email_find(rows, st->shared.account, type, p->arena, &to);
-    if (err == ERR_NOT_FOUND && type == MAIL_PASSWORD && p->known >= MAIL_NOTICES_SINCE) {
+    if (err == ERR_NOT_FOUND && type == MAIL_PASSWORD) {
         type = MAIL_UNVERIFIED;
         err = email_find(rows, st->shared.account, type, p->arena, &to);
     }

@@ -123,7 +123,6 @@ struct email_state {
     struct change_state shared; /* first: the steps of inner.h work on it */
     struct link_token link;
     struct email_ask ask;
-    struct bytes old;     /* the address before */
     struct bytes request; /* a key of TABLE_FORGOTTEN */
     struct claim claim;
 };

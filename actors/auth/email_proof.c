@@ -9,7 +9,6 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
-#include "actors/features.h"
 #include "actors/shared/packed_row.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/limits.h"
@@ -101,7 +100,6 @@ static enum err check_link(struct procedure *p, struct rows *rows, const struct 
     st->shared.account = account->id;
     st->shared.username = account->username;
     st->shared.key = name_key(NAME_EMAIL, address, p->arena);
-    st->old = account->email;
     ASK(email, address);
     ASK(link, arena_copy(p->arena, digest_bytes(&digest)));
     return OK;
@@ -111,9 +109,6 @@ static enum err hash_new_password(struct procedure *p, struct rows *rows, const 
 {
     const struct email_proof_in *in = p->in;
     struct email_state *st = p->state;
-    if (p->known < ACCOUNT_USE_SINCE) {
-        return ERR_UPGRADING;
-    }
     ASK(requires_verification, account_use_requires_verification(p));
     enum err err = check_recoverable(rows, account, st->ask.requires_verification, p->arena);
     if (err == ERR_FORBIDDEN) {

@@ -221,10 +221,6 @@ void identity_send_link(struct procedure *p, const struct claim *claim, struct i
                         const struct identity *identity, bool main)
 {
     struct address address = address_of_account(&claim->account);
-    if (p->known < CLAIM_CHECKS_SINCE) {
-        procedure_command(p, KIND_AUTH, AUTH_PUT_IDENTITY, address, identity, main);
-        return;
-    }
     FIELD_SET(identity_link_fields, link, struct identity_link, identity, *identity);
     FIELD_SET(identity_link_fields, link, struct identity_link, epoch, claim->epoch);
     procedure_command(p, KIND_AUTH, AUTH_LINK_IDENTITY, address, link, main);
@@ -421,7 +417,6 @@ const struct step ldap_join_steps[] = {{"begin", ldap_join, false}, {0}};
 
 /* ---- ending one ---- */
 
-/* Before CLAIM_CHECKS_SINCE only this step checks that a way to sign in remains. */
 static enum err end_check(struct procedure *p)
 {
     const struct session_id_in *in = p->in;
@@ -429,17 +424,8 @@ static enum err end_check(struct procedure *p)
     struct id me = p->caller.account;
     TRY(find_unlinkable(procedure_rows(p, id_partition(me)), me, in->id, p->arena, &st->key));
     procedure_audit_command(p, "identity_ended", BYTES_NONE, BYTES_NONE);
-    bool ends_sessions = p->known >= SESSION_LIFETIMES_SINCE;
-    procedure_command(p, KIND_AUTH, ends_sessions ? AUTH_DROP_IDENTITY_AND_SESSIONS : AUTH_DROP_IDENTITY,
-                      address_of_account(&p->caller.account), in, true);
+    procedure_command(p, KIND_AUTH, AUTH_DROP_IDENTITY_AND_SESSIONS, address_of_account(&p->caller.account), in, true);
     return OK;
 }
 
-static enum err end_legacy_free(struct procedure *p)
-{
-    claim_legacy_free(p, p->caller.account, ((const struct change_state *)p->state)->key);
-    return OK;
-}
-
-const struct step end_identity_steps[] = {
-    {"read", join_read, false}, {"check", end_check, false}, {"free", end_legacy_free, false}, {0}};
+const struct step end_identity_steps[] = {{"read", join_read, false}, {"check", end_check, false}, {0}};

@@ -114,9 +114,8 @@ struct identity_state {
     bool has_tried_email;         /* to link the identity by its address */
     struct bytes linked_username; /* of the account that has that address */
     struct account_change change;
-    size_t key_index;             /* for identity_key_at */
-    struct identity legacy;       /* the row that `row` replaces */
-    struct session_id_in dropped; /* its id */
+    size_t key_index;       /* for identity_key_at */
+    struct identity legacy; /* the row that `row` replaces */
     struct email_ask email;
     struct identity_link link;
     struct claim claim;

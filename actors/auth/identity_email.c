@@ -5,7 +5,6 @@
 #include "actors/auth/identity.h"
 
 #include "actors/auth/identity_by_email.h"
-#include "actors/features.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/mail_text.h"
 
@@ -37,9 +36,7 @@ static enum err open_session(struct procedure *p)
 static void set_address(struct procedure *p, struct claim *claim)
 {
     struct identity_state *st = container_of(claim, struct identity_state, claim);
-    if (st->email.by_provider || claim->verified) {
-        procedure_audit_command(p, "email_verified", st->ask.username, BYTES_LIT("by the identity provider"));
-    }
+    procedure_audit_command(p, "email_verified", st->ask.username, BYTES_LIT("by the identity provider"));
     email_send_set(p, claim, &st->email, false);
 }
 
@@ -47,40 +44,12 @@ static enum err claim_if_free(struct procedure *p)
 {
     struct identity_state *st = p->state;
     FIELD_SET(email_ask_fields, &st->email, struct email_ask, email, st->ask.email);
-    if (p->known >= CLAIM_CHECKS_SINCE) {
-        FIELD_SET(email_ask_fields, &st->email, struct email_ask, by_provider, true);
-    }
+    FIELD_SET(email_ask_fields, &st->email, struct email_ask, by_provider, true);
     st->claim = (struct claim){.account = st->login.token.account,
                                .key = address_key(p),
-                               .verified = st->email.by_provider && st->wants_new_account && identity_trusts_email(p),
+                               .verified = st->wants_new_account && identity_trusts_email(p),
                                .decide = set_address};
     return claim_run(p, &st->claim);
 }
 
-/* Before CLAIM_CHECKS_SINCE only a link verifies an address. Its digest is random, so no token matches it. */
-static enum err put_legacy_link(struct procedure *p)
-{
-    struct identity_state *st = p->state;
-    struct digest link;
-    if (p->err != OK || st->email.by_provider) {
-        return open_session(p);
-    }
-    p->services->random(p, link.b, sizeof link.b);
-    FIELD_SET(email_ask_fields, &st->email, struct email_ask, verb, EMAIL_LINK);
-    FIELD_SET(email_ask_fields, &st->email, struct email_ask, link, arena_copy(p->arena, digest_bytes(&link)));
-    procedure_command(p, KIND_AUTH, AUTH_CHANGE_EMAIL, address_of_account(&st->claim.account), &st->email, false);
-    return OK;
-}
-
-static enum err use_legacy_link(struct procedure *p)
-{
-    struct identity_state *st = p->state;
-    st->claim.verified = true;
-    return p->err == OK ? claim_run(p, &st->claim) : open_session(p);
-}
-
-const struct step identity_email_steps[] = {{"claim", claim_if_free, false},
-                                            {"link", put_legacy_link, true},
-                                            {"verify", use_legacy_link, true},
-                                            {"finish", open_session, true},
-                                            {0}};
+const struct step identity_email_steps[] = {{"claim", claim_if_free, false}, {"finish", open_session, true}, {0}};

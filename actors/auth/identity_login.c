@@ -2,7 +2,6 @@
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 
-#include "actors/auth/access.h"
 #include "actors/auth/identity_by_email.h"
 #include "actors/auth/limits.h"
 #include "actors/features.h"
@@ -239,60 +238,11 @@ static const struct step enter_steps[] = {{"known", enter_known, true},
 
 /* ---- an identity under a legacy key moves to the current one ---- */
 
-/* Before CLAIM_CHECKS_SINCE that takes four commands. One of the two keys leads to the account after each, and the
- * legacy row goes last, so the next sign-in finishes a move that was interrupted. */
-static enum err move_put(struct procedure *p)
-{
-    struct identity_state *st = p->state;
-    procedure_command(p, KIND_AUTH, AUTH_PUT_IDENTITY, address_of_account(&st->login.token.account), &st->row, false);
-    return OK;
-}
-
-static void send_name(struct procedure *p, uint8_t op, struct bytes key)
-{
-    struct identity_state *st = p->state;
-    FIELD_SET(name_in_fields, &st->login.name_in, struct name_in, account, st->login.token.account);
-    procedure_command(p, KIND_AUTH, op, address_of_name(key, p->partitions), &st->login.name_in, false);
-}
-
 static enum err enter_again(struct procedure *p)
 {
     procedure_chain(p, enter_steps);
     return OK;
 }
-
-/* Without room for the second row, the user signs in under the legacy key. */
-static enum err move_claim(struct procedure *p)
-{
-    const struct identity_state *st = p->state;
-    if (p->err == ERR_LIMIT_REACHED || p->err == ERR_DISK_FULL) {
-        return enter_again(p);
-    }
-    TRY(p->err);
-    send_name(p, AUTH_CLAIM_EMAIL, st->row.key);
-    return OK;
-}
-
-static enum err move_free(struct procedure *p)
-{
-    const struct identity_state *st = p->state;
-    TRY(p->err == ERR_USERNAME_TAKEN ? ERR_CONFLICT : p->err);
-    send_name(p, AUTH_FREE_NAME, st->legacy.key);
-    return OK;
-}
-
-static enum err move_drop(struct procedure *p)
-{
-    struct identity_state *st = p->state;
-    FIELD_SET(session_id_fields, &st->dropped, struct session_id_in, id, st->legacy.id);
-    procedure_command(p, KIND_AUTH, AUTH_DROP_IDENTITY, address_of_account(&st->login.token.account), &st->dropped,
-                      false);
-    return OK;
-}
-
-static const struct step legacy_move_steps[] = {{"put", move_put, false},      {"claim", move_claim, true},
-                                                {"free", move_free, true},     {"drop", move_drop, false},
-                                                {"again", enter_again, false}, {0}};
 
 static void move_decide(struct procedure *p, struct claim *claim)
 {
@@ -307,10 +257,6 @@ static enum err move_begin(struct procedure *p)
     st->moved = true;
     st->row = st->legacy;
     st->row.key = identity_key_at(&st->ask, 0, p->arena);
-    if (p->known < CLAIM_CHECKS_SINCE) {
-        procedure_chain(p, legacy_move_steps);
-        return OK;
-    }
     st->claim = (struct claim){.account = st->login.token.account, .key = st->row.key, .decide = move_decide};
     return claim_run(p, &st->claim);
 }
@@ -328,13 +274,6 @@ static const struct step move_steps[] = {{"claim", move_begin, false}, {"again",
 
 /* ---- another role since the last time: tokens with the old one end ---- */
 
-static enum err role_revoke(struct procedure *p)
-{
-    const struct identity_state *st = p->state;
-    legacy_revoke_tokens(p, st->login.token.account, (struct id){{0}});
-    return OK;
-}
-
 static enum err role_change(struct procedure *p)
 {
     struct identity_state *st = p->state;
@@ -343,12 +282,7 @@ static enum err role_change(struct procedure *p)
     return OK;
 }
 
-/* It revokes twice: a login that read the account before the change carries a time from before the second. */
-static const struct step role_steps[] = {{"revoke", role_revoke, false},
-                                         {"change", role_change, false},
-                                         {"revoke_again", role_revoke, false},
-                                         {"done", open_session, false},
-                                         {0}};
+static const struct step role_steps[] = {{"change", role_change, false}, {"done", open_session, false}, {0}};
 
 /* ---- the first time, with --oidc-link-by-email: the account that has the address (identity_by_email.h) ---- */
 
@@ -437,9 +371,6 @@ static enum err link_claim(struct procedure *p)
     err = link_judge(p, rows, id);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? link_to_new_account(p) : link_refuse(p, err);
-    }
-    if (p->known < LINK_BY_EMAIL_SINCE) { /* a second account would stay for good */
-        return ERR_UPGRADING;
     }
     TRY(account_find(rows, id, &account));
     st->linked_username = arena_copy(p->arena, account.username);

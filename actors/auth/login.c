@@ -14,7 +14,6 @@
 #include "actors/auth/old_password.h"
 #include "actors/auth/session_lifetime.h"
 #include "actors/auth/username.h"
-#include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/tokens.h"
@@ -76,7 +75,7 @@ static void fill_new_session(struct procedure *p, const struct refresh_token *to
         FIELD_SET(new_session_fields, out, struct new_session, requires_verification, true);
     }
     struct bytes agent = printable_prefix(p->user_agent, USER_AGENT_BYTES_MAX);
-    if (agent.len > 0 && p->known >= USER_AGENT_SINCE) {
+    if (agent.len > 0) {
         FIELD_SET(new_session_fields, out, struct new_session, user_agent, agent);
     }
 }
@@ -228,7 +227,7 @@ static void audit_signup(struct procedure *p, const struct login_state *st)
 /* A provider's account gets no password by email, and MiniTwit's clients act for an account without a sign-in. */
 static enum account_use use_at_signup(struct procedure *p, const struct login_state *st)
 {
-    if (p->known < ACCOUNT_USE_SINCE || st->identity != NULL || st->is_bot || st->first_admin || st->minitwit) {
+    if (st->identity != NULL || st->is_bot || st->first_admin || st->minitwit) {
         return ACCOUNT_USED;
     }
     if (st->no_token) {
@@ -648,15 +647,11 @@ static enum err refresh_rotate(struct procedure *p)
     if (account_use_requires_verification(p)) {
         FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, requires_verification, true);
     }
-    if (p->known >= REFRESH_GRACE_SINCE) {
-        FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, grace_ms, procedure_refresh_grace_ms(p));
-    }
+    FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, grace_ms, procedure_refresh_grace_ms(p));
     st->stamp_ms = procedure_stamp(p, st->token.account);
     procedure_command(p, KIND_AUTH, AUTH_ROTATE, address_of_account(&st->token.account), &st->rotate, true);
     return OK;
 }
-
-enum { REFRESH_ROTATE = 1 }; /* in refresh_session_steps */
 
 static enum err refresh_answer(struct procedure *p)
 {
@@ -674,22 +669,15 @@ static enum err refresh_answer(struct procedure *p)
     /* Somebody holds a token that was exchanged long ago: nobody may go on with this session. But a frozen node that
      * goes on finds such requests too, whose clients have repeated them elsewhere. While the first command was under
      * way, the node has heard whether the client still waits. */
-    if (!st->rotate.ends && p->left) {
+    if (p->left) {
         return ERR_INVALID_REFRESH_TOKEN;
-    }
-    if (!st->rotate.ends && p->known < FOLLOW_UPS_SINCE) {
-        FIELD_SET(auth_rotate_fields, &st->rotate, struct auth_rotate, ends, true);
-        procedure_goto(p, REFRESH_ROTATE);
-        return OK;
     }
     char account[ID_TEXT_BYTES];
     id_format(st->token.account, account);
     procedure_audit_command(p, "refresh_token_reused", BYTES_NONE, bytes_of(account, sizeof account));
-    legacy_revoke_session(p, st->token.session);
     return OK;
 }
 
-/* Until here whoever tries again has it revoked again. */
 static enum err refresh_end(struct procedure *p)
 {
     struct login_state *st = p->state;

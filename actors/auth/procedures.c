@@ -1,8 +1,7 @@
 /* How people change or end their own accounts and sessions; and the alarms that finish such work when
- * whoever began it died. The steps that revoke act only while an upgrade is held (access.h). */
+ * whoever began it died. */
 #include <stdio.h>
 
-#include "actors/auth/access.h"
 #include "actors/auth/account_etag.h"
 #include "actors/auth/credential_routes.h"
 #include "actors/auth/identity.h"
@@ -11,9 +10,7 @@
 #include "actors/auth/session.h"
 #include "actors/auth/session_lifetime.h"
 #include "actors/auth/username.h"
-#include "actors/features.h"
 #include "actors/shared/audit_lines.h"
-#include "actors/system/system.h"
 #include "node/base/limits.h"
 
 const struct field logout_fields[] = {FIELD_BOOL(1, logout_in, everywhere, FIELD_QUERY), FIELDS_END};
@@ -30,19 +27,6 @@ const struct field session_id_fields[] = {FIELD_ID(1, session_id_in, id, FIELD_Q
 
 /* ---- logout, and ending one session ---- */
 
-static enum err logout_revoke(struct procedure *p)
-{
-    const struct logout_in *in = p->in;
-    struct change_state *st = p->state;
-    if (in->everywhere) {
-        legacy_revoke_tokens(p, p->caller.account, (struct id){{0}});
-    } else {
-        FIELD_SET(end_session_fields, &st->end, struct end_session, session, p->caller.session);
-        legacy_revoke_session(p, p->caller.session);
-    }
-    return OK;
-}
-
 static enum err end_sessions(struct procedure *p, bool is_main)
 {
     struct change_state *st = p->state;
@@ -53,6 +37,11 @@ static enum err end_sessions(struct procedure *p, bool is_main)
 /* It ignores an Idempotency-Key. Keys belong to the account, so a replay would leave another session signed in. */
 static enum err logout_end(struct procedure *p)
 {
+    const struct logout_in *in = p->in;
+    struct change_state *st = p->state;
+    if (!in->everywhere) {
+        FIELD_SET(end_session_fields, &st->end, struct end_session, session, p->caller.session);
+    }
     return end_sessions(p, false);
 }
 
@@ -74,10 +63,9 @@ static enum err logout_answer(struct procedure *p)
     return OK;
 }
 
-const struct step logout_steps[] = {
-    {"revoke", logout_revoke, false}, {"end", logout_end, false}, {"answer", logout_answer, true}, {0}};
+const struct step logout_steps[] = {{"end", logout_end, false}, {"answer", logout_answer, true}, {0}};
 
-static enum err drop_revoke(struct procedure *p)
+static enum err drop_read(struct procedure *p)
 {
     const struct session_id_in *in = p->in;
     struct change_state *st = p->state;
@@ -91,13 +79,11 @@ static enum err drop_check(struct procedure *p)
     const struct session_id_in *in = p->in;
     struct id_pair key = id_pair(p->caller.account, in->id);
     struct bytes value;
-    TRY(rows_get(procedure_rows(p, id_partition(p->caller.account)), TABLE_SESSION, id_pair_bytes(&key), &value));
-    legacy_revoke_session(p, in->id);
-    return OK;
+    return rows_get(procedure_rows(p, id_partition(p->caller.account)), TABLE_SESSION, id_pair_bytes(&key), &value);
 }
 
-const struct step drop_session_steps[] = {{"read", drop_revoke, false},
-                                          {"revoke", drop_check, false},
+const struct step drop_session_steps[] = {{"read", drop_read, false},
+                                          {"check", drop_check, false},
                                           {"end", drop_end, false},
                                           {"answer", drop_answer, true},
                                           {0}};
@@ -162,15 +148,8 @@ static enum err password_hash(struct procedure *p)
     if (!st->job.matches) {
         return ERR_INVALID_CREDENTIALS;
     }
-    TRY(in->revoke_credentials && p->known < CREDENTIALS_SINCE ? ERR_UPGRADING : OK);
     st->job.password = in->new_;
     procedure_new_password(p, &st->job, st->job.choice);
-    return OK;
-}
-
-static enum err password_revoke(struct procedure *p)
-{
-    legacy_revoke_tokens(p, p->caller.account, p->caller.session);
     return OK;
 }
 
@@ -188,18 +167,10 @@ static enum err password_set(struct procedure *p)
     return OK;
 }
 
-/* Once more: a facade's login that read the old password before it was changed carries a time from before now. */
-static enum err password_revoke_again(struct procedure *p)
-{
-    return password_revoke(p);
-}
-
 const struct step password_steps[] = {{"read", password_read, false},
                                       {"verify", password_verify, false},
                                       {"hash", password_hash, false},
-                                      {"revoke", password_revoke, false},
                                       {"set", password_set, false},
-                                      {"revoke_again", password_revoke_again, false},
                                       {"finish", credentials_finish_revoking, false},
                                       {0}};
 
@@ -260,22 +231,14 @@ static enum err patch_me_answer(struct procedure *p)
 
 const struct step patch_me_steps[] = {{"command", patch_me_command, false}, {"answer", patch_me_answer, false}, {0}};
 
-/* ---- deleting: revoke, mark, revoke again, forget everywhere, free the names, remove ---- */
+/* ---- deleting: mark, forget everywhere, drop the aliases, remove. The last command frees the names ---- */
 
-enum { /* rows of delete_now_steps */
-       DELETE_MARK = 1,
-       DELETE_FORGET = 4,
-       DELETE_IDENTITIES = 5,
-       DELETE_NAMES = 8,
-       DELETE_FORMER = 10,
-       DELETE_ALIASES = 12
-};
+enum { DELETE_AUDIT, DELETE_MARK, DELETE_MARKED, DELETE_FORGET_FIRST, DELETE_FORGET }; /* in delete_now_steps */
 
 /* The audit line goes with the next step's command. It says who asked, which the alarm's `account_deleted` cannot. */
-static enum err delete_revoke(struct procedure *p)
+static enum err delete_audit(struct procedure *p)
 {
     const struct change_state *st = p->state;
-    legacy_revoke_tokens(p, st->account, (struct id){{0}});
     procedure_audit_command(p, "account_deletion_started", st->username, BYTES_NONE);
     return OK;
 }
@@ -287,18 +250,15 @@ static enum err delete_mark(struct procedure *p)
     return OK;
 }
 
-/* Once more: a facade's login that read the account before it was marked carries a time from before now. */
-static enum err delete_revoke_again(struct procedure *p)
+static enum err delete_marked(struct procedure *p)
 {
     struct change_state *st = p->state;
     struct account account = {0};
     TRY(field_unpack(account_fields, buf_bytes(&p->answer.body), &account));
     st->username = arena_copy(p->arena, account.username);
-    st->email = arena_copy(p->arena, account.email);
     st->alias_username = alias_key(ALIAS_USERNAME, account.alias_username, p->arena);
     st->alias_email = alias_key(ALIAS_EMAIL, account.alias_email, p->arena);
     FIELD_SET(auth_forget_fields, &st->forget, struct auth_forget, keep_messages, account.keep_messages);
-    legacy_revoke_all(p, st->account);
     return OK;
 }
 
@@ -325,90 +285,6 @@ static enum err delete_forget(struct procedure *p)
         procedure_command(p, KIND_AUTH, AUTH_FORGET, (struct address){st->partition, id_bytes(&st->account)},
                           &st->forget, false);
         procedure_goto(p, DELETE_FORGET);
-    }
-    return OK;
-}
-
-/* One identity after the other: the name that leads here, and then the row. */
-static enum err delete_identities(struct procedure *p)
-{
-    if (p->known >= CLAIM_CHECKS_SINCE) { /* AUTH_REMOVE frees all names */
-        procedure_goto(p, DELETE_ALIASES);
-        return OK;
-    }
-    procedure_read(p, id_partition(((const struct change_state *)p->state)->account));
-    return OK;
-}
-
-static enum err delete_free_identity(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    struct identity row;
-    enum err err = identity_first(procedure_rows(p, id_partition(st->account)), st->account, p->arena, &row);
-    if (err == ERR_NOT_FOUND) {
-        procedure_goto(p, DELETE_NAMES);
-        return OK;
-    }
-    TRY(err);
-    FIELD_SET(session_id_fields, &st->id, struct session_id_in, id, row.id);
-    FIELD_SET(name_in_fields, &st->name_in, struct name_in, account, st->account);
-    procedure_command(p, KIND_AUTH, AUTH_FREE_NAME, address_of_name(row.key, p->partitions), &st->name_in, false);
-    return OK;
-}
-
-static enum err delete_drop_identity(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    procedure_command(p, KIND_AUTH, AUTH_DROP_IDENTITY, address_of_account(&st->account), &st->id, false);
-    procedure_goto(p, DELETE_IDENTITIES);
-    return OK;
-}
-
-static void free_key(struct procedure *p, struct bytes key)
-{
-    struct change_state *st = p->state;
-    FIELD_SET(name_in_fields, &st->name_in, struct name_in, account, st->account);
-    procedure_command(p, KIND_AUTH, AUTH_FREE_NAME, address_of_name(key, p->partitions), &st->name_in, false);
-}
-
-static void free_name(struct procedure *p, enum name_type type, struct bytes text)
-{
-    free_key(p, name_key(type, text, p->arena));
-}
-
-static enum err delete_free_username(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    free_name(p, NAME_USERNAME, st->username);
-    return OK;
-}
-
-static enum err delete_read_names(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    st->key = BYTES_LIT("");
-    procedure_read(p, id_partition(st->account));
-    return OK;
-}
-
-/* One after the other. */
-static enum err delete_free_former(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    struct rows *rows = procedure_rows(p, id_partition(st->account));
-    enum err err = username_next_former(rows, st->account, st->key, p->arena, &st->key);
-    if (err == OK) {
-        free_key(p, st->key);
-        procedure_goto(p, DELETE_FORMER);
-    }
-    return err == ERR_NOT_FOUND ? OK : err;
-}
-
-static enum err delete_free_email(struct procedure *p)
-{
-    struct change_state *st = p->state;
-    if (st->email.len > 0) {
-        free_name(p, NAME_EMAIL, st->email);
     }
     return OK;
 }
@@ -451,18 +327,11 @@ static enum err delete_remove(struct procedure *p)
     return OK;
 }
 
-const struct step delete_now_steps[] = {{"revoke", delete_revoke, false},
-                                        {"mark", delete_mark, false},
-                                        {"revoke_again", delete_revoke_again, false},
-                                        {"forget_first", delete_forget_first, false},
-                                        {"forget", delete_forget, false},
-                                        {"identities", delete_identities, false},
-                                        {"free_identity", delete_free_identity, false},
-                                        {"drop_identity", delete_drop_identity, false},
-                                        {"free_username", delete_free_username, false},
-                                        {"read_names", delete_read_names, false},
-                                        {"free_former", delete_free_former, false},
-                                        {"free_email", delete_free_email, false},
+const struct step delete_now_steps[] = {[DELETE_AUDIT] = {"audit", delete_audit, false},
+                                        [DELETE_MARK] = {"mark", delete_mark, false},
+                                        [DELETE_MARKED] = {"marked", delete_marked, false},
+                                        [DELETE_FORGET_FIRST] = {"forget_first", delete_forget_first, false},
+                                        [DELETE_FORGET] = {"forget", delete_forget, false},
                                         {"alias_username", delete_alias_username, false},
                                         {"alias_email", delete_alias_email, false},
                                         {"remove", delete_remove, false},

@@ -1,6 +1,5 @@
 #include "actors/auth/second_factor_steps.h"
 
-#include "actors/auth/access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/services/account_rules.h"
@@ -174,7 +173,6 @@ static enum err confirm_check(struct procedure *p)
     FIELD_SET(code_use_fields, &st->change.code, struct code_use, step, step);
     st->change.set.has |= field_bit(field_index(factor_change_fields, offsetof(struct factor_change, code)));
     draw_codes(p);
-    legacy_revoke_tokens(p, me, p->caller.session);
     return OK;
 }
 
@@ -184,17 +182,11 @@ static enum err confirm_start(struct procedure *p)
     return OK;
 }
 
-/* Once more: a facade's login that read the account before carries a time from before now. */
-static enum err confirm_revoke_again(struct procedure *p)
-{
-    legacy_revoke_tokens(p, p->caller.account, p->caller.session);
-    return OK;
-}
-
-const struct step confirm_factor_steps[] = {
-    {"read", read_me, false},        {"check", confirm_check, false},
-    {"start", confirm_start, false}, {"revoke_again", confirm_revoke_again, false},
-    {"answer", answer_codes, false}, {0}};
+const struct step confirm_factor_steps[] = {{"read", read_me, false},
+                                            {"check", confirm_check, false},
+                                            {"start", confirm_start, false},
+                                            {"answer", answer_codes, false},
+                                            {0}};
 
 /* ---- new recovery codes ---- */
 

@@ -4,7 +4,6 @@
 #include <sys/param.h>
 
 #include "actors/auth/limits.h"
-#include "actors/features.h"
 #include "actors/services/sign_in_policy.h"
 #include "actors/shared/packed_row.h"
 
@@ -32,7 +31,7 @@ bool session_limits_get(struct procedure *p, struct session_limits *out)
 {
     struct sign_in_policy policy = procedure_sign_in_policy(p);
     *out = (struct session_limits){0};
-    if (p->known < SESSION_LIFETIMES_SINCE || policy.idle_ms + policy.max_ms + policy.sso_max_ms == 0) {
+    if (policy.idle_ms + policy.max_ms + policy.sso_max_ms == 0) {
         return false;
     }
     FIELD_SET(session_limits_fields, out, struct session_limits, idle_ms, policy.idle_ms);
@@ -129,7 +128,7 @@ enum err session_check_renewal(struct procedure *p, int64_t stamp_ms, struct ses
     int64_t deadline_ms = configured_deadline_ms(&session, &limits);
     bool is_stale = p->now_ms - session.exchanged_ms >= (is_limited ? LIMIT_EXCHANGE_MS : RENEWAL_INTERVAL_MS);
     renewal->token_s = token_life_s(renewal->token_s, deadline_ms - stamp_ms);
-    renewal->is_due = p->known >= SESSION_LIFETIMES_SINCE && (is_stale || !session.has_facade_token);
+    renewal->is_due = is_stale || !session.has_facade_token;
     return deadline_ms < p->now_ms ? ERR_NOT_FOUND : OK;
 }
 

@@ -18,7 +18,7 @@ enum session_lifetime_op { AUTH_RENEW_SESSION = 184 };
 /* Strings borrow from the row. Errors: ERR_NOT_FOUND. */
 enum err session_load(struct rows *rows, struct id account, struct id id, struct session *out) MUST_USE;
 
-/* Returns whether any lifetime is set. None is before SESSION_LIFETIMES_SINCE. */
+/* Returns whether any lifetime is set. */
 bool session_limits_get(struct procedure *p, struct session_limits *out);
 int64_t session_signed_in_ms(const struct session *session);
 int64_t session_expires_ms(const struct session *session, const struct session_limits *limits);

@@ -5,7 +5,6 @@
 #include "actors/auth/email.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/links.h"
-#include "actors/features.h"
 #include "actors/services/posts.h"
 #include "actors/services/secrets.h"
 #include "actors/services/sign_in_policy.h"
@@ -146,8 +145,7 @@ struct bytes sign_in_code_issue(struct procedure *p, struct id account, struct b
 
 bool sign_in_codes_are_offered(struct procedure *p)
 {
-    return p->known >= EMAIL_SIGN_IN_SINCE && procedure_sign_in_policy(p).allows_email_codes &&
-           procedure_mail_sender(p) != NULL;
+    return procedure_sign_in_policy(p).allows_email_codes && procedure_mail_sender(p) != NULL;
 }
 
 static enum err check_offered(struct procedure *p)

@@ -71,9 +71,7 @@ struct bytes token_claims_members(struct procedure *p, const struct account *acc
 {
     struct buf json = {0};
     struct bytes claims = account->claims;
-    if (p->known >= TOKEN_CLAIMS_SINCE) {
-        json_out_bool(&json, "email_verified", account->email_verified);
-    }
+    json_out_bool(&json, "email_verified", account->email_verified);
     if (account->external_id.len > 0) {
         json_out_text(&json, "external_id", account->external_id);
     }

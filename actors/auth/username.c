@@ -4,7 +4,6 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
-#include "actors/features.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/routed_event.h"
 #include "node/base/walk.h"
@@ -67,20 +66,6 @@ enum err username_find(struct rows *rows, const struct account *account, struct 
         return OK;
     }
     return rows_get(rows, TABLE_FORMER_NAME, row_key(arena, account->id, key), &value);
-}
-
-enum err username_next_former(struct rows *rows, struct id account, struct bytes key, struct arena *arena,
-                              struct bytes *out)
-{
-    struct walk walk = walk_of(rows, TABLE_FORMER_NAME, id_bytes(&account));
-    struct bytes rest, value;
-    walk_begin(&walk, key);
-    TRY(walk_next(&walk, &rest, &value));
-    if (bytes_eq(rest, key)) {
-        TRY(walk_next(&walk, &rest, &value));
-    }
-    *out = arena_copy(arena, rest);
-    return OK;
 }
 
 enum err username_erase(struct command_context *ctx, struct id account)
@@ -190,19 +175,6 @@ static void audit_change(struct procedure *p, const struct username_state *st)
     procedure_audit_command(p, "username_changed", st->ask.username, bytes_of(account, sizeof account));
 }
 
-static void ask_name(struct procedure *p, uint8_t op)
-{
-    struct username_state *st = p->state;
-    FIELD_SET(name_in_fields, &st->shared.name_in, struct name_in, account, st->shared.account);
-    procedure_command(p, KIND_AUTH, op, address_of_name(st->shared.key, p->partitions), &st->shared.name_in, false);
-}
-
-static void ask_account(struct procedure *p, uint8_t op)
-{
-    struct username_state *st = p->state;
-    procedure_command(p, KIND_AUTH, op, address_of_account(&st->shared.account), &st->ask, op == AUTH_SET_USERNAME);
-}
-
 /* Of the account st->shared.account. */
 static enum err begin(struct procedure *p, struct bytes username, const char *pointer)
 {
@@ -211,58 +183,6 @@ static enum err begin(struct procedure *p, struct bytes username, const char *po
     FIELD_SET(new_username_fields, &st->ask, struct username_in, username, username);
     return username_check(st->shared.key, pointer, p->reply);
 }
-
-enum { PUT_SET = 2 }; /* in legacy_steps */
-
-/* Whose is the name? His own, as it is or was, needs not be taken. */
-static enum err put_want(struct procedure *p)
-{
-    const struct username_state *st = p->state;
-    struct id owner;
-    enum err err =
-        name_find(procedure_rows(p, partition_of_name(st->shared.key, p->partitions)), st->shared.key, &owner);
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    if (err == OK) {
-        TRY(id_eq(owner, st->shared.account) ? OK : ERR_USERNAME_TAKEN);
-        procedure_goto(p, PUT_SET);
-        return OK;
-    }
-    ask_account(p, AUTH_WANT_USERNAME);
-    return OK;
-}
-
-static enum err put_take(struct procedure *p)
-{
-    ask_name(p, AUTH_RESERVE_NAME);
-    return OK;
-}
-
-static enum err put_set(struct procedure *p)
-{
-    audit_change(p, p->state);
-    ask_account(p, AUTH_SET_USERNAME);
-    return OK;
-}
-
-static enum err put_confirm(struct procedure *p)
-{
-    struct username_state *st = p->state;
-    st->shared.username = arena_copy(p->arena, buf_bytes(&p->answer.body));
-    ask_name(p, AUTH_CONFIRM_NAME);
-    return OK;
-}
-
-static enum err put_answer(struct procedure *p)
-{
-    const struct username_state *st = p->state;
-    account_reply(p->reply, account_fields, st->shared.username, &st->shared.account);
-    return OK;
-}
-
-/* Before CLAIM_CHECKS_SINCE: note the name, reserve it, write it into the account, confirm it. */
-static const struct step legacy_steps[] = {{"want", put_want, false},     {"take", put_take, false},
-                                           {"set", put_set, false},       {"confirm", put_confirm, false},
-                                           {"answer", put_answer, false}, {0}};
 
 static void put_decide(struct procedure *p, struct claim *claim)
 {
@@ -277,11 +197,6 @@ static void put_decide(struct procedure *p, struct claim *claim)
 static enum err put_claim(struct procedure *p)
 {
     struct username_state *st = p->state;
-    if (p->known < CLAIM_CHECKS_SINCE) {
-        procedure_read(p, partition_of_name(st->shared.key, p->partitions));
-        procedure_chain(p, legacy_steps);
-        return OK;
-    }
     st->claim = (struct claim){.account = st->shared.account, .key = st->shared.key, .decide = put_decide};
     return claim_run(p, &st->claim);
 }

@@ -46,9 +46,6 @@ enum err username_check(struct bytes key, const char *pointer, struct reply *rep
 /* Looks for the key among the account's present and former usernames. Errors: ERR_NOT_FOUND. */
 enum err username_find(struct rows *rows, const struct account *account, struct bytes key,
                        struct arena *arena) MUST_USE;
-/* The key of one of the account's earlier names that sorts behind `key`, in arena memory. ERR_NOT_FOUND. */
-enum err username_next_former(struct rows *rows, struct id account, struct bytes key, struct arena *arena,
-                              struct bytes *out) MUST_USE;
 /* In a reducer: an account is gone, and its names were given back. */
 enum err username_erase(struct command_context *ctx, struct id account) MUST_USE;
 

@@ -172,18 +172,9 @@ static const struct alarm alarms[] = {{"relay", RELAY, relay_due},
 static const struct export_part exports[] = {{"webhook", TABLE_EVENT_WEBHOOK, webhook_fields}, {0}};
 static const struct errand errands[] = {{"event webhook", WEBHOOK_RUN, TABLE_EVENT_WEBHOOK, ERRAND_EXCLUSIVE}, {0}};
 
-static enum err legacy_reseal(struct procedure *p, const struct resealed_row *row)
-{
-    procedure_command(p, KIND_EVENTS, EVENT_DO_WEBHOOK, (struct address){row->partition, row->key},
-                      webhook_reseal_input(p, row->record), true);
-    return OK;
-}
-
 static const struct sealed_field sealed[] = {
-    {SEALED_FIELD("event_webhooks", TABLE_EVENT_WEBHOOK, webhook, sealed), .deterministic = true,
-     .legacy_reseal = legacy_reseal},
-    {SEALED_FIELD("event_webhooks_previous", TABLE_EVENT_WEBHOOK, webhook, previous), .deterministic = true,
-     .legacy_reseal = legacy_reseal},
+    {SEALED_FIELD("event_webhooks", TABLE_EVENT_WEBHOOK, webhook, sealed), .deterministic = true},
+    {SEALED_FIELD("event_webhooks_previous", TABLE_EVENT_WEBHOOK, webhook, previous), .deterministic = true},
     {0}};
 
 const struct kind events_kind = {.id = KIND_EVENTS,

@@ -165,12 +165,6 @@ static struct side_command for_email(struct planner *to, uint8_t op, struct byte
     return (struct side_command){KIND_AUTH, op, address_of_name(key, to->p->partitions), in};
 }
 
-/* From CLAIM_CHECKS_SINCE on, the account's reducer tells the name that it is verified. */
-static bool needs_legacy_claim(const struct planner *to)
-{
-    return to->thing->verified && to->p->known < CLAIM_CHECKS_SINCE;
-}
-
 static struct side_command for_alias(struct planner *to, enum alias_type type, struct bytes text)
 {
     struct alias_in *in = arena_zalloc(to->p->arena, sizeof *in);
@@ -214,7 +208,6 @@ static enum err plan_email(struct planner *to, struct auth_create *create)
     }
     CREATE_SET(create, email, to->thing->email);
     to->plan->after[0] = for_email(to, AUTH_CONFIRM_NAME, key);
-    to->plan->after[1] = needs_legacy_claim(to) ? for_email(to, AUTH_CLAIM_EMAIL, key) : (struct side_command){0};
     return OK;
 }
 
@@ -255,24 +248,10 @@ static enum err plan_new_account(struct planner *to, struct auth_create *create)
     return OK;
 }
 
-/* As when an administrator disables an account: its tokens end before, and again with its API keys afterwards. */
-static void plan_legacy_revocations(struct planner *to, struct id account)
-{
-    struct revoke *before = arena_zalloc(to->p->arena, sizeof *before);
-    struct revoke *after = arena_alloc(to->p->arena, sizeof *after);
-    FIELD_SET(revoke_fields, before, struct revoke, account, account);
-    FIELD_SET(revoke_fields, before, struct revoke, keep_ms, LIMIT_FACADE_TOKEN_S * 1000LL);
-    *after = *before;
-    revoke_include_api_keys(after, to->p->known);
-    to->plan->before[0] = (struct side_command){KIND_SYSTEM, SYSTEM_REVOKE, system_address, before};
-    to->plan->after[1] = (struct side_command){KIND_SYSTEM, SYSTEM_REVOKE, system_address, after};
-}
-
 /* With another name it may be another person, of another installation. */
 static enum err plan_known_account(struct planner *to)
 {
     const struct thing *thing = to->thing;
-    struct bytes email = name_key(NAME_EMAIL, thing->email, to->p->arena);
     struct id id = to->origin->id, holder;
     struct account account;
     TRY(account_find(procedure_rows(to->p, id_partition(id)), id, &account));
@@ -284,13 +263,6 @@ static enum err plan_known_account(struct planner *to)
     }
     if (!bytes_eq(thing->email, account.email) && !bytes_eq(thing->email, account.alias_email)) {
         to->plan->note = BYTES_LIT("The account has another email address in belfry, which is kept");
-    }
-    TRY(find_holder(to, email, &holder));
-    if (needs_legacy_claim(to) && id_eq(holder, id)) {
-        to->plan->after[0] = for_email(to, AUTH_CLAIM_EMAIL, email);
-    }
-    if (thing->disabled && !account.disabled && to->p->known < FOLLOW_UPS_SINCE) {
-        plan_legacy_revocations(to, id);
     }
     return OK;
 }

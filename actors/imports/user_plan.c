@@ -2,7 +2,6 @@
 #include "actors/imports/user_plan.h"
 
 #include "actors/auth/identity.h"
-#include "actors/features.h"
 #include "actors/imports/user_merge.h"
 
 static const char *const taken_details[USER_KEYS] = {"Another account has this username",
@@ -50,9 +49,7 @@ static const char *prepare(struct procedure *p, struct bytes issuer, struct user
         USER_WRITE_SET(write, totp_digest, arena_copy(p->arena, bytes_of(digest.b, BASE_DIGEST_BYTES)));
         decision->totp_secret = user->totp_secret;
     }
-    if (p->known >= IMPORTED_ACCESS_SINCE) {
-        USER_WRITE_SET(write, reset, imported_user_reset_rule(user));
-    }
+    USER_WRITE_SET(write, reset, imported_user_reset_rule(user));
     FIELD_CLEAR(imported_user_fields, user, struct imported_user, oidc_subject);
     FIELD_CLEAR(imported_user_fields, user, struct imported_user, totp_secret);
     return NULL;
@@ -250,9 +247,7 @@ static enum err plan_ban(struct procedure *p, struct user_plan *plan, struct id 
     struct user_merge merge;
     begin(decision, account, &ban);
     TRY(merge_user(p, plan, &merge));
-    if (decision->outcome == USER_UNCHANGED && user_merge_is_enabled(&merge)) { /* before IMPORTED_BANS_SINCE */
-        refuse(decision, "The account stays enabled: disable it in belfry, or finish the upgrade and import again");
-    } else if (decision->outcome == USER_REFUSED || (decision->writes && p->known < IMPORTED_ACCESS_SINCE)) {
+    if (decision->outcome == USER_REFUSED) {
         refuse(decision, join(p->arena, merge.detail != NULL ? merge.detail : fault,
                               merge.account.disabled ? NULL : "The account stays enabled"));
     } else if (decision->writes) {

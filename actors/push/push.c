@@ -110,18 +110,7 @@ static const struct export_part exports[] = {{"push_subscription", TABLE_PUSH_SU
                                              {"do_not_disturb", TABLE_DO_NOT_DISTURB, do_not_disturb_fields},
                                              {0}};
 
-static enum err legacy_reseal(struct procedure *p, const struct resealed_row *row)
-{
-    const struct push_key *key = row->record;
-    struct push_key_change *in = arena_zalloc(p->arena, sizeof *in);
-    FIELD_SET(push_key_change_fields, in, struct push_key_change, verb, PUSH_KEY_RESEAL);
-    FIELD_SET(push_key_change_fields, in, struct push_key_change, key, *key);
-    procedure_command(p, KIND_PUSH, PUSH_DO_KEY, (struct address){row->partition, row->key}, in, false);
-    return OK;
-}
-
-static const struct sealed_field sealed[] = {
-    {SEALED_FIELD("push_keys", TABLE_PUSH_KEY, push_key, sealed), .legacy_reseal = legacy_reseal}, {0}};
+static const struct sealed_field sealed[] = {{SEALED_FIELD("push_keys", TABLE_PUSH_KEY, push_key, sealed)}, {0}};
 
 const struct kind push_kind = {.id = KIND_PUSH,
                                .name = "push",

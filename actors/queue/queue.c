@@ -654,10 +654,14 @@ static enum err export_topic(struct query_context *ctx, struct rows *rows, struc
 static const struct export_part exports[] = {{"topic", TABLE_TOPIC_USER, topic_fields, export_topic}, {0}};
 
 static const struct sealed_field sealed[] = {
-    {SEALED_FIELD("topic_webhooks", TABLE_QUEUE_WEBHOOK, webhook, sealed), .deterministic = true,
-     .legacy_reseal = webhook_legacy_reseal},
-    {SEALED_FIELD("topic_webhooks_previous", TABLE_QUEUE_WEBHOOK, webhook, previous), .deterministic = true,
-     .legacy_reseal = webhook_legacy_reseal},
+    {
+        SEALED_FIELD("topic_webhooks", TABLE_QUEUE_WEBHOOK, webhook, sealed),
+        .deterministic = true,
+    },
+    {
+        SEALED_FIELD("topic_webhooks_previous", TABLE_QUEUE_WEBHOOK, webhook, previous),
+        .deterministic = true,
+    },
     {0}};
 
 const struct kind queue_kind = {.id = KIND_QUEUE,

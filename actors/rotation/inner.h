@@ -14,12 +14,11 @@ enum sealed_state { SEALED_CURRENT, SEALED_PENDING, SEALED_UNREADABLE, SEALED_ST
 struct sealed_value {
     unsigned field;
     enum sealed_state state; /* at this node */
-    struct bytes key, row, stored;
+    struct bytes key, stored;
     struct bytes secret;    /* in clear, if it is pending */
     struct bytes secret_id; /* empty for a derived one */
 };
-/* Returns false to end the batch after this value. */
-typedef bool sealed_visitor(struct procedure *p, const struct sealed_value *value, void *data);
+typedef void sealed_visitor(struct procedure *p, const struct sealed_value *value, void *data);
 
 /* The n-th sealed field of all kinds, or NULL. */
 const struct sealed_field *rotation_field(unsigned n);
@@ -32,8 +31,6 @@ static inline struct bytes *rotation_member(const struct sealed_field *field, vo
 }
 
 /* ---- reseal.c ---- */
-
-enum { ROTATION_ATTEMPTS_MAX = 100 }; /* for one row in one pass */
 
 extern const struct field rotation_replaced_fields[];
 extern const struct step rotation_reseal_steps[];

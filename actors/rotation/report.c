@@ -63,13 +63,12 @@ static bool is_only_elsewhere(const struct cluster_secrets *secrets, struct byte
     return false;
 }
 
-static bool count_value(struct procedure *p, const struct sealed_value *value, void *data)
+static void count_value(struct procedure *p, const struct sealed_value *value, void *data)
 {
     struct rotation_census *census = data;
     (void)p;
     bool opens_elsewhere = value->state == SEALED_UNREADABLE && is_only_elsewhere(&census->secrets, value->secret_id);
     census->counts[value->field][opens_elsewhere ? SEALED_PENDING : value->state]++;
-    return true;
 }
 
 static enum err read_partition(struct procedure *p)

@@ -1,7 +1,6 @@
 /* Re-encrypts a batch of values: the procedure has the keys, and the reducer does a compare-and-swap on each field. */
 #include <stdio.h>
 
-#include "actors/features.h"
 #include "actors/rotation/inner.h"
 #include "actors/services/secrets.h"
 #include "actors/shared/packed_row.h"
@@ -81,28 +80,16 @@ enum err rotation_replace_reduce(struct command_context *ctx, const void *raw, s
 #define REPLACE_SET(member, value) \
     FIELD_SET(rotation_replace_fields, &batch->replace, struct rotation_replace, member, value)
 
-/* While an upgrade is unfinished, ROTATION_REPLACE cannot be sent, but the operator may rotate as the earlier release
- * allowed. A batch then ends at its first value, which goes into that release's command for it. */
-static bool is_legacy(const struct procedure *p)
-{
-    return p->known < ROTATION_SINCE;
-}
-
-struct found_values {
-    struct buf items;
-    struct bytes legacy_row; /* of the only item */
-};
-
-static bool add_item(struct procedure *p, const struct sealed_value *value, void *data)
+static void add_item(struct procedure *p, const struct sealed_value *value, void *data)
 {
     struct rotation_batch *batch = p->state;
-    struct found_values *found = data;
+    struct buf *items = data;
     const struct sealed_field *field = rotation_field(value->field);
     if (value->state == SEALED_UNREADABLE && value->stored.len > 0) { /* a derived key is only needed to be shown */
         batch->next.unreadable++;
     }
-    if (value->state != SEALED_PENDING || (is_legacy(p) && field->legacy_reseal == NULL)) {
-        return true;
+    if (value->state != SEALED_PENDING) {
+        return;
     }
     const struct sealed_secret place = {
         .table = field->table, .key = value->key, .deterministic = field->deterministic};
@@ -114,56 +101,31 @@ static bool add_item(struct procedure *p, const struct sealed_value *value, void
     if (value->stored.len > 0) {
         FIELD_SET(rotation_item_fields, &item, struct rotation_item, old, value->stored);
     }
-    field_objects_add(&found->items, rotation_item_fields, &item);
+    field_objects_add(items, rotation_item_fields, &item);
     buf_free(&fresh);
     batch->field = value->field;
-    if (is_legacy(p)) {
-        found->legacy_row = arena_copy(p->arena, value->row);
-    }
-    return !is_legacy(p);
 }
 
 static enum err read_partition(struct procedure *p)
 {
     struct rotation_batch *batch = p->state;
     batch->next = *(const struct rotation_progress *)p->in;
-    batch->next.conflicts = 0;
     procedure_read(p, batch->next.cursor.partition);
     return OK;
-}
-
-/* WEBHOOK_RESEAL does not compare the old value, and could overwrite a user's new secret. So it is sent as the main
- * command, with the tag of the row as it was read for its If-Match, which every release checks when it applies it. */
-static enum err send_legacy(struct procedure *p, const struct sealed_field *field, struct bytes items, struct bytes row)
-{
-    const struct rotation_batch *batch = p->state;
-    void *record = arena_zalloc(p->arena, field->size);
-    struct rotation_item item = {0};
-    struct bytes packed;
-    CHECK(field_objects_next(&items, &packed));
-    TRY(field_unpack(rotation_item_fields, packed, &item));
-    TRY(field_unpack(field->fields, row, record));
-    *rotation_member(field, record) = item.fresh;
-    uint64_t tag = tag_of(item.key, row);
-    procedure_ask(p, SERVICE_RESEAL_IF_MATCH, &tag);
-    return field->legacy_reseal(p, &(struct resealed_row){batch->next.cursor.partition, item.key, item.old, record});
 }
 
 static enum err send_batch(struct procedure *p)
 {
     struct rotation_batch *batch = p->state;
-    struct found_values found = {0};
+    struct buf found = {0};
     enum err err = rotation_scan(p, &batch->next.cursor, add_item, &found);
-    const struct bytes items = arena_copy(p->arena, buf_bytes(&found.items));
-    buf_free(&found.items);
+    const struct bytes items = arena_copy(p->arena, buf_bytes(&found));
+    buf_free(&found);
     if (err != OK || items.len == 0) {
         return err;
     }
     const struct sealed_field *field = rotation_field(batch->field);
     batch->has_command = true;
-    if (is_legacy(p)) {
-        return send_legacy(p, field, items, found.legacy_row);
-    }
     REPLACE_SET(table, field->table);
     REPLACE_SET(tag, tag_of_field(field));
     REPLACE_SET(items, items);
@@ -172,56 +134,21 @@ static enum err send_batch(struct procedure *p)
     return OK;
 }
 
-/* A delivery changes a webhook's tag too, so the value may still be pending: the next batch reads the row again. A row
- * that keeps changing waits for the next pass. */
-static void repeat_batch(struct rotation_batch *batch, const struct rotation_progress *before)
-{
-    if (before->conflicts + 1 < ROTATION_ATTEMPTS_MAX) {
-        batch->next = *before;
-        batch->next.conflicts++;
-    }
-}
-
-static enum err count_replaced(struct procedure *p)
-{
-    struct rotation_batch *batch = p->state;
-    struct rotation_replaced replaced = {.count = 1};
-    if (p->err == ERR_PRECONDITION_FAILED) {
-        repeat_batch(batch, p->in);
-        return OK;
-    }
-    if (is_legacy(p) && (p->err == ERR_CONFLICT || p->err == ERR_NOT_FOUND || p->err == ERR_UNAUTHORIZED)) {
-        return OK; /* the value was changed, or it or its account was deleted */
-    }
-    if (p->err != OK || !batch->has_command) {
-        return p->err;
-    }
-    if (!is_legacy(p)) {
-        TRY(field_unpack(rotation_replaced_fields, buf_bytes(&p->answer.body), &replaced));
-    }
-    batch->next.unaudited[batch->field] += replaced.count;
-    return OK;
-}
-
-/* Earlier releases write one line when a field is finished, and their operators may wait for it. */
 static enum err audit(struct procedure *p)
 {
-    struct rotation_progress *progress = &((struct rotation_batch *)p->state)->next;
-    const unsigned end = is_legacy(p) ? progress->cursor.field : ROTATION_FIELDS_MAX;
-    for (unsigned n = 0; n < end; n++) {
-        if (progress->unaudited[n] > 0) {
-            char action[64], count[24];
-            (void)snprintf(action, sizeof action, "%s_resealed", rotation_field(n)->name);
-            (void)snprintf(count, sizeof count, "%lld", (long long)progress->unaudited[n]);
-            p->services->audit(p, action, BYTES_NONE, bytes_str(count));
-            progress->unaudited[n] = 0;
-        }
+    const struct rotation_batch *batch = p->state;
+    struct rotation_replaced replaced = {0};
+    if (batch->has_command) {
+        TRY(field_unpack(rotation_replaced_fields, buf_bytes(&p->answer.body), &replaced));
+    }
+    if (replaced.count > 0) {
+        char action[64], count[24];
+        (void)snprintf(action, sizeof action, "%s_resealed", rotation_field(batch->field)->name);
+        (void)snprintf(count, sizeof count, "%lld", (long long)replaced.count);
+        p->services->audit(p, action, BYTES_NONE, bytes_str(count));
     }
     return OK;
 }
 
-const struct step rotation_reseal_steps[] = {{"read", read_partition, false},
-                                             {"command", send_batch, false},
-                                             {"count", count_replaced, true},
-                                             {"audit", audit, false},
-                                             {0}};
+const struct step rotation_reseal_steps[] = {
+    {"read", read_partition, false}, {"command", send_batch, false}, {"audit", audit, false}, {0}};

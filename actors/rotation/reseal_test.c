@@ -1,6 +1,5 @@
-/* Before ROTATION_SINCE: a webhook that changes between a batch's read and its command. */
+/* A webhook that changes between a batch's read and its command. */
 #include "actors/events/events.h"
-#include "actors/features.h"
 #include "actors/rotation/inner.h"
 #include "actors/services/secrets.h"
 #include "actors/shared/webhook.h"
@@ -15,7 +14,6 @@ struct world {
     struct rotation_progress progress;
     const struct webhook_ask *rival; /* applied just before each of the next `races` commands */
     unsigned races;
-    uint64_t if_match;
 };
 
 static void change(struct world *world, const struct webhook_ask *in)
@@ -46,11 +44,8 @@ static void service_audit(struct procedure *p, const char *action, struct bytes 
 /* A sealed value is "old:" or "new:", and then the secret. */
 static void service_ask(struct procedure *p, uint32_t service, void *raw)
 {
-    if (service == SERVICE_RESEAL_IF_MATCH) {
-        container_of(p, struct world, procedure)->if_match = *(const uint64_t *)raw;
-        return;
-    }
     struct secret_request *request = raw;
+    (void)p;
     if (service == SERVICE_SEAL) {
         buf_add_lit(request->out, "new:");
         buf_add_bytes(request->out, request->in);
@@ -68,18 +63,12 @@ static void service_command(struct procedure *p, uint8_t kind, uint8_t op, struc
                             bool is_main)
 {
     struct world *world = container_of(p, struct world, procedure);
-    uint64_t tag;
-    assert_true(bytes_eq(address.key, world->ctx.key));
+    (void)address, (void)is_main;
     if (world->races > 0) {
         world->races--;
         change(world, world->rival);
     }
-    assert_int_equal(kind_op(kind_find(kind), op)->etag(&world->ctx, in, &tag), OK);
-    if (is_main && world->if_match != 0 && world->if_match != tag) {
-        world->procedure.answer.status = 412;
-    } else {
-        change(world, in);
-    }
+    assert_int_equal(kind_op(kind_find(kind), op)->reduce(&world->ctx, in, &p->answer), OK);
 }
 
 static void run_batch(struct world *world)
@@ -92,18 +81,15 @@ static void run_batch(struct world *world)
     struct rotation_batch *batch = arena_zalloc(&world->arena, sizeof *batch);
     struct procedure *p = &world->procedure;
     *p = (struct procedure){.arena = &world->arena,
-                            .known = ROTATION_SINCE - 1,
                             .in = &world->progress,
                             .state = batch,
                             .services = &services,
                             .steps = rotation_reseal_steps};
     for (const struct step *step; (step = procedure_next_step(p)) != NULL;) {
         p->next++;
-        p->answer.status = 0;
         assert_int_equal(step->run(p), OK);
-        p->err = p->answer.status == 412 ? ERR_PRECONDITION_FAILED : OK;
     }
-    assert_int_equal(p->err, OK);
+    reply_close(&p->answer);
     world->progress = batch->next;
 }
 
@@ -134,21 +120,19 @@ static void test_a_new_secret_is_kept(void **state)
 {
     (void)state;
     expect_after_pass(put_of("new:B"), 1, "new:B");
-    expect_after_pass(put_of("old:B"), 1, "new:B");
+    expect_after_pass(put_of("old:B"), 1, "old:B"); /* until the next pass */
 }
 
-static void test_a_busy_webhook_is_tried_again_but_does_not_block_the_pass(void **state)
+static void test_a_delivery_does_not_keep_the_old_value(void **state)
 {
     const struct webhook_ask note = {.verb = WEBHOOK_NOTE, .failure = BYTES_LIT("timeout")};
     (void)state;
-    expect_after_pass(note, ROTATION_ATTEMPTS_MAX - 1, "new:A");
-    expect_after_pass(note, ROTATION_ATTEMPTS_MAX, "old:A");
+    expect_after_pass(note, 1, "new:A");
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_new_secret_is_kept),
-        cmocka_unit_test(test_a_busy_webhook_is_tried_again_but_does_not_block_the_pass)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_new_secret_is_kept),
+                                       cmocka_unit_test(test_a_delivery_does_not_keep_the_old_value)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,15 +32,10 @@ extern const struct field rotation_item_fields[], rotation_replace_fields[];
 
 enum { ROTATION_FIELDS_MAX = 32 };
 
-/* Makes a row's tag (the request, a uint64_t) the If-Match of the batch's main command. Does not wait. */
-enum { SERVICE_RESEAL_IF_MATCH = SERVICE_ID('r', 's', 'i', 'f') };
-
 /* What one batch of a pass hands to the next. */
 struct rotation_progress {
     struct rotation_cursor cursor;
-    unsigned conflicts;                     /* consecutive batches whose row changed before their command */
-    int64_t unreadable;                     /* stored values whose secret this node lacks */
-    int64_t unaudited[ROTATION_FIELDS_MAX]; /* replaced values that the audit log does not have yet */
+    int64_t unreadable; /* stored values whose secret this node lacks */
 };
 
 /* The state of ROTATION_RESEAL, which does one batch. Its input is a struct rotation_progress. */

@@ -19,7 +19,7 @@ const struct sealed_field *rotation_field(unsigned n)
     return NULL;
 }
 
-static bool visit_record(struct procedure *p, struct sealed_value value, void *record, sealed_visitor *visit,
+static void visit_record(struct procedure *p, struct sealed_value value, void *record, sealed_visitor *visit,
                          void *data)
 {
     const struct sealed_field *field = rotation_field(value.field);
@@ -37,15 +37,14 @@ static bool visit_record(struct procedure *p, struct sealed_value value, void *r
         is_open = field->derive(p, record, &secret, &from);
         is_current = is_open && from == 0;
     } else {
-        return true;
+        return;
     }
     if (!is_current) {
         value.state = is_open ? SEALED_PENDING : SEALED_UNREADABLE;
         value.secret = buf_bytes(&secret);
     }
-    bool wants_more = visit(p, &value, data);
+    visit(p, &value, data);
     buf_wipe(&secret);
-    return wants_more;
 }
 
 static enum err scan_field(struct procedure *p, struct rotation_cursor *cursor, sealed_visitor *visit, void *data,
@@ -54,11 +53,10 @@ static enum err scan_field(struct procedure *p, struct rotation_cursor *cursor, 
     const struct sealed_field *field = rotation_field(cursor->field);
     struct walk walk = walk_of(procedure_rows(p, cursor->partition), field->table, BYTES_NONE);
     struct bytes key, row;
-    bool wants_more = true;
     enum err err;
     walk_begin(&walk, bytes_of(cursor->key, cursor->key_len));
     for (; (err = walk_next(&walk, &key, &row)) == OK; (*rows)++) {
-        if (*rows == ROTATION_BATCH_ROWS || !wants_more) {
+        if (*rows == ROTATION_BATCH_ROWS) {
             memcpy(cursor->key, key.ptr, key.len);
             cursor->key_len = key.len;
             return OK;
@@ -66,8 +64,7 @@ static enum err scan_field(struct procedure *p, struct rotation_cursor *cursor, 
         void *record = mem_zalloc(field->size);
         err = field_unpack(field->fields, row, record);
         if (err == OK) {
-            const struct sealed_value value = {.field = cursor->field, .key = key, .row = row};
-            wants_more = visit_record(p, value, record, visit, data);
+            visit_record(p, (struct sealed_value){.field = cursor->field, .key = key}, record, visit, data);
         }
         free(record);
         TRY(err);

@@ -10,7 +10,7 @@
 
 #include "actors/procedure.h"
 
-/* Adds a line to the next procedure_command. Below FOLLOW_UPS_SINCE only the entry node knows of it. */
+/* Adds a line to the next procedure_command. */
 void procedure_audit_command(struct procedure *p, const char *action, struct bytes user, struct bytes detail);
 
 struct audit_action {

@@ -5,14 +5,6 @@
 
 #include "actors/procedure.h"
 
-/* A row with one value that was encrypted again. Its memory lives as long as the procedure. */
-struct resealed_row {
-    unsigned partition;
-    struct bytes key;
-    struct bytes old;   /* the stored value */
-    const void *record; /* the row's struct, with the new value */
-};
-
 struct sealed_field {
     const char *name;           /* for `belfry rotation`, and NAME_resealed in the audit log; NULL ends the list */
     const struct field *fields; /* of the row */
@@ -20,9 +12,6 @@ struct sealed_field {
     /* For a secret that is derived (procedure_derive) while the member is empty: writes it, and sets which of the
      * cluster's secrets it is from. Returns false if from none. NULL: an empty member means that there is no secret. */
     bool (*derive)(struct procedure *p, const void *record, struct buf *out, unsigned *out_n);
-    /* Before ROTATION_SINCE: stores the value with the kind's own command, which earlier releases know. NULL: they
-     * have none, so the value waits until the upgrade is finished. */
-    enum err (*legacy_reseal)(struct procedure *p, const struct resealed_row *row);
     uint8_t table;
     bool deterministic; /* as in struct sealed_secret */
 };

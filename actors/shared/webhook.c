@@ -249,17 +249,6 @@ enum err webhook_answer_put(struct procedure *p, const struct webhook_ask *ask, 
     return procedure_done(p);
 }
 
-struct webhook_ask *webhook_reseal_input(struct procedure *p, const struct webhook *webhook)
-{
-    struct webhook_ask *out = arena_zalloc(p->arena, sizeof *out);
-    ASK(verb, WEBHOOK_RESEAL);
-    ASK(sealed, webhook->sealed);
-    if (webhook->previous.len > 0) {
-        ASK(previous, webhook->previous);
-    }
-    return out;
-}
-
 /* ---- sending ---- */
 
 struct id webhook_account(const struct webhook *webhook, struct id owner)

@@ -74,8 +74,6 @@ enum err webhook_ask_put(struct procedure *p, struct bytes url, struct bytes sec
                          struct bytes *out_secret) MUST_USE;
 /* The step behind the command of a PUT: answers with the webhook, and with its secret if that is new. */
 enum err webhook_answer_put(struct procedure *p, const struct webhook_ask *ask, struct bytes secret) MUST_USE;
-/* Returns a WEBHOOK_RESEAL that stores this webhook's secrets, in the procedure's arena. */
-struct webhook_ask *webhook_reseal_input(struct procedure *p, const struct webhook *webhook);
 
 /* ---- sending ---- */
 

@@ -2,7 +2,6 @@
 #include "actors/system/api_keys.h"
 
 #include "actors/system/system.h"
-#include "actors/versions.h"
 #include "tests/support/world.h"
 
 static struct revoke revoke_account(void)
@@ -43,21 +42,19 @@ static void test_a_plain_revocation_keeps_keys(void **state)
     assert_int_equal(find_key_after(&in), OK);
 }
 
-static void test_each_version_deletes_keys_with_a_command_that_it_knows(void **state)
+static void test_both_forms_delete_keys(void **state)
 {
     (void)state;
-    for (unsigned known = 1; known <= version_own(); known++) {
-        struct revoke in = revoke_account();
-        revoke_include_api_keys(&in, known);
-        assert_int_equal(version_needed(kind_op(&system_kind, SYSTEM_REVOKE), &in), known < 3 ? 1 : 3);
-        assert_int_equal(id_eq(in.except, in.account), known < 3); /* all that release 0.2.0 understands */
-        assert_int_equal(find_key_after(&in), ERR_NOT_FOUND);
-    }
+    struct revoke in = revoke_account(), older = revoke_account();
+    FIELD_SET(revoke_fields, &in, struct revoke, deletes_api_keys, true);
+    FIELD_SET(revoke_fields, &older, struct revoke, except, older.account);
+    assert_int_equal(find_key_after(&in), ERR_NOT_FOUND);
+    assert_int_equal(find_key_after(&older), ERR_NOT_FOUND);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_plain_revocation_keeps_keys),
-                                       cmocka_unit_test(test_each_version_deletes_keys_with_a_command_that_it_knows)};
+                                       cmocka_unit_test(test_both_forms_delete_keys)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

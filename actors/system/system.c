@@ -153,18 +153,7 @@ static enum err revoke(struct command_context *ctx, const struct revoke *in)
     return err;
 }
 
-/* Below command version 3 the account as its own `except` stands for `deletes_api_keys`. Nodes that know no keys accept
- * that command, and there are no keys while they are members. */
-void revoke_include_api_keys(struct revoke *in, unsigned known)
-{
-    if (known >= DELETES_API_KEYS_SINCE) {
-        FIELD_SET(revoke_fields, in, struct revoke, deletes_api_keys, true);
-    } else {
-        FIELD_SET(revoke_fields, in, struct revoke, except, in->account);
-    }
-}
-
-/* The older form counts at any version: the cluster may upgrade while such a command is in flight. */
+/* In log entries from before DELETES_API_KEYS_SINCE, the account as its own `except` stands for `deletes_api_keys`. */
 static bool includes_api_keys(const struct revoke *in)
 {
     return !id_is_none(in->account) && (in->deletes_api_keys || id_eq(in->except, in->account));
@@ -298,8 +287,6 @@ enum { REMOVE_PAUSE_MS = 100, REMOVE_PAUSES_MAX = 30 }; /* until a new node know
 struct removal {
     unsigned attempts, pauses;
     struct system_depart depart;
-    struct retire retire;
-    struct system_place place;
 };
 
 static bool is_placed(const struct system_layout *layout, struct bytes replica)
@@ -343,15 +330,7 @@ static enum err remove_node(struct procedure *p)
     char node[ID_TEXT_BYTES];
     id_format(in->id, node);
     procedure_audit_command(p, "node_removed", BYTES_NONE, bytes_of(node, sizeof node));
-    if (p->known >= SYSTEM_DEPART_SINCE) {
-        procedure_command(p, KIND_SYSTEM, SYSTEM_DEPART, system_address, &removal->depart, true);
-    } else if (hands_over) {
-        FIELD_SET(system_place_fields, &removal->place, struct system_place, leaving, system_replica(&in->id));
-        procedure_command(p, KIND_SYSTEM, SYSTEM_PLACE, system_address, &removal->place, true);
-    } else {
-        FIELD_SET(retire_fields, &removal->retire, struct retire, replica, system_replica(&in->id));
-        procedure_command(p, KIND_SYSTEM, SYSTEM_RETIRE, system_address, &removal->retire, true);
-    }
+    procedure_command(p, KIND_SYSTEM, SYSTEM_DEPART, system_address, &removal->depart, true);
     return OK;
 }
 
@@ -423,24 +402,6 @@ static const struct op ops[] = {
      .steps = system_put_copies_steps, .since = SYSTEM_LAYOUT_SINCE, .scope = NEEDS_SESSION},
     {0}};
 
-static enum err legacy_reseal(struct procedure *p, const struct resealed_row *row)
-{
-    const struct api_key *key = row->record;
-    struct api_key_command *in = arena_zalloc(p->arena, sizeof *in);
-    struct id account;
-    if (row->key.len != sizeof(struct id_pair)) {
-        return ERR_CORRUPT;
-    }
-    memcpy(account.b, row->key.ptr, sizeof account.b);
-    API_KEY_COMMAND_SET(in, account, account);
-    API_KEY_COMMAND_SET(in, id, key->id);
-    API_KEY_COMMAND_SET(in, old_secret, row->old);
-    API_KEY_COMMAND_SET(in, new_secret, key->signing_secret);
-    procedure_command(p, KIND_SYSTEM, SYSTEM_RESEAL_API_KEY, system_address, in, false);
-    return OK;
-}
-
-static const struct sealed_field sealed[] = {
-    {SEALED_FIELD("api_keys", TABLE_API_KEY, api_key, signing_secret), .legacy_reseal = legacy_reseal}, {0}};
+static const struct sealed_field sealed[] = {{SEALED_FIELD("api_keys", TABLE_API_KEY, api_key, signing_secret)}, {0}};
 
 const struct kind system_kind = {.id = KIND_SYSTEM, .name = "system", .tables = tables, .ops = ops, .sealed = sealed};

@@ -37,11 +37,9 @@ struct revoke {
     struct id account, session; /* one of the two is set */
     struct id except;           /* with account: this session's tokens stay good */
     int64_t keep_ms;            /* the longest life of such a token; not given: an access token's */
-    bool deletes_api_keys;      /* with account; set by revoke_include_api_keys */
+    bool deletes_api_keys;      /* with account */
 };
 extern const struct field revoke_fields[];
-/* Makes the revocation of all an account's sessions delete its API keys too. known: the cluster's command version. */
-void revoke_include_api_keys(struct revoke *in, unsigned known);
 
 /* A stored and announced revocation. */
 struct revocation {

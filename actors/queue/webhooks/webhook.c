@@ -91,21 +91,6 @@ enum err webhook_reduce(struct command_context *ctx, const void *raw, struct rep
     return webhook_change(ctx, TABLE_QUEUE_WEBHOOK, key_of(&key), &in, reply);
 }
 
-enum err webhook_legacy_reseal(struct procedure *p, const struct resealed_row *row)
-{
-    struct webhook_ask *in = webhook_reseal_input(p, row->record);
-    const uint64_t tid = key_read_u64(row->key.ptr);
-    struct topic_state state;
-    struct bytes name;
-    TRY(topic_state_find(procedure_rows(p, row->partition), tid, &state, &name));
-    FIELD_SET(webhook_ask_fields, in, struct webhook_ask, tid, (int64_t)tid);
-    FIELD_SET(webhook_ask_fields, in, struct webhook_ask, group,
-              bytes_of(row->key.ptr + sizeof tid, row->key.len - sizeof tid));
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, (struct address){row->partition, arena_copy(p->arena, name)}, in,
-                      true);
-    return OK;
-}
-
 /* `err` is the result of looking up the caller. */
 static enum err explain_pause(enum err err, const struct topic *topic, const struct caller *caller, const char **out)
 {

@@ -38,7 +38,6 @@ extern const struct field webhook_in_fields[];
 
 enum err webhook_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 enum err webhook_reduce(struct command_context *ctx, const void *in, struct reply *reply);
-enum err webhook_legacy_reseal(struct procedure *p, const struct resealed_row *row);
 
 /* ---- the procedures ---- */
 

@@ -1,10 +1,8 @@
 /* Runs the re-encryption of stored secrets in the partitions that this node leads (actors/rotation/rotation.md). */
 #include "node/exec/background/reseal_passes.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
-#include "actors/features.h"
 #include "actors/rotation/rotation.h"
 #include "cluster/layout.h"
 #include "node/core/damage.h"
@@ -29,24 +27,17 @@ struct reseal_pass {
     struct timer timer; /* set between two batches */
     struct failure_streak streak;
     int64_t unreadable; /* when it last finished */
-    bool is_legacy;     /* it began before ROTATION_SINCE, and so leaves some fields out */
     bool has_finished;  /* once */
 };
 
 struct reseal_passes {
     struct reseal_pass *by_partition[LAYOUT_PARTITIONS_MAX + 1];
-    bool has_warned;
 };
 
 static bool has_several_secrets(const struct node *node)
 {
     uint8_t ids[SEALS_MAX * SEAL_ID_BYTES];
     return seals_ids(sealed_seals(node), ids) > SEAL_ID_BYTES;
-}
-
-static bool is_legacy(const struct node *node)
-{
-    return upgrade_version(node) < ROTATION_SINCE;
 }
 
 static void close_batch(struct reseal_pass *pass)
@@ -85,7 +76,7 @@ static void batch_done(struct call *call)
     if (call->err == OK) {
         const struct rotation_batch *batch = call->state;
         pass->progress = batch->next;
-        pause_ms = pass->is_legacy && batch->has_command ? 0 : BATCH_PAUSE_MS; /* such a batch has only one value */
+        pause_ms = BATCH_PAUSE_MS;
         failure_streak_end(node, &pass->streak);
     } else {
         failure_streak_add(node, &pass->streak, (struct background_work){call->kind->name, call->op->name, number},
@@ -117,7 +108,6 @@ static struct reseal_pass *pass_new(struct partition *partition)
 {
     struct reseal_pass *pass = mem_zalloc(sizeof *pass);
     pass->partition = partition;
-    pass->is_legacy = is_legacy(partition->node);
     pass->progress.cursor.partition = partition->number;
     pass->timer.fire = run_batch;
     worker_timer(&partition->home->worker, &pass->timer, 0);
@@ -142,9 +132,10 @@ static bool leads(const struct partition *partition)
 static bool may_reseal(struct node_worker *worker)
 {
     struct node *node = worker->node;
-    return !upgrade_is_outdated(node) && clocks_are_agreed(node) && !worker->draining && !damage_any(node->damage) &&
-           !node->config.read_only && !operation_is_disabled(kind_op(&rotation_kind, ROTATION_RESEAL)) &&
-           secret_reports_spread(worker) >= (is_legacy(node) ? SECRET_FIRST_IF_REPORTED : SECRET_FIRST);
+    return upgrade_check(node, kind_op(&rotation_kind, ROTATION_REPLACE)->since) == OK && clocks_are_agreed(node) &&
+           !worker->draining && !damage_any(node->damage) && !node->config.read_only &&
+           !operation_is_disabled(kind_op(&rotation_kind, ROTATION_RESEAL)) &&
+           secret_reports_spread(worker) >= SECRET_FIRST;
 }
 
 /* A pass that is interrupted begins again at the first row. */
@@ -156,7 +147,7 @@ static void update_passes(struct node_worker *worker, bool may_run)
         struct partition *partition = container_of(link, struct partition, link);
         struct reseal_pass **pass = &passes->by_partition[partition->number];
         bool is_wanted = may_run && leads(partition);
-        if (*pass != NULL && (!is_wanted || (*pass)->is_legacy != is_legacy(worker->node))) {
+        if (*pass != NULL && !is_wanted) {
             pass_free(*pass);
             *pass = NULL;
         }
@@ -176,19 +167,7 @@ bool reseal_pass_is_pending(const struct partition *partition)
     const struct reseal_passes *passes = module_worker_state(partition->home, &reseal_passes_module);
     const struct reseal_pass *pass = passes->by_partition[partition->number];
     return has_several_secrets(partition->node) && leads(partition) && may_reseal(partition->home) &&
-           (pass == NULL || !pass->has_finished || pass->is_legacy != is_legacy(partition->node));
-}
-
-static void warn_of_upgrade(struct node_worker *worker)
-{
-    struct reseal_passes *passes = module_worker_state(worker, &reseal_passes_module);
-    struct node *node = worker->node;
-    if (!passes->has_warned && sealed_secrets(node)->len > 1 && atomic_load(&node->ready) &&
-        !upgrade_is_unknown(node) && is_legacy(node)) {
-        passes->has_warned = true;
-        log_text(node->log, LOG_WARN, "channel webhooks are not re-encrypted until the upgrade is finished", "%s",
-                 "without the old line of --secret-file they keep working, but no longer show their addresses");
-    }
+           (pass == NULL || !pass->has_finished);
 }
 
 static void stop(struct node_worker *worker)
@@ -204,21 +183,9 @@ static void write_metrics(struct node *node, struct buf *out)
                    (double)atomic_load(sum));
 }
 
-static void serve_if_match(struct call *call, void *request)
-{
-    const uint64_t *tag = request;
-    char text[sizeof "\"ffffffffffffffff\""];
-    (void)snprintf(text, sizeof text, "\"%llx\"", (unsigned long long)*tag);
-    call->sent.if_match = arena_copy(call->arena, bytes_str(text));
-}
-
-static const struct module_service services[] = {{SERVICE_RESEAL_IF_MATCH, serve_if_match, true}, {0}};
-
 struct module reseal_passes_module = {.size = sizeof(_Atomic int64_t),
-                                      .services = services,
                                       .metrics = write_metrics,
                                       .worker_size = sizeof(struct reseal_passes),
-                                      .tick = warn_of_upgrade,
                                       .worker_tick = tick,
                                       .needs_storage = true,
                                       .ticks_ended = stop};

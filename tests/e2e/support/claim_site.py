@@ -6,8 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from harness import Client, Node, wait
-from harness.cli import operate
+from harness import Client, Node
 from harness.client import ok
 from harness.cuts import Cutter
 from mail_server import MailServer
@@ -50,13 +49,6 @@ class Site:
         token, = re.findall(r"#email=([\w-]+)", self.smtp.wait(address, count).get_content())
         return user, "POST", "/v1/auth/email", {"token": token}
 
-    def finish_upgrade(self) -> None:
-        """After a start with `held_version`."""
-        self.node.stop()
-        self.node.prefix.pop()
-        operate(self.node.start(), "upgrade", "finish")
-        wait("the upgrade is finished", lambda: self.node.metric("belfry_upgrade_pending") == 0)
-
     def owner(self, name: str) -> Any:
         """The id of the account that this username or address signs in to, or None."""
         with contextlib.closing(self.node.client()) as client:
@@ -74,7 +66,7 @@ def send(request: Request) -> Any:
 
 
 @contextlib.contextmanager
-def claim_site(binary: str | None = None, flags: tuple[str, ...] = (), held_version: int = 0) -> Iterator[Site]:
+def claim_site(binary: str | None = None, flags: tuple[str, ...] = ()) -> Iterator[Site]:
     with contextlib.closing(MailServer()) as smtp, contextlib.closing(Issuer()) as issuer, contextlib.closing(Node(
             "--partitions", "4", "--limits", "off", *smtp.flags[2:], "--public-url", REDIRECT,
             "--oidc-client-id", CLIENT, "--oidc-issuer", issuer.url, *flags, binary=binary)) as node:
@@ -83,9 +75,5 @@ def claim_site(binary: str | None = None, flags: tuple[str, ...] = (), held_vers
         secret.write_text(SECRET + "\n")
         node.flags += ("--oidc-client-secret-file", str(secret))
         site = Site(node, smtp, issuer)
-        if held_version:
-            node.prefix.append(f"HELD_VERSION={held_version}")
         node.start()
-        if held_version:
-            wait("the held version", lambda: node.metric("belfry_upgrade_pending") == 0)
         yield site
