@@ -30,11 +30,13 @@ static void skip(struct reader *reader, struct value value)
 }
 
 /* The field with this tag. Tags are written in the order of the table, so it is nearly always the one after the last
- * field. */
+ * field, or a few behind that if some are absent. */
 static const struct field *field_of(const struct field *fields, const struct field *guess, int64_t tag)
 {
-    if (guess->name != NULL && guess->tag == tag) {
-        return guess;
+    for (; guess->name != NULL; guess++) {
+        if (guess->tag == tag) {
+            return guess;
+        }
     }
     while (fields->name != NULL && fields->tag != tag) {
         fields++;
