@@ -579,7 +579,7 @@ enum err node_start(const struct config *config, struct log *log, struct node **
 bool node_is_up(struct node *node)
 {
     if (!process_of(node)->alone || damage_any(node->damage) || upgrade_is_outdated(node) ||
-        halt_index(&node->partitions[0]) != 0) {
+        upgrade_awaits_finish(node) || halt_index(&node->partitions[0]) != 0) {
         return true;
     }
     /* No token is accepted until partition 0 has replayed its last entries. On a full disk it may never do so. */
@@ -589,8 +589,8 @@ bool node_is_up(struct node *node)
     }
     /* Not all checks of /readyz: reads can be served even if, for example, the disk is full. */
     return !precedence_looks_around(node) && readiness_is_led(node) && readiness_has_applied(node) &&
-           keyring_can_sign(node->keyring) && !upgrade_is_unknown(node) && clocks_have_date(node) &&
-           members_is_in(node->members, node->replica);
+           keyring_can_sign(node->keyring) && !upgrade_is_unknown(node) && !upgrade_is_below_window(node) &&
+           clocks_have_date(node) && members_is_in(node->members, node->replica);
 }
 
 bool node_has_failed(const struct node *node)

@@ -2,6 +2,7 @@
 
 #include "actors/shared/audit_lines.h"
 #include "actors/system/system.h"
+#include "actors/window.h"
 #include "node/base/limits.h"
 
 const struct field system_member_fields[] = {FIELD_ID(1, system_member, node, FIELD_REQUIRED),
@@ -42,6 +43,21 @@ struct system_member system_members_lowest(struct bytes members)
         lowest = member.version < lowest.version ? member : lowest;
     }
     return lowest;
+}
+
+enum err system_members_end_old_hold(struct rows *rows)
+{
+    struct system_members row;
+    enum err err = system_members_read(rows, &row);
+    if (err != OK || !row.held || row.version >= WINDOW_VERSION) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    struct buf packed = {0};
+    row.held = false;
+    field_pack(&packed, system_members_fields, &row);
+    err = rows_put(rows, TABLE_VERSION, row_key, buf_bytes(&packed));
+    buf_free(&packed);
+    return err;
 }
 
 /* With these members; what is known to all of them is from now on written. */

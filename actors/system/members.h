@@ -54,6 +54,8 @@ extern const struct step system_hold_steps[], system_finish_steps[]; /* state: s
 
 /* The row; ERR_NOT_FOUND: the cluster is so new that its leader has not written it yet. Points into it. */
 enum err system_members_read(struct rows *rows, struct system_members *out) MUST_USE;
+/* For a restore: ends a hold below the window, at which no node serves (actors/window.h). */
+enum err system_members_end_old_hold(struct rows *rows) MUST_USE;
 /* The next member; false: there is none. */
 bool system_members_next(struct bytes *members, struct system_member *out);
 /* The member that knows least; version 0 when there is none. */

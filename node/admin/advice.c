@@ -5,6 +5,7 @@
 #include "node/admin/readiness.h"
 #include "node/admin/removals.h"
 #include "node/core/disabled_operations.h"
+#include "node/core/upgrade.h"
 #include "node/data/rejoin.h"
 #include "node/membership/address_check.h"
 #include "node/membership/members.h"
@@ -252,6 +253,17 @@ static bool say_few_files(const struct node *node, struct buf *out)
     return any;
 }
 
+static bool say_below_window(const struct node *node, const struct readiness *found, struct buf *out)
+{
+    if (!fails(found, "upgrade")) {
+        return false;
+    }
+    buf_add_lit(out, "This node serves nothing, because ");
+    upgrade_say_below_window(node, out);
+    buf_add_char(out, '.');
+    return true;
+}
+
 bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
@@ -270,9 +282,10 @@ bool advice_write(struct node *node, struct buf *out)
         return true;
     }
     return twins_explain_refusal(node, out) || say_rejoining(out) || say_own_shortage(node, &found, out) ||
-           say_first(faults, &found, out) || say_halted(node, out) || say_few_files(node, out) ||
-           say_state_full(node, &found, out) || removals_advise_blocked(node, out) || say_own_removal(node, out) ||
-           address_check_explain(node, out) || replacement_explain_wait(node, out) || twins_advise(node, out) ||
+           say_first(faults, &found, out) || say_halted(node, out) || say_below_window(node, &found, out) ||
+           say_few_files(node, out) || say_state_full(node, &found, out) || removals_advise_blocked(node, out) ||
+           say_own_removal(node, out) || address_check_explain(node, out) || replacement_explain_wait(node, out) ||
+           twins_advise(node, out) ||
            missing_advice_write(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
            say_differing(node, out) || member_health_advise(node, out) || say_kept_empty(node, &found, out) ||
            say_first(states, &found, out) || say_leaderless(node, out) || say_files(node, out) ||

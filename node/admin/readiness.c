@@ -152,6 +152,17 @@ static void check_copy(struct node *node, struct readiness *out)
     buf_free(&why);
 }
 
+/* Listed only while it fails. In a new cluster, other checks say more about what it waits for. */
+static void check_window(struct node *node, struct readiness *out)
+{
+    if (upgrade_is_waiting(node) || (upgrade_is_below_window(node) && out->failing == 0)) {
+        struct buf why = {0};
+        upgrade_say_below_window(node, &why);
+        readiness_add(out, false, "upgrade", readiness_text(out, "%.*s", (int)why.len, (const char *)why.ptr));
+        buf_free(&why);
+    }
+}
+
 void readiness_now(struct node *node, struct readiness *out)
 {
     *out = (struct readiness){0};
@@ -188,6 +199,7 @@ void readiness_now(struct node *node, struct readiness *out)
                   why_no_member(node, out));
     readiness_add(out, precedence_why(node) == NULL || twins_has_yielded(node), "cluster", precedence_why(node));
     check_copy(node, out);
+    check_window(node, out);
 }
 
 unsigned readiness_check(struct node *node, struct buf *out_text, bool verbose)

@@ -507,7 +507,7 @@ static enum err finish_directory(struct restore *restore)
         identity.continues = manifest->cluster;
     }
     TRY(begin_log(restore, &identity));
-    TRY(format_write(restore->data, FORMAT_OLDEST));
+    TRY(format_write(restore->data));
     TRY(write_secrets(restore->data, manifest->is_first_layout ? &restore->conversion.secrets : &manifest->secrets));
     TRY(identity_write(disk, restore->data, "identity", &identity));
     TRY(volume_hand_over(restore->data, restore->why, sizeof restore->why));

@@ -5,6 +5,7 @@
 
 #include "actors/queue/reducers/renumber.h"
 #include "actors/restored.h"
+#include "actors/system/members.h"
 #include "actors/system/past_dates.h"
 #include "actors/versions.h"
 #include "node/base/limits.h"
@@ -55,6 +56,9 @@ static enum err skip_ahead(struct state *state, unsigned partition, uint64_t gap
 static enum err begin_epoch(struct state *state, unsigned partitions, int64_t newest_ms, int64_t age_ms)
 {
     enum err err = past_dates_freeze(state_rows(state, 0), newest_ms);
+    if (err == OK) {
+        err = system_members_end_old_hold(state_rows(state, 0));
+    }
     for (unsigned p = 0; p < partitions && err == OK; p++) {
         err = skip_ahead(state, p, gap_of(age_ms));
     }

@@ -62,10 +62,10 @@ enum err format_check(const char *dir, char *why, size_t why_cap)
     return err == ERR_TOO_LARGE || (err == OK && format == 0) ? ERR_CORRUPT : err;
 }
 
-enum err format_write(const char *dir, unsigned format)
+enum err format_write(const char *dir)
 {
     struct buf text = {0};
-    buf_printf(&text, "%u\n", format);
+    buf_printf(&text, "%d\n", FORMAT);
     enum err err = disk_replace(disk_posix(), dir, "format", buf_bytes(&text));
     buf_free(&text);
     return err;

@@ -13,7 +13,7 @@
 
 /* Format 2 adds recycled log segments, and a line in the file `run`. So a directory of format 1 is a valid one of
  * format 2, and only its number changes (node/data/format_upgrade.c). */
-enum { FORMAT_OLDEST = 1, FORMAT = 2 };
+enum { FORMAT = 2 };
 
 /* The first layout has no number; its file `identity` tells it apart. `belfry migrate` converts it. */
 #define FORMAT_FIRST_RELEASE "belfry at commit 173472af (the first layout, which also called itself 0.1.0)"
@@ -32,7 +32,7 @@ enum format_age format_age(const char *dir);
 enum err format_check(const char *dir, char *why, size_t why_cap) MUST_USE;
 /* Whether the directory's number is FORMAT. */
 bool format_is_current(const char *dir);
-/* Writes the number. Call it before anything of that format is written there. */
-enum err format_write(const char *dir, unsigned format) MUST_USE;
+/* Writes FORMAT. Call it before anything of that format is written there. */
+enum err format_write(const char *dir) MUST_USE;
 
 #endif

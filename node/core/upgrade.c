@@ -4,8 +4,11 @@
 #include <stdlib.h>
 
 #include "actors/system/members.h"
+#include "actors/system/system.h"
 #include "actors/versions.h"
+#include "actors/window.h"
 #include "node/codec/field_shown.h"
+#include "node/core/damage.h"
 #include "node/core/metrics.h"
 
 enum { RELEASE_BYTES = 33 };
@@ -88,7 +91,59 @@ enum err upgrade_check(const struct node *node, unsigned needed)
     if (upgrade_is_outdated(node)) {
         return ERR_OUTDATED;
     }
-    return needed > upgrade_version(node) ? ERR_UPGRADING : OK;
+    return needed > upgrade_version(node) || upgrade_is_below_window(node) ? ERR_UPGRADING : OK;
+}
+
+/* ---- a cluster that is too old ---- */
+
+/* A node with corrupt data may not be able to read its version. It writes nothing, and serves what it still can. */
+bool upgrade_is_below_window(const struct node *node)
+{
+    return UNLIKELY(upgrade_version(node) < WINDOW_VERSION) && !damage_any(node->damage);
+}
+
+bool upgrade_is_waiting(const struct node *node)
+{
+    return upgrade_is_below_window(node) && !upgrade_is_unknown(node);
+}
+
+static bool raises_version(const struct op *op)
+{
+    return op == kind_op(&system_kind, SYSTEM_MEMBERS) || op == kind_op(&system_kind, SYSTEM_HOLD) ||
+           op == kind_op(&system_kind, SYSTEM_FINISH_UPGRADE);
+}
+
+enum err upgrade_check_op(const struct node *node, const struct op *op, unsigned needed)
+{
+    enum err err = upgrade_check(node, needed);
+    return err == ERR_UPGRADING && raises_version(op) ? OK : err;
+}
+
+bool upgrade_awaits_finish(const struct node *node)
+{
+    struct upgrade *upgrade = upgrade_of(node);
+    lock(upgrade);
+    bool awaits = upgrade->held && system_members_lowest(buf_bytes(&upgrade->members)).version >= WINDOW_VERSION;
+    unlock(upgrade);
+    return awaits && upgrade_is_below_window(node);
+}
+
+void upgrade_say_below_window(const struct node *node, struct buf *out)
+{
+    const char *old = version_first_release(upgrade_version(node)), *last = version_first_release(WINDOW_VERSION);
+    if (upgrade_is_unknown(node)) {
+        buf_add_lit(out, "the cluster has not agreed on its version yet");
+    } else if (upgrade_awaits_finish(node)) {
+        buf_printf(out,
+                   "the cluster is held at belfry %s, which is too old for %s: run `belfry upgrade finish`, or roll "
+                   "this node back",
+                   old, version_release());
+    } else {
+        buf_printf(out,
+                   "the cluster is still at belfry %s, which is too old for %s: install %s first, or upgrade all nodes "
+                   "at once",
+                   old, version_release(), last);
+    }
 }
 
 /* ---- a binary that is too old ---- */

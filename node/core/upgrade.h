@@ -6,6 +6,11 @@
  * version refuses too much for a moment, and never too little. Every entry of a log also says which version is needed
  * to read it.
  *
+ * Below the window (actors/window.h) a node only follows and replays its logs, and lets the version rise. It is not
+ * ready, and runs no request or alarm. That lasts for a moment in a new cluster, and after all nodes of an older one
+ * were upgraded at once. The version is not simply begun at the window: the hello would tell it to older nodes, which
+ * would then stop as outdated.
+ *
  * There is one exception: a node that is set back to an older binary, or started on data that a newer one wrote. It is
  * outdated then. A partition stops before the first entry that the binary does not know, as if it were down. The node
  * leads nothing, answers no operation, keeps all its data, and says why. It goes on with the newer binary. */
@@ -15,6 +20,7 @@
 #include "cluster/link.h"
 #include "node/core/module.h"
 
+struct op;
 struct system_members;
 
 /* Any thread may call all functions below. */
@@ -37,6 +43,15 @@ void upgrade_met(struct node *node, const struct link_hello *peer);
 /* Whether an operation that needs this version may be carried out now. Errors: ERR_UPGRADING; ERR_OUTDATED: not on this
  * node. */
 enum err upgrade_check(const struct node *node, unsigned needed) MUST_USE;
+/* The same, but it lets through the operations by which a version below the window rises. */
+enum err upgrade_check_op(const struct node *node, const struct op *op, unsigned needed) MUST_USE;
+bool upgrade_is_below_window(const struct node *node);
+/* Whether the cluster is below the window because it is old, and not because it is new. */
+bool upgrade_is_waiting(const struct node *node);
+/* Whether only a hold keeps the cluster below the window. */
+bool upgrade_awaits_finish(const struct node *node);
+/* Writes for people why the node serves nothing, and what to do. */
+void upgrade_say_below_window(const struct node *node, struct buf *out);
 /* This binary does not know entries of that version. partition: the one that has stopped before such an entry; -1: a
  * peer said so. */
 void upgrade_outdated(struct node *node, unsigned version, int partition, uint64_t index);

@@ -88,8 +88,7 @@ enum err directory_identify(struct node *node, struct waiting_room **out_room, c
     }
     if (err == ERR_NOT_FOUND) {
         (void)snprintf(why, why_cap, "the files of %s cannot be written", node->config.data);
-        bool may_join_older = node->config.join[0] != 0;
-        TRY(format_write(node->config.data, may_join_older ? FORMAT_OLDEST : FORMAT));
+        TRY(format_write(node->config.data));
         err = begin_identity(node, &identity);
     }
     TRY(err == OK ? format_check(node->config.data, why, why_cap) : OK);

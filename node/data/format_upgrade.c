@@ -2,7 +2,7 @@
  * new format allows (node/core/format.h). */
 #include <stdatomic.h>
 
-#include "actors/features.h"
+#include "actors/window.h"
 #include "node/core/format.h"
 #include "node/core/module.h"
 #include "node/core/upgrade.h"
@@ -28,7 +28,7 @@ static struct format_upgrade *format_upgrade_of(const struct node *node)
 /* The number is synced before anything of the new format is written. */
 static enum err raise_format(struct node *node)
 {
-    TRY(format_write(node->config.data, FORMAT));
+    TRY(format_write(node->config.data));
     TRY(runs_record_timeout(node));
     segments_start_recycling(node->segments);
     log_text(node->log, LOG_INFO, "data format upgraded", "format %d, which earlier releases cannot open", FORMAT);
@@ -51,7 +51,7 @@ static void tick(struct node_worker *worker)
     struct node *node = worker->node;
     struct format_upgrade *upgrade = format_upgrade_of(node);
     if (atomic_load(&upgrade->is_running) || atomic_load(&upgrade->is_done) ||
-        upgrade_check(node, FORMAT_SINCE) != OK || worker->worker.now_ms < upgrade->due_ms) {
+        upgrade_check(node, WINDOW_VERSION) != OK || worker->worker.now_ms < upgrade->due_ms) {
         return;
     }
     upgrade->due_ms = worker->worker.now_ms + RETRY_MS;

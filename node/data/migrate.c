@@ -222,7 +222,7 @@ static enum err write_small_files(const struct migration *migration)
     if (migration->conversion.secrets.len > 0) {
         TRY(key_file_write(path, &migration->conversion.secrets));
     }
-    TRY(format_write(migration->staging, FORMAT_OLDEST));
+    TRY(format_write(migration->staging));
     return identity_write(disk_posix(), migration->staging, "identity", &migration->identity);
 }
 

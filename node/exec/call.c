@@ -514,7 +514,7 @@ static bool is_known(struct call *call, const struct op *op, const void *in)
 {
     call->newer = op;
     call->needed = upgrade_version(call->worker->node) < version_own() ? version_needed(op, in) : 1;
-    call->refused = upgrade_check(call->worker->node, call->needed);
+    call->refused = upgrade_check_op(call->worker->node, op, call->needed);
     return call->refused == OK;
 }
 

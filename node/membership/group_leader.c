@@ -229,7 +229,8 @@ static void spread_leaders(struct look_at *at, const struct raft_group_members *
 static bool yield_if_unfit(struct look_at *at, const struct raft_group_members *members)
 {
     const struct health_report health = statuses_health(at->worker->node, at->worker->node->replica);
-    const bool is_slow = health_is_slow(&health), is_unfit = is_slow || at->worker->node->config.avoid_leadership;
+    const bool is_slow = health_is_slow(&health);
+    const bool is_unfit = is_slow || statuses_self_avoids_leadership(at->worker->node);
     uint64_t to = is_unfit ? find_transferee(at, members) : 0;
     if (to != 0 && (is_slow ? is_fit(at, to) : can_lead_well(at, to)) && !catch_up_is_behind(at->worker, to)) {
         hand_over(at->partition, to);

@@ -2,12 +2,16 @@
 
 #include "actors/system/members.h"
 #include "actors/versions.h"
+#include "actors/window.h"
 #include "node/core/identity.h"
 #include "node/core/upgrade.h"
 #include "node/partition/forward.h"
 #include "node/peers/peers.h"
 
-enum { WRITE_MS = 300 }; /* between attempts to write the members' versions */
+enum {
+    WRITE_MS = 300,        /* between attempts to write the members' versions */
+    FOUNDER_WAIT_MS = 3000 /* for a founder's version, before the first of these */
+};
 
 /* What the row says of a node that has not been heard since the start. Version 0: nobody has ever heard it. */
 static struct system_member last_known(struct bytes members, uint64_t replica)
@@ -18,12 +22,15 @@ static struct system_member last_known(struct bytes members, uint64_t replica)
             return member;
         }
     }
-    member = (struct system_member){.release = BYTES_LIT("not heard yet")};
+    member = (struct system_member){0};
     memcpy(member.node.b + 8, &replica, sizeof replica);
     return member;
 }
 
-static void add_member(struct node *node, uint64_t replica, struct bytes known, struct buf *out)
+/* A binary below the window can never return, so a lost member must not keep the version there. A founder that is lost
+ * before the first row has no data to go back to, so the cluster begins at this node's version. Returns whether the
+ * member was ever heard. */
+static bool add_member(struct node *node, uint64_t replica, struct bytes known, struct buf *out)
 {
     char release[PEER_RELEASE_BYTES];
     struct system_member member = {.node = node->id, .version = version_own(), .release = bytes_str(version_release())};
@@ -32,8 +39,14 @@ static void add_member(struct node *node, uint64_t replica, struct bytes known, 
         member.release = bytes_str(release);
         member = member.version == 0 ? last_known(known, replica) : member;
     }
+    bool was_heard = member.version != 0;
+    if (member.version < WINDOW_VERSION) {
+        member.version = known.len == 0 ? version_own() : WINDOW_VERSION;
+        member.release = bytes_str(version_first_release((unsigned)member.version));
+    }
     member.set.has = field_bit(3) - 1;
     field_objects_add(out, system_member_fields, &member);
+    return was_heard;
 }
 
 /* Writes all members that the system group has on this node, committed or not, so a node that is being taken in counts
@@ -46,11 +59,16 @@ static void write_members(struct member_versions *versions, struct node_worker *
     struct buf members = {0};
     int64_t now_ms = clock_boot_ms(node->clock);
     raft_group_members(system->group, &current);
+    bool were_all_heard = true;
     for (unsigned i = 0; i < current.len; i++) {
-        add_member(node, current.list[i].replica, known, &members);
+        were_all_heard &= add_member(node, current.list[i].replica, known, &members);
     }
+    if (versions->first_led_ms == 0) {
+        versions->first_led_ms = now_ms;
+    }
+    bool awaits_founder = known.len == 0 && !were_all_heard && now_ms - versions->first_led_ms < FOUNDER_WAIT_MS;
     versions->settled = bytes_eq(buf_bytes(&members), known);
-    if (!versions->settled && now_ms - versions->written_ms >= WRITE_MS) {
+    if (!versions->settled && !awaits_founder && now_ms - versions->written_ms >= WRITE_MS) {
         struct system_members in = {0};
         versions->written_ms = now_ms;
         FIELD_SET(system_members_fields, &in, struct system_members, members, buf_bytes(&members));

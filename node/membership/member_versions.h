@@ -7,7 +7,7 @@
 
 /* For the home worker of the system partition. */
 struct member_versions {
-    int64_t written_ms;
+    int64_t first_led_ms, written_ms;
     bool settled; /* on the leader: the row agrees with what the members say */
     bool said;    /* the log says already that this binary is too old */
 };

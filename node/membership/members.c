@@ -526,7 +526,8 @@ static void tend_run(struct node_worker *worker, const struct partition *system,
     struct raft_group_members list;
     members_list(worker->node->members, &list);
     struct runs_view view = {.is_member = is_member,
-                             .has_leader = atomic_load(&system->leader_replica) != 0,
+                             .has_leader =
+                                 atomic_load(&system->leader_replica) != 0 && !upgrade_is_below_window(worker->node),
                              .has_others = list.len > 1,
                              .is_current = partition_is_in_contact(worker->node) && !damage_any(worker->node->damage),
                              .applied = atomic_load(&system->applied)};

@@ -4,7 +4,6 @@
 #include <sodium.h>
 #include <sys/param.h>
 
-#include "actors/features.h"
 #include "actors/system/system.h"
 #include "node/core/module.h"
 #include "node/core/sealed.h"
@@ -18,32 +17,26 @@
 extern struct module signing_keys_module;
 
 enum { ASK_MS = 3000, AHEAD_MAX_MS = 24 * 3600 * 1000 };
-enum { SWITCH_AHEAD_MS = 50000 /* until another algorithm signs */, VERSION_WAIT_MS = 5000 };
+enum { SWITCH_AHEAD_MS = 50000 }; /* until another algorithm signs */
 
 struct signing_keys {
-    int64_t asked_ms;        /* the last request for a new key */
-    int64_t first_needed_ms; /* when a new cluster began to wait for its version */
+    int64_t asked_ms; /* the last request for a new key */
 };
-
-static bool is_es256_set(const struct node *node)
-{
-    return strcmp(node->config.token_algorithm, token_algorithm_names[TOKEN_ES256]) == 0;
-}
 
 static enum token_algorithm next_algorithm(const struct node *node)
 {
-    return is_es256_set(node) && upgrade_version(node) >= ES256_SINCE ? TOKEN_ES256 : TOKEN_EDDSA;
+    return strcmp(node->config.token_algorithm, token_algorithm_names[TOKEN_ES256]) == 0 ? TOKEN_ES256 : TOKEN_EDDSA;
 }
 
 static bool switches_algorithm(const struct node *node)
 {
-    return upgrade_version(node) >= ES256_SINCE && keyring_newest_algorithm(node->keyring) != next_algorithm(node);
+    return keyring_newest_algorithm(node->keyring) != next_algorithm(node);
 }
 
 /* Other servers cache the published keys, so a planned key waits. One that follows a new secret must not. */
 static int64_t ahead_ms_of(const struct node *node)
 {
-    bool is_planned = sealed_newest_key_is_current(node) && upgrade_version(node) >= KEY_AHEAD_SINCE;
+    bool is_planned = sealed_newest_key_is_current(node);
     if (is_planned && switches_algorithm(node)) {
         return SWITCH_AHEAD_MS;
     }
@@ -76,24 +69,12 @@ static void propose_key(struct node_worker *worker)
     buf_free(&sealed);
 }
 
-/* A new cluster agrees on its version within moments. Before that, its first key could only be of EdDSA. */
-static bool awaits_version(struct node *node)
-{
-    struct signing_keys *keys = module_state(node, &signing_keys_module);
-    int64_t now_ms = clock_boot_ms(node->clock);
-    if (keys->first_needed_ms == 0) {
-        keys->first_needed_ms = now_ms;
-    }
-    return is_es256_set(node) && upgrade_version(node) < ES256_SINCE &&
-           now_ms - keys->first_needed_ms < VERSION_WAIT_MS;
-}
-
 static bool needs_key(struct node_worker *worker)
 {
     struct node *node = worker->node;
     int64_t every_ms = node->config.signing_key_every_s * 1000;
     if (!keyring_can_sign(node->keyring)) {
-        return !awaits_version(node);
+        return true;
     }
     if (!sealed_key_is_current(node)) {
         return secret_reports_spread(worker) != SECRET_MISSING; /* such a member would refuse the key's tokens */
@@ -113,7 +94,7 @@ static void signing_keys_tend(struct node_worker *worker)
     struct partition *system = &node->partitions[0];
     int64_t now_ms = clock_boot_ms(node->clock);
     struct signing_keys *keys = module_state(node, &signing_keys_module);
-    if (system->home != worker) {
+    if (system->home != worker || upgrade_is_below_window(node)) {
         return;
     }
     bool asked = keys->asked_ms != 0 && now_ms - keys->asked_ms < ASK_MS; /* such a request is under way */

@@ -377,7 +377,7 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     (void)snprintf(self->zone, sizeof self->zone, "%.*s", LAYOUT_ZONE_BYTES - 1, own_zone(node));
     self->zone_is_default = node->config.zone[0] == 0;
     self->is_gateway = node->config.gateway;
-    self->avoids_leadership = node->config.avoid_leadership;
+    self->avoids_leadership = statuses_self_avoids_leadership(node);
     self->disk_bytes = node->statuses->sizes.disk_bytes;
     self->state_bytes = node->statuses->sizes.state_bytes;
     for (unsigned p = 0; p < node->partitions_len; p++) {
@@ -632,6 +632,11 @@ bool statuses_is_draining(struct statuses *statuses, uint64_t replica)
 static bool is_fresh(const struct status *status, int64_t now_ms)
 {
     return now_ms - status->heard_ms < FRESH_MS;
+}
+
+bool statuses_self_avoids_leadership(const struct node *node)
+{
+    return node->config.avoid_leadership || upgrade_is_waiting(node);
 }
 
 bool statuses_avoids_leadership(struct statuses *statuses, uint64_t replica)

@@ -91,7 +91,9 @@ bool statuses_is_excluded(struct node *node, uint64_t replica);
 /* Whether that node drains; and whether any other node does not. */
 bool statuses_is_draining(struct statuses *statuses, uint64_t replica);
 bool statuses_anyone_stays(struct node *node);
-/* Whether that node has --avoid-leadership. */
+/* Whether this node has --avoid-leadership, or runs no alarms because its cluster is too old (node/core/upgrade.h). */
+bool statuses_self_avoids_leadership(const struct node *node);
+/* Whether that node says so. */
 bool statuses_avoids_leadership(struct statuses *statuses, uint64_t replica);
 /* What an operator tells a node. */
 enum node_order {

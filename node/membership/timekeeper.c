@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "actors/system/system.h"
+#include "node/core/upgrade.h"
 #include "node/partition/command.h"
 #include "node/partition/forward.h"
 #include "node/peers/peers.h"
@@ -82,7 +83,8 @@ static void keep_dates(struct node_worker *worker, int64_t boot_ms)
     struct node *node = worker->node;
     struct timekeeper *keeper = timekeeper_of(node);
     struct partition *system = &node->partitions[0];
-    if (!partition_is_led_here(system) || !clocks_are_agreed(node) || atomic_load(&node->stopping)) {
+    if (!partition_is_led_here(system) || !clocks_are_agreed(node) || atomic_load(&node->stopping) ||
+        upgrade_is_below_window(node)) {
         return;
     }
     struct clock_walls walls;

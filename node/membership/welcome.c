@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "actors/versions.h"
+#include "actors/window.h"
 #include "node/core/upgrade.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
@@ -12,12 +14,18 @@
 
 enum err welcome_check_release(const struct link_hello *peer, char *why)
 {
-    if (peer->version != 0) {
+    if (peer->version >= WINDOW_VERSION) {
         return OK;
     }
-    (void)snprintf(why, LINK_REASON_BYTES,
-                   "commit 173472af cannot share a cluster with later releases: stop all its "
-                   "nodes and run `belfry migrate` on each");
+    if (peer->version == 0) {
+        (void)snprintf(why, LINK_REASON_BYTES,
+                       "commit 173472af cannot share a cluster with later releases: stop all its "
+                       "nodes and run `belfry migrate` on each");
+    } else {
+        (void)snprintf(why, LINK_REASON_BYTES,
+                       "belfry %s cannot share a cluster with %s: install %s first, or upgrade all nodes at once",
+                       version_first_release(peer->version), version_release(), version_first_release(WINDOW_VERSION));
+    }
     return ERR_FORBIDDEN;
 }
 

@@ -6,8 +6,8 @@
 
 extern const struct peers_policy welcome_policy;
 
-/* Refuses a node of commit 173472af. It speaks the same link version, but its commands and rows differ; its hello is
- * the only one without a command version. Errors: ERR_FORBIDDEN, explained in `why` (LINK_REASON_BYTES). */
+/* Refuses a node that is older than the window (actors/window.h). The hello of commit 173472af is the only one without
+ * a command version. Errors: ERR_FORBIDDEN, explained in `why` (LINK_REASON_BYTES). */
 enum err welcome_check_release(const struct link_hello *peer, char *why) MUST_USE;
 
 /* The reason with which such a gateway refuses an empty node. Other releases compare this text (callers.c). */

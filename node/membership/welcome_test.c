@@ -1,5 +1,6 @@
-/* A node of commit 173472af is told apart by its hello, and refused. */
+/* Nodes that are older than the window are told apart by their hellos, and refused. */
 #include "actors/versions.h"
+#include "actors/window.h"
 #include "node/membership/welcome.h"
 #include "tests/support/test.h"
 
@@ -23,13 +24,26 @@ static void test_first_layout_peer_is_refused(void **state)
     assert_int_equal(welcome_check_release(&hello, why), ERR_FORBIDDEN);
     assert_non_null(strstr(why, "commit 173472af"));
     assert_non_null(strstr(why, "`belfry migrate` on each"));
+}
 
-    hello.version = version_own(); /* release 0.1.0 has the same name, and sends its command version */
-    assert_int_equal(welcome_check_release(&hello, why), OK);
+static void test_only_the_last_release_and_later_ones_are_accepted(void **state)
+{
+    (void)state;
+    for (unsigned version = 1; version <= version_own() + 1; version++) {
+        char why[LINK_REASON_BYTES] = "";
+        enum err err = welcome_check_release(&(struct link_hello){.version = version}, why);
+        assert_int_equal(err, version < WINDOW_VERSION ? ERR_FORBIDDEN : OK);
+        if (err != OK) {
+            assert_non_null(strstr(why, version_first_release(version)));
+            assert_non_null(strstr(why, version_first_release(WINDOW_VERSION)));
+            assert_non_null(strstr(why, "first, or upgrade all nodes at once"));
+        }
+    }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_first_layout_peer_is_refused)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_first_layout_peer_is_refused),
+                                       cmocka_unit_test(test_only_the_last_release_and_later_ones_are_accepted)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

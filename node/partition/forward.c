@@ -256,7 +256,8 @@ void forward_submit(struct submission *submission)
 void forward_system(struct node_worker *worker, uint8_t op, const void *in)
 {
     struct command command = {.kind = KIND_SYSTEM, .op = op, .key = system_address.key};
-    if (upgrade_check(worker->node, version_needed(kind_op(&system_kind, op), in)) == OK) {
+    const struct op *definition = kind_op(&system_kind, op);
+    if (upgrade_check_op(worker->node, definition, version_needed(definition, in)) == OK) {
         struct submission *submission = submission_make(worker, 0, &command, in);
         submission->done = submission_free;
         forward_submit(submission);

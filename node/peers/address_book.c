@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "actors/window.h"
 #include "node/core/identity.h"
 #include "node/peers/peer_net.h"
 #include "node/peers/runs.h"
@@ -98,7 +99,7 @@ bool peers_meet_round(struct peers *peers, const struct link_hello *hello)
 {
     const struct node *node = peers->node;
     char why[LINK_REASON_BYTES];
-    if (!id_eq(hello->cluster, node->cluster_id) || id_eq(hello->node, node->id) ||
+    if (!id_eq(hello->cluster, node->cluster_id) || id_eq(hello->node, node->id) || hello->version < WINDOW_VERSION ||
         runs_meet(node->runs, hello, clock_boot_ms(node->clock), why) != OK) {
         return false;
     }

@@ -44,7 +44,7 @@ unsigned peers_protocol(struct peers *peers, uint64_t replica);
 /* A node of this cluster says who and where it is. */
 void peers_learn(struct peers *peers, const struct link_hello *hello);
 /* The same for a node whose messages come by way of a third one. Returns false if it does not belong to this
- * cluster, or if a link to that run of it would be refused (runs.h). */
+ * cluster, or if a link to that run of it would be refused (runs.h, actors/window.h). */
 bool peers_meet_round(struct peers *peers, const struct link_hello *hello);
 /* Lists all nodes that were named lately, and returns their number. The first worker gives its links in `first`, and
  * the book notes which nodes are up by them. Other workers give NULL. */

@@ -180,13 +180,20 @@ static void add_source(struct request *request)
     stream_keep_place(source, &request->call.reply.cursor);
 }
 
-/* A procedure that refuses a value does not say which version it needs. A tenant is the newest such value. */
+/* A procedure that refuses a value does not say which version it needs. Within the window, that is this node's. */
 static const char *upgrading_detail(struct request *request)
 {
     const struct call *call = &request->call;
-    unsigned known = upgrade_version(node_of(request));
-    unsigned for_value = known < TENANTS_SINCE ? TENANTS_SINCE : version_own();
-    unsigned needed = call->needed > known ? call->needed : for_value;
+    const struct node *node = node_of(request);
+    if (upgrade_is_below_window(node)) {
+        struct buf text = {0};
+        upgrade_say_below_window(node, &text);
+        buf_add_char(&text, 0);
+        const char *detail = arena_text(&request->arena, (const char *)text.ptr);
+        buf_free(&text);
+        return detail;
+    }
+    unsigned known = upgrade_version(node), needed = call->needed > known ? call->needed : version_own();
     if (call->newer == NULL || needed <= known) { /* another node refused the request */
         return err_detail(ERR_UPGRADING);
     }
