@@ -1,7 +1,6 @@
 /* Chooses the batches of an outbox round, and erases delivered rows. */
 #include "actors/events/outbox_round.h"
 
-#include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/services/outbox_sender.h"
 #include "actors/shared/steps.h"
@@ -112,20 +111,12 @@ static enum err send_batches(struct procedure *p)
     return OK;
 }
 
-static void erase_each_target(struct procedure *p, struct address outbox, const struct round_targets *targets)
+static void erase_one_target(struct procedure *p, struct address outbox, struct bytes key)
 {
-    struct outbox_round *round = p->state;
-    round->erasures_len = targets->delivered_len;
-    round->erasures = arena_alloc(p->arena, round->erasures_len * sizeof *round->erasures);
-    for (size_t i = 0; i < round->erasures_len; i++) {
-        struct bytes key = outbox_key_bytes(&targets->delivered[i]);
-        struct relay_delivered *in = arena_zalloc(p->arena, sizeof *in);
-        FIELD_SET(relay_delivered_fields, in, struct relay_delivered, target, outbox_key_prefix(key));
-        FIELD_SET(relay_delivered_fields, in, struct relay_delivered, last, (int64_t)outbox_key_number(key));
-        round->erasures[i] = (struct parallel_command){.partition = outbox.partition, .in = in};
-    }
-    procedure_commands(
-        p, (struct parallel_commands){KIND_EVENTS, RELAY_DELIVERED, outbox.key, round->erasures, round->erasures_len});
+    struct relay_delivered *in = arena_zalloc(p->arena, sizeof *in);
+    FIELD_SET(relay_delivered_fields, in, struct relay_delivered, target, outbox_key_prefix(key));
+    FIELD_SET(relay_delivered_fields, in, struct relay_delivered, last, (int64_t)outbox_key_number(key));
+    procedure_command(p, KIND_EVENTS, RELAY_DELIVERED, outbox, in, false);
 }
 
 static enum err erase(struct procedure *p)
@@ -137,8 +128,8 @@ static enum err erase(struct procedure *p)
     if (targets.delivered_len == 0) {
         return OK;
     }
-    if (round->delivery->range == OUTBOX_PARCELS && (targets.delivered_len == 1 || p->known < RELAY_ROUNDS_SINCE)) {
-        erase_each_target(p, outbox, &targets);
+    if (round->delivery->range == OUTBOX_PARCELS && targets.delivered_len == 1) {
+        erase_one_target(p, outbox, outbox_key_bytes(&targets.delivered[0]));
         return OK;
     }
     FIELD_SET(outbox_receipt_fields, &round->receipt, struct outbox_receipt, delivered,
@@ -147,18 +138,7 @@ static enum err erase(struct procedure *p)
     return OK;
 }
 
-/* After an error the alarm pauses. */
-static enum err check_erasures(struct procedure *p)
-{
-    const struct outbox_round *round = p->state;
-    for (size_t i = 0; i < round->erasures_len; i++) {
-        TRY(round->erasures[i].err);
-    }
-    return OK;
-}
-
-static const struct step steps[] = {
-    {"send", send_batches, false}, {"erase", erase, false}, {"erased", check_erasures, false}, {0}};
+static const struct step steps[] = {{"send", send_batches, false}, {"erase", erase, false}, {0}};
 
 enum err outbox_round_begin(struct procedure *p, const struct outbox_delivery *delivery)
 {

@@ -48,8 +48,6 @@ struct outbox_delivery {
 struct outbox_round {
     const struct outbox_delivery *delivery;
     struct outbox_receipt receipt;
-    struct parallel_command *erasures;
-    size_t erasures_len;
 };
 
 /* Call this as the only step of the alarm's procedure. */

@@ -3,7 +3,6 @@
 #include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
 #include "actors/auth/sign_in_code.h"
-#include "actors/features.h"
 #include "actors/mail/inner.h"
 #include "actors/reminders/reminders.h"
 #include "actors/shared/mail_allowance.h"
@@ -134,8 +133,7 @@ static enum err make_secret(struct procedure *p)
     struct mail_run *run = p->state;
     if (p->err == ERR_LIMIT_REACHED) {
         p->services->audit(p, "email_rate_limited", run->username, BYTES_NONE);
-        /* In earlier versions, abandoned emails can fill the queue. */
-        return end_without_sending(p, p->known >= ABANDONED_MAIL_SINCE ? MAIL_GIVE_UP : MAIL_DROP,
+        return end_without_sending(p, MAIL_GIVE_UP,
                                    "the recipient has reached the limit of requested emails for an hour");
     }
     if (!mail_can_reach(run->to)) {

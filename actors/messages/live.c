@@ -120,7 +120,7 @@ struct place {
     uint64_t unchecked;  /* partitions that check_gaps has yet to see */
     struct id fetched;   /* the newest change that a message from remote rows has shown (add_news) */
     int64_t said_ms;     /* when the client was given a cursor */
-    bool has_activities; /* the partition has; until then cursors are as release 0.1.0 reads them */
+    bool has_activities; /* the partition has; until then its cursors name none */
     bool is_settled;     /* as in struct activity_reader */
     bool watches_spaces, wants_levels, rereads;
     bool has_new_lists; /* blocks.kept or known_tags is not in the buffer yet (keep_lists) */

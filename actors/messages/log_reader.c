@@ -4,7 +4,6 @@
  * added: the rows that a scan has read. */
 #include "actors/messages/log_reader.h"
 
-#include "actors/features.h"
 #include "actors/messages/log_tail.h"
 #include "node/base/memo.h"
 
@@ -114,9 +113,6 @@ static enum err read_remote(struct query_context *ctx, struct rows *rows, const 
                             struct change_batch *out)
 {
     struct channel_filter filter;
-    if (ctx->known < QUERY_PARTS_SINCE) {
-        return read_remote_rows(rows, request, out);
-    }
     if (ctx->stream->first_reply != NULL) { /* an opening stream fetches the log's end anyway */
         struct id newest;
         TRY(message_log_newest(rows, id_partition(request->after), &newest));

@@ -1,7 +1,6 @@
 /* Listeners read a growing log through shared tails: locally, and through a feed and remote views of different ages. */
 #include "tests/support/test.h"
 
-#include "actors/features.h"
 #include "actors/messages/log_feed.h"
 #include "actors/messages/log_reader.h"
 #include "node/base/map.h"
@@ -237,7 +236,7 @@ static bool read_batch(struct log_request *listener, struct view *view, bool is_
 {
     const struct feed_reader feeds = reader_of(view);
     struct stream_memory memory = {.memo = &view->memo, .tails = world.tails, .feeds = &feeds};
-    struct query_context ctx = {.stream = &memory, .known = QUERY_PARTS_SINCE};
+    struct query_context ctx = {.stream = &memory};
     struct change_batch batch;
     view->has_missed = false;
     assert_int_equal(message_log_read(&ctx, is_remote ? &view->remote : &view->local, listener, &batch), OK);

@@ -547,8 +547,8 @@ static enum err send_command(struct procedure *p)
     if (FIELD_HAS(message_send_in_fields, in, struct send_in, reply_to)) {
         POST_SET(&st->post, reply_to, in->reply_to);
     }
-    if (p->known >= READ_TO_SINCE && (FIELD_HAS(message_send_in_fields, in, struct send_in, read_to) ||
-                                      FIELD_IS_NULL(message_send_in_fields, in, struct send_in, read_to))) {
+    if (FIELD_HAS(message_send_in_fields, in, struct send_in, read_to) ||
+        FIELD_IS_NULL(message_send_in_fields, in, struct send_in, read_to)) {
         POST_SET(&st->post, read_to, in->read_to);
     }
     if (!st->direct) { /* there his program has seen it already */

@@ -227,7 +227,7 @@ static enum err ask(struct procedure *p)
 
 static enum err accept_friend(struct procedure *p)
 {
-    return send(p, p->known >= PAIR_ACCEPT_SINCE ? PAIR_ACCEPT : PAIR_ASK);
+    return send(p, PAIR_ACCEPT);
 }
 
 static enum err part(struct procedure *p)

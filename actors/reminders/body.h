@@ -141,8 +141,6 @@ struct write_state {
  * one). The command may say ERR_CONFLICT: the reminder was changed in between, look again. */
 enum err reminder_schedule(struct procedure *p, const struct reminder *before, bool whole,
                            const struct reminder_body *in, struct reminder_body *body) MUST_USE;
-/* For op.values_since, of each operation whose input is a struct reminder_body. */
-unsigned reminder_values_since(const void *in);
 extern const struct step reminder_create_steps[], reminder_put_steps[], reminder_patch_steps[], reminder_delete_steps[],
     reminder_snooze_steps[], reminder_dismiss_steps[], reminder_decline_steps[], reminder_undo_steps[];
 

@@ -19,8 +19,7 @@ enum err completion_add_name(struct procedure *p, const struct reminder *before,
 {
     struct id caller = p->caller.account;
     struct bytes name;
-    if (!schedule_says_done(body) || p->known < COMPLETION_SINCE || id_is_none(caller) ||
-        id_eq(caller, before->owner)) {
+    if (!schedule_says_done(body) || id_is_none(caller) || id_eq(caller, before->owner)) {
         return OK;
     }
     TRY(find_name(procedure_rows(p, id_partition(caller)), caller, p->arena, &name));

@@ -9,7 +9,7 @@
 #define LIMIT_QUERY_CHARS 200
 #define LIMIT_QUERY_TERMS 16              /* of a search; the last one is all the rest */
 #define LIMIT_RECURRENCE_INPUT_BYTES 8192 /* RRULE and EXDATE, as a client sends them */
-#define LIMIT_RECURRENCE_V1_BYTES 512     /* what release 0.1.0 can evaluate; more needs command version 2 */
+#define LIMIT_RECURRENCE_V1_BYTES 512     /* a longer rule is stored in its normal form */
 #define LIMIT_ALERT_MS (366LL * 24 * 3600 * 1000)
 #define LIMIT_SNOOZE_MS (366LL * 24 * 3600 * 1000)
 #define LIMIT_DUE_LATE_MS 60000    /* what is given a time longer ago than this does not ring: it is overdue */

@@ -1,6 +1,5 @@
 /* Procedures: what must be known before a command is made. */
 #include "actors/auth/auth.h"
-#include "actors/features.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/checklist.h"
@@ -161,12 +160,6 @@ enum err reminder_schedule(struct procedure *p, const struct reminder *before, b
         BODY_SET(body, based_on, before->version);
     }
     return OK;
-}
-
-unsigned reminder_values_since(const void *in)
-{
-    const struct reminder_body *body = in;
-    return HAS(body, times) && body->times.recurrence.len > LIMIT_RECURRENCE_V1_BYTES ? LONG_RECURRENCE_SINCE : 1;
 }
 
 /* ---- the command ---- */

@@ -151,11 +151,10 @@ static void test_stored_text_changes_only_when_a_time_becomes_a_day(void **state
     assert_int_equal(again.starts_at, day.starts_at);
 }
 
-/* Excludes so many days after TIME, a line each. Returns the command version that storing it needs, or 0. */
-static unsigned version_for_holidays(int count)
+/* Excludes so many days after TIME, a line each. */
+static bool stores_holidays(int count)
 {
     struct buf text = {0};
-    struct reminder_body command = {0};
     struct reminder r;
     int64_t next = 0;
     buf_add_lit(&text, "RRULE:FREQ=DAILY");
@@ -168,20 +167,19 @@ static unsigned version_for_holidays(int count)
     enum err err = submit(&none, TIME, PARIS, (const char *)text.ptr, &r);
     buf_free(&text);
     if (err != OK) {
-        return 0;
+        return false;
     }
     assert_int_equal(recur_next(r.recurrence, r.time_zone, r.starts_at, r.starts_at, &next), RECUR_FOUND);
     assert_int_equal(next / 86400000 - r.starts_at / 86400000, count + 1);
-    BODY_SET(&command, times, r);
-    return version_needed(kind_op(&reminders_kind, REMINDER_DO_PATCH), &command);
+    return true;
 }
 
 static void test_years_of_holidays(void **state)
 {
     (void)state;
-    assert_int_equal(version_for_holidays(13), 1);
-    assert_int_equal(version_for_holidays(120), 2);
-    assert_int_equal(version_for_holidays(130), 0);
+    assert_true(stores_holidays(13));
+    assert_true(stores_holidays(120));
+    assert_false(stores_holidays(130));
     assert_non_null(strstr(reply.detail, "at most 2048 bytes"));
 }
 

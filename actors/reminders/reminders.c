@@ -298,12 +298,11 @@ static enum err reminder_tag(const struct command_context *ctx, const void *in, 
 }
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type), .out = reminder_fields
-#define BODY_IN(table) IN(table, reminder_body), .values_since = reminder_values_since
 #define LIST_IN(table) .in = table, .in_size = sizeof(struct list_change)
 #define STATE .state_size = sizeof(struct write_state)
 static const struct op ops[] = {
     {REMINDER_CREATE, OP_PROCEDURE, 0, ROLE_USER, 201, "create_reminder", METHOD_POST, "/v1/reminders",
-     "Create a reminder", BODY_IN(reminder_create_in), STATE, .steps = reminder_create_steps,
+     "Create a reminder", IN(reminder_create_in, reminder_body), STATE, .steps = reminder_create_steps,
      .scope = NEEDS_REMINDERS_WRITE},
     {REMINDER_GET, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_reminder", METHOD_GET, "/v1/reminders/{id}",
      "Get a reminder", IN(reminder_id_in, reminder_id), .address = id_address, .query = get_query,
@@ -312,10 +311,11 @@ static const struct op ops[] = {
      "List reminders, newest first or by due time", IN(list_in, list_in), .address = list_address, .query = list_query,
      .scope = NEEDS_REMINDERS_READ},
     {REMINDER_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_reminder", METHOD_PUT, "/v1/reminders/{id}",
-     "Replace a reminder", BODY_IN(reminder_put_in), STATE, .steps = reminder_put_steps, .scope = NEEDS_REMINDERS_BOTH},
-    {REMINDER_PATCH, OP_PROCEDURE, OP_MERGE_PATCH | OP_TAGGED, ROLE_USER, 200, "patch_reminder", METHOD_PATCH,
-     "/v1/reminders/{id}", "Update a reminder", BODY_IN(reminder_patch_in), STATE, .steps = reminder_patch_steps,
+     "Replace a reminder", IN(reminder_put_in, reminder_body), STATE, .steps = reminder_put_steps,
      .scope = NEEDS_REMINDERS_BOTH},
+    {REMINDER_PATCH, OP_PROCEDURE, OP_MERGE_PATCH | OP_TAGGED, ROLE_USER, 200, "patch_reminder", METHOD_PATCH,
+     "/v1/reminders/{id}", "Update a reminder", IN(reminder_patch_in, reminder_body), STATE,
+     .steps = reminder_patch_steps, .scope = NEEDS_REMINDERS_BOTH},
     {REMINDER_DELETE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_reminder", METHOD_DELETE, "/v1/reminders/{id}",
      "Delete a reminder", .in = reminder_id_in, .in_size = sizeof(struct reminder_id), STATE,
      .steps = reminder_delete_steps, .scope = NEEDS_REMINDERS_BOTH},
@@ -348,11 +348,11 @@ static const struct op ops[] = {
      .address = caller_address, .stream = reminders_made_stream, .scope = NEEDS_REMINDERS_READ},
     {REMINDER_FIRE, OP_PROCEDURE, .name = "fire", .state_size = sizeof(struct fire_state),
      .steps = reminder_fire_steps},
-    {REMINDER_DO_CREATE, OP_COMMAND, .name = "do_create", BODY_IN(reminder_create_in), .reduce = reminder_create,
-     .growth = {USAGE_REMINDERS, growth_of_insert}},
-    {REMINDER_DO_PUT, OP_COMMAND, .name = "do_put", BODY_IN(reminder_put_in), .etag = reminder_tag,
+    {REMINDER_DO_CREATE, OP_COMMAND, .name = "do_create", IN(reminder_create_in, reminder_body),
+     .reduce = reminder_create, .growth = {USAGE_REMINDERS, growth_of_insert}},
+    {REMINDER_DO_PUT, OP_COMMAND, .name = "do_put", IN(reminder_put_in, reminder_body), .etag = reminder_tag,
      .reduce = reminder_put, .growth = {USAGE_REMINDERS, growth_of_edit, .exempt = 1U << USAGE_TOPIC_EXTRAS}},
-    {REMINDER_DO_PATCH, OP_COMMAND, .name = "do_patch", BODY_IN(reminder_patch_in), .etag = reminder_tag,
+    {REMINDER_DO_PATCH, OP_COMMAND, .name = "do_patch", IN(reminder_patch_in, reminder_body), .etag = reminder_tag,
      .reduce = reminder_patch, .growth = {USAGE_REMINDERS, growth_of_edit, .exempt = 1U << USAGE_TOPIC_EXTRAS}},
     {REMINDER_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", .in = reminder_id_in,
      .in_size = sizeof(struct reminder_id), .etag = reminder_tag, .reduce = reminder_delete},

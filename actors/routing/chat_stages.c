@@ -337,7 +337,7 @@ static enum err make_pipeline(struct procedure *p)
     const bool names_strict = FIELD_HAS(chat_pipeline_in_fields, in, struct chat_pipeline_in, strict);
     change->is_strict = names_strict ? in->strict : !newest.is_lenient;
     /* The home knows best what the mode was, unless it has missed a change, as after a partial restore. */
-    if (names_strict || is_uneven || (p->known >= STRICT_PIPELINE_SINCE && p->known < PIPELINE_DEFAULT_SINCE)) {
+    if (names_strict || is_uneven || p->known < PIPELINE_DEFAULT_SINCE) {
         PIPELINE_SET(&change->pipeline, strict, change->is_strict);
         if (!change->is_strict) {
             PIPELINE_SET(&change->pipeline, is_lenient, true);
@@ -364,11 +364,9 @@ static void audit_change(struct procedure *p)
 static enum err write_copies(struct procedure *p)
 {
     struct chat_pipeline_change *change = p->state;
-    const struct address home = {partition_of_name(CHAT_DELIVERY_TOPIC, p->partitions), CHAT_PIPELINE_KEY};
-    if (change->written == 0) {
-        audit_change(p);
-    }
-    routing_send_change(p, ROUTING_DO_SET_PIPELINE, home, &change->pipeline, &change->written);
+    audit_change(p);
+    routing_send_change(p, ROUTING_DO_SET_PIPELINE, partition_of_name(CHAT_DELIVERY_TOPIC, p->partitions),
+                        &change->pipeline);
     return OK;
 }
 

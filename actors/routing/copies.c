@@ -10,7 +10,6 @@
 
 enum { VERSION_RANDOM_BITS = 24 };
 
-/* The random bits order two concurrent changes while an upgrade is held. */
 int64_t routing_next_version(struct procedure *p, int64_t newest)
 {
     uint32_t chance;
@@ -18,17 +17,9 @@ int64_t routing_next_version(struct procedure *p, int64_t newest)
     return ((newest >> VERSION_RANDOM_BITS) + 1) << VERSION_RANDOM_BITS | chance >> (32 - VERSION_RANDOM_BITS);
 }
 
-void routing_send_change(struct procedure *p, uint8_t op, struct address home, const void *in, unsigned *written)
+void routing_send_change(struct procedure *p, uint8_t op, unsigned home, const void *in)
 {
-    if (p->known >= FOLLOW_UPS_SINCE) {
-        procedure_command(p, KIND_ROUTING, op, (struct address){home.partition, DECISION_KEY}, in, false);
-        return;
-    }
-    const unsigned partition = (home.partition - 1 + *written) % p->partitions + 1;
-    procedure_command(p, KIND_ROUTING, op, (struct address){partition, home.key}, in, false);
-    if (++*written < p->partitions) {
-        procedure_goto(p, p->next - 1);
-    }
+    procedure_command(p, KIND_ROUTING, op, (struct address){home, DECISION_KEY}, in, false);
 }
 
 bool routing_decides(const struct command_context *ctx)

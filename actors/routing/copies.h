@@ -9,9 +9,8 @@
 
 /* A version above `newest`. */
 int64_t routing_next_version(struct procedure *p, int64_t newest);
-/* A step's request. While an upgrade is held it writes one copy, and has the step run again for the next; `*written`
- * counts them from 0. */
-void routing_send_change(struct procedure *p, uint8_t op, struct address home, const void *in, unsigned *written);
+/* A step's request: sends the change to the partition `home`. */
+void routing_send_change(struct procedure *p, uint8_t op, unsigned home, const void *in);
 
 /* In the command's reducer: whether it decides the change, or else stores a copy. */
 bool routing_decides(const struct command_context *ctx);

@@ -125,7 +125,6 @@ struct chat_pipeline_change {
     size_t len;
     struct chat_pipeline pipeline;
     bool is_strict;
-    unsigned written; /* copies */
 };
 extern const struct field chat_pipeline_in_fields[], chat_pipeline_out_fields[];
 extern const struct step chat_pipeline_put_steps[];

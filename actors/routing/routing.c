@@ -136,7 +136,6 @@ static void write_metrics(struct query_context *ctx, struct bytes led, struct bu
 
 struct route_change {
     struct event_route route;
-    unsigned written; /* copies */
 };
 #define ROUTE_SET(member, value) FIELD_SET(event_route_fields, &change->route, struct event_route, member, value)
 
@@ -199,10 +198,8 @@ static enum err write_copies(struct procedure *p)
 {
     struct route_change *change = p->state;
     const struct bytes topic = change->route.topic;
-    if (change->written == 0) {
-        procedure_audit_command(p, topic.len > 0 ? "event_route_set" : "event_route_deleted", BYTES_NONE, topic);
-    }
-    routing_send_change(p, ROUTING_DO_SET, (struct address){1, BYTES_LIT("route")}, &change->route, &change->written);
+    procedure_audit_command(p, topic.len > 0 ? "event_route_set" : "event_route_deleted", BYTES_NONE, topic);
+    routing_send_change(p, ROUTING_DO_SET, 1, &change->route);
     return OK;
 }
 

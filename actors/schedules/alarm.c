@@ -1,6 +1,5 @@
 /* The alarm of schedules: on a partition's leader, it plans a batch of due schedules, and sends them in one command. */
 #include "actors/auth/delegation.h"
-#include "actors/features.h"
 #include "actors/queue/interface/backlog.h"
 #include "actors/queue/interface/survey_procedure.h"
 #include "actors/schedules/inner.h"
@@ -11,7 +10,7 @@
 #include "actors/shared/quota.h"
 #include "actors/shared/steps.h"
 
-enum { STEP_READ, STEP_GATHER, STEP_AUTHORIZE, STEP_PLAN, STEP_SEND, STEP_CHECK, STEP_NEXT };
+enum { STEP_READ, STEP_GATHER, STEP_AUTHORIZE, STEP_PLAN, STEP_SEND, STEP_CHECK, STEP_COUNT };
 enum { LARGE_RUN_BYTES = 32 * 1024 };
 enum account_state { ACCOUNT_UNREADABLE, ACCOUNT_REFUSED, ACCOUNT_ALLOWED };
 
@@ -177,7 +176,7 @@ static enum err encode_run(struct procedure *p, struct due_schedule *due, const 
     if (due->needs_survey) {
         RUN_SET(&due->run, survey, due->survey);
     }
-    if (plan->dropped > 0 && p->known >= SCHEDULE_CONTROL_SINCE) {
+    if (plan->dropped > 0) {
         RUN_SET(&due->run, dropped, plan->dropped);
     }
     buf_free(&items);
@@ -245,12 +244,12 @@ static void charge(struct procedure *p, struct due_schedule *due)
     }
 }
 
-static void send_batch(struct procedure *p)
+static enum err send_runs(struct procedure *p)
 {
     struct schedule_alarm *alarm = p->state;
     struct buf runs = {0};
     bool publishes = false;
-    for (size_t i = alarm->at; i < alarm->end; i++) {
+    for (size_t i = 0; i < alarm->len; i++) {
         struct due_schedule *due = &alarm->due[i];
         charge(p, due);
         publishes = publishes || due->run.occurrences.len > 0;
@@ -259,21 +258,6 @@ static void send_batch(struct procedure *p)
     schedule_batch_send(p, publishes ? SCHEDULE_DO_RUN_BATCH : SCHEDULE_DO_POSTPONE_BATCH, partition_of(p),
                         buf_bytes(&runs));
     buf_free(&runs);
-}
-
-static enum err send_runs(struct procedure *p)
-{
-    struct schedule_alarm *alarm = p->state;
-    const struct due_schedule *due = &alarm->due[alarm->at];
-    if (p->known >= SCHEDULE_CONTROL_SINCE) {
-        alarm->end = alarm->len;
-        send_batch(p);
-        return OK;
-    }
-    alarm->end = alarm->at + 1;
-    p->payer = topic_storage_payer(&due->topic);
-    procedure_command(p, KIND_SCHEDULES, due->run.occurrences.len > 0 ? SCHEDULE_DO_RUN : SCHEDULE_DO_POSTPONE,
-                      (struct address){partition_of(p), due->schedule.topic}, &due->run, false);
     return OK;
 }
 
@@ -283,26 +267,21 @@ static enum err check_refusal(struct procedure *p)
     if (p->err != ERR_LIMIT_REACHED && p->err != ERR_DISK_FULL) {
         return p->err;
     }
-    for (size_t i = alarm->at; i < alarm->end; i++) {
+    for (size_t i = 0; i < alarm->len; i++) {
         postpone_for_storage(&alarm->due[i], p->err);
     }
     return send_runs(p);
 }
 
-static enum err next(struct procedure *p)
+static enum err count_results(struct procedure *p)
 {
     struct schedule_alarm *alarm = p->state;
     struct bytes results = buf_bytes(&p->answer.body), packed;
-    for (size_t i = alarm->at; i < alarm->end && field_objects_next(&results, &packed); i++) {
+    for (size_t i = 0; i < alarm->len && field_objects_next(&results, &packed); i++) {
         struct schedule_result result = {0};
         TRY(field_unpack(schedule_result_fields, packed, &result));
         schedule_count_result(p, &alarm->due[i].schedule, &result);
     }
-    alarm->at = alarm->end;
-    if (alarm->at == alarm->len) {
-        return procedure_done(p);
-    }
-    procedure_goto(p, STEP_SEND);
     return OK;
 }
 
@@ -312,5 +291,5 @@ const struct step schedule_alarm_steps[] = {[STEP_READ] = {"read", step_read_ala
                                             [STEP_PLAN] = {"plan", plan_batch, false},
                                             [STEP_SEND] = {"send", send_runs, false},
                                             [STEP_CHECK] = {"check", check_refusal, true},
-                                            [STEP_NEXT] = {"next", next, false},
+                                            [STEP_COUNT] = {"count", count_results, false},
                                             {0}};

@@ -103,7 +103,6 @@ enum err schedules_choose_due(struct rows *rows, struct arena *arena, int64_t wa
 struct schedule_alarm {
     struct due_schedule *due;
     size_t len;
-    size_t at, end; /* those of the current command */
 };
 extern const struct step schedule_alarm_steps[];
 

@@ -1,5 +1,4 @@
 /* The requests of clients. All need the permission to manage the topic. */
-#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
@@ -54,11 +53,6 @@ static enum err check_message(struct procedure *p, const struct topic_schedule *
     if (schedule->message.key.len > 0 && schedule->message.tenant.len == 0 && request->handle.shards > 1) {
         return reply_invalid(p->reply, "/message/key", "conflict",
                              "A scheduled message can have a key only if the topic has one partition");
-    }
-    if (schedule->message.tenant.len > 0 && request->handle.shards > 1 && p->known < TENANT_CONTROL_SINCE) {
-        return reply_invalid(
-            p->reply, "/message/tenant", "conflict",
-            "A scheduled message can have a tenant only if the topic has one partition, until the upgrade is finished");
     }
     /* A stored body stays valid under any limit: applications repeat their PUT at every start, and pause with it. */
     struct topic_schedule stored;

@@ -121,7 +121,7 @@ static struct digest address_digest(const char *allowance, struct bytes address,
 void mail_admit(struct procedure *p, const struct mail *mail, struct bytes recipient)
 {
     const char *allowance = allowance_of(mail);
-    if (allowance == NULL || p->known < MAIL_LIMITS_SINCE || !procedure_account_rules(p).limits_emails) {
+    if (allowance == NULL || !procedure_account_rules(p).limits_emails) {
         return;
     }
     struct digest digest = address_digest(allowance, recipient, false);
@@ -130,10 +130,8 @@ void mail_admit(struct procedure *p, const struct mail *mail, struct bytes recip
     if (!procedure_is_down(p, address.partition)) { /* its outage must not hold up this partition's emails */
         struct mail_admit *in = arena_zalloc(p->arena, sizeof *in);
         FIELD_SET(mail_admit_fields, in, struct mail_admit, ticket, mail_ticket(mail));
-        if (p->known >= MAIL_TAG_LIMITS_SINCE) {
-            digest = address_digest(allowance, recipient, true);
-            FIELD_SET(mail_admit_fields, in, struct mail_admit, address, arena_copy(p->arena, digest_bytes(&digest)));
-        }
+        digest = address_digest(allowance, recipient, true);
+        FIELD_SET(mail_admit_fields, in, struct mail_admit, address, arena_copy(p->arena, digest_bytes(&digest)));
         procedure_command(p, KIND_MAIL, MAIL_ADMIT, address, in, false);
     }
 }

@@ -22,7 +22,6 @@ static const char *const made_types[] = {"text", "voice", "folder", NULL};
             .sub = override_item_fields, .sub_size = sizeof(struct override_in), .max = LIMIT_CHANNEL_OVERRIDES, \
             .since = (overrides_since)                                                                           \
     }
-/* Only the command needs version 2 for `overrides`: a request with an empty list works during an upgrade, too. */
 const struct field channel_create_fields[] = {NEW_CHANNEL(1), FIELDS_NAMED("NewChannel")};
 const struct field channel_create_command_fields[] = {NEW_CHANNEL(2), FIELDS_END};
 const struct field channel_patch_fields[] = {FIELD_ID(1, channel_in, id, FIELD_QUERY | FIELD_REQUIRED), CHANNEL_BODY(0),
@@ -323,7 +322,6 @@ static enum err send_patch(struct procedure *p)
 
 static enum err send_delete(struct procedure *p)
 {
-    TRY(guard_request(p, guard_folder));
     return spaces_send(p, CHANNEL_DELETE);
 }
 
@@ -331,5 +329,4 @@ const struct step channel_create_steps[] = {
     {"payer", space_charge_owner, false}, {"command", send_create, false}, {"answer", created, false}, {0}};
 const struct step channel_patch_steps[] = {
     {"payer", space_charge_owner, false}, {"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
-const struct step channel_delete_steps[] = {
-    {"read", guard_read, false}, {"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
+const struct step channel_delete_steps[] = {{"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};

@@ -1,6 +1,5 @@
 /* Chooses the partition of a new community, so that those of one creator spread over the cluster. */
 #include "actors/auth/auth.h"
-#include "actors/features.h"
 #include "actors/services/idempotency.h"
 #include "actors/services/leaders.h"
 #include "actors/shared/placement.h"
@@ -14,25 +13,16 @@ static enum err find_response(struct procedure *p, unsigned partition)
     return key.row.len == 0 ? ERR_NOT_FOUND : rows_get(procedure_rows(p, partition), key.table, key.row, &value);
 }
 
-/* Before command version 3 a community is in its creator's partition. From then on an Idempotency-Key decides, or else
- * chance. A retry may meet the other rule, at a node that learns of the upgrade late. So it first looks for its
- * response where that rule would have put it. */
-static enum err read_other_rule(struct procedure *p)
+static enum err read_creator(struct procedure *p)
 {
-    struct space_create_state *st = p->state;
     struct address home;
-    struct bytes row = procedure_idempotency(p).row;
     TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &home));
-    if (p->known >= SPREAD_SPACES_SINCE) {
-        membership_quota_read(p, home.partition);
-    } else if (row.len > 0 && !procedure_is_down(p, partition_of_name(row, p->partitions))) {
-        st->other = partition_of_name(row, p->partitions);
-        procedure_read(p, st->other);
-    }
+    membership_quota_read(p, home.partition);
     return OK;
 }
 
-/* *out stays the creator's partition if the request was first made there. */
+/* An Idempotency-Key decides, or else chance. *out stays the creator's partition if the request was first made there,
+ * as all were before SPREAD_SPACES_SINCE. */
 static enum err spread(struct procedure *p, unsigned *out)
 {
     struct space_in *in = &((struct space_create_state *)p->state)->in;
@@ -58,15 +48,11 @@ static enum err send_create(struct procedure *p)
     TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &address));
     st->in = *(const struct space_in *)p->in;
     TRY(spaces_check_name(p, st->in.name));
-    if (p->known >= SPREAD_SPACES_SINCE) {
-        TRY(spread(p, &address.partition));
-    } else if (st->other != 0 && find_response(p, st->other) == OK) {
-        address.partition = st->other;
-    }
+    TRY(spread(p, &address.partition));
     MEMBERSHIP_QUOTA_SEND(space_create_command_fields, &st->in, struct space_in, p, address.partition);
     procedure_command(p, KIND_SPACES, SPACES_DO + SPACE_CREATE, address, &st->in, true);
     return OK;
 }
 
 const struct step space_create_steps[] = {
-    {"read", read_other_rule, false}, {"command", send_create, false}, {"answer", procedure_answer, false}, {0}};
+    {"read", read_creator, false}, {"command", send_create, false}, {"answer", procedure_answer, false}, {0}};

@@ -3,7 +3,6 @@
 
 #include "actors/features.h"
 #include "actors/spaces/inner.h"
-#include "actors/system/members.h"
 #include "node/base/walk.h"
 
 /* Sets *out to whether a change to the folder or role `subject` affects the channel. */
@@ -102,30 +101,4 @@ enum err guard_folder_command(struct command_context *ctx, const void *in)
         return err;
     }
     return context_limit(ctx, err, "This folder holds a channel that you cannot manage: ask an administrator");
-}
-
-/* ---- while the cluster has an older command version ---- */
-
-/* The local row may lag, but the version never falls: at worst a request is checked twice. */
-static bool reducers_guard(struct procedure *p)
-{
-    struct system_members members;
-    return system_members_read(procedure_rows(p, 0), &members) == OK && members.version >= GUARDS_SINCE;
-}
-
-enum err guard_read(struct procedure *p)
-{
-    struct address address;
-    TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
-    if (!reducers_guard(p)) {
-        procedure_read(p, address.partition);
-    }
-    return OK;
-}
-
-enum err guard_request(struct procedure *p, space_guard guard)
-{
-    const struct space_ask *ask = p->in;
-    enum err err = reducers_guard(p) ? OK : guard(procedure_rows(p, id_partition(ask->id)), p->caller.account, p->in);
-    return err == ERR_NOT_FOUND ? OK : err; /* the reducer answers, maybe with the response to an earlier attempt */
 }

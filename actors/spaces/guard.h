@@ -1,7 +1,6 @@
 /* Guards refuse a change to a folder or role that would affect a channel beyond the caller's permissions.
  *
- * Reducers enforce them from command version 2 on; older log entries must replay as they were applied. Until the
- * cluster has that version, the node that receives the request checks before it sends the command. */
+ * Reducers enforce them from command version 2 on; older log entries must replay as they were applied. */
 #ifndef BELFRY_ACTORS_SPACES_GUARD_H
 #define BELFRY_ACTORS_SPACES_GUARD_H
 
@@ -22,8 +21,5 @@ enum err guard_command(struct command_context *ctx, space_guard guard, const voi
 /* The same for guard_folder, with the cause in the response. Call it only once the caller is known to manage the
  * folder: to that caller the refusal itself tells as much. */
 enum err guard_folder_command(struct command_context *ctx, const void *in) MUST_USE;
-/* In a procedure: guard_read is a step, and the next step calls guard_request before it sends the command. */
-enum err guard_read(struct procedure *p);
-enum err guard_request(struct procedure *p, space_guard guard) MUST_USE;
 
 #endif

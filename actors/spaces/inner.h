@@ -42,7 +42,6 @@ extern const struct step space_patch_steps[], space_delete_steps[], space_delete
 /* create.c */
 struct space_create_state {
     struct space_in in;
-    unsigned other; /* where a node with a later command version would have sent the request; 0: it was not read */
 };
 extern const struct step space_create_steps[];
 

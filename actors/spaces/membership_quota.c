@@ -14,8 +14,7 @@ const struct field membership_quota_fields[] = {FIELD_INT(1, membership_quota, m
 
 bool membership_quota_applies(const struct procedure *p)
 {
-    return p->known >= MEMBERSHIP_QUOTA_SINCE && p->caller.role != ROLE_ADMIN && p->quotas != NULL &&
-           p->quotas->list[QUOTA_SPACES] != INT64_MAX;
+    return p->caller.role != ROLE_ADMIN && p->quotas != NULL && p->quotas->list[QUOTA_SPACES] != INT64_MAX;
 }
 
 void membership_quota_read(struct procedure *p, unsigned partition)

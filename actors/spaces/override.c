@@ -375,11 +375,8 @@ enum err overrides_init(struct command_context *ctx, const struct standing *who,
 
 static enum err send_put(struct procedure *p)
 {
-    TRY(guard_request(p, guard_folder));
     return spaces_send(p, OVERRIDE_PUT);
 }
 
-const struct step override_put_steps[] = {
-    {"read", guard_read, false}, {"command", send_put, false}, {"answer", procedure_answer, false}, {0}};
-const struct step override_delete_steps[] = {
-    {"read", guard_read, false}, {"command", send_put, false}, {"done", procedure_done, false}, {0}};
+const struct step override_put_steps[] = {{"command", send_put, false}, {"answer", procedure_answer, false}, {0}};
+const struct step override_delete_steps[] = {{"command", send_put, false}, {"done", procedure_done, false}, {0}};

@@ -395,13 +395,11 @@ static enum err send_patch(struct procedure *p)
 
 static enum err send_delete(struct procedure *p)
 {
-    TRY(guard_request(p, guard_role_delete));
     return spaces_send(p, ROLE_DELETE);
 }
 
 static enum err send_give(struct procedure *p)
 {
-    TRY(guard_request(p, guard_role_give));
     return spaces_send(p, ROLE_GIVE);
 }
 
@@ -413,8 +411,6 @@ static enum err send_take(struct procedure *p)
 const struct step role_create_steps[] = {
     {"payer", space_charge_owner, false}, {"command", send_create, false}, {"answer", procedure_answer, false}, {0}};
 const struct step role_patch_steps[] = {{"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
-const struct step role_delete_steps[] = {
-    {"read", guard_read, false}, {"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
-const struct step role_give_steps[] = {
-    {"read", guard_read, false}, {"command", send_give, false}, {"answer", procedure_answer, false}, {0}};
+const struct step role_delete_steps[] = {{"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
+const struct step role_give_steps[] = {{"command", send_give, false}, {"answer", procedure_answer, false}, {0}};
 const struct step role_take_steps[] = {{"command", send_take, false}, {"answer", procedure_answer, false}, {0}};

@@ -77,9 +77,7 @@ static void add_item(struct procedure *p, const struct account_usage *usage, str
     ITEM_SET(reminder_bytes, usage->bytes[USAGE_REMINDERS]);
     ITEM_SET(message_bytes, usage->bytes[USAGE_MESSAGES]);
     ITEM_SET(file_bytes, usage->bytes[USAGE_FILES]);
-    if (p->known >= COMMUNITY_USAGE_SINCE) {
-        ITEM_SET(community_bytes, usage->bytes[USAGE_COMMUNITIES]);
-    }
+    ITEM_SET(community_bytes, usage->bytes[USAGE_COMMUNITIES]);
     ITEM_SET(refused, usage->is_refused);
     field_objects_add(items, item_fields, &item);
 }

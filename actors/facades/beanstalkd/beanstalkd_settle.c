@@ -1,7 +1,6 @@
 /* What is done with jobs: deleting, releasing, burying, kicking, giving back; and pausing tubes. */
 #include "actors/facades/beanstalkd/beanstalkd_procedure.h"
 #include "actors/facades/limits.h"
-#include "actors/features.h"
 #include "actors/queue/limits.h"
 
 enum { ROUNDS = 1000 };
@@ -122,11 +121,6 @@ const struct step tube_return_steps[] = {
 
 /* ---- the group of a tube with several partitions begins at its home ---- */
 
-static bool has_copies(const struct procedure *p, int64_t shards)
-{
-    return shards > 1 && p->known >= TOPIC_VERSIONS_SINCE;
-}
-
 static enum err sync_group(struct procedure *p, unsigned partition)
 {
     struct tube_state *st = p->state;
@@ -168,7 +162,7 @@ static enum err job_named(struct procedure *p)
     ASK(group, bytes_str(tube_group));
     ASK(verb, verb == TUBE_DELETE ? JOB_DELETE : verb == TUBE_KICK_JOB ? JOB_KICK : JOB_RESERVE);
     ASK(message, (int64_t)st->name.message);
-    return has_copies(p, topic.partitions) ? sync_group(p, st->name.partition) : OK;
+    return topic.partitions > 1 ? sync_group(p, st->name.partition) : OK;
 }
 
 static enum err job_send(struct procedure *p)
@@ -238,7 +232,7 @@ static enum err kick_found(struct procedure *p)
     if (err != OK || !topic_allows(&st->handle.topic, &p->caller, USE_CONSUME)) {
         return tube_say(p, "KICKED 0\r\n");
     }
-    return has_copies(p, st->handle.shards) ? sync_group(p, st->handle.home) : OK;
+    return st->handle.shards > 1 ? sync_group(p, st->handle.home) : OK;
 }
 
 static enum err kick_send(struct procedure *p)
@@ -277,8 +271,6 @@ const struct step tube_kick_steps[] = {{"begin", kick_begin, false},
 
 /* ---- pause-tube ---- */
 
-enum { PAUSE_GROUP = 2 };
-
 static enum err pause_begin(struct procedure *p)
 {
     struct tube_state *st = p->state;
@@ -307,7 +299,7 @@ static enum err pause_make(struct procedure *p)
 static enum err pause_group(struct procedure *p)
 {
     struct tube_state *st = p->state;
-    if (has_copies(p, st->handle.shards)) {
+    if (st->handle.shards > 1) {
         return sync_group(p, st->handle.home);
     }
     ASK(group, bytes_str(tube_group));
@@ -332,11 +324,6 @@ static enum err pause_send(struct procedure *p)
 
 static enum err pause_sent(struct procedure *p)
 {
-    struct tube_state *st = p->state;
-    if (!has_copies(p, st->handle.shards) && ++st->shard < st->handle.shards) {
-        procedure_goto(p, PAUSE_GROUP);
-        return OK;
-    }
     return tube_say(p, "PAUSED\r\n");
 }
 

@@ -270,20 +270,16 @@ static enum err by_key_session(struct procedure *p)
     return OK;
 }
 
-/* Nodes of release 0.1.0 cannot make such a session. While the cluster has any, the browser shares the approver's. */
 static enum err by_key_email(struct procedure *p)
 {
     struct auth_created created = {0};
-    if (p->err != ERR_UPGRADING) {
-        TRY(p->err);
-        TRY(field_unpack(auth_created_fields, buf_bytes(&p->answer.body), &created));
-        p->caller.session = created.session;
-    }
+    TRY(field_unpack(auth_created_fields, buf_bytes(&p->answer.body), &created));
+    p->caller.session = created.session;
     return ask_email(p);
 }
 
 static const struct step by_key_steps[] = {
-    {"session", by_key_session, false}, {"email", by_key_email, true}, {"answer", signin_answer, false}, {0}};
+    {"session", by_key_session, false}, {"email", by_key_email, false}, {"answer", signin_answer, false}, {0}};
 const struct step beep_signin_steps[] = {
     {"ask", signin_ask, false}, {"email", signin_email, true}, {"answer", signin_answer, false}, {0}};
 

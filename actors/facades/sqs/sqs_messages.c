@@ -3,7 +3,6 @@
 #include <sys/param.h>
 
 #include "actors/facades/sqs/inner.h"
-#include "actors/features.h"
 #include "actors/queue/interface/operations.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
@@ -313,7 +312,7 @@ static struct sqs_fault take_headers(struct procedure *p, const struct sqs_entry
     const struct sqs_attribute *trace = entry->system_attributes.items;
     const bool has_group = entry->group_id.len > 0 && out->key.len == 0;
     size_t uncounted = 0;
-    if (has_group && p->known >= TENANTS_SINCE) {
+    if (has_group) {
         out->tenant = entry->group_id;
     }
     if (LIKELY(trace == NULL && !has_group)) {
@@ -762,7 +761,7 @@ static enum err delete_begin(struct procedure *p)
 /* An extension by 0 would return the message only with the next alarm. */
 static enum settle_verb visibility_verb(const struct procedure *p, int64_t seconds)
 {
-    if (!sqs_is_fifo(sqs_queue_in(p)->topic) && p->known >= SQS_DELIVERY_SINCE) {
+    if (!sqs_is_fifo(sqs_queue_in(p)->topic)) {
         return SETTLE_EXTEND_LATE;
     }
     return seconds == 0 ? SETTLE_NACK : SETTLE_EXTEND;

@@ -1,6 +1,5 @@
 /* Creating, finding, changing, describing, purging and deleting a queue. */
 #include "actors/facades/sqs/inner.h"
-#include "actors/features.h"
 #include "actors/queue/interface/dead_letters.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/codec/field_map.h"
@@ -34,12 +33,6 @@ static struct put_group_in *group_new(struct procedure *p)
 static void put_group(struct procedure *p)
 {
     sqs_operate(p, QUEUE_GROUP_PUT, group_new(p));
-}
-
-/* Whether one command changes both the topic and its group. */
-static bool is_atomic(const struct procedure *p)
-{
-    return p->known >= TOPIC_VERSIONS_SINCE;
 }
 
 static enum err describe(struct procedure *p, struct sqs_queue *out)
@@ -116,7 +109,7 @@ static enum err create_topic(struct procedure *p)
     struct put_in *put = put_new(p);
     TRY(st->rounds++ < ROUNDS_MAX ? check_dead_letter_queue(p) : ERR_OVERLOADED);
     put->only_creates = true;
-    put->group = is_atomic(p) ? group_new(p) : NULL;
+    put->group = group_new(p);
     PUT_SET(retain_acked, false);
     PUT_SET(max_attempts, 0);
     PUT_SET(retention_ms, retention_default_ms);
@@ -131,7 +124,7 @@ static enum err create_topic(struct procedure *p)
     return OK;
 }
 
-/* A request that finds the topic without its dead-letter queue completes a creation that was not atomic. */
+/* A request that finds the topic without its dead-letter queue adds it: an earlier release may have stopped there. */
 static enum err create_look(struct procedure *p)
 {
     struct sqs_state *st = p->state;
@@ -158,7 +151,7 @@ static enum err create_look(struct procedure *p)
                           "A queue already exists with the same name and a different value for attribute %s",
                           attribute);
     }
-    if (lacks_target || (st->rounds > 0 && !is_atomic(p))) {
+    if (lacks_target) {
         TRY(check_dead_letter_queue(p));
         put_group(p);
     }
@@ -277,7 +270,7 @@ const struct step sqs_tags_steps[] = {FIND_STEPS, [STEP_RUN] = {"run", tags_resp
 
 /* ---- SetQueueAttributes, TagQueue and UntagQueue ---- */
 
-enum { CHANGE_BEGIN, CHANGE_FIND, CHANGE_FOUND, CHANGE_ADD_TARGET, CHANGE_TOPIC, CHANGE_REMOVE_TARGET, CHANGE_DONE };
+enum { CHANGE_BEGIN, CHANGE_FIND, CHANGE_FOUND, CHANGE_TOPIC, CHANGE_SENT, CHANGE_DONE };
 
 static enum err change_begin(struct procedure *p)
 {
@@ -304,55 +297,38 @@ static enum err change_found(struct procedure *p)
     return OK;
 }
 
-/* With two commands, a dead-letter queue is set before the limit of attempts, and removed after it, so no message dies
- * without one. */
-static enum err change_add_target(struct procedure *p)
-{
-    const struct sqs_state *st = p->state;
-    TRY(sqs_settings_apply(p, st->handle.topic.tags, put_new(p))); /* it may refuse */
-    TRY(check_dead_letter_queue(p));
-    if (st->settings->dead_letter_queue.len > 0 && !is_atomic(p)) {
-        put_group(p);
-    }
-    return OK;
-}
-
 static enum err change_topic(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
     struct put_in *put = put_new(p);
     TRY(sqs_settings_apply(p, st->handle.topic.tags, put));
+    TRY(check_dead_letter_queue(p));
     if (st->settings->tags_len > 0) {
         struct bytes *before = arena_alloc(p->arena, sizeof *before);
         *before = topic_tags(&st->handle.topic);
         put->tags_before = before;
     }
-    if (st->settings->has_redrive_policy && is_atomic(p)) {
+    if (st->settings->has_redrive_policy) {
         put->group = group_new(p);
     }
     sqs_operate(p, QUEUE_PATCH, put);
     return OK;
 }
 
-static enum err change_remove_target(struct procedure *p)
+static enum err change_sent(struct procedure *p)
 {
     struct sqs_state *st = p->state;
     if (p->err == ERR_CONFLICT) { /* somebody else has changed the tags */
         procedure_goto(p, CHANGE_FIND);
         return ++st->rounds < ROUNDS_MAX ? OK : ERR_OVERLOADED;
     }
-    TRY(p->err);
-    if (st->settings->has_redrive_policy && st->settings->dead_letter_queue.len == 0 && !is_atomic(p)) {
-        put_group(p);
-    }
-    return OK;
+    return p->err;
 }
 
-#define CHANGE_STEPS                                                                                                 \
-    [CHANGE_BEGIN] = {"begin", change_begin, false}, [CHANGE_FIND] = {"find", sqs_find, false},                      \
-    [CHANGE_FOUND] = {"found", change_found, false}, [CHANGE_ADD_TARGET] = {"add_target", change_add_target, false}, \
-    [CHANGE_TOPIC] = {"topic", change_topic, false},                                                                 \
-    [CHANGE_REMOVE_TARGET] = {"remove_target", change_remove_target, true}, [CHANGE_DONE] = {"done", sqs_done, false}
+#define CHANGE_STEPS                                                                                  \
+    [CHANGE_BEGIN] = {"begin", change_begin, false}, [CHANGE_FIND] = {"find", sqs_find, false},       \
+    [CHANGE_FOUND] = {"found", change_found, false}, [CHANGE_TOPIC] = {"topic", change_topic, false}, \
+    [CHANGE_SENT] = {"sent", change_sent, true}, [CHANGE_DONE] = {"done", sqs_done, false}
 const struct step sqs_set_steps[] = {CHANGE_STEPS, {0}};
 const struct step sqs_tag_steps[] = {CHANGE_STEPS, {0}};
 const struct step sqs_untag_steps[] = {CHANGE_STEPS, {0}};
