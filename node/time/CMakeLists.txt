@@ -1,1 +1,1 @@
-belfry_module(USES node/core)
+belfry_module(USES node/peers)
