@@ -21,8 +21,7 @@ void halt_reports_send(struct partition *partition, struct halt_report *report);
 struct halt_report halt_reports_find(const struct partition *partition, uint64_t replica);
 /* Whether any replica has reported since the start. */
 bool halt_reports_any(const struct partition *partition);
-/* A member that is up and has applied the entry, if possible a voter; or 0. It goes by the nodes' statuses, which all
- * releases send. */
+/* A member that is up and has applied the entry, if possible a voter; or 0. It goes by the nodes' statuses. */
 uint64_t halt_reports_find_ahead(const struct partition *partition, uint64_t index);
 /* Such a member to ask for a snapshot, if possible not a drained one; or 0. One may refuse, so they take turns. */
 uint64_t halt_reports_find_donor(const struct partition *partition, uint64_t index, uint64_t turn);
