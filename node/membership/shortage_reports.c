@@ -2,7 +2,6 @@
 #include "node/membership/shortage_reports.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "node/core/identity.h"
 #include "node/membership/layout_state.h"
@@ -10,6 +9,7 @@
 #include "node/membership/statuses.h"
 #include "node/partition/halt.h"
 #include "node/peers/bodies.h"
+#include "node/peers/peer_reports.h"
 #include "node/peers/peers.h"
 #include "storage/state_sizes.h"
 
@@ -35,71 +35,51 @@ static const struct field verdict_fields[] = {
     FIELDS_END};
 
 struct heard_shortage {
-    uint64_t replica;
-    int64_t expires_ms;
     bool plans_restart, is_blocked;
     char text[SHORTAGE_TEXT_BYTES];
 };
 
+static bool is_not_withdrawn(struct node *node, const struct peer_table_entry *entry)
+{
+    const struct heard_shortage *heard = entry->item;
+    (void)node;
+    return heard->text[0] != '\0';
+}
+
+static const struct peer_report shortage_report = {.type = PEER_SHORTAGE,
+                                                   .fields = shortage_fields,
+                                                   .size = sizeof(struct heard_shortage),
+                                                   .fresh_ms = FRESH_MS,
+                                                   .is_current = is_not_withdrawn};
+/* Its key is the partition, whichever node leads it. */
+static const struct peer_report verdict_report = {.type = PEER_VERDICT,
+                                                  .fields = verdict_fields,
+                                                  .size = sizeof(struct verdict_body),
+                                                  .capacity = ID_PARTITION_MAX + 1,
+                                                  .fresh_ms = FRESH_MS};
+
 struct shortage_reports {
     int64_t judged_ms;
     uint64_t commits[ID_PARTITION_MAX + 1]; /* at that time */
-    pthread_mutex_t mutex;                  /* over the rest */
-    struct heard_shortage heard[LIMIT_PEERS];
-    struct {
-        uint64_t bytes;
-        int64_t spares_until_ms;
-    } verdicts[ID_PARTITION_MAX + 1];
 };
 
 extern struct module shortage_reports_module;
 
-static struct shortage_reports *lock(const struct node *node)
-{
-    struct shortage_reports *reports = module_state(node, &shortage_reports_module);
-    CHECK(pthread_mutex_lock(&reports->mutex) == 0);
-    return reports;
-}
-
-static void unlock(struct shortage_reports *reports)
-{
-    CHECK(pthread_mutex_unlock(&reports->mutex) == 0);
-}
-
 /* ---- reports ---- */
-
-/* The replica's slot, or else the oldest. */
-static struct heard_shortage *find_slot(struct shortage_reports *reports, uint64_t replica)
-{
-    struct heard_shortage *oldest = reports->heard;
-    for (struct heard_shortage *slot = reports->heard; slot < reports->heard + LIMIT_PEERS; slot++) {
-        if (slot->replica == replica) {
-            return slot;
-        }
-        if (slot->expires_ms < oldest->expires_ms) {
-            oldest = slot;
-        }
-    }
-    return oldest;
-}
 
 static void keep_report(const struct node *node, uint64_t replica, const struct shortage_body *report)
 {
-    struct heard_shortage heard = {
-        .replica = replica, .plans_restart = report->plans_restart, .is_blocked = report->is_blocked};
+    struct heard_shortage heard = {.plans_restart = report->plans_restart, .is_blocked = report->is_blocked};
     if (report->text.len > 0) {
         memcpy(heard.text, report->text.ptr, report->text.len);
-        heard.expires_ms = clock_boot_ms(node->clock) + FRESH_MS;
     }
-    struct shortage_reports *reports = lock(node);
-    *find_slot(reports, replica) = heard;
-    unlock(reports);
+    peer_report_put(node, &shortage_report, peer_key_of(replica), &heard);
 }
 
 static void on_report(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct shortage_body report = {0};
-    if (body_unpack(shortage_fields, body, &report) == OK) {
+    if (peer_report_unpack(worker->node, &shortage_report, from, body, &report)) {
         keep_report(worker->node, replica_of(from->node), &report);
     }
 }
@@ -107,31 +87,23 @@ static void on_report(struct node_worker *worker, const struct link_hello *from,
 void shortage_reports_send(struct node_worker *worker, const char *text, bool plans_restart, bool is_blocked)
 {
     struct shortage_body report = {.text = bytes_str(text), .plans_restart = plans_restart, .is_blocked = is_blocked};
-    struct buf body = {0};
     CHECK(report.text.len < SHORTAGE_TEXT_BYTES);
     keep_report(worker->node, worker->node->replica, &report);
-    body_pack(&body, shortage_fields, &report);
-    peers_broadcast(worker, PEER_SHORTAGE, buf_bytes(&body));
-    buf_free(&body);
+    peer_report_broadcast(worker, &shortage_report, &report);
 }
 
 bool shortage_reports_find(const struct node *node, uint64_t replica, char out[SHORTAGE_TEXT_BYTES])
 {
-    struct shortage_reports *reports = lock(node);
-    const struct heard_shortage *slot = find_slot(reports, replica);
-    bool is_found = slot->replica == replica && clock_boot_ms(node->clock) < slot->expires_ms;
-    memcpy(out, slot->text, SHORTAGE_TEXT_BYTES);
-    unlock(reports);
+    struct heard_shortage heard;
+    bool is_found = peer_report_get(node, &shortage_report, peer_key_of(replica), &heard);
+    memcpy(out, heard.text, SHORTAGE_TEXT_BYTES);
     return is_found;
 }
 
 bool shortage_reports_is_blocked(const struct node *node, uint64_t replica)
 {
-    struct shortage_reports *reports = lock(node);
-    const struct heard_shortage *slot = find_slot(reports, replica);
-    bool is_blocked = slot->replica == replica && slot->is_blocked && clock_boot_ms(node->clock) < slot->expires_ms;
-    unlock(reports);
-    return is_blocked;
+    struct heard_shortage heard;
+    return peer_report_get(node, &shortage_report, peer_key_of(replica), &heard) && heard.is_blocked;
 }
 
 bool shortage_reports_advise(struct node *node, struct buf *out)
@@ -154,18 +126,13 @@ bool shortage_reports_advise(struct node *node, struct buf *out)
 
 static void keep_verdict(const struct node *node, const struct verdict_body *verdict)
 {
-    struct shortage_reports *reports = lock(node);
-    reports->verdicts[verdict->partition].bytes = (uint64_t)verdict->bytes;
-    reports->verdicts[verdict->partition].spares_until_ms =
-        verdict->can_spare ? clock_boot_ms(node->clock) + FRESH_MS : 0;
-    unlock(reports);
+    peer_report_put(node, &verdict_report, (struct peer_key){.partition = (unsigned)verdict->partition}, verdict);
 }
 
 static void on_verdict(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct verdict_body verdict = {0};
-    (void)from;
-    if (body_unpack(verdict_fields, body, &verdict) == OK) {
+    if (peer_report_unpack(worker->node, &verdict_report, from, body, &verdict)) {
         keep_verdict(worker->node, &verdict);
     }
 }
@@ -174,19 +141,25 @@ struct shortage_verdicts shortage_reports_verdicts(struct node *node)
 {
     struct shortage_verdicts all = {.needed_by = -1, .has_turn = true};
     int64_t now_ms = clock_boot_ms(node->clock);
-    struct shortage_reports *reports = lock(node);
     for (unsigned p = 0; p < node->partitions_len; p++) {
-        all.bytes += reports->verdicts[p].bytes;
-        if (all.needed_by < 0 && now_ms >= reports->verdicts[p].spares_until_ms) {
+        const struct peer_key key = {.partition = p};
+        struct verdict_body verdict;
+        if (peer_report_get_last(node, &verdict_report, key, &verdict)) {
+            all.bytes += (uint64_t)verdict.bytes;
+        }
+        if (all.needed_by < 0 && !(peer_report_get(node, &verdict_report, key, &verdict) && verdict.can_spare)) {
             all.needed_by = (int)p;
         }
     }
-    for (const struct heard_shortage *slot = reports->heard; slot < reports->heard + LIMIT_PEERS; slot++) {
-        if (now_ms < slot->expires_ms && slot->plans_restart && slot->replica < node->replica) {
+    const struct peer_table *table = peer_report_lock(node, &shortage_report);
+    PEER_TABLE_EACH(table, now_ms)
+    {
+        const struct heard_shortage *heard = entry->item;
+        if (heard->plans_restart && entry->key.replica < node->replica) {
             all.has_turn = false;
         }
     }
-    unlock(reports);
+    peer_report_unlock(node, &shortage_report);
     return all;
 }
 
@@ -233,19 +206,6 @@ static void send_verdict(struct node_worker *worker, unsigned partition, uint64_
     buf_free(&body);
 }
 
-static unsigned list_reporters(const struct node *node, int64_t now_ms, uint64_t out[LIMIT_PEERS])
-{
-    struct shortage_reports *reports = lock(node);
-    unsigned len = 0;
-    for (unsigned i = 0; i < LIMIT_PEERS; i++) {
-        if (now_ms < reports->heard[i].expires_ms) {
-            out[len++] = reports->heard[i].replica;
-        }
-    }
-    unlock(reports);
-    return len;
-}
-
 /* Statuses lag, so they are compared with the commit index of the round before. */
 static void tick(struct node_worker *worker)
 {
@@ -257,33 +217,18 @@ static void tick(struct node_worker *worker)
         return;
     }
     reports->judged_ms = now_ms;
-    unsigned len = list_reporters(node, now_ms, reporters);
+    size_t len = peer_report_list(node, &shortage_report, reporters);
     for (unsigned p = 0; p < node->partitions_len; p++) {
         bool leads = atomic_load(&node->partitions[p].leader);
-        for (unsigned i = 0; i < len && leads && reports->commits[p] != 0; i++) {
+        for (size_t i = 0; i < len && leads && reports->commits[p] != 0; i++) {
             send_verdict(worker, p, reporters[i], reports->commits[p]);
         }
         reports->commits[p] = leads ? atomic_load(&node->partitions[p].commit) : 0;
     }
 }
 
-static void *create(struct node *node)
-{
-    struct shortage_reports *reports = mem_zalloc(sizeof *reports);
-    (void)node;
-    CHECK(pthread_mutex_init(&reports->mutex, NULL) == 0);
-    return reports;
-}
-
-static void destroy(void *state)
-{
-    struct shortage_reports *reports = state;
-    (void)pthread_mutex_destroy(&reports->mutex);
-    free(reports);
-}
-
 static const struct module_message messages[] = {
     {PEER_SHORTAGE, on_report, shortage_fields}, {PEER_VERDICT, on_verdict, verdict_fields}, {0}};
 
 struct module shortage_reports_module = {
-    .create = create, .destroy = destroy, .tick = tick, .needs_storage = true, .messages = messages};
+    .size = sizeof(struct shortage_reports), .tick = tick, .needs_storage = true, .messages = messages};
