@@ -4,7 +4,7 @@
  *
  * A difference is only shown. It never refuses a request or fails a readiness check, because every rolling change
  * passes through one. A node differs in a setting unless its value is more common than every other, so with a tie all
- * differ. Members that are unreachable, or whose release lacks the setting or the reports, do not count. Any thread. */
+ * differ. Members that are unreachable, or whose release lacks the setting, do not count. Any thread. */
 #ifndef BELFRY_SETTING_REPORTS_H
 #define BELFRY_SETTING_REPORTS_H
 
