@@ -2,10 +2,8 @@
 #include "node/admin/transfers.h"
 
 #include <endian.h>
-#include <stdlib.h>
 
-#include "node/peers/bodies.h"
-#include "node/peers/peers.h"
+#include "node/peers/peer_reports.h"
 
 enum { PEER_TRANSFER = MODULE_MESSAGE_FIRST + 20 };
 enum {
@@ -27,73 +25,40 @@ static const struct field transfer_fields[] = {FIELD_INT(1, transfer_message, pa
                                                FIELD_INT(5, transfer_message, bytes, 0, INT64_MAX, 0),
                                                FIELDS_END};
 
-struct transfer_report {
-    unsigned partition;
-    struct install_progress progress; /* `to` 0: the place is free */
-    int64_t heard_ms;
-};
-
-struct transfers {
-    pthread_mutex_t mutex;
-    struct transfer_report reports[TRANSFERS_MAX];
-};
-
-/* The report of that transfer, or else the oldest one. */
-static struct transfer_report *place_of(struct transfers *transfers, unsigned partition, uint64_t to)
-{
-    struct transfer_report *oldest = &transfers->reports[0];
-    for (unsigned i = 0; i < TRANSFERS_MAX; i++) {
-        struct transfer_report *report = &transfers->reports[i];
-        if (report->partition == partition && report->progress.to == to) {
-            return report;
-        }
-        if (report->heard_ms < oldest->heard_ms) {
-            oldest = report;
-        }
-    }
-    return oldest;
-}
+/* Its key is the partition, and the replica that receives the snapshot. */
+static const struct peer_report transfer_report = {.type = PEER_TRANSFER,
+                                                   .fields = transfer_fields,
+                                                   .size = sizeof(struct install_progress),
+                                                   .capacity = TRANSFERS_MAX,
+                                                   .fresh_ms = FRESH_MS};
 
 static void note(struct node *node, unsigned partition, struct install_progress progress)
 {
-    struct transfers *transfers = module_state(node, &transfers_module);
-    CHECK(pthread_mutex_lock(&transfers->mutex) == 0);
-    *place_of(transfers, partition, progress.to) =
-        (struct transfer_report){.partition = partition, .progress = progress, .heard_ms = clock_boot_ms(node->clock)};
-    CHECK(pthread_mutex_unlock(&transfers->mutex) == 0);
+    const struct peer_key key = {.replica = progress.to, .partition = partition};
+    peer_report_put(node, &transfer_report, key, &progress);
 }
 
 bool transfers_find(struct node *node, unsigned partition, uint64_t to, struct install_progress *out)
 {
-    struct transfers *transfers = module_state(node, &transfers_module);
-    CHECK(pthread_mutex_lock(&transfers->mutex) == 0);
-    struct transfer_report report = *place_of(transfers, partition, to);
-    CHECK(pthread_mutex_unlock(&transfers->mutex) == 0);
-    *out = report.progress;
-    return report.partition == partition && report.progress.to == to &&
-           clock_boot_ms(node->clock) - report.heard_ms < FRESH_MS;
+    return peer_report_get(node, &transfer_report, (struct peer_key){.replica = to, .partition = partition}, out);
 }
 
 static void tell(struct node_worker *worker, unsigned partition, struct install_progress progress)
 {
     uint64_t to = htobe64(progress.to);
-    struct buf body = {0};
     struct transfer_message message = {.partition = partition,
                                        .to = bytes_of(&to, sizeof to),
                                        .rows = (int64_t)progress.rows,
                                        .rows_total = (int64_t)progress.rows_total,
                                        .bytes = (int64_t)progress.bytes};
-    body_pack(&body, transfer_fields, &message);
-    peers_broadcast(worker, PEER_TRANSFER, buf_bytes(&body));
-    buf_free(&body);
+    peer_report_broadcast(worker, &transfer_report, &message);
 }
 
 static void on_transfer(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct transfer_message message = {0};
     uint64_t to;
-    (void)from;
-    if (body_unpack(transfer_fields, body, &message) == OK && message.to.len == sizeof to) {
+    if (peer_report_unpack(worker->node, &transfer_report, from, body, &message) && message.to.len == sizeof to) {
         memcpy(&to, message.to.ptr, sizeof to);
         note(worker->node, (unsigned)message.partition,
              (struct install_progress){.to = be64toh(to),
@@ -120,26 +85,7 @@ static void worker_tick(struct node_worker *worker)
     }
 }
 
-static void *create(struct node *node)
-{
-    struct transfers *transfers = mem_zalloc(sizeof *transfers);
-    (void)node;
-    CHECK(pthread_mutex_init(&transfers->mutex, NULL) == 0);
-    return transfers;
-}
-
-static void destroy(void *state)
-{
-    struct transfers *transfers = state;
-    (void)pthread_mutex_destroy(&transfers->mutex);
-    free(transfers);
-}
-
 static const struct module_message messages[] = {{PEER_TRANSFER, on_transfer, transfer_fields}, {0}};
 
-struct module transfers_module = {.create = create,
-                                  .destroy = destroy,
-                                  .worker_size = sizeof(unsigned),
-                                  .worker_tick = worker_tick,
-                                  .needs_storage = true,
-                                  .messages = messages};
+struct module transfers_module = {
+    .worker_size = sizeof(unsigned), .worker_tick = worker_tick, .needs_storage = true, .messages = messages};
