@@ -1,7 +1,5 @@
 #include "node/admin/traffic.h"
 
-#include <stdlib.h>
-
 #include "actors/auth/auth.h"
 #include "actors/people/people.h"
 #include "actors/shared/message_table.h"
@@ -11,6 +9,7 @@
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
 #include "node/peers/bodies.h"
+#include "node/peers/peer_reports.h"
 #include "node/peers/peers.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
@@ -19,14 +18,11 @@ enum { REACHED_MS = 2000 };
 
 struct known_node {
     struct id id;
-    int64_t heard_ms; /* boot clock */
     struct samples samples[RANGES];
 };
+static const struct peer_report traffic_report = {.type = PEER_TRAFFIC, .size = sizeof(struct known_node)};
 
 struct traffic {
-    pthread_mutex_t mutex;
-    struct known_node *nodes; /* LIMIT_PEERS of them */
-    unsigned len;
     /* For the first worker. */
     struct metrics_total before; /* when the present sample began */
     uint32_t number;             /* of that sample; 0: none has begun */
@@ -38,49 +34,32 @@ static struct traffic *traffic_of(const struct node *node)
     return module_state(node, &traffic_module);
 }
 
-static void *traffic_new(struct node *node)
+/* Locks traffic_report, and returns that node's samples for the caller to change. */
+static struct known_node *lock_samples(const struct node *node, struct id id)
 {
-    (void)node;
-    struct traffic *traffic = mem_zalloc(sizeof *traffic);
-    traffic->nodes = mem_zalloc(LIMIT_PEERS * sizeof *traffic->nodes);
-    CHECK(pthread_mutex_init(&traffic->mutex, NULL) == 0);
-    return traffic;
-}
-
-static void traffic_free(void *state)
-{
-    struct traffic *traffic = state;
-    (void)pthread_mutex_destroy(&traffic->mutex);
-    free(traffic->nodes);
-    free(traffic);
-}
-
-static struct known_node *find(const struct traffic *traffic, struct id id)
-{
-    for (unsigned i = 0; i < traffic->len; i++) {
-        if (id_eq(traffic->nodes[i].id, id)) {
-            return &traffic->nodes[i];
-        }
+    struct peer_table *table = peer_report_lock(node, &traffic_report);
+    struct known_node *known = peer_table_update(table, peer_key_of(replica_of(id)), clock_boot_ms(node->clock));
+    known->id = id;
+    for (unsigned range = 0; range < RANGES; range++) {
+        known->samples[range].range = (enum sample_range)range;
     }
-    return NULL;
+    return known;
 }
 
-/* The place of that node, or a free one, or that of whoever was heard longest ago. */
-static struct known_node *place_of(struct traffic *traffic, struct id id, int64_t now_ms)
+/* Appends the replica's samples since that time. Returns its node's id, or none if nothing was heard of it. */
+static struct id copy_samples(struct node *node, uint64_t replica, unsigned range, int64_t since_ms, struct buf *out)
 {
-    struct known_node *place = find(traffic, id);
-    if (place == NULL) {
-        place = &traffic->nodes[traffic->len < LIMIT_PEERS ? traffic->len++ : 0];
-        for (unsigned i = 0; i < traffic->len && !id_is_none(place->id); i++) {
-            place = traffic->nodes[i].heard_ms < place->heard_ms ? &traffic->nodes[i] : place;
-        }
-        *place = (struct known_node){.id = id};
-        for (unsigned range = 0; range < RANGES; range++) {
-            place->samples[range].range = (enum sample_range)range;
-        }
+    const int64_t now_ms = stamp_now(node).wall_ms;
+    const struct peer_table_entry *entry =
+        peer_table_find(peer_report_lock(node, &traffic_report), peer_key_of(replica));
+    struct id id = {0};
+    if (entry != NULL) {
+        const struct known_node *known = entry->item;
+        id = known->id;
+        samples_since(&known->samples[range], since_ms, now_ms, out);
     }
-    place->heard_ms = now_ms;
-    return place;
+    peer_report_unlock(node, &traffic_report);
+    return id;
 }
 
 /* ---- messages ---- */
@@ -202,18 +181,14 @@ static void ask(struct node_worker *worker)
 
 static void answer(struct node_worker *worker, uint64_t to)
 {
-    struct traffic *traffic = traffic_of(worker->node);
-    int64_t now_ms = stamp_now(worker->node).wall_ms;
-    for (unsigned i = 0; i < LIMIT_PEERS; i++) {
+    uint64_t known[LIMIT_PEERS];
+    for (size_t len = peer_report_list(worker->node, &traffic_report, known), i = 0; i < len; i++) {
         struct buf samples[RANGES] = {0};
         struct word word = {0};
-        CHECK(pthread_mutex_lock(&traffic->mutex) == 0);
-        for (unsigned range = 0; range < RANGES && i < traffic->len; range++) {
-            word.node = traffic->nodes[i].id;
-            samples_since(&traffic->nodes[i].samples[range], 0, now_ms, &samples[range]);
+        for (unsigned range = 0; range < RANGES; range++) {
+            word.node = copy_samples(worker->node, known[i], range, 0, &samples[range]);
             word.samples[range] = buf_bytes(&samples[range]);
         }
-        CHECK(pthread_mutex_unlock(&traffic->mutex) == 0);
         if (!id_is_none(word.node)) {
             tell(worker, to, word);
         }
@@ -225,7 +200,6 @@ static void answer(struct node_worker *worker, uint64_t to)
 
 static void traffic_on_word(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
-    struct traffic *traffic = traffic_of(worker->node);
     struct word word = {0};
     struct sample sample, room[RANGES][SAMPLES];
     if (unpack_word(body, room, &word) != OK || id_is_none(word.node)) {
@@ -235,8 +209,7 @@ static void traffic_on_word(struct node_worker *worker, const struct link_hello 
         answer(worker, replica_of(from->node));
         return;
     }
-    CHECK(pthread_mutex_lock(&traffic->mutex) == 0);
-    struct known_node *place = place_of(traffic, word.node, clock_boot_ms(worker->node->clock));
+    struct known_node *place = lock_samples(worker->node, word.node);
     if (word.live && word.samples[RANGE_HOUR].len == sizeof sample) {
         memcpy(&sample, word.samples[RANGE_HOUR].ptr, sizeof sample);
         put_sample(place, &sample);
@@ -245,7 +218,7 @@ static void traffic_on_word(struct node_worker *worker, const struct link_hello 
             (void)samples_fill(&place->samples[range], word.samples[range]);
         }
     }
-    CHECK(pthread_mutex_unlock(&traffic->mutex) == 0);
+    peer_report_unlock(worker->node, &traffic_report);
 }
 
 static void count_records(struct node *node, struct sample *sample)
@@ -276,9 +249,8 @@ static void traffic_tend(struct node_worker *worker)
         metrics_add_up(node->metrics, &now);
         struct sample sample = sample_between(traffic->number, &traffic->before, &now);
         count_records(node, &sample);
-        CHECK(pthread_mutex_lock(&traffic->mutex) == 0);
-        put_sample(place_of(traffic, node->id, clock_boot_ms(node->clock)), &sample);
-        CHECK(pthread_mutex_unlock(&traffic->mutex) == 0);
+        put_sample(lock_samples(node, node->id), &sample);
+        peer_report_unlock(node, &traffic_report);
         traffic->before = now;
         tell_all(worker, &sample);
     }
@@ -359,17 +331,9 @@ static void add_samples(struct bytes samples, int64_t step_ms, struct buf *out)
 /* Nothing, if nothing was heard of the node. */
 static void add_node(struct node *node, uint64_t replica, const struct traffic_in *in, struct buf *nodes)
 {
-    const struct traffic *traffic = traffic_of(node);
     struct node_traffic out = {.set.has = field_bit(2) - 1};
     struct buf samples = {0}, list = {0};
-    CHECK(pthread_mutex_lock(&traffic_of(node)->mutex) == 0);
-    for (unsigned i = 0; i < traffic->len; i++) {
-        if (replica_of(traffic->nodes[i].id) == replica) {
-            out.id = traffic->nodes[i].id;
-            samples_since(&traffic->nodes[i].samples[in->range], in->since, stamp_now(node).wall_ms, &samples);
-        }
-    }
-    CHECK(pthread_mutex_unlock(&traffic_of(node)->mutex) == 0);
+    out.id = copy_samples(node, replica, (unsigned)in->range, in->since, &samples);
     if (!id_is_none(out.id)) {
         add_samples(buf_bytes(&samples), sample_step_ms((enum sample_range)in->range), &list);
         out.samples = buf_bytes(&list);
@@ -403,4 +367,4 @@ int traffic_page(struct node *node, const struct http_request *request, struct p
 static const struct module_message messages[] = {{PEER_TRAFFIC, traffic_on_word}, {0}};
 
 struct module traffic_module = {
-    .create = traffic_new, .destroy = traffic_free, .tick = traffic_tend, .needs_storage = true, .messages = messages};
+    .size = sizeof(struct traffic), .tick = traffic_tend, .needs_storage = true, .messages = messages};
