@@ -14,6 +14,7 @@
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
+#include "node/peers/peer_reports.h"
 #include "node/peers/peers.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
@@ -22,16 +23,13 @@
 static const char file_name[] = "availability";
 enum { LOOK_MS = 1000, TELL_MS = 10000, FILE_MAX = 64 * 1024 };
 
-struct other_node {
-    uint64_t replica; /* 0: the place is free */
-    struct outages outages;
-};
+/* The table also has a copy of this node's outages, for the other workers. */
+static const struct peer_report outages_report = {
+    .type = PEER_AVAILABILITY, .size = sizeof(struct outages), .capacity = LIMIT_PEERS + 1};
 
 struct availability {
-    pthread_mutex_t mutex;
-    struct outages own;
-    struct other_node *others; /* LIMIT_PEERS of them */
     /* For the first worker. */
+    struct outages own;
     int64_t looked_ms, told_ms; /* boot clock */
     bool saving, unsaved;
 };
@@ -106,8 +104,6 @@ static void availability_open(struct node *node)
     struct buf packed = {0};
     struct stat about;
     char path[PATH_MAX];
-    CHECK(pthread_mutex_init(&availability->mutex, NULL) == 0);
-    availability->others = mem_zalloc(LIMIT_PEERS * sizeof *availability->others);
     disk_path(node->config.data, file_name, path);
     if (disk_load(disk_posix(), path, FILE_MAX, &packed) == OK && stat(path, &about) == 0 &&
         outages_unpack(buf_bytes(&packed), &availability->own) == OK) {
@@ -116,6 +112,7 @@ static void availability_open(struct node *node)
     } else {
         availability->own = (struct outages){0};
     }
+    peer_report_put(node, &outages_report, peer_key_of(node->replica), &availability->own);
     availability->unsaved = true;
     buf_free(&packed);
 }
@@ -131,14 +128,6 @@ static void availability_close(struct node *node)
         save(node, buf_bytes(&packed), now_ms);
         buf_free(&packed);
     }
-}
-
-static void availability_free(void *state)
-{
-    struct availability *availability = state;
-    (void)pthread_mutex_destroy(&availability->mutex);
-    free(availability->others);
-    free(availability);
 }
 
 /* ---- once a second ---- */
@@ -185,9 +174,8 @@ static void availability_tend(struct node_worker *worker)
     }
     int64_t now_ms = stamp_now(node).wall_ms;
     const char *why = what_fails(node);
-    CHECK(pthread_mutex_lock(&availability->mutex) == 0); /* this worker alone writes, so it reads without */
     bool changed = outages_look(&availability->own, now_ms, ran_ms, why);
-    CHECK(pthread_mutex_unlock(&availability->mutex) == 0);
+    peer_report_put(node, &outages_report, peer_key_of(node->replica), &availability->own);
     availability->looked_ms = boot_ms;
     availability->unsaved = availability->unsaved || changed;
     if (!availability->saving) {
@@ -199,30 +187,11 @@ static void availability_tend(struct node_worker *worker)
     }
 }
 
-/* The place of that node, or a free one, or that of whoever was heard longest ago. */
-static struct other_node *place_of(struct availability *availability, uint64_t replica)
-{
-    struct other_node *best = &availability->others[0];
-    for (unsigned i = 0; i < LIMIT_PEERS; i++) {
-        struct other_node *other = &availability->others[i];
-        if (other->replica == replica) {
-            return other;
-        }
-        best = other->outages.seen_ms < best->outages.seen_ms ? other : best;
-    }
-    return best;
-}
-
 static void availability_on_word(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
-    struct availability *availability = availability_of(worker->node);
     struct outages *heard = mem_zalloc(sizeof *heard);
-    if (availability != NULL && outages_unpack(body, heard) == OK) {
-        CHECK(pthread_mutex_lock(&availability->mutex) == 0);
-        struct other_node *place = place_of(availability, replica_of(from->node));
-        place->replica = replica_of(from->node);
-        place->outages = *heard;
-        CHECK(pthread_mutex_unlock(&availability->mutex) == 0);
+    if (outages_unpack(body, heard) == OK) {
+        peer_report_put(worker->node, &outages_report, peer_key_of(replica_of(from->node)), heard);
     }
     free(heard);
 }
@@ -310,33 +279,17 @@ struct view {
     int at[RAFT_GROUP_MEMBERS_MAX]; /* by member: its place in `known`; -1: it has none */
 };
 
-static const struct outages *find(const struct node *node, uint64_t replica)
-{
-    const struct availability *availability = availability_of(node);
-    if (replica == node->replica) {
-        return availability->own.since_ms == 0 ? NULL : &availability->own;
-    }
-    for (unsigned i = 0; i < LIMIT_PEERS; i++) {
-        if (availability->others[i].replica == replica) {
-            return &availability->others[i].outages;
-        }
-    }
-    return NULL;
-}
-
 static void look_at_all(struct node *node, struct view *view)
 {
     members_seen(node->members, &view->members);
     view->known = mem_zalloc((LIMIT_PEERS + 1) * sizeof *view->known);
-    CHECK(pthread_mutex_lock(&availability_of(node)->mutex) == 0);
     for (unsigned i = 0; i < view->members.len; i++) {
-        const struct outages *outages = find(node, view->members.list[i].replica);
-        view->at[i] = outages == NULL ? -1 : (int)view->known_len;
-        if (outages != NULL) {
-            view->known[view->known_len++] = *outages;
-        }
+        const uint64_t replica = view->members.list[i].replica;
+        struct outages *outages = &view->known[view->known_len];
+        bool is_known = peer_report_get(node, &outages_report, peer_key_of(replica), outages) &&
+                        (replica != node->replica || outages->since_ms != 0);
+        view->at[i] = is_known ? (int)view->known_len++ : -1;
     }
-    CHECK(pthread_mutex_unlock(&availability_of(node)->mutex) == 0);
 }
 
 static void add_outages(const struct outage *list, size_t len, struct buf *out)
@@ -399,8 +352,7 @@ int availability_page(struct node *node, const struct http_request *request, str
 
 static const struct module_message messages[] = {{PEER_AVAILABILITY, availability_on_word}, {0}};
 
-struct module availability_module = {.destroy = availability_free,
-                                     .run = availability_open,
+struct module availability_module = {.run = availability_open,
                                      .stopped = availability_close,
                                      .tick = availability_tend,
                                      .needs_storage = true,
