@@ -1,7 +1,6 @@
 /* Sends and receives the reports of nodes whose state is partly on disk. */
 #include "node/exec/background/cold_replicas.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/resource.h>
@@ -15,7 +14,7 @@
 #include "node/partition/commit_notices.h"
 #include "node/partition/partition.h"
 #include "node/peers/bodies.h"
-#include "node/peers/peers.h"
+#include "node/peers/peer_reports.h"
 #include "node/peers/renewals.h"
 
 enum { PEER_COLD_REPORT = 195 };
@@ -48,11 +47,11 @@ static const struct field cold_report_fields[] = {
 static const uint64_t NOT_HELD = UINT64_MAX; /* as an applied index: nothing waits for it */
 
 struct cold_node {
-    uint64_t replica;
-    int64_t fresh_until_ms;
     struct log_position missed; /* the node is given up until it has applied this */
     uint64_t applied[LAYOUT_PARTITIONS_MAX + 1];
 };
+static const struct peer_report cold_node_report = {
+    .type = PEER_COLD_REPORT, .fields = cold_report_fields, .size = sizeof(struct cold_node), .fresh_ms = FRESH_MS};
 
 struct cold_replicas {
     atomic_bool has_scanned;            /* until then, any of this node's pages may be on the disk */
@@ -61,26 +60,14 @@ struct cold_replicas {
     atomic_bool is_report_due;
     atomic_uint_fast64_t pages_total, rehearsed_pages[LAYOUT_PARTITIONS_MAX + 1];
     bool has_applied; /* the state writer's alone */
-    pthread_mutex_t mutex;
+    /* Under the lock of cold_node_report. */
     struct log_position own_missed;
     struct buf costs; /* for the next report */
-    size_t len;
-    struct cold_node *peers[LIMIT_PEERS];
 };
 
 static struct cold_replicas *replicas_of(const struct node *node)
 {
     return module_state(node, &cold_replicas_module);
-}
-
-static void lock(struct cold_replicas *replicas)
-{
-    CHECK(pthread_mutex_lock(&replicas->mutex) == 0);
-}
-
-static void unlock(struct cold_replicas *replicas)
-{
-    CHECK(pthread_mutex_unlock(&replicas->mutex) == 0);
 }
 
 /* ---- what is known ---- */
@@ -92,11 +79,6 @@ static uint64_t own_index(const struct node *node, unsigned partition)
     return is_cold && !partition_is_remote(own) ? partition_carried_out(own) : NOT_HELD;
 }
 
-static uint64_t peer_index(const struct cold_node *peer, unsigned partition, int64_t now_ms)
-{
-    return now_ms < peer->fresh_until_ms ? peer->applied[partition] : NOT_HELD;
-}
-
 bool cold_replicas_exist(const struct node *node, unsigned partition)
 {
     struct cold_replicas *replicas = replicas_of(node);
@@ -106,38 +88,40 @@ bool cold_replicas_exist(const struct node *node, unsigned partition)
     const int64_t now_ms = clock_boot_ms(node->clock);
     bool exists = own_index(node, partition) != NOT_HELD;
     if (!exists && now_ms < atomic_load(&replicas->fresh_until_ms)) {
-        lock(replicas);
-        for (size_t i = 0; i < replicas->len && !exists; i++) {
-            exists = peer_index(replicas->peers[i], partition, now_ms) != NOT_HELD;
+        const struct peer_table *table = peer_report_lock(node, &cold_node_report);
+        PEER_TABLE_EACH(table, now_ms)
+        {
+            const struct cold_node *peer = entry->item;
+            exists = exists || peer->applied[partition] != NOT_HELD;
         }
-        unlock(replicas);
+        peer_report_unlock(node, &cold_node_report);
     }
     return exists;
 }
 
 /* Returns whether any node is still awaited. */
-static bool find_awaited(const struct node *node, struct log_position entry, bool gives_up)
+static bool find_awaited(const struct node *node, struct log_position position, bool gives_up)
 {
-    struct cold_replicas *replicas = replicas_of(node);
     const int64_t now_ms = clock_boot_ms(node->clock);
-    lock(replicas);
-    struct log_position *missed = &replicas->own_missed;
+    const struct peer_table *table = peer_report_lock(node, &cold_node_report);
+    struct log_position *missed = &replicas_of(node)->own_missed;
     bool is_awaited =
-        own_index(node, entry.partition) < entry.index && own_index(node, missed->partition) >= missed->index;
+        own_index(node, position.partition) < position.index && own_index(node, missed->partition) >= missed->index;
     if (is_awaited && gives_up) {
-        *missed = entry;
+        *missed = position;
     }
-    for (size_t i = 0; i < replicas->len; i++) {
-        struct cold_node *peer = replicas->peers[i];
-        if (peer_index(peer, entry.partition, now_ms) < entry.index &&
+    PEER_TABLE_EACH(table, now_ms)
+    {
+        struct cold_node *peer = entry->item;
+        if (peer->applied[position.partition] < position.index &&
             peer->applied[peer->missed.partition] >= peer->missed.index) {
             is_awaited = true;
             if (gives_up) {
-                peer->missed = entry;
+                peer->missed = position;
             }
         }
     }
-    unlock(replicas);
+    peer_report_unlock(node, &cold_node_report);
     return is_awaited;
 }
 
@@ -191,11 +175,11 @@ void cold_replicas_note_applied(const struct node *node, unsigned partition, str
     }
     atomic_fetch_add(&replicas->pages_total, pages);
     const struct cost_item cost = {body_all(cost_fields), partition, key.kind, key.op, (int64_t)pages};
-    lock(replicas);
+    (void)peer_report_lock(node, &cold_node_report);
     if (replicas->costs.len < COSTS_BYTES_MAX) {
         field_objects_add(&replicas->costs, cost_fields, &cost);
     }
-    unlock(replicas);
+    peer_report_unlock(node, &cold_node_report);
 }
 
 void cold_replicas_note_shown(const struct node *node)
@@ -215,11 +199,11 @@ static void send_report(struct node_worker *worker)
 {
     const struct node *node = worker->node;
     struct cold_replicas *replicas = replicas_of(node);
-    struct buf applied = {0}, body = {0};
-    lock(replicas);
+    struct buf applied = {0};
+    (void)peer_report_lock(node, &cold_node_report);
     struct buf costs = replicas->costs;
     replicas->costs = (struct buf){0};
-    unlock(replicas);
+    peer_report_unlock(node, &cold_node_report);
     for (unsigned p = 1; p < node->partitions_len; p++) {
         const uint64_t index = own_index(node, p);
         if (index != NOT_HELD) {
@@ -227,35 +211,13 @@ static void send_report(struct node_worker *worker)
                               &(struct applied_item){body_all(applied_fields), p, (int64_t)index});
         }
     }
-    body_pack(&body, cold_report_fields,
-              &(struct cold_report){.applied = buf_bytes(&applied), .costs = buf_bytes(&costs)});
-    peers_broadcast(worker, PEER_COLD_REPORT, buf_bytes(&body));
+    peer_report_broadcast(worker, &cold_node_report,
+                          &(struct cold_report){.applied = buf_bytes(&applied), .costs = buf_bytes(&costs)});
     if (costs.len > 0) {
         commit_notices_want(worker); /* leaders wait for this node, so it must not wait for their heartbeats */
     }
     buf_free(&applied);
     buf_free(&costs);
-    buf_free(&body);
-}
-
-/* A full table gives the place of the node that has been silent longest. */
-static struct cold_node *find_peer(struct cold_replicas *replicas, uint64_t replica)
-{
-    struct cold_node *place = NULL;
-    for (size_t i = 0; i < replicas->len; i++) {
-        struct cold_node *peer = replicas->peers[i];
-        if (peer->replica == replica) {
-            return peer;
-        }
-        if (place == NULL || peer->fresh_until_ms < place->fresh_until_ms) {
-            place = peer;
-        }
-    }
-    if (place == NULL || replicas->len < LIMIT_PEERS) {
-        place = replicas->peers[replicas->len++] = mem_alloc(sizeof *place);
-    }
-    *place = (struct cold_node){.replica = replica};
-    return place;
 }
 
 static void store_applied(struct cold_node *peer, struct bytes items)
@@ -276,7 +238,7 @@ static void on_report(struct node_worker *worker, const struct link_hello *from,
     const struct node *node = worker->node;
     struct cold_replicas *replicas = replicas_of(node);
     struct cold_report report = {0};
-    if (body_unpack(cold_report_fields, body, &report) != OK) {
+    if (!peer_report_unpack(node, &cold_node_report, from, body, &report)) {
         return;
     }
     for (struct bytes packed; field_objects_next(&report.costs, &packed);) {
@@ -286,12 +248,11 @@ static void on_report(struct node_worker *worker, const struct link_hello *from,
             batch_sizes_note_pages(node, key, (uint64_t)cost.pages);
         }
     }
-    lock(replicas);
-    struct cold_node *peer = find_peer(replicas, replica_of(from->node));
-    peer->fresh_until_ms = clock_boot_ms(node->clock) + FRESH_MS;
-    atomic_store(&replicas->fresh_until_ms, peer->fresh_until_ms);
-    store_applied(peer, report.applied);
-    unlock(replicas);
+    struct peer_table *table = peer_report_lock(node, &cold_node_report);
+    const int64_t now_ms = clock_boot_ms(node->clock);
+    store_applied(peer_table_update(table, peer_key_of(replica_of(from->node)), now_ms), report.applied);
+    atomic_store(&replicas->fresh_until_ms, now_ms + FRESH_MS);
+    peer_report_unlock(node, &cold_node_report);
     atomic_fetch_add(&replicas->generation, 1);
 }
 
@@ -323,28 +284,16 @@ static void write_metrics(struct node *node, struct buf *out)
                    (double)atomic_load(&replicas_of(node)->pages_total));
 }
 
-static void *create(struct node *node)
-{
-    struct cold_replicas *replicas = mem_zalloc(sizeof *replicas);
-    (void)node;
-    CHECK(pthread_mutex_init(&replicas->mutex, NULL) == 0);
-    return replicas;
-}
-
 static void destroy(void *state)
 {
     struct cold_replicas *replicas = state;
-    for (size_t i = 0; i < replicas->len; i++) {
-        free(replicas->peers[i]);
-    }
     buf_free(&replicas->costs);
-    (void)pthread_mutex_destroy(&replicas->mutex);
     free(replicas);
 }
 
 static const struct module_message messages[] = {{PEER_COLD_REPORT, on_report, cold_report_fields}, {0}};
 
-struct module cold_replicas_module = {.create = create,
+struct module cold_replicas_module = {.size = sizeof(struct cold_replicas),
                                       .destroy = destroy,
                                       .tick = tick,
                                       .needs_storage = true,
