@@ -7,20 +7,16 @@
 #include "node/partition/apply_pace.h"
 #include "node/partition/forward.h"
 #include "node/partition/partition.h"
+#include "node/peers/peer_reports.h"
 #include "node/peers/peers.h"
 #include "node/peers/renewals.h"
 
 enum { SAY_MS = 500, OVERDUE_MS = SAY_MS * 3 / 2, BELIEVE_MS = 2000 };
 
-struct listener {
-    uint64_t replica;
-    int64_t until_ms;
-};
+/* The nodes that listen, up to and including BELIEVE_MS after their request. Their items are empty. */
+static const struct peer_report listener_report = {.type = PEER_WATCH, .fresh_ms = BELIEVE_MS + 1};
 
 struct commit_notices {
-    pthread_mutex_t lock;
-    struct listener list[LIMIT_PEERS];
-    size_t len;
     atomic_int_fast64_t until_ms;           /* the latest time of all; nobody listens after it */
     atomic_int_fast64_t wanted_ms, sent_ms; /* when a worker of this node last wanted notices, and sent PEER_WATCH */
 };
@@ -28,21 +24,6 @@ struct commit_notices {
 static struct commit_notices *commit_notices_of(const struct node *node)
 {
     return module_state(node, &commit_notices_module);
-}
-
-static void *commit_notices_new(struct node *node)
-{
-    (void)node;
-    struct commit_notices *commit_notices = mem_zalloc(sizeof *commit_notices);
-    CHECK(pthread_mutex_init(&commit_notices->lock, NULL) == 0);
-    return commit_notices;
-}
-
-static void commit_notices_free(void *state)
-{
-    struct commit_notices *commit_notices = state;
-    (void)pthread_mutex_destroy(&commit_notices->lock);
-    free(commit_notices);
 }
 
 /* ---- on the node that watches ---- */
@@ -81,20 +62,6 @@ void commit_notices_want(struct node_worker *worker)
 
 /* ---- on the leader ---- */
 
-/* Finds the replica's place, or one that nobody needs any more, or a new one. NULL: there is none. The caller holds the
- * lock. */
-static struct listener *place_of(struct commit_notices *commit_notices, uint64_t replica, int64_t now_ms)
-{
-    struct listener *place = NULL;
-    for (size_t i = 0; i < commit_notices->len; i++) {
-        if (commit_notices->list[i].replica == replica) {
-            return &commit_notices->list[i];
-        }
-        place = commit_notices->list[i].until_ms < now_ms ? &commit_notices->list[i] : place;
-    }
-    return place != NULL || commit_notices->len == LIMIT_PEERS ? place : &commit_notices->list[commit_notices->len++];
-}
-
 /* The first listener also learns of the commits since the last heartbeat. */
 static void activate_leaders(struct worker *base, struct worker_message *message)
 {
@@ -113,32 +80,16 @@ static void commit_notices_on_watch(struct node_worker *worker, const struct lin
     (void)body;
     struct commit_notices *commit_notices = commit_notices_of(worker->node);
     int64_t now_ms = clock_boot_ms(worker->node->clock);
-    CHECK(pthread_mutex_lock(&commit_notices->lock) == 0);
+    struct peer_table *table = peer_report_lock(worker->node, &listener_report);
     bool is_first = atomic_load_explicit(&commit_notices->until_ms, memory_order_relaxed) < now_ms;
-    struct listener *place = place_of(commit_notices, replica_of(from->node), now_ms);
-    if (place != NULL) {
-        *place = (struct listener){replica_of(from->node), now_ms + BELIEVE_MS};
-        atomic_store_explicit(&commit_notices->until_ms, now_ms + BELIEVE_MS, memory_order_relaxed);
-    }
-    CHECK(pthread_mutex_unlock(&commit_notices->lock) == 0);
+    (void)peer_table_update(table, peer_key_of(replica_of(from->node)), now_ms);
+    atomic_store_explicit(&commit_notices->until_ms, now_ms + BELIEVE_MS, memory_order_relaxed);
+    peer_report_unlock(worker->node, &listener_report);
     for (unsigned w = 0; w < worker->node->workers_len && is_first; w++) {
         struct worker_message *message = mem_zalloc(sizeof *message);
         message->run = activate_leaders;
         worker_post(&worker->node->workers[w].worker, message);
     }
-}
-
-static size_t listeners(struct commit_notices *commit_notices, int64_t now_ms, uint64_t out[LIMIT_PEERS])
-{
-    size_t len = 0;
-    CHECK(pthread_mutex_lock(&commit_notices->lock) == 0);
-    for (size_t i = 0; i < commit_notices->len; i++) {
-        if (commit_notices->list[i].until_ms >= now_ms) {
-            out[len++] = commit_notices->list[i].replica;
-        }
-    }
-    CHECK(pthread_mutex_unlock(&commit_notices->lock) == 0);
-    return len;
 }
 
 static void notify(struct node_worker *worker, uint64_t replica, struct partition *const *changed, size_t len)
@@ -175,7 +126,7 @@ static void commit_notices_turn_end(struct node_worker *worker)
         }
         partition->announced = commit;
     }
-    size_t len = changed_len == 0 ? 0 : listeners(commit_notices, now_ms, to);
+    size_t len = changed_len == 0 ? 0 : peer_report_list(worker->node, &listener_report, to);
     for (size_t i = 0; i < len; i++) {
         notify(worker, to[i], changed, changed_len);
     }
@@ -183,8 +134,7 @@ static void commit_notices_turn_end(struct node_worker *worker)
 
 static const struct module_message messages[] = {{PEER_WATCH, commit_notices_on_watch}, {0}};
 
-struct module commit_notices_module = {.create = commit_notices_new,
-                                       .destroy = commit_notices_free,
+struct module commit_notices_module = {.size = sizeof(struct commit_notices),
                                        .tick = renew_request,
                                        .turn_end = {[TURN_BEFORE_FLUSH] = commit_notices_turn_end},
                                        .messages = messages};
