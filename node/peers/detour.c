@@ -10,7 +10,7 @@
 #include "node/peers/bodies.h"
 #include "node/peers/messages.h"
 #include "node/peers/peer_net.h"
-#include "node/peers/protocol_v1.h"
+#include "node/peers/peer_table.h"
 #include "node/peers/renewals.h"
 
 enum { SAY_MS = 1000, BELIEVE_MS = 3000, BACK_MS = 300, NEW_MS = 1000, SEEN_RUNS = 2 * LIMIT_PEERS };
@@ -27,6 +27,9 @@ struct third {
     size_t len;
     struct reached list[LIMIT_PEERS];
 };
+/* It counts up to and including BELIEVE_MS. */
+static const struct peer_report third_report = {
+    .type = PEER_REACHED, .size = sizeof(struct third), .fresh_ms = BELIEVE_MS + 1};
 
 /* When a run of a node first appeared in any list. A link that breaks and returns does not change that. */
 struct first_seen {
@@ -35,8 +38,7 @@ struct first_seen {
 };
 
 struct detours {
-    struct third thirds[LIMIT_PEERS];
-    size_t len;
+    struct peer_table thirds; /* this worker's own, so it needs no lock */
     struct {
         uint64_t replica;
         int64_t until_ms;
@@ -67,28 +69,20 @@ FIELDS_FOR_PEERS(detour, detour_fields);
 
 struct detours *detours_new(void)
 {
-    return mem_zalloc(sizeof(struct detours));
+    struct detours *detours = mem_zalloc(sizeof *detours);
+    detours->thirds.report = &third_report;
+    return detours;
 }
 
 void detours_free(struct detours *detours)
 {
-    free(detours);
+    if (detours != NULL) {
+        peer_table_close(&detours->thirds);
+        free(detours);
+    }
 }
 
 /* ---- which nodes reach each other ---- */
-
-static struct third *third_of(struct detours *detours, uint64_t replica)
-{
-    struct third *oldest = &detours->thirds[0];
-    for (size_t i = 0; i < detours->len; i++) {
-        struct third *third = &detours->thirds[i];
-        if (third->replica == replica) {
-            return third;
-        }
-        oldest = third->heard_ms < oldest->heard_ms ? third : oldest;
-    }
-    return detours->len < LIMIT_PEERS ? &detours->thirds[detours->len++] : oldest;
-}
 
 static const struct first_seen *find_seen(const struct detours *detours, struct reached node)
 {
@@ -103,7 +97,8 @@ static const struct first_seen *find_seen(const struct detours *detours, struct 
 static void note(struct node_worker *worker, const struct third *said)
 {
     struct detours *detours = worker->detours;
-    *third_of(detours, said->replica) = *said;
+    struct third *third = peer_table_update(&detours->thirds, peer_key_of(said->replica), said->heard_ms);
+    *third = *said;
     for (size_t i = 0; i < said->len; i++) {
         if (find_seen(detours, said->list[i]) == NULL) {
             detours->seen[detours->seen_total++ % SEEN_RUNS] = (struct first_seen){said->list[i], said->heard_ms};
@@ -203,11 +198,11 @@ void detour_tend(struct node_worker *worker)
  * met. */
 static struct peer_dial *find(struct node_worker *worker, uint64_t replica, uint64_t *run)
 {
-    const struct detours *detours = worker->detours;
-    int64_t since_ms = clock_boot_ms(worker->node->clock) - BELIEVE_MS;
-    for (size_t i = 0; i < detours->len; i++) {
-        const struct third *third = &detours->thirds[i];
-        for (size_t k = 0; k < third->len && third->heard_ms >= since_ms; k++) {
+    const int64_t now_ms = clock_boot_ms(worker->node->clock);
+    PEER_TABLE_EACH(&worker->detours->thirds, now_ms)
+    {
+        const struct third *third = entry->item;
+        for (size_t k = 0; k < third->len; k++) {
             struct peer_dial *dial =
                 third->list[k].replica == replica ? peer_net_find(worker->peers, third->replica) : NULL;
             if (dial != NULL && peer_dial_is_up(dial)) {
@@ -271,11 +266,10 @@ bool detour_send(struct node_worker *worker, uint64_t replica, uint8_t type, str
     uint64_t run;
     struct peer_dial *dial = find(worker, replica, &run);
     const struct peer_dial *straight = peer_net_find(worker->peers, replica);
-    struct buf hello = {0}, packed = {0}, old_form = {0};
+    struct buf hello = {0}, packed = {0};
     if (dial == NULL || !messages_may_pass(worker->node, type, replica, run)) {
         return false;
     }
-    protocol_v1_downgrade(peers_protocol(worker->node->peers, replica), &type, &body, &old_form);
     link_hello_pack(&hello, &worker->peers->hello);
     struct detour_message message = {.set.has = field_bit(6) - 1,
                                      .to = (int64_t)replica,
@@ -290,34 +284,30 @@ bool detour_send(struct node_worker *worker, uint64_t replica, uint8_t type, str
     sodium_memzero(packed.ptr, packed.len);
     buf_free(&packed);
     buf_free(&hello);
-    buf_free(&old_form);
     return sent;
 }
 
 static void deliver(struct node_worker *worker, const struct detour_message *message)
 {
     struct link_hello hello;
-    struct buf new_form = {0};
-    struct bytes body = message->body;
     uint8_t type = (uint8_t)message->type;
-    if (protocol_v1_upgrade(&type, &body, &new_form) == OK && type != PEER_DETOUR && type != PEER_REACHED &&
-        link_hello_unpack(message->hello, &hello) && peers_meet_round(worker->node->peers, &hello)) {
+    if (type != PEER_DETOUR && type != PEER_REACHED && link_hello_unpack(message->hello, &hello) &&
+        peers_meet_round(worker->node->peers, &hello)) {
         /* Two nodes that followed each other would never go back to the direct link. */
         if (!message->follows) {
             note_back(worker, replica_of(hello.node));
             /* With each message: the sender's idle connections die later, and our other workers may get no detour. */
             peer_net_note_change();
         }
-        messages_take(worker, &hello, type, body);
+        messages_take(worker, &hello, type, message->body);
     }
-    buf_free(&new_form);
 }
 
 void detour_on_message(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct detour_message message = {0};
     (void)from;
-    uint64_t needed = field_bit(5) - 1; /* earlier releases do not send `follows` */
+    uint64_t needed = field_bit(6) - 1;
     if (field_unpack(detour_fields, body, &message) != OK || (message.set.has & needed) != needed) {
         return;
     }
