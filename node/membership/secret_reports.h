@@ -8,10 +8,9 @@
 
 /* What the reachable members have of this node's first secret, from least to most. */
 enum secret_spread {
-    SECRET_MISSING,           /* one lacks it, or has not reported yet */
-    SECRET_KNOWN,             /* none is known to lack it */
-    SECRET_FIRST_IF_REPORTED, /* all encrypt with it, but for releases before 0.4.0, which send no reports */
-    SECRET_FIRST              /* all encrypt with it */
+    SECRET_MISSING, /* one lacks it, or has not reported yet */
+    SECRET_KNOWN,   /* none is known to lack it */
+    SECRET_FIRST    /* all encrypt with it */
 };
 enum secret_spread secret_reports_spread(struct node_worker *worker);
 void secret_reports_list(struct node *node, struct arena *arena, struct cluster_secrets *out);
