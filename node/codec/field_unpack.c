@@ -201,7 +201,10 @@ static void unpack_map(struct reader *reader, const struct field *fields, struct
             continue;
         }
         uint64_t bit = field_bit((size_t)(field - fields));
-        if (value.type == VALUE_NIL) {
+        if (value.type == VALUE_INT && field->type == TYPE_INT) { /* most fields, and there is nothing to check */
+            *(int64_t *)((char *)out + field->offset) = value.number;
+            set->has |= bit;
+        } else if (value.type == VALUE_NIL) {
             set->null |= bit;
         } else if (fits(field, &value)) {
             unpack_value(reader, field, value, (char *)out + field->offset);
