@@ -165,6 +165,11 @@ def test_release_0_8_0_loses_jobs_within_months_and_an_upgrade_protects_them(sim
     assert (done.returncode, "1 upgrades" in done.stdout) == (0, True)
 
 
+def test_unfinished_jobs_outlast_months_on_a_small_disk(simulate):
+    done = simulate("--search queue --only months --seed 9 --nodes 1")
+    assert done.returncode == 0 and "full disks" in done.stdout and "floods" in done.stdout
+
+
 def test_every_flow_of_a_random_graph_ends(simulate):
     done = simulate("--search queue --only graphs --seed 1 --runs 5 --nodes 1")
     assert done.returncode == 0 and "rounds above a limit" in done.stdout

@@ -118,5 +118,5 @@ def run(job: Job) -> Verdict:
     if months.KIND in kinds:
         chance = random.Random(f"{job.seed} months")
         with checked_topic(months.KIND, chance.choice((1, PARTITIONS))) as topic:
-            months.run_months(topic, chance, upgrades=bool(job.old_binary))
+            months.run_months(topic, chance, upgrades=bool(job.old_binary), has_small_disks=job.seed % 3 == 0)
     return Verdict(world.digest(), "\n".join(failures) or None, dict(figures))

@@ -18,7 +18,7 @@ class Jobs:
     def __init__(self, work: Topic, graveyard: Topic, chance: random.Random) -> None:
         self.work, self.graveyard, self.chance = work, graveyard, chance
         limit = chance.choice((None, MAX_MESSAGES))
-        self.ledgers = {work: Ledger(work.name, limit), graveyard: Ledger(graveyard.name)}
+        self.ledgers = {work: Ledger(work.name, limit is not None), graveyard: Ledger(graveyard.name)}
         self._numbers = itertools.count()
         work.call("PUT", "", {"partitions": work.partitions} | ({"max_messages": limit} if limit else {}))
         graveyard.call("PUT", "", {})

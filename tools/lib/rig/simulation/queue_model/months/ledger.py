@@ -17,8 +17,9 @@ class Group:
 
 
 class Ledger:
-    def __init__(self, name: str, max_messages: int | None = None) -> None:
-        self.name, self.max_messages = name, max_messages
+    def __init__(self, name: str, is_short_of_room: bool = False) -> None:
+        self.name = name
+        self.is_short_of_room = is_short_of_room  # by a limit or a small disk: finished messages may go early
         self.stored: dict[int, float] = {}  # when each arrived
         self.groups: dict[str, Group] = {}
 
@@ -47,5 +48,5 @@ class Ledger:
         kept = [number for number, age in ages.items() if number in listed and (is_trimmed or age > WEEK_S + SLACK_S)]
         require(not kept, "kept", f"{self.name} still has {some(kept)}, which are finished")
         early = [number for number, age in ages.items() if number not in listed and age < WEEK_S - SLACK_S]
-        require(not early or is_trimmed or self.max_messages, "erased early", f"{self.name} lacks {some(early)}")
+        require(not early or is_trimmed or self.is_short_of_room, "erased early", f"{self.name} lacks {some(early)}")
         self.stored = {number: at for number, at in self.stored.items() if number in listed}

@@ -8,6 +8,7 @@ from rig.scenarios.replicas import read_replicas
 from rig.simulation import world
 from rig.simulation.launcher import BINARY
 from rig.simulation.queue_model.ledger import require
+from rig.simulation.queue_model.months.disk import QUOTA_MIB, Flood
 from rig.simulation.queue_model.months.flows import Flows
 from rig.simulation.queue_model.months.jobs import Jobs
 from rig.simulation.queue_model.months.ledger import DAY_S
@@ -28,6 +29,12 @@ class Months:
             client.token = key
         self.jobs = Jobs(model, model.sibling("dead", 1), chance)
         self.flows = Flows(model.sibling("parents", 1), model.sibling("children", model.partitions), chance)
+        self.flood: Flood | None = None
+
+    def shrink_disks(self) -> None:
+        self.model.lab.flags += ["--state-quota-mib", str(QUOTA_MIB)]
+        self.pass_days(0.25)
+        self.flood = Flood(self.model.sibling("flood", self.model.partitions), self.chance)
 
     def trim_children(self) -> None:
         self.flows.children.call("POST", "/trim")
@@ -41,6 +48,8 @@ class Months:
                                                 jobs.settle_dead_letters: 1, jobs.move: 1, jobs.trim: 1}
         if with_flows:
             steps |= {flows.begin: 2, self.finish_children: 3, flows.resume: 1, self.trim_children: 1}
+        if self.flood:
+            steps |= {self.flood.pass_through: 1, self.flood.fill: 1}
         for step in self.chance.choices(list(steps), list(steps.values()), k=STEPS):
             print(world.timestamp(), step.__name__)
             step()
@@ -57,6 +66,8 @@ class Months:
         lab.wait_writable(lab.members[0])
         self.jobs.audit()
         self.flows.audit()
+        if self.flood:
+            self.flood.audit()
         self.model.figures["days"] += int(days)
 
     def compare_replicas(self) -> None:
@@ -86,6 +97,8 @@ class Months:
         """Once all work is done, nothing may be left two weeks later."""
         self.pass_days(LONGEST_DELAY_DAYS)
         self.jobs.drain()
+        if self.flood:
+            self.flood.drain()
         self.flows.work(sum(len(flow.running) for flow in self.flows.open.values()))
         self.flows.resume()
         for _ in range(2):
@@ -93,11 +106,13 @@ class Months:
         self.flows.check_nothing_is_left()
 
 
-def run_months(topic: Topic, chance: random.Random, upgrades: bool) -> None:
+def run_months(topic: Topic, chance: random.Random, upgrades: bool, has_small_disks: bool) -> None:
     """All sessions expire, so it is the last part of a run."""
     months = Months(topic, chance)
     if upgrades:
         months.upgrade(topic.lab)
+    if has_small_disks:
+        months.shrink_disks()
     for _ in range(ROUNDS):
         months.play()
         months.pass_days(chance.choice(GAPS_DAYS))
