@@ -6,6 +6,7 @@
 #include "actors/shared/ordered_key.h"
 #include "node/base/endian.h"
 #include "tests/queue_model/model.h"
+#include "tests/support/publish_forms.h"
 
 static const struct queue_message usual = {.priority = PRIORITY_DEFAULT};
 
@@ -17,7 +18,7 @@ static enum err publish_after(struct world *world, uint8_t op, struct buf item, 
     struct reply reply = {0};
     struct bytes rest, part;
     enum err err;
-    publish_add(&item, world->known, (struct publish_head){0}, &usual);
+    publish_add_at_version(&item, world->known, (struct publish_head){0}, &usual);
     coalesced_add(&items, &caller, buf_bytes(&item));
     assert_int_equal(run_coalesced(world, op, RICH, &items, &reply), OK);
     rest = buf_bytes(&reply.body);

@@ -4,6 +4,7 @@
 #include "actors/auth/auth.h"
 #include "actors/features.h"
 #include "actors/shared/topic_name.h"
+#include "actors/window.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
 #include "node/codec/field_list.h"
@@ -167,7 +168,7 @@ enum err measure_query(struct query_context *ctx, const void *raw, struct reply 
     struct scan scan = {.rows = ctx->rows(ctx, (unsigned)in->partition),
                         .arena = ctx->arena,
                         .category = (enum usage_category)in->category,
-                        .reports_topics = ctx->known >= KEEP_SINCE,
+                        .reports_topics = CLUSTER_KNOWS(ctx->known, KEEP_SINCE),
                         .skipped = in->skipped};
     struct usage_slice slice = {0};
     TRY(in->category >= 0 && in->category < USAGE_CATEGORIES && in->from.len <= LIMIT_KEY_BYTES ? OK : ERR_BAD_REQUEST);

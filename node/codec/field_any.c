@@ -117,33 +117,3 @@ struct bytes field_any_mask_numbers(struct bytes text, struct arena *arena)
     }
     return bytes_of(copy, text.len);
 }
-
-static bool item_has_json(const struct field *fields, const void *item)
-{
-    for (; fields->name != NULL; fields++) {
-        struct bytes value;
-        if (fields->sub == field_any) {
-            memcpy(&value, (const char *)item + fields->offset, sizeof value);
-            if (field_any_take_json(&value)) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-bool field_any_has_json(const struct field *list, struct bytes items)
-{
-    struct bytes packed;
-    bool has = false;
-    if (LIKELY(items.len == 0 || memchr(items.ptr, ANY_MARK, items.len) == NULL)) {
-        return false; /* else it may also be a byte of a number or a length */
-    }
-    void *item = mem_alloc(list->sub_size);
-    while (!has && field_objects_next(&items, &packed)) {
-        memset(item, 0, list->sub_size);
-        has = field_unpack(list->sub, packed, item) == OK && item_has_json(list->sub, item);
-    }
-    free(item);
-    return has;
-}

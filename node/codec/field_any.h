@@ -24,9 +24,6 @@ static inline bool field_any_take_json(struct bytes *value)
     return true;
 }
 
-/* Whether a FIELD_ANY in any item of this TYPE_OBJECTS field has a value that is no string. */
-bool field_any_has_json(const struct field *list, struct bytes items);
-
 /* Whether the table, or one inside it, has a FIELD_ANY. */
 bool field_any_is_in(const struct field *fields);
 /* Returns a copy of the text in which each number that a parser may be unable to hold is 0.0, padded to its length. A

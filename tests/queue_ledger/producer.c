@@ -4,6 +4,7 @@
 #include "actors/features.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/metadata.h"
+#include "tests/support/publish_forms.h"
 
 /* The publish itself may have displaced it; the audit then demands the cause. */
 static bool is_erased_now(struct ledger *ledger, const struct job *job)
@@ -118,7 +119,7 @@ void step_publish(struct ledger *ledger)
     struct buf item = {0};
     struct id_run run = {0};
     for (int64_t n = is_unique || head.has_dedup ? 0 : draw(ledger, 3); n >= 0; n--) {
-        publish_add(&item, ledger->known, head, &message);
+        publish_add_at_version(&item, ledger->known, head, &message);
     }
     struct bytes answer = run_item(ledger, QUEUE_DO_PUBLISH, WORK, &item);
     if (answer.len > 0) {

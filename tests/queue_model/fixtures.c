@@ -1,5 +1,6 @@
 /* Fixed topics and commands that several tests use. */
 #include "tests/queue_model/model.h"
+#include "tests/support/publish_forms.h"
 
 size_t count_message_rows(const struct world *world, enum message_row type)
 {
@@ -101,7 +102,7 @@ enum err publish_many(struct world *world, int t, size_t len, struct publish_hea
         if (change != NULL) {
             change(&message, n);
         }
-        publish_add(&item, world->known, head, &message);
+        publish_add_at_version(&item, world->known, head, &message);
     }
     coalesced_add(&items, &caller, buf_bytes(&item));
     assert_int_equal(run_coalesced(world, QUEUE_DO_PUBLISH, t, &items, &reply), OK);

@@ -1,5 +1,6 @@
 /* Random publishes and cancellations, and their model. */
 #include "tests/queue_model/model.h"
+#include "tests/support/publish_forms.h"
 
 enum { UNIQUE_AT = 4 }; /* this byte of a digest says which unique_id it is of, from 1 */
 
@@ -69,7 +70,8 @@ static void random_message(struct world *world, int topic, struct p_message *out
                                     .flags = out->message.flags,
                                     .headers = out->message.headers,
                                     .body = out->message.body};
-    publish_add(item, chance(world, 4) ? 1 : world->known, out->head, &message); /* a node may learn late of upgrades */
+    publish_add_at_version(item, chance(world, 4) ? 1 : world->known, out->head,
+                           &message); /* a node may learn late of upgrades */
     out->message.size =
         QUEUE_MESSAGE_HEAD_BYTES + key.len + message.headers.len + message.destinations.len + message.body.len;
 }

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "actors/features.h"
 #include "actors/queue/export/import.h"
 #include "actors/queue/export/import_confirm.h"
 #include "actors/queue/interface/message_encode.h"
@@ -55,9 +54,6 @@ static enum err encode_message(struct procedure *p, size_t at, const struct expo
     struct publish_head head;
     if (HAS(priority)) {
         NEW_MESSAGE_SET(&content, priority, in->priority);
-    }
-    if ((in->metadata.max_attempts > 0 || in->metadata.max_delay_ms > 0) && p->known < JOB_OPTIONS_SINCE) {
-        return ERR_UPGRADING;
     }
     TRY(message_encode(p, &encoder, &content, &encoded));
     CHECK(publish_next(&encoded.item, &head, out));

@@ -3,7 +3,6 @@
 
 #include <sys/param.h>
 
-#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/shared/page.h"
@@ -108,25 +107,22 @@ enum err inspect_open_shard(struct procedure *p, uint64_t *out_tid, struct topic
 
 /* ---- cursors of lists by name ---- */
 
-/* A cursor is the last name and this mark, which tells it from junk. Earlier releases use the bare name, so all nodes
- * do until the upgrade is finished. After that, a bare name is accepted only if the list has it. */
+/* A cursor is the last name and this mark, which tells it from junk. A bare name is accepted only if the list has it.
+ */
 #define CURSOR_MARK "$$"
 
-void inspect_add_name_cursor(struct buf *out, struct bytes name, unsigned known)
+void inspect_add_name_cursor(struct buf *out, struct bytes name)
 {
     buf_add_bytes(out, name);
-    if (known >= CURSOR_MARK_SINCE) {
-        buf_add_lit(out, CURSOR_MARK);
-    }
+    buf_add_lit(out, CURSOR_MARK);
 }
 
-enum err inspect_parse_name_cursor(struct bytes cursor, unsigned known, struct bytes *out_name, bool *out_must_exist)
+enum err inspect_parse_name_cursor(struct bytes cursor, struct bytes *out_name, bool *out_must_exist)
 {
     const size_t mark = sizeof CURSOR_MARK - 1;
-    bool uses_marks = known >= CURSOR_MARK_SINCE;
-    bool is_marked = uses_marks && cursor.len > mark && memcmp(cursor.ptr + cursor.len - mark, CURSOR_MARK, mark) == 0;
+    bool is_marked = cursor.len > mark && memcmp(cursor.ptr + cursor.len - mark, CURSOR_MARK, mark) == 0;
     *out_name = is_marked ? bytes_of(cursor.ptr, cursor.len - mark) : cursor;
-    *out_must_exist = uses_marks && cursor.len > 0 && !is_marked;
+    *out_must_exist = cursor.len > 0 && !is_marked;
     return cursor.len == 0 || topic_name_is_good(*out_name) ? OK : ERR_INVALID_CURSOR;
 }
 

@@ -35,12 +35,12 @@ void inspect_hint_page(struct procedure *p, struct bytes group, size_t limit);
 struct rows *inspect_shard_rows(struct procedure *p);
 /* The topic as the shard at hand has it. */
 enum err inspect_open_shard(struct procedure *p, uint64_t *out_tid, struct topic_state *out);
-void inspect_add_name_cursor(struct buf *out, struct bytes name, unsigned known);
-enum err inspect_parse_name_cursor(struct bytes cursor, unsigned known, struct bytes *out_name, bool *out_must_exist);
+void inspect_add_name_cursor(struct buf *out, struct bytes name);
+enum err inspect_parse_name_cursor(struct bytes cursor, struct bytes *out_name, bool *out_must_exist);
 size_t inspect_limit_of(int64_t given);
 
 /* ---- inspect_topic.c ---- */
 
-void inspect_add_numbers(struct topic_out *out, const struct topic_state *state, unsigned known);
+void inspect_add_numbers(struct topic_out *out, const struct topic_state *state);
 
 #endif

@@ -243,7 +243,7 @@ static enum err groups_answer(struct procedure *p)
     size_t first = 0;
     struct bytes after;
     bool must_exist;
-    TRY(inspect_parse_name_cursor(in->cursor, p->known, &after, &must_exist));
+    TRY(inspect_parse_name_cursor(in->cursor, &after, &must_exist));
     qsort(st->groups, st->len, sizeof *st->groups, by_group);
     while (in->cursor.len > 0 && first < st->len && bytes_cmp(st->groups[first].group, after) <= 0) {
         first++;
@@ -253,7 +253,7 @@ static enum err groups_answer(struct procedure *p)
     }
     size_t end = in->limit > 0 ? MIN(first + (size_t)in->limit, st->len) : st->len;
     if (end < st->len) {
-        inspect_add_name_cursor(&p->reply->cursor, st->groups[end - 1].group, p->known);
+        inspect_add_name_cursor(&p->reply->cursor, st->groups[end - 1].group);
     }
     p->reply->fields = queue_group_out_fields;
     for (size_t i = first; i < end; i++) {

@@ -1,7 +1,6 @@
 /* Shows a topic's settings and counters. */
 #include "actors/queue/inspection/inspect.h"
 
-#include "actors/features.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/rows/topic_usage.h"
 
@@ -18,7 +17,7 @@ void client_answer(struct procedure *p, struct topic_out *out, const struct topi
     buf_free(&row);
 }
 
-void inspect_add_numbers(struct topic_out *out, const struct topic_state *state, unsigned known)
+void inspect_add_numbers(struct topic_out *out, const struct topic_state *state)
 {
     int64_t groups = state->groups;
     OUT(messages, out->messages + (int64_t)state->retained);
@@ -28,7 +27,7 @@ void inspect_add_numbers(struct topic_out *out, const struct topic_state *state,
     OUT(duplicates, out->duplicates + (int64_t)state->duplicates);
     OUT(dropped, out->dropped + (int64_t)state->dropped);
     OUT(groups, out->groups > groups ? out->groups : groups);
-    if (state->dedups > 0 && known >= DEDUP_USAGE_SINCE) { /* an older node would refuse a PUT that sends it back */
+    if (state->dedups > 0) {
         OUT(dedup_bytes, out->dedup_bytes + (int64_t)topic_dedup_bytes(state));
     }
     if (state->ends.bytes > 0) {
@@ -49,7 +48,7 @@ static enum err topic_inspect(struct procedure *p)
     uint64_t tid;
     inspect_hint_stats(p, PROBE_GROUP, BYTES_NONE);
     TRY(inspect_open_shard(p, &tid, &state));
-    inspect_add_numbers(&st->out, &state, p->known);
+    inspect_add_numbers(&st->out, &state);
     if (!inspect_next_shard(p)) {
         client_answer(p, &st->out, &st->handle.topic);
     }

@@ -84,13 +84,13 @@ static enum err find_state_row(struct rows *rows, struct bytes name, struct byte
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static enum err add_state_row(const struct query_context *ctx, struct bytes row, struct topic_out *out)
+static enum err add_state_row(struct bytes row, struct topic_out *out)
 {
     struct topic_state state;
     struct bytes name;
     if (row.len > 0) {
         TRY(state_row_read(row, &state, sizeof state, &name) ? OK : ERR_CORRUPT);
-        inspect_add_numbers(out, &state, ctx->known);
+        inspect_add_numbers(out, &state);
     }
     return OK;
 }
@@ -106,7 +106,7 @@ static enum err add_topic(struct query_context *ctx, const struct found_topic *f
     for (unsigned shard = 0; shard < shards; shard++) {
         struct bytes row;
         TRY(find_state_row(ctx->rows(ctx, partition_of_shard(ctx, found->partition, shard)), found->name, &row));
-        TRY(add_state_row(ctx, row, &out));
+        TRY(add_state_row(row, &out));
     }
     TRY(topic_find(ctx->rows(ctx, found->partition), found->name, &topic));
     client_settings(&out, &topic, ctx->known);
@@ -147,7 +147,7 @@ static enum err add_other_shards(struct query_context *ctx, size_t limit, struct
     reply->body.len = 0;
     for (struct merged_topic *topic = topics; topic < end; topic++) {
         for (unsigned shard = 1; shard < topic->out.partitions; shard++) {
-            TRY(add_state_row(ctx, *topic->state_rows[shard], &topic->out));
+            TRY(add_state_row(*topic->state_rows[shard], &topic->out));
         }
         reply_item(reply, topic_out_fields, record_pack(ctx->arena, topic_out_fields, &topic->out));
     }
@@ -158,7 +158,7 @@ static enum err parse_topic_cursor(struct query_context *ctx, struct bytes curso
 {
     struct topic topic;
     bool must_exist;
-    TRY(inspect_parse_name_cursor(cursor, ctx->known, out, &must_exist));
+    TRY(inspect_parse_name_cursor(cursor, out, &must_exist));
     if (!must_exist || ctx->part != NULL) { /* the entry node has checked it */
         return OK;
     }
@@ -220,7 +220,7 @@ enum err list_topics_query(struct query_context *ctx, const void *raw, struct re
     }
     TRY(merge_finish(&merge, limit, SIZE_MAX, reply, &stop));
     if (stop.len > 0) {
-        inspect_add_name_cursor(&reply->cursor, stop, ctx->known);
+        inspect_add_name_cursor(&reply->cursor, stop);
     }
     return is_merged ? add_other_shards(ctx, limit, reply) : OK;
 }

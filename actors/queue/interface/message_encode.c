@@ -98,17 +98,7 @@ static struct bytes with_trace(struct procedure *p, struct bytes headers)
     return field_map_end(&draft, p->arena);
 }
 
-/* The request's body is part of the id, so that a reused key loses no message. */
-static void dedup_by_key(const struct publish_key *key, uint64_t at, struct publish_head *head)
-{
-    struct digest request = digest_of(digest_bytes(&key->key), digest_bytes(&key->digest));
-    struct digest digest = digest_of(digest_bytes(&request), bytes_of(&at, sizeof at));
-    head->has_dedup = 1;
-    memcpy(head->dedup, digest.b, sizeof head->dedup);
-}
-
-/* The digest of its dedup_id or unique_id. The field table gives the second no `since`, because finding that out would
- * unpack every message once more. */
+/* The digest of its dedup_id or unique_id. */
 static enum err encode_identity(struct procedure *p, const struct message_encoder *encoder,
                                 const struct queue_message_in *in, struct bytes dedup_id, struct publish_head *head)
 {
@@ -116,7 +106,6 @@ static enum err encode_identity(struct procedure *p, const struct message_encode
     if (is_unique && in->dedup_id.len > 0) {
         return refuse_message(p, encoder, "unique_id", "conflict", "Set dedup_id or unique_id, not both");
     }
-    TRY(is_unique && p->known < JOB_CONTROL_SINCE ? ERR_UPGRADING : OK);
     /* No client can send the id of a schedule. */
     const struct bytes scope = is_schedule(encoder) ? BYTES_LIT("schedule") : BYTES_LIT("unique");
     struct digest digest = is_unique ? digest_of(scope, in->unique_id) : digest_of(BYTES_LIT("dedup"), dedup_id);
@@ -141,7 +130,6 @@ static enum err encode_latest(struct procedure *p, const struct message_encoder 
     if ((message->flags & QUEUE_MESSAGE_UNIQUE) == 0) {
         return refuse_message(p, encoder, "unique_id", "required", "The unique_mode \"latest\" needs a unique_id");
     }
-    TRY(p->known < UNIQUE_LATEST_SINCE ? ERR_UPGRADING : OK);
     head->has_dedup = HAS_DEDUP_LATEST;
     if (message->key_hash == 0) {
         memcpy(&message->key_hash, head->dedup, sizeof message->key_hash);
@@ -162,7 +150,6 @@ static struct bytes dedup_id_of(struct procedure *p, const struct message_encode
     return bytes_str(sodium_bin2hex(hex, 2 * sizeof hash + 1, hash, sizeof hash));
 }
 
-/* The attributes have no `since`, for the same reason as unique_id. */
 static enum err check_content(struct procedure *p, const struct message_encoder *encoder, struct bytes attributes,
                               size_t size)
 {
@@ -171,7 +158,6 @@ static enum err check_content(struct procedure *p, const struct message_encoder 
     }
     if (attributes.len > 0) {
         const char *fault = message_attributes_fault(attributes, p->arena, &size);
-        TRY(p->known < MESSAGE_ATTRIBUTES_SINCE ? ERR_UPGRADING : OK);
         TRY(fault != NULL ? refuse_message(p, encoder, "attributes", "not_an_attribute", fault) : OK);
     }
     if (source_rules[encoder->source].max_message_bytes && size > topic_message_bytes_max(encoder->topic)) {
@@ -193,14 +179,13 @@ static bool has_job_options(const struct queue_message_in *in)
     return in->max_attempts > 0 || in->max_delay_ms > 0;
 }
 
-/* They have no `since`, for the same reason as unique_id. */
 static enum err check_job_options(struct procedure *p, const struct message_encoder *encoder,
                                   const struct queue_message_in *in)
 {
     if (in->max_delay_ms > 0 && in->unique_mode != UNIQUE_LATEST) {
         return refuse_message(p, encoder, "max_delay_ms", "conflict", "max_delay_ms needs the unique_mode \"latest\"");
     }
-    return p->known < JOB_OPTIONS_SINCE ? ERR_UPGRADING : OK;
+    return OK;
 }
 
 static struct bytes headers_of(struct procedure *p, const struct message_encoder *encoder,
@@ -300,8 +285,7 @@ enum err message_encode(struct procedure *p, const struct message_encoder *encod
                                     .lease_s = in->lease_s,
                                     .key_hash = queue_message_key_hash(in->key),
                                     .key = in->key};
-    if (in->tenant.len > 0) { /* it has no `since`, for the same reason as unique_id */
-        TRY(p->known < TENANTS_SINCE ? ERR_UPGRADING : OK);
+    if (in->tenant.len > 0) {
         message.tenant_hash = queue_message_key_hash(in->tenant);
         if (encoder->topic->scope_by_tenant && in->key.len > 0) {
             message.key_hash = topic_tenant_key_hash(encoder->topic, &message);
@@ -321,12 +305,9 @@ enum err message_encode(struct procedure *p, const struct message_encoder *encod
     }
     message.headers = headers_of(p, encoder, in, dedup_id);
     choose_shard(encoder->topic, queue_message_placement(&message), &head, out);
-    if (encoder->key != NULL && encoder->key->use == PUBLISH_KEY_OF_MESSAGES && head.has_dedup == 0) {
-        dedup_by_key(encoder->key, encoder->at, &head);
-    }
     size_t size = sizeof head + queue_message_bytes(&message);
     struct buf item = {.ptr = arena_alloc(p->arena, size), .cap = size}; /* the longest form, so it never grows */
-    publish_add(&item, p->known, head, &message);
+    publish_add(&item, head, &message);
     out->item = buf_bytes(&item);
     return OK;
 }

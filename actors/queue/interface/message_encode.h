@@ -8,15 +8,14 @@
 struct message_encoder {
     enum message_source source;
     const struct topic *topic;
-    const struct publish_key *key; /* of the request, or NULL */
-    size_t at;                     /* the message's index in the request */
+    size_t at; /* the message's index in the request */
 };
 struct encoded_message {
     struct bytes item; /* arena memory (publish_item.h) */
     bool has_shard;    /* its tenant, key or deduplication id decides the shard */
     unsigned shard;
 };
-/* Errors: ERR_INVALID_FIELDS and ERR_FORBIDDEN, with the reason in p->reply; ERR_UPGRADING. */
+/* Errors: ERR_INVALID_FIELDS and ERR_FORBIDDEN, with the reason in p->reply. */
 enum err message_encode(struct procedure *p, const struct message_encoder *encoder, const struct queue_message_in *in,
                         struct encoded_message *out) MUST_USE;
 /* What a message of this caller stores as its `producer`. */

@@ -17,10 +17,6 @@ enum { PUBLISH_SURVEY, PUBLISH_SEND, PUBLISH_SENT, PUBLISH_EXPLAIN, PUBLISH_END 
 static unsigned keyed_form(struct procedure *p, const struct publish_request *request)
 {
     const struct topic_handle *handle = request->handle;
-    if (p->known < HASHED_PUBLISH_SINCE) {
-        return request->digest_messages != NULL && p->known >= PUBLISH_CANONICAL_SINCE ? QUEUE_DO_PUBLISH_CANONICAL
-                                                                                       : QUEUE_DO_PUBLISH_ONCE;
-    }
     const bool is_digest_free = request->key->compare != COMPARE_MESSAGES;
     return is_digest_free || publish_may_need_digests(procedure_rows(p, handle->home), &handle->topic, p->now_ms)
                ? PUBLISH_HASHED_WITH_DIGESTS
@@ -35,19 +31,12 @@ void queue_publish_init(struct procedure *p, struct queue_publish *publish, cons
     *publish = (struct queue_publish){.messages = arena_alloc(p->arena, request->count * sizeof *publish->messages),
                                       .request = *request,
                                       .form = QUEUE_DO_PUBLISH,
-                                      .needs_stamp = p->known >= PUBLISH_SETTINGS_SINCE && !request->handle->is_fresh};
+                                      .needs_stamp = !request->handle->is_fresh};
     if (key == NULL || key->use == PUBLISH_KEY_NONE) {
         publish->default_shard = topic_some_shard(p, request->handle);
         return;
     }
     publish->default_shard = key_read_u32(key->key.b) % request->handle->shards;
-    if (key->use == PUBLISH_KEY_OF_MESSAGES) {
-        struct publish_key *digested = arena_alloc(p->arena, sizeof *digested);
-        *digested = *key;
-        digested->digest = publish_digest_of_request(key, p->caller.account);
-        publish->request.key = digested;
-        return;
-    }
     publish->hash = key->key;
     publish->form = keyed_form(p, request);
     publish->is_replay = true;
@@ -56,7 +45,7 @@ void queue_publish_init(struct procedure *p, struct queue_publish *publish, cons
 enum err queue_publish_add(struct procedure *p, struct queue_publish *publish, const struct queue_message_in *message)
 {
     const struct publish_request *request = &publish->request;
-    const struct message_encoder encoder = {request->source, &request->handle->topic, request->key, publish->len};
+    const struct message_encoder encoder = {request->source, &request->handle->topic, publish->len};
     struct encoded_message encoded;
     CHECK(publish->len < request->count);
     TRY(message_encode(p, &encoder, message, &encoded));
@@ -115,9 +104,7 @@ static struct bytes join_items(struct procedure *p)
 static enum queue_op sent_op(const struct procedure *p)
 {
     const struct queue_publish *st = p->state;
-    const bool is_ordered =
-        st->form >= PUBLISH_HASHED || (st->form != QUEUE_DO_PUBLISH && p->known >= ORDERED_KEYS_SINCE);
-    return is_ordered ? QUEUE_DO_PUBLISH_ORDERED : (enum queue_op)st->form;
+    return st->form == QUEUE_DO_PUBLISH ? QUEUE_DO_PUBLISH : QUEUE_DO_PUBLISH_ORDERED;
 }
 
 static struct bytes make_key_head(struct procedure *p)
@@ -131,16 +118,10 @@ static struct bytes make_key_head(struct procedure *p)
     if (st->form != PUBLISH_HASHED) {
         digests.once.body = publish_digest_of_request(key, p->caller.account);
     }
-    if (sent_op(p) == QUEUE_DO_PUBLISH_ORDERED) {
-        buf_add(&head, &ordered, sizeof ordered);
-    }
-    if (st->form >= PUBLISH_HASHED) {
-        const struct publish_once hashed = {key->key, key->compare == COMPARE_MESSAGES ? st->hash : digests.once.body};
-        buf_add(&head, &hashed, sizeof hashed);
-    }
-    if (st->form == QUEUE_DO_PUBLISH_ONCE) {
-        buf_add(&head, &digests.once, sizeof digests.once);
-    } else if (st->form != PUBLISH_HASHED) {
+    const struct publish_once hashed = {key->key, key->compare == COMPARE_MESSAGES ? st->hash : digests.once.body};
+    buf_add(&head, &ordered, sizeof ordered);
+    buf_add(&head, &hashed, sizeof hashed);
+    if (st->form != PUBLISH_HASHED) {
         if (st->request.digest_messages != NULL) {
             st->request.digest_messages(p->in, &digests.messages);
         }

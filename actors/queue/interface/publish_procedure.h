@@ -32,7 +32,7 @@ struct queue_publish {
     struct procedure_frame frame;
     struct publish_request request;
     unsigned default_shard, shard;
-    unsigned form;         /* an enum queue_op, or a form of publish_key.h */
+    unsigned form;         /* QUEUE_DO_PUBLISH, or a hashed form of publish_key.h */
     struct digest hash;    /* of the messages, with COMPARE_MESSAGES */
     struct bytes key_head; /* what precedes the messages in that form; empty: not made yet */
     struct bytes survey;   /* empty until a shard has asked for one (activity/survey.h) */

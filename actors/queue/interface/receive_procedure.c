@@ -12,6 +12,7 @@
 #include "actors/services/known_topics.h"
 #include "actors/services/leaders.h"
 #include "actors/services/lines.h"
+#include "actors/window.h"
 
 enum {
     RECEIVE_BEGIN,
@@ -158,8 +159,10 @@ static enum err receive_begin(struct procedure *p)
     if (request->wait_ms > 0) {
         st->skipped = queue_skipped_partitions(p, request->handle);
     }
-    st->will_enter = request->wait_ms >= ENTERING_WAIT_MS_MIN && !is_repeatable(request);
-    TRY(st->will_enter ? needs_home(p, &st->needs_home) : OK);
+    if (request->wait_ms >= ENTERING_WAIT_MS_MIN && !is_repeatable(request)) {
+        st->line = LINE_ROLE_ENTERING;
+        TRY(needs_home(p, &st->needs_home));
+    }
     procedure_goto(p, request->acks != NULL ? RECEIVE_ACK : RECEIVE_CHECK);
     return OK;
 }
@@ -197,7 +200,7 @@ static enum err is_group_complete(struct procedure *p, bool *out)
 static enum err receive_ask(struct procedure *p)
 {
     struct queue_receive *st = p->state;
-    if (st->request.handle->shards > 1 && !st->has_group && p->known >= TOPIC_VERSIONS_SINCE) {
+    if (st->request.handle->shards > 1 && !st->has_group) {
         TRY(is_group_complete(p, &st->has_group));
         if (!st->has_group) {
             st->has_group = true;
@@ -383,7 +386,7 @@ static enum err check_all_shards(struct procedure *p)
     if (found) {
         st->first = st->shard;
         procedure_goto(p, RECEIVE_ASK);
-    } else if (st->woken || st->trusts_line || st->read_all) {
+    } else if (st->woken || st->line == LINE_ROLE_TRUSTING || st->read_all) {
         procedure_goto(p, RECEIVE_NEXT); /* from the last shard */
     } else {
         st->shard = st->first;
@@ -411,7 +414,7 @@ static void stand_in_line(struct procedure *p)
     buf_add(&name, &consumer, LINE_PRIVATE_LEN);
     procedure_stand_in_line(p, buf_bytes(&name));
     buf_free(&name);
-    st->has_line = true;
+    st->line = LINE_ROLE_STANDING;
 }
 
 /* Ends a step that has read nothing. If the line is new, the round over all shards goes on with `step`. */
@@ -422,10 +425,12 @@ static enum err enter_line(struct procedure *p, unsigned step)
     const struct line_entry entry = {.checked = is_checked ? shard_bit(p, st->request.handle, st->shard) : 0,
                                      .private_len = LINE_PRIVATE_LEN};
     stand_in_line(p);
-    st->will_enter = false;
-    st->trusts_line = line_enter(p, entry);
+    const bool trusts_line = line_enter(p, entry);
+    if (trusts_line) {
+        st->line = LINE_ROLE_TRUSTING;
+    }
     st->partitions = line_get_candidates(p);
-    procedure_goto(p, st->trusts_line ? RECEIVE_ENTERED : step);
+    procedure_goto(p, trusts_line ? RECEIVE_ENTERED : step);
     return OK;
 }
 
@@ -434,7 +439,7 @@ static enum err receive_check(struct procedure *p)
 {
     const struct queue_receive *st = p->state;
     bool may;
-    if (st->will_enter) {
+    if (st->line == LINE_ROLE_ENTERING) {
         return enter_line(p, RECEIVE_CHECK);
     }
     if (is_retry(&st->request)) { /* even an empty shard gets its fence */
@@ -458,7 +463,8 @@ static enum err receive_check(struct procedure *p)
         procedure_goto(p, RECEIVE_NEXT);
         return OK;
     }
-    if (st->woken || st->trusts_line || (st->request.handle->is_watched && st->shard == 0 && !st->is_last_round)) {
+    if (st->woken || st->line == LINE_ROLE_TRUSTING ||
+        (st->request.handle->is_watched && st->shard == 0 && st->line != LINE_ROLE_LAST_ROUND)) {
         procedure_goto(p, RECEIVE_NEXT); /* a touch or a barrier has shown that this replica knows enough */
         return OK;
     }
@@ -550,11 +556,11 @@ static enum err receive_got(struct procedure *p)
 static enum err end_empty(struct procedure *p)
 {
     struct queue_receive *st = p->state;
-    if (!st->trusts_line || p->draining) {
+    if (st->line != LINE_ROLE_TRUSTING || p->draining) {
         return procedure_done(p);
     }
-    st->trusts_line = st->woken = false;
-    st->is_last_round = true;
+    st->line = LINE_ROLE_LAST_ROUND;
+    st->woken = false;
     st->partitions = UINT64_MAX;
     st->shard = st->first;
     procedure_goto(p, RECEIVE_CHECK);
@@ -564,10 +570,10 @@ static enum err end_empty(struct procedure *p)
 static enum err await_messages(struct procedure *p)
 {
     struct queue_receive *st = p->state;
-    if (st->request.wait_ms == 0 || st->until_ms <= p->now_ms || st->is_last_round || p->draining) {
+    if (st->request.wait_ms == 0 || st->until_ms <= p->now_ms || st->line == LINE_ROLE_LAST_ROUND || p->draining) {
         return end_empty(p);
     }
-    if (!st->has_line) {
+    if (st->line == LINE_ROLE_NONE) {
         stand_in_line(p);
     }
     st->skipped |= queue_skipped_partitions(p, st->request.handle);
@@ -585,7 +591,7 @@ static enum err receive_next(struct procedure *p)
     if (st->request.search == SEARCH_SHARD) {
         return procedure_done(p);
     }
-    if (st->will_enter) { /* the command with its acknowledgements has found nothing */
+    if (st->line == LINE_ROLE_ENTERING) { /* the command with its acknowledgements has found nothing */
         return enter_line(p, RECEIVE_NEXT);
     }
     st->shard = (st->shard + 1) % st->request.handle->shards;
@@ -729,24 +735,13 @@ enum err queue_receive(struct procedure *p, struct queue_receive *receive, const
                                       .first = shard,
                                       .partitions = UINT64_MAX,
                                       .woken = request->was_woken};
-    if (p->known < JOB_CONTROL_SINCE) { /* the name is ignored until then: it is no reason to refuse a receive */
-        receive->request.consumer_name = BYTES_NONE;
-    }
     if (is_retry(request)) {
         receive->request.wait_ms = 0;
     }
-    if (p->known < GROUP_START_SINCE) {
+    if (!CLUSTER_KNOWS(p->known, GROUP_START_SINCE)) {
         receive->request.start = GROUP_START_OLDEST;
     }
-    if (p->known < NAMED_RECEIVE_SINCE) {
-        receive->request.options &= RECEIVE_NAMED - 1;
-    }
-    if (p->known < JOB_PROGRESS_SINCE) {
-        receive->request.options &= RECEIVE_RETRY_LAST - 1;
-    }
-    if (p->known < SQS_DELIVERY_SINCE) {
-        receive->request.options = 0;
-    } else if (is_repeatable(request)) { /* a retry looks at the shards in the same order */
+    if (is_repeatable(request)) { /* a retry looks at the shards in the same order */
         receive->shard = receive->first = (unsigned)(request->attempt % request->handle->shards);
     }
     return procedure_call(p, &receive->frame, steps, first_steps[request->search], receive);

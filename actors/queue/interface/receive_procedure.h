@@ -27,10 +27,19 @@ struct receive_request {
     int64_t wait_ms;
     struct bytes consumer_name;
     uint64_t subscriber;       /* under which DO_LEFT finds the messages */
-    unsigned options;          /* enum receive_option; ignored until the cluster knows them */
+    unsigned options;          /* enum receive_option */
     uint16_t retry_wait_ms;    /* as in struct receive_ask */
     uint64_t attempt;          /* RECEIVE_REPEATABLE, RECEIVE_NAMED: a hash that names the request */
     struct queue_settle *acks; /* of the same group, from queue_settle_init: they are settled first */
+};
+
+/* A receive's relation to its line of waiting consumers (actors/services/lines.h). queue.md has the transitions. */
+enum line_role {
+    LINE_ROLE_NONE,
+    LINE_ROLE_ENTERING,  /* it joins its line before it checks the shards */
+    LINE_ROLE_STANDING,  /* it is in its line, and checks the shards itself */
+    LINE_ROLE_TRUSTING,  /* it has checked only what its line names, and nothing behind a barrier */
+    LINE_ROLE_LAST_ROUND /* it has trusted its line until the wait was over, and now checks all shards */
 };
 
 /* A part of the caller's state. */
@@ -54,13 +63,10 @@ struct queue_receive {
     int64_t until_ms;
     uint64_t partitions; /* that this round checks (struct line_turn) */
     uint64_t skipped;    /* those that were down when it began */
-    bool has_line;
-    bool will_enter;    /* it joins its line before it checks the shards */
-    bool trusts_line;   /* it has checked only what its line names, and nothing behind a barrier */
-    bool is_last_round; /* it has trusted its line until the wait was over */
-    bool needs_home;    /* it asks the first shard, whatever its line says */
-    bool woken;         /* it has waited */
-    bool read_all;      /* all shards were read behind one barrier */
+    enum line_role line;
+    bool needs_home; /* it asks the first shard, whatever its line says */
+    bool woken;      /* it has waited */
+    bool read_all;   /* all shards were read behind one barrier */
 };
 
 /* What the receive will do, as far as that is known without the settings. */

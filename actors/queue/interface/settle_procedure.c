@@ -2,7 +2,6 @@
  * which it is said where they go on to. */
 #include "actors/queue/interface/settle_procedure.h"
 
-#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/queue/reducers/routing_slip.h"
@@ -121,7 +120,7 @@ static bool drop_refused_notes(struct procedure *p)
     }
     if (had_notes) {
         st->omits_notes = true;
-        if (st->request.acks != NULL && p->known >= LOST_RESULT_SINCE) {
+        if (st->request.acks != NULL) {
             st->lost_result = lost_result_encode(p->err == ERR_DISK_FULL ? RESULT_DISK_FULL : RESULT_OVER_QUOTA);
         }
         p->reply->code = p->reply->detail = NULL;

@@ -1,7 +1,6 @@
 /* Compares what the shards of a topic offer a group. */
 #include "actors/queue/interface/shard_choice.h"
 
-#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/queue.h"
@@ -114,10 +113,9 @@ enum err shard_choose(struct procedure *p, const struct topic_handle *handle, st
     if (result.all.orders_by_load && result.rivals > 1) {
         *max = (*max + result.rivals - 1) / result.rivals;
     }
-    if (is_random && result.ties_len > 1 && result.best != *shard && p->known >= TOPIC_VERSIONS_SINCE) {
+    if (is_random && result.ties_len > 1 && result.best != *shard) {
         /* Equal shards get the same chance. Otherwise one would also get the turns of all worse shards before it, and
-         * a job that keeps failing there would take most receives. Before that version, a shard may only look empty
-         * because it lacks the group. */
+         * a job that keeps failing there would take most receives. */
         uint16_t chance;
         p->services->random(p, &chance, sizeof chance);
         *shard = ties[chance % result.ties_len];

@@ -1,7 +1,6 @@
 /* Reads the groups of all shards of a topic, and adds up their activity. */
 #include "actors/queue/interface/survey_procedure.h"
 
-#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/activity/survey.h"
 #include "actors/queue/interface/topic_handle.h"
@@ -33,7 +32,7 @@ enum err survey_is_useful(struct procedure *p, struct rows *rows, const struct t
     struct queue_group_state group;
     struct bytes name;
     *out = false;
-    if (topic->partitions == 1 || p->known < GROUP_ACTIVITY_SINCE) {
+    if (topic->partitions == 1) {
         return OK;
     }
     struct walk walk = queue_rows(rows, TABLE_QUEUE, queue_key(tid, ROW_GROUP_NAME));

@@ -2,7 +2,6 @@
 #include "actors/queue/interface/topic_creators.h"
 
 #include "actors/auth/auth.h"
-#include "actors/features.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/quota.h"
 
@@ -46,7 +45,7 @@ enum err topic_refuse_creator(struct procedure *p)
 
 enum err topic_apply_provisioners(struct procedure *p, struct put_topic *put)
 {
-    if (p->quotas == NULL || p->known < TOPIC_PROVISIONERS_SINCE) {
+    if (p->quotas == NULL) {
         return OK;
     }
     enum err err = check_caller_is(p, p->quotas->topic_provisioners);

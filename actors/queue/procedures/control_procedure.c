@@ -1,6 +1,5 @@
 /* Creating, changing, pausing and resuming a group, and the background job that divides its limits among the topic's
- * partitions. All end with the same steps: give each partition its shares, then divide the limits again. Before
- * TOPIC_VERSIONS_SINCE, those steps also carry the group itself to the other partitions. */
+ * partitions. All end with the same steps: give each partition its shares, then divide the limits again. */
 #include <sys/param.h>
 
 #include "actors/features.h"
@@ -121,14 +120,13 @@ static enum err send_copy(struct procedure *p, const struct shard_view *home)
     struct command_context ctx = {.arena = p->arena, .known = p->known};
     struct queue queue = {.ctx = &ctx, .rows = home->rows, .topic = home->topic, .tid = (uint64_t)home->topic.tid};
     TRY(control_make_copy(&queue, &group, st->list.client.shard, &st->ask));
-    ASK(creates, st->errand == NULL && p->known < TOPIC_VERSIONS_SINCE);
     ASK(at_end, group.state.control.began_at_end != 0);
     send_ask(p, CONTROL_COPY, st->list.client.shard);
     procedure_goto(p, SPREAD_SENT);
     return OK;
 }
 
-/* Sends a copy to the next partition that lacks it. The background job creates no group, which may just be deleted. */
+/* Sends its shares to the next partition that lacks them. That creates no group, which may just have been deleted. */
 static enum err spread_copy(struct procedure *p)
 {
     struct control_state *st = p->state;
@@ -137,20 +135,16 @@ static enum err spread_copy(struct procedure *p)
     struct group_share *shares;
     TRY(view_shard(p, 0, &home));
     TRY(find_shares(p, &home, &shares));
-    if (shares == NULL && p->known >= TOPIC_VERSIONS_SINCE) {
+    if (shares == NULL) {
         return OK;
     }
     while (++client->shard < client->handle.shards) {
         if (st->errand != NULL && client_skips(p, client->shard)) {
             continue;
         }
-        struct group_share share = {.version = home.group.control.version};
         enum err err = view_shard(p, client->shard, &other);
         TRY(err == ERR_NOT_FOUND ? OK : err);
-        if (shares != NULL) {
-            share = shares[client->shard];
-        }
-        if (other.group.control.version < share.version && (err == OK || st->errand == NULL)) {
+        if (other.group.control.version < shares[client->shard].version && (err == OK || st->errand == NULL)) {
             return send_copy(p, &home);
         }
     }
@@ -474,15 +468,14 @@ static enum err change_send(struct procedure *p)
     struct shard_view view;
     enum err err = view_shard(p, client->shard, &view);
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    const bool is_versioned = p->known >= TOPIC_VERSIONS_SINCE;
-    st->exists = err == OK && (client->shard == 0 || !is_versioned || view.group.control.version == 0);
+    st->exists = err == OK && (client->shard == 0 || view.group.control.version == 0);
     if (!st->exists && ++client->shard < client->handle.shards) {
         procedure_goto(p, CHANGE_READ);
         return OK;
     }
     TRY(st->exists || st->is_put ? OK : ERR_NOT_FOUND);
-    ASK(at_end, st->ask.at_end && (!st->exists || (is_versioned && client->shard == 0)));
-    if (is_versioned && !st->is_put && client->shard == 0) {
+    ASK(at_end, st->ask.at_end && (!st->exists || client->shard == 0));
+    if (!st->is_put && client->shard == 0) {
         ASK(must_exist, true);
     }
     TRY(st->is_put ? prepare_fallback(p, &view) : OK);
@@ -498,15 +491,14 @@ static enum err change_sent(struct procedure *p)
     return procedure_call(p, &st->frame, spread_steps, SPREAD_SENT, st);
 }
 
-/* The home's command has decided, so a PUT has succeeded even if its group or topic has been deleted since. Without
- * copies, ERR_NOT_FOUND may also mean that a shard has not got the change. */
+/* The home's command has decided, so a PUT has succeeded even if its group or topic has been deleted since. */
 static enum err change_end(struct procedure *p)
 {
     const struct control_state *st = p->state;
     if (!st->is_put) {
         return p->err;
     }
-    if (p->err == ERR_NOT_FOUND && (p->known >= TOPIC_VERSIONS_SINCE || st->list.client.handle.shards == 1)) {
+    if (p->err == ERR_NOT_FOUND) {
         reply_struct(p->reply, queue_group_out_fields, &st->fallback);
     } else {
         TRY(p->err);

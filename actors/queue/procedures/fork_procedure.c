@@ -149,8 +149,6 @@ static enum err fork_parse(struct procedure *p)
     struct fork_request *st = p->state;
     struct bytes packed;
     size_t count = 0;
-    st->is_strict = p->known >= STRICT_FORK_SINCE;
-    st->ensures_progress = p->known >= FORK_PROGRESS_SINCE;
     if (!receipt_parse(in->receipt, &st->receipt)) {
         return reply_invalid(p->reply, "/receipt", "not_a_receipt", "The receipt is not valid");
     }
@@ -225,16 +223,14 @@ static enum err fork_next(struct procedure *p)
 
 /* ---- the command ---- */
 
-/* Leaves *out empty if the message is erased: the reducer then responds `gone`. `out_note` may be NULL. */
+/* Leaves *out empty if the message is erased: the reducer then responds `gone`. */
 static enum err find_parent(struct procedure *p, struct queue_message *out, struct job_note *out_note)
 {
     const struct fork_request *st = p->state;
     struct rows *rows = procedure_rows(p, st->receipt.partition);
     struct topic topic;
     TRY(topic_find(rows, st->handle.name, &topic));
-    if (out_note != NULL) {
-        TRY(job_note_find(rows, (uint64_t)topic.tid, st->receipt.gid, st->receipt.number, out_note));
-    }
+    TRY(job_note_find(rows, (uint64_t)topic.tid, st->receipt.gid, st->receipt.number, out_note));
     enum err err = queue_message_find(rows, (uint64_t)topic.tid, st->receipt.number, out);
     if (err == ERR_NOT_FOUND) {
         *out = (struct queue_message){0};
@@ -356,20 +352,15 @@ static enum err list_demands(struct procedure *p, const struct encoded_message *
     for (size_t i = 0; i < st->children_len; i++) {
         TRY(shard_demands_add(&st->demands, p->arena, &st->targets[st->children[i].target], &encoded[i]));
     }
-    st->checks_tenants = st->ensures_progress && shard_demands_have_several_tenants(st->demands);
+    st->checks_tenants = shard_demands_have_several_tenants(st->demands);
     for (struct shard_demand *at = st->demands; at != NULL; at = at->next) {
-        const bool is_own_topic = bytes_eq(at->target->handle.name, st->handle.name);
-        if (is_own_topic || st->ensures_progress) {
-            FORK_DEMAND_SET(&at->demand, child_since, note->parent.len > 0 ? parent->published_at : 0);
-        }
-        if (st->ensures_progress) {
-            const struct receipt *receipt = &st->receipt;
-            FORK_DEMAND_SET(&at->demand, reservation,
-                            fork_reservation_id(st->handle.name, receipt->partition, receipt->gid, receipt->number));
-            FORK_DEMAND_SET(&at->demand, number, (int64_t)receipt->number);
-            FORK_DEMAND_SET(&at->demand, overdraft, link.overdraft);
-        }
-        if (is_own_topic) {
+        const struct receipt *receipt = &st->receipt;
+        FORK_DEMAND_SET(&at->demand, child_since, note->parent.len > 0 ? parent->published_at : 0);
+        FORK_DEMAND_SET(&at->demand, reservation,
+                        fork_reservation_id(st->handle.name, receipt->partition, receipt->gid, receipt->number));
+        FORK_DEMAND_SET(&at->demand, number, (int64_t)receipt->number);
+        FORK_DEMAND_SET(&at->demand, overdraft, link.overdraft);
+        if (bytes_eq(at->target->handle.name, st->handle.name)) {
             FORK_DEMAND_SET(&at->demand, relation, FORK_INTO_OWN_TOPIC);
         } else if (bytes_eq(at->target->handle.name, link.topic)) {
             FORK_DEMAND_SET(&at->demand, relation, FORK_INTO_PARENTS_TOPIC);
@@ -391,16 +382,14 @@ static enum err fork_encode(struct procedure *p)
     struct message_metadata metadata;
     struct queue_message parent;
     struct job_note note = {0};
-    TRY(find_parent(p, &parent, st->is_strict ? &note : NULL));
+    TRY(find_parent(p, &parent, &note));
     message_metadata_read(&parent, &metadata);
     for (size_t i = 0; i < st->children_len; i++) {
         TRY(encode_child(p, i, parent.key, metadata.tenant, &encoded[i]));
     }
     spread(p, encoded);
-    if (st->is_strict) {
-        TRY(list_demands(p, encoded, &parent, &note));
-        COMMAND_SET(command, is_strict, true);
-    }
+    TRY(list_demands(p, encoded, &parent, &note));
+    COMMAND_SET(command, is_strict, true);
     if (in->late) {
         COMMAND_SET(command, is_late, true);
     }

@@ -29,9 +29,8 @@ struct fork_request {
     struct shard_demand *reserved; /* that have a reservation */
     enum err refusal;              /* of the admission, while those are withdrawn */
     struct fork_command command;
-    struct bytes item;                /* that command, packed */
-    bool is_strict, ensures_progress; /* forks/fork.h; false only while an upgrade is held */
-    bool checks_tenants;              /* as in struct fork_batch */
+    struct bytes item;   /* that command, packed */
+    bool checks_tenants; /* as in struct fork_batch */
     bool has_refreshed_usage;
 };
 extern const struct step fork_steps[];

@@ -1,7 +1,6 @@
-/* Deletes or seeks a group with one command at the topic's home, or before TOPIC_VERSIONS_SINCE in each partition. */
+/* Deletes or seeks a group with one command at the topic's home. */
 #include "actors/queue/procedures/group_procedure.h"
 
-#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/control/seek.h"
 #include "actors/queue/interface/trust.h"
@@ -15,33 +14,6 @@ void seek_take_key(void *raw, const struct idempotency_key *key)
     in->idempotency.use = PUBLISH_KEY_OF_REQUEST;
     in->idempotency.key = digest_of(key->key, bytes_of(position, sizeof position));
 }
-
-/* ---- before TOPIC_VERSIONS_SINCE ---- */
-
-enum { LEGACY_SEND, LEGACY_SENT };
-
-static enum err legacy_send(struct procedure *p)
-{
-    const struct client *st = p->state;
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_GROUP, client_address(p, st->shard), &st->ask, false);
-    return OK;
-}
-
-/* A group is in those partitions in which anything was received. */
-static enum err legacy_sent(struct procedure *p)
-{
-    struct client *st = p->state;
-    TRY(p->err == ERR_NOT_FOUND ? OK : p->err);
-    st->fresh |= p->err == OK;
-    if (++st->shard < st->handle.shards) {
-        procedure_goto(p, LEGACY_SEND);
-        return OK;
-    }
-    return st->fresh ? OK : ERR_NOT_FOUND;
-}
-
-static const struct step legacy_steps[] = {
-    [LEGACY_SEND] = {"send", legacy_send, false}, [LEGACY_SENT] = {"sent", legacy_sent, true}, {0}};
 
 /* ---- at the home ---- */
 
@@ -162,7 +134,7 @@ static enum err begin(struct procedure *p, enum queue_group_verb verb, int64_t a
     ASK(group, in->group);
     ASK(verb, (int64_t)verb);
     ASK(at, at);
-    procedure_chain(p, p->known >= TOPIC_VERSIONS_SINCE ? home_steps : legacy_steps);
+    procedure_chain(p, home_steps);
     return OK;
 }
 

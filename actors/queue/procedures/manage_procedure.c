@@ -1,6 +1,5 @@
 /* Changing and deleting topics, and their dead letters. The home's command reaches the other partitions by itself
- * (copies/copy.h). Before TOPIC_VERSIONS_SINCE the procedure goes through them, and what was cut short is completed by
- * asking again. */
+ * (copies/copy.h). */
 #include <sys/param.h>
 
 #include "actors/auth/auth.h"
@@ -192,7 +191,7 @@ static enum err check_shards_and_quota(struct procedure *p)
     }
     TRY(exists ? strict_stage_check_change(p, &before, st->handle.topic, st->put.owner) : OK);
     put_topic_charge(p, &st->put, &st->handle.topic, exists ? &before : NULL);
-    struct id payer = p->known >= TOPIC_GIFTS_SINCE && !st->put.owner_pays ? p->caller.account : st->handle.topic.owner;
+    struct id payer = st->put.owner_pays ? st->handle.topic.owner : p->caller.account;
     if (exists && id_eq(*topic_payer(&before), payer) && id_is_none(st->put.owner) &&
         st->handle.topic.partitions <= before.partitions) {
         return OK;
@@ -290,7 +289,7 @@ static enum err put_same(struct procedure *p)
 {
     struct client *st = p->state;
     struct topic wish = st->handle.topic, before = {.partitions = 1};
-    TRY(p->known >= TOPIC_LOWERING_SINCE ? find_if_lowers(p) : OK);
+    TRY(find_if_lowers(p));
     for (unsigned shard = 0; shard < (unsigned)before.partitions; shard++) {
         if (p->conditional || st->put.group.len > 0) {
             return OK;
@@ -316,7 +315,7 @@ static enum err put_fence(struct procedure *p)
 {
     struct client *st = p->state;
     int64_t fence;
-    if (st->handle.topic.partitions <= 1 || st->put.how == PUT_CHANGE || p->known < TOPIC_VERSIONS_SINCE) {
+    if (st->handle.topic.partitions <= 1 || st->put.how == PUT_CHANGE) {
         return OK;
     }
     TRY(fence_find(procedure_rows(p, st->handle.home), st->handle.name, &fence));
@@ -327,16 +326,8 @@ static enum err put_fence(struct procedure *p)
 static enum err put_send(struct procedure *p)
 {
     struct client *st = p->state;
-    const struct put_topic *command = &st->put;
-    if (st->shard == 0 && st->put.how == PUT_ANY) {
-        TRY(topic_defaults_apply(p, &st->defaults, &st->handle.topic, &command));
-    }
-    if (command == NULL) {
-        procedure_goto(p, PUT_SEND);
-        return OK;
-    }
-    procedure_command(p, KIND_QUEUE, st->lowers ? QUEUE_DO_LOWER : QUEUE_DO_PUT, client_address(p, st->shard), command,
-                      st->shard == 0);
+    const struct put_topic *command = topic_defaults_apply(p, &st->defaults, &st->handle.topic, &st->put);
+    procedure_command(p, KIND_QUEUE, st->lowers ? QUEUE_DO_LOWER : QUEUE_DO_PUT, client_address(p, 0), command, true);
     return OK;
 }
 
@@ -369,20 +360,9 @@ static enum err put_sent(struct procedure *p)
         return OK;
     }
     TRY(p->err);
-    if (st->shard == 0) { /* the response, and without copies the other shards, get what the home has stored */
-        st->handle.topic = (struct topic){0};
-        st->put = (struct put_topic){0}; /* the quota was for the home */
-        st->count = p->answer.status;
-        FIELD_SET(put_topic_fields, &st->put, struct put_topic, topic,
-                  arena_copy(p->arena, buf_bytes(&p->answer.body)));
-        FIELD_SET(put_topic_fields, &st->put, struct put_topic, how, PUT_ANY);
-        TRY(field_unpack(topic_fields, st->put.topic, &st->handle.topic));
-        st->handle.shards = (unsigned)st->handle.topic.partitions;
-    }
-    if (p->known < TOPIC_VERSIONS_SINCE && ++st->shard < st->handle.shards) {
-        procedure_goto(p, PUT_SEND);
-    }
-    return OK;
+    st->handle.topic = (struct topic){0}; /* the response shows what the home has stored */
+    st->count = p->answer.status;
+    return field_unpack(topic_fields, arena_copy(p->arena, buf_bytes(&p->answer.body)), &st->handle.topic);
 }
 
 /* The client's next publish at this node reads the settings without a barrier. */
@@ -432,8 +412,7 @@ static bool each_next(struct procedure *p, unsigned row)
 static bool withdraws_wide_topic(const struct procedure *p)
 {
     const struct client *st = p->state;
-    return p->known >= GIFT_IN_USE_SINCE && st->handle.shards > 1 &&
-           !topic_allows(&st->handle.topic, &p->caller, USE_MANAGE);
+    return st->handle.shards > 1 && !topic_allows(&st->handle.topic, &p->caller, USE_MANAGE);
 }
 
 static enum err delete_found(struct procedure *p)
@@ -493,7 +472,6 @@ static enum err delete_seal(struct procedure *p)
     if (withdraws_wide_topic(p) && st->shard < st->handle.shards) {
         send_seal(p, true);
     } else {
-        st->shard = 0;
         procedure_goto(p, DELETE_SEND);
     }
     return OK;
@@ -523,25 +501,10 @@ static enum err delete_unseal(struct procedure *p)
     return OK;
 }
 
-/* Without copies the home partition comes last: as long as it has the topic, what was cut short can be asked again. */
 static enum err delete_send(struct procedure *p)
 {
-    struct client *st = p->state;
-    if (p->known >= TOPIC_VERSIONS_SINCE) {
-        st->shard = st->handle.shards - 1;
-    }
-    unsigned shard = st->handle.shards - 1 - st->shard;
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, shard), &st->none, shard == 0);
-    return OK;
-}
-
-static enum err delete_sent(struct procedure *p)
-{
-    struct client *st = p->state;
-    if (p->err != OK && (p->err != ERR_NOT_FOUND || st->shard + 1 == st->handle.shards)) {
-        return p->err;
-    }
-    each_next(p, DELETE_SEND);
+    const struct client *st = p->state;
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->none, true);
     return OK;
 }
 
@@ -553,7 +516,6 @@ const struct step delete_topic_steps[] = {{"find", client_find_fresh, false},
                                           {"sealed", delete_sealed, true},
                                           [DELETE_UNSEAL] = {"unseal", delete_unseal, true},
                                           [DELETE_SEND] = {"send", delete_send, false},
-                                          {"sent", delete_sent, true},
                                           {0}};
 
 /* ---- dead letters ---- */

@@ -1,7 +1,6 @@
 /* Checks and sends the requests that start or cancel a move, and lists moves. */
 #include "actors/queue/procedures/move_procedure.h"
 
-#include "actors/features.h"
 #include "actors/queue/inspection/inspect.h"
 #include "actors/system/api_key_scopes.h"
 
@@ -44,9 +43,7 @@ static enum err start_send(struct procedure *p)
     if (in->rate_limit > 0) {
         ASK(rate_limit, in->rate_limit);
     }
-    if (p->known >= SLIP_RESUME_SINCE) {
-        ASK(resumes_slips, true);
-    }
+    ASK(resumes_slips, true);
     ASK(group, in->group);
     procedure_command(p, KIND_QUEUE, QUEUE_DO_MOVE, client_address(p, 0), &st->ask, false);
     return OK;

@@ -1,6 +1,5 @@
 /* Begins a purge, drives it to its end in each partition, and adds up their counts. */
 #include "actors/queue/procedures/purge_procedure.h"
-#include "actors/features.h"
 #include "actors/queue/control/purge.h"
 
 void purge_take_key(void *in, const struct idempotency_key *key)
@@ -21,38 +20,6 @@ static enum err respond(struct procedure *p, int64_t count)
     }
     return procedure_done(p);
 }
-
-/* ---- before TOPIC_VERSIONS_SINCE ---- */
-
-enum { LEGACY_SEND, LEGACY_SENT };
-
-static enum err legacy_send(struct procedure *p)
-{
-    struct purge_state *st = p->state;
-    const struct purge_in *in = p->in;
-    if (in->group.len > 0 && p->known >= SQS_DELIVERY_SINCE) {
-        FIELD_SET(purge_step_fields, &st->step, struct purge_step, group, in->group);
-    }
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_PURGE, client_address(p, st->client.shard), &st->step, false);
-    return OK;
-}
-
-static enum err legacy_sent(struct procedure *p)
-{
-    struct purge_state *st = p->state;
-    st->step = (struct purge_step){0};
-    TRY(field_unpack(purge_step_fields, buf_bytes(&p->answer.body), &st->step));
-    if (st->step.end != 0 || ++st->client.shard < st->client.handle.shards) {
-        procedure_goto(p, LEGACY_SEND);
-        return OK;
-    }
-    return respond(p, st->step.count);
-}
-
-static const struct step legacy_steps[] = {
-    [LEGACY_SEND] = {"send", legacy_send, false}, [LEGACY_SENT] = {"sent", legacy_sent, false}, {0}};
-
-/* ---- the request ---- */
 
 enum { PURGE_FIND, PURGE_CONDITION, PURGE_BEGIN, PURGE_SENT, PURGE_READ, PURGE_INSPECT };
 #define REQUEST_SET(member, value) FIELD_SET(purge_request_fields, &st->request, struct purge_request, member, value)
@@ -97,10 +64,6 @@ static enum err begin(struct procedure *p)
         return begin_for_tenant(p);
     }
     TRY(client_require_all(p, st->client.handle.shards));
-    if (p->known < TOPIC_VERSIONS_SINCE) {
-        procedure_chain(p, legacy_steps);
-        return OK;
-    }
     if (in->group.len > 0) {
         REQUEST_SET(group, in->group);
     }

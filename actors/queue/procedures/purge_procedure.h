@@ -7,7 +7,6 @@
 
 struct purge_state {
     struct client client;
-    struct purge_step step;
     struct purge_request request;
     bool is_repeat;
 };

@@ -5,29 +5,12 @@
 #include "actors/queue/interface/group_start.h"
 #include "actors/queue/interface/operations.h"
 #include "actors/shared/ordered_key.h"
-#include "node/codec/field_any.h"
-
-static unsigned version_of_bodies(const struct field *fields, size_t offset, struct bytes items)
-{
-    return items.len > 0 && field_any_has_json(&fields[field_index(fields, offset)], items) ? JSON_BODIES_SINCE : 1;
-}
-
-unsigned publish_values_since(const void *in)
-{
-    const struct publish_in *publish = in;
-    return version_of_bodies(publish_in_fields, offsetof(struct publish_in, messages), publish->messages);
-}
-
-unsigned ack_values_since(const void *in)
-{
-    const struct settle_in *settle = in;
-    return version_of_bodies(ack_in_fields, offsetof(struct settle_in, acks), settle->acks);
-}
+#include "actors/window.h"
 
 /* Earlier versions begin each new group at the oldest message, so that start needs no upgrade. */
 static unsigned version_of_start(int start)
 {
-    return start == GROUP_START_END ? GROUP_START_SINCE : 1;
+    return start == GROUP_START_END ? NEEDS_VERSION(GROUP_START_SINCE) : 1;
 }
 
 unsigned receive_values_since(const void *in)
@@ -44,7 +27,7 @@ void publish_key_init(struct publish_key *out, const struct idempotency_key *key
 {
     struct bytes digest = key->key;
     out->time = ordered_key_take_time(&digest);
-    out->use = key->known < PUBLISH_ONCE_SINCE ? PUBLISH_KEY_OF_MESSAGES : PUBLISH_KEY_OF_REQUEST;
+    out->use = PUBLISH_KEY_OF_REQUEST;
     memcpy(out->key.b, key->key.ptr, sizeof out->key.b);
     out->compare = COMPARE_BODY;
     out->body = key->body;

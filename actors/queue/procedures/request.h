@@ -5,9 +5,7 @@
 
 #include "actors/kind.h"
 
-/* For op.values_since: the first version accepts only strings as message bodies. */
-unsigned publish_values_since(const void *in);
-unsigned ack_values_since(const void *in);
+/* For op.values_since. */
 unsigned receive_values_since(const void *in);
 unsigned subscribe_values_since(const void *in);
 
@@ -15,8 +13,7 @@ unsigned subscribe_values_since(const void *in);
 struct publish_key {
     enum {
         PUBLISH_KEY_NONE,
-        PUBLISH_KEY_OF_REQUEST, /* the topic keeps the response (publish_key.h) */
-        PUBLISH_KEY_OF_MESSAGES /* a member lacks that command: each message gets a deduplication id from the key */
+        PUBLISH_KEY_OF_REQUEST /* the topic keeps the response (publish_key.h) */
     } use;
     struct digest key; /* of path, key and account */
     int64_t time;      /* ordered_key.h */

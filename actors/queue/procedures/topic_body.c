@@ -2,6 +2,7 @@
 #include "actors/queue/procedures/topic_body.h"
 
 #include "actors/features.h"
+#include "actors/window.h"
 #include "node/codec/field_list.h"
 
 #define REQUEST(name, type, presence, usual, since_, row, in, out, ...) \
@@ -66,7 +67,7 @@ static bool turns_retention_off(const struct put_in *in)
 
 unsigned put_in_values_since(const void *in)
 {
-    return turns_retention_off(in) ? KEEP_SINCE : 1;
+    return turns_retention_off(in) ? NEEDS_VERSION(KEEP_SINCE) : 1;
 }
 
 void topic_take_settings(struct topic *topic, const struct put_in *in, unsigned known)
@@ -75,7 +76,7 @@ void topic_take_settings(struct topic *topic, const struct put_in *in, unsigned 
     if (turns_retention_off(in)) {
         topic->retention_ms = LIMIT_RETENTION_DEFAULT_MS;
     }
-    if (FIELD_HAS(put_in_fields, in, struct put_in, retention_ms) && known >= KEEP_SINCE) {
+    if (FIELD_HAS(put_in_fields, in, struct put_in, retention_ms) && CLUSTER_KNOWS(known, KEEP_SINCE)) {
         FIELD_SET(topic_fields, topic, struct topic, is_retention_named, in->retention_ms > 0);
     }
 }

@@ -3,10 +3,9 @@
 
 #include "actors/features.h"
 #include "actors/queue/reducers/new_topic.h"
-#include "actors/services/agreed_version.h"
+#include "actors/window.h"
 
-enum { VERSION_WAIT_MS = 50, VERSION_WAITS_MAX = 60, MISSES_MAX = 8 };
-enum { NAMED_DEFAULTS_SINCE = JOB_PROGRESS_SINCE }; /* of the newest setting in NEW_TOPIC_DEFAULTS */
+enum { MISSES_MAX = 8 };
 
 static struct bytes pack_with_defaults(struct arena *arena, struct topic topic)
 {
@@ -18,24 +17,19 @@ static struct bytes pack_with_defaults(struct arena *arena, struct topic topic)
     return copy;
 }
 
-enum err topic_defaults_apply(struct procedure *p, struct topic_defaults *defaults, const struct topic *topic,
-                              const struct put_topic **command)
+const struct put_topic *topic_defaults_apply(struct procedure *p, struct topic_defaults *defaults,
+                                             const struct topic *topic, const struct put_topic *put)
 {
-    const unsigned version = procedure_agreed_version(p);
-    if (version == 0 && defaults->expects_new) {
-        TRY(++defaults->waits <= VERSION_WAITS_MAX ? OK : ERR_UPGRADING);
-        procedure_wait(p, VERSION_WAIT_MS);
-        *command = NULL;
-    } else if (version >= NAMED_DEFAULTS_SINCE && version < TOPIC_DEFAULTS_SINCE) {
-        defaults->is_guessing = true;
-        defaults->command = **command;
-        defaults->command.how = defaults->expects_new ? PUT_MAKE : PUT_CHANGE;
-        if (defaults->expects_new) {
-            defaults->command.topic = pack_with_defaults(p->arena, *topic);
-        }
-        *command = &defaults->command;
+    if (put->how != PUT_ANY || CLUSTER_KNOWS(p->known, TOPIC_DEFAULTS_SINCE)) {
+        return put;
     }
-    return OK;
+    defaults->is_guessing = true;
+    defaults->command = *put;
+    defaults->command.how = defaults->expects_new ? PUT_MAKE : PUT_CHANGE;
+    if (defaults->expects_new) {
+        defaults->command.topic = pack_with_defaults(p->arena, *topic);
+    }
+    return &defaults->command;
 }
 
 enum err topic_defaults_check(const struct procedure *p, struct topic_defaults *defaults, bool *out_missed)

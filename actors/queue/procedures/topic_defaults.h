@@ -13,14 +13,13 @@
 struct topic_defaults {
     bool expects_new; /* the guess; the procedure makes the first one */
     bool is_guessing; /* `command` was sent */
-    unsigned waits, misses;
+    unsigned misses;
     struct put_topic command;
 };
 
-/* *command is a PUT_ANY of `topic`, and is replaced if the defaults apply. It becomes NULL if the procedure now waits
- * for a new cluster's command version, and must repeat its step. Errors: ERR_UPGRADING. */
-enum err topic_defaults_apply(struct procedure *p, struct topic_defaults *defaults, const struct topic *topic,
-                              const struct put_topic **command) MUST_USE;
+/* Returns the command to send for `put` of `topic`: `put` itself, unless it is a PUT_ANY and the defaults apply. */
+const struct put_topic *topic_defaults_apply(struct procedure *p, struct topic_defaults *defaults,
+                                             const struct topic *topic, const struct put_topic *put);
 /* In the step after the command: whether the guess was wrong, and the step before must be repeated. Errors:
  * ERR_OVERLOADED. */
 enum err topic_defaults_check(const struct procedure *p, struct topic_defaults *defaults, bool *out_missed) MUST_USE;

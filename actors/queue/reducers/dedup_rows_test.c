@@ -7,6 +7,7 @@
 #include "actors/queue/rows/topic_usage.h"
 #include "actors/shared/ordered_key.h"
 #include "tests/queue_model/model.h"
+#include "tests/support/publish_forms.h"
 
 enum { OLD, NEW, SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, LAG_MAX_MS = 10 * SECOND_MS };
 #define YEAR_MS (365LL * 24 * 60 * MINUTE_MS)
@@ -45,7 +46,7 @@ static uint64_t publish_with(struct world *world, struct client_key key, struct 
     memcpy(once.key.b + 2, &key.name, sizeof key.name);
     buf_add(&item, &(struct publish_ordered){key.time, PUBLISH_HASHED}, sizeof(struct publish_ordered));
     buf_add(&item, &once, sizeof once);
-    publish_add(&item, world->known, head, &(struct queue_message){.priority = PRIORITY_DEFAULT});
+    publish_add_at_version(&item, world->known, head, &(struct queue_message){.priority = PRIORITY_DEFAULT});
     coalesced_add(&items, &caller, buf_bytes(&item));
     assert_int_equal(run_coalesced(world, QUEUE_DO_PUBLISH_ORDERED, RICH, &items, &reply), OK);
     struct bytes rest = buf_bytes(&reply.body);

@@ -67,16 +67,11 @@ static void add_short(struct buf *out, const struct publish_head *head, const st
     buf_add_bytes(out, message->body);
 }
 
-void publish_add(struct buf *out, unsigned known, struct publish_head head, const struct queue_message *message)
+void publish_add(struct buf *out, struct publish_head head, const struct queue_message *message)
 {
     head.len = (uint32_t)queue_message_bytes(message);
     (void)buf_room(out, sizeof head + head.len);
-    if (known >= PUBLISH_SHORT_SINCE) {
-        add_short(out, &head, message);
-        return;
-    }
-    buf_add(out, &head, sizeof head);
-    queue_message_add(out, message);
+    add_short(out, &head, message);
 }
 
 /* The caller has checked the length. */

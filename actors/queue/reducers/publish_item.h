@@ -19,8 +19,8 @@ struct publish_head {
     int64_t delay_ms, deliver_at; /* 0: at once */
     uint8_t dedup[16];            /* digest of the dedup_id */
 };
-/* Appends a message in the shortest form that the command version `known` has. */
-void publish_add(struct buf *out, unsigned known, struct publish_head head, const struct queue_message *message);
+/* Appends a message in the short form. */
+void publish_add(struct buf *out, struct publish_head head, const struct queue_message *message);
 /* Takes the first message off `rest`, and borrows its parts. Returns false at the end, or if it is malformed. */
 bool publish_next(struct bytes *rest, struct publish_head *out_head, struct queue_message *out) MUST_USE;
 /* Whether all messages are well-formed in that command version. */

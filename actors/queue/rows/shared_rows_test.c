@@ -2,6 +2,7 @@
 #include "actors/features.h"
 #include "actors/queue/rows/job_note.h"
 #include "tests/queue_model/model.h"
+#include "tests/support/publish_forms.h"
 
 static void publish_bodies(struct world *world, size_t count, size_t len)
 {
@@ -148,7 +149,7 @@ static void test_the_short_form_needs_command_version_3(void **state)
     (void)state;
     const struct queue_message message = {.priority = PRIORITY_DEFAULT, .body = BYTES_LIT("body")};
     struct buf item = {0};
-    publish_add(&item, 3, (struct publish_head){0}, &message);
+    publish_add_at_version(&item, 3, (struct publish_head){0}, &message);
     assert_true(bytes_eq(buf_bytes(&item), BYTES_LIT("\1\0\0\200\4\0\0\0body")));
     assert_true(publish_check(buf_bytes(&item), 3) && !publish_check(buf_bytes(&item), 2));
     for (size_t len = 1; len < item.len; len++) {
@@ -156,7 +157,7 @@ static void test_the_short_form_needs_command_version_3(void **state)
     }
     assert_int_equal(publish_long_bytes(buf_bytes(&item)), 132);
     item.len = 0;
-    publish_add(&item, 2, (struct publish_head){0}, &message);
+    publish_add_at_version(&item, 2, (struct publish_head){0}, &message);
     assert_int_equal(item.len, 132);
     buf_free(&item);
 }

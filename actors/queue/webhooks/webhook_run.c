@@ -4,7 +4,6 @@
 #include <sys/param.h>
 
 #include "actors/auth/delegation.h"
-#include "actors/features.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
 #include "actors/queue/rows/metadata.h"
@@ -205,15 +204,12 @@ static enum err admit(struct procedure *p)
     if (run->row.len == 0 || run->webhook.disabled_at != 0) {
         return run->row.len == 0 && is_idle ? ERR_NOT_FOUND : rest(p, WEBHOOK_LOOK_MS);
     }
-    if (p->known >= WEBHOOK_AWAITS_GROUP_SINCE && is_group_limit(run->webhook.failure)) {
+    if (is_group_limit(run->webhook.failure)) {
         return await_group(p);
     }
     run->permit = webhook_pool_permit(run->pool, p->now_ms);
     if (run->permit.requests == 0) {
         return rest(p, run->permit.wait_ms > 0 ? run->permit.wait_ms : WEBHOOK_LOOK_MS);
-    }
-    if (run->permit.retry_wait_ms > 0 && p->known < JOB_PROGRESS_SINCE) { /* no receive can leave retries out */
-        return rest(p, run->permit.retry_wait_ms);
     }
     return OK;
 }
@@ -365,10 +361,10 @@ static enum err refuse(struct procedure *p)
         request.verb = SETTLE_TENANT_BACKOFF;
         request.ms = webhook_asked_ms(&attempt->post);
     } else if (attempt->post.unsent || attempt->post.status == GONE) {
-        request.verb = p->known >= JOB_CONTROL_SINCE ? SETTLE_RELEASE : SETTLE_RETURN;
+        request.verb = SETTLE_RELEASE;
     } else {
         request.verb = SETTLE_NACK;
-        request.reason = p->known >= NACK_BACKOFF_SINCE ? bytes_str(webhook_failure(p, &attempt->post)) : BYTES_NONE;
+        request.reason = bytes_str(webhook_failure(p, &attempt->post));
         request.ms = webhook_retry_ms(p, &run->webhook, attempt->number, &attempt->post);
     }
     run->has_paused_tenant = request.verb == SETTLE_TENANT_BACKOFF;
@@ -400,16 +396,12 @@ static enum err note(struct procedure *p)
     const bool is_new =
         failed != NULL && (!bytes_eq(failure, webhook->failure) || p->wall_ms >= webhook->failed_at + SAME_FAILURE_MS);
     const int64_t until = webhook_pool_backoff_until(run->pool, p->now_ms);
-    const bool stores_backoff = p->known >= JOB_PROGRESS_SINCE;
-    if (run->row.len == 0 || webhook->disabled_at != 0 ||
-        !(is_new || (stores_backoff && until != webhook->backoff_until))) {
+    if (run->row.len == 0 || webhook->disabled_at != 0 || !(is_new || until != webhook->backoff_until)) {
         return OK;
     }
     ASK(failure, failure);
-    if (stores_backoff) {
-        ASK(backoff_until, until);
-        ASK(updated_at, webhook->updated_at);
-    }
+    ASK(backoff_until, until);
+    ASK(updated_at, webhook->updated_at);
     send_ask(p, failed != NULL && failed->status == GONE ? WEBHOOK_DISABLE : WEBHOOK_NOTE);
     run->has_noted = true;
     return OK;
