@@ -312,7 +312,7 @@ void link_hello_pack(struct buf *out, const struct link_hello *hello)
     if (hello->uptime_ms == 0) {
         body.set.has = field_bit(HELLO_FIELDS_V7) - 1;
     }
-    if (hello->election_ms == 0 && !hello->is_control) { /* as before protocol 3 */
+    if (hello->election_ms == 0 && !hello->is_control) { /* a node that only joins */
         body.set.has = field_bit(HELLO_FIELDS_V2) - 1;
     }
     field_pack(out, hello_fields, &body);

@@ -21,7 +21,7 @@
  * named, so nobody in between can force an old one.
  *
  * A greeting also says, under its MAC, whether the sender offers AES-256-GCM. If both do, all frames are those of
- * cluster/link_gcm.h, under keys of their own. Release 0.1.0 offers nothing and ignores the offer.
+ * cluster/link_gcm.h, under keys of their own.
  *
  * Any fault ends the link, with a reason for the log. The peer is told the reason where that is safe: in clear if the
  * versions or the secrets differ, otherwise within the encryption. The caller keeps the time limits, and notices a
@@ -79,7 +79,7 @@ struct link_hello {
     uint32_t protocol;    /* the newest peer protocol version it speaks (node/peers/messages.h); 1 if it names none */
     uint32_t election_ms; /* its --election-timeout-ms; 0 if it names none */
     bool is_control;      /* this is the second connection of a link, for urgent messages (node/peers/peer_net.h) */
-    /* What two processes of one node compare (node/membership/twin_rule.h). Since protocol 8. */
+    /* What two processes of one node compare (node/membership/twin_rule.h). */
     int64_t uptime_ms;                    /* 0: it names none of these */
     uint64_t yielded_to;                  /* the run of the twin for which it has stopped serving; 0: none */
     struct link_writes writes[LINK_RUNS]; /* the newest first */

@@ -751,7 +751,7 @@ static void hand_over_leaderships(struct node *node)
 void node_stop(struct node *node)
 {
     int64_t finish_by_ms = clock_boot_ms(node->clock) + DRAIN_MS;
-    errands_finish(node, errands_can_outlast_leadership(node) ? 0 : finish_by_ms);
+    errands_finish(node, 0); /* the next leaders wait for the requests that are still out */
     hand_over_leaderships(node);
     errands_finish(node, finish_by_ms);
     post_all(node, drain_worker);

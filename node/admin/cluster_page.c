@@ -308,15 +308,11 @@ static void node_add(struct node *node, const struct census *census, unsigned in
         out.memory_bytes = (int64_t)status->memory_bytes;
         out.disk_free_bytes = (int64_t)status->free_bytes;
         out.set.has = field_bit(field_index(node_out_fields, offsetof(struct node_out, files_missing))) - 1;
-    }
-    if (status != NULL && status->reports_files) {
         FIELD_SET(node_out_fields, &out, struct node_out, files_missing, (int64_t)status->files.missing);
         FIELD_SET(node_out_fields, &out, struct node_out, files_lost, (int64_t)status->files.lost);
-    }
-    if (view->status.reports_weights) {
         FIELD_SET(node_out_fields, &out, struct node_out, room_bytes, (int64_t)view->status.copy_room.row_bytes);
     }
-    if (view->reached && view->status.reports_health) {
+    if (view->reached && status != NULL) {
         FIELD_SET(node_out_fields, &out, struct node_out, health, (int)view->status.health.state);
     }
     if (view->reached && view->status.health.state != HEALTH_HEALTHY) {

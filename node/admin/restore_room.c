@@ -17,7 +17,7 @@ static const double WARNING_RATIO = 0.8; /* as in the alert BelfryRestoreOutgrow
 static uint64_t capacity_of(struct node *node, uint64_t replica)
 {
     struct status status;
-    if (!statuses_find(node, replica, &status) || !status.reports_weights || status.is_gateway) {
+    if (!statuses_find(node, replica, &status) || status.is_gateway) {
         return 0;
     }
     uint64_t bytes = status.copy_room.bytes;

@@ -12,7 +12,7 @@ struct sample {
     uint32_t number; /* when it began, in its ring's steps since 1970; 0: there is none */
     uint32_t requests, failed;
     uint32_t half_us, most_us;                 /* half of the requests took no longer; 99 % took no longer */
-    bool has_records;                          /* false before release 0.3.0 */
+    bool has_records;                          /* the next three are known */
     uint64_t accounts, chat_messages, follows; /* at its end, in the partitions that the node led */
 };
 struct samples {

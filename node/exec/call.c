@@ -867,7 +867,7 @@ static void service_applied(struct procedure *procedure, unsigned partition, uin
     call->read.first = all ? 1 : partition;
     call->read.last = all ? call->worker->node->data_partitions : partition;
     call->read.gap_len = 0;
-    call->read.index = index; /* 0 comes from an older node that does not send it: then the read must be fresh */
+    call->read.index = index; /* 0: the read must be fresh */
     ask_for_read(call);
 }
 

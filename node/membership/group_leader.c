@@ -60,7 +60,6 @@ static bool is_live(void *ctx, uint64_t replica)
     return members_is_live(((const struct look_at *)ctx)->worker, replica);
 }
 
-/* A node of release 0.1.0 says nothing of its files, and is taken to have them. */
 static bool holds_all(void *ctx, uint64_t replica)
 {
     const struct look_at *at = ctx;

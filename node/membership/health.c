@@ -183,33 +183,6 @@ static void list_voters(struct node *node, const struct holders *members, struct
     }
 }
 
-/* A node of a release before 0.3.0 would keep offering leaderships to an excluded node, and each offer pauses writes.
- */
-static bool has_older_member(struct node *node, const struct holders *members)
-{
-    for (unsigned i = 0; i < members->len; i++) {
-        struct status status;
-        if (statuses_find(node, members->replicas[i], &status) && !status.reports_health) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Release 0.3.0 sends no sync time, and would take the reason `log_slow` for failed storage. */
-static bool do_all_report_syncs(struct node *node)
-{
-    struct holders members;
-    members_of_partition(node, 0, &members);
-    for (unsigned i = 0; i < members.len; i++) {
-        struct status status;
-        if (statuses_find(node, members.replicas[i], &status) && status.health.sync_us == 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Statuses arrive at the first worker. Another one that stands in for it goes by its own links. */
 static bool is_heard(struct node_worker *worker, uint64_t replica)
 {
@@ -223,9 +196,6 @@ static struct health_peers list_peers(struct node_worker *worker, struct health_
     members_of_partition(node, 0, &members);
     list_voters(node, &members, &voters);
     struct health_peers peers = {.list = list, .quorum = voters.len / 2 + 1};
-    if (has_older_member(node, &members)) {
-        return peers;
-    }
     for (unsigned i = 0; i < voters.len; i++) {
         uint64_t replica = voters.replicas[i];
         if (replica != node->replica) {
@@ -246,7 +216,7 @@ static void publish_report(struct node *node)
     struct health_report report = health->judge.report;
     bool was_slow = health_is_slow(&health->report);
     report.sync_us = health->pace.sync_us;
-    if (report.state == HEALTH_HEALTHY && health->pace.is_slow && (was_slow || do_all_report_syncs(node))) {
+    if (report.state == HEALTH_HEALTHY && health->pace.is_slow) {
         report.state = HEALTH_DEGRADED;
         report.reason = HEALTH_LOG_SLOW;
     } else if (report.state == HEALTH_HEALTHY && was_slow) {

@@ -42,7 +42,7 @@ struct health_report {
     bool is_full, has_failed;
     int64_t stall_ms; /* of the present stall that the reason names */
     int64_t delay_ms; /* the longest stall of the last seconds, scaled to the limit of the log */
-    int64_t sync_us;  /* the recent mean of the log's syncs; 0: unknown, as up to release 0.3.0 */
+    int64_t sync_us;  /* the recent mean of the log's syncs; 0: unknown */
 };
 
 struct health_peer {

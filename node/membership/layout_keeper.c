@@ -159,18 +159,6 @@ static void list_nodes(struct node *node, const struct keeper *keeper, struct ro
     }
 }
 
-/* An older release reports no weights, and as the leader it would undo uneven numbers of partitions. */
-static bool do_all_report_weights(struct node *node, const struct layout_input *input)
-{
-    for (unsigned i = 0; i < input->nodes_len; i++) {
-        struct status status;
-        if (statuses_find(node, input->nodes[i].replica, &status) && !status.reports_weights) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Allows one step of balancing after each rest. */
 static void allow_balancing(struct node *node, struct keeper *keeper, const struct layout *layout,
                             struct layout_input *input)
@@ -179,7 +167,7 @@ static void allow_balancing(struct node *node, struct keeper *keeper, const stru
         keeper->resting_since_ms = keeper->looked_ms;
     } else if (keeper->looked_ms - keeper->resting_since_ms >= load_history_rest_ms(node)) {
         keeper->resting_since_ms = keeper->looked_ms;
-        input->may_balance = do_all_report_weights(node, input);
+        input->may_balance = true;
         load_history_read(node, input);
     }
 }

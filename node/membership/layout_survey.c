@@ -35,12 +35,7 @@ bool layout_survey_is_only_full(struct node *node, uint64_t replica)
 static void read_room(struct node *node, struct layout_input_node *out)
 {
     struct status status;
-    (void)statuses_find(node, out->replica, &status);
-    if (!status.reports_weights) { /* release 0.3.0 reports its room when that is short */
-        uint64_t disk = (uint64_t)status.room.disk;
-        status.copy_room = (struct node_room){disk, MIN(disk, (uint64_t)status.room.state), disk};
-    }
-    out->reports_room = status.reports_weights || status.reports_room;
+    out->reports_room = statuses_find(node, out->replica, &status);
     out->room_bytes = status.copy_room.bytes;
     out->room = (struct layout_size){status.copy_room.row_bytes, status.copy_room.file_bytes};
 }

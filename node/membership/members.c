@@ -31,9 +31,6 @@ enum {
     TELL_MS = 500      /* between messages to a removed node that does not know it yet */
 };
 
-/* Nodes with an earlier protocol send PEER_REMOVED as soon as a removal begins. */
-enum { REMOVED_IS_FINAL_PROTOCOL = 4 };
-
 struct joining {
     uint64_t replica;
     char address[LINK_ADDRESS_BYTES];
@@ -229,30 +226,15 @@ static void log_retired(struct node *node)
              "its vote may still be needed: keep it running until belfry nodes on another node no longer lists it");
 }
 
-/* The caller holds the lock. */
-static bool votes_under_a_leader(const struct node *node)
-{
-    for (unsigned p = 0; p < node->partitions_len; p++) {
-        const struct holders *group = &node->members->groups[p];
-        for (unsigned i = 0; i < group->len && atomic_load(&node->partitions[p].leader_replica) != 0; i++) {
-            if (group->replicas[i] == node->replica && group->roles[i] == RAFT_GROUP_VOTER) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 void members_on_removed(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct node *node = worker->node;
     struct members *members = node->members;
+    (void)from;
     (void)body;
     lock(members);
-    bool begins = !members->told && !members->retired;
-    bool ends = !members->released && (from->protocol >= REMOVED_IS_FINAL_PROTOCOL || !votes_under_a_leader(node));
-    members->told = true;
-    members->released = members->released || ends;
+    bool begins = !members->told && !members->retired, ends = !members->released;
+    members->told = members->released = true;
     unlock(members);
     if (ends && !leaves_on_exit(node)) {
         log_text(node->log, LOG_ERROR, "this node was removed from the cluster",

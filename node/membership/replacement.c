@@ -9,7 +9,7 @@
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
 
-enum { PEER_JOIN_WAITS = MODULE_MESSAGE_FIRST + 80, JOIN_WAITS_PROTOCOL = 7 };
+enum { PEER_JOIN_WAITS = MODULE_MESSAGE_FIRST + 80 };
 enum {
     REPORT_MS = 1500, /* a waiting node asks five times in this time */
     LIST_BYTES = 320  /* a longer list ends with an ellipsis */
@@ -111,7 +111,7 @@ void replacement_report_wait(struct node_worker *worker, uint64_t newcomer)
     struct node *node = worker->node;
     struct raft_group_members members;
     char address[LINK_ADDRESS_BYTES];
-    if (peers_protocol(node->peers, newcomer) < JOIN_WAITS_PROTOCOL || !peers_address(node->peers, newcomer, address)) {
+    if (!peers_address(node->peers, newcomer, address)) {
         return;
     }
     members_seen(node->members, &members);

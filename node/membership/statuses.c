@@ -1,12 +1,9 @@
 #include "node/membership/statuses.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "actors/versions.h"
@@ -15,7 +12,6 @@
 #include "node/codec/field_peers.h"
 #include "node/core/disk_reserve.h"
 #include "node/core/identity.h"
-#include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/membership/absences.h"
 #include "node/membership/health_text.h"
@@ -25,29 +21,21 @@
 #include "node/time/clocks.h"
 
 enum {
-    MEASURE_EVERY = 20, /* calls of statuses_tend */
     LISTEN_MS = 1000,   /* after a pause of its own, a node has heard all others within this time */
     FRESH_MS = 3000,
     UNLINKED_MS = 1500 /* if the link to the node is broken, which is probably down */
 };
 
 enum { WEIGHT_NUMBER_BYTES = 6, WEIGHT_BYTES = 4 * WEIGHT_NUMBER_BYTES };
-enum { LISTED_BYTES = 2, LISTED_PROTOCOL = 5 /* the first peer protocol with `listed` */ };
+enum { LISTED_BYTES = 2 };
 
-#define NOT_HELD UINT64_MAX /* in the place of a partition's number of rows */
-
-/* Leaders of releases up to 0.3.0 place partitions by these. Only for the first worker. */
-struct sizes {
-    uint64_t disk_bytes, state_bytes;
-    uint64_t *rows; /* by partition */
-};
+#define NOT_HELD UINT64_MAX /* in `rows`, which has 0 for a partition that the node holds */
 
 struct statuses {
     pthread_mutex_t mutex;
     unsigned partitions;
     struct status list[LIMIT_PEERS];
     unsigned len;
-    unsigned calls;
     int64_t cpu_ns, cpu_at_ns; /* of this process, at the last look */
     double cpu_percent;
     struct file_status files;     /* this node's */
@@ -55,7 +43,6 @@ struct statuses {
     char zone[LAYOUT_ZONE_BYTES]; /* this node's */
     uint64_t *verified;           /* this node's, by partition; only for the first worker */
     bool is_verified_new;         /* since the last status */
-    struct sizes sizes;
     struct replica_meter *meter;
     atomic_bool has_sharded;                   /* as in the layout */
     bool is_spared[LAYOUT_PARTITIONS_MAX + 1]; /* the layout gives the partition to other nodes */
@@ -76,7 +63,7 @@ struct status_message {
     bool files_pending;
     struct bytes zone;
     bool gateway;
-    int64_t disk_bytes, state_bytes;
+    int64_t disk_bytes, state_bytes; /* retired */
     struct bytes rows, verified, weights;
     int64_t copy_room, row_room, file_room; /* struct node_room */
     int64_t disk_room, state_room;
@@ -135,7 +122,6 @@ struct statuses *statuses_new(unsigned partitions)
 {
     struct statuses *statuses = mem_zalloc(sizeof *statuses);
     statuses->partitions = partitions;
-    statuses->sizes.rows = mem_zalloc(partitions * sizeof *statuses->sizes.rows);
     statuses->verified = mem_zalloc(partitions * sizeof *statuses->verified);
     statuses->meter = replica_meter_new(partitions);
     (void)gethostname(statuses->zone, sizeof statuses->zone - 1);
@@ -150,7 +136,6 @@ void statuses_free(struct statuses *statuses)
         free(statuses->list[i].weights);
     }
     replica_meter_free(statuses->meter);
-    free(statuses->sizes.rows);
     free(statuses->verified);
     (void)pthread_mutex_destroy(&statuses->mutex);
     free(statuses);
@@ -214,28 +199,6 @@ static struct status *status_of(struct statuses *statuses, uint64_t replica)
 static const char *own_zone(const struct node *node)
 {
     return node->config.zone[0] != 0 ? node->config.zone : node->statuses->zone;
-}
-
-static void measure_sizes(struct node_worker *worker, struct sizes *sizes)
-{
-    struct node *node = worker->node;
-    struct statvfs disk;
-    struct stat file;
-    char path[PATH_MAX];
-    disk_path(node->config.data, "state/data.mdb", path);
-    sizes->disk_bytes = statvfs(node->config.data, &disk) == 0 ? (uint64_t)disk.f_blocks * disk.f_frsize : 0;
-    sizes->state_bytes = stat(path, &file) == 0 ? (uint64_t)file.st_size : 0;
-    if (snapshot_renew(worker) != OK) {
-        return;
-    }
-    for (unsigned p = 0; p < node->partitions_len; p++) {
-        struct state_partition metadata;
-        bool is_known = state_reader_partition(worker->reader, p, &metadata) == OK;
-        sizes->rows[p] = 0;
-        for (unsigned table = 0; table < STATE_TABLES && is_known; table++) {
-            sizes->rows[p] += metadata.counts[table];
-        }
-    }
 }
 
 static void note_health(struct status *status, struct health_report report)
@@ -302,7 +265,6 @@ static uint64_t number_at(struct bytes column, size_t i)
 static void decode_partitions(const struct status_message *message, unsigned partitions, struct status *out)
 {
     const size_t width = WEIGHT_NUMBER_BYTES, len = count_listed(message, partitions);
-    out->reports_weights = message->weights.len == len * WEIGHT_BYTES;
     out->copy_room =
         (struct node_room){(uint64_t)message->copy_room, (uint64_t)message->row_room, (uint64_t)message->file_room};
     memset(out->weights, 0, partitions * sizeof *out->weights);
@@ -315,7 +277,7 @@ static void decode_partitions(const struct status_message *message, unsigned par
         out->applied[p] = number_at(message->applied, i);
         out->rows[p] = number_at(message->rows, i);
         out->verified[p] = number_at(message->verified, i);
-        if (out->reports_weights) {
+        if (message->weights.len == len * WEIGHT_BYTES) {
             const uint8_t *at = message->weights.ptr + i * WEIGHT_BYTES;
             out->weights[p] = (struct replica_weight){.row_bytes = get_be(at, width),
                                                       .file_bytes = get_be(at + width, width),
@@ -371,15 +333,12 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     self->free_bytes = disk_reserve_free_bytes(node);
     self->draining = atomic_load(&node->draining);
     self->ready = atomic_load(&node->ready);
-    self->reports_files = self->reports_health = self->reports_weights = true;
     note_health(self, node->statuses->health);
     self->files = node->statuses->files;
     (void)snprintf(self->zone, sizeof self->zone, "%.*s", LAYOUT_ZONE_BYTES - 1, own_zone(node));
     self->zone_is_default = node->config.zone[0] == 0;
     self->is_gateway = node->config.gateway;
     self->avoids_leadership = statuses_self_avoids_leadership(node);
-    self->disk_bytes = node->statuses->sizes.disk_bytes;
-    self->state_bytes = node->statuses->sizes.state_bytes;
     for (unsigned p = 0; p < node->partitions_len; p++) {
         self->applied[p] = atomic_load(&node->partitions[p].applied);
         self->weights[p] = replica_meter_weight(node->statuses->meter, node, p);
@@ -388,8 +347,7 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     node->statuses->is_verified_new = false;
 }
 
-/* *out_listed stays empty unless the cluster is sharded, or this node is a gateway. */
-static void pack_self(struct node *node, struct buf *out, struct buf *out_listed)
+static void pack_self(struct node *node, struct buf *out)
 {
     struct statuses *statuses = node->statuses;
     uint64_t memory_bytes = own_memory();
@@ -400,7 +358,7 @@ static void pack_self(struct node *node, struct buf *out, struct buf *out_listed
     CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
     struct status *self = status_of(statuses, node->replica);
     for (unsigned p = 0; p < rows_len; p++) {
-        self->rows[p] = p > 0 && (node->config.gateway || statuses->is_spared[p]) ? NOT_HELD : statuses->sizes.rows[p];
+        self->rows[p] = p > 0 && (node->config.gateway || statuses->is_spared[p]) ? NOT_HELD : 0;
     }
     note_self(node, self, memory_bytes, clock_boot_ns(node->clock));
     self->copy_room = copy_room;
@@ -429,8 +387,6 @@ static void pack_self(struct node *node, struct buf *out, struct buf *out_listed
                                      .zone_is_default = self->zone_is_default,
                                      .gateway = self->is_gateway,
                                      .avoids_leadership = self->avoids_leadership,
-                                     .disk_bytes = (int64_t)self->disk_bytes,
-                                     .state_bytes = (int64_t)self->state_bytes,
                                      .weights = buf_bytes(&weights),
                                      .copy_room = (int64_t)copy_room.bytes,
                                      .row_room = (int64_t)copy_room.row_bytes,
@@ -438,9 +394,10 @@ static void pack_self(struct node *node, struct buf *out, struct buf *out_listed
                                      .rows = bytes_of(self->rows, rows_len * sizeof *self->rows),
                                      .verified =
                                          bytes_of(self->verified, statuses->partitions * sizeof *self->verified)};
-    field_pack(out, status_fields, &message);
     if (rows_len > 0) {
-        pack_listed(self, statuses->partitions, message, out_listed);
+        pack_listed(self, statuses->partitions, message, out);
+    } else {
+        field_pack(out, status_fields, &message);
     }
     buf_free(&weights);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
@@ -448,15 +405,12 @@ static void pack_self(struct node *node, struct buf *out, struct buf *out_listed
 
 void statuses_tend(struct node_worker *worker)
 {
-    struct buf body = {0}, listed = {0};
+    struct buf body = {0};
     struct node *node = worker->node;
     struct status last;
     uint64_t up[LIMIT_PEERS];
     size_t reached = peers_list_up(worker, up);
     replica_meter_tick(node->statuses->meter, worker);
-    if (node->statuses->calls % MEASURE_EVERY == 0 && atomic_load(&node->statuses->has_sharded)) {
-        measure_sizes(worker, &node->statuses->sizes);
-    }
     if (atomic_load(&node->statuses->first_tend_ms) == 0) {
         atomic_store(&node->statuses->first_tend_ms, clock_boot_ms(node->clock));
     }
@@ -464,17 +418,14 @@ void statuses_tend(struct node_worker *worker)
     bool told = last.draining == atomic_load(&node->draining) && last.ready == atomic_load(&node->ready) &&
                 last.files.is_pending == statuses_own_files(node->statuses).is_pending &&
                 !node->statuses->is_verified_new && !is_health_news(&last.health, statuses_health(node, node->replica));
-    node->statuses->calls++;
     if (!renewals_are_due(worker) && told && reached == node->statuses->reached) {
         return;
     }
     node->statuses->reached = reached;
-    pack_self(node, &body, &listed);
+    pack_self(node, &body);
     for (size_t i = 0; i < reached; i++) {
-        bool takes_listed = listed.len > 0 && peers_protocol(node->peers, up[i]) >= LISTED_PROTOCOL;
-        (void)peers_send(worker, up[i], PEER_STATUS, buf_bytes(takes_listed ? &listed : &body));
+        (void)peers_send(worker, up[i], PEER_STATUS, buf_bytes(&body));
     }
-    buf_free(&listed);
     buf_free(&body);
 }
 
@@ -496,14 +447,11 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     status->cpu_percent = (double)message.cpu_permille / 10;
     status->memory_bytes = (uint64_t)message.memory_bytes;
     status->free_bytes = (uint64_t)message.free_bytes;
-    status->reports_room = FIELD_HAS(status_fields, &message, struct status_message, disk_room);
     status->room = (struct storage_room){message.disk_room, message.state_room};
     status->draining = message.draining;
     status->ready = message.ready;
-    status->reports_health = FIELD_HAS(status_fields, &message, struct status_message, health_state);
     health_log_peer(worker->node->log, from->address, status->health.state, health_in(&message));
     note_health(status, health_in(&message));
-    status->reports_files = FIELD_HAS(status_fields, &message, struct status_message, files_pending);
     status->files = (struct file_status){.missing = (uint64_t)message.files_missing,
                                          .lost = (uint64_t)message.files_lost,
                                          .is_pending = message.files_pending};
@@ -512,8 +460,6 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     status->zone_is_default = message.zone_is_default;
     status->is_gateway = message.gateway;
     status->avoids_leadership = message.avoids_leadership;
-    status->disk_bytes = (uint64_t)message.disk_bytes;
-    status->state_bytes = (uint64_t)message.state_bytes;
     decode_partitions(&message, statuses->partitions, status);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
 }
@@ -575,7 +521,7 @@ bool statuses_has_files(struct node *node, uint64_t replica, unsigned partition,
     CHECK(pthread_mutex_lock(&node->statuses->mutex) == 0);
     const struct status *status = find_locked(node->statuses, replica);
     uint64_t verified = status == NULL ? 0 : status->verified[partition];
-    bool has = (verified != 0 && verified >= membership_index) || (status != NULL && !status->reports_files);
+    bool has = verified != 0 && verified >= membership_index;
     CHECK(pthread_mutex_unlock(&node->statuses->mutex) == 0);
     return has && statuses_hears(node, replica);
 }

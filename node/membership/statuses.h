@@ -25,22 +25,17 @@ struct status {
     int64_t started_ms, heard_ms;
     double cpu_percent;
     uint64_t memory_bytes, free_bytes; /* free: on the disk of its data */
-    bool reports_room;                 /* false before release 0.3.0, and for this node */
-    struct storage_room room;
+    struct storage_room room; /* all zero for this node */
     bool draining, ready;
-    bool reports_health; /* false before release 0.3.0; then `health` is all zero */
     struct health_report health;
     int64_t unhealthy_since_ms; /* when this node first heard of it; 0: it is not unhealthy */
-    bool reports_files;         /* false for release 0.1.0; then `files` is all zero */
     struct file_status files;
-    char zone[LAYOUT_ZONE_BYTES]; /* empty for release 0.1.0 */
-    bool zone_is_default;         /* it is the host name; releases before 0.3.0 do not say so */
+    char zone[LAYOUT_ZONE_BYTES];
+    bool zone_is_default;         /* it is the host name */
     bool is_gateway;
     bool avoids_leadership;
-    bool reports_weights; /* false up to release 0.3.0; then `copy_room` and its replicas' weights are all zero */
     struct node_room copy_room;
     struct replica_weight *weights;      /* by partition; only for the owner */
-    uint64_t disk_bytes, state_bytes;    /* sizes of its disk and its state file; 0 until the layout has had sets */
     uint64_t *applied, *rows, *verified; /* by partition; only for the owner */
     /* Committed entries that the node has not applied, for the partition with most of them. Only the partitions that
      * the layout gives it count. */
@@ -68,8 +63,7 @@ struct replica_weight statuses_weight(struct node *node, uint64_t replica, unsig
 /* That node's zone, and whether it is a gateway. Returns false, and changes neither, if nothing was heard of it. */
 bool statuses_place(struct node *node, uint64_t replica, char out_zone[LAYOUT_ZONE_BYTES], bool *out_is_gateway);
 /* Whether that node has lately said that it has all files of the partition, and has checked this after it applied the
- * membership with that log index or a later one; 0: any. So a report from before it became a member does not count. A
- * node of release 0.1.0 says nothing, and is taken to have them. */
+ * membership with that log index or a later one; 0: any. So a report from before it became a member does not count. */
 bool statuses_has_files(struct node *node, uint64_t replica, unsigned partition, uint64_t membership_index);
 /* For each partition, the index of the membership for which this node has verified its files; 0: it lacks some. On
  * the first worker. */

@@ -178,7 +178,7 @@ static void timekeeper_tend(struct node_worker *worker)
     timekeeper_count(node);
     bool has_news = clocks_have_news(node);
     for (size_t len = peers_list_up(worker, up), i = 0; i < len; i++) {
-        if (has_news || clocks_have_news_for(node, up[i]) || renewals_repeat_report(worker, up[i])) {
+        if (has_news || clocks_have_news_for(node, up[i]) || renewals_repeat_report(worker)) {
             say(worker, up[i]);
         }
     }

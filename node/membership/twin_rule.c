@@ -18,7 +18,7 @@ bool twin_has_own_writes(const struct link_hello *one, const struct link_hello *
 
 bool twin_yields(const struct link_hello *self, const struct link_hello *other, struct twin_meeting meeting)
 {
-    if (self->members != 1 || other->members == 0 || other->gave_way || other->protocol < TWINS_PROTOCOL) {
+    if (self->members != 1 || other->members == 0 || other->gave_way) {
         return false;
     }
     bool has_writes = twin_has_own_writes(self, other);

@@ -9,8 +9,6 @@
 
 #include "cluster/link.h"
 
-enum { TWINS_PROTOCOL = 8 }; /* the first peer protocol whose hello has the facts that twins compare */
-
 /* Whether `one` has taken clients' writes since the directory of one of the two was copied. */
 bool twin_has_own_writes(const struct link_hello *one, const struct link_hello *other);
 

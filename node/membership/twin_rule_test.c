@@ -10,7 +10,6 @@ static struct link_hello single(uint64_t run, int64_t uptime_ms)
 {
     return (struct link_hello){.run = run,
                                .members = 1,
-                               .protocol = TWINS_PROTOCOL,
                                .uptime_ms = uptime_ms,
                                .writes = {{IMAGE, 5}},
                                .writes_len = 1};
@@ -72,11 +71,9 @@ static void test_who_is_no_rival(void **state)
 {
     (void)state;
     const struct link_hello self = single(LOW, 10), with_writes = after_write(self, LOW);
-    struct link_hello yielded = single(HIGH, HOUR_MS), earlier = yielded, grown = yielded;
+    struct link_hello yielded = single(HIGH, HOUR_MS), grown = yielded;
     yielded.gave_way = true;
-    earlier.protocol = TWINS_PROTOCOL - 1;
     assert_false(twin_yields(&self, &yielded, (struct twin_meeting){0}));
-    assert_false(twin_yields(&self, &earlier, (struct twin_meeting){0}));
     grown.members = 3;
     assert_false(twin_yields(&self, &grown, (struct twin_meeting){0}));
     grown.has_leader = true;

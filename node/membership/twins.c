@@ -122,7 +122,7 @@ void twins_met(struct node *node, const struct link_hello *own, const struct lin
         }
     } else if (twin->gave_way && twin->run == twins->rival) {
         twins->contested_since_ms = 0;
-    } else if (!twin->gave_way && twin->protocol >= TWINS_PROTOCOL) {
+    } else if (!twin->gave_way) {
         twins->rival = twin->run;
         yields = twin_yields(&self, twin, (struct twin_meeting){dialed, contest(node, twins)});
     }

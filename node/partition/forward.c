@@ -420,7 +420,7 @@ void forward_on_command(struct node_worker *worker, const struct link_hello *fro
         message.partition >= node->partitions_len || message.key.len > LIMIT_ACTOR_KEY_BYTES) {
         return;
     }
-    if (message.payload.len > LIMIT_COMMAND_BYTES) { /* from an earlier release */
+    if (message.payload.len > LIMIT_COMMAND_BYTES) {
         refuse_command(worker, from, message.ticket, ERR_TOO_LARGE);
         return;
     }

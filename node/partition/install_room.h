@@ -9,7 +9,7 @@ enum { INSTALL_REFUSED_MS = 5000 };
 
 /* ---- on the partition's home worker ---- */
 
-/* Returns false if the snapshot must be refused. bytes 0: the sender, of release 0.3.0 or earlier, names no size. */
+/* Returns false if the snapshot must be refused. */
 bool install_room_claim(const struct partition *partition, uint64_t bytes);
 /* No further rows will be staged. */
 void install_room_release(const struct partition *partition);

@@ -21,7 +21,7 @@ struct install_head {
     uint64_t term; /* of the leader that sends */
     uint64_t configuration_index;
     struct bytes configuration;
-    uint64_t bytes; /* that the rows will take, about; 0 before protocol 4 */
+    uint64_t bytes; /* that the rows will take, about */
 };
 
 /* head: goes into the chunk; NULL: none. */
@@ -44,10 +44,10 @@ enum err install_rows_read(struct rows *rows, struct install_cursor *cursor, siz
 /* Takes the next row off a chunk. Errors: ERR_NOT_FOUND at the end, ERR_CORRUPT. */
 enum err install_row_next(struct bytes *rows, uint8_t *table, struct bytes *key, struct bytes *value) MUST_USE;
 
-/* Marks the head of a repair, since protocol 4. No leader has this term: a group is founded in it. */
+/* Marks the head of a repair. No leader has this term: a group is founded in it. */
 enum { INSTALL_REPAIR_TERM = 1 };
 
-/* As the `number` of PEER_STAGED, since protocol 4: the receiver has no room. Earlier senders ignore it. */
+/* As the `number` of PEER_STAGED: the receiver has no room. */
 #define INSTALL_NO_ROOM INT64_MAX
 
 #endif

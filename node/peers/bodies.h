@@ -1,5 +1,5 @@
-/* The bodies of the messages that protocol 2 made msgpack. They stand here, and not with their features, because
- * protocol_v1.c converts them. Unsigned 64-bit numbers are sent as the int64_t with the same bits. */
+/* The bodies of the messages PEER_REACHED to PEER_CALL_TELL. Unsigned 64-bit numbers are sent as the int64_t with the
+ * same bits. */
 #ifndef BELFRY_PEERS_BODIES_H
 #define BELFRY_PEERS_BODIES_H
 
@@ -49,7 +49,7 @@ struct traffic_body {
     struct id node;
     struct bytes samples; /* of struct traffic_item */
     bool asks, live;
-    struct bytes day, week; /* as `samples`, with longer steps; since protocol 3 */
+    struct bytes day, week; /* as `samples`, with longer steps */
 };
 struct traffic_item {
     struct fieldset set;

@@ -6,11 +6,10 @@
 #include "node/core/module.h"
 
 /* The peer protocol version, which a node names in its hello. It rises with every change of a message's bytes or
- * meaning (README.md, "Changing a message"). 1: release 0.1.0. 2: no message is a raw struct. 3: release 0.3.0.
- * 4: release 0.4.0. */
+ * meaning (README.md, "Changing a message"). */
 enum { PEER_PROTOCOL = 9 };
 
-/* Types of messages; the numbers are never reused. Only protocol_v1.c uses those that end in _V1. */
+/* Types of messages; the numbers are never reused. Those that end in _V1 are retired. */
 enum peer_message {
     PEER_GROUP = 1,   /* of a Raft group (cluster/wire.h) */
     PEER_COMMAND = 2, /* carry this out if you lead (node/partition/forward.h) */
@@ -47,7 +46,6 @@ enum peer_message {
     PEER_TRAFFIC_V1 = 42,
     PEER_CALL_ASK_V1 = 50,
     PEER_CALL_TELL_V1 = 51,
-    /* Since protocol 2; bodies.h describes them. */
     PEER_REACHED = 52,    /* the nodes that I reach (node/peers/detour.h) */
     PEER_TYPING = 53,     /* who types (node/modules/presence/presence.h) */
     PEER_HEAR = 54,       /* what somebody wants to hear on a stream (node/api/streams/hearing.c) */
@@ -66,7 +64,6 @@ enum peer_message {
     PEER_BACKUP_ANSWER = 71,
     PEER_SNAPSHOT_ASK = 80, /* my replica needs a snapshot (node/partition/moves.h) */
     PEER_ABSENCE = 81,      /* I restart, and am silent for a while (node/membership/absences.h) */
-    /* Since protocol 3. */
     PEER_QUERY = 90,       /* run this long query for me (node/exec/balancing/handover.h) */
     PEER_QUERY_REPLY = 91, /* its result */
     PEER_QUERY_LOAD = 92,  /* how busy my reader threads are */

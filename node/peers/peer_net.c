@@ -13,11 +13,8 @@
 #include "node/net/listen.h"
 #include "node/net/tcp_write.h"
 #include "node/peers/messages.h"
-#include "node/peers/protocol_v1.h"
 
 enum { TICK_MS = 10, BACKLOG = 128, REPLICA_ANY = 0, MESSAGE_HEAD_MAX = 16, TRIM_MS = 1000 };
-
-enum { CONTROL_PROTOCOL = 3 }; /* the first peer protocol with control connections */
 
 static atomic_uint_fast64_t changes = 1;
 
@@ -268,7 +265,7 @@ static void dial_begin(struct peer_dial *dial, int64_t now_ms)
 static void add_control(struct peer_dial *dial)
 {
     if (dial->is_control || dial->control != NULL || dial->replica == REPLICA_ANY || !peer_dial_is_up(dial) ||
-        dial->net->hello.election_ms == 0 || peer_dial_peer(dial)->protocol < CONTROL_PROTOCOL) {
+        dial->net->hello.election_ms == 0) {
         return;
     }
     dial->control = mem_alloc(sizeof *dial->control);
@@ -456,13 +453,10 @@ bool peer_net_send(struct peer_net *net, struct peer_dial *dial, uint8_t type, s
     if (!takes_messages(dial)) {
         return false;
     }
-    struct buf old_form = {0};
-    protocol_v1_downgrade(peer_dial_peer(dial)->protocol, &type, &body, &old_form);
     frame_room(dial, body.len + MESSAGE_HEAD_MAX);
     wire_add(&dial->frame, type, body);
     dial->has_output = true;
     peer_counter_add(&dial->net->sent[type], body.len);
-    buf_free(&old_form);
     flush_if_full(dial);
     return true;
 }
@@ -570,11 +564,7 @@ static enum err incoming_frame(void *ctx, struct bytes frame)
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
-        struct buf new_form = {0};
-        if (protocol_v1_upgrade(&type, &body, &new_form) == OK) {
-            net->handler.message(net->handler.ctx, link_peer(incoming->wire), type, body);
-        }
-        buf_free(&new_form);
+        net->handler.message(net->handler.ctx, link_peer(incoming->wire), type, body);
     }
 }
 

@@ -4,7 +4,7 @@
  * a turn of the loop go out in one write. While a link is down, or has more than LIMIT_PEER_QUEUE_BYTES waiting, it
  * refuses messages, and the sender must cope with that.
  *
- * A link to a peer of protocol 3 has a second, control connection, so that urgent messages do not wait behind data,
+ * A link has a second, control connection, so that urgent messages do not wait behind data,
  * not even in the kernel or in a proxy. If either connection breaks, both are closed.
  *
  * An address may have a name. The name is looked up before each attempt, so its addresses may change.
@@ -93,7 +93,7 @@ uint64_t peer_net_changes(void);
 void peer_net_note_change(void);
 /* Returns false if the link is not up, or if too much waits on it. */
 bool peer_net_send(struct peer_net *net, struct peer_dial *dial, uint8_t type, struct bytes body);
-/* The same for a large message to a peer of this protocol version. It ends the frame, which is encrypted at once, so
+/* The same for a large message. It ends the frame, which is encrypted at once, so
  * the body is not copied. */
 bool peer_net_send_parts(struct peer_dial *dial, uint8_t type, const struct parts *body);
 /* The address from which this node reaches the others; none while no link is up. */

@@ -252,7 +252,7 @@ bool peers_send_parts(struct node_worker *worker, uint64_t replica, uint8_t type
         return peers_send(worker, replica, type, buf_bytes(&body->copied));
     }
     struct peer_dial *dial = peer_net_find(worker->peers, replica);
-    if (peers_reach_straight(worker, replica) && peer_dial_peer(dial)->protocol > 1) { /* needs no conversion */
+    if (peers_reach_straight(worker, replica)) {
         return !runs_is_copy(worker->node->runs) &&
                messages_may_pass(worker->node, type, replica, peer_dial_peer(dial)->run) &&
                peer_net_send_parts(dial, type, body);

@@ -4,7 +4,6 @@
 #define BELFRY_PEERS_RENEWALS_H
 
 #include "node/core/tick_grid.h"
-#include "node/peers/address_book.h"
 
 enum { RENEWAL_TICKS = 5 };
 
@@ -14,13 +13,11 @@ static inline bool renewals_are_due(const struct node_worker *worker)
     return worker->slow_ticks % RENEWAL_TICKS == 0;
 }
 
-/* Whether that peer gets a report on clocks, load or runs in this tick even if it has no news. A new link has missed
- * the last one. Earlier releases count these reports to measure time, so they get one at each tick. */
-static inline bool renewals_repeat_report(const struct node_worker *worker, uint64_t replica)
+/* Whether peers get a report on clocks, load or runs in this tick even if it has no news. A new link has missed the
+ * last one. */
+static inline bool renewals_repeat_report(const struct node_worker *worker)
 {
-    enum { RARE_REPORTS_PROTOCOL = 6 };
-    return renewals_are_due(worker) || tick_links_are_unsettled(worker) ||
-           peers_protocol(worker->node->peers, replica) < RARE_REPORTS_PROTOCOL;
+    return renewals_are_due(worker) || tick_links_are_unsettled(worker);
 }
 
 #endif

@@ -34,11 +34,6 @@ static const struct field runs_body_fields[] = {
     FIELD_OBJECTS(3, runs_body, reports, runs_item_fields, struct runs_item, 0, 0, FIELD_REQUIRED), FIELDS_END};
 FIELDS_FOR_PEERS(runs, runs_body_fields);
 
-static bool sends_reports(const struct link_hello *peer)
-{
-    return peer->protocol >= RUNS_REPORT_PROTOCOL && peer->run_number != 0;
-}
-
 static void note_links(struct node_worker *worker)
 {
     struct run_link links[LIMIT_PEERS];
@@ -48,10 +43,10 @@ static void note_links(struct node_worker *worker)
         const struct peer_dial *dial = peer_dial_of(link);
         if (len < LIMIT_PEERS && peer_dial_is_up(dial) && peer_dial_peer(dial)->run_number != 0) {
             const struct link_hello *peer = peer_dial_peer(dial);
-            links[len++] = (struct run_link){replica_of(peer->node), peer->run, sends_reports(peer)};
+            links[len++] = (struct run_link){replica_of(peer->node), peer->run};
         }
     }
-    runs_link(worker->node->runs, links, len, clock_boot_ms(worker->node->clock));
+    runs_link(worker->node->runs, links, len);
 }
 
 /* A node is a witness unless it is known to be out of reach, or to send no reports. Of two nodes that start at once,
@@ -60,10 +55,10 @@ static bool is_witness(struct node_worker *worker, const struct peer_entry *entr
 {
     const struct peer_dial *dial = peer_net_find(worker->peers, entry->replica);
     if (dial != NULL && peer_dial_is_up(dial)) {
-        return sends_reports(peer_dial_peer(dial));
+        return peer_dial_peer(dial)->run_number != 0;
     }
     bool is_untried = dial == NULL ? entry->address[0] != 0 : peer_dial_reason(dial)[0] == 0;
-    return is_untried || (entry->protocol >= RUNS_REPORT_PROTOCOL && peers_reach(worker, entry->replica));
+    return is_untried || (!id_is_none(entry->node) && peers_reach(worker, entry->replica));
 }
 
 static void confirm(struct node_worker *worker)
@@ -108,7 +103,7 @@ static void send_reports(struct node_worker *worker, struct bytes reports, bool 
     } else { /* progress alone is small and needs no order, so it shares a frame with the clocks */
         uint64_t up[LIMIT_PEERS];
         for (size_t len = peers_list_up(worker, up), i = 0; i < len; i++) {
-            if (has_news || renewals_repeat_report(worker, up[i])) {
+            if (has_news || renewals_repeat_report(worker)) {
                 (void)peers_send_urgent(worker, up[i], PEER_RUNS, buf_bytes(&body));
             }
         }

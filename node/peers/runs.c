@@ -37,7 +37,7 @@ struct claim {
     struct link_hello hello; /* run 0: there is no claim */
     int64_t news_ms, heard_ms;
     bool is_firsthand; /* heard_ms is valid */
-    bool has_start;    /* `start` is known, or the run's release does not send it */
+    bool has_start;    /* `start` is known */
     uint64_t start;
     bool is_confirmed;
     unsigned ticks;
@@ -55,7 +55,6 @@ struct record {
     bool is_asked;                   /* another node has named `run`, and may wait for this one to agree */
     uint64_t progress, progress_run; /* the newest progress that a trusted run has reported, and that run */
     uint64_t linked;                 /* the run to which the first worker has a link; 0: none */
-    bool linked_reports;             /* its release sends reports */
     unsigned silent_ticks;           /* since its last report */
     uint64_t rival;                  /* a run that was refused because the trusted one lives; 0: none */
     unsigned rival_ticks;
@@ -208,7 +207,6 @@ static void set_claim(struct runs *runs, struct record *record, const struct lin
     /* A node without a run in the log has only just joined or been founded, and nobody waits to confirm it. */
     record->claim = (struct claim){.hello = *peer,
                                    .news_ms = now_ms,
-                                   .has_start = peer->protocol < RUNS_REPORT_PROTOCOL,
                                    .start = RUNS_START_UNKNOWN,
                                    .is_confirmed = record->run == 0};
     runs->has_news = true;
@@ -444,7 +442,7 @@ void runs_hear_of_own(struct runs *runs)
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);
 }
 
-void runs_link(struct runs *runs, const struct run_link *links, size_t len, int64_t now_ms)
+void runs_link(struct runs *runs, const struct run_link *links, size_t len)
 {
     CHECK(pthread_mutex_lock(&runs->lock) == 0);
     for (size_t i = 0; i < runs->len; i++) {
@@ -455,12 +453,8 @@ void runs_link(struct runs *runs, const struct run_link *links, size_t len, int6
                 link = links[k];
             }
         }
-        if (link.run != 0 && link.run == record->claim.hello.run && !link.reports) {
-            record->claim.news_ms = record->claim.heard_ms = now_ms; /* its link is its only sign of life */
-        }
         if (record->linked != link.run) {
             record->linked = link.run;
-            record->linked_reports = link.reports;
             record->silent_ticks = 0;
             record->rival = 0;
             runs->has_news = true; /* a node that has just come within reach has missed the reports so far */
@@ -475,12 +469,12 @@ void runs_tick(struct runs *runs)
     for (size_t i = 0; i < runs->len; i++) {
         struct record *record = &runs->list[i];
         record->claim.ticks++;
-        if (record->linked_reports && record->rival != 0 && record->silent_ticks == 0 &&
+        if (record->linked != 0 && record->rival != 0 && record->silent_ticks == 0 &&
             ++record->rival_ticks == RIVAL_TICKS) {
             condemn(runs, record, record->rival);
         }
-        record->silent_ticks += record->linked_reports && record->silent_ticks < SILENT_TICKS;
-        if (record->linked_reports && record->rival != 0 && record->rival_ticks < RIVAL_TICKS) {
+        record->silent_ticks += record->linked != 0 && record->silent_ticks < SILENT_TICKS;
+        if (record->linked != 0 && record->rival != 0 && record->rival_ticks < RIVAL_TICKS) {
             record->is_asked = true; /* naming the trusted run makes it report at each tick */
         }
     }
@@ -502,7 +496,7 @@ static bool is_answering(const struct runs *runs, uint64_t replica)
 {
     for (size_t i = 0; i < runs->len; i++) {
         if (runs->list[i].replica == replica) {
-            return runs->list[i].linked_reports && runs->list[i].silent_ticks < WAIT_TICKS;
+            return runs->list[i].linked != 0 && runs->list[i].silent_ticks < WAIT_TICKS;
         }
     }
     return false;

@@ -59,7 +59,6 @@ unsigned runs_changes(const struct runs *runs);
 
 /* ---- confirming a claim, for node/peers/run_reports.c ---- */
 
-enum { RUNS_REPORT_PROTOCOL = 2 }; /* the first peer protocol with reports */
 #define RUNS_START_UNKNOWN UINT64_MAX
 
 /* Sums of raft_group_progress over all partitions: at the start of a run, and now. */
@@ -77,7 +76,6 @@ struct run_report {
 /* A link of the first worker that is up. */
 struct run_link {
     uint64_t replica, run;
-    bool reports;
 };
 
 /* A peer reports its own progress. */
@@ -87,7 +85,7 @@ void runs_hear(struct runs *runs, uint64_t from, const struct run_report *report
 /* A peer reports on this node, so it has a claim or a rival to judge. For a second, each tick then has news. */
 void runs_hear_of_own(struct runs *runs);
 /* Replaces the list of links. */
-void runs_link(struct runs *runs, const struct run_link *links, size_t len, int64_t now_ms);
+void runs_link(struct runs *runs, const struct run_link *links, size_t len);
 /* Call this every 100 ms. */
 void runs_tick(struct runs *runs);
 bool runs_has_unconfirmed_claim(struct runs *runs, int64_t now_ms);

@@ -11,7 +11,7 @@ enum { REPLICA = 7, ONE = 1, TWO = 2, SECOND_TICKS = 10 };
 /* A process of the node: its run, the number of runs that it counts, and the runs before it. */
 static struct link_hello process(uint64_t run, uint64_t number, uint64_t before, uint64_t earlier)
 {
-    struct link_hello hello = {.run = run, .run_number = number, .runs_before = {before, earlier}, .protocol = 2};
+    struct link_hello hello = {.run = run, .run_number = number, .runs_before = {before, earlier}};
     uint64_t replica = REPLICA;
     hello.runs_before_len = (before != 0 ? 1U : 0U) + (earlier != 0 ? 1U : 0U);
     memcpy(hello.node.b + 8, &replica, sizeof replica);
@@ -155,7 +155,7 @@ static void test_a_new_run_is_refused_while_the_last_one_lives(void **state)
     struct link_hello original = process(50, 5, 40, 0), next = process(60, 6, 50, 40);
     for (int lives = 0; lives < 2; lives++) {
         struct runs *runs = member();
-        runs_link(runs, &(struct run_link){REPLICA, 50, true}, 1, 0);
+        runs_link(runs, &(struct run_link){REPLICA, 50}, 1);
         for (int tick = 0; tick < 2 * SECOND_TICKS; tick++) {
             assert_false(is_welcome(runs, next, 0));
             if (lives) {

@@ -15,7 +15,7 @@ enum question_type {
     QUESTION_SEEK_LT = 3,
     QUESTION_PROBE = 4, /* every row that a probe reads (actors/registry/probes.h); `data` has its arguments */
     QUESTION_QUERY = 5, /* every row that a query reads; `data` is a packed query (query_wire.h) */
-    /* Since protocol 5; earlier leaders skip it. The result of a probe, without its rows. For probe 0, `data` is an
+    /* The result of a probe, without its rows. For probe 0, `data` is an
      * encoded QUESTION_QUERY followed by a packed struct part_request, and that question itself is not answered. */
     QUESTION_PART = 6
 };

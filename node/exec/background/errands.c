@@ -447,19 +447,6 @@ void errands_finish(struct node *node, int64_t until_ms)
     }
 }
 
-bool errands_can_outlast_leadership(struct node *node)
-{
-    struct raft_group_members members;
-    members_list(node->members, &members);
-    for (unsigned i = 0; i < members.len; i++) {
-        unsigned protocol = peers_protocol(node->peers, members.list[i].replica);
-        if (protocol != 0 && protocol < TAKEOVER_PROTOCOL) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static const struct module_message messages[] = {{PEER_TAKEOVER, on_takeover, takeover_fields}, {0}};
 
 struct module errands_module = {.size = sizeof(struct errands_shared),

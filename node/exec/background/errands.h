@@ -29,8 +29,6 @@ void errands_free(struct errands *errands);
 /* For a graceful stop, on the main thread. From now on the node starts no requests. Waits until those that it has sent
  * are settled, at most until that time of the boot clock. */
 void errands_finish(struct node *node, int64_t until_ms);
-/* Whether each member that may become a leader leaves this node's requests alone. Releases up to 0.5.0 repeat them. */
-bool errands_can_outlast_leadership(struct node *node);
 
 extern struct module errands_module;
 

@@ -105,7 +105,7 @@ static void begin(struct takeover *takeover, struct partition *partition, int64_
     takeover->deadline_ms = now_ms + TAKEOVER_MS_MAX;
     takeover->peers = mem_zalloc((up_len + 1) * sizeof *takeover->peers);
     for (size_t i = 0; i < up_len; i++) {
-        if (up[i] != partition->node->replica && peers_protocol(partition->node->peers, up[i]) >= TAKEOVER_PROTOCOL) {
+        if (up[i] != partition->node->replica) {
             takeover->peers[takeover->peers_len++] = (struct takeover_peer){.replica = up[i], .heard_ms = now_ms};
         }
     }

@@ -5,7 +5,7 @@
  * the query until there is none. A node replies only when it no longer leads, and starts nothing after its reply.
  *
  * Invariant: the leader starts such a job only when no node may still run it, and when it has applied what that node
- * recorded. It does not wait for a node that is silent or has an earlier release, so delivery stays at least once.
+ * recorded. It does not wait for a node that is silent, so delivery stays at least once.
  *
  * Everything here runs on the partition's home worker, except takeover_route. */
 #ifndef BELFRY_TAKEOVER_H
@@ -13,7 +13,7 @@
 
 #include "node/core/module.h"
 
-enum { PEER_TAKEOVER = MODULE_MESSAGE_FIRST + 71, TAKEOVER_PROTOCOL = 6 };
+enum { PEER_TAKEOVER = MODULE_MESSAGE_FIRST + 71 };
 enum { TAKEOVER_MS_MAX = LIMIT_POST_MS + LIMIT_COMMIT_MS }; /* a request has ended by then, and its result is stored */
 
 /* The body of PEER_TAKEOVER: a leader's query, or the reply to it. */

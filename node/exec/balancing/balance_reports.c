@@ -54,7 +54,7 @@ void balance_reports_send(struct node_worker *worker, struct balance *balance, u
     size_t len = peers_list_up(worker, up);
     bool has_news = balance_take_news(balance, own_jobs, is_stopping);
     for (size_t i = 0; i < len; i++) {
-        if (!has_news && !renewals_repeat_report(worker, up[i])) {
+        if (!has_news && !renewals_repeat_report(worker)) {
             continue;
         }
         struct balance_load load = balance_load_for(balance, up[i], own_jobs, is_stopping);

@@ -344,7 +344,7 @@ static void retry_overdue(struct node_worker *worker)
     }
 }
 
-/* A node without reports gets no queries. So do releases before protocol 3, which send none. */
+/* A node without reports gets no queries. */
 static void report(struct node_worker *worker)
 {
     if (!damage_any(worker->node->damage)) {

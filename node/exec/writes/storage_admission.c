@@ -211,7 +211,7 @@ static struct storage_room room_for(struct partition *partition, struct storage_
     if (!partition_is_remote(partition)) {
         return own;
     }
-    if (statuses_find(partition->node, atomic_load(&partition->leader_replica), &leader) && leader.reports_room &&
+    if (statuses_find(partition->node, atomic_load(&partition->leader_replica), &leader) && leader.replica != partition->node->replica &&
         !leader.health.is_full) { /* a full leader hands over, or refuses by itself */
         return leader.room;
     }

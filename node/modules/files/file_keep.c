@@ -15,7 +15,7 @@
 enum {
     POLL_MS = 100,                        /* for changes of the members */
     SEND_AGAIN_MS = 1000,                 /* if the part was refused, or may have been lost */
-    LATE_COPY_MS = LIMIT_FILE_KEEP_MS / 2 /* so much later otherwise: a busy node before 0.3.0 drops parts silently */
+    LATE_COPY_MS = LIMIT_FILE_KEEP_MS / 2 /* so much later otherwise, in case a busy node has dropped its reply */
 };
 
 /* One node's copy of a part. */

@@ -13,10 +13,10 @@ struct part_message {
     int64_t at, len;
     struct bytes bytes;
     bool failed;
-    bool unsure;    /* the read failed for another reason than missing bytes; 0.1.0 never says so */
+    bool unsure;    /* the read failed for another reason than missing bytes */
     bool lost;      /* the sender has found earlier that no member has this file */
     bool relayed;   /* the sender does not hold the partition, so the receiver checks its own disk reserve */
-    int64_t voters; /* in PEER_FILE_KEPT: file_holders_digest at the sender; 0.1.0 says none, which is 0 */
+    int64_t voters; /* in PEER_FILE_KEPT: file_holders_digest at the sender */
     bool full;      /* the write failed for lack of space */
 };
 
