@@ -27,7 +27,7 @@
 #define STORED (WITH(S3_ENDPOINT) | WITH(S3_REGION) | WITH(S3_CREDENTIALS) | WITH(S3_ADDRESSING))
 
 static const char no_account[] = "there is no account named '{}'";
-static const char no_keys[] = "this node runs an older release, without API keys";
+static const char no_route[] = "this address does not serve that part of the API";
 static const char scopes[] =
     "SCOPES are separated by commas: topics, channels or reminders, then :read or :write, and optionally a colon and\n"
     "  one topic's name or channel's id. Without them the key may do all that its account may. It is shown only once.\n"
@@ -187,7 +187,7 @@ static const struct command commands[] = {
      "  nothing needs a line of the secret file but the first.",
      SHOWN, operator_rotation},
     {"partitions", "", "list a node's halts, blocks and differing replicas", "partitions", NULL, SHOWN, operator_call,
-     .method = "GET", .path = "/partitions/faults", .columns = faults, .missing = "this node runs an older release"},
+     .method = "GET", .path = "/partitions/faults", .columns = faults, .missing = no_route},
     {"partitions skip", "PARTITION ENTRY", "skip the log entry at which a partition is halted",
      "partitions skip 3 1742",
      "The entry's command fails, and its operation is blocked for its actor. All replicas must be halted there;\n"
@@ -226,16 +226,16 @@ static const struct command commands[] = {
     {"clock reset-schedules", "", "restart the schedules that are ahead of the date", "clock reset-schedules",
      "Use it after the date was set back. Occurrences that were published too early are published again.", SHOWN,
      operator_call, .method = "POST", .path = "/v1/cluster/clock/reset-schedules",
-     .missing = "this node runs an older release"},
+     .missing = no_route},
     {"upgrade hold", "", "keep rollback to the previous release possible", "upgrade hold",
      "Run it before you upgrade the last node. Until belfry upgrade finish, requests for new features get 503.", SHOWN,
      operator_call, .method = "POST", .path = "/v1/cluster/upgrade/hold",
-     .done = "new features are disabled until belfry upgrade finish", .missing = "this node runs an older release",
+     .done = "new features are disabled until belfry upgrade finish", .missing = no_route,
      .overview = "hold or finish a rolling upgrade"},
     {"upgrade finish", "", "enable the new features; rollback is then impossible", "upgrade finish", NULL, ASKED,
      operator_call, .method = "DELETE", .path = "/v1/cluster/upgrade/hold",
      .done = "new features are enabled as soon as every node runs the new release",
-     .question = "No node can be rolled back to the previous release.", .missing = "this node runs an older release"},
+     .question = "No node can be rolled back to the previous release.", .missing = no_route},
 
     {"logs", "[SEARCH]...", "search the logs of all nodes, newest first",
      "logs --since 1h --level error 'route=/v1/reminders status>=500'",
@@ -243,7 +243,7 @@ static const struct command commands[] = {
      "that\n"
      "  the line contains.",
      LISTED | WITH(SINCE) | WITH(UNTIL) | WITH(LEVEL) | WITH(TRACE) | WITH(FOLLOW), operator_logs,
-     .missing = "this node runs an older release", .is_common = true},
+     .missing = no_route, .is_common = true},
     {"api", "METHOD PATH [JSON]", "send any API request; /docs on a node lists the endpoints",
      "api GET '/v1/topics?limit=3'", NULL, NODE, operator_api, .is_common = true},
     {"bench", "WORKLOAD", "measure throughput and latency", "bench write --url http://localhost:8080 --seconds 30",
@@ -276,7 +276,7 @@ static const struct command commands[] = {
     {"accounts sessions", "USERNAME", "list an account's sessions", "accounts sessions ada", NULL, SHOWN, operator_call,
      .path = "/v1/users/{}/sessions", .columns = sessions, .missing = no_account},
     {"accounts delegations", "USERNAME", "list an account's webhooks, invitations and scripts",
-     "accounts delegations ada", NULL, LISTED, operator_list_delegations, .path = "/v1/users/{}/delegations",
+     "accounts delegations ada", NULL, LISTED, operator_call, .path = "/v1/users/{}/delegations",
      .columns = delegation_columns, .missing = no_account},
     {"accounts sign-out", "USERNAME", "end all sessions of an account", "accounts sign-out ada", NULL, SHOWN,
      operator_call, .method = "DELETE", .path = "/v1/users/{}/sessions", .done = "{} is signed out everywhere",
@@ -290,18 +290,18 @@ static const struct command commands[] = {
      operator_call, .method = "DELETE", .path = "/v1/users/{}/api-keys/{}", .done = "the key of {} is revoked",
      .missing = "there is no such account or key; belfry accounts keys {} lists the keys"},
     {"keys", "", "list your own API keys, after belfry login", "keys --url https://belfry.example.org", NULL, SHOWN,
-     operator_call, .path = "/v1/api-keys", .columns = keys, .missing = no_keys,
+     operator_call, .path = "/v1/api-keys", .columns = keys, .missing = no_route,
      .overview = "create, list and revoke your API keys"},
     {"keys create", "NAME [SCOPES]", "create an API key for your own account",
      "keys create shop topics:write:orders --url https://belfry.example.org", scopes, SHOWN | WITH(SIGNING),
-     operator_create_key, .path = "/v1/api-keys", .missing = no_keys},
+     operator_create_key, .path = "/v1/api-keys", .missing = no_route},
     {"keys revoke", "ID", "revoke one of your API keys", "keys revoke ID --url https://belfry.example.org", NULL, SHOWN,
      operator_call, .method = "DELETE", .path = "/v1/api-keys/{}", .done = "the key is revoked",
      .missing = "there is no such key; belfry keys lists them"},
-    {"bots", "", "list the bots, newest first", "bots", NULL, LISTED, operator_list_bots, .path = "/v1/users?bot=true",
+    {"bots", "", "list the bots, newest first", "bots", NULL, LISTED, operator_call, .path = "/v1/users?bot=true",
      .columns = accounts, .overview = "create accounts for programs, and their API keys and SQS credentials"},
     {"bots create", "USERNAME", "create a bot: an account without a password", "bots create mailer", NULL, SHOWN,
-     operator_create_bot, .path = "/v1/bots", .missing = no_keys},
+     operator_create_bot, .path = "/v1/bots", .missing = no_route},
     {"bots key", "USERNAME NAME [SCOPES]", "create an API key for a bot", "bots key mailer production topics:read",
      scopes, SHOWN | WITH(SIGNING), operator_create_key, .path = "/v1/users/{}/api-keys", .missing = no_account},
     {"events", "", "show the topic that receives account and reminder events", "events", NULL, SHOWN, operator_call,
@@ -312,22 +312,22 @@ static const struct command commands[] = {
      "Only bots and administrators may own or use the topic. EVENTS are separated by commas. The default is\n"
      "  account.created, account.changed, account.disabled, account.enabled, account.deleted and reminder.fired;\n"
      "  there are also reminder.created, reminder.changed and reminder.deleted.",
-     SHOWN, operator_route_events, .path = "/v1/cluster/event-route", .missing = "this node runs an older release"},
+     SHOWN, operator_route_events, .path = "/v1/cluster/event-route", .missing = no_route},
     {"events stop", "", "stop publishing account and reminder events", "events stop", NULL, ASKED, operator_call,
      .method = "DELETE", .path = "/v1/cluster/event-route",
      .question = "This also drops the events that wait for the topic.", .done = "events are no longer routed",
-     .missing = "this node runs an older release"},
+     .missing = no_route},
     {"pipeline", "", "show the topics that the chat facade's messages pass", "pipeline", NULL, SHOWN, operator_call,
-     .method = "GET", .path = "/v1/cluster/chat-pipeline", .missing = "this node runs an older release"},
+     .method = "GET", .path = "/v1/cluster/chat-pipeline", .missing = no_route},
     {"pipeline set", "TOPICS [MODE]", "send the chat facade's messages through topics", "pipeline set spam,translate",
      "TOPICS are separated by commas, in their order. Missing ones are created. Each needs a worker that acknowledges\n"
      "  its messages in the group chat. A broken stage refuses messages. With the MODE lenient they bypass it, until\n"
      "  you set strict.",
      SHOWN, operator_set_chat_pipeline, .path = "/v1/cluster/chat-pipeline",
-     .missing = "this node runs an older release"},
+     .missing = no_route},
     {"pipeline clear", "", "deliver the chat facade's messages directly", "pipeline clear",
      "Messages that wait in the stages are delivered as they are.", SHOWN, operator_set_chat_pipeline,
-     .path = "/v1/cluster/chat-pipeline", .missing = "this node runs an older release"},
+     .path = "/v1/cluster/chat-pipeline", .missing = no_route},
     {"invitations", "", "list sign-up invitations, for --signup invite", "invitations", NULL, LISTED, operator_call,
      .path = "/v1/auth/invitations", .columns = invitations},
     {"invitations make", "", "create a sign-up invitation, valid for a week", "invitations make",
@@ -512,7 +512,7 @@ static const struct command commands[] = {
     {"spaces paused-webhooks", "", "list the incoming webhooks that may not post", "spaces paused-webhooks",
      "A manager of the channel resumes one in the console, or with a PATCH of {\"take_over\":true} to its path.",
      LISTED, operator_call, .path = "/v1/cluster/paused-webhooks", .columns = paused_webhooks,
-     .missing = "this node runs an older release"},
+     .missing = no_route},
     {"spaces export", "ID FILE", "export a community to a file",
      "spaces export 01a3185c-4ffb-0010-0000-8000 garden.space",
      "The file is not encrypted, and contains the messages of all channels, including private ones.", NODE,
@@ -525,7 +525,7 @@ static const struct command commands[] = {
     {"spaces import", "FILE PEOPLE", "import a community from an export and its user list",
      "spaces import garden.space garden.people",
      "The community is hidden until the import completes. After an interruption the same command resumes it.", NODE,
-     operator_space_import, .missing = "the community was deleted meanwhile, or this node runs an older release",
+     operator_space_import, .missing = "the community was deleted meanwhile",
      .conflict =
          "this community was already imported from another file, or with other users; run belfry spaces delete first"},
     {"spaces delete", "ID", "delete a community and all its content", "spaces delete 01a3185c-4ffb-0010-0000-8000",

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "actors/features.h"
 #include "actors/system/layout.h"
 #include "node/admin/transfers.h"
 #include "node/core/upgrade.h"
@@ -138,7 +137,7 @@ struct census *census_take(struct node *node)
     /* A node may count as coming and as going, if the layout changes meanwhile. */
     census->moves = mem_zalloc((2 * (size_t)node->partitions_len * census->members.len + 1) * sizeof *census->moves);
     bool awaits_layout = census->layout.epoch == 0 && census->members.len >= LAYOUT_NODES_MIN &&
-                         upgrade_check(node, SYSTEM_LAYOUT_SINCE) == OK;
+                         !upgrade_is_below_window(node);
     census->is_settled = !awaits_layout && !moves_await_sets(node);
     for (unsigned i = 0; i < census->members.len; i++) {
         uint64_t replica = census->members.list[i].replica;

@@ -5,7 +5,6 @@
 #include "node/base/json_out.h"
 #include "node/core/public_url.h"
 #include "node/crypto/token.h"
-#include "node/exec/services/signing.h"
 #include "node/time/stamp.h"
 
 /* Without --public-url it is where the client has asked; no cache keeps the page. Behind a proxy that ends TLS, only an
@@ -33,7 +32,7 @@ int discovery_page(struct node *node, const struct http_request *request, struct
     add_origin(&keys_url, node, request);
     buf_add_lit(&keys_url, "/.well-known/jwks.json");
     json_out_open(&out->body, NULL, '{');
-    json_out_str(&out->body, "issuer", signing_issuer(node));
+    json_out_str(&out->body, "issuer", node->config.token_issuer);
     json_out_text(&out->body, "jwks_uri", buf_bytes(&keys_url));
     json_out_raw(&out->body, "response_types_supported", BYTES_LIT("[\"token\"]"));
     json_out_raw(&out->body, "subject_types_supported", BYTES_LIT("[\"public\"]"));

@@ -1,15 +1,13 @@
 #include "node/admin/link_page.h"
 
-#include "actors/features.h"
 #include "node/api/responses/html.h"
-#include "node/core/upgrade.h"
 
-#define CONTENT(state)                                                                                                \
+#define CONTENT                                                                                                       \
     "<h1><img src=/favicon.ico alt=''>belfry</h1>\n"                                                                  \
     "<form hidden>\n"                                                                                                 \
     "<p><label><span>New password:</span> <input name=new type=password minlength=8 required "                        \
     "autocomplete=new-password></label>\n"                                                                            \
-    "<fieldset " state "><legend>Why do you need a new password?</legend>\n"                                          \
+    "<fieldset><legend>Why do you need a new password?</legend>\n"                                          \
     "<p><label><input name=revoke type=radio value=no required> I only forgot it</label>\n"                           \
     "<p><label><input name=revoke type=radio value=yes> Somebody else may have had access: also revoke my API keys, " \
     "linked identities, calendar feed, webhooks, invitations, schedules and scripts</label>\n"                        \
@@ -79,8 +77,8 @@ static const char script[] =
 
 int link_page(struct node *node, const struct http_request *request, struct page_out *out)
 {
-    bool can_revoke = upgrade_is_unknown(node) || upgrade_version(node) >= CREDENTIALS_SINCE;
+    (void)node;
     (void)request;
     out->kept_s = PAGE_KEPT_SHORTLY;
-    return html_script_page(out, "belfry", can_revoke ? CONTENT("") : CONTENT("disabled"), script);
+    return html_script_page(out, "belfry", CONTENT, script);
 }

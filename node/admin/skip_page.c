@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "actors/features.h"
 #include "actors/system/skips.h"
+#include "actors/window.h"
 #include "node/base/json_out.h"
 #include "node/core/damage.h"
 #include "node/core/snapshot.h"
@@ -148,7 +148,7 @@ static enum err respond_about(struct page_out *out, const char *state, uint64_t 
 
 static enum err seek_agreement(const struct partition *partition, const struct skip_query *in, struct page_out *out)
 {
-    TRY(upgrade_check(partition->node, SKIP_SINCE));
+    TRY(upgrade_check(partition->node, WINDOW_VERSION));
     struct skip_progress progress = skip_agreement_progress(partition, (uint64_t)in->entry, in->accept_loss);
     if (progress.stage == SKIP_APPLIED) { /* or it has skipped the entry: this node's own rows will tell */
         return respond_about(out, WAITING, progress.replica, "is past the entry, and this node awaits its snapshot");

@@ -29,9 +29,8 @@ enum {
 static const int pauses_ms[] = {0, 70, 70, 70, 70, 70, 200, 400, PAUSE_MAX_MS, PAUSE_MAX_MS};
 
 static const char *const doubts[] = {
-    [CUT_BUSY] = "writes did not pause; a node is very slow, or runs an older release",
+    [CUT_BUSY] = "writes did not pause; a node is very slow",
     [CUT_NO_NODE] = "its node is not running",
-    [CUT_OLD_NODE] = "its node runs an older release",
     [CUT_NO_QUORUM] = "its node has no quorum, or has not caught up",
     [CUT_NO_COMMIT] = "its node cannot commit its state",
 };
@@ -68,9 +67,6 @@ static enum cut_result pass_barrier(struct search *search)
     buf_free(&body);
     if (status == 0) {
         return CUT_NO_NODE;
-    }
-    if (status == 404) {
-        return CUT_OLD_NODE;
     }
     return passed ? CUT_OK : CUT_NO_QUORUM;
 }

@@ -20,7 +20,7 @@ struct backup_cut {
     unsigned halted_partition;
 };
 
-enum cut_result { CUT_OK, CUT_BUSY, CUT_NO_NODE, CUT_OLD_NODE, CUT_NO_QUORUM, CUT_NO_COMMIT };
+enum cut_result { CUT_OK, CUT_BUSY, CUT_NO_NODE, CUT_NO_QUORUM, CUT_NO_COMMIT };
 /* Tests one snapshot, and further ones while they are CUT_BUSY and the boot clock is before the deadline. */
 typedef enum cut_result cut_test(void *ctx, int64_t deadline_ms);
 /* Repeats the test with ever longer pauses, and returns its last result. */

@@ -72,33 +72,3 @@ int operator_disable_account(struct line *line)
     buf_free(&missing);
     return end;
 }
-
-static int probe(struct line *line, const char *pattern)
-{
-    struct buf path = {0}, body = {0};
-    operator_fill(&path, pattern, line, true);
-    int status = operator_try(line, "GET", (const char *)path.ptr, BYTES_NONE, &body);
-    buf_free(&path);
-    buf_free(&body);
-    return status;
-}
-
-static int report_older_release(const char *what)
-{
-    (void)fprintf(stderr, "belfry: this node runs an older release, which cannot list %s\n", what);
-    return END_FAILED;
-}
-
-/* An unknown route and an unknown account are both 404. A route that all releases have tells them apart. */
-int operator_list_delegations(struct line *line)
-{
-    bool is_older =
-        probe(line, "/v1/users/{}/delegations?limit=1") == 404 && probe(line, "/v1/users/{}/sessions") == 200;
-    return is_older ? report_older_release("delegations") : operator_call(line);
-}
-
-int operator_list_bots(struct line *line)
-{
-    int status = probe(line, "/v1/users?bot=true&limit=1");
-    return status == 400 || status == 422 ? report_older_release("bots") : operator_call(line);
-}

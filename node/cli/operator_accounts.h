@@ -8,7 +8,5 @@
 extern const struct column delegation_columns[];
 
 int operator_disable_account(struct line *line);
-int operator_list_delegations(struct line *line);
-int operator_list_bots(struct line *line);
 
 #endif

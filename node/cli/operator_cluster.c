@@ -192,9 +192,6 @@ static void print_outages(const json_t *page)
         for (size_t o = 0; o < json_array_size(outages); o++) {
             json_t *outage = json_array_get(outages, o);
             (void)json_object_set_new(outage, "who", json_string(who));
-            if (json_object_get(outage, "reason") == NULL) { /* a node of release 0.1.0 */
-                (void)json_object_set(outage, "reason", json_object_get(outage, "why"));
-            }
         }
         if (json_array_size(outages) > 0) {
             listing_print(&listing, outages);

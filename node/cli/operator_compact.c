@@ -132,7 +132,7 @@ int operator_compact(struct line *line)
         return report_no_room(line);
     }
     if (status != 202) {
-        return operator_answer(line, status, &body, "this node runs an older release");
+        return operator_answer(line, status, &body, NULL);
     }
     json_t *before = parse(&body);
     json_t *after = wait_for_restart(line, before);

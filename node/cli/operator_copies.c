@@ -44,5 +44,5 @@ int operator_copies(struct line *line)
         buf_free(&body);
     }
     json_decref(answer);
-    return meaning != NULL ? END_GOOD : operator_answer(line, status, &body, "this node runs an older release");
+    return meaning != NULL ? END_GOOD : operator_answer(line, status, &body, NULL);
 }

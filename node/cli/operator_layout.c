@@ -1,5 +1,4 @@
-/* Describes the layout in sentences. A node of release 0.1.0 sends none of these members, and then nothing is printed.
- */
+/* Describes the layout in sentences. */
 #include "node/cli/operator_layout.h"
 
 #include <stdio.h>

@@ -40,7 +40,7 @@ static int ask(struct line *line, uint64_t partition, uint64_t entry, unsigned p
                    polls > 0 ? "&repeated=true" : "");
     int status = operator_ask(line, "POST", path, BYTES_NONE, &body);
     if (status != 200) {
-        return operator_answer(line, status, &body, "this node runs an older release");
+        return operator_answer(line, status, &body, NULL);
     }
     json_t *response = json_loadb((const char *)body.ptr, body.len, 0, NULL);
     int end = report(line, response, polls == POLLS_MAX);

@@ -102,6 +102,6 @@ int operator_rotation(struct line *line)
         body.len = 0;
     }
     json_decref(report);
-    int end = operator_answer(line, status, &body, "this node runs an older release");
+    int end = operator_answer(line, status, &body, NULL);
     return end == END_GOOD && !is_complete ? END_FAILED : end;
 }

@@ -112,7 +112,7 @@ int operator_scrub(struct line *line)
     struct buf body = {0};
     int code = operator_ask(line, "POST", PATH, BYTES_NONE, &body);
     if (code != 202) {
-        return operator_answer(line, code, &body, "this node runs an older release");
+        return operator_answer(line, code, &body, NULL);
     }
     json_t *started = parse(&body);
     json_t *status = wait_for_end(line, started);

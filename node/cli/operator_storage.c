@@ -19,7 +19,7 @@ static void warn_if_incomplete(const json_t *usage)
     }
 }
 
-/* Adds nothing if the caller is no administrator, or the node has an older release. */
+/* Adds nothing if the caller is no administrator. */
 static void add_usage(struct line *line, json_t *account)
 {
     static const char *const parts[] = {"topic_bytes", "reminder_bytes", "message_bytes", "file_bytes",
@@ -89,5 +89,5 @@ int operator_largest_accounts(struct line *line)
     }
     json_decref(usage);
     buf_free(&path);
-    return operator_answer(line, status, &body, "this node runs an older release, which does not measure storage");
+    return operator_answer(line, status, &body, NULL);
 }

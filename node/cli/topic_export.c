@@ -70,10 +70,6 @@ static int write_tenant(struct exporter *exporter, struct bytes settings)
 
 static int write_tenants(struct exporter *exporter, struct bytes group)
 {
-    if (!topic_request(&exporter->requests, "GET", "/v1/topics/{}/groups/[]/tenant-settings?limit=1", group,
-                       BYTES_NONE)) { /* a node of an earlier release lacks the route */
-        return exporter->requests.status == 404 ? END_GOOD : topic_request_failure(&exporter->requests);
-    }
     struct buf list = topic_tenants_path(group, "");
     exporter->group = group;
     int end = write_list(exporter, (const char *)list.ptr, write_tenant);

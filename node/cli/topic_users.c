@@ -59,9 +59,6 @@ static int write_grants(const struct topic_users *users, struct buf *out)
 {
     struct bytes grants;
     int end = find(users, "/v1/cluster/topics/{}/grants", BYTES_NONE, &grants);
-    if (end == END_GOOD && bytes_is(grants, "{}")) {
-        topic_note("not carried: the ids of the users in publish and consume, since the node runs an older release");
-    }
     copy_member(out, grants, "publish");
     copy_member(out, grants, "consume");
     return end;

@@ -1,9 +1,7 @@
 #include "node/exec/call.h"
 
-#include "actors/features.h"
 #include "actors/registry/long_query.h"
 #include "actors/shared/follow_up_row.h"
-#include "actors/shared/ordered_key.h"
 #include "actors/versions.h"
 #include "node/base/activity.h"
 #include "node/base/trace.h"
@@ -566,9 +564,6 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
     if (as == AS_MAIN) {
         command.idem_key = call->idem_key;
         command.idem_body = call->idem_body;
-        if (command.idem_key.len > 0 && upgrade_version(call->worker->node) < ORDERED_KEYS_SINCE) {
-            (void)ordered_key_take_time(&command.idem_key);
-        }
     }
     if (as != AS_CHECK) {
         completion_check(call, definition, address.partition);

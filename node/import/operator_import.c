@@ -105,7 +105,7 @@ static int ask(struct import *import, const char *method, const char *path, stru
     *out = status == 200 ? json_loadb((const char *)answer.ptr, answer.len, 0, NULL) : NULL;
     if (status != 200) {
         return operator_answer(import->line, status, &answer,
-                               "this node runs an older release, or does not serve the admin API at this address");
+                               "this node does not serve the admin API at this address");
     }
     buf_free(&answer);
     return *out == NULL ? END_FAILED : END_GOOD;

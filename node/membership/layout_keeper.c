@@ -2,8 +2,8 @@
  * the next one from the members and their statuses, and retires the nodes that have handed over everything. */
 #include <stdlib.h>
 
-#include "actors/features.h"
 #include "actors/system/system.h"
+#include "actors/window.h"
 #include "cluster/layout_balance.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
@@ -276,7 +276,7 @@ static void worker_tick(struct node_worker *worker)
     }
     int64_t now_ms = clock_boot_ms(node->clock);
     read_layout(node, keeper, snapshot_rows(worker, 0));
-    if (!partition_is_led_here(&node->partitions[0]) || upgrade_check(node, SYSTEM_LAYOUT_SINCE) != OK ||
+    if (!partition_is_led_here(&node->partitions[0]) || upgrade_check(node, WINDOW_VERSION) != OK ||
         upgrade_is_unknown(node)) {
         keeper->changed_ms = keeper->resting_since_ms = 0;
         keeper->drains_len = 0;

@@ -1,10 +1,8 @@
 /* Checks the layout against the nodes' room, when it changes and once a second. */
 #include "node/membership/room_watch.h"
 
-#include "actors/features.h"
 #include "cluster/layout_room.h"
 #include "node/core/module.h"
-#include "node/core/upgrade.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/layout_survey.h"
 #include "node/partition/partition.h"
@@ -54,9 +52,6 @@ uint64_t room_watch_blocked(const struct node *node, const struct layout *layout
 bool room_watch_admits(const struct node *node, unsigned partition, uint64_t replica)
 {
     struct layout layout;
-    if (upgrade_check(node, SYSTEM_LAYOUT_SINCE) != OK) {
-        return true; /* there will be no layout while the upgrade from release 0.1.0 is held */
-    }
     layout_get(node, &layout);
     int index = layout_find(&layout, replica);
     return index >= 0 && (room_watch_blocked(node, &layout, partition) >> index & 1) == 0;

@@ -1,9 +1,9 @@
 /* Decides from the members' reports when to promise, and when to propose the skip. */
 #include "node/membership/skip_agreement.h"
 
-#include "actors/features.h"
 #include "actors/system/skips.h"
 #include "actors/system/system.h"
+#include "actors/window.h"
 #include "node/core/upgrade.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
@@ -118,7 +118,7 @@ void skip_agreement_tick(struct partition *partition, struct halt_report *report
     CHECK(pthread_mutex_unlock(&requests_mutex) == 0);
     report->requests_skip = request.index == index && clock_boot_ms(partition->node->clock) < request.expires_ms;
     report->accepts_loss = request.accepts_loss;
-    report->may_promise = halt_may_promise(partition) && upgrade_check(partition->node, SKIP_SINCE) == OK;
+    report->may_promise = halt_may_promise(partition) && upgrade_check(partition->node, WINDOW_VERSION) == OK;
     report->has_promised = partition->halt.promise_synced == index;
     if (report->may_promise && raft_group_leader(partition->group) != 0) {
         advance(partition, index);

@@ -18,8 +18,7 @@ struct twin_meeting {
 };
 
 /* Whether `self` yields to `other`, which runs as the same node. The first rule that fits decides:
- * - A node with other members never yields here, since the members choose. A twin that has yielded is no rival, and
- *   one of an earlier release cannot be compared.
+ * - A node with other members never yields here, since the members choose. A twin that has yielded is no rival.
  * - A single node yields to a twin whose cluster has grown and has a leader. If it has writes of its own, it does so
  *   only if it has called that twin.
  * - A twin without writes of its own yields to one that has some.

@@ -3,10 +3,8 @@
 
 #include <stdlib.h>
 
-#include "actors/features.h"
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
-#include "node/core/upgrade.h"
 #include "node/partition/holding.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
@@ -79,8 +77,7 @@ static void announce(struct partition *partition)
 
 static bool is_leading(const struct partition *partition)
 {
-    return partition->number != 0 && atomic_load_explicit(&partition->leader, memory_order_relaxed) &&
-           upgrade_version(partition->node) >= HOLDING_SINCE;
+    return partition->number != 0 && atomic_load_explicit(&partition->leader, memory_order_relaxed);
 }
 
 static void step_down(struct partition *partition)
@@ -242,7 +239,6 @@ static void on_leaders(struct node_worker *worker, const struct link_hello *from
                                         .committed = {(uint64_t)message.commit_term, (uint64_t)message.commit_index},
                                         .is_settled = message.settled};
     if (unpack_members(message.members, &announcement) == OK) {
-        upgrade_learn(node, HOLDING_SINCE); /* leaders announce only when the cluster has reached it */
         deliver(&node->partitions[message.partition], worker, replica_of(from->node), &announcement);
     }
 }

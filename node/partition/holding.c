@@ -1,8 +1,6 @@
 /* Decides from the replica and from announcements whether this node holds a partition, and who leads it. */
 #include "node/partition/holding.h"
 
-#include "actors/features.h"
-#include "node/core/upgrade.h"
 #include "node/peers/peers.h"
 
 enum {
@@ -92,9 +90,6 @@ void holding_update(struct partition *partition)
     struct holding *holding = partition->holding;
     if (partition->number == 0) {
         atomic_store_explicit(&holding->size, raft_group_size(partition->group), memory_order_relaxed);
-        return;
-    }
-    if (upgrade_version(partition->node) < HOLDING_SINCE) {
         return;
     }
     bool is_outside = holding->is_dropped || !raft_group_has_member(partition->group, partition->node->replica) ||

@@ -1,8 +1,6 @@
 /* Collects, sends and unpacks batches of fetches and of their responses. */
 #include "node/remote/fetch_batch.h"
 
-#include "actors/features.h"
-#include "node/core/upgrade.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
 
@@ -57,7 +55,7 @@ static struct fetch_batch *find_batch(struct node_worker *worker, uint64_t to)
             return &batches->list[i];
         }
     }
-    if (batches->len == LIMIT_PEERS || upgrade_version(worker->node) < QUERY_PARTS_SINCE ||
+    if (batches->len == LIMIT_PEERS ||
         !peers_have_room(worker, to, PEERS_FOREGROUND)) {
         return NULL;
     }

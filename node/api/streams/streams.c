@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "actors/features.h"
 #include "actors/messages/log_tail.h"
 #include "node/api/streams/stream_hub.h"
 #include "node/api/streams/stream_outage.h"
@@ -13,7 +12,6 @@
 #include "node/core/damage.h"
 #include "node/core/revocations.h"
 #include "node/core/snapshot.h"
-#include "node/core/upgrade.h"
 #include "node/exec/call.h"
 #include "node/exec/reads/lines.h"
 #include "node/exec/reads/query.h"
@@ -711,12 +709,12 @@ static void called(struct call *call)
     }
 }
 
-/* The line takes over the source's watch. Older leaders do not touch line_unblock_id, so this awaits the upgrade. */
+/* The line takes over the source's watch. */
 static void join_line(struct stream_source *source)
 {
     struct node_worker *worker = source->stream->worker;
     struct id id;
-    if (source->op->line == NULL || upgrade_version(worker->node) < QUERY_PARTS_SINCE) {
+    if (source->op->line == NULL) {
         return;
     }
     CHECK(source->watches_len == 1 && watched_id(source->stream, source->op, source->in.value, 0, &id));

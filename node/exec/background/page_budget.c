@@ -5,10 +5,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "actors/features.h"
 #include "actors/services/page_budget.h"
 #include "node/core/metrics.h"
-#include "node/core/upgrade.h"
 #include "node/exec/background/batch_size.h"
 #include "node/exec/background/batch_sizes.h"
 #include "node/exec/background/cold_replicas.h"
@@ -21,16 +19,12 @@
 enum {
     BUDGET_COMMANDS = 10,
     BUDGET_PAGES = BUDGET_COMMANDS * COMMAND_PAGES,
-    /* The weight of a command that an earlier version cannot size. Of each operation one is in flight, beside the
-     * budget, because the others would starve behind it. */
-    UNSIZED = UINT16_MAX,
     WAIT_MS = 6000, /* less than LIMIT_COMMIT_MS, so that a sender never has two in a queue */
     HOLD_MS = 2000  /* for another node */
 };
 
 struct op_queue {
     struct list waiting;
-    bool has_unsized; /* in flight */
 };
 
 /* A command's part of the budget. It is in its queue, and then in one list of struct page_budget after the other. */
@@ -103,13 +97,11 @@ static unsigned size_command(struct call *call, unsigned partition, struct comma
     }
     const unsigned size = batch_sizes_next(node, (struct batch_key){partition, command->kind, command->op});
     const unsigned items = background->items == NULL ? 0 : background->items(in);
-    if (upgrade_version(node) >= PAGE_BUDGET_SINCE) {
-        command->max_items = size;
-    }
+    command->max_items = size;
     if (items > 0) {
         return MAX(1U, MIN(items * COMMAND_PAGES / size, (unsigned)BUDGET_PAGES));
     }
-    return command->max_items > 0 ? COMMAND_PAGES : UNSIZED;
+    return COMMAND_PAGES;
 }
 
 struct submission *page_budget_make(struct call *call, unsigned partition, struct command *command, const void *in)
@@ -149,9 +141,7 @@ static unsigned own_capacity(const struct node *node)
 
 static void release(struct page_budget *budget, struct claim *claim)
 {
-    if (claim->is_held && claim->pages == UNSIZED) {
-        claim->queue->has_unsized = false;
-    } else if (claim->is_held) {
+    if (claim->is_held) {
         budget->held -= claim->pages;
     }
     claim->is_held = false;
@@ -175,9 +165,7 @@ static void move_claim(struct claim *claim, struct list *to)
 static void grant(struct page_budget *budget, struct claim *claim)
 {
     claim->is_held = !leaderless_now(claim->worker->node, claim->key.partition);
-    if (claim->is_held && claim->pages == UNSIZED) {
-        claim->queue->has_unsized = true;
-    } else if (claim->is_held) {
+    if (claim->is_held) {
         budget->held += claim->pages;
         budget->turn_pages += claim->pages;
     }
@@ -193,11 +181,11 @@ static void grant_waiting(struct page_budget *budget)
     for (unsigned passed = 0; passed <= BACKGROUND_OPS_MAX && atomic_load(&budget->waiting) > 0;) {
         struct op_queue *queue = &budget->queues[budget->turn];
         struct claim *claim = list_empty(&queue->waiting) ? NULL : claim_at(queue->waiting.next);
-        if (claim == NULL || budget->turn_pages >= COMMAND_PAGES || (claim->pages == UNSIZED && queue->has_unsized)) {
+        if (claim == NULL || budget->turn_pages >= COMMAND_PAGES) {
             budget->turn = (budget->turn + 1) % BACKGROUND_OPS_MAX;
             budget->turn_pages = 0;
             passed++;
-        } else if (claim->pages == UNSIZED || budget->held == 0 || budget->held + claim->pages <= budget->capacity) {
+        } else if (budget->held == 0 || budget->held + claim->pages <= budget->capacity) {
             grant(budget, claim);
             passed = 0;
         } else {

@@ -24,7 +24,6 @@ struct repair_pass {
     struct consistency_cursor cursor;
     int64_t due_ms;   /* by the worker's clock; INT64_MAX: it has finished */
     enum err skipped; /* why this pass has passed over a row; or OK */
-    bool is_repeat;
 };
 
 struct repair_passes {
@@ -35,7 +34,6 @@ struct repair_passes {
     struct timer timer;
     unsigned current;     /* the partition of the latest batch */
     bool is_active;       /* a batch runs, or the timer is set */
-    bool has_seen_legacy; /* requests of an earlier command version may still be running during the first pass */
 };
 
 static const struct op *batch_op(void)
@@ -95,14 +93,13 @@ static void log_result(struct log *log, const struct consistency_cursor *cursor,
 
 static void finish_pass(const struct repair_passes *passes, struct repair_pass *pass)
 {
-    bool repeats = pass->skipped != OK || (passes->has_seen_legacy && !pass->is_repeat);
-    if (pass->skipped != OK) {
+    bool repeats = pass->skipped != OK;
+    if (repeats) {
         log_text(passes->worker->node->log, LOG_INFO, "the repair pass skipped rows, and will be repeated",
                  "partition %u: %s", passes->current, err_code(pass->skipped));
     }
     *pass = (struct repair_pass){.cursor.partition = passes->current,
-                                 .due_ms = repeats ? passes->worker->worker.now_ms + REPEAT_MS : INT64_MAX,
-                                 .is_repeat = true};
+                                 .due_ms = repeats ? passes->worker->worker.now_ms + REPEAT_MS : INT64_MAX};
 }
 
 static void close_batch(struct repair_passes *passes)
@@ -162,9 +159,6 @@ static void run_batch(struct timer *timer)
 static void tick(struct node_worker *worker)
 {
     struct repair_passes *passes = module_worker_state(worker, &repair_passes_module);
-    if (!upgrade_is_unknown(worker->node) && upgrade_version(worker->node) < batch_op()->since) {
-        passes->has_seen_legacy = true;
-    }
     if (!passes->is_active) {
         passes->worker = worker;
         passes->timer.fire = run_batch;

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "actors/features.h"
 #include "actors/messages/activity_lanes.h"
 #include "node/base/empty_rows.h"
 #include "node/base/memo.h"
@@ -76,7 +75,7 @@ enum err query_stream(struct node_worker *worker, const struct op *op, const str
         memory->memo->of = worker->reader_seq;
     }
     memory->more = false;
-    memory->may_extend_cursor = op->tolerates_outages && upgrade_version(worker->node) >= ACTIVITY_LANES_SINCE;
+    memory->may_extend_cursor = op->tolerates_outages;
     memory->present = worker->present;
     ctx.ctx.stream = memory;
     struct activity activity = {.describe = operation_describe, .subject = op};

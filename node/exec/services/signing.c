@@ -1,11 +1,9 @@
 #include "node/exec/services/signing.h"
 
 #include "actors/facades/facade.h"
-#include "actors/features.h"
 #include "actors/services/sign_in_policy.h"
 #include "actors/services/tokens.h"
 #include "node/core/revocations.h"
-#include "node/core/upgrade.h"
 #include "node/exec/call.h"
 #include "node/partition/partition.h"
 #include "node/time/stamp.h"
@@ -19,20 +17,13 @@ static int64_t issued_s(const struct node *node, int64_t stamp_ms)
     return (now.wall_ms - ago_ms) / 1000;
 }
 
-/* Nodes of earlier command versions refuse tokens of any other issuer than the default. */
-const char *signing_issuer(const struct node *node)
-{
-    bool is_accepted = upgrade_is_unknown(node) || upgrade_version(node) >= ISSUER_SINCE;
-    return is_accepted ? node->config.token_issuer : TOKEN_ISSUER_DEFAULT;
-}
-
 static enum err signing_sign(struct node_worker *worker, const struct caller *whose, int64_t stamp_ms,
                              int64_t lifetime_s, struct bytes more, struct buf *out)
 {
     struct claims claims = {whose->account, whose->session,
                             id_make(stamp_ms, id_partition(whose->account), random_u64(&worker->worker.random)),
                             whose->role, lifetime_s};
-    const struct token_parties parties = {signing_issuer(worker->node), worker->node->config.token_audience};
+    const struct token_parties parties = {worker->node->config.token_issuer, worker->node->config.token_audience};
     return token_sign(worker->node->keyring, &claims, &parties, more, issued_s(worker->node, stamp_ms), out);
 }
 

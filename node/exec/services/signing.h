@@ -6,8 +6,6 @@
 
 struct caller;
 
-/* The claim `iss` of the access tokens that this node signs now. */
-const char *signing_issuer(const struct node *node);
 /* Whose token this is; it may have been revoked. Errors: ERR_UNAUTHORIZED. */
 enum err signing_verify_facade(const struct node *node, const char *facade, struct bytes token,
                                struct caller *out) MUST_USE;

@@ -1,7 +1,6 @@
 /* Attaches audit lines to commands, decides what follows a command, and checks declarations. */
 #include "node/exec/writes/completion.h"
 
-#include "actors/features.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/follow_up_row.h"
 #include "node/core/upgrade.h"
@@ -22,7 +21,8 @@ struct completion *completion_prepare(struct call *call, const struct op *op, un
     AUDIT_RECORD_SET(&completion->audit, by, call->caller.account);
     AUDIT_RECORD_SET(&completion->audit, remote, call->remote);
     AUDIT_RECORD_SET(&completion->audit, request_id, call->request_text);
-    if (audit_lines.len > 0 && call->procedure.known >= FOLLOW_UPS_SINCE) {
+    /* No outbox is delivered below the window, so the end of such a hold is only logged. */
+    if (audit_lines.len > 0 && !upgrade_is_below_window(call->worker->node)) {
         struct buf packed = {0};
         field_pack(&packed, audit_record_fields, &completion->audit);
         command->audit = arena_copy(call->arena, buf_bytes(&packed));
@@ -42,7 +42,7 @@ const struct follow_up_request *completion_begin(struct call *call, bool is_repl
     }
     request->index = call->procedure.answer.index;
     bool has_work = request->has_follow_ups || request->erases_audit;
-    return has_work && upgrade_version(call->worker->node) >= FOLLOW_UPS_SINCE ? request : NULL;
+    return has_work ? request : NULL;
 }
 
 enum err completion_end(struct call *call, const struct call *delivery)
@@ -62,8 +62,7 @@ void completion_check(struct call *call, const struct op *op, unsigned partition
         call = container_of(call->outer, struct call, procedure);
     }
     /* Background work has no path, and runs again until its rows say that it is done. */
-    if (op->completion != COMPLETION_ATOMIC || call->op->completion != COMPLETION_ATOMIC || call->op->path == NULL ||
-        call->procedure.known < FOLLOW_UPS_SINCE) {
+    if (op->completion != COMPLETION_ATOMIC || call->op->completion != COMPLETION_ATOMIC || call->op->path == NULL) {
         return;
     }
     if (call->deciding != 0 && call->deciding != partition + 1) {

@@ -5,12 +5,10 @@
 #include <sys/param.h>
 
 #include "actors/auth/ask.h"
-#include "actors/features.h"
 #include "actors/services/storage_charge.h"
 #include "actors/usage/usage.h"
 #include "node/core/disk_reserve.h"
 #include "node/core/metrics.h"
-#include "node/core/upgrade.h"
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
@@ -107,7 +105,7 @@ static const char *other_payer(enum usage_category category)
 static enum err refuse_for_quota(const struct call *call, const char *whose, const struct account_usage *usage)
 {
     const struct procedure *p = &call->procedure;
-    const bool may_have_results = p->known >= JOB_ENDS_SINCE && usage->bytes[USAGE_TOPICS] > 0;
+    const bool may_have_results = usage->bytes[USAGE_TOPICS] > 0;
     const enum err err =
         reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
                     "%s has a storage quota of %lld MiB: delete communities, channels, messages, dead letters, "
@@ -116,7 +114,7 @@ static enum err refuse_for_quota(const struct call *call, const char *whose, con
     if (p->reply != NULL) {
         struct buf detail = {0};
         buf_printf(&detail, "%s%s%s", p->reply->detail, may_have_results ? result_advice : "",
-                   p->known >= DEDUP_USAGE_SINCE ? dedup_advice : "");
+                   dedup_advice);
         buf_add_char(&detail, 0);
         p->reply->detail = arena_text(p->arena, (const char *)detail.ptr);
         buf_free(&detail);
@@ -241,8 +239,7 @@ static void tick(struct node_worker *worker)
     admission->weight = nodes + nodes / 2;
     CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
     bool has_quota = worker->quotas.list[QUOTA_STORAGE_MIB] != INT64_MAX;
-    bool can_measure = upgrade_version(node) >= USAGE_SINCE || upgrade_is_unknown(node);
-    atomic_store(&admission->is_active, (has_quota || is_short(least)) && can_measure);
+    atomic_store(&admission->is_active, has_quota || is_short(least));
 }
 
 /* Writes are refused before an account is exactly at its limit, so the last MiB counts as refused. */

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "actors/features.h"
 #include "actors/services/password_job.h"
 #include "node/codec/field.h"
 #include "node/codec/field_peers.h"
@@ -477,7 +476,6 @@ struct password_call {
      * second factor are also counted for the account, or whoever reads its email could reset the password for more
      * guesses. */
     struct guess guess, code_guess;
-    bool counts_by_hash; /* false while an upgrade is held: older nodes count for the account */
 };
 
 static bool may_guess(struct password_call *asked)
@@ -496,7 +494,7 @@ static enum err judge_guess(struct password_call *asked, const struct hash_job *
     }
     bool right = result->matches && asked->job->barred != ERR_INVALID_CODE;
     bool may = may_guess(asked) && (right || guesses_wrong(call->worker, &asked->guess, &call->retry_after_s));
-    if (may && !right && result->matches && asked->counts_by_hash) {
+    if (may && !right && result->matches) {
         may = guesses_wrong(call->worker, &asked->code_guess, &call->retry_after_s);
     }
     return may ? OK : ERR_RATE_LIMITED;
@@ -547,10 +545,8 @@ static void serve_password(struct call *call, struct password_job *job, bool ver
     *asked = (struct password_call){.call = call, .job = job, .guesses = verify && call->worker->bounds_guesses};
     if (asked->guesses) {
         struct digest by_hash = digest_of(job->whose, bytes_str(job->phc));
-        asked->counts_by_hash = call->procedure.known >= CREDENTIALS_SINCE;
         asked->code_guess = guess_of(job->whose, job->from, call->remote, job->known);
-        asked->guess = asked->counts_by_hash ? guess_of(digest_bytes(&by_hash), job->from, call->remote, job->known)
-                                             : asked->code_guess;
+        asked->guess = guess_of(digest_bytes(&by_hash), job->from, call->remote, job->known);
         if (!may_guess(asked)) {
             call->refused = ERR_RATE_LIMITED;
             return;

@@ -3,13 +3,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "actors/features.h"
 #include "actors/services/identity_ask.h"
 #include "node/base/c_string.h"
 #include "node/base/text.h"
 #include "node/core/module.h"
 #include "node/core/public_url.h"
-#include "node/core/upgrade.h"
 #include "node/crypto/key_file.h"
 #include "node/exec/call.h"
 #include "node/http/cors.h"
@@ -117,17 +115,12 @@ static struct identity_subject keep_subject(struct arena *arena, const struct bu
     return (struct identity_subject){keep(arena, issuer), keep(arena, subject)};
 }
 
-/* Nodes of release 0.1.0 know only the first legacy subject. While the cluster may have such nodes, accounts stay under
- * that one, or a sign-in there would create a second account. */
-static void copy_subjects(const struct node *node, const struct person *person, struct arena *arena,
-                          struct identity_ask *to)
+static void copy_subjects(const struct person *person, struct arena *arena, struct identity_ask *to)
 {
     struct identity_subject *all = arena_alloc(arena, (1 + person->legacy_len) * sizeof *all);
-    bool upgraded = upgrade_version(node) >= LEGACY_MOVES_SINCE || upgrade_is_unknown(node);
-    size_t current = person->legacy_len > 0 && !upgraded ? 1 : 0;
-    all[current] = keep_subject(arena, &person->issuer, &person->subject);
+    all[0] = keep_subject(arena, &person->issuer, &person->subject);
     for (size_t i = 0; i < person->legacy_len; i++) {
-        all[i < current ? i : i + 1] = keep_subject(arena, &person->legacy[i].issuer, &person->legacy[i].subject);
+        all[i + 1] = keep_subject(arena, &person->legacy[i].issuer, &person->legacy[i].subject);
     }
     to->issuer = all[0].issuer;
     to->subject = all[0].subject;
@@ -143,7 +136,7 @@ static void copy_answer(struct identifying *identifying)
     const struct provider_ask *ask = identifying->ask;
     struct identity_ask *to = identifying->to;
     to->url = keep(identifying->arena, &ask->url);
-    copy_subjects(identifying->node, &ask->person, identifying->arena, to);
+    copy_subjects(&ask->person, identifying->arena, to);
     to->username = keep(identifying->arena, &ask->person.username);
     to->name = keep(identifying->arena, &ask->person.name);
     to->given_name = keep(identifying->arena, &ask->person.given_name);

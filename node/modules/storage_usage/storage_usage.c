@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "actors/features.h"
 #include "actors/usage/measure.h"
 #include "actors/usage/usage.h"
 #include "node/codec/field_list.h"
@@ -22,9 +21,6 @@ enum {
     PERIOD_TICKS = 10,
     WAIT_TICKS = 40
 };
-
-static const unsigned category_since[USAGE_CATEGORIES] = {
-    [USAGE_TOPIC_EXTRAS] = USAGE_TOPIC_EXTRAS_SINCE, [USAGE_COMMUNITIES] = COMMUNITY_USAGE_SINCE};
 
 struct meter {
     struct node_worker *worker;
@@ -176,19 +172,13 @@ static void begin_pass(struct meter *meter, struct storage_admission *admission)
     meter->accounts = meter->ticks = 0;
     meter->partition = 1;
     meter->next.fire = start_slice;
-    if (upgrade_version(meter->worker->node) >= category_since[meter->category]) {
-        start_slice(&meter->next);
-        return;
-    }
-    CHECK(pthread_mutex_lock(&admission->mutex) == 0);
-    end_pass(meter, admission); /* some node does not know the category */
-    CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
+    start_slice(&meter->next);
 }
 
 static void tick(struct node_worker *worker)
 {
     struct storage_admission *admission = storage_admission_of(worker->node);
-    for (unsigned i = 0; i < USAGE_CATEGORIES && !worker->draining; i++) {
+    for (unsigned i = 0; i < USAGE_CATEGORIES && !worker->draining && !upgrade_is_below_window(worker->node); i++) {
         struct meter *meter = &meters_of(worker->node)[i];
         meter->debt = MAX(meter->debt - ROWS_PER_TICK, 0);
         bool is_due = (++meter->ticks >= PERIOD_TICKS || meter->begun == 0) && meter->debt == 0 && admission->is_active;
