@@ -225,8 +225,7 @@ static const struct command commands[] = {
      .conflict = "no majority of the wall clocks agrees within two seconds; belfry clock shows them"},
     {"clock reset-schedules", "", "restart the schedules that are ahead of the date", "clock reset-schedules",
      "Use it after the date was set back. Occurrences that were published too early are published again.", SHOWN,
-     operator_call, .method = "POST", .path = "/v1/cluster/clock/reset-schedules",
-     .missing = no_route},
+     operator_call, .method = "POST", .path = "/v1/cluster/clock/reset-schedules", .missing = no_route},
     {"upgrade hold", "", "keep rollback to the previous release possible", "upgrade hold",
      "Run it before you upgrade the last node. Until belfry upgrade finish, requests for new features get 503.", SHOWN,
      operator_call, .method = "POST", .path = "/v1/cluster/upgrade/hold",
@@ -242,8 +241,8 @@ static const struct command commands[] = {
      "All conditions of a search must match: NAME=VALUE (also != >= > <= <; a trailing * is a wildcard), and words "
      "that\n"
      "  the line contains.",
-     LISTED | WITH(SINCE) | WITH(UNTIL) | WITH(LEVEL) | WITH(TRACE) | WITH(FOLLOW), operator_logs,
-     .missing = no_route, .is_common = true},
+     LISTED | WITH(SINCE) | WITH(UNTIL) | WITH(LEVEL) | WITH(TRACE) | WITH(FOLLOW), operator_logs, .missing = no_route,
+     .is_common = true},
     {"api", "METHOD PATH [JSON]", "send any API request; /docs on a node lists the endpoints",
      "api GET '/v1/topics?limit=3'", NULL, NODE, operator_api, .is_common = true},
     {"bench", "WORKLOAD", "measure throughput and latency", "bench write --url http://localhost:8080 --seconds 30",
@@ -323,8 +322,7 @@ static const struct command commands[] = {
      "TOPICS are separated by commas, in their order. Missing ones are created. Each needs a worker that acknowledges\n"
      "  its messages in the group chat. A broken stage refuses messages. With the MODE lenient they bypass it, until\n"
      "  you set strict.",
-     SHOWN, operator_set_chat_pipeline, .path = "/v1/cluster/chat-pipeline",
-     .missing = no_route},
+     SHOWN, operator_set_chat_pipeline, .path = "/v1/cluster/chat-pipeline", .missing = no_route},
     {"pipeline clear", "", "deliver the chat facade's messages directly", "pipeline clear",
      "Messages that wait in the stages are delivered as they are.", SHOWN, operator_set_chat_pipeline,
      .path = "/v1/cluster/chat-pipeline", .missing = no_route},
@@ -511,8 +509,7 @@ static const struct command commands[] = {
      SHOWN, operator_call, .method = "GET", .path = "/v1/spaces/{}/quota", .missing = no_space},
     {"spaces paused-webhooks", "", "list the incoming webhooks that may not post", "spaces paused-webhooks",
      "A manager of the channel resumes one in the console, or with a PATCH of {\"take_over\":true} to its path.",
-     LISTED, operator_call, .path = "/v1/cluster/paused-webhooks", .columns = paused_webhooks,
-     .missing = no_route},
+     LISTED, operator_call, .path = "/v1/cluster/paused-webhooks", .columns = paused_webhooks, .missing = no_route},
     {"spaces export", "ID FILE", "export a community to a file",
      "spaces export 01a3185c-4ffb-0010-0000-8000 garden.space",
      "The file is not encrypted, and contains the messages of all channels, including private ones.", NODE,

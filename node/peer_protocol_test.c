@@ -412,10 +412,9 @@ static void describe_empty(struct buf *out)
     buf_add_lit(out, "  no body\n");
 }
 
-/* node/peers/protocol_v1_test.c checks these against protocol-1.txt. */
-static void describe_v1(struct buf *out)
+static void describe_retired(struct buf *out)
 {
-    buf_add_lit(out, "  see protocol-1.txt\n");
+    buf_add_lit(out, "  retired\n");
 }
 
 /* ---- all messages ---- */
@@ -454,7 +453,7 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_CLOCK, peer_table_clock, NULL),
         ENTRY(PEER_ABOUT, peer_table_about, NULL),
         ENTRY(PEER_REMOVED, NULL, describe_empty),
-        ENTRY(PEER_REACHED_V1, NULL, describe_v1),
+        ENTRY(PEER_REACHED_V1, NULL, describe_retired),
         ENTRY(PEER_DETOUR, peer_table_detour, NULL),
         ENTRY(PEER_GUESSED, peer_table_guessed, NULL),
         ENTRY(PEER_FILE_KEEP, peer_table_file_part, NULL),
@@ -462,14 +461,14 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_FILE_ASK, peer_table_file_part, NULL),
         ENTRY(PEER_FILE_PART, peer_table_file_part, NULL),
         ENTRY(PEER_PRESENT, NULL, describe_present),
-        ENTRY(PEER_TYPING_V1, NULL, describe_v1),
-        ENTRY(PEER_HEAR_V1, NULL, describe_v1),
+        ENTRY(PEER_TYPING_V1, NULL, describe_retired),
+        ENTRY(PEER_HEAR_V1, NULL, describe_retired),
         ENTRY(PEER_AVAILABILITY, peer_table_availability, NULL),
         ENTRY(PEER_LOG_ASK, peer_table_log_ask, NULL),
         ENTRY(PEER_LOG_FOUND, peer_table_log_found, describe_log_found),
-        ENTRY(PEER_TRAFFIC_V1, NULL, describe_v1),
-        ENTRY(PEER_CALL_ASK_V1, NULL, describe_v1),
-        ENTRY(PEER_CALL_TELL_V1, NULL, describe_v1),
+        ENTRY(PEER_TRAFFIC_V1, NULL, describe_retired),
+        ENTRY(PEER_CALL_ASK_V1, NULL, describe_retired),
+        ENTRY(PEER_CALL_TELL_V1, NULL, describe_retired),
         ENTRY(PEER_REACHED, reached_body_fields, NULL),
         ENTRY(PEER_TYPING, typing_body_fields, NULL),
         ENTRY(PEER_HEAR, hear_body_fields, NULL),

@@ -23,7 +23,7 @@ const struct field reminder_list_fields[] = {
                   FIELD_REQUIRED),
     FIELD_TIME(6, reminder_list, created_at, 0),
     FIELD_TIME(7, reminder_list, updated_at, 0),
-    {FIELD_AT(TYPE_ID, 8, reminder_list, owner_id, 0), .shown_since = USER_IDS_SINCE},
+    FIELD_ID(8, reminder_list, owner_id, 0),
     FIELDS_NAMED("ReminderList")};
 
 /* It has only ids, so a replay shows a former member nothing, and a busy list does not fill its members' event logs. */

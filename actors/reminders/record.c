@@ -25,12 +25,8 @@ const struct field reminder_fields[] = {
     FIELD_STRING(9, reminder, created_by, 0, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),
     FIELD_TIME(10, reminder, created_at, FIELD_REQUIRED),
     FIELD_TIME(11, reminder, updated_at, FIELD_REQUIRED),
-    {.name = "owner_id",
-     .tag = 12,
-     .type = TYPE_ID,
-     .offset = offsetof(struct reminder, owner),
-     .shown_since = USER_IDS_SINCE},
-    {FIELD_AT(TYPE_ID, 13, reminder, assignee_id, 0), .shown_since = USER_IDS_SINCE},
+    {.name = "owner_id", .tag = 12, .type = TYPE_ID, .offset = offsetof(struct reminder, owner)},
+    FIELD_ID(13, reminder, assignee_id, 0),
     FIELD_INT(14, reminder, version, 0, INT64_MAX, FIELD_HIDDEN),
     FIELD_STRING(15, reminder, time_zone, 0, LIMIT_ZONE_BYTES, 0),
     FIELD_STRING(16, reminder, recurrence, 0, LIMIT_RECURRENCE_BYTES, FIELD_TEXT),
@@ -52,9 +48,9 @@ const struct field reminder_fields[] = {
     {FIELD_AT(TYPE_INT, 53, reminder, alert_before_ms, 0), .max = LIMIT_ALERT_MS, .since = EARLY_ALERT_SINCE},
     {FIELD_AT(TYPE_ID, 60, reminder, list, 0), .since = REMINDER_LISTS_SINCE},
     CHECKLIST_FIELD(61, reminder, reminder_step_fields, 0),
-    {FIELD_AT(TYPE_ID, 62, reminder, author_id, 0), .shown_since = USER_IDS_SINCE, .since = REMINDER_LISTS_SINCE},
+    {FIELD_AT(TYPE_ID, 62, reminder, author_id, 0), .since = REMINDER_LISTS_SINCE},
     {FIELD_AT(TYPE_ID, 63, reminder, created_by_id, FIELD_HIDDEN), .since = REMINDER_LISTS_SINCE},
-    {FIELD_AT(TYPE_ID, 64, reminder, completed_by_id, 0), .shown_since = USER_IDS_SINCE, .since = COMPLETION_SINCE},
+    {FIELD_AT(TYPE_ID, 64, reminder, completed_by_id, 0), .since = COMPLETION_SINCE},
     FIELDS_NAMED("Reminder")};
 
 enum err reminder_load(struct rows *rows, struct id id, struct reminder *out, struct bytes *out_packed)

@@ -136,8 +136,8 @@ struct census *census_take(struct node *node)
     census->partitions = mem_zalloc(node->partitions_len * sizeof *census->partitions);
     /* A node may count as coming and as going, if the layout changes meanwhile. */
     census->moves = mem_zalloc((2 * (size_t)node->partitions_len * census->members.len + 1) * sizeof *census->moves);
-    bool awaits_layout = census->layout.epoch == 0 && census->members.len >= LAYOUT_NODES_MIN &&
-                         !upgrade_is_below_window(node);
+    bool awaits_layout =
+        census->layout.epoch == 0 && census->members.len >= LAYOUT_NODES_MIN && !upgrade_is_below_window(node);
     census->is_settled = !awaits_layout && !moves_await_sets(node);
     for (unsigned i = 0; i < census->members.len; i++) {
         uint64_t replica = census->members.list[i].replica;

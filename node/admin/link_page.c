@@ -7,7 +7,7 @@
     "<form hidden>\n"                                                                                                 \
     "<p><label><span>New password:</span> <input name=new type=password minlength=8 required "                        \
     "autocomplete=new-password></label>\n"                                                                            \
-    "<fieldset><legend>Why do you need a new password?</legend>\n"                                          \
+    "<fieldset><legend>Why do you need a new password?</legend>\n"                                                    \
     "<p><label><input name=revoke type=radio value=no required> I only forgot it</label>\n"                           \
     "<p><label><input name=revoke type=radio value=yes> Somebody else may have had access: also revoke my API keys, " \
     "linked identities, calendar feed, webhooks, invitations, schedules and scripts</label>\n"                        \

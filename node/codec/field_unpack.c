@@ -6,10 +6,7 @@
 #include "node/codec/field.h"
 #include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
-#include "node/codec/field_shown.h"
 #include "node/codec/unpack.h"
-
-atomic_uint field_shown_version = UINT8_MAX;
 
 /* One copy of the parser for all but next_pair, which reads nearly all values and has its own. */
 static struct value next(struct reader *reader)
@@ -338,7 +335,7 @@ static void json_map(struct reader *reader, struct buf *out, const struct field 
             skip(reader, value);
             continue;
         }
-        if (!field_is_shown(field) || value.type == VALUE_NIL) {
+        if ((field->flags & FIELD_HIDDEN) != 0 || value.type == VALUE_NIL) {
             skip(reader, value);
         } else if (fits(field, &value)) {
             if (UNLIKELY(field->alias != NULL)) {

@@ -7,7 +7,6 @@
 #include "actors/system/system.h"
 #include "actors/versions.h"
 #include "actors/window.h"
-#include "node/codec/field_shown.h"
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
 
@@ -184,21 +183,6 @@ void upgrade_say_outdated(const struct node *node, struct buf *out)
 
 /* ---- the agreed version ---- */
 
-/* A single node finishes its upgrade immediately, unless that is held. In a new cluster, a member that has not
- * been heard yet has version 0. */
-static bool may_run_older_release(const struct system_members *row)
-{
-    struct bytes rest = row->members;
-    struct system_member member;
-    unsigned count = 0;
-    bool has_older = false;
-    while (system_members_next(&rest, &member)) {
-        count++;
-        has_older |= member.version > 0 && member.version < version_own();
-    }
-    return row->held || (has_older && count > 1);
-}
-
 void upgrade_learn_row(struct node *node, const struct system_members *row)
 {
     struct upgrade *upgrade = upgrade_of(node);
@@ -211,8 +195,6 @@ void upgrade_learn_row(struct node *node, const struct system_members *row)
         (void)snprintf(upgrade->release, sizeof upgrade->release, "%.*s", (int)row->release.len,
                        (const char *)row->release.ptr);
     }
-    atomic_store(&field_shown_version,
-                 may_run_older_release(row) ? MAX((unsigned)row->version, upgrade_version(node)) : version_own());
     unlock(upgrade);
     if (row->version > upgrade_version(node)) {
         log_text(node->log, LOG_INFO, "cluster upgraded", "all nodes support belfry %.*s", (int)row->release.len,

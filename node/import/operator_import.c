@@ -104,8 +104,7 @@ static int ask(struct import *import, const char *method, const char *path, stru
     int status = operator_insist(import->line, TRIES, method, path, body, &answer);
     *out = status == 200 ? json_loadb((const char *)answer.ptr, answer.len, 0, NULL) : NULL;
     if (status != 200) {
-        return operator_answer(import->line, status, &answer,
-                               "this node does not serve the admin API at this address");
+        return operator_answer(import->line, status, &answer, "this node does not serve the admin API at this address");
     }
     buf_free(&answer);
     return *out == NULL ? END_FAILED : END_GOOD;

@@ -21,7 +21,7 @@
 #include "node/time/clocks.h"
 
 enum {
-    LISTEN_MS = 1000,   /* after a pause of its own, a node has heard all others within this time */
+    LISTEN_MS = 1000, /* after a pause of its own, a node has heard all others within this time */
     FRESH_MS = 3000,
     UNLINKED_MS = 1500 /* if the link to the node is broken, which is probably down */
 };

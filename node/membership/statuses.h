@@ -25,13 +25,13 @@ struct status {
     int64_t started_ms, heard_ms;
     double cpu_percent;
     uint64_t memory_bytes, free_bytes; /* free: on the disk of its data */
-    struct storage_room room; /* all zero for this node */
+    struct storage_room room;          /* all zero for this node */
     bool draining, ready;
     struct health_report health;
     int64_t unhealthy_since_ms; /* when this node first heard of it; 0: it is not unhealthy */
     struct file_status files;
     char zone[LAYOUT_ZONE_BYTES];
-    bool zone_is_default;         /* it is the host name */
+    bool zone_is_default; /* it is the host name */
     bool is_gateway;
     bool avoids_leadership;
     struct node_room copy_room;

@@ -8,11 +8,8 @@ enum { IMAGE = 1, LOW = 11, HIGH = 21, HOUR_MS = 3600000 };
 /* A single node, on a directory whose last write was the fifth of the run IMAGE. */
 static struct link_hello single(uint64_t run, int64_t uptime_ms)
 {
-    return (struct link_hello){.run = run,
-                               .members = 1,
-                               .uptime_ms = uptime_ms,
-                               .writes = {{IMAGE, 5}},
-                               .writes_len = 1};
+    return (struct link_hello){
+        .run = run, .members = 1, .uptime_ms = uptime_ms, .writes = {{IMAGE, 5}}, .writes_len = 1};
 }
 
 static struct link_hello after_write(struct link_hello hello, uint64_t run)

@@ -64,9 +64,9 @@ enum peer_message {
     PEER_BACKUP_ANSWER = 71,
     PEER_SNAPSHOT_ASK = 80, /* my replica needs a snapshot (node/partition/moves.h) */
     PEER_ABSENCE = 81,      /* I restart, and am silent for a while (node/membership/absences.h) */
-    PEER_QUERY = 90,       /* run this long query for me (node/exec/balancing/handover.h) */
-    PEER_QUERY_REPLY = 91, /* its result */
-    PEER_QUERY_LOAD = 92,  /* how busy my reader threads are */
+    PEER_QUERY = 90,        /* run this long query for me (node/exec/balancing/handover.h) */
+    PEER_QUERY_REPLY = 91,  /* its result */
+    PEER_QUERY_LOAD = 92,   /* how busy my reader threads are */
 };
 
 /* Whether a message of this type may go to or come from that run of a node. Those by which a node votes or counts as

@@ -34,7 +34,8 @@ bool peers_have_looked(const struct node *node, bool *out_late);
 bool peers_send(struct node_worker *worker, uint64_t replica, uint8_t type, struct bytes body);
 /* The same for a body that may have large pieces: they are not copied on a direct link. */
 bool peers_send_parts(struct node_worker *worker, uint64_t replica, uint8_t type, const struct parts *body);
-/* The same for a small message that may overtake others, and must not wait behind data. On a detour it waits like any other. */
+/* The same for a small message that may overtake others, and must not wait behind data. On a detour it waits like any
+ * other. */
 bool peers_send_urgent(struct node_worker *worker, uint64_t replica, uint8_t type, struct bytes body);
 /* Bulk data that clients wait for, and bulk data that they do not. */
 enum peers_priority { PEERS_FOREGROUND, PEERS_BACKGROUND };

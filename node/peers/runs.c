@@ -205,10 +205,8 @@ static void set_claim(struct runs *runs, struct record *record, const struct lin
         atomic_fetch_add(&runs->changes, 1);
     }
     /* A node without a run in the log has only just joined or been founded, and nobody waits to confirm it. */
-    record->claim = (struct claim){.hello = *peer,
-                                   .news_ms = now_ms,
-                                   .start = RUNS_START_UNKNOWN,
-                                   .is_confirmed = record->run == 0};
+    record->claim = (struct claim){
+        .hello = *peer, .news_ms = now_ms, .start = RUNS_START_UNKNOWN, .is_confirmed = record->run == 0};
     runs->has_news = true;
 }
 

@@ -164,7 +164,7 @@ static void test_a_new_run_is_refused_while_the_last_one_lives(void **state)
             runs_tick(runs);
         }
         assert_true(trusts(runs, 50));
-        runs_link(runs, NULL, 0, 0); /* after a power failure the link breaks late */
+        runs_link(runs, NULL, 0); /* after a power failure the link breaks late */
         assert_int_equal(is_welcome(runs, next, 0), !lives);
         runs_free(runs);
     }

@@ -55,8 +55,7 @@ static struct fetch_batch *find_batch(struct node_worker *worker, uint64_t to)
             return &batches->list[i];
         }
     }
-    if (batches->len == LIMIT_PEERS ||
-        !peers_have_room(worker, to, PEERS_FOREGROUND)) {
+    if (batches->len == LIMIT_PEERS || !peers_have_room(worker, to, PEERS_FOREGROUND)) {
         return NULL;
     }
     batches->list[batches->len] = (struct fetch_batch){.to = to};

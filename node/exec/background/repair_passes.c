@@ -32,8 +32,8 @@ struct repair_passes {
     struct call call;
     struct arena arena;
     struct timer timer;
-    unsigned current;     /* the partition of the latest batch */
-    bool is_active;       /* a batch runs, or the timer is set */
+    unsigned current; /* the partition of the latest batch */
+    bool is_active;   /* a batch runs, or the timer is set */
 };
 
 static const struct op *batch_op(void)

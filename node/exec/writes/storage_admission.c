@@ -113,8 +113,7 @@ static enum err refuse_for_quota(const struct call *call, const char *whose, con
                     whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB));
     if (p->reply != NULL) {
         struct buf detail = {0};
-        buf_printf(&detail, "%s%s%s", p->reply->detail, may_have_results ? result_advice : "",
-                   dedup_advice);
+        buf_printf(&detail, "%s%s%s", p->reply->detail, may_have_results ? result_advice : "", dedup_advice);
         buf_add_char(&detail, 0);
         p->reply->detail = arena_text(p->arena, (const char *)detail.ptr);
         buf_free(&detail);
@@ -209,7 +208,8 @@ static struct storage_room room_for(struct partition *partition, struct storage_
     if (!partition_is_remote(partition)) {
         return own;
     }
-    if (statuses_find(partition->node, atomic_load(&partition->leader_replica), &leader) && leader.replica != partition->node->replica &&
+    if (statuses_find(partition->node, atomic_load(&partition->leader_replica), &leader) &&
+        leader.replica != partition->node->replica &&
         !leader.health.is_full) { /* a full leader hands over, or refuses by itself */
         return leader.room;
     }

@@ -44,6 +44,7 @@ spec:
   # kubectl scale, stops nodes that still hold data, and with them their partitions.
   replicas: 3
   podManagementPolicy: Parallel # a cluster is founded by all its nodes together
+  # A rollout stops at its first pod if the image skips a release, since that pod is not ready. To go on, delete all pods.
   selector:
     matchLabels: {app: belfry}
   template:
