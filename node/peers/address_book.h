@@ -3,7 +3,6 @@
 #ifndef BELFRY_ADDRESS_BOOK_H
 #define BELFRY_ADDRESS_BOOK_H
 
-#include "actors/window.h"
 #include "cluster/link.h"
 #include "node/core/node.h"
 
@@ -40,15 +39,8 @@ void peers_forget_address(struct peers *peers, uint64_t replica, const char *add
 /* The command version that the node itself named, with its id and release. 0: it was never met. */
 unsigned peers_version(struct peers *peers, uint64_t replica, struct id *out_node,
                        char out_release[PEER_RELEASE_BYTES]);
-/* The peer protocol version in the node's latest hello, direct or by a detour. 0: it was never met. */
+/* The peer protocol version in the node's latest hello, direct or by a detour, for PEER_SPEAKS. 0: it was never met. */
 unsigned peers_protocol(struct peers *peers, uint64_t replica);
-/* The only way to ask for a peer's protocol. It compiles only while a peer within the window may lack `since`. */
-#define PEER_SPEAKS(peers, replica, since)                                                                        \
-    ((void)sizeof(struct {                                                                                        \
-         _Static_assert((int)(since) > (int)WINDOW_PROTOCOL, "every peer speaks " #since ": delete this branch"); \
-         char unused;                                                                                             \
-     }),                                                                                                          \
-     peers_protocol(peers, replica) >= (since))
 /* A node of this cluster says who and where it is. */
 void peers_learn(struct peers *peers, const struct link_hello *hello);
 /* The same for a node whose messages come by way of a third one. Returns false if it does not belong to this

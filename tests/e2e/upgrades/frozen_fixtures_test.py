@@ -64,8 +64,8 @@ def test_freezing_a_release_raises_the_window_and_deletes_what_the_last_one_need
 @pytest.mark.real_time("it runs the compiler")
 @pytest.mark.parametrize("later", [0, 1])
 def test_a_branch_on_a_protocol_that_every_peer_speaks_does_not_compile(later):
-    source = f"""#include "node/peers/address_book.h"
-        bool ask(struct peers *peers) {{ return PEER_SPEAKS(peers, 1, WINDOW_PROTOCOL + {later}); }}"""
-    done = subprocess.run(["gcc", "-fsyntax-only", "-D_GNU_SOURCE", "-I", ROOT, "-xc", "-"], input=source, text=True,
+    source = f"""#include "actors/window.h"
+        int ask(unsigned protocol) {{ return PEER_SPEAKS(protocol, WINDOW_PROTOCOL + {later}); }}"""
+    done = subprocess.run(["gcc", "-fsyntax-only", "-I", ROOT, "-xc", "-"], input=source, text=True,
                           capture_output=True)
-    assert (done.returncode == 0, "delete this branch" in done.stderr) == (later == 1, later == 0), done.stderr
+    assert (done.returncode == 0, "delete the gate" in done.stderr) == (later == 1, later == 0), done.stderr
