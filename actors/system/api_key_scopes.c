@@ -58,7 +58,7 @@ enum err scopes_unpack(struct bytes packed, struct scopes *out)
 
 const struct scope_need scope_needs[OP_SCOPES] = {
     [OP_SCOPE_UNDECLARED] = {.is_for_sessions = true},
-    [OPEN_UNLESS_PRIVATE] = {.is_unscoped = true},
+    [OPEN_UNLESS_PRIVATE] = {.access[SCOPE_CHANNELS] = SCOPE_READ},
     [OPEN_STATISTICS] = {.access[SCOPE_TOPICS] = SCOPE_READ, .alternatives = SCOPE_OBSERVE},
     [NEEDS_SESSION] = {.is_for_sessions = true},
     [NEEDS_UNSCOPED] = {.is_unscoped = true},

@@ -1,6 +1,5 @@
 #include "node/api/request.h"
 
-#include "node/api/access/authenticate.h"
 #include "node/api/access/request_caller.h"
 #include "node/api/access/verified_email.h"
 #include "node/api/decode.h"
@@ -33,18 +32,10 @@ static enum flow_next request_route(struct flow *flow)
 
 /* ---- authentication: from the token alone, without the account ---- */
 
-/* Monitoring matters most when a node cannot check tokens, so its scraper is then anonymous instead of refused. */
-static bool checks_scraper(const struct request *request)
-{
-    return authenticate_bearer(request->http).len > 0 && authenticate_refusal(node_of(request)) == ERR_UNAUTHORIZED;
-}
-
 static enum role needed_role(const struct request *request)
 {
     const struct route *route = request->match.route;
-    bool needs_user = route->scope == OPEN_UNLESS_PRIVATE ? node_of(request)->config.is_private
-                                                          : route->scope == OPEN_STATISTICS && checks_scraper(request);
-    return needs_user ? ROLE_USER : route->role;
+    return route->scope == OPEN_UNLESS_PRIVATE && node_of(request)->config.is_private ? ROLE_USER : route->role;
 }
 
 static enum flow_next request_auth(struct flow *flow)

@@ -401,7 +401,8 @@ static void add_security(struct buf *out, const struct op *op)
         if (scope_need_is_administrative(&need)) {
             add_key_scopes(out, &need);
         }
-    } else if (op->role != ROLE_NONE) {
+    } else if (op->role != ROLE_NONE || op->scope == OPEN_UNLESS_PRIVATE || op->scope == OPEN_STATISTICS) {
+        buf_add_str(out, op->role == ROLE_NONE ? "{}," : ""); /* the token is optional */
         buf_add_lit(out, "{\"bearer\":[]},{\"cookie\":[]}");
         if (!need.is_for_sessions) {
             add_key_requirements(out, &need);

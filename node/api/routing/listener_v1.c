@@ -3,6 +3,7 @@
 
 #include "actors/features.h"
 #include "actors/versions.h"
+#include "node/api/access/api_key_check.h"
 #include "node/api/access/authenticate.h"
 #include "node/api/access/browser.h"
 #include "node/api/access/request_caller.h"
@@ -86,46 +87,42 @@ static enum flow_next authorize_key(struct request *request, const struct token_
     return FLOW_NEXT;
 }
 
+/* What a request presents, in its Authorization header or else in the session's cookie. */
+struct presented {
+    struct bytes token;
+    enum err err;                    /* ERR_CROSS_SITE: another site's page has sent the cookie */
+    const struct token_entry *entry; /* NULL: there is no valid token */
+};
+
 static bool takes_optional_session(const struct request *request)
 {
     const struct op *op = request->match.route->op;
     return op != NULL && (op->flags & OP_OPTIONAL_SESSION) != 0;
 }
 
-/* A read still takes a valid token: public lists leave out the users whom the caller blocks. */
-static enum flow_next allow_anyone(struct request *request)
+/* For a route that is open to anybody: whether the request is treated as its sender's, or else as a visitor's.
+ *
+ * A route whose response depends on the reader refuses an invalid token. Otherwise a client would not refresh it, and
+ * would show the users whom its user blocks. All other routes must work with a token that has ended. */
+static bool identifies_sender(struct request *request, const struct presented *presented)
 {
-    const struct route *route = request->match.route;
-    if (socket_awaits_key(request)) {
-        return FLOW_WAIT;
+    const struct token_entry *entry = presented->entry;
+    if (presented->err != OK || presented->token.len == 0) {
+        return false;
     }
-    if (request->inner != NULL && request->inner->foreign) {
-        return flow_fail(&request->flow, ERR_CROSS_SITE);
+    switch (request->match.route->scope) {
+    case OPEN_UNLESS_PRIVATE:
+        return entry == NULL || !entry->claims.is_key ||
+               api_key_refusal(entry, &request->match, &request->arena) == NULL;
+    case OPEN_STATISTICS: /* monitoring matters most when the node cannot check tokens */
+        return authenticate_refusal(node_of(request)) == ERR_UNAUTHORIZED;
+    default: return takes_optional_session(request) && entry != NULL && !entry->claims.is_key;
     }
-    if (route->op != NULL && route->method == METHOD_GET) {
-        const struct token_entry *entry = token_owner(request->worker, authenticate_bearer(request->http));
-        if (entry != NULL && !entry->claims.is_narrowed) {
-            request_set_caller(request, entry);
-        }
-    } else if (takes_optional_session(request)) {
-        struct bytes token;
-        bool is_own_site = browser_token(request->worker, request->http, &token) == OK;
-        const struct token_entry *entry = is_own_site ? token_owner(request->worker, token) : NULL;
-        if (entry != NULL && !entry->claims.is_key) {
-            request_set_caller(request, entry);
-        }
-    }
-    return FLOW_NEXT;
 }
 
-static enum flow_next authenticate_caller(struct request *request, enum role role)
+static enum flow_next require_caller(struct request *request, const struct presented *presented, enum role role)
 {
-    if (role == ROLE_NONE) {
-        return allow_anyone(request);
-    }
-    struct bytes token;
-    enum err err = browser_token(request->worker, request->http, &token);
-    const struct token_entry *entry = err == OK ? token_owner(request->worker, token) : NULL;
+    const struct token_entry *entry = presented->entry;
     if (entry != NULL) {
         request_set_caller(request, entry);
         if (entry->claims.is_key) {
@@ -133,7 +130,7 @@ static enum flow_next authenticate_caller(struct request *request, enum role rol
         }
         return request->caller.role < role ? request_refuse_role(request) : FLOW_NEXT;
     }
-    if (err == OK && token.len == 0 &&
+    if (presented->err == OK && presented->token.len == 0 &&
         signed_link_read(request->worker, &request->match, request->http, &request->claims)) {
         request->caller = (struct caller){.account = request->claims.account, .role = ROLE_USER};
         return FLOW_NEXT;
@@ -141,11 +138,31 @@ static enum flow_next authenticate_caller(struct request *request, enum role rol
     if (!request_count_refusal(request)) {
         return flow_fail(&request->flow, ERR_RATE_LIMITED);
     }
-    if (err != OK) {
-        return flow_fail(&request->flow, err);
+    if (presented->err != OK) {
+        return flow_fail(&request->flow, presented->err);
     }
-    err = request_token_error(request, token);
-    return request_awaits_key(request, token) ? FLOW_WAIT : flow_fail(&request->flow, err);
+    enum err err = request_token_error(request, presented->token);
+    return request_awaits_key(request, presented->token) ? FLOW_WAIT : flow_fail(&request->flow, err);
+}
+
+/* Finds the caller, in the same way for every route and credential. The route only says whether it needs one. */
+static enum flow_next authenticate_caller(struct request *request, enum role role)
+{
+    struct presented presented = {0};
+    presented.err = browser_token(request->worker, request->http, &presented.token);
+    if (presented.err == OK) {
+        presented.entry = token_owner(request->worker, presented.token);
+    }
+    if (role != ROLE_NONE) {
+        return require_caller(request, &presented, role);
+    }
+    if (socket_awaits_key(request)) {
+        return FLOW_WAIT;
+    }
+    if (request->inner != NULL && request->inner->foreign) {
+        return flow_fail(&request->flow, ERR_CROSS_SITE);
+    }
+    return identifies_sender(request, &presented) ? require_caller(request, &presented, ROLE_USER) : FLOW_NEXT;
 }
 
 /* ---- bodies ---- */

@@ -67,7 +67,7 @@ def operations(client):
     """Yields method, template and path of each operation that needs a token."""
     for template, methods in client.get("/openapi.json").json["paths"].items():
         for method, operation in methods.items():
-            if "operationId" in operation and operation["security"]:
+            if "operationId" in operation and operation["security"] and {} not in operation["security"]:
                 yield method.upper(), template, re.sub(r"{\w+}", SOME_ID, template)
 
 

@@ -83,7 +83,8 @@ def test_an_observer_sees_statistics_and_nothing_else(node):
     ada.call(200, "POST", "/topics/orders/groups/g/receive", {})
     paths = ada.client.get("/openapi.json").json["paths"]
     operations = [(method.upper(), path, operation["security"]) for path, methods in paths.items()
-                  for method, operation in methods.items() if "operationId" in operation and operation["security"]]
+                  for method, operation in methods.items()
+                  if "operationId" in operation and operation["security"] and {} not in operation["security"]]
 
     def allowed(scope):
         client = node.client(key_of(ada, scope))

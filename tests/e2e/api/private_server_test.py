@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from chat_users import Community, User
-from harness import Client, Node
+from harness import Client, Node, wait
 from harness.cli import belfry
 from harness.ports import free_ports
 from ws import Socket
@@ -24,15 +24,26 @@ def with_key(node, user, **fields):
     return Client(node.port, user.call(201, "POST", "/api-keys", {"name": "key", **fields})["key"])
 
 
-def test_public_routes_need_a_session_or_a_key_without_scopes(node):
+def test_public_routes_need_a_session_or_a_key_that_reads_channels(node):
     ada = User(node)
     assert node.client().get("/v1/auth/options").json["private"] is True
     clients = node.client(), node.client("wrong"), with_key(node, ada, scopes=["topics:read"]), with_key(node, ada)
+    clients += with_key(node, ada, scopes=["channels:read"]),
     for path in "/timeline/public", *(f"/users/{ada.name}{end}" for end in ("", "/posts", "/following", "/followers")):
         ada.call(200, "GET", path)
-        assert [client.get("/v1" + path).status for client in clients] == [401, 401, 403, 200]
+        assert [client.get("/v1" + path).status for client in clients] == [401, 401, 403, 200, 200]
         assert node.client().request("HEAD", "/v1" + path).status == 401
     assert node.client().get("/v1/users/nobody").status == 401
+
+
+def test_metrics_know_the_cookie(node):
+    ada = User(node)
+    ada.call(201, "PUT", "/topics/own-topic", {})
+    ada.call(201, "PUT", "/topics/own-topic/groups/g", {})
+    cookie = {"Cookie": "belfry_session=" + ada.client.token}
+    wait("the topic is named", lambda: "own-topic" in node.client().request("GET", "/metrics", None, cookie).text)
+    foreign = cookie | {"Sec-Fetch-Site": "cross-site"}
+    assert "own-topic" not in node.client().request("GET", "/metrics", None, foreign).text
 
 
 def test_a_socket_without_a_token_shows_no_profile(node):

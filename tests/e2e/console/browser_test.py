@@ -292,7 +292,7 @@ class OneAfterTheOther(FullBrowserTest):
         """Every GET with a token, with what its path names."""
         found = []
         for path, operations in self.node.client().get("/openapi.json").json["paths"].items():
-            if not operations.get("get", {}).get("security"):
+            if {} in (operations.get("get", {}).get("security") or [{}]):
                 continue
             known = [prefix for prefix in things if (path + "/").startswith(prefix + "/")]
             for prefix in sorted(known, key=len):

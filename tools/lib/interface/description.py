@@ -33,7 +33,7 @@ class Description:
     def operation(self, operation: Json) -> Iterator[str]:
         if "operationId" in operation:
             yield f"operationId {operation['operationId']}"
-        if not operation.get("security"):
+        if {} in (operation.get("security") or [{}]):
             yield "needs no token"
         for parameter in map(self.resolve, operation.get("parameters", [])):
             name = f"{parameter['in']} {parameter['name']}"

@@ -36,7 +36,7 @@ function asCall(api, path, method, about) {
     id: about.operationId, group: about.tags[0], method: method.toUpperCase(), path, summary: about.summary,
     description: about.description ?? "", errors, example: content?.example, maxBytes: about.requestBody?.["x-max-bytes"],
     scopes: about.security.map(one => one.apiKey).filter(Boolean),
-    role: about.security.length === 0 ? "nobody" : about.security[0].bearer[0] ?? "user",
+    role: about.security[0]?.bearer ? about.security[0].bearer[0] ?? "user" : "nobody",
     parameters: about.parameters.map(one => resolve(api, one)),
     media, isRaw: media === "*/*", needsBody: about.requestBody?.required, body: content?.schema && whole(api, content.schema), answers,
   }
