@@ -195,6 +195,8 @@ enum {
     GROUP_START_SINCE = 9,      /* a receive creates no group that would repeat finished jobs */
     TENANT_CHILD_SINCE = 9,     /* a full tenant's child is stored as a dead letter */
     LEASE_ERROR_SINCE = 9,      /* a dead letter says that its last lease ended */
+    WALL_BLOCKS_SINCE = 9,      /* a withheld wall takes no reactions, and a block changes its rights number */
+    ENABLED_HEIR_SINCE = 9,     /* a disabled heir passes a community on */
 };
 
 #endif

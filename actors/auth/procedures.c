@@ -10,6 +10,7 @@
 #include "actors/auth/session.h"
 #include "actors/auth/session_lifetime.h"
 #include "actors/auth/username.h"
+#include "actors/auth/visibility.h"
 #include "actors/shared/audit_lines.h"
 #include "node/base/limits.h"
 
@@ -206,7 +207,14 @@ static enum err profile_answer(struct procedure *p)
     struct change_state *st = p->state;
     struct account account = {0};
     struct buf packed = {0};
-    TRY(account_find(procedure_rows(p, id_partition(st->account)), st->account, &account));
+    struct rows *rows = procedure_rows(p, id_partition(st->account));
+    bool is_withheld;
+    TRY(account_find(rows, st->account, &account));
+    TRY(author_withholds(rows, &account, &p->caller, &is_withheld));
+    if (is_withheld) { /* the name stays, so that users can still block or unfollow the account */
+        FIELD_CLEAR(account_fields, &account, struct account, status);
+        FIELD_CLEAR(account_fields, &account, struct account, biography);
+    }
     field_pack(&packed, account_fields, &account);
     account_reply(p->reply, profile_fields, buf_bytes(&packed), &st->account);
     buf_free(&packed);

@@ -90,17 +90,23 @@ struct bytes facade_cut(struct bytes text, size_t most)
 
 /* ---- lists ---- */
 
+struct reminder_collector {
+    struct facade_ids *ids;
+    struct author_filter authors;
+};
+
 static bool want_reminder(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
 {
-    struct facade_ids *ids = ctx;
+    struct reminder_collector *collector = ctx;
     struct reminder r = {0};
-    *out_err = reminder_load(row->rows, row->id, &r, out_packed);
+    bool is_shown = false;
+    enum err err = reminder_load(row->rows, row->id, &r, out_packed);
+    *out_err = err == OK ? reminder_is_in_lists(&collector->authors, &r, &is_shown) : err;
     *out_packed = BYTES_NONE;
-    if (*out_err != OK || reminder_role(row->rows, &r, ids->ctx->caller.account) == REMINDER_STRANGER) {
-        return false;
+    if (is_shown) {
+        collector->ids->list[collector->ids->len++] = row->id;
     }
-    ids->list[ids->len++] = row->id;
-    return true;
+    return is_shown;
 }
 
 static bool want_account(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
@@ -118,12 +124,13 @@ static bool want_account(void *ctx, const struct page_row *row, struct bytes *ou
 
 static enum err collect(struct page *page, struct facade_ids *out,
                         bool (*want)(void *ctx, const struct page_row *row, struct bytes *out_packed,
-                                     enum err *out_err))
+                                     enum err *out_err),
+                        void *ctx)
 {
     struct reply unused = {0};
     *out = (struct facade_ids){page->ctx, arena_alloc(page->ctx->arena, page->limit * sizeof(struct id)), 0};
     page_hint(page);
-    enum err err = page_fill(page, NULL, want, out, &unused);
+    enum err err = page_fill(page, NULL, want, ctx, &unused);
     reply_close(&unused);
     return err;
 }
@@ -144,7 +151,9 @@ enum err facade_reminders(struct query_context *ctx, unsigned from, struct id wh
     if ((from & FACADE_ASSIGNED) != 0) {
         page_add_all(&page, TABLE_REMINDER_BY_ASSIGNEE, prefix);
     }
-    return collect(&page, out, want_reminder);
+    struct reminder_collector collector = {.ids = out};
+    TRY(author_filter_open(ctx, NULL, &collector.authors));
+    return collect(&page, out, want_reminder, &collector);
 }
 
 enum err facade_accounts(struct query_context *ctx, unsigned limit, unsigned *budget, struct facade_ids *out)
@@ -153,7 +162,7 @@ enum err facade_accounts(struct query_context *ctx, unsigned limit, unsigned *bu
     TRY(page_open(&page, ctx, limit, BYTES_NONE));
     page.budget = budget;
     page_add_all(&page, TABLE_ACCOUNT, BYTES_NONE);
-    return collect(&page, out, want_account);
+    return collect(&page, out, want_account, out);
 }
 
 enum err facade_next(struct bytes *records, const struct field *fields, void *out)

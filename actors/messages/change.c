@@ -46,11 +46,10 @@ static void answer(const struct message *message, struct reply *reply)
 enum err message_get_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct message_in *in = raw;
-    struct channel_access access;
     struct message message;
     struct message_viewer viewer;
-    TRY(message_find_shown_or_own(ctx->rows(ctx, id_partition(in->id)), ctx->arena, &ctx->caller, in->id, in->message,
-                                  &access, &message));
+    TRY(message_find_readable_or_own(ctx->rows(ctx, id_partition(in->id)), ctx->arena, &ctx->caller, in->id,
+                                     in->message, &message));
     answer(&message, reply);
     if (!message_view_varies(&message)) {
         return OK;

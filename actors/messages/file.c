@@ -12,14 +12,13 @@ enum err message_file_query(struct query_context *ctx, const void *raw, struct r
 {
     const struct message_file_in *in = raw;
     struct rows *rows = ctx->rows(ctx, id_partition(in->id));
-    struct channel_access access;
     struct message message;
     struct file file;
     TRY(file_find(rows, in->id, &file));
     if (id_is_none(file.message)) {
         TRY(id_eq(file.owner, ctx->caller.account) ? OK : ERR_NOT_FOUND);
     } else {
-        TRY(message_find_shown_or_own(rows, ctx->arena, &ctx->caller, file.channel, file.message, &access, &message));
+        TRY(message_find_readable_or_own(rows, ctx->arena, &ctx->caller, file.channel, file.message, &message));
     }
     if (FILE_HAS(&file, received)) {
         return reply_limit(reply, ctx->arena, ERR_CONFLICT, "The upload is unfinished: %lld of %lld bytes are stored",

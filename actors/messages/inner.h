@@ -18,6 +18,12 @@ enum err message_find_shown(struct rows *rows, struct arena *arena, const struct
 enum err message_find_shown_or_own(struct rows *rows, struct arena *arena, const struct caller *caller,
                                    struct id channel, struct id id, struct channel_access *out_access,
                                    struct message *out) MUST_USE;
+/* For reads by id: as these two, but they find no post of a withheld wall. Reducers do find it, so that a user can
+ * take a reaction back. */
+enum err message_find_readable(struct rows *rows, struct arena *arena, const struct caller *caller, struct id channel,
+                               struct id id, struct message *out) MUST_USE;
+enum err message_find_readable_or_own(struct rows *rows, struct arena *arena, const struct caller *caller,
+                                      struct id channel, struct id id, struct message *out) MUST_USE;
 /* Writes or erases the rows of all indexes but that of changes. */
 enum err message_index(struct rows *rows, const struct message *message, bool there) MUST_USE;
 /* The message counts for its community's quota from now on (1), or no more (-1). */

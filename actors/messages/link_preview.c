@@ -108,11 +108,10 @@ static enum err fetch_page(struct procedure *p)
     static const struct bucket_rate rate = {LIMIT_PREVIEW_REQUESTS, 60 * 1000000000LL};
     const struct message_in *in = p->in;
     struct link_preview_state *st = p->state;
-    struct channel_access access;
     struct message message;
     struct id bucket = p->caller.account;
-    TRY(message_find_shown(procedure_rows(p, id_partition(in->id)), p->arena, &p->caller, in->id, in->message, &access,
-                           &message));
+    TRY(message_find_readable(procedure_rows(p, id_partition(in->id)), p->arena, &p->caller, in->id, in->message,
+                              &message));
     if (id_is_none(message.webhook) && procedure_fetches_links(p)) {
         st->page.url = link_preview_url(message.text);
     }

@@ -139,16 +139,15 @@ static enum err read_page(struct query_context *ctx, const struct channel_access
         .rows = ctx->rows(ctx, id_partition(access->channel)), .access = access, .caller = &ctx->caller};
     struct id newest;
     struct place place;
-    bool blocked, withheld;
+    bool blocked;
     TRY(find_place(in, &place));
     TRY(message_log_newest(reader.rows, id_partition(access->channel), &newest));
     position_add(&reply->position, newest);
     reply->fields = message_fields;
     TRY(message_viewer_open(ctx, &reader.viewer));
     TRY(blocks_has(&reader.viewer.blocks, access->channel, &blocked));
-    TRY(wall_is_withheld(ctx, access, &withheld));
-    if (blocked || withheld) {
-        return OK; /* the whole wall is that of a blocked or disabled user */
+    if (blocked || access->is_withheld) {
+        return OK; /* no post of this wall is listed */
     }
     reader.items = arena_alloc(ctx->arena, (limit + 1) * sizeof *reader.items);
     reader.bytes_max = place.way == 'r' ? LIMIT_PAGE_BYTES / 2 : LIMIT_PAGE_BYTES;
@@ -206,12 +205,10 @@ enum err messages_pins_query(struct query_context *ctx, const void *raw, struct 
     const struct list_in *in = raw;
     struct pins pins = {.caller = &ctx->caller};
     struct page page;
-    bool withheld;
     TRY(channel_access(ctx->rows(ctx, id_partition(in->id)), in->id, &ctx->caller, &pins.access));
     TRY(message_viewer_open(ctx, &pins.viewer));
-    TRY(wall_is_withheld(ctx, &pins.access, &withheld));
     TRY(page_open(&page, ctx, in->limit, in->cursor));
-    if (!withheld) {
+    if (!pins.access.is_withheld) {
         page_add(&page, id_partition(in->id), TABLE_MESSAGE_PIN, id_bytes(&in->id));
     }
     return page_fill(&page, message_fields, want_pinned, &pins, reply);
@@ -280,28 +277,57 @@ void messages_add_public(struct page *page)
     page_add_all(page, TABLE_MESSAGE_PUBLIC, BYTES_NONE);
 }
 
-enum err message_of_row(const struct page_row *row, struct message *out, struct bytes *out_packed)
+/* Timelines leave out disabled accounts for administrators too, who find those posts on the account's wall. */
+static bool is_enabled(const struct account *author)
 {
-    struct id wall;
-    if (row->prefix.len > 0) { /* the channel's own rows */
-        *out = (struct message){0};
-        *out_packed = row->value;
-        return field_unpack(message_fields, row->value, out);
-    }
-    if (row->value.len != sizeof wall.b) {
-        return ERR_CORRUPT;
-    }
-    memcpy(wall.b, row->value.ptr, sizeof wall.b);
-    return message_find(row->rows, wall, row->id, out, out_packed);
+    return !author->disabled;
 }
 
-bool messages_want_post(void *blocks, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
+enum err post_reader_open(struct query_context *ctx, author_condition *of_facade, struct post_reader *out)
 {
+    out->is_facade = of_facade != NULL;
+    out->taken = 0;
+    return author_filter_open(ctx, of_facade != NULL ? of_facade : is_enabled, &out->authors);
+}
+
+static enum err read_post(struct post_reader *reader, const struct page_row *row, struct bytes *out_packed,
+                          bool *out_listed)
+{
+    const bool is_of_wall = row->prefix.len > 0; /* or else of TABLE_MESSAGE_PUBLIC, whose value is the wall */
+    const struct bytes wall_bytes = is_of_wall ? row->prefix : row->value;
     struct message message;
-    bool blocked = false;
-    enum err err = message_of_row(row, &message, out_packed);
-    *out_err = err == OK && blocks != NULL ? blocks_has(blocks, message.author_id, &blocked) : err;
-    return *out_err == OK && !message.deleted && !message.hidden && !blocked;
+    struct id wall;
+    bool is_seen;
+    TRY(wall_bytes.len == sizeof wall.b ? OK : ERR_CORRUPT);
+    memcpy(wall.b, wall_bytes.ptr, sizeof wall.b);
+    TRY(reader_sees(&reader->authors, row->rows, wall, &is_seen));
+    if (!is_seen) {
+        return OK;
+    }
+    if (is_of_wall) {
+        message = (struct message){0};
+        *out_packed = row->value;
+        TRY(field_unpack(message_fields, row->value, &message));
+    } else {
+        TRY(message_find(row->rows, wall, row->id, &message, out_packed));
+    }
+    *out_listed = !message.deleted && !message.hidden;
+    if (!*out_listed || reader->is_facade) {
+        return OK;
+    }
+    struct query_context *ctx = reader->authors.ctx;
+    const struct message_viewer viewer = {.ctx = ctx, .blocks = reader->authors.blocks, .arena = ctx->arena};
+    return message_view(&viewer, &message, out_packed);
+}
+
+bool messages_want_post(void *raw, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
+{
+    struct post_reader *reader = raw;
+    bool is_listed = false;
+    *out_err = read_post(reader, row, out_packed, &is_listed);
+    is_listed = is_listed && *out_err == OK;
+    reader->taken += is_listed;
+    return is_listed;
 }
 
 enum err messages_add_position(struct query_context *ctx, struct reply *reply)
@@ -326,11 +352,11 @@ enum err messages_add_position(struct query_context *ctx, struct reply *reply)
 enum err messages_public_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct list_in *in = raw;
-    struct message_viewer viewer;
+    struct post_reader reader;
     struct page page;
-    TRY(message_viewer_open(ctx, &viewer));
+    TRY(post_reader_open(ctx, NULL, &reader));
     TRY(messages_add_position(ctx, reply));
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     messages_add_public(&page);
-    return page_fill(&page, message_fields, messages_want_viewed_post, &viewer, reply);
+    return page_fill(&page, message_fields, messages_want_post, &reader, reply);
 }

@@ -504,7 +504,7 @@ static enum err find_rights(struct query_context *ctx, struct rows *rows, struct
     enum err err = channel_access(rows, channel->channel, &ctx->caller, &access);
     channel->known = err == OK;
     channel->was_denied = err == ERR_NOT_FOUND;
-    channel->rights = err == OK ? access.rights : 0;
+    channel->rights = err == OK && !access.is_withheld ? access.rights : 0;
     if (err == OK) {
         channel->rights_rose = access.rights_rose;
         channel->from_ms = access.from_ms;

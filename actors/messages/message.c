@@ -74,7 +74,7 @@ enum err message_is_listed(const struct message *message, const struct channel_a
                            const struct caller *caller, const struct blocks *blocks, bool *out)
 {
     bool blocked = false;
-    *out = message_is_shown(message, access, caller);
+    *out = !access->is_withheld && message_is_shown(message, access, caller);
     TRY(*out ? blocks_has(blocks, message->author_id, &blocked) : OK);
     *out = *out && !blocked;
     return OK;
@@ -107,6 +107,22 @@ enum err message_find_shown_or_own(struct rows *rows, struct arena *arena, const
     *out_access = (struct channel_access){.channel = channel};
     *out = (struct message){0};
     return field_unpack(message_fields, arena_copy(arena, packed), out);
+}
+
+enum err message_find_readable(struct rows *rows, struct arena *arena, const struct caller *caller, struct id channel,
+                               struct id id, struct message *out)
+{
+    struct channel_access access;
+    TRY(message_find_shown(rows, arena, caller, channel, id, &access, out));
+    return access.is_withheld ? ERR_NOT_FOUND : OK;
+}
+
+enum err message_find_readable_or_own(struct rows *rows, struct arena *arena, const struct caller *caller,
+                                      struct id channel, struct id id, struct message *out)
+{
+    struct channel_access access;
+    TRY(message_find_shown_or_own(rows, arena, caller, channel, id, &access, out));
+    return access.is_withheld ? ERR_NOT_FOUND : OK;
 }
 
 /* ---- index rows ---- */

@@ -4,6 +4,7 @@
 #ifndef BELFRY_ACTORS_MESSAGES_H
 #define BELFRY_ACTORS_MESSAGES_H
 
+#include "actors/auth/visibility.h"
 #include "actors/parcels/script.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/message_table.h"
@@ -156,17 +157,20 @@ enum err message_is_listed(const struct message *message, const struct channel_a
 void message_plain_text(const struct message *message, struct buf *out);
 
 /* Posts of walls as a page (actors/shared/page.h): add walls, or everybody's, then
- * page_fill(&page, message_fields, messages_want_post, &blocks, reply). Without blocks (NULL) nobody's are left out. A
- * want of one's own begins with message_of_row. */
+ * page_fill(&page, message_fields, messages_want_post, &reader, reply). */
+struct post_reader {
+    struct author_filter authors;
+    bool is_facade; /* it gets the stored records, without message_view */
+    unsigned taken; /* posts so far */
+};
+/* `of_facade` says which accounts a facade shows; NULL: the list is one of /v1. */
+enum err post_reader_open(struct query_context *ctx, author_condition *of_facade, struct post_reader *out) MUST_USE;
 void messages_add_wall(struct page *page, const struct id *wall);
 void messages_add_public(struct page *page);
-bool messages_want_post(void *blocks, const struct page_row *row, struct bytes *out_packed, enum err *out_err);
+bool messages_want_post(void *reader, const struct page_row *row, struct bytes *out_packed, enum err *out_err);
 /* In a query of all partitions: the list has the position from which whoever follows these walls misses nothing; a
  * cursor of GET /v1/events. None for who is not signed in. */
 enum err messages_add_position(struct query_context *ctx, struct reply *reply) MUST_USE;
-/* The record of a row of these indexes. In the public one, row->value is the wall: who leaves out most walls looks at
- * that first. */
-enum err message_of_row(const struct page_row *row, struct message *out, struct bytes *out_packed) MUST_USE;
 
 /* ---- operations, as facades, imports and tests request them ---- */
 

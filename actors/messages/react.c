@@ -2,6 +2,7 @@
 #include "actors/auth/limits.h"
 #include "actors/features.h"
 #include "actors/messages/inner.h"
+#include "actors/messages/view.h"
 #include "node/base/emoji.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -201,6 +202,9 @@ enum err message_react_reduce(struct command_context *ctx, const void *raw, stru
     }
     if (in->emoji.len == 0 || in->emoji.len > LIMIT_EMOJI_BYTES) {
         return ERR_BAD_REQUEST;
+    }
+    if (ctx->known >= WALL_BLOCKS_SINCE && access.is_withheld && !in->off) {
+        return OK; /* as in a conversation, a blocked user gets the usual response */
     }
     if (ctx->known >= REACTION_FORMS_SINCE) {
         return access.unheard ? OK : set_any_form(ctx, &message, in);
@@ -456,14 +460,13 @@ enum err message_reactions_query(struct query_context *ctx, const void *raw, str
     const struct react_in *in = raw;
     struct rows *rows = ctx->rows(ctx, id_partition(in->id));
     struct walk walk = walk_of(rows, TABLE_REACTION, id_bytes(&in->message));
-    struct channel_access access;
     struct message message;
     struct bytes rest, username;
-    struct blocks blocks;
+    struct blocks blocks = {0};
     enum err err;
     int64_t left = in->limit > 0 ? in->limit : LIMIT_PAGE_DEFAULT;
-    TRY(message_find_shown(rows, ctx->arena, &ctx->caller, in->id, in->message, &access, &message));
-    TRY(blocks_open(ctx, &blocks));
+    TRY(message_find_readable(rows, ctx->arena, &ctx->caller, in->id, in->message, &message));
+    TRY(message_shows_all_reactions(&message, &ctx->caller) ? OK : blocks_open(ctx, &blocks));
     TRY(begin(&walk, in->cursor));
     reply->fields = reaction_fields;
     for (int looked = 0; (err = walk_next(&walk, &rest, &username)) == OK && left > 0 && looked < LIMIT_SCAN_ROWS;

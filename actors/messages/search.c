@@ -289,10 +289,8 @@ static enum err add_channel(struct search *search, struct id id)
 {
     struct query_context *ctx = search->ctx;
     struct channel_access access;
-    bool withheld;
     TRY(channel_access(ctx->rows(ctx, id_partition(id)), id, &ctx->caller, &access));
-    TRY(wall_is_withheld(ctx, &access, &withheld));
-    return withheld ? OK : add_channels(search, &access, 1);
+    return access.is_withheld ? OK : add_channels(search, &access, 1);
 }
 
 static enum err add_community(struct search *search, struct id id)

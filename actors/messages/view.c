@@ -1,7 +1,6 @@
 /* Adapts stored messages to their reader. */
 #include "actors/messages/view.h"
 
-#include "actors/auth/auth.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/message_details.h"
 #include "actors/shared/intersect.h"
@@ -12,7 +11,6 @@ enum err message_viewer_open(struct query_context *ctx, struct message_viewer *o
     out->ctx = ctx;
     out->arena = ctx->arena;
     out->details = NULL;
-    memset(out->enabled, 0, sizeof out->enabled);
     return blocks_open(ctx, &out->blocks);
 }
 
@@ -81,8 +79,11 @@ static struct bytes pack_counts(struct arena *arena, struct reaction_count *coun
 }
 
 /* Release 0.1.0 and imports store the forms of one emoji apart; they are added up. */
-static enum err view_reactions(const struct message_viewer *viewer, struct rows *rows, struct message *message)
+static enum err view_reactions(struct message_viewer viewer, struct rows *rows, struct message *message)
 {
+    if (message_shows_all_reactions(message, &viewer.ctx->caller)) {
+        viewer.blocks = (struct blocks){0};
+    }
     struct reaction_count counts[LIMIT_REACTIONS];
     struct bytes rest = message->reactions, item;
     size_t len = 0;
@@ -90,8 +91,8 @@ static enum err view_reactions(const struct message_viewer *viewer, struct rows 
         struct reaction_count count = {0};
         size_t same = 0;
         TRY(field_unpack(reaction_count_fields, item, &count));
-        TRY(viewer->details != NULL ? view_count_by_details(viewer, &count)
-                                    : view_count(viewer, rows, message->id, &count));
+        TRY(viewer.details != NULL ? view_count_by_details(&viewer, &count)
+                                   : view_count(&viewer, rows, message->id, &count));
         while (same < len && !emoji_eq(counts[same].emoji, count.emoji)) {
             same++;
         }
@@ -102,7 +103,7 @@ static enum err view_reactions(const struct message_viewer *viewer, struct rows 
             counts[same].me |= count.me;
         }
     }
-    message->reactions = pack_counts(viewer->arena, counts, len);
+    message->reactions = pack_counts(viewer.arena, counts, len);
     if (message->reactions.len == 0) {
         MESSAGE_CLEAR(message, reactions);
     }
@@ -144,7 +145,7 @@ enum err message_view(const struct message_viewer *viewer, const struct message 
     struct rows *rows = ctx->rows(ctx, id_partition(message->channel));
     struct message shown = *message;
     struct buf out = {0};
-    TRY(shown.reactions.len > 0 ? view_reactions(viewer, rows, &shown) : OK);
+    TRY(shown.reactions.len > 0 ? view_reactions(*viewer, rows, &shown) : OK);
     if (viewer->details != NULL) {
         shown.mentions = viewer->details->mentions;
         shown.channels = viewer->details->channels;
@@ -161,50 +162,4 @@ enum err message_view(const struct message_viewer *viewer, const struct message 
     *packed = arena_copy(viewer->arena, buf_bytes(&out));
     buf_free(&out);
     return OK;
-}
-
-/* ---- walls ---- */
-
-static enum err is_disabled(struct rows *rows, struct id id, bool *out)
-{
-    struct account account;
-    enum err err = account_find(rows, id, &account);
-    *out = err == OK && account.disabled;
-    return err == ERR_NOT_FOUND ? OK : err;
-}
-
-enum err wall_is_withheld(struct query_context *ctx, const struct channel_access *access, bool *out)
-{
-    *out = false;
-    if (access->type != CHANNEL_WALL || ctx->caller.role == ROLE_ADMIN) {
-        return OK;
-    }
-    return is_disabled(ctx->rows(ctx, id_partition(access->channel)), access->channel, out);
-}
-
-static enum err view_post(struct message_viewer *viewer, const struct page_row *row, struct bytes *out_packed,
-                          bool *out_listed)
-{
-    struct message message;
-    bool blocked, disabled = false;
-    TRY(message_of_row(row, &message, out_packed));
-    TRY(blocks_has(&viewer->blocks, message.author_id, &blocked));
-    if (message.deleted || message.hidden || blocked) {
-        return OK;
-    }
-    struct id *enabled = &viewer->enabled[message.channel.b[sizeof message.channel.b - 1] % ARRAY_LEN(viewer->enabled)];
-    TRY(id_eq(*enabled, message.channel) ? OK : is_disabled(row->rows, message.channel, &disabled));
-    if (disabled) {
-        return OK;
-    }
-    *enabled = message.channel;
-    *out_listed = true;
-    return message_view(viewer, &message, out_packed);
-}
-
-bool messages_want_viewed_post(void *viewer, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
-{
-    bool listed = false;
-    *out_err = view_post(viewer, row, out_packed, &listed);
-    return *out_err == OK && listed;
 }

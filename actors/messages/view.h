@@ -8,8 +8,7 @@
 struct message_viewer {
     struct query_context *ctx; /* its caller is the reader */
     struct blocks blocks;
-    struct arena *arena;   /* for the results; the context's, unless the caller sets another */
-    struct id enabled[16]; /* walls whose accounts were found enabled, by their last byte */
+    struct arena *arena; /* for the results; the context's, unless the caller sets another */
     /* Of the one message that a stream views, in place of its partition's rows (message_details.h); may be NULL. */
     const struct message_details *details;
 };
@@ -27,10 +26,12 @@ enum err message_view(const struct message_viewer *viewer, const struct message 
 /* Gives the mentioned members their current usernames, in arena memory. */
 enum err message_view_mentions(struct arena *arena, struct rows *rows, struct message *message) MUST_USE;
 
-/* *out: the channel is the wall of a disabled account, whose posts only administrators list. */
-enum err wall_is_withheld(struct query_context *ctx, const struct channel_access *access, bool *out) MUST_USE;
-/* As messages_want_post, for a struct message_viewer. It leaves out the posts of disabled accounts. */
-bool messages_want_viewed_post(void *viewer, const struct page_row *row, struct bytes *out_packed, enum err *out_err);
+/* A wall's owner also sees the reactions of users whom they block. Visitors see those, so the owner must be able to
+ * clear them. */
+static inline bool message_shows_all_reactions(const struct message *message, const struct caller *reader)
+{
+    return id_eq(message->channel, reader->account);
+}
 
 /* Whether the account's script has dropped this message of a group. */
 bool message_is_dropped_for(const struct message *message, struct id account);

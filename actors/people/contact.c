@@ -120,6 +120,9 @@ enum err contacts_forget(struct command_context *ctx, struct id account, unsigne
         TRY(rows_del(ctx->rows, TABLE_CONTACT, walk_key(&walk)));
         ++*out_erased;
     }
+    if (err == ERR_NOT_FOUND && ctx->known >= WALL_BLOCKS_SINCE) {
+        err = rows_del(ctx->rows, TABLE_BLOCKS_VERSION, id_bytes(&account));
+    }
     return err == ERR_NOT_FOUND ? OK : err;
 }
 

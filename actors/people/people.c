@@ -18,6 +18,8 @@ static const struct table tables[] = {
      .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
     {TABLE_BLOCKED, "blocked_contacts", false, .follows = TABLE_CONTACT, .parent = {KEY_PARENT(ACCOUNT, 0)},
      .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
+    {TABLE_BLOCKS_VERSION, "block_versions", false, .bound = "one for each account",
+     .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_PRIVACY, "privacy_settings", false, .bound = "one for each account", .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {0}};
 

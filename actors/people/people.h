@@ -3,6 +3,7 @@
 #ifndef BELFRY_ACTORS_PEOPLE_H
 #define BELFRY_ACTORS_PEOPLE_H
 
+#include "actors/auth/visibility.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/page.h"
 #include "actors/shared/pairs.h"
@@ -88,10 +89,9 @@ enum err contact_find_friend(struct rows *rows, struct id account, struct id oth
 /* The same for the other user's open friend request. The username borrows from the row. */
 enum err contact_find_request(struct rows *rows, struct id account, struct id other, struct contact *out) MUST_USE;
 
-/* The home timeline of an account that exists, as a page of messages. shows: does the reader's product show this wall?
- * It is asked with the rows of the wall's partition; ERR_NOT_FOUND: it does not. NULL: all are shown. */
+/* The home timeline of an account that exists, as a page of messages. `of_facade` is as for post_reader_open. */
 enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limit, struct bytes cursor,
-                       enum err (*shows)(struct rows *rows, struct id wall), struct reply *reply) MUST_USE;
+                       author_condition *of_facade, struct reply *reply) MUST_USE;
 
 /* The load generator of MiniTwit numbers its requests, and asks which was the latest that arrived (facades/minitwit.h).
  * A coalesced command; item: the number (8 bytes, of this machine). */

@@ -1,6 +1,7 @@
 /* What is asked about somebody by username: his name leads to his account, and that to its partition. */
 #include "actors/auth/auth.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/visibility.h"
 #include "actors/people/inner.h"
 #include "actors/shared/page.h"
 
@@ -130,10 +131,30 @@ const struct step get_follow_steps[] = {{"name", find_name, false},
 
 /* ---- lists ---- */
 
+/* The listed accounts are in any partition. */
+static enum err find_list_owner(struct procedure *p)
+{
+    struct person_state *st = p->state;
+    TRY(name_find(procedure_rows(p, partition_of_name(st->name, p->partitions)), st->name, &st->account));
+    procedure_read(p, id_eq(st->account, p->caller.account) ? id_partition(st->account) : PROCEDURE_ALL_PARTITIONS);
+    return OK;
+}
+
+static bool want_seen(void *authors, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
+{
+    bool is_seen = false;
+    *out_err = reader_sees(authors, row->rows, row->id, &is_seen);
+    *out_packed = row->value;
+    return is_seen;
+}
+
+/* A user's own lists are complete, so that they can unfollow or block a disabled account. In those of others, a hidden
+ * account leaves the page short: finding a replacement could cost a round trip for each one. */
 static enum err list(struct procedure *p, uint8_t table)
 {
     const struct person_in *in = p->in;
     struct procedure_context ctx;
+    struct author_filter authors;
     struct account account;
     struct rows *rows;
     struct page page;
@@ -141,7 +162,13 @@ static enum err list(struct procedure *p, uint8_t table)
     TRY(page_open(&page, procedure_context(&ctx, p), in->limit, in->cursor));
     page_add(&page, id_partition(account.id), table, id_bytes(&account.id));
     page_hint(&page);
-    return page_fill(&page, follow_fields, page_want_all, NULL, p->reply);
+    if (id_eq(account.id, p->caller.account)) {
+        return page_fill(&page, follow_fields, page_want_all, NULL, p->reply);
+    }
+    unsigned budget = page.limit + 1; /* beginning the index counts as a row */
+    page.budget = &budget;
+    TRY(author_filter_open(page.ctx, NULL, &authors));
+    return page_fill(&page, follow_fields, want_seen, &authors, p->reply);
 }
 
 static enum err list_following(struct procedure *p)
@@ -155,6 +182,6 @@ static enum err list_followers(struct procedure *p)
 }
 
 const struct step following_steps[] = {
-    {"name", find_name, false}, {"account", find_account, false}, {"list", list_following, false}, {0}};
+    {"name", find_name, false}, {"account", find_list_owner, false}, {"list", list_following, false}, {0}};
 const struct step followers_steps[] = {
-    {"name", find_name, false}, {"account", find_account, false}, {"list", list_followers, false}, {0}};
+    {"name", find_name, false}, {"account", find_list_owner, false}, {"list", list_followers, false}, {0}};

@@ -1,5 +1,8 @@
 /* Suggests usernames by prefix, among the users whom the caller knows. There is no directory of all accounts. */
+#include <sys/param.h>
+
 #include "actors/auth/limits.h"
+#include "actors/auth/visibility.h"
 #include "actors/people/inner.h"
 #include "actors/people/limits.h"
 #include "actors/shared/part.h"
@@ -7,7 +10,9 @@
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
-enum { DEFAULT_SUGGESTIONS = 10 };
+/* The candidates' accounts are in any partition, so they are read only for the merged list. It has spare candidates,
+ * which replace those whom the caller does not see. */
+enum { DEFAULT_SUGGESTIONS = 10, SPARE_CANDIDATES = 10, CANDIDATES_MAX = LIMIT_SUGGESTIONS + SPARE_CANDIDATES };
 
 const struct field suggest_fields[] = {FIELD_STRING(1, suggest_in, q, 0, LIMIT_USERNAME_CHARS, FIELD_QUERY),
                                        FIELD_INT(2, suggest_in, limit, 1, LIMIT_SUGGESTIONS, FIELD_QUERY), FIELDS_END};
@@ -19,9 +24,9 @@ struct suggestion {
 
 struct suggestions {
     struct query_context *ctx;
-    struct blocks blocks;
-    struct bytes prefix;                           /* folded */
-    struct suggestion best[LIMIT_SUGGESTIONS + 1]; /* in the order of the folded names */
+    struct author_filter authors;
+    struct bytes prefix;                        /* folded */
+    struct suggestion best[CANDIDATES_MAX + 1]; /* in the order of the folded names */
     size_t len, limit;
     size_t looked; /* rows, in the partition at hand */
 };
@@ -41,7 +46,7 @@ static enum err offer(struct suggestions *list, struct id account, struct bytes 
     for (size_t i = 0; i < list->len && !unwanted; i++) {
         unwanted = id_eq(list->best[i].account, account);
     }
-    TRY(unwanted ? OK : blocks_has(&list->blocks, account, &unwanted));
+    TRY(unwanted ? OK : blocks_has(&list->authors.blocks, account, &unwanted));
     if (unwanted) {
         return OK;
     }
@@ -75,7 +80,7 @@ static enum err take_follow(struct suggestions *list, struct rows *rows, struct 
 
 static enum err take_space(struct suggestions *list, struct rows *rows, struct id space, struct bytes value)
 {
-    struct named_member members[LIMIT_SUGGESTIONS + 1]; /* the caller may be among them */
+    struct named_member members[CANDIDATES_MAX + 1]; /* the caller may be among them */
     size_t len;
     (void)value;
     enum err err = space_find_member(rows, space, list->ctx->caller.account);
@@ -157,14 +162,31 @@ static enum err take_part(struct suggestions *list, struct bytes talkers)
     return OK;
 }
 
+/* Keeps the first `limit` candidates whom the caller sees. If any is hidden, it checks all spare ones together, so
+ * remote accounts take two round trips at most. */
+static enum err keep_seen(struct suggestions *list, size_t limit)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < list->len && !(i == limit && len == limit); i++) {
+        struct id account = list->best[i].account;
+        bool is_seen;
+        TRY(id_is_placed(account, list->ctx->partitions) ? OK : ERR_CORRUPT);
+        TRY(reader_sees(&list->authors, list->ctx->rows(list->ctx, id_partition(account)), account, &is_seen));
+        if (is_seen) {
+            list->best[len++] = list->best[i];
+        }
+    }
+    list->len = MIN(len, limit);
+    return OK;
+}
+
 enum err suggest_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct suggest_in *in = raw;
-    struct suggestions list = {.ctx = ctx,
-                               .prefix = fold(ctx->arena, in->q),
-                               .limit = in->limit > 0 ? (size_t)in->limit : DEFAULT_SUGGESTIONS};
+    const size_t limit = in->limit > 0 ? (size_t)in->limit : DEFAULT_SUGGESTIONS;
+    struct suggestions list = {.ctx = ctx, .prefix = fold(ctx->arena, in->q), .limit = limit + SPARE_CANDIDATES};
     TRY(id_is_placed(ctx->caller.account, ctx->partitions) ? OK : ERR_UNAUTHORIZED);
-    TRY(blocks_open(ctx, &list.blocks));
+    TRY(author_filter_open(ctx, NULL, &list.authors));
     if (ctx->part != NULL) {
         return compute_part(&list);
     }
@@ -173,6 +195,7 @@ enum err suggest_query(struct query_context *ctx, const void *raw, struct reply 
     for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
         TRY(part_is_ready(parts, partition) ? take_part(&list, parts[partition]) : take_partition(&list, partition));
     }
+    TRY(keep_seen(&list, limit));
     reply->fields = talker_fields;
     for (size_t i = 0; i < list.len; i++) {
         struct talker talker = {0};

@@ -1,7 +1,7 @@
 /* The home timeline: one's own posts and those of everybody whom one follows. Nothing is copied when somebody posts;
  * the walls are merged when the list is read. */
 #include "actors/hint.h"
-#include "actors/messages/view.h"
+#include "actors/messages/messages.h"
 #include "actors/people/inner.h"
 #include "actors/people/limits.h"
 #include "actors/shared/id_list.h"
@@ -28,31 +28,8 @@ static enum err add_walls(struct page *page, struct rows *rows, const struct id 
 struct chosen {
     struct rows *rows; /* of the reader's partition */
     struct id me;
-    enum err (*shows)(struct rows *rows, struct id wall);
-    struct message_viewer viewer; /* of a timeline without `shows` */
-    unsigned taken;
+    struct post_reader posts;
 };
-
-static bool want_post(struct chosen *chosen, const struct page_row *row, struct id wall, struct bytes *out_packed,
-                      enum err *out_err)
-{
-    enum err err = chosen->shows == NULL ? OK : chosen->shows(row->rows, wall);
-    if (err != OK) {
-        *out_err = err == ERR_NOT_FOUND ? OK : err;
-        return false;
-    }
-    bool wanted = chosen->shows == NULL ? messages_want_viewed_post(&chosen->viewer, row, out_packed, out_err)
-                                        : messages_want_post(NULL, row, out_packed, out_err);
-    chosen->taken += wanted;
-    return wanted;
-}
-
-static bool want_of_wall(void *chosen, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
-{
-    struct id wall;
-    memcpy(wall.b, row->prefix.ptr, sizeof wall.b);
-    return want_post(chosen, row, wall, out_packed, out_err);
-}
 
 /* Among everybody's posts. */
 static bool want_followed(void *raw, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
@@ -69,14 +46,14 @@ static bool want_followed(void *raw, const struct page_row *row, struct bytes *o
         *out_err = err == ERR_NOT_FOUND ? OK : err;
         return false;
     }
-    return want_post(chosen, row, wall, out_packed, out_err);
+    return messages_want_post(&chosen->posts, row, out_packed, out_err);
 }
 
 static enum err open_page(struct page *page, struct query_context *ctx, const struct chosen *chosen, int64_t limit,
                           struct bytes cursor)
 {
     TRY(page_open(page, ctx, limit, cursor));
-    if (chosen->shows != NULL) { /* a facade asks */
+    if (chosen->posts.is_facade) {
         page->bytes_max = LIMIT_ANSWER_BYTES;
     }
     return OK;
@@ -90,13 +67,13 @@ static enum err look_at_public(struct page *page, struct chosen *chosen, unsigne
     messages_add_public(page);
     page_hint(page);
     TRY(page_fill(page, message_fields, want_followed, chosen, reply));
-    *out_done = reply->cursor.len == 0 || chosen->taken == limit || reply->body.len >= page->bytes_max;
+    *out_done = reply->cursor.len == 0 || chosen->posts.taken == limit || reply->body.len >= page->bytes_max;
     if (*out_done) {
         return OK;
     }
     struct bytes cursor = arena_copy(page->ctx->arena, buf_bytes(&reply->cursor));
     reply->cursor.len = 0;
-    return open_page(page, page->ctx, chosen, limit - chosen->taken, cursor);
+    return open_page(page, page->ctx, chosen, limit - chosen->posts.taken, cursor);
 }
 
 /* Who follows many finds a page soon among what everybody wrote last, unless they write seldom: then *page goes on by
@@ -106,21 +83,21 @@ static enum err fill_from_public(struct page *page, struct chosen *chosen, struc
 {
     unsigned limit = page->limit, tenth = LIMIT_SCAN_ROWS / 10;
     TRY(look_at_public(page, chosen, limit, tenth, reply, out_done));
-    return *out_done || chosen->taken * 10 < limit || query_has_remote_rows(page->ctx)
+    return *out_done || chosen->posts.taken * 10 < limit || query_has_remote_rows(page->ctx)
                ? OK
                : look_at_public(page, chosen, limit, LIMIT_SCAN_ROWS - tenth, reply, out_done);
 }
 
 enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limit, struct bytes cursor,
-                       enum err (*shows)(struct rows *rows, struct id wall), struct reply *reply)
+                       author_condition *of_facade, struct reply *reply)
 {
-    struct chosen chosen = {.rows = ctx->rows(ctx, id_partition(reader)), .me = reader, .shows = shows};
+    struct chosen chosen = {.rows = ctx->rows(ctx, id_partition(reader)), .me = reader};
     struct follow_counts counts;
     struct id_list follows;
     struct page page;
     bool done = false;
+    TRY(post_reader_open(ctx, of_facade, &chosen.posts));
     TRY(open_page(&page, ctx, &chosen, limit, cursor));
-    TRY(shows == NULL ? message_viewer_open(ctx, &chosen.viewer) : OK);
     TRY(follow_counts_load(chosen.rows, reader, &counts));
     if (counts.following > LIMIT_FOLLOWS_MERGED) {
         TRY(fill_from_public(&page, &chosen, reply, &done));
@@ -132,7 +109,7 @@ enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limi
     if (query_has_remote_rows(ctx)) {
         page_hint(&page);
     }
-    return page_fill(&page, message_fields, want_of_wall, &chosen, reply);
+    return page_fill(&page, message_fields, messages_want_post, &chosen.posts, reply);
 }
 
 /* Sends each partition the followed walls that it has. The caller's own partition has the list. */
@@ -163,7 +140,7 @@ static enum err fill_from_parts(struct query_context *ctx, const struct person_i
     struct id_list walls = {.ids = ctx->part != NULL ? ctx->part->args : BYTES_NONE};
     struct page page;
     TRY(page_open(&page, ctx, in->limit, in->cursor));
-    TRY(message_viewer_open(ctx, &chosen.viewer));
+    TRY(post_reader_open(ctx, NULL, &chosen.posts));
     page.runs_at_data = merge_open(&page.merge, ctx);
     if (walls.ids.len > 0) {
         add_listed_walls(&page, &walls);
@@ -175,7 +152,7 @@ static enum err fill_from_parts(struct query_context *ctx, const struct person_i
     }
     TRY(page_split(&page));
     page_hint(&page);
-    return page_fill(&page, message_fields, want_of_wall, &chosen, reply);
+    return page_fill(&page, message_fields, messages_want_post, &chosen.posts, reply);
 }
 
 enum err timeline_query(struct query_context *ctx, const void *raw, struct reply *reply)

@@ -98,6 +98,7 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
     struct reminder r = {0};
     struct bytes packed;
     TRY(reminder_load(ctx->rows(ctx, id_partition(in->id)), in->id, &r, &packed));
+    TRY(reminder_require_read(ctx, &r));
     if (!reminder_view(ctx, &r, &packed)) {
         return ERR_NOT_FOUND;
     }
@@ -109,7 +110,18 @@ struct filter {
     const struct list_in *in;
     struct query_context *ctx;
     struct reminder_search search;
+    struct author_filter authors; /* open only if the list has others' public reminders */
+    enum err err;                 /* of reading an author */
 };
+
+static bool is_owner_hidden(struct filter *filter, const struct reminder *r)
+{
+    bool is_shown = true;
+    if (filter->authors.ctx != NULL && filter->err == OK) {
+        filter->err = reminder_is_in_lists(&filter->authors, r, &is_shown);
+    }
+    return !is_shown;
+}
 
 /* Whether it is an assignment that the caller is to be spared. */
 static bool is_muted(const struct filter *filter, const struct reminder *r)
@@ -155,7 +167,7 @@ static bool matches(void *data, const struct reminder *r, struct bytes *packed)
            (!LIST_HAS(completed) || r->completed == in->completed) &&
            (!LIST_HAS(due_before) || (due && schedule_due(r) < in->due_before)) &&
            (!LIST_HAS(due_after) || (due && schedule_due(r) >= in->due_after)) &&
-           reminder_search_matches(&filter->search, r);
+           reminder_search_matches(&filter->search, r) && !is_owner_hidden(filter, r);
 }
 
 static bool list_want(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
@@ -278,13 +290,16 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
         TRY(add_list(&page, in));
     } else {
         add_scope(&page, in->scope);
+        if (in->scope == SCOPE_PUBLIC || in->scope == SCOPE_ALL) {
+            TRY(author_filter_open(ctx, NULL, &filter.authors));
+        }
     }
     enum err err = LIST_HAS(q) ? reminder_search_parse(&filter.search, in->q, ctx->arena) : OK;
     if (err == OK) {
         err = fill(&page, &filter, reply);
     }
     reminder_search_close(&filter.search);
-    return err;
+    return err == OK ? filter.err : err;
 }
 
 _Static_assert(offsetof(struct reminder_body, id) == offsetof(struct reminder_id, id) &&

@@ -75,6 +75,30 @@ enum reminder_role reminder_role_to_delete(const struct reminder *r, const struc
     return r->of_tasks && in->of_tasks ? REMINDER_READER : REMINDER_MEMBER;
 }
 
+/* A reminder is in its owner's partition, so these two read no other one. */
+enum err reminder_is_in_lists(struct author_filter *authors, const struct reminder *r, bool *out)
+{
+    struct query_context *ctx = authors->ctx;
+    struct rows *rows = ctx->rows(ctx, id_partition(r->id));
+    enum reminder_role role = reminder_role(rows, r, ctx->caller.account);
+    *out = role != REMINDER_STRANGER;
+    return role == REMINDER_READER ? reader_sees(authors, rows, r->owner, out) : OK;
+}
+
+enum err reminder_require_read(struct query_context *ctx, const struct reminder *r)
+{
+    struct rows *rows = ctx->rows(ctx, id_partition(r->id));
+    enum reminder_role role = reminder_role(rows, r, ctx->caller.account);
+    if (role != REMINDER_READER) {
+        return role == REMINDER_STRANGER ? ERR_NOT_FOUND : OK;
+    }
+    struct account owner;
+    bool is_withheld;
+    TRY(account_find(rows, r->owner, &owner));
+    TRY(author_withholds(rows, &owner, &ctx->caller, &is_withheld));
+    return is_withheld ? ERR_NOT_FOUND : OK;
+}
+
 bool reminder_view(struct query_context *ctx, const struct reminder *r, struct bytes *packed)
 {
     bool is_listed = reminder_is_listed(r);

@@ -2,6 +2,7 @@
 #ifndef BELFRY_ACTORS_REMINDERS_ROLE_H
 #define BELFRY_ACTORS_REMINDERS_ROLE_H
 
+#include "actors/auth/visibility.h"
 #include "actors/reminders/body.h"
 
 /* Each may do all that those before it may. */
@@ -24,6 +25,10 @@ enum err reminder_require_edit(struct rows *rows, const struct reminder *r, cons
 /* False while its author is a member of a list that is closed. */
 bool reminder_reaches_author(struct rows *rows, const struct reminder *r);
 enum reminder_role reminder_role_to_delete(const struct reminder *r, const struct reminder_id *in);
+/* Whether a list shows it. A reader whose only role comes from its being public must see its owner. */
+enum err reminder_is_in_lists(struct author_filter *authors, const struct reminder *r, bool *out) MUST_USE;
+/* The same for a read by its id, which asks only author_withholds. Errors: ERR_NOT_FOUND. */
+enum err reminder_require_read(struct query_context *ctx, const struct reminder *r) MUST_USE;
 /* Whether the query's caller may see it. Replaces *packed if they may see only a part. */
 bool reminder_view(struct query_context *ctx, const struct reminder *r, struct bytes *packed) MUST_USE;
 

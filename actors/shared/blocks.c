@@ -2,7 +2,9 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/shared/id_list.h"
+#include "node/base/endian.h"
 #include "node/base/map.h"
 #include "node/base/walk.h"
 
@@ -134,6 +136,24 @@ enum err blocks_set(struct command_context *ctx, struct id account, struct id ot
         return OK;
     }
     context_touch(ctx, account); /* its streams look again whom it blocks */
+    if (ctx->known >= WALL_BLOCKS_SINCE) {
+        uint8_t version[sizeof(uint64_t)];
+        put_be(version, sizeof version, ctx->version);
+        TRY(rows_put(ctx->rows, TABLE_BLOCKS_VERSION, id_bytes(&account), bytes_of(version, sizeof version)));
+    }
     return blocked ? rows_put(ctx->rows, TABLE_BLOCKED, id_pair_bytes(&key), BYTES_NONE)
                    : rows_del(ctx->rows, TABLE_BLOCKED, id_pair_bytes(&key));
+}
+
+enum err blocks_version(struct rows *rows, struct id account, uint64_t *out)
+{
+    struct bytes value;
+    *out = 0;
+    enum err err = rows_get(rows, TABLE_BLOCKS_VERSION, id_bytes(&account), &value);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(value.len == sizeof *out ? OK : ERR_CORRUPT);
+    *out = get_be(value.ptr, sizeof *out);
+    return OK;
 }

@@ -6,12 +6,17 @@
 #include "actors/kind.h"
 
 /* Of the kind `people`, never reused. */
-enum { TABLE_BLOCKED = 116 /* account | other, in the account's partition */ };
+enum {
+    TABLE_BLOCKED = 116,       /* account | other, in the account's partition */
+    TABLE_BLOCKS_VERSION = 121 /* account: the log index of its last block or unblock, in 8 bytes, big-endian */
+};
 
 /* In the account's partition. */
 enum err contact_blocks(struct rows *rows, struct id account, struct id other, bool *out) MUST_USE;
 /* In a reducer of the account's partition. */
 enum err blocks_set(struct command_context *ctx, struct id account, struct id other, bool blocked) MUST_USE;
+/* In the account's partition: a number that changes whenever the account blocks or unblocks somebody. */
+enum err blocks_version(struct rows *rows, struct id account, uint64_t *out) MUST_USE;
 
 /* Whom the caller of a query blocks. */
 struct blocks {

@@ -1,7 +1,7 @@
 /* Who may do what where: the one place that says it. */
 #include <sys/param.h>
 
-#include "actors/auth/auth.h"
+#include "actors/auth/visibility.h"
 #include "actors/hint.h"
 #include "actors/spaces/record.h"
 #include "actors/spaces/seal.h"
@@ -314,10 +314,21 @@ static struct id joined_id(const struct member *member)
     return id_is_none(member->joined_id) ? id_make(member->joined_ms, 0, 0) : member->joined_id;
 }
 
+/* A stream keeps a caller's access while this number stays, so it covers all that author_withholds reads. */
+static enum err wall_rights_number(struct rows *rows, const struct account *owner, uint64_t *out)
+{
+    uint64_t blocks;
+    TRY(blocks_version(rows, owner->id, &blocks));
+    *out = blocks << 1 | owner->disabled;
+    return OK;
+}
+
 static enum err wall_access(struct rows *rows, const struct caller *caller, struct channel_access *out)
 {
     struct account owner;
     TRY(account_find(rows, out->channel, &owner));
+    TRY(author_withholds(rows, &owner, caller, &out->is_withheld));
+    TRY(wall_rights_number(rows, &owner, &out->rights_rose));
     out->type = CHANNEL_WALL;
     out->space = out->channel;
     out->rights = RIGHT_VIEW;
@@ -410,7 +421,8 @@ enum err channel_rights_and_members(struct rows *rows, struct id id, uint64_t *o
     *out = (uint64_t)state.rights_rose;
     *out_members = state.members;
     if (err == ERR_NOT_FOUND) {
-        return account_find(rows, id, &owner); /* a wall */
+        TRY(account_find(rows, id, &owner));
+        return wall_rights_number(rows, &owner, out);
     }
     return err == OK && state.closed ? ERR_NOT_FOUND : err;
 }

@@ -213,7 +213,9 @@ enum spaces_op {
     INVITATION_LIST_RECEIVED,
     INVITATION_ACCEPT_RECEIVED,
     SPACES_DO = 64, /* and above: commands */
-    SPACES_DO_ERASE = SPACES_DO + SPACES_ERASE
+    SPACES_DO_ERASE = SPACES_DO + SPACES_ERASE,
+    SPACES_DO_CHECK_HEIR = 200, /* these two have no procedure */
+    SPACES_DO_HEIR_CHECKED
 };
 
 enum err space_create(struct command_context *ctx, const void *in, struct reply *reply);

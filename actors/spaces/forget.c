@@ -1,6 +1,7 @@
 /* An account is deleted: it leaves all spaces. Another member inherits what it owned. */
 #include "actors/features.h"
 #include "actors/shared/budget.h"
+#include "actors/spaces/heir_check.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/member_override.h"
@@ -83,7 +84,11 @@ static enum err leave(struct command_context *ctx, struct id space, struct id ac
     TRY(member_overrides_forget(ctx, space, account));
     TRY(who.state.direct ? announce_leave(ctx, &who, account, ACTIVITY_LEFT) : OK);
     STATE_SET(&who.state, members, who.state.members - 1);
-    return last ? space_end(ctx, &who) : standing_save(ctx, &who, true);
+    if (last) {
+        return space_end(ctx, &who);
+    }
+    TRY(standing_save(ctx, &who, true));
+    return who.member.owner && !who.state.closed ? heir_check_begin(ctx, space) : OK;
 }
 
 /* Nobody needs to keep out who is no more. */

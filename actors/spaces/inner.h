@@ -99,6 +99,10 @@ enum err member_erase(struct rows *rows, struct id space, const struct member *m
 /* Another administrator becomes the owner; without one, and with `anybody`, another member. The caller erases the
  * member `from`. Errors: ERR_NOT_FOUND, there is no heir. */
 enum err member_inherit(struct command_context *ctx, struct id space, struct id from, bool anybody) MUST_USE;
+/* The oldest account among those of the highest rank, other than the ids in `but`. Errors: ERR_NOT_FOUND. */
+enum err member_find_heir(struct rows *rows, struct id space, struct bytes but, bool anybody, struct id *out) MUST_USE;
+/* The owner stays a member, and the heir inherits as with member_inherit. */
+enum err member_replace_heir(struct command_context *ctx, struct standing *owner, struct id heir) MUST_USE;
 enum err space_transfer(struct command_context *ctx, const void *in, struct reply *reply);
 extern const struct field space_transfer_fields[];
 extern const struct step space_transfer_steps[];

@@ -1,6 +1,7 @@
 /* Who belongs to a space. */
 #include "actors/features.h"
 #include "actors/spaces/direct_index.h"
+#include "actors/spaces/heir_check.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/member_override.h"
@@ -207,7 +208,8 @@ enum err member_go_for(struct command_context *ctx, struct standing *who, const 
     TRY(signup_links_end(ctx, who->space, member->id));
     TRY(announce_leave(ctx, who, member->id, reason));
     STATE_SET(&who->state, members, who->state.members - 1);
-    return standing_save(ctx, who, true);
+    TRY(standing_save(ctx, who, true));
+    return member->owner ? heir_check_begin(ctx, who->space) : OK;
 }
 
 enum err member_leave(struct command_context *ctx, const void *raw, struct reply *reply)

@@ -1,6 +1,7 @@
 /* Members as others see them, and the steps that change them. */
 #include "actors/auth/auth.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/visibility.h"
 #include "actors/features.h"
 #include "actors/spaces/inner.h"
 #include "node/base/limits.h"
@@ -145,7 +146,10 @@ static enum err show_names(struct query_context *ctx, struct member_out *out)
     if (account.last_name.len > 0) {
         OUT(last_name, account.last_name);
     }
-    if (account.status.len > 0) {
+    bool lacks_status = account.status.len == 0;
+    TRY(lacks_status ? OK
+                     : author_withholds(ctx->rows(ctx, id_partition(out->id)), &account, &ctx->caller, &lacks_status));
+    if (!lacks_status) {
         OUT(status, account.status);
     }
     return OK;

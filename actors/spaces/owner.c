@@ -1,4 +1,5 @@
 /* Changes a community's owner: by transfer, or by inheritance when the owner goes. */
+#include "actors/auth/auth.h"
 #include "actors/features.h"
 #include "actors/shared/blocks.h"
 #include "actors/spaces/inner.h"
@@ -33,15 +34,25 @@ static enum err set_owner(struct command_context *ctx, struct id space, struct i
 
 /* ---- inheritance ---- */
 
-/* The oldest account below the prefix, other than `but`. Errors: ERR_NOT_FOUND. */
-static enum err first_account(struct rows *rows, uint8_t table, struct bytes prefix, struct id but, struct id *out)
+static bool has_id(struct bytes ids, struct id id)
+{
+    for (size_t at = 0; at + sizeof id.b <= ids.len; at += sizeof id.b) {
+        if (memcmp(ids.ptr + at, id.b, sizeof id.b) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The oldest account below the prefix, other than the ids in `but`. Errors: ERR_NOT_FOUND. */
+static enum err first_account(struct rows *rows, uint8_t table, struct bytes prefix, struct bytes but, struct id *out)
 {
     struct walk walk = walk_of(rows, table, prefix);
     struct bytes rest, value;
     do {
         TRY(walk_next(&walk, &rest, &value));
         memcpy(out->b, rest.ptr, sizeof out->b);
-    } while (id_eq(*out, but));
+    } while (has_id(but, *out));
     return OK;
 }
 
@@ -54,8 +65,7 @@ static int64_t rank_of(const struct space_role *role, bool anybody)
     return anybody && role->rights != 0 ? role->position : 0;
 }
 
-/* The oldest account among those of the highest rank. Errors: ERR_NOT_FOUND. */
-static enum err find_heir(struct rows *rows, struct id space, struct id but, bool anybody, struct id *out)
+enum err member_find_heir(struct rows *rows, struct id space, struct bytes but, bool anybody, struct id *out)
 {
     struct walk walk = walk_of(rows, TABLE_SPACE_ROLE, id_bytes(&space));
     struct bytes rest, value;
@@ -87,9 +97,25 @@ static enum err find_heir(struct rows *rows, struct id space, struct id but, boo
 enum err member_inherit(struct command_context *ctx, struct id space, struct id from, bool anybody)
 {
     struct id heir = {{0}};
-    TRY(find_heir(ctx->rows, space, from, anybody, &heir));
+    TRY(member_find_heir(ctx->rows, space, id_bytes(&from), anybody, &heir));
     TRY(ctx->known >= SEALS_SINCE ? seals_add(ctx, space, heir) : OK);
     return set_owner(ctx, space, heir);
+}
+
+static enum err hand_over(struct command_context *ctx, struct standing *owner, struct id to)
+{
+    MEMBER_SET(&owner->member, owner, false);
+    TRY(store_member(ctx->rows, owner->space, &owner->member));
+    TRY(announce_member_roles(ctx, owner->space, owner->member.id));
+    TRY(set_owner(ctx, owner->space, to));
+    return standing_save(ctx, owner, true);
+}
+
+enum err member_replace_heir(struct command_context *ctx, struct standing *owner, struct id heir)
+{
+    TRY(seals_add(ctx, owner->space, heir));
+    STATE_SET(&owner->state, inherited_ms, ctx->order_ms);
+    return hand_over(ctx, owner, heir);
 }
 
 /* ---- transfer ---- */
@@ -105,13 +131,7 @@ enum err space_transfer(struct command_context *ctx, const void *raw, struct rep
         return reply_invalid(reply, "/member", "not_a_member", "The new owner must be a member of the community");
     }
     TRY(err);
-    if (!id_eq(in->member, ctx->caller.account)) {
-        MEMBER_SET(&who.member, owner, false);
-        TRY(store_member(ctx->rows, in->id, &who.member));
-        TRY(announce_member_roles(ctx, in->id, ctx->caller.account));
-        TRY(set_owner(ctx, in->id, in->member));
-        TRY(standing_save(ctx, &who, true));
-    }
+    TRY(id_eq(in->member, ctx->caller.account) ? OK : hand_over(ctx, &who, in->member));
     return space_answer(ctx->rows, ctx->arena, in->id, &ctx->caller, reply);
 }
 
@@ -123,16 +143,31 @@ static enum err read_space(struct procedure *p)
     return OK;
 }
 
+static enum err read_new_owner(struct procedure *p)
+{
+    const struct member_in *in = p->in;
+    if (id_is_placed(in->member, p->partitions)) {
+        procedure_read(p, id_partition(in->member));
+    }
+    return OK;
+}
+
 /* Only a transfer that would succeed is refused here, so nobody else can probe for blocks. */
-static enum err refuse_if_blocked(struct procedure *p)
+static enum err check_new_owner(struct procedure *p)
 {
     const struct member_in *in = p->in;
     struct rows *rows = procedure_rows(p, id_partition(in->id));
     struct standing who;
-    bool is_blocked = false;
-    if (standing_find(rows, NULL, in->id, p->caller.account, &who) == OK && who.member.owner &&
-        space_find_member(rows, in->id, in->member) == OK) {
-        TRY(contact_blocks(procedure_rows(p, id_partition(in->member)), in->member, p->caller.account, &is_blocked));
+    struct account account;
+    bool is_blocked;
+    if (standing_find(rows, NULL, in->id, p->caller.account, &who) != OK || !who.member.owner ||
+        space_find_member(rows, in->id, in->member) != OK) {
+        return OK;
+    }
+    rows = procedure_rows(p, id_partition(in->member));
+    TRY(contact_blocks(rows, in->member, p->caller.account, &is_blocked));
+    if (account_find(rows, in->member, &account) == OK && account.disabled) {
+        return reply_invalid(p->reply, "/member", "disabled", "This member's account is disabled: choose another");
     }
     return is_blocked ? reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
                                     "This member does not accept the community: choose another")
@@ -141,9 +176,12 @@ static enum err refuse_if_blocked(struct procedure *p)
 
 static enum err send_transfer(struct procedure *p)
 {
-    TRY(refuse_if_blocked(p));
+    TRY(check_new_owner(p));
     return spaces_send(p, SPACE_TRANSFER);
 }
 
-const struct step space_transfer_steps[] = {
-    {"read", read_space, false}, {"command", send_transfer, false}, {"done", procedure_done, false}, {0}};
+const struct step space_transfer_steps[] = {{"member", read_new_owner, false},
+                                            {"read", read_space, false},
+                                            {"command", send_transfer, false},
+                                            {"done", procedure_done, false},
+                                            {0}};

@@ -1,5 +1,7 @@
+#include "actors/features.h"
 #include "actors/shared/sealed_field.h"
 #include "actors/spaces/direct_index.h"
+#include "actors/spaces/heir_check.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/notify.h"
@@ -233,6 +235,10 @@ static const struct op ops[] = {
      .reduce = space_transfer},
     {SPACES_DO_ERASE, OP_COMMAND, OP_WHEN_FULL, .name = "do_erase", .in = spaces_erase_fields,
      .in_size = sizeof(struct fieldset), .reduce = spaces_erase, .background = {.pages_each = 3}},
+    {SPACES_DO_CHECK_HEIR, OP_COMMAND, OP_WHEN_FULL, .name = "check_heir", IN(heir_check_fields, heir_check),
+     .reduce = heir_check_reduce, .since = ENABLED_HEIR_SINCE},
+    {SPACES_DO_HEIR_CHECKED, OP_COMMAND, OP_WHEN_FULL, .name = "heir_checked", IN(heir_check_fields, heir_check),
+     .reduce = heir_checked_reduce, .since = ENABLED_HEIR_SINCE},
     {0}};
 static const struct event_type events[] = {
     {EVENT_INVITATION_RECEIVED, "invitation.received", received_invitation_fields},

@@ -67,9 +67,10 @@ struct channel_access {
     enum channel_type type;
     unsigned rights;      /* enum right */
     bool unheard;         /* nobody but him learns of what he does here, and he does not notice: he is blocked */
+    bool is_withheld;     /* a wall whose posts the caller does not get (author_withholds); `rights` are as usual */
     int64_t from_ms;      /* he reads messages from this time on (order_ms) */
     struct id joined;     /* greater than the ids of all that happened before the caller became a member */
-    uint64_t rights_rose; /* rises with every change of what anybody may do in this space: compared to notice one */
+    uint64_t rights_rose; /* changes with what anybody may do in this space or wall: compared to notice that */
 };
 
 /* In any snapshot or reducer of the channel's partition. The id of an account is the channel of its wall: everybody

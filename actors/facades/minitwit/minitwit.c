@@ -9,10 +9,15 @@
 
 /* ---- accounts ---- */
 
+static bool is_shown(const struct account *account)
+{
+    return account->minitwit && !account->disabled;
+}
+
 static enum err find(struct rows *rows, struct id id, struct account *out)
 {
     TRY(account_find(rows, id, out));
-    return out->minitwit && !out->disabled ? OK : ERR_NOT_FOUND;
+    return is_shown(out) ? OK : ERR_NOT_FOUND;
 }
 
 enum err minitwit_shows(struct rows *rows, struct id account)
@@ -128,38 +133,21 @@ void minitwit_follow(struct procedure *p, const struct account *author, const st
 
 /* ---- posts ---- */
 
-/* Counts what it takes. */
-static bool want_public(void *taken, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
-{
-    struct id wall;
-    if (row->value.len != sizeof wall.b) {
-        *out_err = ERR_CORRUPT;
-        return false;
-    }
-    memcpy(wall.b, row->value.ptr, sizeof wall.b);
-    enum err err = minitwit_shows(row->rows, wall);
-    if (err != OK) {
-        *out_err = err == ERR_NOT_FOUND ? OK : err;
-        return false;
-    }
-    bool wanted = messages_want_post(NULL, row, out_packed, out_err);
-    *(unsigned *)taken += wanted;
-    return wanted;
-}
-
 /* Most of what everybody writes may be none of MiniTwit's: it looks on, up to a bound. */
 static enum err fill_public(struct query_context *ctx, unsigned limit, struct bytes cursor, struct reply *out)
 {
-    unsigned budget = LIMIT_ANSWER_ROWS, taken = 0;
+    unsigned budget = LIMIT_ANSWER_ROWS;
+    struct post_reader reader;
+    TRY(post_reader_open(ctx, is_shown, &reader));
     for (;;) {
         struct page page;
-        TRY(page_open(&page, ctx, limit - taken, cursor));
+        TRY(page_open(&page, ctx, limit - reader.taken, cursor));
         page.budget = &budget;
         page.bytes_max = LIMIT_ANSWER_BYTES;
         messages_add_public(&page);
         page_hint(&page);
-        TRY(page_fill(&page, message_fields, want_public, &taken, out));
-        if (out->cursor.len == 0 || taken == limit || budget == 0 || out->body.len >= page.bytes_max) {
+        TRY(page_fill(&page, message_fields, messages_want_post, &reader, out));
+        if (out->cursor.len == 0 || reader.taken == limit || budget == 0 || out->body.len >= page.bytes_max) {
             return OK;
         }
         cursor = arena_copy(ctx->arena, buf_bytes(&out->cursor));
@@ -185,13 +173,19 @@ static enum err posts_query(struct query_context *ctx, const void *raw, struct r
         return fill_public(ctx, (unsigned)in->limit, in->cursor, reply);
     }
     if (in->from == MINITWIT_HOME) {
-        return timeline_fill(ctx, in->who, in->limit, in->cursor, minitwit_shows, reply);
+        return timeline_fill(ctx, in->who, in->limit, in->cursor, is_shown, reply);
     }
+    struct post_reader reader;
+    bool is_seen;
     TRY(page_open(&page, ctx, in->limit, in->cursor));
+    TRY(post_reader_open(ctx, is_shown, &reader));
+    TRY(reader_sees(&reader.authors, ctx->rows(ctx, id_partition(in->who)), in->who, &is_seen));
     page.bytes_max = LIMIT_ANSWER_BYTES;
-    messages_add_wall(&page, &in->who);
+    if (is_seen) { /* or else the page would be empty, and have a link to the next one */
+        messages_add_wall(&page, &in->who);
+    }
     page_hint(&page);
-    return page_fill(&page, message_fields, messages_want_post, NULL, reply);
+    return page_fill(&page, message_fields, messages_want_post, &reader, reply);
 }
 
 static const struct op posts_op = {.type = OP_QUERY,

@@ -97,7 +97,7 @@ static enum err find(struct query_context *ctx, struct bytes number, struct remi
     struct bytes packed;
     TRY(facade_id_find(ctx, PRODUCT_REMINDME, THING_REMINDER, number, &id));
     TRY(reminder_load(ctx->rows(ctx, id_partition(id)), id, out, &packed));
-    return reminder_require(ctx->rows(ctx, id_partition(id)), out, ctx->caller.account, REMINDER_READER);
+    return reminder_require_read(ctx, out);
 }
 
 static enum err detail_address(const struct caller *caller, const void *raw, struct arena *arena, unsigned partitions,

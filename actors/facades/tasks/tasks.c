@@ -192,6 +192,9 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
         return OK;
     }
     enum err err = find_task(ctx, in->params[0], &r);
+    if (err == OK) {
+        err = reminder_require_read(ctx, &r);
+    }
     struct buf *out = facade_json(reply, 200);
     if (err == ERR_NOT_FOUND) {
         json_out_null(out, NULL);

@@ -269,16 +269,17 @@ def test_moderators_remove_reactions(server, garden, amy, ben, cat):
 
 
 def test_reactions_of_blocked_users_are_not_counted(server, amy, ben, cat):
-    post = amy.say(amy.id, "my garden")
+    post = cat.say(cat.id, "my garden")
+    amy.call(204, "PUT", f"/users/{cat.name}/follow")
     block(amy, ben)
     for user, emoji in ((ben, "insult"), (ben, "👍"), (cat, "👍")):
         user.react(post, emoji)
-    for path in ("/timeline", "/users/me/posts", "/timeline/public"):
+    for path in ("/timeline", f"/users/{cat.name}/posts", "/timeline/public"):
         shown, = (item for item in amy.items(path) if item["id"] == post["id"])
         assert shown["reactions"] == [{"emoji": "👍", "count": 1}], path
     assert [reaction["count"] for reaction in reactions(cat, post)] == [1, 2]
-    position = amy.get("/users/me/posts")["position"]
-    with contextlib.closing(Stream(server.port, amy.client.token, f"?channels={amy.id}.{position}")) as stream:
+    position = cat.get("/users/me/posts")["position"]
+    with contextlib.closing(Stream(server.port, amy.client.token, f"?channels={cat.id}.{position}")) as stream:
         cat.react(post, "🌹")
         while "reactions" not in (data := stream.next(30).data):
             pass

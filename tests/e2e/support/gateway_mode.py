@@ -25,7 +25,7 @@ SUITES = """
     group_scripts incoming_webhooks link_previews lists out_of_bounds paused_webhooks
     queue_tenants tenant_control reminder_notices reminder_slips
     address_proof credentials first_sign_in session_lifetimes sign_in_code
-    tasks tenants text_files user_content verified_email views waits webhooks ws""".split()
+    tasks tenants text_files user_content verified_email viewers views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.
 LEFT_OUT: dict[str, str] = {

@@ -30,7 +30,8 @@ MUST_STRAY = {
         "it may name users, and a name leads to any partition: one barrier for all is faster than a chain of them",
     r"^(PUT|PATCH) /v1/topics/\{topic\}( |$)":
         "it takes its barrier before it knows whether it looks up users, or counts the account's topics for a quota",
-    r"^GET /v1/spaces/\{id\}/members \[names=True|^GET /v1/channels/\{id\}/webhooks":
+    r"^GET /v1/spaces/\{id\}/members \[names=True|^GET /v1/channels/\{id\}/webhooks"
+    r"|^GET /v1/users/\{username\}/follow(ers|ing)":
         "it shows accounts, which may be in any partition",
     r"^POST /v1/(files|spaces( |$)|spaces/\{id\}/(join|invitations/)|invitations/)":
         "a quota counts the account's files or memberships in all partitions",
