@@ -9,6 +9,7 @@ import pytest
 
 from belfry import BINARY
 from explorer.freshness.lagging import LAGS
+from explorer.viewers.exceptions import CREDENTIALS, MARKERS
 from harness.settings import ROOT
 from releases import LAST_RELEASE, release_binary
 
@@ -110,6 +111,17 @@ def test_the_next_reads_see_a_write_except_for_what_the_manual_lists(explore):
     assert "6 of 6 operations" in output and "follows its response: a follow, or its end" in output
     table = (ROOT / "docs/guarantees.md").read_text().partition("### What follows a response")[2]
     assert [row for row in LAGS if f"\n| {row} |" not in table] == []
+
+
+@pytest.mark.release
+@pytest.mark.timeout(900)
+def test_a_user_has_one_view_and_nothing_withheld_except_for_what_the_manual_lists(explore):
+    output = explore("--binary", Path(BINARY).with_name("belfry_hooks"), "--seed=1", "--search=viewers",
+                     "--keep-going", status=0)
+    assert int(re.search(r"operations succeeded \((\d+) %\)", output)[1]) >= 90
+    table = (ROOT / "docs/reference/access.md").read_text().partition("| when | what you see |\n|---|---|\n")[2]
+    rows = re.findall(r"^\| (.*?) \|", table.partition("\n\n")[0], re.M)
+    assert sorted(rows) == sorted(re.findall("note: exception: (.*)", output)) == sorted([*CREDENTIALS, *MARKERS])
 
 
 @pytest.mark.release

@@ -35,10 +35,10 @@ def parse() -> argparse.Namespace:
     add("--against", metavar="RELEASE", help="send each request to this build too, and compare the responses: a "
         "version such as 0.8.0, a commit, or a binary")
     add("--all-differences", action="store_true", help="with --against, report the expected differences too")
-    add("--search", choices=("interrupts", "races", "scale", "freshness", "old-sessions"), help="interrupt each "
-        "operation after each of its commands, race pairs of operations, compare each one's cost beside few and many "
-        "strangers, compare the reads just after each write with later ones, or send each with a stolen token; "
-        "default: send unusual requests, without faults")
+    add("--search", choices=("interrupts", "races", "scale", "freshness", "old-sessions", "viewers"),
+        help="interrupt each operation after each of its commands, race pairs of operations, compare each one's cost "
+        "beside few and many strangers, compare the reads just after each write with later ones, send each with a "
+        "stolen token, or compare what readers see; default: send unusual requests, without faults")
     add("--nodes", type=int, choices=(1, 3, 6, 12), default=1,
         help="6 needs --search, and 12 --search scale, which on several nodes measures waiting consumers")
     add("--partitions", type=int, choices=range(16, 129), metavar="16..128",

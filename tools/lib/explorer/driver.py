@@ -24,6 +24,7 @@ from explorer.operations import Operation, from_openapi
 from explorer.scale import cluster_sizes, strays
 from explorer.scale import search as scale_search
 from explorer.session import Session
+from explorer.viewers import search as viewers_search
 from rig.simulation import loopback, world
 from rig.simulation.launcher import BINARY, VERDICT_FILE, Verdict
 
@@ -112,7 +113,8 @@ def explore(job: Job, outcome: Outcome) -> None:
         strays.run(job, outcome)
         return
     if job.search:
-        searches = {"scale": scale_search.run, "freshness": freshness_search.run, "old-sessions": old_sessions.run}
+        searches = {"scale": scale_search.run, "freshness": freshness_search.run, "old-sessions": old_sessions.run,
+                    "viewers": viewers_search.run}
         searches.get(job.search, search.run)(job, outcome)
         return
     monitor, lab = start_nodes(job, outcome, partitions=rng.choice([1, 2, 4]))

@@ -33,13 +33,16 @@ def _json(response: Response) -> Any:
     return {}
 
 
-def readable_requests(scene: Scene) -> Iterator[Request]:
-    """Each GET whose path the scene can fill."""
-    facts = {"username": [scene.owner.name], "account": [scene.owner.id], **scene.context.facts}
+def readable_requests(scene: Scene, unread: re.Pattern[str] = UNREAD,
+                      queries: dict[str, str] | None = None) -> Iterator[Request]:
+    """Each GET whose path the scene can fill, and whose required parameters are in `queries`."""
+    facts, queries = {"username": [scene.owner.name], "account": [scene.owner.id], **scene.context.facts}, queries or {}
     for operation in scene.session.operations.values():
-        if (operation.name.startswith("GET /v1/") and not operation.is_stream and not UNREAD.search(operation.path)
-                and not operation.query.get("required") and facts.keys() >= set(operation.types.values())):
-            yield Request(operation, {name: facts[meaning][0] for name, meaning in operation.types.items()})
+        required = operation.query.get("required", [])
+        if (operation.name.startswith("GET /v1/") and not operation.is_stream and not unread.search(operation.path)
+                and queries.keys() >= set(required) and facts.keys() >= set(operation.types.values())):
+            yield Request(operation, {name: facts[meaning][0] for name, meaning in operation.types.items()},
+                          {name: queries[name] for name in required})
 
 
 class Observer:

@@ -28,11 +28,11 @@ PRIVATE = re.compile(r"/v1/(users/me|auth|api-keys|push|topics)")
 VOLATILE = re.compile(r"(^|_)(age|idle|lag)_ms$|cursor|^(last_used_at|last_seen_at|exported_at|now)$")
 
 
-def _stable(value: Any) -> Any:
+def stable(value: Any) -> Any:
     if isinstance(value, dict):
-        return {name: _stable(member) for name, member in value.items() if not VOLATILE.search(name)
+        return {name: stable(member) for name, member in value.items() if not VOLATILE.search(name)
                 and not (name == "position" and "items" in value)}
-    return [_stable(item) for item in value] if isinstance(value, list) else value
+    return [stable(item) for item in value] if isinstance(value, list) else value
 
 
 def read_scene(scene: Scene, writer: str) -> views.View:
@@ -51,7 +51,7 @@ def read_scene(scene: Scene, writer: str) -> views.View:
             place = f"{label}: {operation.name} "
             view[place + "status"] = str(response.status)
             with contextlib.suppress(ValueError):
-                view.update(views.flattened(place, _stable(response.json) if response.status < 300 else {}))
+                view.update(views.flattened(place, stable(response.json) if response.status < 300 else {}))
     return view
 
 
