@@ -112,13 +112,21 @@ function keepShellSoon() {
   return () => clearTimeout(timer)
 }
 
+/** The notice of an unverified address. It is loaded only where the server sends email. */
+const notices = store({})
+function loadNotices() {
+  if (!user.get()?.email) return
+  call("GET", "/auth/options").then(options => options.email_delivery && import("./account/unverified.js").then(notices.set))
+    .catch(() => {}) // the next visit tries again
+}
+
 const VerifyEmail = later(() => import("./account/verify_email.js"))
 
 export const Inside = () => needsEmail.use() ? html`<main class="door"><${VerifyEmail} /><${Dialogs} /></main>` : html`<${Frame} />`
 
 function Frame() {
   const [place = "reminders", ...rest] = route.use()
-  const [, , name, View] = placeOf(place)
+  const [, , name, View] = placeOf(place), { Unverified } = notices.use()
   useEffect(() => keepTitle(name), [name])
   useLayoutEffect(runOutbox, [])
   useEffect(() => { Promise.allSettled([Thread.preload(), loadHome(), loadSpaces()]) }, [])
@@ -128,6 +136,7 @@ function Frame() {
   useEffect(renewCopies, [])
   useEffect(askForOperators, [user.use()?.role])
   useEffect(watchRole, [])
+  useEffect(loadNotices, [])
   useEffect(ring, [])
   useEffect(watchRequests, [])
   useEffect(() => { learnNodes() }, [])
@@ -135,7 +144,7 @@ function Frame() {
     <a class="skip" href="#main" onClick=${event => { event.preventDefault(); document.querySelector("main").focus() }}>${say("skip")}</a>
     <${Navigation} at=${place} />
     <main id="main" tabindex="-1" class=${place}>
-      <${Unreached} /><${Elsewhere} /><${Unsent} />
+      <${Unreached} /><${Elsewhere} /><${Unsent} />${Unverified && place !== "me" && html`<${Unverified} />`}
       <${Safely} key=${place}><${View} at=${rest} /><//>
     </main>
     <${Dialogs} />

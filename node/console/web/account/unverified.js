@@ -1,0 +1,22 @@
+/* A bar above the views while the account's address is unverified: until then, it gets no password reset. */
+import { html, useEffect } from "../preact.js"
+import { useLoaded } from "../ui/parts.js"
+import { to } from "../ui/route.js"
+import { learn, say } from "../words.js"
+
+learn({
+  addressUnverified: ["Verify your email address, so that you can reset a forgotten password.",
+    "Vérifiez votre adresse e-mail pour pouvoir réinitialiser un mot de passe oublié."],
+  resendOrCorrect: ["Resend or correct", "Renvoyer ou corriger"],
+})
+
+export function Unverified() {
+  const [state, , reload] = useLoaded("/users/me/email"), isShown = Boolean(state?.email && !state.verified)
+  useEffect(() => {
+    if (!isShown) return
+    addEventListener("focus", reload) // the link may be opened in another window
+    return () => removeEventListener("focus", reload)
+  }, [isShown])
+  return isShown && html`<p class="unreached unsent unverified">${say("addressUnverified")}
+    <a href=${to("me", "profile")}>${say("resendOrCorrect")}</a></p>`
+}
