@@ -8,6 +8,7 @@
 #include "node/base/map.h"
 
 struct user_checker {
+    bool is_csv; /* a cell cannot tell the text NULL from no value */
     bool omits_invalid;
     struct map seen;
     struct arena seen_memory;

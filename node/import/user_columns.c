@@ -9,6 +9,7 @@
 #include "node/codec/json_parse.h"
 #include "node/import/operator_import_report.h"
 #include "node/import/operator_import_values.h"
+#include "node/import/time_presence.h"
 #include "node/import/user_keycloak.h"
 #include "node/outbound/json_members.h"
 
@@ -122,25 +123,33 @@ static json_t *read_negated_flag(json_t *value, struct user_conversion *conversi
     return flag == NULL ? NULL : json_boolean(json_is_false(flag));
 }
 
-/* Only the presence of the time matters, so any spelling will do. A zero date is none, as in MySQL and Go. */
+static enum time_presence find_time(json_t *value)
+{
+    json_t *text = json_is_string(value) ? value_of_text(trimmed(value)) : value_as_text(value);
+    enum time_presence presence = json_is_string(text) ? time_presence_of(json_string_value(text)) : TIME_UNREADABLE;
+    json_decref(text);
+    return presence;
+}
+
+/* Some applications keep a flag in such a column. */
 static json_t *read_time_is_set(json_t *value, struct user_conversion *conversion)
 {
-    json_t *flag = read_flag(value, conversion);
-    if (flag != NULL || !json_is_string(value)) {
-        return flag;
+    enum time_presence presence = find_time(value);
+    if (presence != TIME_UNREADABLE) {
+        return json_boolean(presence == TIME_PRESENT);
     }
-    if (bytes_start_with(trimmed(value), BYTES_LIT("000"))) {
-        return json_false();
-    }
-    return strpbrk(json_string_value(value), "123456789") == NULL ? NULL : json_true();
+    return json_is_number(value) ? NULL : read_flag(value, conversion); /* -1 is no flag here */
 }
 
 static json_t *read_time_is_ahead(json_t *value, struct user_conversion *conversion)
 {
     enum time_guess guess;
     int64_t ms;
-    if (is_null(value) || bytes_is(trimmed(value), "infinity")) {
-        return json_boolean(!is_null(value));
+    if (is_null(value) || find_time(value) == TIME_ABSENT) {
+        return json_false();
+    }
+    if (bytes_is(trimmed(value), "infinity")) {
+        return json_true();
     }
     json_t *time = value_as_time(value, &guess);
     bool is_time = guess != TIME_UNIT && when_parse(value_text(time), &ms);
@@ -203,11 +212,16 @@ static json_t *read_is_set(json_t *value, struct user_conversion *conversion)
 /* ---- columns ---- */
 
 struct user_column {
-    const char *names[4]; /* in lower case, without separators */
+    const char *names[6]; /* in lower case, without separators */
     const char *member;
     json_t *(*read)(json_t *value, struct user_conversion *conversion);
     const char *expected;
 };
+
+/* `locked` is not among them: it usually means too many wrong passwords. */
+#define BAN_NAMES(prefix, suffix)                                                                         \
+    prefix "disabled" suffix, prefix "blocked" suffix, prefix "banned" suffix, prefix "suspended" suffix, \
+        prefix "deactivated" suffix, prefix "deleted" suffix
 
 static const struct user_column columns[] = {
     {{"id", "externalid", "pk", "userid"},
@@ -231,9 +245,10 @@ static const struct user_column columns[] = {
     {{"federationlink"}, "uses_provider", read_is_set, "text"},
     {{"firstname"}, "first_name", read_name, "text"},
     {{"lastname"}, "last_name", read_name, "text"},
-    {{"disabled"}, "disabled", read_flag, "true or false"},
-    {{"isactive", "active", "enabled"}, "disabled", read_negated_flag, "true or false"},
-    {{"deletedat"}, "disabled", read_time_is_set, "a time, or empty"},
+    {{BAN_NAMES("", "")}, "disabled", read_flag, "true or false"},
+    {{BAN_NAMES("is", "")}, "disabled", read_flag, "true or false"},
+    {{BAN_NAMES("", "at")}, "disabled", read_time_is_set, "a time, or empty"},
+    {{"isactive", "active", "isenabled", "enabled"}, "disabled", read_negated_flag, "true or false"},
     {{"banneduntil"}, "disabled", read_time_is_ahead, "a time such as 2030-01-31T12:00:00Z, or empty"},
     {{"claims"}, "claims", read_claims, "a JSON object"}};
 
@@ -318,13 +333,14 @@ static bool is_claim_column(const char *name)
 }
 
 /* The column "claims.role" is the claim "role". */
-static void add_claim(json_t *user, const char *column, json_t *value)
+static void add_claim(const struct user_conversion *conversion, const char *column, json_t *value)
 {
+    json_t *user = conversion->user;
     struct bytes name = login_trim(bytes_str(column + strlen(CLAIM_PREFIX)));
     if (json_object_get(user, "claims") == NULL) {
         CHECK(json_object_set_new(user, "claims", json_object()) == 0);
     }
-    if (!is_blank(value)) {
+    if (conversion->is_csv ? !is_null(value) : !is_blank(value)) {
         CHECK(json_object_setn_new(json_object_get(user, "claims"), (const char *)name.ptr, name.len,
                                    json_is_string(value) ? value_of_text(trimmed(value)) : json_incref(value)) == 0);
     }
@@ -362,7 +378,7 @@ bool user_columns_convert(json_t *record, struct user_conversion *conversion)
     }
     for (void *at = json_object_iter(record); at != NULL; at = json_object_iter_next(record, at)) {
         if (is_claim_column(json_object_iter_key(at))) {
-            add_claim(conversion->user, json_object_iter_key(at), json_object_iter_value(at));
+            add_claim(conversion, json_object_iter_key(at), json_object_iter_value(at));
         }
     }
     take_username_as_address(conversion->user);

@@ -10,6 +10,7 @@ enum { USER_FAULT_BYTES = 400 };
 
 struct user_conversion {
     int64_t wall_ms; /* input: a ban that has ended by then disables nobody */
+    bool is_csv;     /* input: a cell cannot tell the text NULL from no value */
     json_t *ignored; /* input: an object, which collects the names of unknown columns */
     json_t *user;    /* a new ImportedUser of the API, after a failure with the values that could be read */
     char fault[USER_FAULT_BYTES];

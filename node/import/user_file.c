@@ -147,7 +147,9 @@ static json_t *take_csv_record(struct user_file *file)
         record = json_object();
         for (size_t i = 0; i < width; i++) {
             const char *name = json_string_value(json_array_get(file->header, i));
-            CHECK(json_object_set(record, name, json_array_get(cells, i)) == 0);
+            json_t *cell = json_array_get(cells, i);
+            bool is_null = bytes_is(bytes_trim(value_text(cell)), "\\N"); /* as PostgreSQL and MySQL write it */
+            CHECK(json_object_set_new(record, name, is_null ? json_string("") : json_incref(cell)) == 0);
         }
     }
     json_decref(cells);

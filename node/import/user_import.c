@@ -274,6 +274,7 @@ static void enqueue(struct user_import *import, json_t *record)
 {
     struct user_conversion *conversion = &import->conversion;
     struct queued_user queued = {.line = import->file.line};
+    conversion->is_csv = import->checker.is_csv = import->file.header != NULL;
     bool is_converted = user_columns_convert(record, conversion);
     json_t *ban = user_check_ban(conversion->user);
     if (is_converted) {
