@@ -197,6 +197,9 @@ enum {
     LEASE_ERROR_SINCE = 9,      /* a dead letter says that its last lease ended */
     WALL_BLOCKS_SINCE = 9,      /* a withheld wall takes no reactions, and a block changes its rights number */
     ENABLED_HEIR_SINCE = 9,     /* a disabled heir passes a community on */
+    EMAIL_KEY_SINCE = 9,        /* actors/auth/email_key.h */
+    RECOVERY_RULES_SINCE = 9,   /* claims keep a verification link from setting a password; a sign-up is recorded */
+    CLAIMS_ETAG_SINCE = 9,      /* a change of an account's claims obeys If-Match */
 };
 
 #endif

@@ -55,8 +55,10 @@ const struct field account_fields[] = {
     {FIELD_AT(TYPE_STRING, 40, account, claims, FIELD_TEXT), .sub = field_any, .since = TOKEN_CLAIMS_SINCE},
     {FIELD_AT(TYPE_STRING, 41, account, external_id, 0), .since = USER_IMPORT_SINCE},
     {FIELD_AT(TYPE_BYTES, 42, account, import_base, FIELD_HIDDEN), .since = USER_IMPORT_SINCE},
-    {FIELD_AT(TYPE_BOOL, 43, account, email_verified, FIELD_HIDDEN), .since = TOKEN_CLAIMS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 43, account, email_verified, 0), .since = TOKEN_CLAIMS_SINCE},
     {FIELD_AT(TYPE_INT, 44, account, use, FIELD_HIDDEN), .max = ACCOUNT_KEPT_OUT, .since = ACCOUNT_USE_SINCE},
+    {FIELD_AT(TYPE_BYTES, 45, account, address_key, FIELD_HIDDEN), .since = EMAIL_KEY_SINCE},
+    {FIELD_AT(TYPE_BOOL, 46, account, is_signup, FIELD_HIDDEN), .since = RECOVERY_RULES_SINCE},
     FIELDS_NAMED("Account")};
 
 const struct field profile_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
@@ -107,6 +109,7 @@ const struct field auth_create_fields[] = {
     FIELD_BLOB(21, auth_create, identity, 0),
     {FIELD_AT(TYPE_BOOL, 22, auth_create, bot, 0), .since = 2},
     {FIELD_AT(TYPE_INT, 23, auth_create, use, 0), .max = ACCOUNT_KEPT_OUT, .since = ACCOUNT_USE_SINCE},
+    {FIELD_AT(TYPE_BYTES, 24, auth_create, address_key, FIELD_HIDDEN), .since = EMAIL_KEY_SINCE},
     FIELDS_END};
 const struct field auth_created_fields[] = {
     FIELD_ID(1, auth_created, session, 0),
@@ -200,6 +203,7 @@ static void copy_given(struct account *account, const struct auth_create *in)
     COPY_GIVEN(account, in, minitwit);
     COPY_GIVEN(account, in, bot);
     COPY_GIVEN(account, in, use);
+    COPY_GIVEN(account, in, address_key);
 }
 
 /* The names that live in the account's own partition. */
@@ -236,6 +240,9 @@ enum err account_create(struct command_context *ctx, const void *raw, struct rep
     /* The date of the id: lists are in the order of ids. */
     FIELD_SET(account_fields, &account, struct account, created_at, ctx->wall_ms - (ctx->now_ms - id_ms(id)));
     copy_given(&account, in);
+    if (ctx->known >= RECOVERY_RULES_SINCE && in->use != ACCOUNT_USED) {
+        FIELD_SET(account_fields, &account, struct account, is_signup, true);
+    }
     if (ctx->known >= ACCOUNT_USE_SINCE && in->password.len == 0 && in->identity.len == 0 && !in->bot) { /* an import */
         account_set_use(&account, ACCOUNT_NEVER_SIGNED_IN);
     }

@@ -15,14 +15,20 @@ static bool pack_without_use(struct bytes packed, struct buf *out)
     return true;
 }
 
-enum err account_tag(const struct command_context *ctx, const void *in, uint64_t *out)
+uint64_t account_row_tag(struct bytes key, struct bytes row)
 {
     struct buf tagged = {0};
+    uint64_t tag = tag_of(key, pack_without_use(row, &tagged) ? buf_bytes(&tagged) : row);
+    buf_free(&tagged);
+    return tag;
+}
+
+enum err account_tag(const struct command_context *ctx, const void *in, uint64_t *out)
+{
     struct bytes row;
     (void)in;
     TRY(rows_get(ctx->rows, TABLE_ACCOUNT, ctx->key, &row));
-    *out = tag_of(ctx->key, pack_without_use(row, &tagged) ? buf_bytes(&tagged) : row);
-    buf_free(&tagged);
+    *out = account_row_tag(ctx->key, row);
     return OK;
 }
 

@@ -7,6 +7,7 @@
 
 #include "actors/kind.h"
 
+uint64_t account_row_tag(struct bytes key, struct bytes row);
 /* struct op.etag: of the actor's account. */
 enum err account_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 /* reply_record for an account's row. `fields` are the members to show. */

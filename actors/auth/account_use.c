@@ -20,11 +20,17 @@ bool account_is_unused(const struct account *account, bool requires_verification
     return account->use == ACCOUNT_NEVER_SIGNED_IN || (account->use == ACCOUNT_KEPT_OUT && requires_verification);
 }
 
+bool account_has_protected_claims(const struct account *account)
+{
+    return account->password.len > 0 && account->claims.len > 0;
+}
+
 void account_set_use(struct account *account, enum account_use use)
 {
     FIELD_SET(account_fields, account, struct account, use, (int64_t)use);
     if (use == ACCOUNT_USED) {
         FIELD_CLEAR(account_fields, account, struct account, use);
+        FIELD_CLEAR(account_fields, account, struct account, is_signup);
     }
 }
 

@@ -2,7 +2,11 @@
  *
  * An unverified address gets no reset link, and verifying it needs the password (email_proof.h). So whoever forgets the
  * password first would be stuck. The verification link may therefore set a new one, but only while its reader, who may
- * be a stranger with a mistyped address, would get nobody's data.
+ * be a stranger with a mistyped address, would get nobody's data. An account whose password an administrator chose is
+ * given data before its first sign-in, so it counts as used from the start.
+ *
+ * A reset request renews that link only if the row has `is_signup`. Imported users have data too, and rows from before
+ * RECOVERY_RULES_SINCE do not tell a sign-up from an administrator's account.
  *
  * Invariant: an account is marked as used before it gets a token that --require-verified-email does not refuse. The
  * mark is final, and is the absence of the member `use`, so accounts from before ACCOUNT_USE_SINCE have it. A token
@@ -28,6 +32,8 @@ enum account_use {
 bool account_use_requires_verification(struct procedure *p);
 /* `requires_verification` is the entry node's setting, here and below. */
 bool account_is_unused(const struct account *account, bool requires_verification);
+/* Whether the application has granted something to the holder of the password, whom no link may replace then. */
+bool account_has_protected_claims(const struct account *account);
 /* The caller stores the account. */
 void account_set_use(struct account *account, enum account_use use);
 /* In a reducer that lets the account get a token. Stores the account if that changes it. */

@@ -2,6 +2,7 @@
 
 #include "actors/auth/account_etag.h"
 #include "actors/auth/credential_routes.h"
+#include "actors/auth/email_key.h"
 #include "actors/auth/imported_access.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
@@ -200,7 +201,7 @@ static enum err use_read_address(struct procedure *p)
     TRY(email_read(rows, st->link.account, p->arena, &email));
     if (imported_link_verifies(&email)) {
         TRY(account_find(rows, st->link.account, &account));
-        st->shared.key = name_key(NAME_EMAIL, account.email, p->arena);
+        st->shared.key = account_email_key(&account, p->arena);
         procedure_read(p, partition_of_name(st->shared.key, p->partitions));
     }
     return OK;

@@ -118,10 +118,11 @@ struct auth_create {
     struct bytes alias_name, alias_username, alias_email;
     struct bytes username_key, email_key; /* of those aliases that live in the account's partition */
     bool minitwit, bot;
-    bool first_admin;      /* an administrator, if the partition has none */
-    bool verifies;         /* a mail is to show that the email is the account's */
-    struct bytes identity; /* packed, of whoever signs in by one (identity.h) */
-    int64_t use;           /* enum account_use */
+    bool first_admin;         /* an administrator, if the partition has none */
+    bool verifies;            /* a mail is to show that the email is the account's */
+    struct bytes identity;    /* packed, of whoever signs in by one (identity.h) */
+    int64_t use;              /* enum account_use */
+    struct bytes address_key; /* email_key.h */
 };
 extern const struct field auth_create_fields[];
 /* Answer of both: the account and the session's id. */

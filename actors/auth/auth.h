@@ -53,7 +53,9 @@ struct account {
     struct bytes external_id; /* the application's id of an imported user */
     struct bytes import_base; /* digests of the values that were last imported (actors/imports/user_merge.h) */
     int64_t use;              /* enum account_use */
-    bool email_verified;      /* not in the row: only in the copy from which a token is made */
+    bool email_verified;      /* not in the row: only in the copies for a token and for the list of users */
+    struct bytes address_key; /* of `email`, if that is not name_key's (email_key.h) */
+    bool is_signup;           /* while it is unused: its user has created it (account_use.h) */
 };
 extern const struct field account_fields[]; /* as stored and as the owner sees it */
 extern const struct field profile_fields[]; /* as everybody sees it */
@@ -71,7 +73,7 @@ enum err account_find(struct rows *rows, struct id id, struct account *out) MUST
 /* Two more names have no text: an identity (identity.h), and the use of an invitation, until the account that was made
  * with it is there (invite.h). */
 enum name_type { NAME_USERNAME = 'u', NAME_EMAIL = 'e', NAME_IDENTITY = 'i', NAME_INVITE = 'v' };
-/* The key of a name; empty when the text cannot be one. Arena memory. */
+/* The key of a name; empty when the text cannot be one. Arena memory. For an address, see email_key.h. */
 struct bytes name_key(enum name_type type, struct bytes text, struct arena *arena);
 /* The account that holds the name, confirmed or not. ERR_NOT_FOUND. */
 enum err name_find(struct rows *rows, struct bytes key, struct id *out) MUST_USE;

@@ -1,6 +1,7 @@
 /* The account's side of a claim: its epoch, and the verdicts that it sends to its names. */
 #include "actors/auth/claim.h"
 
+#include "actors/auth/email_key.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/username.h"
@@ -52,7 +53,7 @@ static enum err find_name(struct rows *rows, struct id id, struct bytes key, str
     TRY(account_find(rows, id, &account));
     switch (key.ptr[0]) {
     case NAME_USERNAME: return username_find(rows, &account, key, arena);
-    case NAME_EMAIL: return bytes_eq(name_key(NAME_EMAIL, account.email, arena), key) ? OK : ERR_NOT_FOUND;
+    case NAME_EMAIL: return bytes_eq(account_email_key(&account, arena), key) ? OK : ERR_NOT_FOUND;
     case NAME_IDENTITY: return identity_find(rows, id, key, &identity);
     default: return OK; /* the use of an invitation */
     }
@@ -161,7 +162,7 @@ enum err claims_release_all(struct command_context *ctx, struct id id)
     enum err err = account_find(ctx->rows, id, &account); /* it also fills in an account that is being deleted */
     TRY(err == ERR_NOT_FOUND ? OK : err);
     struct bytes username = name_key(NAME_USERNAME, account.username, ctx->arena);
-    struct bytes email = name_key(NAME_EMAIL, account.email, ctx->arena);
+    struct bytes email = account_email_key(&account, ctx->arena);
     TRY(send_verdict(ctx, id, username, EPOCH_FINAL));
     TRY(send_verdict(ctx, id, email, EPOCH_FINAL));
     TRY(release_former_names(ctx, id));

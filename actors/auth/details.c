@@ -1,6 +1,7 @@
 /* Puts an account's details together from its row and that of its email address. */
 #include "actors/auth/details.h"
 
+#include "actors/auth/account_etag.h"
 #include "actors/auth/ask.h"
 #include "actors/auth/email.h"
 #include "actors/features.h"
@@ -84,7 +85,10 @@ enum err account_details_query(struct query_context *ctx, const void *in, struct
     struct id id = ((const struct session_id_in *)in)->id;
     struct rows *rows = ctx->rows(ctx, id_partition(id));
     struct account account;
+    struct bytes row;
     TRY(account_find(rows, id, &account));
+    TRY(rows_get(rows, TABLE_ACCOUNT, id_bytes(&id), &row));
+    reply->tag = account_row_tag(id_bytes(&id), row);
     reply->fields = account_details_fields;
     return account_details_pack(rows, id, ctx->arena, &reply->body);
 }

@@ -2,6 +2,7 @@
 
 #include "actors/auth/account_use.h"
 #include "actors/auth/credentials.h"
+#include "actors/auth/email_proof.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/imported_access.h"
 #include "actors/auth/inner.h"
@@ -59,6 +60,7 @@ const struct field email_ask_fields[] = {
     {FIELD_AT(TYPE_BOOL, 8, email_ask, by_provider, 0), .since = CLAIM_CHECKS_SINCE},
     {FIELD_AT(TYPE_BYTES, 9, email_ask, new_password, FIELD_HIDDEN), .since = ACCOUNT_USE_SINCE},
     {FIELD_AT(TYPE_BOOL, 10, email_ask, requires_verification, 0), .since = ACCOUNT_USE_SINCE},
+    {FIELD_AT(TYPE_BYTES, 11, email_ask, address_key, FIELD_HIDDEN), .since = EMAIL_KEY_SINCE},
     FIELDS_END};
 
 /* ---- rows ---- */
@@ -124,7 +126,7 @@ enum err email_note_verified(struct command_context *ctx, struct id id, struct b
         return OK;
     }
     TRY(store(ctx->rows, TABLE_EMAIL, id, email_fields, &email));
-    return claim_announce(ctx, id, name_key(NAME_EMAIL, address, ctx->arena));
+    return claim_announce(ctx, id, account_email_key(&account, ctx->arena));
 }
 
 bool email_may_adopt(const struct account *account, const struct email *email, struct bytes address)
@@ -186,9 +188,10 @@ static enum err want(struct command_context *ctx, const struct email_ask *in, co
     return mail_put(ctx, id, MAIL_ADDRESS, (struct id){{0}});
 }
 
-static enum err announce_change(struct command_context *ctx, struct id account, struct bytes old, struct bytes address)
+static enum err announce_change(struct command_context *ctx, struct id account, struct bytes old_key,
+                                const struct email_ask *in)
 {
-    struct bytes old_key = name_key(NAME_EMAIL, old, ctx->arena), key = name_key(NAME_EMAIL, address, ctx->arena);
+    struct bytes key = in->address_key.len > 0 ? in->address_key : name_key(NAME_EMAIL, in->email, ctx->arena);
     TRY(claim_announce(ctx, account, key));
     return bytes_eq(old_key, key) ? OK : claim_announce(ctx, account, old_key);
 }
@@ -206,9 +209,9 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
         return ERR_CONFLICT;
     }
     TRY(claim_check_epoch(ctx, account->id, in->epoch));
-    struct bytes before = account->email;
+    struct bytes before = account->email, old_key = account_email_key(account, ctx->arena);
     if (ctx->known >= ADDRESS_RULES_SINCE && !by_link && email->verified && bytes_eq(before, in->email)) {
-        return announce_change(ctx, account->id, before, before); /* only closes the claim */
+        return announce_change(ctx, account->id, old_key, in); /* only closes the claim */
     }
     if (!bytes_eq(before, in->email)) {
         TRY(credentials_end(ctx, &(struct credential_change){ON_NEW_EMAIL, account}));
@@ -237,11 +240,12 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
         account_set_use(account, ACCOUNT_USED);
     }
     FIELD_SET(account_fields, account, struct account, email, in->email);
+    account_set_email_key(account, in->address_key);
     FIELD_SET(account_fields, account, struct account, updated_at, ctx->wall_ms);
     TRY(store(ctx->rows, TABLE_EMAIL, account->id, email_fields, &fresh));
     TRY(in->verifies ? mail_put(ctx, account->id, MAIL_ADDRESS, (struct id){{0}}) : OK);
     TRY(store(ctx->rows, TABLE_ACCOUNT, account->id, account_fields, account));
-    TRY(announce_change(ctx, account->id, before, in->email));
+    TRY(announce_change(ctx, account->id, old_key, in));
     return route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, account->id);
 }
 
@@ -347,6 +351,10 @@ void email_send_set(struct procedure *p, const struct claim *claim, struct email
 {
     FIELD_SET(email_ask_fields, ask, struct email_ask, verb, EMAIL_SET);
     FIELD_SET(email_ask_fields, ask, struct email_ask, epoch, claim->epoch);
+    struct bytes key = email_key_to_store(ask->email, claim->key, p->arena);
+    if (key.len > 0) {
+        FIELD_SET(email_ask_fields, ask, struct email_ask, address_key, key);
+    }
     uint8_t op = ask->new_password.len > 0 ? AUTH_RECOVER_BY_EMAIL : AUTH_CHANGE_EMAIL;
     procedure_command(p, KIND_AUTH, op, address_of_account(&claim->account), ask, main);
 }
@@ -362,11 +370,17 @@ static void take_decide(struct procedure *p, struct claim *claim)
     email_send_set(p, claim, &st->ask, true);
 }
 
+static enum err take_key(struct procedure *p)
+{
+    struct email_state *st = p->state;
+    return email_look_up(p, &st->lookup, st->ask.email, EMAIL_TO_TAKE);
+}
+
 static enum err take_claim(struct procedure *p)
 {
     struct email_state *st = p->state;
     st->claim = (struct claim){
-        .account = st->shared.account, .key = st->shared.key, .verified = st->ask.link.len > 0, .decide = take_decide};
+        .account = st->shared.account, .key = st->lookup.key, .verified = st->ask.link.len > 0, .decide = take_decide};
     return claim_run(p, &st->claim);
 }
 
@@ -379,7 +393,8 @@ static enum err take_finish(struct procedure *p)
     return OK;
 }
 
-const struct step email_take_steps[] = {{"claim", take_claim, false}, {"finish", take_finish, false}, {0}};
+const struct step email_take_steps[] = {
+    {"key", take_key, false}, {"claim", take_claim, false}, {"finish", take_finish, false}, {0}};
 
 /* ---- PUT /v1/users/me/email ---- */
 
@@ -387,8 +402,7 @@ static enum err put_check(struct procedure *p, struct bytes email)
 {
     struct email_state *st = p->state;
     ASK(email, email);
-    st->shared.key = name_key(NAME_EMAIL, email, p->arena);
-    return email_is_good(st->shared.key) && mail_can_reach(email)
+    return email_is_good(name_key(NAME_EMAIL, email, p->arena)) && mail_can_reach(email)
                ? OK
                : reply_invalid(p->reply, "/email", "not_an_email", "Use an email address such as ada@example.org");
 }
@@ -506,25 +520,34 @@ static struct bytes with_type(struct arena *arena, struct bytes key, uint8_t typ
     return bytes_of(copy, key.len);
 }
 
+static enum err record_request(struct procedure *p)
+{
+    struct email_state *st = p->state;
+    st->request = with_type(p->arena, st->lookup.key, st->wants_code ? CODE_REQUEST : NAME_EMAIL);
+    procedure_command(p, KIND_AUTH, AUTH_ASK_LINK,
+                      (struct address){partition_of_name(st->lookup.key, p->partitions), st->request},
+                      &st->shared.forget, true);
+    return OK;
+}
+
 enum err email_request(struct procedure *p, enum mail_type type)
 {
+    static const struct step rest[] = {{"record", record_request, false}, {0}};
     const struct email_in *in = p->in;
     struct email_state *st = p->state;
     struct id who;
     TRY(procedure_mail_sender(p) == NULL ? ERR_CONFLICT : OK);
-    st->shared.key = name_key(NAME_EMAIL, login_trim(in->email), p->arena);
-    if (!email_is_good(st->shared.key)) {
+    struct bytes address = login_trim(in->email), key = email_key_canonical(address, p->arena);
+    if (!email_is_good(key)) {
         return reply_invalid(p->reply, "/email", "not_an_email", "Use an email address such as ada@example.org");
     }
-    bool is_code = type == MAIL_SIGN_IN_CODE;
-    st->request = with_type(p->arena, st->shared.key, is_code ? CODE_REQUEST : NAME_EMAIL);
-    struct digest digest = digest_of(BYTES_LIT("forgotten"), st->request);
+    st->wants_code = type == MAIL_SIGN_IN_CODE;
+    struct digest digest =
+        digest_of(BYTES_LIT("forgotten"), with_type(p->arena, key, st->wants_code ? CODE_REQUEST : NAME_EMAIL));
     memcpy(who.b, digest.b, sizeof who.b);
-    TRY(procedure_limit(p, who, is_code ? &codes_rate : &asks_rate));
-    procedure_command(p, KIND_AUTH, AUTH_ASK_LINK,
-                      (struct address){partition_of_name(st->shared.key, p->partitions), st->request},
-                      &st->shared.forget, true);
-    return OK;
+    TRY(procedure_limit(p, who, st->wants_code ? &codes_rate : &asks_rate));
+    procedure_chain(p, rest);
+    return email_look_up(p, &st->lookup, address, EMAIL_TO_NAME);
 }
 
 static enum err forgot_ask(struct procedure *p)
@@ -556,8 +579,8 @@ int64_t email_asks_due(struct rows *rows)
     return rows_seek_ge(rows, TABLE_FORGOTTEN, BYTES_NONE, &key, &value) == OK ? 0 : INT64_MAX;
 }
 
-/* The alarm: one address after the other gets its mail. An unverified one gets no link: it may be a typing
- * mistake, and its reader would get the account. */
+/* The alarm: one address after the other gets its mail. An unverified one gets no reset link: it may be a
+ * typing mistake, and its reader would get the account. */
 enum { ANSWER_DROP = 3, ASKS_PASSED_MAX = 1000 };
 
 static unsigned home_of(struct procedure *p)
@@ -599,18 +622,40 @@ static enum err answer_find(struct procedure *p)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+/* Chooses what an unverified address gets in place of a reset link (account_use.h). */
+static enum err choose_substitute(struct procedure *p, struct rows *rows, const struct account *account,
+                                  enum mail_type *out)
+{
+    struct email email;
+    *out = MAIL_UNVERIFIED;
+    TRY(load(rows, account->id, p->arena, &email));
+    if (!account->is_signup || !bytes_eq(email_to_verify(account, &email), account->email)) {
+        return OK;
+    }
+    enum err err = email_check_recoverable(p, rows, account);
+    if (err == OK) {
+        *out = MAIL_ADDRESS;
+    }
+    return err == ERR_FORBIDDEN || err == ERR_ACCOUNT_DISABLED ? OK : err;
+}
+
 static enum err answer_mail(struct procedure *p)
 {
     struct email_state *st = p->state;
     struct rows *rows = procedure_rows(p, id_partition(st->shared.account));
+    struct account account;
     struct email_to to;
     enum mail_type type = st->request.ptr[0] == CODE_REQUEST ? MAIL_SIGN_IN_CODE : MAIL_PASSWORD;
-    enum err err = email_find(rows, st->shared.account, type, p->arena, &to);
-    if (err == ERR_NOT_FOUND && type == MAIL_PASSWORD) {
-        type = MAIL_UNVERIFIED;
-        err = email_find(rows, st->shared.account, type, p->arena, &to);
+    enum err err = load_account(rows, st->shared.account, p->arena, &account);
+    if (err != OK || !bytes_eq(account_email_key(&account, p->arena), st->shared.key)) {
+        return err == ERR_NOT_FOUND ? OK : err;
     }
-    if (err == OK && bytes_eq(name_key(NAME_EMAIL, to.address, p->arena), st->shared.key)) {
+    err = email_find(rows, account.id, type, p->arena, &to);
+    if (err == ERR_NOT_FOUND && type == MAIL_PASSWORD) {
+        TRY(choose_substitute(p, rows, &account, &type));
+        err = email_find(rows, account.id, type, p->arena, &to);
+    }
+    if (err == OK) {
         mail_ask(p, st->shared.account, type);
     }
     return err == ERR_NOT_FOUND ? OK : err;

@@ -5,6 +5,7 @@
 
 #include "actors/auth/administer.h"
 #include "actors/auth/claim.h"
+#include "actors/auth/email_key.h"
 #include "actors/shared/mail_queue.h"
 
 /* Operation tags: in logs for ever. They go on from those of ask.h. */
@@ -67,8 +68,8 @@ enum err email_find(struct rows *rows, struct id account, enum mail_type type, s
 struct bytes email_make_link(struct procedure *p, struct id account, enum mail_type type,
                              struct bytes recipient) MUST_USE;
 
-/* A step with a struct email_in and a struct email_state: records that the address wants a MAIL_PASSWORD or a
- * MAIL_SIGN_IN_CODE. */
+/* Ends a step with a struct email_in and a struct email_state, and the procedure: records that the address wants a
+ * MAIL_PASSWORD or a MAIL_SIGN_IN_CODE. */
 enum err email_request(struct procedure *p, enum mail_type type) MUST_USE;
 
 /* The digits of a MAIL_CODE, good for ten minutes at least; windows_ago 1: those of the ten minutes before. Arena
@@ -114,6 +115,7 @@ struct email_ask {
     /* Of AUTH_RECOVER_BY_EMAIL: a hash, and the entry node's setting (account_use.h). */
     struct bytes new_password;
     bool requires_verification;
+    struct bytes address_key; /* of EMAIL_SET (email_key.h) */
 };
 /* Whether the account takes an address that its provider has verified. One that the user has chosen stays. */
 bool email_may_adopt(const struct account *account, const struct email *email, struct bytes address);
@@ -124,7 +126,9 @@ struct email_state {
     struct link_token link;
     struct email_ask ask;
     struct bytes request; /* a key of TABLE_FORGOTTEN */
+    bool wants_code;      /* the request is for a sign-in code */
     struct claim claim;
+    struct email_lookup lookup;
 };
 extern const struct field put_email_fields[], email_of_fields[], patch_email_fields[], forgot_fields[],
     email_out_fields[], email_ask_fields[];

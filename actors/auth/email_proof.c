@@ -9,6 +9,7 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/notices.h"
+#include "actors/features.h"
 #include "actors/shared/packed_row.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/limits.h"
@@ -28,7 +29,6 @@ const struct field email_proof_fields[] = {
 
 #define ASK(member, value) FIELD_SET(email_ask_fields, &st->ask, struct email_ask, member, value)
 
-/* Whether the link may set a new password. Errors: ERR_FORBIDDEN, ERR_ACCOUNT_DISABLED. */
 static enum err check_recoverable(struct rows *rows, const struct account *account, bool requires_verification,
                                   struct arena *arena)
 {
@@ -40,6 +40,12 @@ static enum err check_recoverable(struct rows *rows, const struct account *accou
     }
     TRY(err);
     return account->disabled ? ERR_ACCOUNT_DISABLED : OK;
+}
+
+enum err email_check_recoverable(struct procedure *p, struct rows *rows, const struct account *account)
+{
+    TRY(account_has_protected_claims(account) ? ERR_FORBIDDEN : OK);
+    return check_recoverable(rows, account, account_use_requires_verification(p), p->arena);
 }
 
 /* Its strings are arena memory. Errors: ERR_INVALID_LINK. */
@@ -61,6 +67,7 @@ enum err email_recover_reduce(struct command_context *ctx, const void *raw, stru
         return ERR_BAD_REQUEST;
     }
     TRY(load_account(ctx->rows, ctx->key, ctx->arena, &account));
+    TRY(ctx->known >= RECOVERY_RULES_SINCE && account_has_protected_claims(&account) ? ERR_FORBIDDEN : OK);
     TRY(check_recoverable(ctx->rows, &account, in->requires_verification, ctx->arena));
     TRY(email_change(ctx, in, reply));
     TRY(load_account(ctx->rows, ctx->key, ctx->arena, &account));
@@ -99,7 +106,6 @@ static enum err check_link(struct procedure *p, struct rows *rows, const struct 
     }
     st->shared.account = account->id;
     st->shared.username = account->username;
-    st->shared.key = name_key(NAME_EMAIL, address, p->arena);
     ASK(email, address);
     ASK(link, arena_copy(p->arena, digest_bytes(&digest)));
     return OK;
@@ -110,11 +116,11 @@ static enum err hash_new_password(struct procedure *p, struct rows *rows, const 
     const struct email_proof_in *in = p->in;
     struct email_state *st = p->state;
     ASK(requires_verification, account_use_requires_verification(p));
-    enum err err = check_recoverable(rows, account, st->ask.requires_verification, p->arena);
+    enum err err = email_check_recoverable(p, rows, account);
     if (err == ERR_FORBIDDEN) {
         return reply_limit(p->reply, p->arena, err,
-                           "This link cannot set the password of an account that may be in use: open it where you are "
-                           "signed in, or ask an administrator for a password link");
+                           "This link cannot set the password of an account that may be in use: enter its password, "
+                           "open the link where you are signed in, or ask an administrator for a password link");
     }
     TRY(err);
     st->shared.job.password = in->new_;

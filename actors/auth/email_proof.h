@@ -11,6 +11,7 @@
 #ifndef BELFRY_ACTORS_AUTH_EMAIL_PROOF_H
 #define BELFRY_ACTORS_AUTH_EMAIL_PROOF_H
 
+#include "actors/auth/auth.h"
 #include "actors/procedure.h"
 
 struct email_proof_in {
@@ -22,6 +23,8 @@ static inline bool email_proof_has_password(const struct email_proof_in *in)
 {
     return in->password.len > 0 || in->new_.len > 0;
 }
+/* Whether a verification link may set the account's password. Errors: ERR_FORBIDDEN, ERR_ACCOUNT_DISABLED. */
+enum err email_check_recoverable(struct procedure *p, struct rows *rows, const struct account *account) MUST_USE;
 /* POST /v1/auth/email. Its state is a struct email_state. */
 extern const struct step verify_email_steps[];
 /* AUTH_RECOVER_BY_EMAIL: EMAIL_SET, and a reset that revokes all other access. Input: struct email_ask. */

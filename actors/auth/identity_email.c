@@ -8,18 +8,13 @@
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/mail_text.h"
 
-static struct bytes address_key(struct procedure *p)
-{
-    const struct identity_state *st = p->state;
-    return name_key(NAME_EMAIL, st->ask.email, p->arena);
-}
-
 enum err identity_email_is_due(struct procedure *p, const struct account *account, bool *out)
 {
     const struct identity_state *st = p->state;
     struct email email;
     *out = false;
-    if (!st->row.made || !st->ask.email_verified || !mail_can_reach(st->ask.email) || !email_is_good(address_key(p))) {
+    if (!st->row.made || !st->ask.email_verified || !mail_can_reach(st->ask.email) ||
+        !email_is_good(name_key(NAME_EMAIL, st->ask.email, p->arena))) {
         return OK;
     }
     TRY(email_read(procedure_rows(p, id_partition(account->id)), account->id, p->arena, &email));
@@ -40,16 +35,23 @@ static void set_address(struct procedure *p, struct claim *claim)
     email_send_set(p, claim, &st->email, false);
 }
 
+static enum err find_key(struct procedure *p)
+{
+    struct identity_state *st = p->state;
+    return email_look_up(p, &st->login.lookup, st->ask.email, EMAIL_TO_TAKE);
+}
+
 static enum err claim_if_free(struct procedure *p)
 {
     struct identity_state *st = p->state;
     FIELD_SET(email_ask_fields, &st->email, struct email_ask, email, st->ask.email);
     FIELD_SET(email_ask_fields, &st->email, struct email_ask, by_provider, true);
     st->claim = (struct claim){.account = st->login.token.account,
-                               .key = address_key(p),
+                               .key = st->login.lookup.key,
                                .verified = st->wants_new_account && identity_trusts_email(p),
                                .decide = set_address};
     return claim_run(p, &st->claim);
 }
 
-const struct step identity_email_steps[] = {{"claim", claim_if_free, false}, {"finish", open_session, true}, {0}};
+const struct step identity_email_steps[] = {
+    {"key", find_key, false}, {"claim", claim_if_free, false}, {"finish", open_session, true}, {0}};

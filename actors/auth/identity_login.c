@@ -289,15 +289,14 @@ static const struct step role_steps[] = {{"change", role_change, false}, {"done"
 static struct address email_name(struct procedure *p)
 {
     const struct identity_state *st = p->state;
-    return address_of_name(name_key(NAME_EMAIL, st->ask.email, p->arena), p->partitions);
+    return address_of_name(st->login.lookup.key, p->partitions);
 }
 
 static enum err link_read_name(struct procedure *p)
 {
     struct identity_state *st = p->state;
     st->has_tried_email = true;
-    procedure_read(p, email_name(p).partition);
-    return OK;
+    return email_look_up(p, &st->login.lookup, st->ask.email, EMAIL_TO_FIND);
 }
 
 /* No account is made for an identity whose name already leads to one. */
@@ -334,11 +333,10 @@ static enum err link_refuse(struct procedure *p, enum err err)
 
 /* What the address does for this sign-in. OK: it links. Errors: those of identity_check_email, where ERR_NOT_FOUND
  * means a new account. Asking for one does not get around a disabled account. */
-static enum err link_judge(struct procedure *p, struct rows *rows, struct id account)
+static enum err link_judge(struct procedure *p, struct rows *rows, struct id account, struct bytes address)
 {
     const struct identity_state *st = p->state;
-    enum err err =
-        identity_trusts_email(p) ? identity_check_email(rows, account, st->ask.email, p->arena) : ERR_NOT_FOUND;
+    enum err err = identity_trusts_email(p) ? identity_check_email(rows, account, address, p->arena) : ERR_NOT_FOUND;
     if (st->wants_new_account) {
         return err == OK || err == ERR_EMAIL_TAKEN ? ERR_NOT_FOUND : err;
     }
@@ -368,14 +366,16 @@ static enum err link_claim(struct procedure *p)
     if (err != ERR_NOT_FOUND) { /* a concurrent sign-in was faster */
         return err == OK ? enter_again(p) : err;
     }
-    err = link_judge(p, rows, id);
+    err = account_find(rows, id, &account);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    struct bytes address = email_spelled_as(st->ask.email, account.email, p->arena); /* the reducer converts nothing */
+    err = link_judge(p, rows, id, address);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? link_to_new_account(p) : link_refuse(p, err);
     }
-    TRY(account_find(rows, id, &account));
     st->linked_username = arena_copy(p->arena, account.username);
     TRY(judge(p, &account, &code));
-    FIELD_SET(identity_link_fields, &st->link, struct identity_link, email, st->ask.email);
+    FIELD_SET(identity_link_fields, &st->link, struct identity_link, email, address);
     FIELD_SET(identity_link_fields, &st->link, struct identity_link, code, code);
     FIELD_SET(new_session_fields, &st->login.session, struct new_session, has_used_code, account.second_factor);
     st->row = (struct identity){0};

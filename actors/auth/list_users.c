@@ -1,8 +1,10 @@
 /* The accounts for administrators: a list, newest first, or those of it that fit a search. */
-#include "actors/auth/claim.h"
+#include "actors/auth/email.h"
+#include "actors/auth/email_key.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/login.h"
+#include "actors/features.h"
 #include "actors/shared/page.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
@@ -20,7 +22,8 @@ const struct field list_users_fields[] = {
 
 struct filter {
     const struct list_users *in;
-    struct buf needle, hay;
+    struct arena *arena;
+    struct buf needle, hay, item;
     struct id id; /* that the search names; none: it is no id */
 };
 
@@ -38,6 +41,20 @@ static bool is_named(struct filter *filter, const struct account *account)
     return memmem(filter->hay.ptr, filter->hay.len, filter->needle.ptr, filter->needle.len) != NULL;
 }
 
+/* Replaces the account's row by its item, which lasts until the next one. */
+static enum err make_item(struct filter *filter, struct rows *rows, struct bytes *packed)
+{
+    struct account account = {0};
+    struct email email;
+    TRY(field_unpack(account_fields, arena_copy(filter->arena, *packed), &account));
+    TRY(email_read(rows, account.id, filter->arena, &email));
+    FIELD_SET(account_fields, &account, struct account, email_verified, email.verified);
+    filter->item.len = 0;
+    field_pack(&filter->item, account_fields, &account);
+    *packed = buf_bytes(&filter->item);
+    return OK;
+}
+
 static bool want(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
 {
     struct filter *filter = ctx;
@@ -47,19 +64,21 @@ static bool want(void *ctx, const struct page_row *row, struct bytes *out_packed
     if (err == OK) {
         err = field_unpack(account_fields, *out_packed, &account);
     }
-    *out_err = err;
-    return err == OK && !account.deleted && (!HAS(role) || account.role == in->role) &&
-           (!HAS(disabled) || account.disabled == in->disabled) && (!HAS(bot) || account.bot == in->bot) &&
-           (filter->needle.len == 0 || id_eq(account.id, filter->id) || is_named(filter, &account));
+    bool is_wanted = err == OK && !account.deleted && (!HAS(role) || account.role == in->role) &&
+                     (!HAS(disabled) || account.disabled == in->disabled) && (!HAS(bot) || account.bot == in->bot) &&
+                     (filter->needle.len == 0 || id_eq(account.id, filter->id) || is_named(filter, &account));
+    *out_err = is_wanted ? make_item(filter, row->rows, out_packed) : err;
+    return is_wanted && *out_err == OK;
 }
 
 /* Lists the account to which the address signs in, if it passes the other filters. */
 static enum err look_up_email(struct query_context *ctx, struct filter *filter, struct reply *reply)
 {
-    struct bytes key = name_key(NAME_EMAIL, login_trim(filter->in->email), ctx->arena), packed;
+    struct bytes address = login_trim(filter->in->email), key, packed;
     struct page_row row = {0};
-    bool is_held;
+    struct account account;
     reply->fields = account_fields;
+    TRY(email_key_find(ctx, address, EMAIL_TO_FIND, &key));
     if (key.len == 0) {
         return OK;
     }
@@ -68,7 +87,11 @@ static enum err look_up_email(struct query_context *ctx, struct filter *filter, 
         return err == ERR_NOT_FOUND ? OK : err;
     }
     row.rows = ctx->rows(ctx, id_partition(row.id));
-    TRY(claim_is_held(row.rows, row.id, key, ctx->arena, &is_held));
+    err = account_find(row.rows, row.id, &account);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    bool is_held = bytes_eq(email_key_canonical(account.email, ctx->arena), email_key_canonical(address, ctx->arena));
     if (is_held && want(filter, &row, &packed, &err)) {
         reply_item(reply, account_fields, packed);
     }
@@ -78,7 +101,7 @@ static enum err look_up_email(struct query_context *ctx, struct filter *filter, 
 enum err list_users_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct list_users *in = raw;
-    struct filter filter = {.in = in};
+    struct filter filter = {.in = in, .arena = ctx->arena};
     struct page page;
     struct id id;
     if (id_parse(in->q, &id)) {
@@ -86,11 +109,15 @@ enum err list_users_query(struct query_context *ctx, const void *raw, struct rep
     }
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     page_add_all(&page, TABLE_ACCOUNT, BYTES_NONE);
+    if (ctx->known < RECOVERY_RULES_SINCE) { /* an older node would leave email_verified out of its part */
+        page.runs_at_data = false;
+    }
     enum err err = HAS(q) && !text_fold(in->q, &filter.needle) ? ERR_BAD_REQUEST : OK;
     if (err == OK) {
         err = HAS(email) ? look_up_email(ctx, &filter, reply) : page_fill(&page, account_fields, want, &filter, reply);
     }
     buf_free(&filter.needle);
     buf_free(&filter.hay);
+    buf_free(&filter.item);
     return err;
 }

@@ -132,9 +132,8 @@ static enum err signup_check(struct procedure *p)
     }
     TRY(st->first_admin ? OK : signup_admit(p, in->invitation.len > 0));
     st->username_key = name_key(NAME_USERNAME, in->username, p->arena);
-    st->email_key = name_key(NAME_EMAIL, in->email, p->arena);
     TRY(username_check(st->username_key, "/username", p->reply));
-    if (has_email_name(st) && !email_is_good(st->email_key)) {
+    if (has_email_name(st) && !email_is_good(name_key(NAME_EMAIL, in->email, p->arena))) {
         return reply_invalid(p->reply, "/email", "not_an_email",
                              "An email address needs one @ with text on both sides, and no invisible characters");
     }
@@ -163,10 +162,24 @@ static enum err signup_hash(struct procedure *p)
     return OK;
 }
 
+static bool takes_address(const struct login_state *st)
+{
+    return st->identity == NULL && has_email_name(st);
+}
+
+static enum err signup_key(struct procedure *p)
+{
+    struct login_state *st = p->state;
+    return takes_address(st) ? email_look_up(p, &st->lookup, st->signup->email, EMAIL_TO_TAKE) : OK;
+}
+
 static enum err signup_username(struct procedure *p)
 {
     struct login_state *st = p->state;
     uint64_t chance[2];
+    if (takes_address(st)) {
+        st->email_key = st->lookup.key;
+    }
     unsigned second = has_second_name(st) ? partition_of_name(st->email_key, p->partitions) : 0;
     if (second != 0 && procedure_is_down(p, second)) { /* or a retry would find the username taken */
         return procedure_refuse_down(p, second);
@@ -188,7 +201,7 @@ static enum err signup_email(struct procedure *p)
     return OK;
 }
 
-enum { SIGNUP_UNDO_ABORT = 7, SIGNUP_CONFIRM = 10 }; /* rows of signup_saga_steps */
+enum { SIGNUP_UNDO_ABORT = 8, SIGNUP_CONFIRM = 11 }; /* rows of signup_saga_steps */
 
 /* The last step was to reserve something. If somebody else has it, the names are given back; after any other error the
  * outcome is not known, and the alarm `settle names` settles it. */
@@ -230,6 +243,9 @@ static enum account_use use_at_signup(struct procedure *p, const struct login_st
     if (st->identity != NULL || st->is_bot || st->first_admin || st->minitwit) {
         return ACCOUNT_USED;
     }
+    if (p->caller.role == ROLE_ADMIN) { /* the password is not the choice of the mailbox's reader */
+        return ACCOUNT_USED;
+    }
     if (st->no_token) {
         return ACCOUNT_NEVER_SIGNED_IN;
     }
@@ -252,6 +268,10 @@ static enum err signup_create(struct procedure *p)
     } else if (has_email_name(st)) {
         FIELD_SET(auth_create_fields, create, struct auth_create, email, in->email);
         FIELD_SET(auth_create_fields, create, struct auth_create, verifies, procedure_mail_sender(p) != NULL);
+    }
+    struct bytes key = takes_address(st) ? email_key_to_store(in->email, st->email_key, p->arena) : BYTES_NONE;
+    if (key.len > 0) {
+        FIELD_SET(auth_create_fields, create, struct auth_create, address_key, key);
     }
     FIELD_SET(auth_create_fields, create, struct auth_create, password, bytes_str(st->job.phc));
     if (FIELD_HAS(signup_fields, in, struct signup_in, first_name)) {
@@ -352,6 +372,7 @@ static enum err signup_made(struct procedure *p)
 const struct step signup_saga_steps[] = {{"check", signup_check, false},
                                          {"inviter", signup_inviter, false},
                                          {"hash", signup_hash, false},
+                                         {"key", signup_key, false},
                                          {"username", signup_username, false},
                                          {"email", signup_email, false},
                                          {"invitation", signup_invitation, true},
@@ -403,7 +424,7 @@ static enum err make_user_begin(struct procedure *p)
 {
     struct login_state *st = p->state;
     st->signup = p->in;
-    st->no_session = st->no_token = true;
+    st->no_session = true;
     st->then = make_user_rest;
     procedure_chain(p, signup_saga_steps);
     return OK;
@@ -437,24 +458,31 @@ struct bytes login_trim(struct bytes login)
     return login;
 }
 
+bool login_is_address(struct bytes login, struct arena *arena)
+{
+    struct bytes key = name_key(NAME_USERNAME, login, arena); /* it folds a full-width @ */
+    struct bytes text = key.len > 0 ? key : login;
+    return text.len > 0 && memchr(text.ptr, '@', text.len) != NULL;
+}
+
 static enum err login_name(struct procedure *p)
 {
     struct login_state *st = p->state;
     struct bytes login = login_trim(st->login->login);
-    st->username_key = name_key(NAME_USERNAME, login, p->arena);
-    if (st->username_key.len == 0) {
-        st->username_key = BYTES_LIT("-"); /* nobody's: goes the whole way like any wrong login */
+    st->lookup.key = name_key(NAME_USERNAME, login, p->arena);
+    if (st->lookup.key.len == 0) {
+        st->lookup.key = BYTES_LIT("-"); /* nobody's: goes the whole way like any wrong login */
+    } else if (login_is_address(login, p->arena)) {
+        return email_look_up(p, &st->lookup, login, EMAIL_TO_FIND);
     }
-    if (memchr(st->username_key.ptr, '@', st->username_key.len) != NULL) {
-        st->username_key = name_key(NAME_EMAIL, login, p->arena);
-    }
-    procedure_read(p, partition_of_name(st->username_key, p->partitions));
+    procedure_read(p, partition_of_name(st->lookup.key, p->partitions));
     return OK;
 }
 
 static enum err login_account(struct procedure *p)
 {
     struct login_state *st = p->state;
+    st->username_key = st->lookup.key;
     unsigned partition = partition_of_name(st->username_key, p->partitions);
     enum err err = name_find(procedure_rows(p, partition), st->username_key, &st->token.account);
     if (err != OK && err != ERR_NOT_FOUND) {

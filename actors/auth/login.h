@@ -4,6 +4,7 @@
 #ifndef BELFRY_ACTORS_AUTH_LOGIN_H
 #define BELFRY_ACTORS_AUTH_LOGIN_H
 
+#include "actors/auth/email_key.h"
 #include "actors/auth/invite.h"
 
 struct signup_in {
@@ -45,6 +46,7 @@ struct login_state {
     bool has_revoked;   /* and so is this */
     /* Their own. */
     struct bytes username_key, email_key;
+    struct email_lookup lookup;
     struct auth_create create;
     struct new_session session;
     struct set_password renewal;
@@ -74,6 +76,8 @@ extern const struct step signup_saga_steps[];
 void signup_start(struct procedure *p, const struct signup_in *in);
 /* A login name without the white space that keyboards and the clipboard put around it. No name has any there. */
 struct bytes login_trim(struct bytes login);
+/* Whether the login is an address. Usernames are public, but no refusal may tell whether an address has an account. */
+bool login_is_address(struct bytes login, struct arena *arena);
 /* Before the next step: the account has a new session, which one of its sessions has approved in place of a password
  * and a second factor. `approval` is its token's id, and works once. The answer is a struct auth_created. Errors:
  * ERR_INVALID_CREDENTIALS, ERR_ACCOUNT_DISABLED, ERR_UPGRADING. */

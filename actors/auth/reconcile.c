@@ -5,6 +5,7 @@
 #include "actors/auth/reconcile.h"
 
 #include "actors/auth/email.h"
+#include "actors/auth/email_key.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/username.h"
@@ -127,7 +128,7 @@ static enum err visit_older_account(struct reconcile *r, const struct reconcile_
     if (is_released) {
         return delete_again(r, account.id);
     }
-    TRY(has_released(r, account.id, name_key(NAME_EMAIL, account.email, r->arena), &is_released));
+    TRY(has_released(r, account.id, account_email_key(&account, r->arena), &is_released));
     if (is_released) {
         reconcile_report(r, "name: %s has an email address that is no longer theirs, and must set one again",
                          reconcile_account_text(r, account.id));
@@ -171,7 +172,7 @@ static enum err check_name_of(struct reconcile *r, const struct account *account
         return r->is_older[id_partition(account->id)] ? keep_newer_username(r, account, key) : OK;
     }
     if (key.ptr[0] == NAME_EMAIL) {
-        return bytes_eq(name_key(NAME_EMAIL, account->email, r->arena), key) ? OK : free_name(r, key, account->id);
+        return bytes_eq(account_email_key(account, r->arena), key) ? OK : free_name(r, key, account->id);
     }
     enum err err = identity_find(reconcile_rows(r, id_partition(account->id)), account->id, key, &identity);
     return err == ERR_NOT_FOUND ? free_name(r, key, account->id) : err;
@@ -269,7 +270,7 @@ static enum err visit_surviving_account(struct reconcile *r, const struct reconc
     }
     TRY(claim_name(r, account.id, name_key(NAME_USERNAME, account.username, r->arena), CLAIM_ALWAYS));
     TRY(email_read(reconcile_rows(r, row->partition), account.id, r->arena, &email));
-    TRY(claim_name(r, account.id, name_key(NAME_EMAIL, account.email, r->arena),
+    TRY(claim_name(r, account.id, account_email_key(&account, r->arena),
                    email.verified ? CLAIM_VERIFIED : CLAIM_UNVERIFIED));
     TRY(claim_alias(r, account.id, ALIAS_USERNAME, account.alias_username));
     return claim_alias(r, account.id, ALIAS_EMAIL, account.alias_email);

@@ -528,6 +528,7 @@ enum err session_answer(struct procedure *p, const struct refresh_token *token, 
         FIELD_SET(session_out_fields, &out, struct session_out, token_type, BYTES_LIT("Bearer"));
         FIELD_SET(session_out_fields, &out, struct session_out, expires_in, lifetime_s);
         FIELD_SET(session_out_fields, &out, struct session_out, refresh_token, buf_bytes(&refresh));
+        FIELD_CLEAR(account_fields, &out.user, struct account, email_verified); /* as GET /users/me shows it */
         FIELD_SET(session_out_fields, &out, struct session_out, user, out.user);
         reply_struct(p->reply, session_out_fields, &out);
     }

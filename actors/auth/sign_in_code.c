@@ -171,17 +171,16 @@ static enum err read_name(struct procedure *p)
     const struct code_login_in *in = p->in;
     struct login_state *st = p->state;
     TRY(check_offered(p));
-    st->email_key = name_key(NAME_EMAIL, login_trim(in->email), p->arena);
-    if (!email_is_good(st->email_key)) {
+    if (!email_is_good(name_key(NAME_EMAIL, login_trim(in->email), p->arena))) {
         return reply_invalid(p->reply, "/email", "not_an_email", "Use an email address such as ada@example.org");
     }
-    procedure_read(p, partition_of_name(st->email_key, p->partitions));
-    return OK;
+    return email_look_up(p, &st->lookup, login_trim(in->email), EMAIL_TO_FIND);
 }
 
 static enum err read_account(struct procedure *p)
 {
     struct login_state *st = p->state;
+    st->email_key = st->lookup.key;
     enum err err = name_find(procedure_rows(p, partition_of_name(st->email_key, p->partitions)), st->email_key,
                              &st->token.account);
     if (err == ERR_NOT_FOUND) { /* an id that no account has, in a partition that clients cannot predict */

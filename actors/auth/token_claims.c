@@ -112,6 +112,9 @@ static enum err read_account(struct procedure *p)
     if (fault != NULL) {
         return reply_invalid(p->reply, "/claims", "not_claims", fault);
     }
+    if (p->conditional && p->known < CLAIMS_ETAG_SINCE) { /* older replicas would judge the condition otherwise */
+        return ERR_UPGRADING;
+    }
     TRY(address_of_id(&in->id, p->partitions, &address));
     procedure_read(p, address.partition);
     return OK;

@@ -79,7 +79,7 @@ static const struct op ops[] = {
      "Import an application's users with their password hashes", IN(user_import_in_fields, user_import_in),
      .out = user_import_out_fields, .state_size = sizeof(struct user_import_state), .steps = user_import_steps,
      .completion = COMPLETION_PARTIAL, .scope = NEEDS_SESSION, .since = USER_IMPORT_SINCE},
-    {IMPORTS_GET_USER, OP_QUERY, 0, ROLE_ADMIN, 200, "get_imported_user", METHOD_GET,
+    {IMPORTS_GET_USER, OP_QUERY, OP_TAGGED, ROLE_ADMIN, 200, "get_imported_user", METHOD_GET,
      "/v1/imported-users/{external_id}", "Get an imported account by the application's id",
      IN(imported_user_id_fields, imported_user), .out = account_details_fields, .address = imported_user_address,
      .query = imported_user_query, .scope = NEEDS_ACCOUNTS_READ, .since = USER_IMPORT_SINCE},

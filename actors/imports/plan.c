@@ -1,6 +1,7 @@
 /* What is to be done for a thing: the ids here of what it names, its partition, and the input for the reducer of the
  * kind that it belongs to. */
 #include "actors/auth/email.h"
+#include "actors/auth/email_key.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
@@ -195,8 +196,10 @@ static struct bytes username_of(struct planner *to)
 
 static enum err plan_email(struct planner *to, struct auth_create *create)
 {
-    struct bytes key = name_key(NAME_EMAIL, to->thing->email, to->p->arena);
+    struct procedure_context context;
+    struct bytes key;
     struct id holder;
+    TRY(email_key_find(procedure_context(&context, to->p), to->thing->email, EMAIL_TO_TAKE, &key));
     TRY(email_is_good(key) ? OK : refuse(to, "The email address is not valid"));
     TRY(find_holder(to, key, &holder));
     if (id_is_none(holder)) {
@@ -206,7 +209,9 @@ static enum err plan_email(struct planner *to, struct auth_create *create)
     } else {
         return refuse(to, "Another account has this email address");
     }
+    struct bytes stored_key = email_key_to_store(to->thing->email, key, to->p->arena);
     CREATE_SET(create, email, to->thing->email);
+    CREATE_SET(create, address_key, stored_key);
     to->plan->after[0] = for_email(to, AUTH_CONFIRM_NAME, key);
     return OK;
 }

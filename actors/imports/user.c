@@ -38,15 +38,17 @@ const struct field imported_user_fields[] = {
     {ACCESS_FIELD(TYPE_BOOL, 16, imported_user, omits_password, 0)},
     {ACCESS_FIELD(TYPE_BOOL, 17, imported_user, only_disables, 0)},
     FIELDS_NAMED("ImportedUser")};
-const struct field user_write_fields[] = {FIELD_ID(1, user_write, account, 0),
-                                          FIELD_INT(2, user_write, tag, 0, INT64_MAX, 0),
-                                          FIELD_OBJECT(3, user_write, user, imported_user_fields, 0),
-                                          {ACCESS_FIELD(TYPE_BYTES, 4, user_write, identity, FIELD_HIDDEN)},
-                                          {ACCESS_FIELD(TYPE_BYTES, 5, user_write, totp_sealed, FIELD_HIDDEN)},
-                                          {ACCESS_FIELD(TYPE_BYTES, 6, user_write, totp_digest, FIELD_HIDDEN)},
-                                          {ACCESS_FIELD(TYPE_INT, 7, user_write, reset, 0), .max = RESET_DENIED},
-                                          {ACCESS_FIELD(TYPE_INT, 8, user_write, epoch, 0), .max = INT64_MAX},
-                                          FIELDS_END};
+const struct field user_write_fields[] = {
+    FIELD_ID(1, user_write, account, 0),
+    FIELD_INT(2, user_write, tag, 0, INT64_MAX, 0),
+    FIELD_OBJECT(3, user_write, user, imported_user_fields, 0),
+    {ACCESS_FIELD(TYPE_BYTES, 4, user_write, identity, FIELD_HIDDEN)},
+    {ACCESS_FIELD(TYPE_BYTES, 5, user_write, totp_sealed, FIELD_HIDDEN)},
+    {ACCESS_FIELD(TYPE_BYTES, 6, user_write, totp_digest, FIELD_HIDDEN)},
+    {ACCESS_FIELD(TYPE_INT, 7, user_write, reset, 0), .max = RESET_DENIED},
+    {ACCESS_FIELD(TYPE_INT, 8, user_write, epoch, 0), .max = INT64_MAX},
+    {FIELD_AT(TYPE_BYTES, 9, user_write, address_key, FIELD_HIDDEN), .since = EMAIL_KEY_SINCE},
+    FIELDS_END};
 const struct field imported_user_id_fields[] = {FIELD_STRING(1, imported_user, external_id, 1, LIMIT_EXTERNAL_ID_BYTES,
                                                              FIELD_IN_BYTES | FIELD_REQUIRED | FIELD_QUERY),
                                                 FIELDS_END};

@@ -47,8 +47,9 @@ struct user_write {
     struct imported_user user;
     struct bytes identity; /* the key of oidc_subject; empty: the user has none; missing: the line does not say */
     struct bytes totp_sealed, totp_digest;
-    int64_t reset; /* enum reset_rule */
-    int64_t epoch; /* of the claims for an existing account's new names (actors/auth/claim.h) */
+    int64_t reset;            /* enum reset_rule */
+    int64_t epoch;            /* of the claims for an existing account's new names (actors/auth/claim.h) */
+    struct bytes address_key; /* of a new address (actors/auth/email_key.h) */
 };
 extern const struct field user_write_fields[];
 #define USER_WRITE_HAS(write, member) FIELD_HAS(user_write_fields, write, struct user_write, member)

@@ -3,6 +3,7 @@
 
 #include "actors/auth/account_use.h"
 #include "actors/auth/credentials.h"
+#include "actors/auth/email_key.h"
 #include "actors/auth/imported_access.h"
 #include "actors/auth/username.h"
 #include "actors/features.h"
@@ -179,6 +180,7 @@ static enum err create_account(struct command_context *ctx, const struct user_wr
     if (ctx->known >= ACCOUNT_USE_SINCE && account->password.len == 0) {
         account_set_use(account, ACCOUNT_NEVER_SIGNED_IN);
     }
+    account_set_email_key(account, write->address_key);
     TRY(store_account(ctx, account));
     TRY(rows_put(ctx->rows, TABLE_IMPORTED_USER, digest_bytes(&key), ctx->key));
     TRY(access_merge_store(ctx, &merge.access));
@@ -219,7 +221,7 @@ static enum err take_new_names(struct command_context *ctx, const struct user_wr
         TRY(claim_announce(ctx, write->account, name_key(NAME_USERNAME, user->username, ctx->arena)));
     }
     if (merge->supplies_email) {
-        TRY(claim_announce(ctx, write->account, name_key(NAME_EMAIL, user->email, ctx->arena)));
+        TRY(claim_announce(ctx, write->account, account_email_key(&merge->account, ctx->arena)));
     }
     return merge->access.links_identity ? claim_announce(ctx, write->account, write->identity) : OK;
 }
@@ -237,6 +239,9 @@ static enum err apply_write(struct command_context *ctx, const struct user_write
     TRY(access_merge_store(ctx, &merge.access));
     if (merge.replaces_password || merge.access.ends_sessions) {
         TRY(end_old_credentials(ctx, &merge.account));
+    }
+    if (merge.supplies_email) {
+        account_set_email_key(&merge.account, write->address_key);
     }
     TRY(store_account(ctx, &merge.account));
     if (merge.verifies_email) {

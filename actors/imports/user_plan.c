@@ -1,6 +1,7 @@
 /* Decides what becomes of an imported user: which names they can have, and what their command stores. */
 #include "actors/imports/user_plan.h"
 
+#include "actors/auth/email_key.h"
 #include "actors/auth/identity.h"
 #include "actors/imports/user_merge.h"
 
@@ -95,24 +96,34 @@ static enum err check_taken(struct procedure *p, const struct user_planner *plan
     return OK;
 }
 
-static struct address address_of(struct procedure *p, enum name_type type, struct bytes name)
+static enum err list_new_address(struct procedure *p, struct user_decision *decision)
 {
-    return address_of_name(name_key(type, name, p->arena), p->partitions);
+    struct procedure_context context;
+    struct bytes address = decision->write.user.email, key;
+    TRY(email_key_find(procedure_context(&context, p), address, EMAIL_TO_TAKE, &key));
+    decision->names[KEY_EMAIL] = address_of_name(key, p->partitions);
+    key = email_key_to_store(address, key, p->arena);
+    if (key.len > 0) {
+        USER_WRITE_SET(&decision->write, address_key, key);
+    }
+    return OK;
 }
 
-static void list_new_names(struct procedure *p, const struct user_merge *merge, struct user_decision *decision)
+static enum err list_new_names(struct procedure *p, const struct user_merge *merge, struct user_decision *decision)
 {
     const struct imported_user *user = &decision->write.user;
     bool is_new = merge->outcome == USER_CREATED;
     if (is_new || merge->supplies_username) {
-        decision->names[KEY_USERNAME] = address_of(p, NAME_USERNAME, user->username);
+        decision->names[KEY_USERNAME] =
+            address_of_name(name_key(NAME_USERNAME, user->username, p->arena), p->partitions);
     }
     if (is_new ? user->email.len > 0 : merge->supplies_email) {
-        decision->names[KEY_EMAIL] = address_of(p, NAME_EMAIL, user->email);
+        TRY(list_new_address(p, decision));
     }
     if (merge->access.links_identity) {
         decision->names[KEY_IDENTITY] = address_of_name(decision->write.identity, p->partitions);
     }
+    return OK;
 }
 
 /* ---- the decision ---- */
@@ -177,7 +188,7 @@ static enum err try_user(struct procedure *p, const struct user_planner *planner
     if (!decision->writes) {
         return OK;
     }
-    list_new_names(p, &merge, decision);
+    TRY(list_new_names(p, &merge, decision));
     for (size_t key = 0; key < USER_KEYS; key++) {
         bool is_taken = false;
         TRY(decision->names[key].partition == 0 ? OK : check_taken(p, planner, plan, key, &is_taken));
@@ -189,7 +200,8 @@ static enum err try_user(struct procedure *p, const struct user_planner *planner
     if (merge.verifies_email &&
         !merge.supplies_email) { /* another account may have verified it here, and so taken it */
         struct id holder;
-        TRY(find_holder(p, address_of(p, NAME_EMAIL, write->user.email), (struct id){{0}}, &holder));
+        struct address name = address_of_name(account_email_key(&merge.account, p->arena), p->partitions);
+        TRY(find_holder(p, name, (struct id){{0}}, &holder));
         if (!id_eq(holder, write->account)) {
             *out_taken = KEY_EMAIL;
         }
@@ -256,6 +268,17 @@ static enum err plan_ban(struct procedure *p, struct user_plan *plan, struct id 
     return OK;
 }
 
+/* An export may spell a domain otherwise than the last one did. That is no change of address. */
+static enum err keep_spelling(struct procedure *p, struct user_plan *plan, struct id id)
+{
+    struct account account;
+    enum err err = account_find(procedure_rows(p, plan->home), id, &account);
+    if (err == OK) {
+        plan->given.email = email_spelled_as(plan->given.email, account.email, p->arena);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 enum err user_plan_make(struct procedure *p, const struct user_planner *planner, struct user_plan *plan)
 {
     struct id account = {{0}};
@@ -267,6 +290,7 @@ enum err user_plan_make(struct procedure *p, const struct user_planner *planner,
     }
     enum err err = imported_user_find(procedure_rows(p, plan->home), plan->given.external_id, &account);
     TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(id_is_none(account) ? OK : keep_spelling(p, plan, account));
     if (plan->given.only_disables) {
         refuse(&plan->decision, id_is_none(account) ? "No account has this id" : NULL);
     } else {

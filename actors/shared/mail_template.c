@@ -48,7 +48,6 @@ static const struct {
                                   "A password reset was requested, but this address is not verified.\n\n"
                                   "Open the link in your verification email, then request the reset again.\n"
                                   "If the link asks for the password, open it on a device that is signed in.\n"
-                                  "If you have never used the account, it also lets you choose a new one.\n"
                                   "If that link has expired, send a new one from a device that is signed in,\n"
                                   "or ask an administrator for a reset link.\n\n"
                                   "If somebody else created the account, do not open that link.\n"

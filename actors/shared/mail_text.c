@@ -89,6 +89,24 @@ void mail_add_address(struct buf *out, struct bytes address)
     add_domain(out, address);
 }
 
+void mail_add_unicode_address(struct buf *out, struct bytes address)
+{
+    struct bytes domain = address;
+    struct buf name = {0};
+    char *unicode = NULL;
+    buf_add_bytes(out, bytes_cut(&domain, '@'));
+    buf_add_char(out, '@');
+    buf_add_bytes(&name, domain);
+    buf_add_char(&name, 0);
+    const char *text = (const char *)name.ptr;
+    if (strcasestr(text, "xn--") != NULL && idn2_to_unicode_8z8z(text, &unicode, 0) == IDN2_OK) {
+        domain = bytes_str(unicode);
+    }
+    buf_add_bytes(out, domain);
+    idn2_free(unicode);
+    buf_free(&name);
+}
+
 static bool is_plain(struct bytes text, size_t longest)
 {
     size_t line = 0;

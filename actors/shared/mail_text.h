@@ -19,6 +19,8 @@ void mail_text_write(struct buf *out, const struct mail_text *mail);
 bool mail_can_reach(struct bytes address);
 /* Appends such an address with its domain in ASCII (IDNA), so that only its local part can need SMTPUTF8. */
 void mail_add_address(struct buf *out, struct bytes address);
+/* Appends it with the ASCII labels of an international domain (xn--) in Unicode. */
+void mail_add_unicode_address(struct buf *out, struct bytes address);
 /* Whether the text can stand before an address, in quotes and without escapes. */
 bool mail_is_display_name(struct bytes name);
 /* Splits ADDRESS, NAME <ADDRESS> or "NAME" <ADDRESS>. The results borrow from the text. */

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "actors/auth/email_key.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/names.h"
 #include "actors/facades/facade.h"
@@ -170,7 +171,7 @@ static void repair_email(struct repairer *r, json_t *account)
     if (email.len == 0 && has_line(account, "email")) {
         return;
     }
-    struct bytes key = has_line(account, "email") ? name_key(NAME_EMAIL, email, &r->arena) : BYTES_NONE;
+    struct bytes key = has_line(account, "email") ? email_key_canonical(email, &r->arena) : BYTES_NONE;
     if (!email_is_good(key)) {
         drop(account, "email", "is not valid");
     } else if (!claim(r, key)) {

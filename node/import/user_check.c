@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "actors/auth/auth.h"
+#include "actors/auth/email_key.h"
 #include "actors/imports/user.h"
 #include "node/codec/json_tree.h"
 #include "node/outbound/json_members.h"
@@ -104,8 +105,12 @@ static bool is_valid(const json_t *user, const struct user_member *member, struc
 static struct digest digest_of_member(const json_t *user, const struct user_member *member, struct arena *arena)
 {
     struct bytes value = member_text(user, member->name);
-    return digest_of(bytes_str(member->name),
-                     member->part <= PART_EMAIL ? name_key(NAME_USERNAME, value, arena) : value);
+    if (member->part == PART_USERNAME) {
+        value = name_key(NAME_USERNAME, value, arena);
+    } else if (member->part == PART_EMAIL) {
+        value = email_key_canonical(value, arena);
+    }
+    return digest_of(bytes_str(member->name), value);
 }
 
 static bool is_unique(struct user_checker *checker, const json_t *user, const struct user_member *member,
@@ -119,11 +124,22 @@ static bool is_unique(struct user_checker *checker, const json_t *user, const st
     return seen == NULL;
 }
 
+static bool is_unambiguous(const struct user_checker *checker, const json_t *user, const struct user_member *member,
+                           struct buf *faults)
+{
+    struct bytes value = member_text(user, member->name);
+    if (checker->is_csv && member->part == PART_USERNAME && (bytes_is(value, "NULL") || bytes_is(value, "null"))) {
+        return note_fault(faults, "The username NULL may mean that there is none: empty the cell, or use JSON lines "
+                                  "if that is the user's name");
+    }
+    return true;
+}
+
 static bool check_members(struct user_checker *checker, json_t *user, struct arena *arena, struct buf *faults)
 {
     for (const struct user_member *member = members; member < members + ARRAY_LEN(members); member++) {
         if (member_text(user, member->name).len == 0 ||
-            (is_valid(user, member, arena, faults) &&
+            (is_unambiguous(checker, user, member, faults) && is_valid(user, member, arena, faults) &&
              (member->noun == NULL || is_unique(checker, user, member, arena, faults)))) {
             continue;
         }

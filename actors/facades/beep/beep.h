@@ -32,7 +32,7 @@ struct beep_state {
     int64_t stamp_ms;
     struct bytes text;
     struct ask *ask;
-    bool has_renewed_session;
+    bool has_renewed_session, has_sent_link;
 };
 extern const struct step beep_call_steps[], beep_link_steps[];
 /* The items of the list, for facade_next. */

@@ -239,17 +239,33 @@ static enum err signin_email(struct procedure *p)
     return ask_email(p);
 }
 
+/* For an unverified address the client shows only its confirmation page, which cannot resend the email. */
+static enum err lacks_link(struct procedure *p, bool *out)
+{
+    struct email email;
+    TRY(email_read(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, p->arena, &email));
+    *out = email.link.len == 0 || email.link_until_ms < p->now_ms;
+    return OK;
+}
+
 static enum err signin_answer(struct procedure *p)
 {
     static const struct step again[] = {{"email", ask_email, true}, {"answer", signin_answer, false}, {0}};
     struct session_renewal renewal = {.token_s = TOKEN_S};
-    const struct beep_state *st = p->state;
+    struct beep_state *st = p->state;
     struct procedure_context context;
     struct account account;
-    bool verified;
+    bool verified, needs_link = false;
     TRY(take_verified(p, &verified));
     enum err err = find_session(p, &account, &renewal);
     TRY(err == ERR_NOT_FOUND ? ERR_INVALID_CREDENTIALS : err); /* it was ended since */
+    TRY(verified || st->has_sent_link ? OK : lacks_link(p, &needs_link));
+    if (needs_link) { /* if that fails, the sign-in goes on */
+        st->has_sent_link = true;
+        mail_ask(p, p->caller.account, MAIL_ADDRESS);
+        procedure_chain(p, again);
+        return OK;
+    }
     if (renewal.is_due) {
         return renew_session(p, again);
     }

@@ -353,10 +353,10 @@ static enum err refuse(struct procedure *p, const char *why)
 static enum err login_check(struct procedure *p)
 {
     const struct minitwit_state *st = p->state;
-    if (!st->shared.verified) {
+    if (!st->shared.verified && !login_is_address(st->login.login, p->arena)) {
         return refuse(p, "Invalid username");
     }
-    if (!st->shared.job.matches) {
+    if (!st->shared.verified || !st->shared.job.matches) {
         return refuse(p, "Invalid password");
     }
     procedure_read(p, id_partition(st->shared.token.account));

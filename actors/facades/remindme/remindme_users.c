@@ -139,10 +139,10 @@ static enum err refuse(struct procedure *p, const char *detail)
 static enum err login_check(struct procedure *p)
 {
     struct remindme_login *st = p->state;
-    if (!st->shared.verified) {
+    if (!st->shared.verified && !login_is_address(st->login.login, p->arena)) {
         return refuse(p, "User not found!");
     }
-    if (!st->shared.job.matches) {
+    if (!st->shared.verified || !st->shared.job.matches) {
         return refuse(p, "Incorrect password!");
     }
     procedure_read(p, id_partition(st->shared.token.account));

@@ -66,7 +66,8 @@ struct tasks_login {
     unsigned partition;
     struct id skip; /* an alias row that leads to no account */
     unsigned tries;
-    bool known; /* somebody has this alias, with another password */
+    bool has_respelled; /* the other spelling of the login's domain was tried */
+    bool known;         /* somebody has this alias, with another password */
 };
 
 extern const struct step tasks_signup_steps[], tasks_login_steps[];

@@ -292,7 +292,8 @@ static enum err login_check(struct procedure *p)
     struct tasks_login *st = p->state;
     if (!st->shared.verified || !st->shared.job.matches) {
         p->services->audit(p, "login_failed", st->login.login, BYTES_LIT("tasks"));
-        return refuse(p, st->known || st->shared.verified ? "Incorrect password." : "Incorrect email/username.");
+        bool blames_password = st->known || st->shared.verified || login_is_address(st->login.login, p->arena);
+        return refuse(p, blames_password ? "Incorrect password." : "Incorrect email/username.");
     }
     procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     return OK;
@@ -321,19 +322,30 @@ static const struct step login_rest[] = {{"check", login_check, false}, {"answer
 
 enum { LOGIN_READ = 1 }; /* row of tasks_login_steps */
 
-/* An alias may have spaces around it, so the trimmed login comes second. */
+static enum err try_alias(struct procedure *p, struct bytes alias)
+{
+    struct tasks_login *st = p->state;
+    st->username_key = alias_key(ALIAS_USERNAME, alias, p->arena);
+    st->email_key = alias_key(ALIAS_EMAIL, alias, p->arena);
+    st->skip = (struct id){{0}};
+    st->tries = 0;
+    procedure_goto(p, LOGIN_READ);
+    return OK;
+}
+
+/* An alias may have spaces around it, so the trimmed login comes second, and its domain's other spelling third. */
 static enum err try_names(struct procedure *p)
 {
     struct tasks_login *st = p->state;
     struct bytes trimmed = login_trim(st->login.login);
     if (trimmed.len < st->login.login.len) {
         st->login.login = trimmed;
-        st->username_key = alias_key(ALIAS_USERNAME, trimmed, p->arena);
-        st->email_key = alias_key(ALIAS_EMAIL, trimmed, p->arena);
-        st->skip = (struct id){{0}};
-        st->tries = 0;
-        procedure_goto(p, LOGIN_READ);
-        return OK;
+        return try_alias(p, trimmed);
+    }
+    struct bytes other = st->has_respelled ? BYTES_NONE : email_other_spelling(trimmed, p->arena);
+    if (other.len > 0) {
+        st->has_respelled = true;
+        return try_alias(p, other);
     }
     st->shared.token.account = (struct id){{0}};
     st->shared.then = login_rest;

@@ -46,7 +46,7 @@ def test_a_tokens_subject_is_looked_up(node, root):
     details = ada | {"email_verified": False, "disabled": False, "bot": False}
     assert expect(key.get(path), 200) == expect(root.client.get(path), 200) == details
     assert json.loads(operate(node, "accounts", "find", ada["id"], "-o", "json")) == details
-    assert ada in key.items("/v1/users?q=" + ada["id"])
+    assert ada | {"email_verified": False} in key.items("/v1/users?q=" + ada["id"])
     expect(impostor.client.get(path), 403)
     expect(node.client().get(path), 401)
     root.call(204, "DELETE", "/users/ada")
@@ -127,19 +127,26 @@ def test_the_admin_listener_and_closed_sign_up_apply_to_keys():
         node.close()
 
 
-def test_a_first_sign_in_keeps_the_accounts_etag(node, root):
-    made = root.client.post("/v1/users", {"username": "newcomer", "password": PASSWORD})
-    path, tag = "/v1/users/newcomer", made.headers["ETag"]
-    profile_tag = root.client.get(path).headers["ETag"]
-    user = node.login("newcomer", PASSWORD)
-    assert user.get("/v1/users/me").headers["ETag"] == tag
-    expect(root.client.get(path, headers={"If-None-Match": profile_tag}), 304)
-    expect(root.client.patch(path, {"role": "admin"}, headers={"If-Match": tag}), 200)
-    expect(root.client.patch(path, {"role": "user"}, headers={"If-Match": tag}), 412)
+def test_concurrent_changes_of_claims_lose_nothing(node, root):
+    account = expect(root.client.post("/v1/users", {"username": "teams", "password": PASSWORD}), 201)
+    path, key = "/v1/accounts/" + account["id"], key_of(node, root, "accounts:read", "claims:write")
+
+    def join(team, read):
+        teams = read.json.get("claims", {}).get("teams", [])
+        return key.put(path + "/claims", {"claims": {"teams": [*teams, team]}},
+                       headers={"If-Match": read.headers["ETag"]}).status
+
+    first = key.get(path)
+    expect(key.get(path, headers={"If-None-Match": first.headers["ETag"]}), 304)
+    assert [join(team, first) for team in "abcd"] == [204, 412, 412, 412]
+    assert [join(team, key.get(path)) for team in "bcd"] == [204] * 3
+    assert key.get(path).json["claims"] == {"teams": list("abcd")}
+    assert key.get(path).headers["ETag"] == root.client.get("/v1/users/teams").headers["ETag"]
 
 
 def test_the_etag_of_an_unused_account_is_a_precondition(root):
-    tag = root.client.post("/v1/users", {"username": "unused", "password": PASSWORD}).headers["ETag"]
+    expect(root.client.post("/v1/imported-users", {"users": [{"external_id": "unused", "username": "unused"}]}), 200)
+    tag = root.client.get("/v1/imported-users/unused").headers["ETag"]
     changed = root.client.patch("/v1/users/unused", {"role": "admin"}, headers={"If-Match": tag})
     assert changed.status == 200 and changed.headers["ETag"] != tag
     expect(root.client.patch("/v1/users/unused", {"role": "user"}, headers={"If-Match": changed.headers["ETag"]}), 200)

@@ -9,6 +9,7 @@ from accounts import PASSWORD, administrator, login
 from claim_site import IDENTITIES, claim_site
 from console_users import Tab
 from credential_site import directory_with_flags
+from facade import Product
 from harness import free_ports
 from harness.browser import Browser, Page
 from harness.client import ok
@@ -165,7 +166,8 @@ def test_the_links_page_uses_the_cookie_and_else_asks_for_the_password(browser, 
                                              (True, {"password": PASSWORD})])
 def test_an_account_that_has_never_signed_in(browser, site, at_beep, fields):
     name = next(site.names)
-    made = ok(site.root.post("/v1/users", {"username": name, "email": name + "@example.org", "password": PASSWORD}))
+    user = {"username": name, "email": name + "@example.org", "password": PASSWORD, "firstName": "A", "lastName": "L"}
+    made = Product(urlsplit(site.beep).port).post("/authentication/signup", user).json
     with contextlib.closing(Visitor(browser, site)) as page:
         page.open_link(site.beep if at_beep else site.origin, name)
         page.click("button")

@@ -261,7 +261,7 @@ class SecondVersion(RemindmeTest):
         self.expect(client.get("/api/profile/"), 403)
         self.expect(client.post("/api/login/", {"email": "pia@x.org", "password": "correct horse"}), 200)
         self.assertEqual(claims(client.cookies["jwt"])[1]["email"], "pia@x.org")
-        self.assertEqual(self.expect(client.post("/api/login/", {"email": "nobody@x.org", "password": "correct horse"}), 403).json, {"detail": "User not found!"})
+        self.assertEqual(self.expect(client.post("/api/login/", {"email": "nobody@x.org", "password": "correct horse"}), 403).json, {"detail": "Incorrect password!"})
 
     def test_reminder_service(self):
         quin = self.register("quin")

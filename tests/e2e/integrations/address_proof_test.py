@@ -12,8 +12,10 @@ from facade import Product
 from harness import Cluster, free_ports
 from harness.cli import operate
 from harness.client import expect, ok
-from harness.hooks import settle
+from harness.hooks import advance, settle
 from mock_issuer import REDIRECT
+from releases import release_binary
+from upgrading import upgrade_node
 
 pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
 FLAGS = "--oidc-link-by-email", "--email-sign-in", "--cors-origins", ORIGIN
@@ -22,10 +24,10 @@ NEW, TOTP_SECRET = "battery staple", "JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP"
 
 @contextlib.contextmanager
 def site_with(*flags, **options):
-    beep, remindme = free_ports(2)
-    facades = "--listen", f"127.0.0.1:{beep},facade=beep", "--listen", f"127.0.0.1:{remindme},facade=remindme"
+    ports = dict(zip(("beep", "remindme", "tasks", "minitwit"), free_ports(4)))
+    facades = [flag for name, port in ports.items() for flag in ("--listen", f"127.0.0.1:{port},facade={name}")]
     with claim_site(flags=(*flags, *facades), **options) as site:
-        site.beep, site.remindme, site.root = beep, remindme, administrator(site.node)
+        vars(site).update(ports, root=administrator(site.node))
         yield site
         settle(site.node)
         site.node.stop()
@@ -63,6 +65,27 @@ def made_by_administrator(site):
     name = next(site.names)
     body = {"username": name, "email": name + "@example.org", "password": PASSWORD}
     return name, ok(site.root.post("/v1/users", body))["id"]
+
+
+def sign_up_at_beep(port, name):
+    """That gives no token."""
+    return Beep(port).send("POST", "/authentication/signup", email=name + "@example.org", username=name,
+                           firstName="A", lastName="L", password=PASSWORD).json["id"]
+
+
+def never_signed_in(site):
+    name = next(site.names)
+    return name, sign_up_at_beep(site.beep, name)
+
+
+def set_claims(site, account):
+    ok(site.root.put(f"/v1/accounts/{account}/claims", {"claims": {"role": "finance"}}))
+
+
+def with_claims(site):
+    name, account = never_signed_in(site)
+    set_claims(site, account)
+    return name, account
 
 
 def imported(site, **members):
@@ -141,7 +164,7 @@ def test_what_is_no_proof_leaves_the_link_valid(site):
 
 
 def test_the_password_is_proof_unless_the_account_is_disabled(site):
-    name, account = made_by_administrator(site)
+    name, account = never_signed_in(site)
     token = link_to(site, name)
     ok(site.root.patch("/v1/users/" + name, {"disabled": True}))
     assert [confirm(site, token, **proof).code for proof in ({"password": PASSWORD}, {"new": NEW})] == [
@@ -176,7 +199,7 @@ def test_only_a_password_counts_as_a_sign_in(flags):
         assert response.status == 204 and response.headers["RateLimit-Policy"].startswith('"write";')
 
 
-@pytest.mark.parametrize("make", [made_by_administrator, imported])
+@pytest.mark.parametrize("make", [never_signed_in, imported])
 def test_a_new_password_for_an_account_that_has_never_signed_in(site, make):
     name, account = make(site)
     token = link_to(site, name)
@@ -187,6 +210,90 @@ def test_a_new_password_for_an_account_that_has_never_signed_in(site, make):
     assert ok(login(site.node, name + "@example.org", NEW))["user"]["id"] == account
     assert mailed(site, name + "@example.org", "all other access was revoked")
     assert re.search(f"credentials_revoked.*{name}", site.node.log_text())
+
+
+@pytest.mark.parametrize("make", [made_by_administrator, with_claims])
+def test_the_reader_of_a_mistyped_address_does_not_get_an_account_with_data(site, make):
+    name, account = make(site)
+    assert confirm(site, link_to(site, name), new=NEW).code == "forbidden"
+    assert try_everything(site, name + "@example.org") == []
+    ok(confirm(site, link_to(site, name), password=PASSWORD))
+    assert site.owner(name) == account
+
+
+def test_each_listed_account_says_whether_its_address_is_verified(site):
+    name, user = site.user()
+    for verified in False, True:
+        for query in f"email={name}@example.org", f"q={name}@", "limit=1":
+            assert ok(site.root.get("/v1/users?" + query))["items"][0]["email_verified"] is verified
+        confirm(site, link_to(site, name), user)
+
+
+def test_a_first_sign_in_keeps_the_accounts_etag(site):
+    name, account = never_signed_in(site)
+    tag = site.root.get("/v1/accounts/" + account).headers["ETag"]
+    assert site.node.login(name).get("/v1/users/me").headers["ETag"] == tag
+    path, condition = f"/v1/accounts/{account}/claims", {"If-Match": tag}
+    assert [site.root.put(path, {"claims": {"n": n}}, headers=condition).status for n in (1, 2)] == [204, 412]
+
+
+def links_after_a_reset_request(site, name):
+    address = name + "@example.org"
+    before = len(mailed(site, address, r"#\w+=([\w-]+)"))
+    ok(site.node.client().post("/v1/auth/forgot", {"email": address}))
+    return mailed(site, address, r"#\w+=([\w-]+)")[before:]
+
+
+def test_after_the_link_has_expired():
+    with site_with(*FLAGS) as site:
+        (forgetful, account), (at_beep, beep_account), (disabled, _) = (never_signed_in(site) for _ in range(3))
+        with_data = [make(site)[0] for make in (made_by_administrator, with_claims, imported, lambda _: site.user())]
+        ok(site.root.patch("/v1/users/" + disabled, {"disabled": True}))
+        expired = link_to(site, forgetful)
+        advance(site.node, hours=25)
+        site.root = site.node.login("root")
+        assert confirm(site, expired, new=NEW).code == "invalid_link"
+
+        token, = links_after_a_reset_request(site, forgetful)
+        ok(confirm(site, token, new=NEW))
+        assert ok(login(site.node, forgetful + "@example.org", NEW))["user"]["id"] == account
+        for name in *with_data, disabled:
+            assert links_after_a_reset_request(site, name) == []
+            assert len(mailed(site, name + "@example.org", "not verified")) == (name != disabled)
+
+        beep, address = Beep(site.beep), at_beep + "@example.org"
+        assert beep.sign_in(address, NEW).status != 200 and len(mailed(site, address, "#email=")) == 1
+        for _ in range(2):  # the second sign-in leaves the link valid
+            assert beep.sign_in(address, PASSWORD).status == 200
+            assert len(mailed(site, address, "#email=")) == 2
+        assert beep.post("/authentication/verify", {"token": link_to(site, at_beep)}).status == 200
+        assert is_verified(site, beep_account)
+
+
+@pytest.mark.needs("history")
+def test_an_unused_account_of_the_last_release_gets_no_new_link():
+    with site_with(*FLAGS, binary=release_binary("0.8.0")) as site:
+        (plain, _), (granted, account) = made_by_administrator(site), made_by_administrator(site)
+        set_claims(site, account)
+        for name in plain, granted:
+            site.smtp.wait(name + "@example.org")
+        upgrade_node(site.node)
+        assert links_after_a_reset_request(site, plain) == []
+        assert confirm(site, link_to(site, granted), new=NEW).code == "forbidden"
+
+
+@pytest.mark.parametrize("at", "@＠")
+def test_no_facade_tells_whether_an_address_has_an_account(site, at):
+    name, _ = site.user()
+    Product(site.tasks).post("/users/signup", {"email": f"alias-{name}@example.org", "password": PASSWORD})
+    for port, path, member in ((site.tasks, "/users/login", "email"), (site.remindme, "/api/login/", "email"),
+                               (site.remindme, "/api/user-login/", "username"), (site.minitwit, "/login", "username")):
+        refusals = set()
+        for local in name, "alias-" + name, "nobody":
+            address = local + at + "example.org"
+            response = Product(port, form=port == site.minitwit).post(path, {member: address, "password": NEW})
+            refusals.add((response.status, re.sub(r'value="[^"]*"', "", response.text)))  # what the form repeats
+        assert len(refusals) == 1 and re.search("(Incorrect|Invalid) password", refusals.pop()[1]), refusals
 
 
 def test_a_new_password_keeps_the_second_factor(site):
@@ -205,7 +312,7 @@ def test_imported_accounts_that_the_mailbox_must_not_open(site, members):
 
 @pytest.mark.parametrize("use", ["sign-in", "facade", "role"])
 def test_any_use_is_final(site, use):
-    name, _ = made_by_administrator(site)
+    name, _ = never_signed_in(site)
     if use == "sign-in":
         ok(site.node.login(name).post("/v1/auth/logout?everywhere=true"))
     elif use == "facade":
@@ -227,6 +334,13 @@ def test_an_account_that_was_kept_out():
         ok(confirm(site, link_to(site, lost), new=NEW))
         assert first.get("/v1/users/me").status == 401
         ok(site.node.login(lost, NEW).get("/v1/reminders"))
+        granted, fifth = site.user()
+        set_claims(site, fifth.user["id"])
+        made, _ = made_by_administrator(site)
+        site.node.login(made)
+        for name in granted, made:
+            assert confirm(site, link_to(site, name), new=NEW).code == "forbidden"
+        assert len(links_after_a_reset_request(site, own)) == 1
         ok(confirm(site, link_to(site, own), second))
         ok(second.get("/v1/reminders"))
 
@@ -244,7 +358,7 @@ def test_an_account_that_was_kept_out():
 @pytest.mark.needs("time")
 def test_a_recovery_that_is_killed_after_each_command(site):
     for after in itertools.count(1):
-        name, account = made_by_administrator(site)
+        name, account = never_signed_in(site)
         body = {"token": link_to(site, name), "new": NEW}
         was_cut = site.cutter.cut(site.node.client(), "POST", "/v1/auth/email", body, after=after, by="kill")
         site.root = site.node.login("root")
@@ -266,12 +380,14 @@ def test_each_step_at_another_of_three_nodes(site):
         return node.client().post("/v1/auth/oidc/session", proof | more)
 
     flags = [flag for before, flag in zip(["", *site.node.flags], site.node.flags) if "--listen" not in (before, flag)]
-    with Cluster(3, *flags) as cluster:
-        cluster.wait_upgraded()
+    beep, = free_ports(1)
+    with Cluster(3, *flags, start=False) as cluster:
         first, second, third = cluster.nodes
-        root = administrator(first)
+        first.flags += ("--listen", f"127.0.0.1:{beep},facade=beep")
+        cluster.start()
+        cluster.wait_upgraded()
         for name in "typist", "forgetful", "returning":
-            ok(root.post("/v1/users", {"username": name, "email": name + "@example.org", "password": PASSWORD}))
+            sign_up_at_beep(beep, name)
         ok(confirm(site, link("typist"), second.client(), password=PASSWORD))
         ok(confirm(site, link("forgetful"), second.client(), new=NEW))
         ok(login(third, "forgetful@example.org", NEW))
@@ -288,9 +404,7 @@ def test_each_step_at_another_of_three_nodes(site):
 
 @pytest.mark.parametrize("proof", ["session", "password", "newPassword"])
 def test_beeps_route(site, proof):
-    name, beep = next(site.names), Beep(site.beep)
-    account = beep.send("POST", "/authentication/signup", email=name + "@example.org", username=name, firstName="A",
-                        lastName="L", password=PASSWORD).json["id"]
+    (name, account), beep = never_signed_in(site), Beep(site.beep)
     body = {"token": link_to(site, name)}
     assert [beep.post("/authentication/verify", body | more).status for more in ({}, {"password": NEW})] == [400] * 2
     assert not is_verified(site, account)

@@ -1,10 +1,11 @@
-"""The search of support/address_search.py finds no account that two people share."""
+"""The search of support/address_search.py finds no account that two people share, or that its owner loses."""
 import os
 
 import pytest
 
 from address_search import FLAGS, Search
 from claim_site import claim_site
+from harness import free_ports
 from harness.hooks import settle
 
 pytestmark = [pytest.mark.real_time("it preloads a library that interrupts requests"), pytest.mark.needs("time")]
@@ -12,13 +13,10 @@ FIRST_SEED = int(os.environ.get("SEED", 1)) * 10_000
 SETTINGS = pytest.mark.parametrize("flags", [(), ("--require-verified-email",)], ids=["open", "required"])
 
 
-def search_at(site):
-    return Search(site, lambda: settle(site.node, timeout=120))
-
-
 def search(first, count, *flags):
-    with claim_site(flags=(*FLAGS, *flags)) as site:
-        run = search_at(site)
+    beep, = free_ports(1)
+    with claim_site(flags=(*FLAGS, "--listen", f"127.0.0.1:{beep},facade=beep", *flags)) as site:
+        run = Search(site, beep, lambda: settle(site.node, timeout=120))
         findings = run.run(range(FIRST_SEED + first, FIRST_SEED + first + count))
         print(*sorted(run.outcomes.items()), sep="\n")
         assert not findings, f"{len(findings)} findings, the first in {findings[0]}"
@@ -37,6 +35,7 @@ def test_nobody_shares_or_loses_an_account(flags):
 @SETTINGS
 def test_a_thousand_sequences(flags, first):
     outcomes = search(first, 250, *flags)
-    for label in "confirm by password", "confirm by a new password", "reset", "revoke":
+    for label in "confirm by password", "confirm by a new password", "reset", "revoke", "recover after a night":
         assert outcomes[label, 204], label
+    assert outcomes["confirm by a new password", 403] and outcomes["open an expired link", 401]
     assert outcomes["ask for a new account", 200] and outcomes["enter the code", 200] and outcomes["link", 201]

@@ -166,8 +166,9 @@ def test_an_import_reports_a_link_that_outlasts_a_second_factor(site):
 
 def test_another_mailbox_with_the_same_key(site):
     account = import_user(site.node, "strasse", email="strasse@strasse.example")
-    for address in "straße@strasse.example", "ｓtrasse@strasse.example", "strasse@straße.example":
+    for address in "straße@strasse.example", "ｓtrasse@strasse.example":
         expect_taken(site, "strasse", email=address)
+    assert account_of(press(site, "sharp", email="strasse@straße.example")) != account
     assert account_of(press(site, "strasse", email="strasse@strasse.example")) == account
 
 

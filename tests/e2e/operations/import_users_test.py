@@ -156,6 +156,58 @@ def test_supabase(node, root):
         assert account(root, name).items() >= {"disabled": True, "email_verified": False}.items()
 
 
+BANS = "blocked", "banned", "suspended", "deactivated", "deleted", "disabled"
+
+
+def test_each_name_of_a_ban_disables(node, root):
+    columns = {name: (True, False) for ban in BANS for name in (ban, "is_" + ban, "is" + ban.title())}
+    columns |= {ban + "_at": ("2024-05-01 10:00", None) for ban in BANS} | {"is_enabled": (False, True)}
+    users = [{"id": f"ban{i}-{n}", "username": f"ban{i}-{n}", name: value}
+             for i, (name, values) in enumerate(columns.items()) for n, value in enumerate(values)]
+    assert "skipped" not in run(node, users)[1]
+    assert [account(root, one["id"])["disabled"] for one in users] == [True, False] * len(columns)
+    assert "the columns locked" in run(node, [user("locked-out", locked=True)])[1]
+    assert not account(root, "locked-out")["disabled"]
+    counts, report = run(node, "id,username,blocked,banned_at\nb1,b1,maybe,\nb2,b2,,spam 1\n", status=1)
+    assert counts == {"refused": 2} and "blocked with" in report and "banned_at with" in report
+
+
+def test_a_later_import_disables_a_user_whose_ban_was_skipped(node, root):
+    run(node, [user("late-ban")])
+    session = node.login("late-ban")
+    run(node, [user("late-ban", blocked=True)])
+    assert session.get("/v1/users/me").status == 401 and login(node, "late-ban").code == "account_disabled"
+
+
+def test_empty_values_stay_empty(node, root):
+    zeros = "1/1/0001 12:00:00 AM", "1/0/1900", "1970-01-01 00:00:00", "01.01.0001 00:00:00", "0", "\\N"
+    header = "id,username,email,email_confirmed_at,deleted_at,banned_until,claims.role,claims.org,first_name,last_name"
+    lines = [f"z{n},\\N,z{n}@example.org,{zero},{zero},{zero},NULL,\\N,Null,\\N" for n, zero in enumerate(zeros)]
+    run(node, "\n".join([header, *lines]))
+    for n in range(len(zeros)):
+        stored = account(root, f"z{n}")
+        assert (stored["email_verified"], stored["disabled"], stored["first_name"]) == (False, False, "Null")
+        assert stored["username"].startswith("user-") and not stored.keys() & {"claims", "last_name"}
+    run(node, [{"id": "unix", "email": "unix@example.org", "email_confirmed_at": 1700001970, "deleted_at": 0,
+                "banned_at": -62135596800}])
+    assert account(root, "unix").items() >= {"email_verified": True, "disabled": False}.items()
+
+
+def test_the_username_null_is_ambiguous_only_in_csv(node, root):
+    table = f"id,username,email,password_hash\nn1,NULL,n1@example.org,{HASH}\nn2,NULL,n2@example.org,{HASH}\n"
+    counts, report = run(node, table, status=1)
+    assert counts == {"refused": 2} and report.count("The username NULL may mean") == 2
+    assert run(node, table, "--omit-invalid", status=1)[0] == {"created": 2}
+    assert account(root, "n1")["username"].startswith("user-")
+    run(node, [{"id": "n3", "username": "NULL", "last_name": "\\N", "claims.org": "NULL"}])
+    assert account(root, "n3").items() >= {"username": "NULL", "last_name": "\\N", "claims": {"org": "NULL"}}.items()
+
+
+def test_a_dry_run_finds_both_spellings_of_an_address(node):
+    table = "id,email\nd1,dee@müller.example\nd2,dee@xn--mller-kva.example\n"
+    assert "Line 2 has the same email address" in run(node, table, "--dry-run", status=1)[1]
+
+
 def test_a_password_alone_does_not_replace_a_second_factor(node):
     key = hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), SALT, 1)
     record = keycloak_user("otp", key, algorithm="pbkdf2-sha256", hashIterations=1)

@@ -453,7 +453,7 @@ def test_an_address_is_looked_up_in_the_index(site, sizes):
             before = reads()
             page = ok(root.get(path))
             costs[size].append(reads() - before)
-            assert page["items"] == [early.user]
+            assert page["items"] == [early.user | {"email_verified": False}]
     print("rows read:", dict(costs))
     assert min(costs[sizes[0]]) == min(costs[sizes[1]]) > 0
     assert root.items(path + "&role=admin") == root.items(f"/v1/users?email={name}@example") == []

@@ -1,11 +1,16 @@
 """Three people, two mailboxes and an issuer try each way into an account, in random order.
 
 People confirm any email that they get, but type only their own password. The issuer vouches only for a person's own
-mailbox. Whoever gets into an account writes a reminder there. The oracle:
+mailbox. Whoever gets into an account writes a reminder there. An administrator creates accounts, and grants claims
+to their owners. Half of the sequences have an international domain, which is typed in either spelling. Twice a night
+passes, in which all links expire. The oracle:
 
-- Nobody reads another's reminder.
+- Nobody reads another's reminder, or gets another's claims.
+- An expired link does nothing.
+- Both spellings lead to the same account, and at most one account has verified a mailbox.
 - Whoever has their password or their verified mailbox gets back in; into a provider's account, by the button.
-- An account that was never used may be lost.
+- An account that its user created, that was never used and has no claims, may be lost. In return, the reader of its
+  address gets in without the password, also after a night.
 
 Many sequences share a node, each with its own names. They take their steps in turn, so that one wait for the emails
 serves them all.
@@ -17,17 +22,25 @@ import random
 import re
 from collections.abc import Callable, Iterator
 from typing import Any
+from urllib.parse import quote
 
 from accounts import administrator
+from beep import ORIGIN, Beep
 from claim_site import IDENTITIES, Site
 from harness import Response
 from harness.client import ok
+from harness.hooks import advance
 
-FLAGS = "--oidc-link-by-email", "--email-sign-in"
-STEPS = 18
+FLAGS = "--oidc-link-by-email", "--email-sign-in", "--cors-origins", ORIGIN
+DAYS, STEPS_A_DAY, NIGHT_HOURS = 2, 10, 25
+ASCII_DOMAIN, UNICODE_DOMAIN = "xn--mller-kva.example", "müller.example"
 RESETS_MAX = 2  # of three an hour; the oracle needs the last
 SECRET = re.compile(r"#(email|password)=([\w-]+)|sign-in (code) is (\d+)")
-Steps = Iterator[None]  # yields to wait for the emails
+Steps = Iterator[str | None]  # yields None to wait for the emails, and "night" to wait for the next day
+
+
+def mailbox_of(address: str | None) -> str | None:
+    return address and address.replace(UNICODE_DOMAIN, ASCII_DOMAIN)
 
 
 @dataclasses.dataclass
@@ -49,6 +62,8 @@ class Account:
     has_password: bool
     first_address: str | None
     is_used: bool = False
+    has_signed_in: bool = False
+    has_grants: bool = False  # claims, or whatever an administrator's backend gives to the accounts that it creates
 
 
 @dataclasses.dataclass
@@ -62,8 +77,10 @@ class Finding:
 
 
 class Search:
-    def __init__(self, site: Site, wait_for_emails: Callable[[], None]) -> None:
-        self.wait_for_emails = wait_for_emails
+    def __init__(self, site: Site, beep_port: int, wait_for_emails: Callable[[], None]) -> None:
+        self.beep_port, self.wait_for_emails = beep_port, wait_for_emails
+        self.refresh_tokens: dict[str, str] = {}  # by access token
+        self.expired: set[str] = set()
         self.site, self.client, self.root = site, site.node.client(), administrator(site.node)
         self.secrets: dict[tuple[str, str], str] = {}  # the newest, by mailbox and kind
         self.findings: list[Finding] = []
@@ -78,16 +95,29 @@ class Search:
                 self.secrets[mailbox, found[1] or found[3]] = found[2] or found[4]
 
     def run(self, seeds: range) -> list[Finding]:
-        running = [Sequence(self, seed).run() for seed in seeds]
+        sequences = [Sequence(self, seed).run() for seed in seeds]
+        for _ in range(DAYS):
+            self.run_day(sequences)
+            self.pass_night()
+        self.run_day(sequences)
+        return self.findings
+
+    def run_day(self, running: list[Steps]) -> None:
         while running := [steps for steps in running if next(steps, "ended") is None]:
             self.deliver()
-        return self.findings
+
+    def pass_night(self) -> None:
+        self.expired |= {secret for (_, kind), secret in self.secrets.items() if kind == "email"}
+        advance(self.site.node, hours=NIGHT_HOURS)
+        self.site.issuer.ahead_s += NIGHT_HOURS * 3600
+        self.root = self.site.node.login("root")
+        self.wait_for_emails()
 
 
 class Sequence:
     def __init__(self, search: Search, seed: int) -> None:
         self.search, self.seed, self.random = search, seed, random.Random(seed)
-        self.mailboxes = [f"{name}{seed}@example.org" for name in ("al", "vi")]
+        self.mailboxes = [f"{name}{seed}@{ASCII_DOMAIN if seed % 2 else 'example.org'}" for name in ("al", "vi")]
         self.people = [Person(f"al{seed}", self.mailboxes[0]), Person(f"vi{seed}", self.mailboxes[1]),
                        Person(f"mal{seed}", None)]
         self.accounts: dict[str, Account] = {}
@@ -96,20 +126,40 @@ class Sequence:
 
     def run(self) -> Steps:
         weights: dict[Callable[[Person], Steps | None], float] = {
-            self.sign_up: 4, self.be_invited: 1, self.sign_in: 1, self.use: 1, self.create_key: 1,
+            self.sign_up: 3, self.sign_up_at_beep: 2, self.get_administrators_account: 1.5, self.get_claims: 1.5,
+            self.sign_in: 1, self.use: 1, self.create_key: 1,
             self.change_address: 3, self.resend: 1, self.confirm: 6, self.reset: 2, self.enter_code: 2,
             self.press_button: 3, self.link: 1, self.unlink: 0.5, self.revoke: 1}
-        for _ in range(STEPS):
-            action, = self.random.choices(list(weights), list(weights.values()))
-            yield from action(self.random.choice(self.people)) or ()
-            yield
+        for _ in range(DAYS):
+            for _ in range(STEPS_A_DAY):
+                action, = self.random.choices(list(weights), list(weights.values()))
+                yield from action(self.random.choice(self.people)) or ()
+                yield None
+            yield "night"
+            self.wake_up()
         for account in self.accounts:
             self.check_readers(account)
+        for mailbox in self.mailboxes:
+            self.check_holder(mailbox)
         for account in list(self.accounts):
             yield from self.check_return(account)
 
+    def wake_up(self) -> None:
+        self.story.append("a night passes")
+        for who in self.people:
+            for i, (token, _) in enumerate(who.sessions):
+                body = {"refresh_token": self.search.refresh_tokens[token]}
+                response = self.call(who, "refresh", "POST /auth/refresh", body)
+                if response.status == 200:
+                    who.sessions[i] = self.take_session(who, response)
+
+    def spell(self, text: str) -> str:
+        return text.replace(ASCII_DOMAIN, self.random.choice([ASCII_DOMAIN, UNICODE_DOMAIN]))
+
     def call(self, who: Person, label: str, route: str, body: Any = None, token: str | None = None) -> Response:
         method, path = route.split()
+        if body:
+            body = body | {name: self.spell(body[name]) for name in ("email", "login") if name in body}
         self.search.client.token = token
         response = self.search.client.request(method, "/v1" + path, body)
         self.story.append(f"{who.name}: {label} {(body or {}).get('email', '')} -> {response.status}")
@@ -137,34 +187,66 @@ class Sequence:
                 page = self.search.client.get("/v1/reminders").json
                 if any(item["title"] != reader.name for item in page.get("items", ())):
                     address = ok(self.search.root.get("/v1/accounts/" + account_id)).get("email")
+                    is_first = mailbox_of(address) == mailbox_of(account.first_address)
                     self.report(f"{'the owner' if reader is account.owner else 'a stranger'} reads another's reminder, "
-                                f"after {'a sign-up' if address == account.first_address else 'a change of address'}")
+                                f"after {'a sign-up' if is_first else 'a change of address'}")
+
+    def holders(self, address: str) -> list[str]:
+        return [item["id"] for item in self.search.root.items("/v1/users?email=" + quote(address))]
+
+    def check_holder(self, mailbox: str) -> None:
+        holders = self.holders(mailbox)
+        if holders != self.holders(mailbox.replace(ASCII_DOMAIN, UNICODE_DOMAIN)):
+            self.report("the spellings of an address lead to different accounts")
+        for account in self.accounts:
+            stored = ok(self.search.root.get("/v1/accounts/" + account))
+            if stored["email_verified"] and mailbox_of(stored["email"]) == mailbox and holders != [account]:
+                self.report("a verified address does not lead to its account")
+
+    def check_recovery(self, owner: Person) -> Steps:
+        """The owner has missed the first email, and forgotten the password."""
+        self.call(owner, "forget", "POST /auth/forgot", {"email": owner.mailbox})
+        yield None
+        body = {"token": self.search.secrets.pop((owner.mailbox or "", "email"), "none"), "new": owner.password}
+        if self.call(owner, "recover after a night", "POST /auth/email", body).status != 204:
+            self.report("the owner of an unused account is stuck")
 
     def check_return(self, account_id: str) -> Steps:
         account = self.accounts[account_id]
         owner, stored = account.owner, ok(self.search.root.get("/v1/accounts/" + account_id))
-        if stored["email_verified"] and stored["email"] != owner.mailbox:
+        if stored["email_verified"] and mailbox_of(stored["email"]) != owner.mailbox:
             self.report("an account has a stranger's address as verified")
+        if owner.mailbox and not (account.has_signed_in or account.has_grants or stored["email_verified"]):
+            if self.holders(owner.mailbox) == [account_id]:
+                yield from self.check_recovery(owner)
         if not account.has_password:
             if self.press(owner, {}).json.get("user", {}).get("id") != account_id:
                 self.report("the button does not open the provider's account")
             return
         if self.log_in(owner, account.username) != account_id:
             self.report("the password does not open its account")
-        if stored["email_verified"] and stored["email"] == owner.mailbox:
+        if stored["email_verified"] and mailbox_of(stored["email"]) == owner.mailbox:
             yield from self.set_password(owner)
-            if self.log_in(owner, stored["email"]) != account_id or self.story[-2].split()[-1] != "204":
+            if self.log_in(owner, owner.mailbox or "") != account_id or self.story[-2].split()[-1] != "204":
                 self.report("the verified mailbox does not open its account")
 
     def log_in(self, who: Person, login: str) -> Any:
         response = self.call(who, "sign in", "POST /auth/login", {"login": login, "password": who.password})
         return response.json.get("user", {}).get("id")
 
+    def take_session(self, who: Person, response: Response) -> tuple[str, str]:
+        token, user = response.json["access_token"], response.json["user"]
+        self.search.refresh_tokens[token] = response.json["refresh_token"]
+        self.accounts[user["id"]].has_signed_in = True
+        if user.get("claims", {}).get("of", who.name) != who.name:
+            self.report("a stranger gets another's claims")
+        return token, user["id"]
+
     def enter(self, who: Person, response: Response) -> None:
         if response.status < 300:
             user = response.json["user"]
             self.accounts.setdefault(user["id"], Account(who, user["username"], False, user.get("email")))
-            who.sessions.append((response.json["access_token"], user["id"]))
+            who.sessions.append(self.take_session(who, response))
             self.write(who, *who.sessions[-1])
 
     def write(self, who: Person, token: str, account: str) -> None:
@@ -187,11 +269,28 @@ class Sequence:
             self.accounts[response.json["user"]["id"]] = Account(who, body["username"], True, body.get("email"))
             self.enter(who, response)
 
-    def be_invited(self, who: Person) -> None:
+    def sign_up_at_beep(self, who: Person) -> None:
+        """That signs nobody in."""
+        name, address = f"{who.name}-{len(self.story)}", self.spell(self.random.choice(self.mailboxes))
+        response = Beep(self.search.beep_port).send("POST", "/authentication/signup", username=name, email=address,
+                                                    firstName="A", lastName="L", password=who.password)
+        self.story.append(f"{who.name}: sign up at Beep {address} -> {response.status}")
+        assert response.status < 500, self.story
+        if response.status == 201:
+            self.accounts[response.json["id"]] = Account(who, name, True, address)
+
+    def get_claims(self, who: Person) -> None:
+        if own := [account_id for account_id, account in self.accounts.items() if account.owner is who]:
+            account_id, body = self.random.choice(own), {"claims": {"of": who.name}}
+            ok(self.call(who, "get claims", f"PUT /accounts/{account_id}/claims", body, self.search.root.token))
+            self.accounts[account_id].has_grants = True
+
+    def get_administrators_account(self, who: Person) -> None:
         body = self.new_user(who)
         response = self.call(who, "get an administrator's account", "POST /users", body, self.search.root.token)
         if response.status == 201:
-            self.accounts[response.json["id"]] = Account(who, body["username"], True, body.get("email"))
+            account = Account(who, body["username"], True, body.get("email"), has_grants=True)
+            self.accounts[response.json["id"]] = account
 
     def sign_in(self, who: Person, login: str | None = None) -> None:
         logins = [*self.mailboxes, *(one.username for one in self.accounts.values() if one.owner is who)]
@@ -219,6 +318,11 @@ class Sequence:
         body = {"token": self.search.secrets.pop((who.mailbox or "", "email"), None)}
         if body["token"] is None:
             return
+        if body["token"] in self.search.expired:
+            proof = {self.random.choice(["password", "new"]): who.password}
+            if self.call(who, "open an expired link", "POST /auth/email", body | proof).status == 204:
+                self.report("an expired link works")
+            return
         session = self.random.choice([None, *(token for token, _ in who.sessions[-2:])])
         if self.call(who, "confirm", "POST /auth/email", body, session).status != 422:
             return
@@ -226,14 +330,14 @@ class Sequence:
             return
         if self.call(who, "confirm by a new password", "POST /auth/email", body | {"new": who.password}).status == 204:
             account = self.accounts[self.log_in(who, who.mailbox or "")]
-            if account.is_used:
-                self.report("a used account is lost")
+            if account.is_used or account.has_grants:
+                self.report(f"{'a used account' if account.is_used else 'an account with grants'} is lost")
             account.owner = who
             self.sign_in(who, who.mailbox)
 
     def set_password(self, who: Person) -> Steps:
         self.call(who, "forget", "POST /auth/forgot", {"email": who.mailbox})
-        yield
+        yield None
         if token := self.search.secrets.pop((who.mailbox or "", "password"), None):
             body = {"token": token, "new": who.password, "revoke_credentials": self.random.random() < 0.3}
             self.call(who, "reset", "POST /auth/password", body)
@@ -249,12 +353,14 @@ class Sequence:
     def enter_code(self, who: Person) -> Steps:
         if who.mailbox:
             self.call(who, "request a code", "POST /auth/code", {"email": who.mailbox})
-            yield
+            yield None
             if code := self.search.secrets.pop((who.mailbox, "code"), None):
                 body = {"email": who.mailbox, "code": code}
                 self.enter(who, self.call(who, "enter the code", "POST /auth/code/session", body))
 
     def proof(self, who: Person, claims: dict[str, Any]) -> dict[str, Any]:
+        if "email" in claims:
+            claims = claims | {"email": self.spell(claims["email"])}
         begun = ok(self.search.client.post("/v1/auth/oidc", {}))
         code = self.search.site.issuer.authorize(begun["url"], who.name, {"preferred_username": who.name} | claims)
         return {"code": code, "nonce": begun["nonce"], "verifier": begun["verifier"]}

@@ -107,6 +107,7 @@ class Issuer:
         self.token_claims: dict[str, Any] = {}  # are added to the ID token; the user's claims come only by UserInfo
         self.withheld_scopes: set[str] = set()
         self.code_length = 40
+        self.ahead_s = 0.0  # for a node whose time was advanced
         self.redirect = REDIRECT
 
     def authorize(self, url: str, subject: str, claims: dict[str, Any]) -> str:
@@ -147,6 +148,7 @@ class Issuer:
         return (authorization, form.get("client_id"), form.get("client_secret")) == (None, CLIENT, secret)
 
     def token(self, authorization: str | None, form: dict[str, str]) -> Reply:
+        now = time.time() + self.ahead_s
         if not self.is_client(authorization, form):
             return 401, {"error": "invalid_client", "error_description": "client authentication failed"}
         query, granted, claims = self.codes.pop(form["code"], ({}, [], {}))
@@ -157,7 +159,7 @@ class Issuer:
         access_token = secrets.token_urlsafe()
         self.access_tokens["Bearer " + access_token] = claims
         id_token = self.key.sign({"iss": self.metadata["issuer"], "sub": claims["sub"], "aud": CLIENT,
-                                  "iat": time.time(), "exp": time.time() + 600, "nonce": query["nonce"],
+                                  "iat": now, "exp": now + 600, "nonce": query["nonce"],
                                   **self.token_claims})
         return 200, {"access_token": access_token, "token_type": "bearer", "id_token": id_token,
                      "scope": " ".join(granted)}
