@@ -2,13 +2,8 @@
 import { html, useEffect } from "../preact.js"
 import { useLoaded } from "../ui/parts.js"
 import { to } from "../ui/route.js"
-import { learn, say } from "../words.js"
-
-learn({
-  addressUnverified: ["Verify your email address, so that you can reset a forgotten password.",
-    "Vérifiez votre adresse e-mail pour pouvoir réinitialiser un mot de passe oublié."],
-  resendOrCorrect: ["Resend or correct", "Renvoyer ou corriger"],
-})
+import { say } from "../words.js"
+import "./unverified_words.js"
 
 export function Unverified() {
   const [state, , reload] = useLoaded("/users/me/email"), isShown = Boolean(state?.email && !state.verified)
