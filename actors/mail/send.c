@@ -24,6 +24,18 @@ static void settle(struct procedure *p, enum mail_verb verb, int64_t ms, struct 
                       &run->settle, false);
 }
 
+static void report(struct procedure *p, enum mail_result result, int64_t retry_ms, struct bytes why)
+{
+    const struct mail_run *run = p->state;
+    procedure_mail_report(p, &(struct mail_report){.result = result,
+                                                   .id = run->mail.id,
+                                                   .account = run->mail.account,
+                                                   .created_ms = run->mail.created_ms,
+                                                   .retry_ms = retry_ms,
+                                                   .post = &run->post,
+                                                   .why = why});
+}
+
 /* This run is over; the next one begins at that time, or earlier, because there may be something new. */
 static enum err pause(struct procedure *p, int64_t until_ms)
 {
@@ -41,6 +53,9 @@ static enum err read_queue(struct procedure *p)
 
 static enum err end_without_sending(struct procedure *p, enum mail_verb verb, const char *why)
 {
+    const struct mail_run *run = p->state;
+    report(p, verb == MAIL_GIVE_UP ? MAIL_RESULT_ABANDONED : MAIL_RESULT_OBSOLETE, 0,
+           why[0] != 0 ? bytes_str(why) : run->mail.failure);
     settle(p, verb, 0, bytes_str(why));
     procedure_goto(p, SETTLED);
     return OK;
@@ -224,6 +239,7 @@ static enum err judge_down(struct procedure *p)
     struct bytes why = bytes_str(run->post.why);
     memory->until_ms = p->now_ms + backoff_delay_ms(LIMIT_MAIL_DOWN_MS, memory->failures, LIMIT_MAIL_DOWN_MOST_MS);
     memory->failures++;
+    report(p, MAIL_RESULT_DEFERRED, memory->until_ms, why);
     if (bytes_eq(run->mail.failure, why) && !run->begun) {
         return pause(p, memory->until_ms);
     }
@@ -239,14 +255,16 @@ static enum err judge(struct procedure *p)
         return judge_down(p);
     }
     run->errand->memory->failures = 0;
-    switch (run->post.end) {
-    case MAIL_TAKEN: settle(p, MAIL_DROP, 0, BYTES_NONE); break;
-    case MAIL_DELAYED:
-        settle(p, MAIL_DELAY, backoff_delay_ms(LIMIT_MAIL_RETRY_MS, run->mail.attempts, LIMIT_MAIL_PAUSE_MS), why);
-        break;
-    case MAIL_REFUSED:
-    case MAIL_UNSURE:
-    case MAIL_DOWN: settle(p, MAIL_GIVE_UP, 0, why); break;
+    if (run->post.end == MAIL_TAKEN) {
+        report(p, MAIL_RESULT_SENT, 0, why);
+        settle(p, MAIL_DROP, 0, BYTES_NONE);
+    } else if (run->post.end == MAIL_DELAYED) {
+        const int64_t delay_ms = backoff_delay_ms(LIMIT_MAIL_RETRY_MS, run->mail.attempts, LIMIT_MAIL_PAUSE_MS);
+        report(p, MAIL_RESULT_DEFERRED, p->now_ms + delay_ms, why);
+        settle(p, MAIL_DELAY, delay_ms, why);
+    } else {
+        report(p, MAIL_RESULT_ABANDONED, 0, why);
+        settle(p, MAIL_GIVE_UP, 0, why);
     }
     return OK;
 }

@@ -34,11 +34,24 @@ struct mail_post {
     bool waits;            /* out: the mail server waits for the text */
     enum mail_end end;     /* out, when it waits no more; and why, if it has not taken the mail */
     char why[MAIL_WHY_BYTES];
+    unsigned status; /* out: of the server's last reply, or 0 */
+    bool is_blamed;  /* out: that reply is about this email's recipient, size or content */
+};
+
+enum mail_result { MAIL_RESULT_SENT, MAIL_RESULT_DEFERRED, MAIL_RESULT_ABANDONED, MAIL_RESULT_OBSOLETE };
+/* What became of an email of the queue, for the operator. */
+struct mail_report {
+    enum mail_result result;
+    struct id id, account;
+    int64_t created_ms, retry_ms; /* by now_ms; the latter of a deferred email */
+    const struct mail_post *post; /* zero if no server was asked */
+    struct bytes why;
 };
 
 enum {
     SERVICE_POST = SERVICE_ID('p', 'o', 's', 't'),
     SERVICE_MAIL = SERVICE_ID('m', 'a', 'i', 'l'),
+    SERVICE_MAIL_REPORT = SERVICE_ID('m', 'r', 'e', 'p'),
     SERVICE_MAIL_SENDER = SERVICE_ID('f', 'r', 'o', 'm')
 };
 struct post_request {
@@ -58,6 +71,10 @@ static inline void procedure_post(struct procedure *p, struct webhook_post *post
 static inline void procedure_mail(struct procedure *p, struct mail_post *post)
 {
     procedure_ask(p, SERVICE_MAIL, post);
+}
+static inline void procedure_mail_report(struct procedure *p, struct mail_report *report)
+{
+    procedure_ask(p, SERVICE_MAIL_REPORT, report);
 }
 /* NULL: this node sends no email. */
 static inline const struct mail_sender *procedure_mail_sender(struct procedure *p)

@@ -175,9 +175,7 @@ static CURL *new_handle(struct smtp_client *client)
     if (server->user[0] != 0) {
         (void)curl_easy_setopt(handle, CURLOPT_USERNAME, server->user);
         (void)curl_easy_setopt(handle, CURLOPT_PASSWORD, server->password);
-        /* Not GSSAPI, which libcurl prefers for a name with a domain, and which fails without a Kerberos ticket. */
-        (void)curl_easy_setopt(handle, CURLOPT_LOGIN_OPTIONS,
-                               "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM");
+        (void)curl_easy_setopt(handle, CURLOPT_LOGIN_OPTIONS, "AUTH=PLAIN;AUTH=LOGIN"); /* see transact */
     }
     (void)curl_easy_setopt(handle, CURLOPT_UPLOAD, 1L);
     CHECK(curl_easy_setopt(handle, CURLOPT_READFUNCTION, give_text) == CURLE_OK);
@@ -276,6 +274,21 @@ static void finish(struct smtp_mail *mail, CURLcode code)
     }
 }
 
+/* libcurl prefers the mechanisms with a challenge, which servers often offer without being able to check them. So those
+ * are allowed only after a server has offered neither PLAIN nor LOGIN, and never after a refused password: providers
+ * lock accounts. GSSAPI is never allowed, since it fails without a Kerberos ticket. */
+static CURLcode transact(CURL *handle, struct smtp_mail *mail)
+{
+    const CURLcode code = curl_easy_perform(handle);
+    if (code != CURLE_LOGIN_DENIED || mail->stage != SMTP_HELLO) {
+        return code;
+    }
+    mail->quit_ms = 0;
+    (void)curl_easy_setopt(handle, CURLOPT_LOGIN_OPTIONS,
+                           "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM");
+    return curl_easy_perform(handle);
+}
+
 static void send_one(CURL *handle, struct smtp_mail *mail)
 {
     struct curl_slist *to = curl_slist_append(NULL, (const char *)mail->to.ptr);
@@ -291,7 +304,7 @@ static void send_one(CURL *handle, struct smtp_mail *mail)
     (void)curl_easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
     CURLcode code = mail->client->hello_name[0] != 0 ? CURLE_OK : set_hello_name(handle, mail->client);
     if (code == CURLE_OK) {
-        code = curl_easy_perform(handle);
+        code = transact(handle, mail);
     }
     /* When libcurl closes the connection later, this mail is gone. */
     (void)curl_easy_setopt(handle, CURLOPT_VERBOSE, 0L);

@@ -2,8 +2,10 @@
 #include "node/outbound/smtp_reply.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 
 enum { CODE_BYTES = 3 };
+enum { SUBJECT_ADDRESS = 1, SUBJECT_MAILBOX = 2, SUBJECT_SYSTEM = 3, SUBJECT_CONTENT = 6, SUBJECT_POLICY = 7 };
 
 enum smtp_stage smtp_stage_of(struct bytes command)
 {
@@ -92,33 +94,64 @@ static bool refuses_all(enum smtp_stage stage, const struct smtp_reply *reply)
     return reply->status == 421 || wants_login || (stage == SMTP_RCPT && postfix_refuses_client(reply));
 }
 
-/* Whether a 5xx to RCPT or DATA may come from the server's policy or configuration, which an operator can correct. */
-static bool may_refuse_client(const struct smtp_reply *reply)
+/* The enhanced status code without its class: 5.2.252 has the subject 2 and the detail 252. Subject 0: there is none.
+ */
+struct enhanced_code {
+    unsigned long subject, detail;
+};
+
+static struct enhanced_code code_of(const struct smtp_reply *reply)
 {
-    static const char *const words[] = {"relay", "sender", "helo", "ehlo", "authenticat", "client", "blocked", NULL};
-    const char *detail = detail_of(reply);
-    if (starts_with(detail, "5.7.") || starts_with(detail, "5.1.7") || starts_with(detail, "5.1.8")) {
-        return true;
+    const char *text = detail_of(reply);
+    char *end;
+    if (!starts_with(text, "4.") && !starts_with(text, "5.")) {
+        return (struct enhanced_code){0};
     }
-    if (starts_with(detail, "5.1.") || starts_with(detail, "5.2.") || strstr(detail, "Recipient address rejected")) {
-        return false;
-    }
-    return reply->status < 550 || reply->status == 554 || mentions(detail, words);
+    const unsigned long subject = strtoul(text + 2, &end, 10);
+    return *end == '.' ? (struct enhanced_code){subject, strtoul(end + 1, NULL, 10)} : (struct enhanced_code){0};
 }
 
+/* Only registered codes count. Providers use further ones for the account's limits, such as 5.1.90 and 5.2.252. */
+bool smtp_reply_blames_email(const struct smtp_reply *reply)
+{
+    const struct enhanced_code code = code_of(reply);
+    switch (code.subject) {
+    case SUBJECT_ADDRESS: return code.detail <= 10 && code.detail != 7 && code.detail != 8; /* those are the sender's */
+    case SUBJECT_MAILBOX: return code.detail >= 1 && code.detail <= 3;
+    case SUBJECT_SYSTEM: return code.detail == 4; /* too big */
+    default: return code.subject == SUBJECT_CONTENT;
+    }
+}
+
+/* Whether a 5xx to RCPT is about the recipient, although no enhanced code says so. Exim sends none at all. */
+static bool seems_to_refuse_recipient(const struct smtp_reply *reply)
+{
+    static const char *const of_client[] = {"relay",  "sender",  "helo",  "ehlo",  "authenticat",
+                                            "client", "blocked", "quota", "limit", NULL};
+    const unsigned long subject = code_of(reply).subject;
+    if (subject == SUBJECT_POLICY || mentions(reply->text, of_client)) {
+        return false;
+    }
+    return strstr(reply->text, "Recipient address rejected") != NULL ||
+           (subject == 0 && reply->status >= 550 && reply->status != 554);
+}
+
+/* Providers check the account's quota and sender as late as after the content. So an email is abandoned only if the
+ * reply is about that email. After any 5xx it has not arrived, and a retry makes no duplicate. */
 enum mail_end smtp_outcome(enum smtp_stage stage, const struct smtp_reply *reply)
 {
     if (reply->status < 400 && stage == SMTP_CONTENT) {
         return reply->status / 100 == 2 ? MAIL_TAKEN : MAIL_UNSURE;
     }
-    if (reply->status == 552 && stage == SMTP_MAIL) { /* above the server's SIZE (RFC 1870 section 6.1) */
-        return MAIL_REFUSED;
-    }
-    if (reply->status < 400 || stage < SMTP_RCPT || refuses_all(stage, reply)) {
+    const bool is_too_large = reply->status == 552 && stage == SMTP_MAIL; /* maybe: RFC 1870 section 6.1 */
+    if (reply->status < 400 || (stage < SMTP_RCPT && !is_too_large) || refuses_all(stage, reply)) {
         return MAIL_DOWN;
     }
     if (reply->status < 500 || (reply->status == 552 && stage == SMTP_RCPT)) { /* RFC 5321 section 4.5.3.1.10 */
         return MAIL_DELAYED;
     }
-    return stage != SMTP_CONTENT && may_refuse_client(reply) ? MAIL_DELAYED : MAIL_REFUSED;
+    if (smtp_reply_blames_email(reply) || (stage == SMTP_RCPT && seems_to_refuse_recipient(reply))) {
+        return MAIL_REFUSED;
+    }
+    return MAIL_DELAYED;
 }

@@ -19,6 +19,8 @@ void smtp_reply_add_line(struct smtp_reply *reply, struct bytes line);
 /* Whether this line of a reply to EHLO announces the extension. */
 bool smtp_line_announces(struct bytes line, const char *extension);
 
+/* Whether its enhanced status code (RFC 3463) is about the email's recipient, size or content. */
+bool smtp_reply_blames_email(const struct smtp_reply *reply);
 /* The outcome of a transaction that ended at `stage`, with this reply or without any. */
 enum mail_end smtp_outcome(enum smtp_stage stage, const struct smtp_reply *reply);
 

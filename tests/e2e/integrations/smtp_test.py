@@ -1,6 +1,7 @@
 """The SMTP client against a strict server: its name, timeouts, refusals, international addresses and encodings."""
 import contextlib
 import datetime
+import json
 import re
 
 import pytest
@@ -80,16 +81,64 @@ def test_the_full_host_name_and_a_greeting_after_six_seconds(server):
     assert server.commands[0] == "EHLO node1.example.org"
 
 
-def test_the_configured_name_and_a_server_that_prefers_kerberos(server, tmp_path):
-    server.extensions, server.login = ["AUTH GSSAPI LOGIN"], ("bell@belfry.example", "pass word")
+def login_flags(server, tmp_path):
+    server.login = "bell@belfry.example", "pass word"
     (tmp_path / "password").write_text("pass word\n")
     (tmp_path / "password").chmod(0o600)
-    flags = ("--smtp-hello-name", "out.example.org", "--smtp-user", server.login[0],
-             "--smtp-password-file", str(tmp_path / "password"))
+    return "--smtp-user", server.login[0], "--smtp-password-file", str(tmp_path / "password")
+
+
+def test_the_configured_name_and_a_server_that_offers_what_it_cannot_check(server, tmp_path):
+    server.extensions = ["AUTH GSSAPI NTLM DIGEST-MD5 CRAM-MD5 LOGIN"]
+    flags = "--smtp-hello-name", "out.example.org", *login_flags(server, tmp_path)
     with running(server, *flags, url="SMTP://127.0.0.1:%d/") as node:
         node.signup("ada")
         wait("the email arrives", lambda: server.received, 30)
     assert server.commands[:2] == ["EHLO out.example.org", "AUTH LOGIN"]
+
+
+def test_a_challenge_serves_only_where_no_other_mechanism_is_offered(server, tmp_path):
+    server.extensions, server.script = ["AUTH CRAM-MD5 LOGIN"], {"AUTH": "535 5.7.8 Error: authentication failed"}
+    with running(server, *login_flags(server, tmp_path)) as node:
+        node.signup("ada")
+        wait("the password is refused twice", lambda: server.steps.count("AUTH") > 1, 30)
+        assert "AUTH CRAM-MD5" not in server.commands
+        server.extensions, server.script = ["AUTH GSSAPI CRAM-MD5"], {}
+        wait("the email arrives", lambda: server.received, 60)
+    assert "AUTH CRAM-MD5" in server.commands
+
+
+def test_the_operator_is_told_of_failures_but_not_of_one_mistyped_address(server):
+    def logged(message):
+        return [line["detail"] for line in map(json.loads, node.log_text().splitlines()) if line["msg"] == message]
+
+    def count(result):
+        return node.metric(f'belfry_mails_total{{result="{result}"}}')
+
+    with running(server, "--log-mask", "mask") as node:
+        site = Site(server, node)
+        site.delivered("root@example.org")
+        server.script = {("RCPT", "typo@example.org"): "550 5.1.1 <typo@example.org>: unknown",
+                         ("RCPT", "far@exmaple.org"): "450 4.1.2 Domain not found", "END": "550 5.4.5 Daily limit"}
+        typo = site.signup("typo")
+        wait("it is abandoned", lambda: count("abandoned") == 1)
+        assert typo.post("/v1/users/me/email/verification").status == 204
+        wait("the next is abandoned", lambda: count("abandoned_again") == 1)
+        site.expect(site.signup("far", "far@exmaple.org"), "waiting", ANSWERED + "450 4.1.2 Domain not found")
+        advance(node, minutes=16)
+        wait("it is tried again", lambda: count("deferred") > 1)
+        assert (count("abandoned"), node.metric("belfry_mails_waiting_seconds")) == (1, 0)
+
+        for name in "ada", "bob":
+            site.expect(site.signup(name), "waiting", ANSWERED + "550 5.4.5 Daily limit")
+        settle(node)
+        assert logged("email abandoned") == [ANSWERED + "550 5.1.1 <t***>: unknown"]
+        assert logged("email deferred").count(ANSWERED + "550 5.4.5 Daily limit") == 1
+        advance(node, minutes=16)
+        wait("the wait shows", lambda: node.metric("belfry_mails_waiting_seconds") > 900)
+        server.script = {}
+        wait("all is sent", lambda: site.pass_time() or count("sent") == 4, 60)
+        assert node.metric("belfry_mails_waiting_seconds") == 0
 
 
 @pytest.mark.parametrize("name, step, reply", [
@@ -97,6 +146,10 @@ def test_the_configured_name_and_a_server_that_prefers_kerberos(server, tmp_path
     ("anonym", "RCPT", "530 5.7.0 Authentication required"),
     ("denied", "RCPT", "554 5.7.1 <denied@example.org>: Relay access denied"),
     ("closing", "END", "421 4.3.2 Service shutting down"),
+    ("daily", "DATA", "550 5.4.5 Daily user sending limit exceeded"),
+    ("sendas", "END", "554 5.2.252 SendAsDenied"),
+    ("unverified", "END", "554 Message rejected: Email address is not verified"),
+    ("quota", "END", "552 Your quota is used up"),
 ])
 def test_an_email_outlasts_a_refusal_of_the_client(site, name, step, reply):
     site.server.script = {step: reply}

@@ -4,6 +4,7 @@ import contextlib
 import email
 import email.message
 import email.policy
+import hmac
 import ipaddress
 import re
 import socket
@@ -64,8 +65,14 @@ class Session(socketserver.StreamRequestHandler):
         self.wfile.write(b"334 " + base64.b64encode(text) + b"\r\n")
         return base64.b64decode(self.rfile.readline()).decode()
 
+    def knows_password(self, mechanism: str) -> bool:
+        user, password = self.server.login or ("", "")
+        if mechanism == "CRAM-MD5":
+            return self.challenge(b"<1@mx>") == f"{user} {hmac.new(password.encode(), b'<1@mx>', 'md5').hexdigest()}"
+        return mechanism == "LOGIN" and (self.challenge(b"Username:"), self.challenge(b"Password:")) == (user, password)
+
     def auth(self, mechanism: str) -> bool:
-        if mechanism == "LOGIN" and (self.challenge(b"Username:"), self.challenge(b"Password:")) == self.server.login:
+        if self.knows_password(mechanism):
             self.authenticated = True
             return self.reply("AUTH", "235 2.7.0 Authentication successful")
         return self.reply("AUTH", "535 5.7.8 Error: authentication failed")

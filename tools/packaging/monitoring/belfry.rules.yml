@@ -273,6 +273,20 @@ groups:
         annotations:
           summary: "Messages of {{ $labels.topic }} have been waiting for {{ $labels.group }} for over ten minutes."
           description: "Its consumers are too slow or down: see belfry topics groups {{ $labels.topic }}. The topic * stands for the smaller topics, and those that Prometheus may not see: see belfry topics."
+      - alert: BelfryEmailsWait
+        expr: "max by (namespace, cluster) (belfry_mails_waiting_seconds) > 900"
+        for: 0s
+        labels: {severity: warn}
+        annotations:
+          summary: "An email has been waiting for the mail server for over 15 minutes."
+          description: "GET /v1/mails and the log have the server's reply. Emails are abandoned after two days."
+      - alert: BelfryEmailsAbandoned
+        expr: 'sum by (namespace, cluster) (increase(belfry_mails_total{result="abandoned"}[1h])) > 2.5 unless sum by (namespace, cluster) (increase(belfry_mails_total{result="sent"}[1h])) > 0'
+        for: 0s
+        labels: {severity: warn}
+        annotations:
+          summary: "All emails of the last hour were abandoned, to three accounts or more."
+          description: "GET /v1/mails and the log have the server's replies."
       - alert: BelfryScheduleBlocked
         expr: "increase(belfry_schedule_blocked_total[1h]) > 0"
         for: 0s

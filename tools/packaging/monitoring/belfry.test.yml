@@ -288,6 +288,22 @@ tests:
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 8m, exp_samples: [
           {labels: '{alertname="BelfryScheduleBlocked"}', value: 1}, {labels: '{alertname="BelfryScheduleFailing"}', value: 2},
           {labels: '{alertname="BelfrySchedulesLate"}', value: 1}, {labels: '{alertname="BelfryChatPipelineBroken"}', value: 1}]}
+  - name: emails wait, or all are abandoned; one mistyped address is no alert, nor are several among others
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x30'}
+      - {series: 'belfry_mails_waiting_seconds{cluster="quota"}', values: '0+60x20 0x10'}
+      - {series: 'belfry_mails_total{cluster="refused", result="abandoned"}', values: '0x4 1 2 3x24'}
+      - {series: 'belfry_mails_total{cluster="refused", result="sent"}', values: '7x30'}
+      - {series: 'belfry_mails_total{cluster="typo", result="abandoned"}', values: '0x4 1x25'}
+      - {series: 'belfry_mails_total{cluster="typo", result="abandoned_again"}', values: '0x4 9x25'}
+      - {series: 'belfry_mails_total{cluster="busy", result="abandoned"}', values: '0+1x30'}
+      - {series: 'belfry_mails_total{cluster="busy", result="sent"}', values: '0+50x30'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing"})', eval_time: 17m, exp_samples: [
+          {labels: '{alertname="BelfryEmailsWait", cluster="quota"}', value: 1},
+          {labels: '{alertname="BelfryEmailsAbandoned", cluster="refused"}', value: 1}]}
+      - {expr: 'count(ALERTS{cluster="quota"})', eval_time: 23m, exp_samples: []}
   - name: replicas differ until one is replaced
     interval: 1m
     input_series:
