@@ -129,6 +129,7 @@ def test_the_operator_is_told_of_failures_but_not_of_one_mistyped_address(server
         wait("it is tried again", lambda: count("deferred") > 1)
         assert (count("abandoned"), node.metric("belfry_mails_waiting_seconds")) == (1, 0)
 
+        site.admin = node.login("root")
         for name in "ada", "bob":
             site.expect(site.signup(name), "waiting", ANSWERED + "550 5.4.5 Daily limit")
         settle(node)
